@@ -244,8 +244,9 @@ std::unexpected<LogError> Recovery::data_loss_error(Offset lost_end) const {
                  std::to_string(lost_end.value - 1) + ", which it may have acknowledged. Nothing was changed";
   error.advice =
       "If the quorum has other voters, run this node once with --accept-data-loss: it continues without these offsets "
-      "and does not vote until it has fetched them from the leader. If this node is the only voter, restore the "
-      "directory from a backup; with --accept-data-loss, the lost records are gone forever";
+      "and does not vote until it has fetched them from the leader. If this node is the only voter, rebuild it from a "
+      "broker's copy of the log (docs/operations.md); an older backup or --accept-data-loss can make the brokers "
+      "delete data";
   return std::unexpected(std::move(error));
 }
 
