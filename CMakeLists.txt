@@ -15,9 +15,10 @@ endif()
 set(HAYWARD_SANITIZE "" CACHE STRING "sanitizers to build with: address,undefined or thread")
 option(HAYWARD_TESTS "build tests and benches (wants GoogleTest and Google Benchmark)" ON)
 option(HAYWARD_FUZZ "build the libFuzzer targets (clang)" OFF)
-option(HAYWARD_MUTANTS "contain bugs that the simulator's tests can switch on (engine/base/mutant.h)" OFF)
+option(HAYWARD_MUTANTS "contain bugs that the simulator's tests can switch on (tests/mutants/mutant.h)" OFF)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
+include(Hardening)
 include(HaywardLayer)
 
 add_subdirectory(schemas)

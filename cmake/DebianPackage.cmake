@@ -5,6 +5,11 @@ install(FILES "${debian}/hayward.service" DESTINATION /usr/lib/systemd/system CO
 install(FILES "${debian}/server.properties" DESTINATION /etc/hayward COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION /usr/share/doc/hayward RENAME copyright
         COMPONENT service EXCLUDE_FROM_ALL)
+install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY WORKING_DIRECTORY \"${PROJECT_SOURCE_DIR}\"
+                COMMAND python3 packaging/debian_files.py \"$<TARGET_FILE:hayward>\" \"\$ENV{DESTDIR}/usr\")"
+        COMPONENT service EXCLUDE_FROM_ALL)
+# That script puts some libraries into this folder.
+target_link_options(hayward PRIVATE LINKER:--enable-new-dtags,-rpath,/usr/lib/hayward)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME hayward)
@@ -20,6 +25,7 @@ set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS /usr/lib/hayward)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, init-system-helpers (>= 1.52)")
 # The program loads these libraries with dlopen(), so SHLIBDEPS does not find them: see docs/decisions/0016.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "libcurl4, libgssapi-krb5-2")

@@ -2,15 +2,15 @@
 
 #include <utility>
 
-#include "log/appender.h"
-#include "log/context.h"
-#include "log/flush_mark_writer.h"
-#include "log/log_reader.h"
-#include "log/recovery.h"
-#include "log/replay.h"
-#include "log/snapshot_installer.h"
-#include "log/snapshots.h"
-#include "log/state_files.h"
+#include "log/recovery/recovery.h"
+#include "log/recovery/replay.h"
+#include "log/store/appender.h"
+#include "log/store/context.h"
+#include "log/store/flush_mark_writer.h"
+#include "log/store/log_reader.h"
+#include "log/store/snapshot_installer.h"
+#include "log/store/snapshots.h"
+#include "log/store/state_files.h"
 
 namespace hayward::log {
 
@@ -106,10 +106,14 @@ void Log::write_snapshot(core::WriteSnapshot&& snapshot) { parts_->snapshots.wri
 void Log::write_snapshot_part(core::WriteSnapshotPart&& part) { parts_->snapshot_installer.write(std::move(part)); }
 
 void Log::read(Offset from, Offset to, std::int32_t max_bytes, ReadDone done) {
+  if (!has_in_memory(from)) parts_->snapshots.note_read(from);
   parts_->reader.read(from, to, max_bytes, std::move(done));
 }
 
+bool Log::has_in_memory(Offset offset) const { return parts_->cache.holds(offset); }
+
 void Log::read_snapshot(core::SnapshotId id, std::int64_t position, std::int32_t length, ReadDone done) {
+  parts_->snapshots.note_read(id.end);
   parts_->snapshots.read(id, position, length, std::move(done));
 }
 

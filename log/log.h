@@ -12,9 +12,9 @@
 #include "engine/core/start.h"
 #include "engine/host/driver/ports.h"
 #include "engine/host/ring/ring.h"
-#include "log/error.h"
-#include "log/options.h"
-#include "log/task.h"
+#include "log/io/error.h"
+#include "log/io/task.h"
+#include "log/store/options.h"
 
 namespace hayward::log {
 
@@ -50,6 +50,7 @@ class Log final : public driver::LogPort {
   void write_snapshot(core::WriteSnapshot&& snapshot) override;
   void write_snapshot_part(core::WriteSnapshotPart&& part) override;
   void read(Offset from, Offset to, std::int32_t max_bytes, ReadDone done) override;
+  bool has_in_memory(Offset offset) const override;
   void read_snapshot(core::SnapshotId id, std::int64_t position, std::int32_t length, ReadDone done) override;
   void close(std::function<void()> done) override;
 

@@ -1,11 +1,12 @@
 # The network: listeners, connections, frames and request headers, and connections to other controllers.
 find_package(OpenSSL 3 REQUIRED)
-hayward_library(hayward_net DIRS . tls sasl LINKS hayward_core hayward_driver hayward_ring OpenSSL::SSL)
+hayward_library(hayward_net DIRS wire system tls sasl inbound outbound
+                LINKS hayward_core hayward_driver hayward_ring OpenSSL::SSL)
 
 # The process loads libcurl at run time, when it first needs it (see http_client.cc). So the build uses only the
 # headers.
 find_package(CURL REQUIRED)
-hayward_library(hayward_http_client DIRS http_client LINKS ${CMAKE_DL_LIBS})
+hayward_library(hayward_http_client DIRS system/http_client LINKS ${CMAKE_DL_LIBS})
 target_include_directories(hayward_http_client PRIVATE ${CURL_INCLUDE_DIRS})
 
 # Login methods that need a third party: an identity provider, or Kerberos.

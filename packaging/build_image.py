@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
-"""Builds the container image. It contains the program, the libraries that the program needs, and the certificates of the
-public authorities. The libraries and the certificates come from the installed Debian packages. The image has no shell. The
-build does not need root, a container engine or a registry.
+"""Builds the container image. It contains the folder of the movable archive (build_archive.py) as /opt/hayward, and the
+certificates of the public authorities. The image has no shell. The build does not need root, a container engine or a registry.
 
     packaging/build_image.py [--output hayward-image.tar]
     podman load -i hayward-image.tar            (or: docker load)
@@ -11,58 +10,13 @@ import hashlib
 import io
 import json
 import pathlib
-import re
-import subprocess
 import tarfile
-import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+from build_archive import KAFKA_NAMES, build_program, mode_of, runtime
+from libraries import output_of, system_folder
+
 USER = 1000  # as in the image apache/kafka
-# Modules that the libraries load at run time. OpenSSL needs legacy.so to read the key stores of old tools. Kerberos
-# needs spake.so to log in with SPAKE.
-MODULES = ("ossl-modules/legacy.so", "krb5/plugins/preauth/spake.so")
-KAFKA_NAMES = ("kafka-storage.sh", "kafka-server-start.sh", "kafka-server-stop.sh")
-
-
-def output_of(*command):
-    return subprocess.run([str(word) for word in command], check=True, capture_output=True, text=True).stdout
-
-
-def build_program() -> pathlib.Path:
-    folder = ROOT / "build"
-    if not (folder / "build.ninja").exists():
-        subprocess.run(["cmake", "--preset", "release", "-DHAYWARD_TESTS=OFF"], cwd=ROOT, check=True)
-    subprocess.run(["cmake", "--build", folder, "--target", "hayward"], check=True)
-    return folder / "hayward"
-
-
-def libraries(program):
-    """The paths of the dynamic loader and of all shared libraries that the program can load. The program loads some
-    libraries only when it needs them, and `ldd` does not list those. So this function searches the program for their
-    names, for example libcurl.so.4."""
-    folder = pathlib.Path("/usr/lib", output_of("gcc", "-dumpmachine").strip())
-    names = {name.decode() for name in re.findall(rb"(lib[\w.+-]+\.so\.\d+)\0", pathlib.Path(program).read_bytes())}
-    files = [str(folder / name) for name in (*names, *MODULES)]
-    needed = re.findall(r"(/\S+) \(0x", output_of("ldd", program, *files))
-    # `ldd` finds libraries in /lib, which is a link to /usr/lib. Use the path in /usr/lib, so that no library occurs
-    # twice. Only the dynamic loader must keep the path that `ldd` prints, because the program contains this path.
-    return sorted({path if "/ld-" in path else f"{pathlib.Path(path).parent.resolve()}/{pathlib.Path(path).name}"
-                   for path in (*files, *needed)})
-
-
-def copyright_files(paths):
-    """The licences of the packages from which the libraries come."""
-    packages = set()
-    for path in paths:
-        real = pathlib.Path(path).resolve()
-        for name in (real, str(real).removeprefix("/usr")):  # dpkg knows some files by their old path, without /usr
-            found = subprocess.run(["dpkg", "-S", name], capture_output=True, text=True)
-            if found.returncode == 0:
-                packages.add(found.stdout.split(":")[0])
-                break
-        else:
-            raise SystemExit(f"{path}: expected a file of a Debian package")
-    return [pathlib.Path(f"/usr/share/doc/{package}/copyright") for package in sorted(packages)]
+SPAKE = "krb5/plugins/preauth/spake.so"  # Kerberos looks for this way to log in only in the folder of the system
 
 
 class Layer:
@@ -106,18 +60,18 @@ class Layer:
 
 def make_layer(program) -> bytes:
     layer = Layer()
-    with tempfile.NamedTemporaryFile() as stripped:
-        subprocess.run(["strip", "-o", stripped.name, program], check=True)
-        layer.file("/usr/bin/hayward", pathlib.Path(stripped.name).read_bytes(), 0o755)
+    for path, content in sorted(runtime(pathlib.Path(program).resolve()).items()):
+        if isinstance(content, str):
+            layer.link(f"/opt/hayward/{path}", content)
+        else:
+            layer.file(f"/opt/hayward/{path}", content, mode_of(content))
+    # These links are relative, so that they also work where Kubernetes mounts the image as a volume.
+    layer.link("/bin/java", "../opt/hayward/bin/hayward")
+    layer.link("/usr/bin/hayward", "../../opt/hayward/bin/hayward")
+    layer.link("/usr/share/doc/hayward", "../../../opt/hayward/share/doc/hayward")
     for name in KAFKA_NAMES:
         layer.link(f"/opt/kafka/bin/{name}", "/usr/bin/hayward")
-    found = libraries(program)
-    for path in found:
-        layer.file(path, pathlib.Path(path).read_bytes(), 0o755)
-    for path in copyright_files(found):
-        layer.file(str(path), path.read_bytes())
-    for name in ("LICENSE", "NOTICE"):
-        layer.file(f"/usr/share/doc/hayward/{name}", (ROOT / name).read_bytes())
+    layer.file(str(system_folder() / SPAKE), (system_folder() / SPAKE).read_bytes(), 0o755)
     layer.file("/etc/ssl/certs/ca-certificates.crt", pathlib.Path("/etc/ssl/certs/ca-certificates.crt").read_bytes())
     layer.link("/usr/lib/ssl/certs", "/etc/ssl/certs")
     layer.link("/usr/lib/ssl/cert.pem", "/etc/ssl/certs/ca-certificates.crt")
@@ -126,7 +80,7 @@ def make_layer(program) -> bytes:
     layer.file("/etc/nsswitch.conf", b"hosts: files dns\n")
     layer.folder("/tmp", 0o1777)
     layer.folder("/var/tmp", 0o1777)  # for the replay cache of Kerberos
-    layer.folder("/var/lib/kafka/data", owner=USER)
+    layer.folder("/var/lib/kafka/data", 0o1777, USER)  # OpenShift and `--user` choose other user ids
     layer.folder("/mnt/shared/config", owner=USER)
     layer.folder("/etc/kafka/secrets", owner=USER)
     return layer.finish()

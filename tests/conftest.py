@@ -10,11 +10,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
 from tests.harness import jvm as jvm_module  # noqa: E402
 from tests.harness import kafka_jars, processes  # noqa: E402
+from tests.harness.quorum import KAFKA_TIMERS  # noqa: E402
 
 _left_out = []
 
 
 def pytest_configure(config):
+    os.environ[KAFKA_TIMERS] = "1"
     config.addinivalue_line("markers", "alone: a busy machine disturbs this test, so it must not run at the same time as others")
 
 

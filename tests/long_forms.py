@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes docs/results/long-forms.md from pytest's reports (--junitxml) of the long variants: what each test did, and how long it
+"""Writes build/long-forms.md from pytest's reports (--junitxml) of the long variants: what each test did, and how long it
 took.
 
     HAYWARD_LONG=1 python3 -m pytest --junitxml=build/pytest-long.xml -o junit_family=xunit1 tests/interop/test_quorum.py ...
@@ -42,7 +42,7 @@ def cases(report):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("reports", nargs="+", type=pathlib.Path)
-    parser.add_argument("--out", type=pathlib.Path, default=ROOT / "docs/results/long-forms.md")
+    parser.add_argument("--out", type=pathlib.Path, default=ROOT / "build/long-forms.md")
     parser.add_argument("--title", default="Long variants of the quorum tests")
     parser.add_argument("--note", default="", help="a sentence on the conditions")
     options = parser.parse_args()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The test command: builds what each stage needs, runs the stages, adds up what passed, failed and was skipped.
 
-Stages: tidy, unit (g++ release, and hostile requests), interop (real Kafka), sanitize (clang, address + undefined, with short
+Stages: tidy, unit (g++ release, hostile requests, clang-tidy), interop (real Kafka), sanitize (clang, address + undefined, with short
 fuzzing), threads (clang, thread sanitizer). A stage that cannot be built counts as failed.
 
 A stage consists of jobs, and the jobs of all stages share the cores (see Schedule).
@@ -21,6 +21,8 @@ import threading
 import time
 import traceback
 import xml.etree.ElementTree
+
+import skips
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 STAGES = ("tidy", "unit", "interop", "sanitize", "threads")
@@ -87,6 +89,12 @@ class Job:
         else:
             self.fail(f"ended with {code} (see its output)")
 
+    def skip(self, test, reason=None):
+        if os.environ.get("CI") and not skips.is_allowed(test, reason):
+            self.fail(f"{test} was skipped, but tests/skips.py does not allow it: {reason or 'see its output'}")
+        else:
+            self.skipped += 1
+
     def fail(self, note):
         self.failed += 1
         self.notes.append(note)
@@ -134,7 +142,7 @@ def build(preset, tests):
         for command in (["cmake", "--preset", preset, "-DHAYWARD_TESTS=ON", "-DCMAKE_COMPILE_WARNING_AS_ERROR=ON", *options],
                         ["cmake", "--build", folder, *(("--target", *targets) if targets else ()), "--", "--quiet"]):
             # For ccache: preprocess each file once, not twice, and accept precompiled headers.
-            if job.run(command, 3600, CCACHE_DEPEND="1", CCACHE_SLOPPINESS="pch_defines,time_macros") != 0:
+            if job.run(command, 5400, CCACHE_DEPEND="1", CCACHE_SLOPPINESS="pch_defines,time_macros") != 0:
                 job.fail("does not build")
                 return []
         return tests(folder)
@@ -152,8 +160,10 @@ def gtest(program, backend):
             return
         tests = [test for suite in json.loads(report.read_text())["testsuites"] for test in suite["testsuite"]]
         failed = [f"{test['classname']}.{test['name']} failed" for test in tests if "failures" in test]
-        job.skipped = sum(test.get("result") == "SKIPPED" for test in tests)
-        job.passed, job.failed, job.notes = len(tests) - len(failed) - job.skipped, len(failed), failed
+        skipped = [f"{test['classname']}.{test['name']}" for test in tests if test.get("result") in ("SKIPPED", "SUPPRESSED")]
+        job.passed, job.failed, job.notes = len(tests) - len(failed) - len(skipped), len(failed), failed
+        for test in skipped:
+            job.skip(test)
         if code != 0 and not failed:
             job.fail(f"ended with {code} though no test failed")
     return work
@@ -188,6 +198,24 @@ def fuzz(fuzzer, folder, seconds):
     return work
 
 
+def count_pytest_report(job, report):
+    """Also counts the reports of tests that run pytest themselves. They name them in the property `nested_report`."""
+    for case in xml.etree.ElementTree.parse(report).iter("testcase"):
+        test = f"{case.get('classname')}.{case.get('name')}"
+        if case.find("failure") is not None or case.find("error") is not None:
+            job.fail(f"{test} failed")
+        elif (skipped := case.find("skipped")) is not None:
+            job.skip(test, skipped.get("message", ""))
+        else:
+            job.passed += 1
+        for nested in case.iterfind("properties/property[@name='nested_report']"):
+            count_pytest_report(job, nested.get("value"))
+
+
+def script(stage, name, *command, **options):
+    return Job(stage, name, lambda job: job.count(job.run([sys.executable, *command], 3600)), **options)
+
+
 def pytest(name, folder, preparation, long, *options):
     """The job for the tests with Kafka that `options` select."""
     def work(job):
@@ -197,16 +225,12 @@ def pytest(name, folder, preparation, long, *options):
         # If a test runs for more than ten minutes, pytest prints its stack, which shows where it hangs.
         code = job.run([sys.executable, "-m", "pytest", "-q", "-ra", "--durations=30", "-p", "no:cacheprovider", f"--junitxml={report}",
                         "-o", "junit_family=xunit1", "-o", "faulthandler_timeout=600", *options,
-                        "tests/conformance", "tests/interop", "tests/differential"],
+                        "tests/compatibility", "tests/conformance", "tests/interop", "tests/differential"],
                        43200 if long else 3600, HAYWARD_BUILD=str(folder))
         if not report.exists():
             job.fail("pytest gave no report")
             return
-        suite = xml.etree.ElementTree.parse(report).getroot().find("testsuite")
-        job.failed, job.skipped = int(suite.get("failures")) + int(suite.get("errors")), int(suite.get("skipped"))
-        job.passed = int(suite.get("tests")) - job.failed - job.skipped
-        job.notes = [f"{case.get('classname')}.{case.get('name')} failed" for case in suite.iter("testcase")
-                     if case.find("failure") is not None or case.find("error") is not None]
+        count_pytest_report(job, report)
         if code != 0 and job.failed == 0:
             job.fail(f"ended with {code} though no test failed")
         if long:
@@ -224,12 +248,13 @@ def jobs_of(stages, long):
     def release(folder):
         # Without --long, a heartbeat may wait for 60 ms instead of 20 ms, because the test machine may be slow or busy.
         hostile = ("--sizes=1,250,33000,1048576,16000000,100000000", "--random-seconds=600",
-                   "--report=docs/results/hostile-requests.md") if long else ("--step-ms=60",)
+                   f"--report={folder}/hostile-requests.md") if long else ("--step-ms=60",)
         # Most tests with Kafka wait most of the time, so there are more processes than cores.
         kafka = [pytest("together", folder, preparation, long, "-m", "not alone", "-n", CORES + 1, "--dist", "loadfile"),
                  pytest("alone", folder, preparation, long, "-m", "alone")]
+        clang_tidy = script("unit", "clang-tidy", "tests/tidy/linters.py", "--clang-tidy", folder, patient=True)
         return [*(kafka if "interop" in stages else []),
-                *([hostile_requests("unit", folder, *hostile), *programs("unit", folder)] if "unit" in stages else [])]
+                *([hostile_requests("unit", folder, *hostile), clang_tidy, *programs("unit", folder)] if "unit" in stages else [])]
 
     def asan(folder):
         fuzzers = sorted(p for p in (folder / "tests" / "fuzz").glob("fuzz_*") if p.is_file())
@@ -241,7 +266,7 @@ def jobs_of(stages, long):
         return programs("threads", folder)
 
     wanted = {
-        "tidy": [Job("tidy", "house rules", lambda job: job.count(job.run([sys.executable, "tests/tidy/tidy.py"], 300)), cores=0)],
+        "tidy": [script("tidy", "house rules", "tests/tidy/tidy.py", cores=0), script("tidy", "linters", "tests/tidy/linters.py", cores=0)],
         "interop": [preparation],
         "unit or interop": [Job("build", "release", build("release", release), CORES)],
         "sanitize": [Job("build", "asan", build("asan", asan), CORES, patient=True)],

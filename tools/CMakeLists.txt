@@ -11,33 +11,38 @@ if(NOT HAYWARD_SANITIZE)
   find_package(mimalloc REQUIRED)
 endif()
 
-hayward_library(hayward_config RUNS_RARELY DIRS config config/providers config/security
+hayward_library(hayward_config RUNS_RARELY DIRS server/config server/config/providers server/config/security
                 LINKS hayward_base hayward_http_client ${PCRE2} ${UNISTRING} simdjson::simdjson)
 hayward_library(hayward_format RUNS_RARELY DIRS format LINKS hayward_config hayward_core hayward_net hayward_records)
 # Reads certificates and private keys in all formats that Kafka supports.
-hayward_library(hayward_key_store RUNS_RARELY DIRS key_store LINKS hayward_config hayward_net OpenSSL::SSL)
+hayward_library(hayward_key_store RUNS_RARELY DIRS server/security/key_store LINKS hayward_config hayward_net OpenSSL::SSL)
 # Makes the SASL mechanisms of clients and servers from their settings.
-hayward_library(hayward_login RUNS_RARELY DIRS sasl
+hayward_library(hayward_login RUNS_RARELY DIRS server/security server/security/sasl
                 LINKS hayward_key_store hayward_net hayward_oauth hayward_kerberos spdlog::spdlog)
 hayward_library(hayward_client RUNS_RARELY DIRS client LINKS hayward_login hayward_key_store hayward_messages)
-hayward_library(hayward_server DIRS server
+hayward_library(hayward_server DIRS server/run
                 LINKS hayward_http hayward_login hayward_key_store hayward_core hayward_driver hayward_log hayward_net
                       hayward_messages spdlog::spdlog)
 target_compile_definitions(hayward_server PUBLIC HAYWARD_VERSION="${PROJECT_VERSION}")
 hayward_library(hayward_load DIRS load
                 LINKS hayward_web hayward_client hayward_net hayward_ring hayward_batch hayward_messages hayward_records fmt::fmt)
-hayward_library(hayward_quorum RUNS_RARELY DIRS quorum LINKS hayward_client hayward_config hayward_log hayward_batch hayward_messages fmt::fmt)
-add_subdirectory(web)
-hayward_library(hayward_http RUNS_RARELY DIRS http
-                LINKS hayward_web hayward_quorum hayward_core hayward_net hayward_messages fmt::fmt PkgConfig::MICROHTTPD)
+hayward_library(hayward_quorum_view RUNS_RARELY DIRS server/monitor/quorum LINKS hayward_base hayward_messages fmt::fmt)
+hayward_library(hayward_quorum RUNS_RARELY DIRS quorum
+                LINKS hayward_quorum_view hayward_client hayward_config hayward_log hayward_batch hayward_messages fmt::fmt)
+add_subdirectory(server/monitor/web)
+hayward_library(hayward_http RUNS_RARELY DIRS server/monitor
+                LINKS hayward_web hayward_quorum_view hayward_login hayward_core hayward_net hayward_messages fmt::fmt PkgConfig::MICROHTTPD)
 hayward_library(hayward_inspect RUNS_RARELY DIRS inspect LINKS hayward_config hayward_record_json hayward_log fmt::fmt)
+hayward_library(hayward_recovery RUNS_RARELY DIRS recovery explain LINKS hayward_inspect hayward_quorum hayward_core fmt::fmt)
+hayward_library(hayward_check RUNS_RARELY DIRS check LINKS hayward_recovery hayward_server)
+hayward_library(hayward_launcher RUNS_RARELY DIRS launcher LINKS hayward_config hayward_log)
 
 file(GLOB commands CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cc")
 add_executable(hayward main.cc ${commands})
 hayward_group_sources(hayward ${commands})
 target_link_libraries(hayward PRIVATE
-  hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect fmt::fmt CLI11::CLI11
-  $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
+  hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect hayward_recovery fmt::fmt CLI11::CLI11
+  hayward_check hayward_launcher $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
 target_compile_options(hayward PRIVATE ${HAYWARD_RUNS_RARELY})
 set_target_properties(hayward PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 

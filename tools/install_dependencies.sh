@@ -8,8 +8,10 @@ build=(g++ ccache cmake ninja-build pkg-config git ca-certificates dpkg-dev file
        liburing-dev libmimalloc-dev libsimdjson-dev libcli11-dev libspdlog-dev libfmt-dev libssl-dev
        libpcre2-dev libunistring-dev libcurl4-openssl-dev libkrb5-dev libmicrohttpd-dev)
 test=(clang-19 clang-format-19 libclang-rt-19-dev lld-19 libgtest-dev libbenchmark-dev python3-pytest python3-pytest-xdist python3-autopep8
-      openjdk-17-jdk-headless maven openssl kcat procps krb5-kdc krb5-admin-server python3-cryptography podman runc
-      iproute2 iptables prometheus chromium)
+      openjdk-17-jdk-headless maven openssl kcat procps strace krb5-kdc krb5-admin-server python3-cryptography podman runc
+      iproute2 iptables prometheus chromium python3-fusepy systemd patch llvm-19 clang-tidy-19 flake8 mypy shellcheck
+      python3-yaml zsh groff-base)
+[ -n "${HAYWARD_OTHER_SYSTEMS:-}" ] && test+=(debootstrap qemu-user)
 
 packages=("${build[@]}")
 [ "${1:-build}" = test ] && packages+=("${test[@]}")

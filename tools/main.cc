@@ -8,9 +8,13 @@
 #include "tools/commands/arguments.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/kafka_names.h"
-#include "tools/end_process.h"
-#include "tools/exit_code.h"
-#include "tools/report_error.h"
+#include "tools/commands/steps.h"
+#include "tools/launcher/archive.h"
+#include "tools/launcher/java_command.h"
+#include "tools/launcher/metrics_port.h"
+#include "tools/server/process/end_process.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/report_error.h"
 
 namespace {
 
@@ -35,8 +39,13 @@ int run_hayward(const std::vector<std::string>& given) {
   Command chosen;
   add_run(app, chosen);
   add_format(app, chosen);
+  add_check(app, chosen);
   add_status(app, chosen);
   add_quorum(app, chosen);
+  add_explain(app, chosen);
+  add_recover(app, chosen);
+  add_backup(app, chosen);
+  add_list_replicas(app, chosen);
   add_load(app, chosen);
   add_inspect(app, chosen);
   add_info(app, chosen);
@@ -57,11 +66,23 @@ int run_hayward(const std::vector<std::string>& given) {
   return chosen();
 }
 
+// As in Kafka, every error has exit code 1.
+int run_as_java(const std::vector<std::string>& words) {
+  auto command = launcher::take_java_command(words);
+  if (!command) return launcher::become_real_java(words);
+  launcher::find_files_for_archive();
+  if (command->is_server) launcher::keep_metrics_port(command->settings);
+  const int code = command->is_server ? run(command->settings, false) : run_hayward(command->arguments);
+  return code == exit_ok ? exit_ok : exit_failed;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
   const std::string called = argc > 0 ? argv[0] : "hayward";
+  if (called == "java" || called.ends_with("/java")) end_process(run_as_java(arguments));
+  launcher::find_files_for_archive();
   const auto exit_code = run_as_kafka_command(called, arguments, run_hayward);
   end_process(exit_code ? *exit_code : run_hayward(arguments));
 }

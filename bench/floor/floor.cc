@@ -11,7 +11,7 @@
 
 #include "bench/floor/responses.h"
 #include "engine/host/ring/uring.h"
-#include "net/frame.h"
+#include "net/wire/frame.h"
 
 namespace hayward::bench {
 namespace {

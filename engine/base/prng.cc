@@ -31,9 +31,9 @@ std::uint64_t Prng::next() {
 std::uint64_t Prng::below(std::uint64_t bound) {
   HAYWARD_ASSERT(bound > 0, "Prng::below needs a positive bound");
   // Values at or above the largest 64-bit multiple of `bound` are rejected, so that all results are equally likely.
-  const std::uint64_t limit = UINT64_MAX - UINT64_MAX % bound;
+  // Only a value near the top can be one of them, so the division is rarely needed.
   std::uint64_t value = next();
-  while (value >= limit) value = next();
+  while (value > UINT64_MAX - bound && value >= UINT64_MAX - UINT64_MAX % bound) value = next();
   return value % bound;
 }
 

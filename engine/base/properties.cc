@@ -22,6 +22,7 @@ class Lines {
       first_ = number_;
       trim_left(natural);
       if (natural.empty() || natural[0] == '#' || natural[0] == '!') continue;
+      if (natural == "\\" && !rest_.empty()) continue;  // the line is still empty, so a comment may follow
       line.assign(natural);
       while (continued(line)) {
         line.pop_back();
@@ -163,6 +164,8 @@ std::size_t value_start(std::string_view line, std::size_t i) {
 }  // namespace
 
 std::expected<Properties, PropertiesError> parse_properties(std::string_view text) {
+  // Some editors begin a file with a byte order mark. Java would make it a part of the first key.
+  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   Properties properties;
   Lines lines(text);
   std::string line;

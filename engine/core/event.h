@@ -14,16 +14,12 @@
 
 #include "engine/base/batch.h"
 #include "engine/base/time.h"
+#include "engine/core/limits.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/bytes.h"
 #include "schemas/runtime/ids.h"
 
 namespace hayward::core {
-
-// The maximum size of a request. It is a little above the maximum size of a batch of records (8 MiB), so that a request
-// can contain the largest record that the log can store. The host keeps only the beginning of a larger request, and the
-// controller refuses it.
-inline constexpr std::int32_t max_request_bytes = 9 * 1024 * 1024;
 
 // Time has passed. The host sends a Tick when the timer of ArmTimer expires, or earlier.
 struct Tick {};
@@ -48,6 +44,7 @@ struct Request {
   std::string_view listener;  // name of the listener
   ClientAddress client_address;
   std::shared_ptr<const Client> client{};  // null: the client has not authenticated and is User:ANONYMOUS
+  bool host_is_busy = false;               // this loop iteration has taken long: queue the request unless it is urgent
 };
 
 // The connection is closed. The controller must not send anything to it.
@@ -102,6 +99,16 @@ struct LeasesExpired {
   std::vector<BrokerIncarnation> brokers;
 };
 
+// There is evidence that the process of this broker has ended (shards/crash_detector.h). The controller ignores the
+// event unless it is active in this epoch.
+struct BrokerCrashed {
+  Epoch controller_epoch;
+  BrokerIncarnation broker;
+  MonoTime closed_at;  // when its last connection was closed
+  ClientAddress address;
+  std::uint16_t refusing_port = 0;  // 0: the only evidence is that the broker has not connected again
+};
+
 // The latest heartbeat of each broker whose lease was renewed since the previous BrokerContacts event. The controller
 // needs this event because the shards answer steady heartbeats themselves. The controller ignores the event unless it
 // is active in this epoch.
@@ -138,6 +145,7 @@ struct PeerReply {
   std::uint64_t token = 0;
   bool failed = false;
   bool refused = false;               // failed because the address refused the connection
+  bool unresolved = false;            // failed because the look-up of the host name gave no address
   std::int16_t highest_version = -1;  // if the peer does not support `api_version`: its highest version
   Bytes body;                         // without the response header
 };
@@ -147,6 +155,6 @@ struct Stop {};
 
 using Event = std::variant<Tick, Request, ConnectionClosed, Flushed, QuorumStatePersisted, SnapshotChunkWritten,
                            SnapshotWritten, SnapshotDamaged, SnapshotPartWritten, LogStartMoved, LeasesExpired,
-                           BrokerContacts, ObserverContacts, PeerReply, Stop>;
+                           BrokerContacts, ObserverContacts, PeerReply, Stop, BrokerCrashed>;
 
 }  // namespace hayward::core

@@ -1,4 +1,4 @@
-// The level of the operator's log, which clients can change as a BROKER_LOGGER config. There is only the logger "root".
+// The level of the operator's log, which clients can change as a BROKER_LOGGER config.
 // Owner: the node. Runs on shard 0.
 #pragma once
 

@@ -28,6 +28,7 @@ struct ReplyWithRecords {
   Offset to;
   std::int32_t max_bytes = 0;
   bool compact_length = true;  // the length is a varint (Fetch version 12 and later), else an int32
+  bool for_voter = false;      // others may have to wait, and may get fewer bytes
 };
 
 // Send a FetchSnapshot response with `length` bytes of a checkpoint file from `position` on. `head` and `tail` are used
@@ -39,6 +40,7 @@ struct ReplyWithSnapshotBytes {
   SnapshotId id;
   std::int64_t position = 0;
   std::int32_t length = 0;
+  bool for_voter = false;
 };
 
 // Close the connection after all earlier responses have been sent. Like Kafka, the controller does this if it cannot

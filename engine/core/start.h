@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/core/limits.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/bytes.h"
 #include "schemas/runtime/ids.h"
@@ -23,8 +24,17 @@ struct AuthorizerConfig {
   bool allow_everyone_if_no_acl_found = false;  // allow.everyone.if.no.acl.found
 };
 
+// Which evidence fences a broker before its lease ends.
+enum class CrashDetection : std::uint8_t {
+  off,
+  refused,       // its connections are closed, and its port refuses new ones
+  disconnected,  // also: its connections are closed, and it does not connect again
+};
+
+inline constexpr std::int32_t default_fetch_timeout_ms = 2000;
+
 // Settings. The comments name their keys in server.properties. The values are the defaults.
-struct NodeConfig {
+struct NodeConfig : WorkLimits {
   NodeId node_id = no_node;                                   // node.id
   std::string cluster_id;                                     // meta.properties
   DirectoryId directory_id{};                                 // meta.properties of the metadata directory
@@ -35,7 +45,8 @@ struct NodeConfig {
   std::vector<Endpoint> bootstrap_servers;                    // controller.quorum.bootstrap.servers
   bool auto_join = false;                                     // controller.quorum.auto.join.enable
   std::int32_t election_timeout_ms = 1000;                    // controller.quorum.election.timeout.ms
-  std::int32_t fetch_timeout_ms = 2000;                       // controller.quorum.fetch.timeout.ms
+  std::int32_t fetch_timeout_ms = default_fetch_timeout_ms;   // controller.quorum.fetch.timeout.ms
+  bool fast_failover = false;                                 // hayward.quorum.fast.failover; true in the server
   std::int32_t fetch_max_bytes = 1 << 20;                     // controller.quorum.fetch.max.bytes
   std::int32_t fetch_snapshot_max_bytes = 1 << 20;            // controller.quorum.fetch.snapshot.max.bytes
   std::int32_t broker_session_timeout_ms = 9000;              // broker.session.timeout.ms
@@ -53,6 +64,8 @@ struct NodeConfig {
   std::int64_t leader_imbalance_check_interval_s = 300;       // leader.imbalance.check.interval.seconds
   std::int64_t unclean_election_interval_ms = 300000;         // unclean.leader.election.interval.ms
   bool unstable_feature_versions = false;                     // unstable.feature.versions.enable
+  CrashDetection crash_detection = CrashDetection::refused;   // hayward.broker.crash.detection
+  bool spread_leaders = false;                                // hayward.leader.election.spread
   AuthorizerConfig authorizer;                                // authorizer.class.name and the authorizer's own keys
   std::optional<std::string> delegation_token_secret_key;     // delegation.token.secret.key; absent: no tokens
   std::int64_t delegation_token_max_lifetime_ms = 604800000;  // delegation.token.max.lifetime.ms
@@ -62,9 +75,6 @@ struct NodeConfig {
       static_configs;  // all keys of server.properties, for defaults of topic configs and for DescribeConfigs
   std::vector<Buffer> bootstrap_records;  // encoded records of bootstrap.checkpoint; default: only a metadata.version
   std::string bootstrap_source;           // where the bootstrap records come from, for the operator's log
-  std::size_t partitions_per_slice =
-      500;  // one event changes at most this many partitions (control/brokers/pending_broker_changes.h)
-  std::size_t snapshot_slice_entries = 4096;  // one event encodes at most this many entries (SnapshotWriter::next)
   std::uint64_t random_seed = 0;
 };
 

@@ -8,8 +8,8 @@
 #include <memory>
 #include <string>
 
-#include "net/background.h"
 #include "net/sasl/mechanism.h"
+#include "net/system/background.h"
 
 namespace hayward::net::sasl {
 

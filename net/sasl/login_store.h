@@ -29,9 +29,22 @@ class LoginStore {
     known_.swap(next);
   }
 
+  // Declares that this node has caught up. Until then, the content may be older than the cluster's, or may come only
+  // from this node's format command.
+  void confirm() {
+    const std::lock_guard lock(mutex_);
+    confirmed_ = known_;
+  }
+  // The content at the time of confirm(); null before it.
+  std::shared_ptr<const KnownLogins> confirmed() const {
+    const std::lock_guard lock(mutex_);
+    return confirmed_;
+  }
+
  private:
   mutable std::mutex mutex_;  // held for a few instructions only
   std::shared_ptr<const KnownLogins> known_ = std::make_shared<const KnownLogins>();
+  std::shared_ptr<const KnownLogins> confirmed_;
 };
 
 }  // namespace hayward::net::sasl

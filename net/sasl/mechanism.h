@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,11 @@
 #include "schemas/runtime/bytes.h"
 
 namespace hayward::net::sasl {
+
+// A node accepts logins before it has caught up with the cluster. A Recheck tells what it has learned since about the
+// credential of such a login. Any thread may call it.
+enum class Standing : std::uint8_t { unconfirmed, confirmed, withdrawn };
+using Recheck = std::function<Standing()>;
 
 // The result of handling one token of the other side.
 struct Step {
@@ -28,6 +34,7 @@ struct Step {
   // its first request.
   std::string client_error{};
   std::optional<std::int64_t> expires_ms{};  // when the credential of the client expires, in ms since 1970
+  Recheck recheck{};                         // empty if the credential needs no confirmation
 
   // Set only if the login has failed:
   std::string error{};   // sent to the client; if empty, the client gets Kafka's general text, which names no cause

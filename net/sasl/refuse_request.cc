@@ -47,18 +47,17 @@ std::optional<Buffer> refuse_one_of(const Refused& refused) {
 
 std::optional<Buffer> refuse_request(std::int16_t api_key, std::int16_t api_version, std::int32_t correlation_id,
                                      Bytes body, ErrorCode error, std::string_view text) {
-  return refuse_one_of<AddRaftVoterRequest, AllocateProducerIdsRequest, AlterClientQuotasRequest, AlterConfigsRequest,
-                       AlterPartitionRequest, AlterPartitionReassignmentsRequest, AlterUserScramCredentialsRequest,
-                       ApiVersionsRequest, AssignReplicasToDirsRequest, BeginQuorumEpochRequest, BrokerHeartbeatRequest,
-                       BrokerRegistrationRequest, ControllerRegistrationRequest, CreateAclsRequest,
-                       CreateDelegationTokenRequest, CreatePartitionsRequest, CreateTopicsRequest, DeleteAclsRequest,
-                       DeleteTopicsRequest, DescribeAclsRequest, DescribeClusterRequest, DescribeConfigsRequest,
-                       DescribeQuorumRequest, ElectLeadersRequest, EndQuorumEpochRequest, EnvelopeRequest,
-                       ExpireDelegationTokenRequest, HaywardStatusRequest, IncrementalAlterConfigsRequest,
-                       ListPartitionReassignmentsRequest, RemoveRaftVoterRequest, RenewDelegationTokenRequest,
-                       SaslAuthenticateRequest, SaslHandshakeRequest, UnregisterBrokerRequest,
-                       UnregisterControllerRequest, UpdateFeaturesRequest, UpdateRaftVoterRequest, VoteRequest>(
-      {api_key, api_version, correlation_id, body, error, text});
+  return refuse_one_of<
+      AddRaftVoterRequest, AllocateProducerIdsRequest, AlterClientQuotasRequest, AlterConfigsRequest,
+      AlterPartitionRequest, AlterPartitionReassignmentsRequest, AlterUserScramCredentialsRequest, ApiVersionsRequest,
+      AssignReplicasToDirsRequest, BeginQuorumEpochRequest, BrokerHeartbeatRequest, BrokerRegistrationRequest,
+      ControllerRegistrationRequest, CreateAclsRequest, CreateDelegationTokenRequest, CreatePartitionsRequest,
+      CreateTopicsRequest, DeleteAclsRequest, DeleteTopicsRequest, DescribeAclsRequest, DescribeClusterRequest,
+      DescribeConfigsRequest, DescribeQuorumRequest, ElectLeadersRequest, EndQuorumEpochRequest, EnvelopeRequest,
+      ExpireDelegationTokenRequest, HaywardStatusRequest, HaywardTransferRequest, IncrementalAlterConfigsRequest,
+      ListPartitionReassignmentsRequest, RemoveRaftVoterRequest, RenewDelegationTokenRequest, SaslAuthenticateRequest,
+      SaslHandshakeRequest, UnregisterBrokerRequest, UnregisterControllerRequest, UpdateFeaturesRequest,
+      UpdateRaftVoterRequest, VoteRequest>({api_key, api_version, correlation_id, body, error, text});
 }
 
 }  // namespace hayward::net::sasl

@@ -24,7 +24,7 @@ class ScramServer final : public ServerMechanism {
 
   // The credential of a delegation token; nullopt if no client can log in with this token.
   std::optional<core::ScramCredential> token_credential(const std::string& token_id) const;
-  std::shared_ptr<const KnownLogins> known() const { return store_->get(); }
+  const std::shared_ptr<const LoginStore>& store() const { return store_; }
   Hash hash() const { return hash_; }
 
  private:

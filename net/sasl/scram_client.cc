@@ -5,11 +5,10 @@
 #include "engine/base/text.h"
 #include "net/sasl/scram.h"
 #include "net/sasl/scram_messages.h"
+#include "net/wire/limits.h"
 
 namespace hayward::net::sasl {
 namespace {
-
-constexpr std::int32_t max_scram_iterations = 100'000;  // limits the CPU time that a server can cost this node
 
 class ScramClientExchange final : public Exchange {
  public:

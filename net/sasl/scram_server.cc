@@ -5,15 +5,31 @@
 #include "engine/base/text.h"
 #include "net/sasl/scram.h"
 #include "net/sasl/scram_messages.h"
+#include "net/wire/limits.h"
 
 namespace hayward::net::sasl {
 namespace {
 
 constexpr std::size_t nonce_bytes = 18;
-constexpr std::size_t max_kept_tokens = 10000;
 
 // Refuses the login. `reason` is only for our own log. Like Kafka, the server sends the same text for every reason.
 Step refuse_scram(std::string reason) { return fail("", std::move(reason)); }
+
+// `stored_key` is that of the user's credential; nullopt if `name` is the id of a delegation token.
+Recheck make_recheck(std::shared_ptr<const LoginStore> store, core::ScramKey user, std::string name,
+                     std::optional<Buffer> stored_key) {
+  return
+      [store = std::move(store), user = std::move(user), name = std::move(name), stored_key = std::move(stored_key)] {
+        const auto newest = store->get();
+        const auto confirmed = store->confirmed();
+        const KnownLogins& known = confirmed != nullptr ? *confirmed : *newest;
+        const auto found = known.users.find(user);
+        const bool is_known = stored_key ? found != known.users.end() && found->second.stored_key == *stored_key
+                                         : known.tokens.contains(name);
+        if (!is_known) return Standing::withdrawn;
+        return confirmed != nullptr ? Standing::confirmed : Standing::unconfirmed;
+      };
+}
 
 class ScramServerExchange final : public Exchange {
  public:
@@ -27,7 +43,8 @@ class ScramServerExchange final : public Exchange {
   Step handle_first(std::string_view message) {
     const auto first = parse_client_first(message);
     if (!first) return refuse_scram("malformed first message");
-    const auto known = server_.known();
+    const bool is_confirmed = server_.store()->confirmed() != nullptr;  // read first, so that `known` is not older
+    const auto known = server_.store()->get();
     std::optional<core::ScramCredential> credential;
     client_ = {.name = first->user, .token_authenticated = first->is_token};
     if (first->is_token) {
@@ -47,6 +64,10 @@ class ScramServerExchange final : public Exchange {
     }
     if (credential->iterations < min_scram_iterations) return refuse_scram("the credential has too few iterations");
     credential_ = std::move(*credential);
+    if (!is_confirmed) {
+      recheck_ = make_recheck(server_.store(), {first->user, scram_number(server_.hash())}, first->user,
+                              first->is_token ? std::nullopt : std::optional(credential_.stored_key));
+    }
     nonce_ = std::string(first->nonce) + to_base64(random_bytes(nonce_bytes));
     const std::string answer =
         "r=" + nonce_ + ",s=" + to_base64(credential_.salt) + ",i=" + std::to_string(credential_.iterations);
@@ -69,7 +90,8 @@ class ScramServerExchange final : public Exchange {
     return {.state = Step::State::complete,
             .token = to_buffer("v=" + to_base64(hmac_of(hash, credential_.server_key, as_bytes(signed_text)))),
             .client = std::move(client_),
-            .expires_ms = expires_ms_};
+            .expires_ms = expires_ms_,
+            .recheck = std::move(recheck_)};
   }
 
   const ScramServer& server_;
@@ -79,6 +101,7 @@ class ScramServerExchange final : public Exchange {
   core::ScramCredential credential_;
   core::Client client_;
   std::optional<std::int64_t> expires_ms_;
+  Recheck recheck_;
 };
 
 }  // namespace

@@ -6,8 +6,8 @@
 #include "engine/core/encode_response.h"
 #include "engine/core/node/requests/api_versions.h"
 #include "engine/core/node/requests/served_apis.h"
-#include "net/frame.h"
 #include "net/sasl/refuse_request.h"
+#include "net/wire/frame.h"
 #include "schemas/messages/api_keys.h"
 #include "schemas/messages/api_versions_request.h"
 #include "schemas/messages/sasl_authenticate_request.h"
@@ -176,6 +176,9 @@ Step ServerLogin::step(Bytes token, std::int64_t now_ms) {
     return fail("Cannot change principals during re-authentication from User." + present_->client.name + ": User." +
                 next.client.name);
   }
+  // Kafka counts the lifetime of a session in nanoseconds, and refuses the login if this overflows.
+  if (offer_->max_session_ms <= 0 && next.expires_ms.value_or(0) > now_ms + INT64_MAX / 1'000'000)
+    return fail("", "the credential is valid for more than 292 years");
   complete(next, now_ms);
   return next;
 }
@@ -184,7 +187,8 @@ void ServerLogin::complete(Step& step, std::int64_t now_ms) {
   state_ = State::complete;
   session_ = {.client = std::move(step.client),
               .mechanism = std::string(offer_->mechanism->name()),
-              .client_error = std::move(step.client_error)};
+              .client_error = std::move(step.client_error),
+              .recheck = std::move(step.recheck)};
   if (offer_->max_session_ms > 0) session_.lifetime_ms = offer_->max_session_ms;
   if (!step.expires_ms) return;
   const std::int64_t left_ms = std::max<std::int64_t>(*step.expires_ms - now_ms, 0);

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "net/request_header.h"
 #include "net/sasl/mechanism.h"
+#include "net/wire/request_header.h"
 
 namespace hayward::net::sasl {
 
@@ -34,6 +34,7 @@ struct Session {
   std::string client_error{};  // see Step
   // How long the session may last, counted from the login. nullopt: as long as the connection is open.
   std::optional<std::int64_t> lifetime_ms{};
+  Recheck recheck{};  // see Step
 };
 
 class ServerLogin {

@@ -1,5 +1,5 @@
 // TlsContext: the TLS settings for all connections of one listener, or for all our connections to other controllers. It
-// accepts every certificate that Java accepts; the differences from OpenSSL's defaults are commented in context.cc.
+// accepts every certificate that Java accepts; the differences from OpenSSL's defaults are commented in trust.cc.
 // Owner: shared by the connections that use it; never changes. Runs on any shard.
 #pragma once
 
@@ -17,11 +17,17 @@ enum class ClientCertificate { none, requested, required };
 
 struct ContextOptions {
   Role role = Role::server;
-  std::vector<std::string> protocols = {"TLSv1.2", "TLSv1.3"};
+  std::vector<std::string> protocols = {"TLSv1.2", "TLSv1.3"};  // empty: both
   std::vector<std::string>
       cipher_suites{};  // standard names, for example TLS_AES_128_GCM_SHA256; empty: all usable ones
   ClientCertificate client_certificate = ClientCertificate::none;  // of a server
   bool verify_host_name = true;                                    // of a client
+  bool choose_key_by_server_name = false;                          // of a server
+  std::string disabled_algorithms{};                               // see AlgorithmRules
+  std::string disabled_in_certificates{};
+  std::vector<std::string> groups{};  // standard names, for example secp384r1; empty: the usual ones
+  int dh_bits = 2048;                 // the least size of a server's key for the DHE suites
+  int max_chain_length = 10;          // how many certificates the peer may send
 };
 
 class TlsContext {
@@ -32,10 +38,16 @@ class TlsContext {
 
   const ContextOptions& options() const { return options_; }
   SSL_CTX* handle() const { return context_.get(); }
+  const std::vector<KeyEntry>& keys() const;
+  const std::vector<RevocationListPtr>& revocation_lists() const { return revocation_lists_; }
 
  private:
+  struct Rules;
+
   TlsContext(ContextPtr context, ContextOptions options) : context_(std::move(context)), options_(std::move(options)) {}
 
+  std::shared_ptr<const Rules> rules_;  // OpenSSL passes them to our functions during each handshake
+  std::vector<RevocationListPtr> revocation_lists_;
   ContextPtr context_;
   ContextOptions options_;
 };

@@ -38,9 +38,9 @@ const BIO_METHOD* method() {
   static const BIO_METHOD* const made = [] {
     BIO_METHOD* result = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "bytes of a connection");
     HAYWARD_ASSERT(result != nullptr, "OpenSSL has memory");
-    BIO_meth_set_read(result, read);
-    BIO_meth_set_write(result, write);
-    BIO_meth_set_ctrl(result, control);
+    const bool complete = BIO_meth_set_read(result, read) == 1 && BIO_meth_set_write(result, write) == 1 &&
+                          BIO_meth_set_ctrl(result, control) == 1;
+    HAYWARD_ASSERT(complete, "OpenSSL accepts the functions of a BIO");
     return result;
   }();
   return made;

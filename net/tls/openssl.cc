@@ -4,6 +4,17 @@
 
 namespace hayward::net::tls {
 
+std::vector<CertificatePtr> share(const std::vector<CertificatePtr>& certificates) {
+  std::vector<CertificatePtr> shared;
+  shared.reserve(certificates.size());
+  for (const CertificatePtr& certificate : certificates) shared.push_back(share(certificate.get()));
+  return shared;
+}
+
+std::unexpected<std::string> refused_option(const std::string& option) {
+  return std::unexpected("OpenSSL does not accept " + option + ": " + take_error());
+}
+
 void forget_errors() {
   if (ERR_peek_error() != 0) ERR_clear_error();
 }

@@ -1,38 +1,29 @@
 #include "net/tls/stream.h"
 
-#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #include <array>
 #include <utility>
 
+#include "net/tls/certificate_checks.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::net::tls {
 namespace {
 
-bool is_address(const std::string& host) {
-  std::array<unsigned char, 16> bytes;
-  return inet_pton(AF_INET, host.c_str(), bytes.data()) == 1 || inet_pton(AF_INET6, host.c_str(), bytes.data()) == 1;
-}
-
 // Like Java, removes a dot at the end of the host name. Sends the name to the server (SNI) only if it still contains a
 // dot.
-void expect_host(SSL* ssl, std::string host, bool verify) {
+bool expect_host(SSL* ssl, std::string& host) {
   while (host.ends_with('.')) host.pop_back();
-  if (is_address(host)) {
-    if (verify) X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str());
-    return;
-  }
-  if (host.contains('.')) SSL_set_tlsext_host_name(ssl, host.c_str());
-  if (verify) SSL_set1_host(ssl, host.c_str());
+  if (SSL_set_app_data(ssl, &host) != 1) return false;  // see TrustRules
+  return is_address(host) || !host.contains('.') || SSL_set_tlsext_host_name(ssl, host.c_str()) == 1;
 }
 
 }  // namespace
 
 TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, const std::string& host)
-    : context_(std::move(context)), ssl_(SSL_new(context_->handle())) {
+    : context_(std::move(context)), host_(host), ssl_(SSL_new(context_->handle())) {
   HAYWARD_ASSERT(ssl_ != nullptr, "OpenSSL has memory");
   BIO* bio = bytes_.make_bio();
   SSL_set_bio(ssl_.get(), bio, bio);
@@ -40,11 +31,12 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, const std::strin
     SSL_set_accept_state(ssl_.get());
   } else {
     SSL_set_connect_state(ssl_.get());
-    expect_host(ssl_.get(), host, context_->options().verify_host_name);
+    forget_errors();
+    if (!expect_host(ssl_.get(), host_)) fail();
   }
 }
 
-TlsStream::State TlsStream::begin() { return do_handshake(); }
+TlsStream::State TlsStream::begin() { return state_ == State::failed ? state_ : do_handshake(); }
 
 TlsStream::State TlsStream::do_handshake() {
   forget_errors();

@@ -56,6 +56,7 @@ class TlsStream {
   State fail();
 
   std::shared_ptr<const TlsContext> context_;
+  std::string host_;
   EncryptedBytes bytes_;
   SslPtr ssl_;
   State state_ = State::handshake;

@@ -25,6 +25,35 @@ std::optional<Bytes> read_part(Reader& r) {
   return r.read_raw(static_cast<std::size_t>(length));
 }
 
+// Reads a varint of at most three bytes, which must exist. Returns -1 if it is longer or negative.
+inline std::int32_t read_short_varint(const std::byte*& at) {
+  std::int32_t value = 0;
+  for (int shift = 0; shift < 21; shift += 7) {
+    const auto byte = static_cast<std::int32_t>(*at++);
+    value |= (byte & 0x7f) << shift;
+    if (byte < 0x80) return (value & 1) != 0 ? -1 : value >> 1;
+  }
+  return -1;
+}
+
+// A shortcut for nearly all records: those that are valid, have no key, and are smaller than 1 MiB. Returns the value,
+// after which the record has one more byte. Returns no bytes for all other records.
+Bytes value_of_usual_record(Bytes bytes, std::int32_t index) {
+  constexpr std::size_t longest_start = 12;  // three varints and three single bytes
+  if (bytes.size() < longest_start) return {};
+  const std::byte* at = bytes.data();
+  const std::int32_t length = read_short_varint(at);
+  if (length <= 0 || length > bytes.data() + bytes.size() - at) return {};
+  const std::byte* const headers = at + length - 1;
+  ++at;                                  // attributes, unused
+  if (*at++ != std::byte{0}) return {};  // timestamp delta
+  if (read_short_varint(at) != index) return {};
+  if (*at++ != std::byte{1}) return {};  // the length -1 of a null key
+  const std::int32_t size = read_short_varint(at);
+  if (size <= 0 || size != headers - at || *headers != std::byte{0}) return {};
+  return {at, headers};
+}
+
 }  // namespace
 
 std::expected<BatchHeader, BatchError> parse_batch_header(Bytes bytes) {
@@ -70,6 +99,11 @@ std::optional<BatchRecord> RecordIterator::next() {
   if (index_ == count_) {
     if (reader_.remaining() != 0) error_ = BatchError::record_trailing;
     return std::nullopt;
+  }
+  const Bytes rest = reader_.rest();
+  if (const Bytes value = value_of_usual_record(rest, index_); !value.empty()) {
+    reader_ = Reader(Bytes(value.data() + value.size() + 1, rest.data() + rest.size()));
+    return BatchRecord{Offset{base_offset_.value + index_++}, std::nullopt, value};
   }
   const std::int32_t length = reader_.read_varint();
   if (!reader_.ok() || length <= 0) return stop(BatchError::record_truncated);

@@ -38,7 +38,7 @@ void Arena::reset() {
 void* Arena::allocate_bytes(std::size_t size, std::size_t alignment) {
   const auto aligned = [&](std::byte* at) {
     const auto address = reinterpret_cast<std::uintptr_t>(at);
-    return at + ((alignment - address % alignment) % alignment);
+    return at + ((0 - address) & (alignment - 1));  // an alignment is a power of two
   };
   std::byte* start = next_ ? aligned(next_) : nullptr;
   if (!start || start > end_ || static_cast<std::size_t>(end_ - start) < size) {

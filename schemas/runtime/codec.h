@@ -34,8 +34,11 @@ void read_array(Reader& r, ArrayForm form, Arena& arena, Array<T>& out, ReadItem
     return;
   }
   if (!arena.may_decode(static_cast<std::size_t>(count) * sizeof(T))) return r.fail();
-  out.reserve(arena, static_cast<std::size_t>(count));
-  for (std::int32_t i = 0; i < count && r.ok(); ++i) read_item(out.push_back(arena));
+  if (count == 0) return;
+  T* const items = arena.allocate<T>(static_cast<std::size_t>(count));
+  std::size_t size = 0;
+  while (size < static_cast<std::size_t>(count) && r.ok()) read_item(*std::construct_at(items + size++));
+  out = Array<T>(items, size);
 }
 
 // Without this limit, a request with millions of tagged fields could block the thread that decodes it. Kafka's messages

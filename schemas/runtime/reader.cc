@@ -3,13 +3,8 @@
 #include "schemas/runtime/utf8.h"
 
 namespace hayward {
-namespace {
 
-constexpr std::int64_t max_elements = 1'000'000;  // the longest array that Kafka reads
-
-}  // namespace
-
-std::uint32_t Reader::read_uvarint() {
+std::uint32_t Reader::read_long_uvarint() {
   std::uint32_t value = 0;
   for (int shift = 0; shift <= 28; shift += 7) {
     const auto byte = fixed<std::uint8_t>();
@@ -18,11 +13,6 @@ std::uint32_t Reader::read_uvarint() {
   }
   fail();
   return 0;
-}
-
-std::int32_t Reader::read_varint() {
-  const std::uint32_t v = read_uvarint();
-  return static_cast<std::int32_t>(v >> 1) ^ -static_cast<std::int32_t>(v & 1);
 }
 
 std::int64_t Reader::read_varlong() {
@@ -34,16 +24,6 @@ std::int64_t Reader::read_varlong() {
   }
   fail();
   return 0;
-}
-
-Bytes Reader::read_raw(std::size_t length) {
-  if (remaining() < length) {
-    fail();
-    return {};
-  }
-  const Bytes bytes{at_, length};
-  at_ += length;
-  return bytes;
 }
 
 std::optional<std::string_view> Reader::read_undecoded_string(bool compact) {
@@ -83,17 +63,6 @@ Bytes Reader::read_bytes(bool compact) {
   const auto bytes = read_nullable_bytes(compact);
   if (!bytes) fail();
   return bytes.value_or(Bytes{});
-}
-
-std::int32_t Reader::read_count(bool compact, std::size_t min_element_size) {
-  const std::int64_t count = compact ? std::int64_t{read_uvarint()} - 1 : std::int64_t{read_i32()};
-  if (!ok_) return 0;
-  if (count < -1 || count > max_elements ||
-      (count > 0 && static_cast<std::uint64_t>(count) > remaining() / (min_element_size ? min_element_size : 1))) {
-    fail();
-    return 0;
-  }
-  return static_cast<std::int32_t>(count);
 }
 
 }  // namespace hayward

@@ -62,6 +62,9 @@ class Reader {
   std::int32_t read_count(bool compact, std::size_t min_element_size);
 
  private:
+  static constexpr std::int64_t max_elements = 1'000'000;  // the longest array that Kafka reads
+
+  std::uint32_t read_long_uvarint();
   template <class T>
   T fixed() {
     if (remaining() < sizeof(T)) [[unlikely]] {
@@ -79,5 +82,38 @@ class Reader {
   const std::byte* end_;
   bool ok_ = true;
 };
+
+// Every record needs the following functions many times, so they are inline.
+
+inline std::uint32_t Reader::read_uvarint() {
+  if (at_ != end_ && std::to_integer<std::uint32_t>(*at_) < 0x80) return std::to_integer<std::uint32_t>(*at_++);
+  return read_long_uvarint();
+}
+
+inline std::int32_t Reader::read_varint() {
+  const std::uint32_t v = read_uvarint();
+  return static_cast<std::int32_t>(v >> 1) ^ -static_cast<std::int32_t>(v & 1);
+}
+
+inline Bytes Reader::read_raw(std::size_t length) {
+  if (remaining() < length) {
+    fail();
+    return {};
+  }
+  const Bytes bytes{at_, length};
+  at_ += length;
+  return bytes;
+}
+
+inline std::int32_t Reader::read_count(bool compact, std::size_t min_element_size) {
+  const std::int64_t count = compact ? std::int64_t{read_uvarint()} - 1 : std::int64_t{read_i32()};
+  if (!ok_) return 0;
+  if (count < -1 || count > max_elements ||
+      (count > 0 && static_cast<std::uint64_t>(count) * (min_element_size ? min_element_size : 1) > remaining())) {
+    fail();
+    return 0;
+  }
+  return static_cast<std::int32_t>(count);
+}
 
 }  // namespace hayward

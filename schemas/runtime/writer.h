@@ -103,8 +103,9 @@ class Writer : public BasicWriter<Writer> {
 
   void put(const void* from, std::size_t size) {
     HAYWARD_ASSERT(static_cast<std::size_t>(end_ - at_) >= size, "the writer has not enough room");
-    std::memcpy(at_, from, size);
-    at_ += size;
+    std::byte* const to = at_;  // so the compiler need not read at_ again after the copy
+    std::memcpy(to, from, size);
+    at_ = to + size;
   }
   std::size_t written() const { return static_cast<std::size_t>(at_ - start_); }
   std::size_t room() const { return static_cast<std::size_t>(end_ - at_); }

@@ -19,6 +19,8 @@ target_compile_options(hayward_codecs PRIVATE -O0)
 if(HAYWARD_SANITIZE)
   return()  # only the tests with Kafka run the programs below
 endif()
+add_subdirectory(security)
+
 add_executable(codec_check codec_check.cc)
 target_link_libraries(codec_check PRIVATE hayward_codecs)
 
@@ -31,3 +33,7 @@ target_link_libraries(text_check PRIVATE hayward_runtime)
 # Compares how Hayward and Kafka's own classes read security settings. test_settings.py runs this program.
 add_executable(settings_check settings_check.cc)
 target_link_libraries(settings_check PRIVATE hayward_config)
+
+# Says how Hayward reads whole settings files. test_server_files.py compares this with Kafka.
+add_executable(server_file_check server_file_check.cc)
+target_link_libraries(server_file_check PRIVATE hayward_config)

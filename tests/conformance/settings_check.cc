@@ -4,11 +4,11 @@
 #include <cstdio>
 #include <string>
 
-#include "tools/config/kafka_keys.h"
-#include "tools/config/providers/resolve_variables.h"
-#include "tools/config/security/jaas.h"
-#include "tools/config/security/principal_mapping.h"
-#include "tools/config/text.h"
+#include "tools/server/config/kafka_keys.h"
+#include "tools/server/config/providers/resolve_variables.h"
+#include "tools/server/config/security/jaas.h"
+#include "tools/server/config/security/principal_mapping.h"
+#include "tools/server/config/text.h"
 
 namespace {
 

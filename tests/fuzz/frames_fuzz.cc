@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "net/frame.h"
-#include "net/input.h"
-#include "net/request_header.h"
+#include "net/inbound/input.h"
+#include "net/wire/frame.h"
+#include "net/wire/request_header.h"
 #include "schemas/runtime/assert.h"
 
 namespace {

@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 
-#include "tools/key_store/jks.h"
-#include "tools/key_store/pem.h"
-#include "tools/key_store/pkcs12.h"
+#include "tools/server/security/key_store/jks.h"
+#include "tools/server/security/key_store/pem.h"
+#include "tools/server/security/key_store/pkcs12.h"
 
 namespace {
 

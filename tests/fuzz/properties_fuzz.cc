@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "tools/config/server_config.h"
+#include "tools/server/config/server_config.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const auto properties = hayward::parse_properties({reinterpret_cast<const char*>(data), size});

@@ -6,11 +6,11 @@
 #include <string>
 #include <string_view>
 
-#include "tools/config/providers/resolve_variables.h"
-#include "tools/config/security/jaas.h"
-#include "tools/config/security/kerberos_names.h"
-#include "tools/config/security/principal_mapping.h"
-#include "tools/config/text.h"
+#include "tools/server/config/providers/resolve_variables.h"
+#include "tools/server/config/security/jaas.h"
+#include "tools/server/config/security/kerberos_names.h"
+#include "tools/server/config/security/principal_mapping.h"
+#include "tools/server/config/text.h"
 
 namespace {
 

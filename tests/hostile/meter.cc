@@ -28,6 +28,7 @@ constinit std::size_t held = 0;         // bytes in blocks that were allocated i
 constinit std::size_t held_before = 0;  // value of `held` at the last reset
 constinit std::size_t peak = 0;         // highest value of `held`
 constinit std::size_t most = SIZE_MAX;
+constinit std::size_t allocations = 0;
 constinit double begun_ms = 0;
 
 }  // namespace
@@ -40,6 +41,7 @@ double thread_cpu_ms() {
 
 void reset_meter() {
   longest_ms = 0;
+  allocations = 0;
   held_before = peak = held;
 }
 
@@ -53,7 +55,7 @@ void end_measuring() {
   measuring = false;
 }
 
-Cost cost() { return {longest_ms, peak - held_before, held - std::min(held, held_before)}; }
+Cost cost() { return {longest_ms, peak - held_before, held - std::min(held, held_before), allocations}; }
 
 void limit_memory(std::size_t bytes) { most = bytes; }
 
@@ -72,6 +74,7 @@ void* allocate(std::size_t size) {
   if (head == nullptr) ::_exit(too_much_memory);
   *head = {size, measuring};
   if (measuring) {
+    ++allocations;
     held += size;
     peak = std::max(peak, held);
     if (held > most) ::_exit(too_much_memory);

@@ -12,6 +12,7 @@ struct Cost {
   double longest_ms = 0;       // CPU time of the longest measured section
   std::size_t peak_bytes = 0;  // since the reset, the most memory that measured sections held at one time
   std::size_t kept_bytes = 0;  // memory from measured sections that is not freed yet
+  std::size_t allocations = 0;
 };
 
 // True in a build with sanitizers, which is several times slower and does not count memory.

@@ -7,8 +7,8 @@
 #include "engine/core/image/image.h"
 #include "engine/core/image/invariants.h"
 #include "engine/core/snapshots/snapshot_writer.h"
-#include "log/batch_check.h"
-#include "net/input.h"
+#include "log/io/batch_check.h"
+#include "net/inbound/input.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/messages/api_keys.h"
 #include "schemas/messages/create_delegation_token_response.h"
@@ -113,6 +113,8 @@ void Subject::set_placeholders() {
 
 void Subject::ask(const Message& message) {
   before_ = machine_.node().view();
+  hash_before_ = machine_.node().image().hash();
+  machine_.node().take_events(mono_never, SIZE_MAX);
   batches_before_ = machine_.disk.batches.size();
   key_ = message.key;
   version_ = message.version;
@@ -178,7 +180,25 @@ std::optional<std::string> Subject::fault() {
   if (!after.active || after.epoch != before_.epoch) return "the node is not the leader any more";
   if (const std::string what = outcome(); what != "closed" && !what.starts_with("error")) return what;
   if (auto broken = check(machine_.node().image())) return "invariant " + *broken;
+  if (auto missing = fault_of_events()) return missing;
   return fault_of_log();
+}
+
+// A request that changes the metadata has an event that names its caller, except for the routine requests of brokers.
+std::optional<std::string> Subject::fault_of_events() {
+  constexpr std::string_view routine[] = {"BrokerHeartbeat", "AlterPartition", "AllocateProducerIds",
+                                          "AssignReplicasToDirs"};
+  const std::string api(messages::find_api(key_)->name);
+  bool has_event = false;
+  for (const core::LogLine& line : machine_.node().take_events(mono_never, SIZE_MAX)) {
+    if (line.text.size() > 4096) return "an event is too long: " + line.text;
+    const bool names_caller =
+        line.text.contains("; " + api + " by \"") && line.text.contains("10.0.0.1, forwarded") == forwarded_;
+    has_event = has_event || names_caller || line.text.contains(" more ");  // an earlier request can use up the lines
+  }
+  if (has_event || std::ranges::count(routine, api) > 0 || machine_.node().image().hash() == hash_before_)
+    return std::nullopt;
+  return "the metadata has changed, but no event names the caller";
 }
 
 std::optional<std::string> Subject::fault_of_log() {

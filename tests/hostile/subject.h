@@ -34,6 +34,7 @@ class Subject {
   void send(std::int16_t key, std::int16_t version, Bytes body);
   std::string read_answer(std::int16_t key, std::int16_t version, Bytes bytes) const;
   std::optional<std::string> fault_of_log();
+  std::optional<std::string> fault_of_events();
 
   const Catalogue& catalogue_;
   core::Machine machine_;
@@ -43,6 +44,7 @@ class Subject {
   std::int16_t version_ = 0;
   bool forwarded_ = false;
   core::NodeView before_;
+  std::uint64_t hash_before_ = 0;
   std::size_t batches_before_ = 0;
   double reload_ms_ = 0;
   std::size_t written_bytes_ = 0;

@@ -54,6 +54,8 @@ Machine::Machine(const MachineOptions& options) {
   config.incarnation_id = IncarnationId{Uuid{0x1c, 1}};
   config.advertised = {{"CONTROLLER", "host-1", 9093, 0}};
   config.bootstrap_source = "bootstrap.checkpoint";
+  if (options.snapshot_bytes != config.snapshot_bytes)
+    config.static_configs["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(options.snapshot_bytes);
   config.snapshot_bytes = options.snapshot_bytes;
   config.snapshot_interval_ms = options.snapshot_interval_ms;
   config.bootstrap_records = {feature("metadata.version", options.metadata_version)};
@@ -84,12 +86,6 @@ std::expected<void, std::string> Machine::boot() {
   stopped_ = false;
   failure_.clear();
   node_ = std::make_unique<Node>(config, disk.state());
-  // A real host answers heartbeats whenever the node calls poll_heartbeats. So a heartbeat waits at most from one call
-  // to the next, and tests measure this time.
-  node_->set_poll_heartbeats([this] {
-    if (after_step) after_step();
-    if (before_step) before_step();
-  });
   Offset from = disk.start;
   if (!disk.snapshots.empty()) {
     for (const Buffer& batch : disk.snapshots.back().batches) {
@@ -156,6 +152,8 @@ void Machine::finish_all_writes() {
       flush();
     } else if (!to_write_.empty()) {
       write_snapshot();
+    } else if (node_->view().image_has_work) {
+      step(Tick{});
     } else {
       break;
     }

@@ -77,7 +77,7 @@ class Machine {
   void flush();                           // writes all appended batches to stable storage
   void persist();                         // writes quorum-state to stable storage
   void advance_time_ms(std::int64_t ms);  // sends a Tick whenever the timer expires
-  void finish_all_writes();               // persists and flushes until there is nothing left to write
+  void finish_all_writes();               // replays, persists and flushes until there is nothing left to write
 
   // Sends a request on connection `slot`.
   template <class Message>

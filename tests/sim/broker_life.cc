@@ -59,6 +59,7 @@ core::NodeConfig BrokerLife::node_config() const {
   config.snapshot_bytes = options_.seed % 3 == 0 ? 4000 : 20971520;
   config.random_seed = options_.seed;
   config.partitions_per_slice = options_.partitions_per_slice;
+  config.brokers_per_slice = std::min(config.brokers_per_slice, options_.partitions_per_slice);
   records::FeatureLevelRecord level;
   const auto finalize = [&](std::string_view name, std::int16_t to) {
     level.name = name;

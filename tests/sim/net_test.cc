@@ -9,7 +9,7 @@
 #include <string>
 
 #include "engine/host/ring/deadline_timer.h"
-#include "net/server.h"
+#include "net/inbound/server.h"
 #include "schemas/runtime/writer.h"
 #include "tests/sim/ring/run_ports.h"
 

@@ -1,10 +1,11 @@
 // Runs the connections to other controllers on the simulated ring and network: with names that cannot be resolved or
 // that get a new address, and with peers that are down, do not respond, or support only older versions of a request.
 // Each request gets one response or one failure, and connections recover by themselves.
-#include "net/peers.h"
+#include "net/outbound/peers.h"
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -12,9 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "net/server.h"
+#include "net/inbound/server.h"
 #include "schemas/messages/api_versions_request.h"
 #include "schemas/messages/api_versions_response.h"
+#include "schemas/messages/vote_response.h"
 #include "schemas/runtime/writer.h"
 #include "tests/sim/ring/run_ports.h"
 
@@ -29,14 +31,22 @@ constexpr core::ServedApi apis[] = {{18, 0, 4, 3, true}, {vote_key, 0, 2, 0, tru
 class Names : public net::Resolver {
  public:
   void resolve(const std::string& host, std::uint16_t port, Done done) override {
+    if (silent) return;
+    if (rotates) std::ranges::rotate(hosts[host], hosts[host].begin() + 1);
     net::Addresses addresses;
     for (const Host found : hosts[host]) {
       const sockaddr_in place = SimNetwork::address(found, port);
       std::memcpy(&addresses.emplace_back().storage, &place, sizeof place);
       addresses.back().length = sizeof place;
     }
+    last = addresses;
     done(addresses);
   }
+  net::NameRecord last_result(const std::string&, std::uint16_t) const override { return {.addresses = last}; }
+
+  bool silent = false;
+  bool rotates = false;  // each answer has another order
+  net::Addresses last;
   std::map<std::string, std::vector<Host>> hosts;
 };
 
@@ -64,6 +74,7 @@ class Peer {
   std::unique_ptr<net::Server> server;
   std::int16_t highest_vote = 2;
   bool silent = false;
+  std::optional<ErrorCode> vote_error;  // if set, the response is a real one, with this error for the partition
   int asked = 0;
 
  private:
@@ -71,12 +82,26 @@ class Peer {
     if (request.api_key == 18) return answer_versions(request);
     ++asked;
     if (silent) return;
+    if (vote_error) return answer_vote(request);
     Buffer answer(4 + 1 + 1 + request.body.size());
     Writer writer(answer);
     writer.write_i32(request.correlation_id);
     writer.write_uvarint(0);
     writer.write_i8(static_cast<std::int8_t>(host_));
     writer.write_raw(request.body);
+    server->reply(request.connection, std::move(answer));
+  }
+  void answer_vote(const core::Request& request) {
+    Arena arena;
+    messages::VoteResponse response;
+    response.topics.push_back(arena, {});
+    response.topics[0].partitions.push_back(arena, {});
+    response.topics[0].partitions[0].error_code = *vote_error;
+    Buffer answer(4 + 1 + encoded_size(response, request.api_version));
+    Writer writer(answer);
+    writer.write_i32(request.correlation_id);
+    writer.write_uvarint(0);
+    encode(writer, response, request.api_version);
     server->reply(request.connection, std::move(answer));
   }
   void answer_versions(const core::Request& request) {
@@ -125,7 +150,7 @@ struct World {
   Reply ask(const std::string& host, const std::string& text, std::int16_t version = 2) {
     const std::size_t before = replies.size();
     core::SendToPeer send;
-    send.peer = NodeId{3};
+    send.peer = peer;
     send.endpoint = {"CONTROLLER", host, 9093, 0};
     send.api_key = vote_key;
     send.api_version = version;
@@ -138,6 +163,16 @@ struct World {
     EXPECT_EQ(replies.back().token, token);
     return replies.back();
   }
+  // Sends ten requests in a second, or fewer if they take long.
+  void keep_asking(const std::string& host, int requests) {
+    for (int i = 0; i < requests; ++i) {
+      ask(host, "a");
+      bool fired = false;
+      ring::DeadlineTimer pause(port, [](void* flag) { *static_cast<bool*>(flag) = true; }, &fired);
+      pause.set(port.now_ns() + second / 10);
+      EXPECT_TRUE(run_until([&] { return fired; }));
+    }
+  }
 
   SimClock clock;
   SimDisk disk{1};
@@ -146,6 +181,7 @@ struct World {
   Peer near, far;
   Names names;
   std::unique_ptr<net::Peers> peers;
+  NodeId peer{3};
   std::vector<Reply> replies;
   std::uint64_t token = 0;
 };
@@ -229,13 +265,67 @@ TEST(Peers, AHostIsDownWhenTheAddressInUseRefusesConnections) {
   World world;
   world.near.listen();
   world.names.hosts["both"] = {1, 2};
-  EXPECT_EQ(world.ask("both", "a").body, "\1a");
+  world.near.vote_error = ErrorCode::none;
+  EXPECT_FALSE(world.ask("both", "a").failed);
   bool stopped = false;
   world.near.server->stop([&] { stopped = true; });
   ASSERT_TRUE(world.run_until([&] { return stopped; }));
   Reply reply = world.ask("both", "b");
   if (!reply.refused) reply = world.ask("both", "b");  // the first request may still use the closed connection
   EXPECT_TRUE(reply.refused);
+}
+
+TEST(Peers, TheRightAddressIsFoundAndKeptWhateverTheWrongOneDoes) {
+  enum class Wrong : std::uint8_t { refuses, is_silent, sends_nonsense, is_another_voter, is_a_broker };
+  enum class Name : std::uint8_t { has_both, rotates, is_corrected };
+  using enum Wrong;
+  for (const Wrong wrong : {refuses, is_silent, sends_nonsense, is_another_voter, is_a_broker}) {
+    for (const Name name : {Name::has_both, Name::rotates, Name::is_corrected}) {
+      SCOPED_TRACE(testing::Message() << static_cast<int>(wrong) << " " << static_cast<int>(name));
+      World world;
+      if (wrong != refuses) world.near.listen();
+      world.near.silent = wrong == is_silent;
+      if (wrong == is_another_voter) world.near.vote_error = ErrorCode::invalid_voter_key;
+      if (wrong == is_a_broker) world.near.highest_vote = -1;
+      world.far.listen();
+      world.far.vote_error = ErrorCode::none;
+      world.names.hosts["voter"] = {1, 2};
+      if (name == Name::is_corrected) world.names.hosts["voter"].pop_back();
+      world.keep_asking("voter", 1);
+      world.names.rotates = name == Name::rotates;
+      if (name == Name::is_corrected) world.names.hosts["voter"][0] = 2;
+      world.keep_asking("voter", 12);
+      world.far.asked = 0;
+      world.keep_asking("voter", 30);
+      EXPECT_EQ(world.far.asked, 30);
+    }
+  }
+}
+
+TEST(Peers, AllAddressesOfABootstrapServerAreAskedInTurn) {
+  World world;
+  world.peer = NodeId{-2};
+  world.near.listen();
+  world.far.listen();
+  world.near.vote_error = world.far.vote_error = ErrorCode::none;
+  world.names.hosts["all"] = {1, 2};
+  world.keep_asking("all", 2);
+  EXPECT_EQ(world.far.asked, 1);
+  world.keep_asking("all", 44);
+  EXPECT_GE(std::min(world.near.asked, world.far.asked), 20);
+}
+
+TEST(Peers, TheLastAddressesAreUsedWhileTheNameServerIsSilent) {
+  World world;
+  world.names.hosts["near"] = {1};
+  world.names.silent = true;
+  const Reply unknown = world.ask("near", "a");
+  EXPECT_TRUE(unknown.failed && !unknown.refused);
+  world.names.silent = false;
+  EXPECT_TRUE(world.ask("near", "b").refused);
+  world.names.silent = true;
+  world.near.listen();
+  EXPECT_EQ(world.ask("near", "c").body, "\1c");
 }
 
 TEST(Peers, ARequestToASilentPeerTimesOut) {

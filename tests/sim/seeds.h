@@ -12,16 +12,18 @@ inline std::uint64_t from_environment(const char* name, std::uint64_t default_va
   return text != nullptr ? std::strtoull(text, nullptr, 10) : default_value;
 }
 
+inline bool is_long_form() { return from_environment("HAYWARD_LONG", 0) != 0; }
+
 // Returns HAYWARD_SEEDS if it is set, otherwise `default_value`. With the address sanitizer, the default is divided by
 // four, because simulations are then ten times slower, and the first seeds find most errors. The release build runs all
-// seeds.
+// seeds. The long form runs five times as many.
 inline std::uint64_t seed_count(std::uint64_t default_value) {
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
   default_value = std::max<std::uint64_t>(default_value / 4, 1);
 #endif
 #endif
-  return from_environment("HAYWARD_SEEDS", default_value);
+  return from_environment("HAYWARD_SEEDS", is_long_form() ? 5 * default_value : default_value);
 }
 
 }  // namespace hayward::sim

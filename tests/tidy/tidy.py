@@ -3,7 +3,8 @@
 files, the comment at the beginning of each file, forbidden calls, that docs/cases.md names existing tests, and what the table
 of Kafka's keys says about each key.
 
-It runs with the tests. It prints one line for each violation, and its exit code is 1 if there is any.
+It runs with the tests. It prints one line for each violation, and its exit code is 1 if there is any. With paths as
+arguments, the checks of single files read only these.
 """
 import pathlib
 import re
@@ -12,6 +13,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MOST_LINES = 600
+PATCHES = "tests/mutants/patches/"
 
 # For each folder, the other folders whose files it may include. For each file, the entry with the longest matching path applies.
 LAYERS = {
@@ -26,6 +28,7 @@ LAYERS = {
     "net": ["schemas", "engine"],
     "net/tls": ["schemas", "engine"],
     "tools": ["schemas", "engine", "log", "net"],
+    "tools/server": ["schemas", "engine", "log", "net"],
     "bench": ["schemas", "engine", "log", "net", "tools", "tests"],
     "tests": ["schemas", "engine", "log", "net", "tools"],
 }
@@ -33,6 +36,13 @@ LAYERS = {
 # "" stands for the files directly in engine/core.
 CORE_ORDER = ("", "image", "authorizer", "raft", "shards", "snapshots", "control/request", "control/configs",
               "control/partitions", "control/topics", "control/brokers", "control/security", "control/quorum", "node")
+# The same for all parts that have an order.
+FOLDER_ORDERS = {
+    "engine/core": CORE_ORDER,
+    "log": ("io", "formats", "store", "recovery", ""),
+    "net": ("wire", "system", "tls", "sasl", "inbound", "outbound"),
+    "tools/server": ("process", "config", "security", "monitor", "run"),
+}
 OUR_TOPS = ("schemas/", "engine/", "log/", "net/", "tools/", "bench/", "tests/")
 
 # Folders with deterministic code: no clock, no threads, no global random numbers, no system calls, and nothing that depends
@@ -49,7 +59,7 @@ OPTIONAL_ATTRIBUTE = re.compile(r"getattr\([^()]*, \"\w+\", ")  # a getattr() th
 
 CONFIG_KEYS = "engine/core/control/configs/broker_config_keys.inc"
 # The code contains the names of these settings, but they have no effect on a controller.
-NAMED_WITHOUT_USE = ("cordoned.log.dirs", "metric.reporters")
+NAMED_WITHOUT_USE = ("cordoned.log.dirs", "metric.reporters", "kafka.metrics.reporters")
 
 # The ids of the rows of docs/cases.md, in their order. The patterns find comments such as "cases.md row 5" in the tests.
 CASES = [*(str(n) for n in (
@@ -86,26 +96,30 @@ def check_includes(path, text, findings):
         findings.append(f"{path}: only engine/host/ring includes liburing")
 
 
-def core_rank(path):
-    """Returns the position of a file's folder in CORE_ORDER."""
-    folder = path.removeprefix("engine/core/").rpartition("/")[0]
-    matching = [i for i, name in enumerate(CORE_ORDER) if name and (folder + "/").startswith(name + "/")]
-    return matching[0] if matching else 0
+def folder_rank(part, path):
+    """Returns the position of a file's folder in the order of its part, or -1 if the order does not have the folder."""
+    folder = path.removeprefix(part + "/").rpartition("/")[0]
+    return next((i for i, name in enumerate(FOLDER_ORDERS[part]) if (folder + "/").startswith(name + "/")), -1)
 
 
-def check_core_order(path, text, findings):
-    if not path.startswith("engine/core/"):
+def check_folder_order(path, text, findings):
+    part = next((part for part in FOLDER_ORDERS if path.startswith(part + "/")), None)
+    if part is None or path.endswith(".txt"):
         return
-    for target in re.findall(r'^#include "(engine/core/[^"]+)"', text, re.M):
-        if core_rank(target) > core_rank(path):
-            findings.append(f"{path}: {CORE_ORDER[core_rank(path)] or 'engine/core'} must not include {target}")
+    rank = folder_rank(part, path)
+    if rank < 0:
+        findings.append(f"{path}: its folder is not in FOLDER_ORDERS")
+        return
+    for target in re.findall(rf'^#include "({part}/[^"]+)"', text, re.M):
+        if folder_rank(part, target) > rank:
+            findings.append(f"{path}: {FOLDER_ORDERS[part][rank] or part} must not include {target}")
 
 
 def check_format(files, findings):
     """Checks that all C++ files are formatted with the project's .clang-format."""
     sources = [f for f in files if f.endswith((".cc", ".h"))]
     try:
-        done = subprocess.run(["clang-format-19", "--dry-run", *sources], cwd=ROOT, capture_output=True, text=True)
+        done = subprocess.run(["clang-format-19", "--dry-run", *sources], cwd=ROOT, input="", capture_output=True, text=True)
     except FileNotFoundError:
         findings.append("clang-format-19 is missing; install it with `tools/install_dependencies.sh test`")
         return
@@ -190,7 +204,7 @@ def check(path, findings):
         if line != line.rstrip() and "/testdata/" not in path:
             findings.append(f"{path}:{number}: spaces at the end of the line")
     check_includes(path, text, findings)
-    check_core_order(path, text, findings)
+    check_folder_order(path, text, findings)
     check_head(path, text, findings)
     check_pure(path, text, findings)
     if path.startswith("tests/sim/") and path.endswith((".cc", ".h")):
@@ -241,15 +255,25 @@ def check_config_keys(files, findings):
             findings.append(f"{CONFIG_KEYS}: {key} is `{use}`, but the code {'reads' if is_named else 'never reads'} it")
 
 
+def check_patches(files, findings):
+    """Checks that the patches with the deliberate bugs still apply."""
+    for patch in (path for path in files if path.startswith(PATCHES)):
+        source = patch.removeprefix(PATCHES).removesuffix(".patch")
+        if subprocess.run(["patch", "--dry-run", "--force", "--fuzz=0", source, patch], cwd=ROOT, capture_output=True).returncode != 0:
+            findings.append(f"{patch}: no longer applies; put its bugs into a copy of {source}, and run `diff -U1`")
+
+
 def main():
     findings = []
     files = tracked_files()
-    for path in files:
+    chosen = [path for path in files if path in sys.argv[1:]] if sys.argv[1:] else files
+    for path in chosen:
         check(path, findings)
     check_cases(files, findings)
     check_config_keys(files, findings)
-    check_format(files, findings)
-    check_python_format(files, findings)
+    check_patches(files, findings)
+    check_format(chosen, findings)
+    check_python_format(chosen, findings)
     for finding in findings:
         print(finding)
     print(f"tidy: {len(files)} files, {len(findings)} violations")

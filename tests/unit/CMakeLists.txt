@@ -1,6 +1,6 @@
 # Without optimization, a test compiles in half the time. It still runs fast, because it spends most of its running time
 # in the libraries, which are optimized.
-add_compile_options($<$<CONFIG:Release>:-O0>)
+add_compile_options($<$<CONFIG:Release>:-O0> "$<$<CONFIG:Release>:SHELL:-U _FORTIFY_SOURCE>")
 
 # All unit tests include these headers. They are compiled once, as a precompiled header.
 file(CONFIGURE OUTPUT precompiled.cc CONTENT "")

@@ -14,8 +14,8 @@
 #include "schemas/runtime/codec.h"
 #include "schemas/runtime/reader.h"
 #include "schemas/runtime/writer.h"
-#include "tools/client/channel.h"
 #include "tools/client/client_security.h"
+#include "tools/server/security/channel.h"
 
 namespace hayward::tools {
 

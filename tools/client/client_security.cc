@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "tools/client/read_security.h"
-#include "tools/config/providers/resolve_variables.h"
-#include "tools/config/server_config.h"
-#include "tools/key_store/tls_context.h"
-#include "tools/sasl/mechanisms.h"
+#include "tools/server/config/providers/resolve_variables.h"
+#include "tools/server/config/server_config.h"
+#include "tools/server/security/key_store/tls_context.h"
+#include "tools/server/security/sasl/mechanisms.h"
 
 namespace hayward::tools {
 

@@ -8,7 +8,7 @@
 #include "schemas/runtime/ids.h"
 #include "schemas/runtime/reader.h"
 #include "schemas/runtime/writer.h"
-#include "tools/client/channel.h"
+#include "tools/server/security/channel.h"
 
 namespace hayward::tools {
 

@@ -3,7 +3,9 @@
 #include <optional>
 #include <utility>
 
-#include "tools/config/text.h"
+#include "tools/server/config/security/jaas_of_process.h"
+#include "tools/server/config/security/jvm_checks.h"
+#include "tools/server/config/text.h"
 
 namespace hayward::tools {
 namespace {
@@ -12,7 +14,7 @@ using config::ConnectionSecurity;
 using config::SecurityProtocol;
 using config::trim;
 
-constexpr std::string_view client = "CLIENT";  // tools/config needs the name of a listener; any name will do
+constexpr std::string_view client = config::listener_of_tools;
 
 std::string value_of(const Properties& properties, const std::string& key, std::string_view absent) {
   const auto at = properties.find(key);
@@ -46,10 +48,14 @@ Properties with_listener_prefixes(Properties properties, const std::string& mech
   return properties;
 }
 
-}  // namespace
+// Error texts must name the settings as the client's file has them.
+std::string without_listener_prefix(std::string text, const std::string& mechanism) {
+  const std::string prefix = config::listener_prefix(client) + config::lower(mechanism) + ".";
+  for (auto at = text.find(prefix); at != std::string::npos; at = text.find(prefix)) text.erase(at, prefix.size());
+  return text;
+}
 
-std::expected<ConnectionSecurity, std::string> read_client_security(const Properties& properties) {
-  if (properties.contains("process.roles")) return read_controller(properties);
+std::expected<ConnectionSecurity, std::string> read_client(const Properties& properties) {
   const std::string name = value_of(properties, "security.protocol", "PLAINTEXT");
   const auto protocol = find_protocol(name);
   if (!protocol) {
@@ -68,9 +74,30 @@ std::expected<ConnectionSecurity, std::string> read_client_security(const Proper
     const std::string mechanism = value_of(properties, "sasl.mechanism", "GSSAPI");
     const Properties prefixed = with_listener_prefixes(properties, mechanism);
     auto login = config::read_sasl_login(config::ListenerValues(prefixed, client), client, mechanism);
-    if (!login) return std::unexpected(login.error());
+    if (!login) return std::unexpected(without_listener_prefix(login.error(), mechanism));
     security.sasl = std::move(*login);
   }
+  return security;
+}
+
+// Kafka's tools read security.protocol also from the file of a server. Here it counts unless the file describes the
+// connection to the controllers.
+std::expected<ConnectionSecurity, std::string> read_controller_or_client(const Properties& properties) {
+  if (!properties.contains("process.roles")) return read_client(properties);
+  auto security = read_controller(properties);
+  if (security || !properties.contains("security.protocol")) return security;
+  return read_client(properties);
+}
+
+}  // namespace
+
+std::expected<ConnectionSecurity, std::string> read_client_security(const Properties& properties) {
+  auto security = read_controller_or_client(properties);
+  if (!security) return security;
+  std::vector<std::string> faults;
+  std::vector<std::string> notes;
+  config::check_jvm_options(properties, {{}, *security, {}}, faults, notes);
+  if (!faults.empty()) return std::unexpected(faults.front());
   return security;
 }
 

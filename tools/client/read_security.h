@@ -6,7 +6,7 @@
 #include <string>
 
 #include "engine/base/properties.h"
-#include "tools/config/security/connection_security.h"
+#include "tools/server/config/security/connection_security.h"
 
 namespace hayward::tools {
 

@@ -13,7 +13,12 @@ using Command = std::function<int()>;
 
 void add_run(CLI::App& app, Command& chosen);
 void add_format(CLI::App& app, Command& chosen);
+void add_check(CLI::App& app, Command& chosen);
 void add_inspect(CLI::App& app, Command& chosen);
+void add_explain(CLI::App& app, Command& chosen);
+void add_recover(CLI::App& app, Command& chosen);
+void add_backup(CLI::App& app, Command& chosen);
+void add_list_replicas(CLI::App& app, Command& chosen);
 void add_load(CLI::App& app, Command& chosen);
 void add_quorum(CLI::App& app, Command& chosen);
 void add_status(CLI::App& app, Command& chosen);

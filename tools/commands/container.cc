@@ -6,16 +6,20 @@
 #include <unistd.h>
 
 #include <cstdlib>
-#include <filesystem>
-#include <fstream>
 #include <memory>
-#include <sstream>
 #include <utility>
 
 #include "tools/commands/commands.h"
+#include "tools/commands/container_directory.h"
 #include "tools/commands/steps.h"
-#include "tools/config/environment.h"
-#include "tools/exit_code.h"
+#include "tools/server/config/environment.h"
+#include "tools/server/process/descriptor_limit.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/read_error.h"
+#include "tools/server/process/read_file.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/run/directories.h"
+#include "tools/server/run/server.h"
 
 namespace hayward::tools {
 namespace {
@@ -37,38 +41,54 @@ constexpr std::pair http_listener{"hayward.http.listener", "0.0.0.0:9404"};
 
 // The text of the mounted file, followed by the settings from environment variables. If a key occurs twice, the last
 // value counts.
-std::string read_settings() {
-  std::stringstream text;
-  if (std::ifstream file(mounted_file); file) text << file.rdbuf() << '\n';
+std::expected<Properties, config::Faults> read_settings() {
+  const auto mounted = read_file(mounted_file);
+  if (const auto error = mounted ? std::nullopt : read_error(mounted_file))
+    return std::unexpected(config::Faults{*error});
+  std::string text = mounted ? *mounted + '\n' : "";
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string setting = config::setting_of_variable(*variable);
-    if (!setting.empty()) text << setting << '\n';
+    if (!setting.empty()) text += setting + '\n';
   }
-  std::string settings = std::move(text).str();
-  return settings.find_first_not_of(" \t\r\n") == std::string::npos ? default_settings : settings;
+  auto parsed = parse_properties(text.find_first_not_of(" \t\r\n") == std::string::npos ? default_settings : text);
+  if (!parsed) {
+    return std::unexpected(config::Faults{"the settings of the container, line " + std::to_string(parsed.error().line) +
+                                          ": " + parsed.error().what});
+  }
+  parsed->insert(http_listener);
+  return std::move(*parsed);
 }
 
 int run_container(FormatOptions first_start, bool accept_data_loss) {
-  auto parsed = parse_properties(read_settings());
-  if (!parsed) {
-    return run(std::unexpected(config::Faults{"the settings of the container, line " +
-                                              std::to_string(parsed.error().line) + ": " + parsed.error().what}),
-               false);
+  auto properties = read_settings();
+  std::vector<std::string> notes;
+  if (properties) {
+    const auto chosen = choose_container_directory(*properties, notes);
+    if (!chosen) return report_error(exit_refused, chosen.error());
   }
-  parsed->insert(http_listener);
-  const std::expected<Properties, config::Faults> properties = std::move(*parsed);
-  const auto settings = config::read_server_config(*properties);
-  std::error_code error;
-  if (settings && !std::filesystem::exists(settings->log.metadata_dir / "meta.properties", error)) {
-    const char* cluster_id = std::getenv("CLUSTER_ID");
-    first_start.arguments.cluster_id = cluster_id != nullptr ? cluster_id : default_cluster_id;
+  auto settings = check_settings(properties);
+  if (!settings) return exit_usage;
+  const char* variable = std::getenv("CLUSTER_ID");
+  const bool has_cluster_id = variable != nullptr && *variable != '\0';
+  const std::string cluster_id = has_cluster_id ? variable : default_cluster_id;
+  const auto must_format = container_must_format(*settings, cluster_id);
+  if (!must_format) return report_error(exit_refused, must_format.error());
+  if (*must_format) {
+    first_start.arguments.cluster_id = cluster_id;
     first_start.ignore_formatted = true;
     if (const int code = format(first_start, properties); code != exit_ok) return code;
   }
-  return run(properties, accept_data_loss);
+  const auto identity = read_identity(settings->log, settings->node.node_id);
+  if (has_cluster_id && identity && identity->cluster_id != cluster_id)
+    notes.push_back("CLUSTER_ID has no effect, because the directory belongs to the cluster " + identity->cluster_id);
+  settings->notes.insert(settings->notes.end(), notes.begin(), notes.end());
+  raise_descriptor_limit();
+  return run_server(*settings, accept_data_loss);
 }
 
 }  // namespace
+
+std::expected<Properties, config::Faults> read_container_settings() { return read_settings(); }
 
 void add_container(CLI::App& app, Command& chosen) {
   auto* command = app.add_subcommand(

@@ -6,12 +6,13 @@
 
 #include "engine/base/prng.h"
 #include "engine/host/ring/backend.h"
-#include "log/format_directory.h"
+#include "log/store/format_directory.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/steps.h"
-#include "tools/exit_code.h"
-#include "tools/report_error.h"
-#include "tools/server/random_seed.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/process/terminal.h"
+#include "tools/server/run/random_seed.h"
 
 namespace hayward::tools {
 namespace {
@@ -34,26 +35,27 @@ log::FormatRequest make_request(const FormatOptions& options, const config::Serv
 }
 
 void print_plan(const FormatPlan& plan, const log::FormatWork& work, bool dry_run) {
-  fmt::print("cluster {}, metadata.version {} ({})\n", plan.cluster_id, plan.metadata_version.level,
-             plan.metadata_version.name());
+  terminal::print("cluster {}, metadata.version {} ({})\n", plan.cluster_id, plan.metadata_version.level,
+                  plan.metadata_version.name());
   for (const auto& [name, level] : plan.features)
-    if (name != core::metadata_version_feature) fmt::print("  {}={}\n", name, level);
-  fmt::print("  kraft.version={}\n", plan.kraft_version);
+    if (name != core::metadata_version_feature) terminal::print("  {}={}\n", name, level);
+  terminal::print("  kraft.version={}\n", plan.kraft_version);
   for (const auto& voter : plan.voters)
-    fmt::print("voter {} at {}:{}, directory {}\n", voter.id.value, voter.endpoints[0].host, voter.endpoints[0].port,
-               voter.directory.to_string());
+    terminal::print("voter {} at {}:{}, directory {}\n", voter.id.value, voter.endpoints[0].host,
+                    voter.endpoints[0].port, voter.directory.to_string());
   for (const auto& credential : plan.scram)
-    fmt::print("SCRAM-SHA-{} credential of {}\n", credential.mechanism == 1 ? 256 : 512, credential.name);
+    terminal::print("SCRAM-SHA-{} credential of {}\n", credential.mechanism == 1 ? 256 : 512, credential.name);
   for (const std::string& directory : work.unreadable) {
-    fmt::print("I/O error trying to read log directory {}. Ignoring...\n", directory);
+    terminal::print("I/O error trying to read log directory {}. Ignoring...\n", directory);
   }
   for (const auto& directory : work.directories) {
-    fmt::print("{} {}: {}\n", directory.kind, directory.path,
-               directory.formatted ? "already formatted, not changed" : "directory id " + directory.id.to_string());
+    terminal::print(
+        "{} {}: {}\n", directory.kind, directory.path,
+        directory.formatted ? "already formatted, not changed" : "directory id " + directory.id.to_string());
   }
   for (const auto& file : work.files)
-    fmt::print("{} {}/{}, {} bytes\n", dry_run ? "would write" : "wrote", file.directory, file.name,
-               file.content.size());
+    terminal::print("{} {}/{}, {} bytes\n", dry_run ? "would write" : "wrote", file.directory, file.name,
+                    file.content.size());
 }
 
 }  // namespace

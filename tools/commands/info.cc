@@ -8,11 +8,13 @@
 #include <memory>
 #include <set>
 
-#include "log/meta_properties.h"
+#include "log/formats/meta_properties.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/steps.h"
-#include "tools/exit_code.h"
-#include "tools/read_file.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/read_error.h"
+#include "tools/server/process/read_file.h"
+#include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
 namespace {
@@ -20,7 +22,7 @@ namespace {
 void print_list(const char* title_of_one, const char* title, const std::vector<std::string>& lines) {
   if (lines.empty()) return;
   std::puts(lines.size() == 1 ? title_of_one : title);
-  for (const std::string& line : lines) fmt::print("  {}\n", line);
+  for (const std::string& line : lines) terminal::print("  {}\n", line);
   std::puts("");
 }
 
@@ -40,7 +42,7 @@ int info(const std::string& config) {
   const std::set<std::filesystem::path> directories(settings->log.log_dirs.begin(), settings->log.log_dirs.end());
   for (const std::filesystem::path& directory : directories) {
     std::error_code error;
-    if (!std::filesystem::is_directory(directory, error)) {
+    if (!std::filesystem::is_directory(directory, error) && error != std::errc::permission_denied) {
       problems.push_back(directory.string() +
                          (std::filesystem::exists(directory, error) ? " is not a directory" : " does not exist"));
       continue;
@@ -49,7 +51,7 @@ int info(const std::string& config) {
     const std::filesystem::path path = directory / "meta.properties";
     const auto text = read_file(path);
     if (!text) {
-      problems.push_back(directory.string() + " is not formatted.");
+      problems.push_back(read_error(path).value_or(directory.string() + " is not formatted."));
       continue;
     }
     const auto meta = log::parse_meta_properties(*text, path);
@@ -65,7 +67,7 @@ int info(const std::string& config) {
         "legacy mode.");
   }
   print_list("Found log directory:", "Found log directories:", found);
-  if (first) fmt::print("Found metadata: {}\n\n", describe(*first));
+  if (first) terminal::print("Found metadata: {}\n\n", describe(*first));
   print_list("Found problem:", "Found problems:", problems);
   return problems.empty() ? exit_ok : exit_refused;
 }

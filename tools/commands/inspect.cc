@@ -4,9 +4,9 @@
 #include <cstdio>
 
 #include "tools/commands/commands.h"
-#include "tools/exit_code.h"
 #include "tools/inspect/inspector.h"
-#include "tools/report_error.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/report_error.h"
 
 namespace hayward::tools {
 namespace {
@@ -31,17 +31,16 @@ int inspect(InspectOptions options) {
   const bool records = options.records || options.selection.has_offset_limits() || !options.selection.type.empty();
   const auto printer = options.json ? make_json_printer(stdout) : make_text_printer(stdout);
   Inspector inspector(*printer, options.selection, records);
-  bool usage = false;
   for (const std::string& path : options.paths) {
     const auto inspected = inspector.inspect(path);
     if (inspected) continue;
     report_error(exit_usage, inspected.error());
-    usage = true;
+    printer->skip_path();
   }
   if (!printer->end()) {
     return report_error(exit_failed, "cannot write to standard output");
   }
-  if (usage) return exit_usage;
+  if (!printer->is_complete()) return exit_usage;
   return printer->faults() == 0 ? exit_ok : exit_failed;
 }
 

@@ -16,7 +16,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "tools/config/server_config.h"
+#include "tools/server/config/server_config.h"
 
 namespace hayward::tools {
 namespace {
@@ -85,6 +85,8 @@ Arguments command_line(const fs::path& process) {
   std::ifstream file(process / "cmdline");
   Arguments words;
   for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
+  // The movable archive runs the program through a loader, whose five arguments come first (packaging/starter.cc).
+  if (words.size() > 5 && words[1] == "--library-path") words.erase(words.begin() + 1, words.begin() + 6);
   return words;
 }
 

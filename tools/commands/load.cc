@@ -10,15 +10,15 @@
 #include <optional>
 
 #include "tools/commands/commands.h"
-#include "tools/descriptor_limit.h"
-#include "tools/exit_code.h"
 #include "tools/load/report.h"
 #include "tools/load/runner.h"
 #include "tools/load/target.h"
 #include "tools/load/threshold.h"
-#include "tools/read_file.h"
-#include "tools/report_error.h"
-#include "tools/server/random_seed.h"
+#include "tools/server/process/descriptor_limit.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/read_file.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/run/random_seed.h"
 
 namespace hayward::tools {
 namespace {
@@ -91,7 +91,7 @@ bool write_file(const std::string& path, const std::string& text) {
 // Reads a report that --json has written.
 std::expected<std::string, std::string> read_report(const std::string& path) {
   const auto text = read_file(path);
-  if (text && text->starts_with("{\"controller\":") && text->ends_with("}\n")) return *text;
+  if (text && is_report_json(*text)) return *text;
   const std::string found = text ? "something else in " : "no file ";
   return std::unexpected("--compare: expected a file that `hayward load --json` has written, found " + found + path);
 }

@@ -6,20 +6,26 @@
 #include <cstdio>
 
 #include "tools/commands/commands.h"
-#include "tools/config/listeners.h"
-#include "tools/exit_code.h"
+#include "tools/commands/steps.h"
+#include "tools/explain/stop_broker.h"
 #include "tools/quorum/change_voters.h"
 #include "tools/quorum/find_leader.h"
 #include "tools/quorum/history.h"
+#include "tools/quorum/lost_metadata.h"
+#include "tools/quorum/node_role.h"
 #include "tools/quorum/print.h"
-#include "tools/report_error.h"
+#include "tools/quorum/transfer.h"
+#include "tools/server/config/listeners.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
 namespace {
 
 constexpr const char* quorum_description =
     "Show the state of a quorum of Hayward and Java controllers: the leader, how far each voter is behind, and which\n"
-    "nodes can be stopped safely. Add and remove voters";
+    "nodes can be stopped safely. Add and remove voters, and move the leadership";
 constexpr const char* quorum_footer =
     R"(--bootstrap-controller can name any controllers of the quorum; the tool finds the leader, also after a change of leader.
 Examples:
@@ -27,15 +33,19 @@ Examples:
     hayward quorum status --bootstrap-controller 10.0.0.1:9093,10.0.0.2:9093
   Restart a node only if the quorum can work without it:
     hayward quorum may-stop 3002 --bootstrap-controller 10.0.0.1:9093 && systemctl restart hayward
+  Stop a broker only if all its partitions keep min.insync.replicas:
+    hayward quorum may-stop 1 --bootstrap-controller 10.0.0.1:9093 && systemctl stop kafka
   Make a new controller a voter. First format it with --no-initial-controllers and start it, then run on its machine:
     hayward quorum add --config server.properties --bootstrap-controller 10.0.0.1:9093
   Remove a voter, then stop it:
     hayward quorum remove 3001 --bootstrap-controller 10.0.0.1:9093
+  Let another voter lead, without a restart:
+    hayward quorum transfer 3002 --bootstrap-controller 10.0.0.1:9093
 States of a voter: "current" has fetched the whole log within the last --patience-ms; "behind" fetches, but does not have the
 whole log; "silent" does not fetch. All times are by the leader's clock. A voter that does not answer this tool ("no answer")
 counts as not up to date, even if the leader has not noticed yet. The leader needs a majority of the voters to commit anything.
 Exit codes: 0 healthy, yes, or done; 1 a voter is not up to date, no, or refused (nothing was changed); 2 wrong arguments;
-4 no controller answers, or there is no leader.)";
+4 no controller answers, or there is no leader. `status` also exits with 1 if it finds lost metadata or two histories.)";
 
 struct QuorumOptions {
   ChangeOptions change{{"127.0.0.1:9093"}};
@@ -45,18 +55,30 @@ struct QuorumOptions {
   std::int32_t node = -1;
   std::string config, directory, endpoint;
   std::string command_config;
+  bool broker = false, quorum_only = false;
+  int min_insync_replicas = 0;
+  std::string cluster_id;
 };
 
 void print(const std::string& text) { std::fputs(text.c_str(), stdout); }
 
+// Prints the signs of lost metadata, and returns whether there are any.
+bool report_lost_metadata(const std::vector<std::string>& lines) {
+  for (const std::string& line : lines) report_error(exit_failed, line);
+  return !lines.empty();
+}
+
 int quorum_status(const QuorumOptions& options) {
   auto leader = find_leader(options.change.search);
+  if (!leader) report_lost_metadata(find_lost_metadata(options.change.search, nullptr));
   if (!leader) return report_error(exit_unavailable, leader.error());
   if (options.change.search.probe) probe(leader->view, options.change.search.security, options.programs);
   const auto history = read_history(leader->client, leader->view, options.history);
   if (!history) report_error(0, "cannot read when the leader changed: " + history.error());
   const auto changes = history.value_or(std::vector<LeaderChange>{});
-  print(options.json ? status_json(leader->view, changes) : status_text(leader->view, changes));
+  const auto alarms = find_lost_metadata(options.change.search, &*leader);
+  print(options.json ? status_json(leader->view, changes, alarms) : status_text(leader->view, changes));
+  if (report_lost_metadata(alarms)) return exit_failed;
   return leader->view.healthy() ? exit_ok : exit_failed;
 }
 
@@ -72,15 +94,43 @@ int may_stop_command(const QuorumOptions& options) {
   if (!leader) return report_error(exit_unavailable, leader.error());
   if (options.change.search.probe) probe(leader->view, options.change.search.security, false);
   const NodeId id{options.node};
-  if (leader->view.find(id) == nullptr) {
+  const ReplicaView* node = leader->view.find(id);
+  const bool is_controller = node != nullptr && (node->voter || !node->address.empty());
+  std::optional<Verdict> of_broker;
+  if (options.broker || (!is_controller && !options.quorum_only)) {
+    NodeRole role = find_role(options.change.search, *leader, id);
+    if (options.broker) role.is_broker = true;
+    if (!options.cluster_id.empty()) role.cluster_id = options.cluster_id;
+    const recovery::BackupOptions source{
+        .directory = {}, .cluster_id = role.cluster_id, .search = options.change.search};
+    int code = exit_unavailable;
+    if (role.is_broker.value_or(!role.cluster_id.empty())) {
+      code = run_until_stop(
+          false, [&] { of_broker = explain::may_stop_broker(source, leader->view, id, options.min_insync_replicas); });
+    }
+    if (code != exit_ok && role.is_broker.value_or(false)) {
+      return report_error(code == exit_unavailable ? exit_unavailable : exit_failed,
+                          "cannot check the partitions of this broker, which needs the right CLUSTER_ACTION. To check "
+                          "only the quorum, add --quorum-only");
+    }
+    if (code != exit_ok && !role.is_broker.has_value() && node != nullptr)
+      report_error(0,
+                   "warning: partitions were not checked, because the role of this node is unknown. For a broker, add "
+                   "--broker and --cluster-id");
+  }
+  if (node == nullptr && !of_broker) {
     return report_error(
         exit_usage,
         fmt::format("expected a voter or observer of this quorum, found {} (`hayward quorum status` lists them)",
                     id.value));
   }
-  const Verdict verdict = may_stop(leader->view, id);
-  fmt::print("{} {} be stopped now: {}{}{}\n", id.value, verdict.allowed ? "can" : "must not", verdict.reason,
-             verdict.advice.empty() ? "" : "; ", verdict.advice);
+  Verdict verdict = of_broker ? *of_broker : may_stop(leader->view, id);
+  if (of_broker && verdict.allowed && is_controller) {
+    const Verdict of_quorum = may_stop(leader->view, id);
+    if (!of_quorum.allowed) verdict = of_quorum;
+  }
+  terminal::print("{} {} be stopped now: {}{}{}\n", id.value, verdict.allowed ? "can" : "must not", verdict.reason,
+                  verdict.advice.empty() ? "" : "; ", verdict.advice);
   return verdict.allowed ? exit_ok : exit_failed;
 }
 
@@ -130,6 +180,13 @@ int remove(const QuorumOptions& options) {
   }
   return finish(options, remove_voter(options.change, NodeId{options.node}, directory),
                 fmt::format("{} is no longer a voter", options.node));
+}
+
+int transfer(const QuorumOptions& options) {
+  const auto wanted = options.node < 0 ? std::nullopt : std::optional(NodeId{options.node});
+  const auto done = transfer_leadership(options.change, wanted);
+  if (!done) return report_error(done.error().exit_code, done.error().line);
+  return finish(options, done->view, fmt::format("{} is the leader", done->leader.value));
 }
 
 using Run = int (*)(const QuorumOptions&);
@@ -192,6 +249,16 @@ void add_quorum(CLI::App& app, Command& chosen) {
       add_sub(*quorum, chosen, "may-stop", "check whether this node can be stopped now; exit code 0: yes, 1: no",
               options, may_stop_command);
   stop_sub->add_option("node", options->node, "id of the node")->required()->check(CLI::NonNegativeNumber);
+  stop_sub->add_flag("--broker", options->broker, "this controller is also a broker, so check its partitions too");
+  stop_sub
+      ->add_flag("--quorum-only", options->quorum_only,
+                 "do not check the partitions of a broker, which needs the right CLUSTER_ACTION")
+      ->excludes("--broker");
+  stop_sub
+      ->add_option("--min-insync-replicas", options->min_insync_replicas,
+                   "the value in the brokers' files; only used where the metadata has none")
+      ->check(CLI::PositiveNumber);
+  stop_sub->add_option("-t,--cluster-id", options->cluster_id, "needed if the controllers do not tell it to this user");
   auto* add_command =
       add_sub(*quorum, chosen, "add",
               "make a running controller a voter, once it has caught up (needs kraft.version 1)", options, add);
@@ -207,6 +274,13 @@ void add_quorum(CLI::App& app, Command& chosen) {
   remove_command->add_option("node", options->node, "id of the node")->required()->check(CLI::NonNegativeNumber);
   remove_command->add_option("--directory-id", options->directory, "only needed if two voters have this id");
   add_change_options(remove_command, options);
+  auto* transfer_command = add_sub(
+      *quorum, chosen, "transfer",
+      "move the leadership from a Hayward controller to another voter; exit code 1 also if a different voter wins",
+      options, transfer);
+  transfer_command->add_option("node", options->node, "id of the new leader; default: the voter with the longest log")
+      ->check(CLI::NonNegativeNumber);
+  add_change_options(transfer_command, options);
 }
 
 }  // namespace hayward::tools

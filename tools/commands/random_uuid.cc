@@ -4,8 +4,8 @@
 
 #include "engine/base/prng.h"
 #include "tools/commands/commands.h"
-#include "tools/exit_code.h"
-#include "tools/server/random_seed.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/run/random_seed.h"
 
 namespace hayward::tools {
 

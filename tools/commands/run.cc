@@ -2,9 +2,9 @@
 // Owner: tools. The main thread is shard 0.
 #include "tools/commands/commands.h"
 #include "tools/commands/steps.h"
-#include "tools/descriptor_limit.h"
-#include "tools/exit_code.h"
-#include "tools/server/server.h"
+#include "tools/server/process/descriptor_limit.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/run/server.h"
 
 namespace hayward::tools {
 namespace {

@@ -11,8 +11,9 @@
 #include "schemas/messages/hayward_status_response.h"
 #include "tools/client/client.h"
 #include "tools/commands/commands.h"
-#include "tools/exit_code.h"
-#include "tools/report_error.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
 namespace {
@@ -34,30 +35,54 @@ const char* broker_state(const Status::Broker& broker) {
 
 std::string age(std::int64_t ms) { return ms < 0 ? "none" : fmt::format("{:.1f} s", static_cast<double>(ms) / 1000); }
 
-void print_text(const Status& s, const Certificates& certificates) {
-  fmt::print("node {} of cluster {}, Hayward {}, up {}\n", s.node_id.value, s.cluster_id, s.version, age(s.uptime_ms));
-  fmt::print("role:      {}\n", s.is_active ? "active controller" : "standby");
-  fmt::print("quorum:    leader {}, epoch {}\n", s.leader_id.value, s.epoch.value);
-  for (const auto& v : s.voters)
-    fmt::print("           voter {} at {}:{}, log end {}, directory {}\n", v.id.value, v.host, v.port,
-               v.log_end_offset.value, v.directory_id.to_string());
-  for (const auto& o : s.observers)
-    fmt::print("           observer {}, log end {}, fetched {} ago\n", o.id.value, o.log_end_offset.value,
-               age(o.last_fetch_age_ms));
-  fmt::print("log:       {} to {}, flushed {}, committed {}\n", s.log_start_offset.value, s.log_end_offset.value,
-             s.flushed_offset.value, s.high_watermark.value);
-  for (const auto& snapshot : s.snapshots)
-    fmt::print("           snapshot {}-{}, {} bytes\n", snapshot.end_offset.value, snapshot.epoch.value, snapshot.size);
-  fmt::print("metadata:  version {}, {} topics, {} partitions\n", s.metadata_version, s.topic_count, s.partition_count);
-  fmt::print("brokers:   {}\n", s.brokers.size());
-  for (const auto& b : s.brokers)
-    fmt::print(
-        "           {:>6} {:<13} {}:{}  epoch {}, last heartbeat {} ago, leads {} of {} replicas, metadata offset {}\n",
+void print_metadata(const Status& s) {
+  if (s.unapplied_records > 0) {
+    terminal::print("metadata:  not known yet: {} records of the log are applied when a leader has confirmed them\n",
+                    s.unapplied_records);
+    return;
+  }
+  terminal::print("metadata:  version {}, {} topics, {} partitions\n", s.metadata_version, s.topic_count,
+                  s.partition_count);
+  if (s.offline_count > 0) {
+    terminal::print("offline:   {} of {} partitions; `hayward explain TOPIC-N` says why\n", s.offline_count,
+                    s.partition_count);
+    for (const auto& partition : s.offline_partitions) terminal::print("           {}\n", partition);
+    if (s.offline_partitions.empty()) terminal::print("           their names need the right DESCRIBE on the topics\n");
+    else if (std::ssize(s.offline_partitions) < s.offline_count) terminal::print("           and others\n");
+  }
+  terminal::print("brokers:   {}\n", s.brokers.size());
+  for (const auto& b : s.brokers) {
+    terminal::print(
+        "           {:>6} {:<13} {}:{}  epoch {}, last heartbeat {} ago, leads {} of {} replicas, metadata offset {}",
         b.id.value, broker_state(b), b.host, b.port, b.epoch.value, age(b.lease_age_ms), b.leader_count,
         b.replica_count, b.metadata_offset.value);
+    if (b.cordoned_count > 0) terminal::print(", {} of {} directories cordoned", b.cordoned_count, b.directory_count);
+    terminal::print("\n");
+  }
+}
+
+void print_text(const Status& s, const Certificates& certificates) {
+  terminal::print("node {} of cluster {}, Hayward {}, up {}\n", s.node_id.value, s.cluster_id, s.version,
+                  age(s.uptime_ms));
+  terminal::print("role:      {}\n", s.is_active ? "active controller" : "standby");
+  for (const auto& problem : s.problems) terminal::print("PROBLEM:   {}\n", problem);
+  if (s.leader_id == no_node) terminal::print("quorum:    no leader, epoch {}\n", s.epoch.value);
+  else terminal::print("quorum:    leader {}, epoch {}\n", s.leader_id.value, s.epoch.value);
+  for (const auto& v : s.voters)
+    terminal::print("           voter {} at {}:{}, log end {}, directory {}\n", v.id.value, v.host, v.port,
+                    v.log_end_offset.value, v.directory_id.to_string());
+  for (const auto& o : s.observers)
+    terminal::print("           observer {}, log end {}, fetched {} ago\n", o.id.value, o.log_end_offset.value,
+                    age(o.last_fetch_age_ms));
+  terminal::print("log:       {} to {}, flushed {}, committed {}\n", s.log_start_offset.value, s.log_end_offset.value,
+                  s.flushed_offset.value, s.high_watermark.value);
+  for (const auto& snapshot : s.snapshots)
+    terminal::print("           snapshot {}-{}, {} bytes\n", snapshot.end_offset.value, snapshot.epoch.value,
+                    snapshot.size);
+  print_metadata(s);
   for (const auto& certificate : certificates)
-    fmt::print("certificate: {}, {}\n", certificate.subject,
-               key_store::expiry_text(certificate.expires_s, std::time(nullptr)));
+    terminal::print("certificate: {}, {}\n", certificate.subject,
+                    key_store::expiry_text(certificate.expires_s, std::time(nullptr)));
 }
 
 void add_certificates(Json& json, const Certificates& certificates) {
@@ -77,6 +102,7 @@ void add_brokers(Json& json, const Status& s) {
     json.key("host").value(b.host).key("port").value(b.port).key("rack").value(b.rack);
     json.key("lease_age_ms").value(b.lease_age_ms).key("metadata_offset").value(b.metadata_offset.value);
     json.key("leaders").value(b.leader_count).key("replicas").value(b.replica_count);
+    json.key("directories").value(b.directory_count).key("cordoned_directories").value(b.cordoned_count);
     json.end_object();
   }
   json.end_array();
@@ -112,11 +138,16 @@ void print_json(const Status& s, const Certificates& certificates) {
   }
   json.end_array().end_object();
   json.key("metadata").begin_object().key("version").value(s.metadata_version).key("topics").value(s.topic_count);
-  json.key("partitions").value(s.partition_count).end_object();
+  json.key("partitions").value(s.partition_count).key("known").value(s.unapplied_records == 0);
+  json.key("offline").value(s.offline_count).key("offline_partitions").begin_array();
+  for (const auto& partition : s.offline_partitions) json.value(partition);
+  json.end_array().end_object().key("problems").begin_array();
+  for (const auto& problem : s.problems) json.value(problem);
+  json.end_array();
   add_brokers(json, s);
   add_certificates(json, certificates);
   json.end_object();
-  std::puts(json.text().c_str());
+  terminal::print("{}\n", json.text());
 }
 
 int status(const StatusOptions& options) {
@@ -127,6 +158,12 @@ int status(const StatusOptions& options) {
                        : std::expected<Status, std::string>(std::unexpected(client.error()));
   if (!answer) {
     return report_error(exit_unavailable, answer.error());
+  }
+  if (answer->error_code != ErrorCode::none) {
+    return report_error(exit_unavailable,
+                        fmt::format("expected a status, found {}. It needs the right DESCRIBE on the cluster. "
+                                    "Before a controller has found a leader, only super.users have it",
+                                    hayward::name(answer->error_code)));
   }
   const Certificates certificates = client->certificates();
   options.json ? print_json(*answer, certificates) : print_text(*answer, certificates);

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "tools/exit_code.h"
-#include "tools/report_error.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/report_error.h"
 
 namespace hayward::tools {
 

@@ -4,17 +4,24 @@
 
 #include <CLI/CLI.hpp>
 #include <expected>
+#include <functional>
 #include <optional>
 
 #include "engine/base/properties.h"
-#include "tools/config/server_config.h"
 #include "tools/format/plan.h"
+#include "tools/server/config/server_config.h"
 
 namespace hayward::tools {
 
 // Returns the settings of a controller. If they have faults, prints them and returns nullopt; the exit code is then
 // exit_usage.
 std::optional<config::ServerConfig> check_settings(const std::expected<Properties, config::Faults>& properties);
+
+// The settings of `hayward container`, from its mounted file and its environment.
+std::expected<Properties, config::Faults> read_container_settings();
+
+// Runs steps that can throw (see tools/recovery/stop.h), prints their error, and returns an ExitCode.
+int run_until_stop(bool json, const std::function<void()>& steps);
 
 struct FormatOptions {
   FormatArguments arguments;

@@ -5,8 +5,8 @@
 #include "schemas/records/feature_level_record.h"
 #include "schemas/records/frame.h"
 #include "schemas/records/user_scram_credential_record.h"
-#include "tools/config/listeners.h"
-#include "tools/config/text.h"
+#include "tools/server/config/listeners.h"
+#include "tools/server/config/text.h"
 
 namespace hayward::tools {
 namespace {

@@ -11,8 +11,8 @@
 
 #include "engine/core/metadata_version.h"
 #include "engine/core/types.h"
-#include "tools/config/server_config.h"
 #include "tools/format/scram.h"
+#include "tools/server/config/server_config.h"
 
 namespace hayward::tools {
 

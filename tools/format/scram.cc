@@ -7,7 +7,7 @@
 #include "engine/base/hmac.h"
 #include "net/sasl/scram_messages.h"
 #include "schemas/runtime/utf8.h"
-#include "tools/config/text.h"
+#include "tools/server/config/text.h"
 
 namespace hayward::tools {
 namespace {

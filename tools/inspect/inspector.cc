@@ -3,8 +3,9 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "log/error.h"
-#include "log/names.h"
+#include "log/formats/aside_name.h"
+#include "log/io/error.h"
+#include "log/io/names.h"
 
 namespace hayward::tools {
 namespace {
@@ -12,8 +13,8 @@ namespace {
 namespace fs = std::filesystem;
 
 bool path_exists(const fs::path& path) {
-  std::error_code ignored;
-  return fs::exists(path, ignored);
+  std::error_code error;
+  return fs::exists(path, error) || error;  // after an error, the attempt to read the file reports the cause
 }
 
 // Whether a process holds the lock of the log directory that contains this file or folder.
@@ -42,6 +43,10 @@ std::expected<void, std::string> Inspector::inspect(const std::string& path) {
 std::expected<void, std::string> Inspector::directory(const std::string& given) {
   fs::path path = fs::path(given).lexically_normal();
   if (!path.has_filename()) path = path.parent_path();  // the path ends with a slash
+  if (std::error_code error; !fs::exists(path / log::meta_properties_name, error) && error) {
+    return std::unexpected(given + ": cannot enter this directory: " + error.message() +
+                           ". Run this command as the user of the controller");
+  }
   if (path_exists(path / log::meta_properties_name) || path_exists(path / log::partition_directory_name)) {
     log_directory(path);
   } else if (path.filename() == log::partition_directory_name || path_exists(path / log::quorum_state_name)) {
@@ -54,7 +59,8 @@ std::expected<void, std::string> Inspector::directory(const std::string& given) 
 }
 
 std::expected<void, std::string> Inspector::file(const std::string& path) {
-  const std::string name = fs::path(path).filename();
+  std::string name = fs::path(path).filename();
+  if (const auto aside = log::parse_aside_name(name)) name = aside->original;
   LogPosition log;
   if (name == log::meta_properties_name) inspect_meta_properties(printer_, path);
   else if (name == log::quorum_state_name || name == log::quorum_state_copy_name) inspect_quorum_state(printer_, path);
@@ -106,6 +112,7 @@ Walked Inspector::segment_file(const std::string& path, std::optional<Offset> ba
     facts.add("gone", true);
   } else {
     printer_.fault({path, 0, "a readable file", log::errno_text(opened.error())});
+    ++walked.faults;  // the flush mark and the index cannot be compared with this segment
   }
   printer_.end_file(facts);
   return walked;

@@ -2,6 +2,7 @@
 // piece, so that a log of any size needs little memory.
 // Owner: tools/inspect. Runs on the main thread.
 #include "tools/inspect/report.h"
+#include "tools/server/process/printable.h"
 
 namespace hayward::tools {
 namespace {
@@ -36,7 +37,7 @@ class JsonPrinter final : public Printer {
   void end_file(const Facts& facts) override {
     if (in_batches_) json_.end_array();
     in_batches_ = false;
-    for (const auto& [name, json] : facts.all()) json_.key(name).raw(json);
+    for (const Facts::Fact& fact : facts.all()) json_.key(fact.name).raw(fact.json);
     json_.end_object();
     flush_if_long();
   }
@@ -59,7 +60,7 @@ class JsonPrinter final : public Printer {
     if (json_.text().size() >= flush_bytes) flush();
   }
   void flush() {
-    const std::string text = json_.take();
+    const std::string text = printable(json_.take());
     std::fwrite(text.data(), 1, text.size(), out_);
   }
 

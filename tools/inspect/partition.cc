@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "log/names.h"
+#include "log/io/names.h"
 #include "tools/inspect/inspector.h"
 
 namespace hayward::tools {

@@ -5,9 +5,9 @@
 #include "engine/base/base64.h"
 #include "schemas/batch/control.h"
 #include "schemas/records/frame.h"
-#include "tools/config/key_checks.h"
 #include "tools/inspect/selection.h"
 #include "tools/record_json/record_json.h"
+#include "tools/server/config/key_checks.h"
 
 namespace hayward::tools {
 namespace {

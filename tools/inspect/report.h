@@ -28,6 +28,7 @@ class Facts {
   struct Fact {
     std::string name;
     std::string json;
+    bool only_in_json = false;
   };
   template <class T>
   Facts& add(std::string name, const T& value) {
@@ -36,6 +37,10 @@ class Facts {
   Facts& add_json(std::string name, std::string json) {
     all_.push_back({std::move(name), std::move(json)});
     return *this;
+  }
+  // Adds a fact under an earlier name, which programs still read. People do not need to see it twice.
+  void add_earlier_name(std::string name, std::string_view value) {
+    add(std::move(name), value).all_.back().only_in_json = true;
   }
   const std::vector<Fact>& all() const { return all_; }
 
@@ -65,11 +70,15 @@ class Printer {
   // Ends the output. Returns false if it could not be written.
   virtual bool end() = 0;
   std::size_t faults() const { return faults_; }
+  // Called if a path could not be inspected. The output must then not say that there is no damage.
+  void skip_path() { is_complete_ = false; }
+  bool is_complete() const { return is_complete_; }
 
  private:
   virtual void add_fault(Fault fault) = 0;
 
   std::size_t faults_ = 0;
+  bool is_complete_ = true;
 };
 
 // `out` is not closed.

@@ -5,10 +5,10 @@
 
 #include <cerrno>
 
-#include "log/epoch_checkpoint.h"
-#include "log/meta_properties.h"
-#include "log/names.h"
-#include "log/quorum_state.h"
+#include "log/formats/epoch_checkpoint.h"
+#include "log/formats/meta_properties.h"
+#include "log/formats/quorum_state.h"
+#include "log/io/names.h"
 #include "schemas/batch/crc32c.h"
 #include "schemas/runtime/reader.h"
 #include "tools/inspect/file_bytes.h"
@@ -150,7 +150,10 @@ void inspect_flush_mark(Printer& printer, const std::string& path, const std::op
     facts.add("end", mark->end.value).add("epoch", mark->epoch.value).add("sequence", mark->sequence);
     facts.add("segment_base", mark->segment_base.value).add("position", mark->position);
     if (!result.empty()) facts.add("compared_with_log", result);
-  } else {
+    if (result == "matches") facts.add_earlier_name("fit", "fits");
+    else if (result == "outdated") facts.add_earlier_name("fit", "contradicted");
+    else if (!result.empty()) facts.add_earlier_name("fit", "beyond the log's end");
+  } else if (read_whole(printer, path)) {
     printer.fault({path, 0, "at least one intact slot", "none"});
   }
   printer.end_file(facts);

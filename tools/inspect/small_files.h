@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "engine/core/types.h"
-#include "log/flush_mark.h"
-#include "log/index_format.h"
+#include "log/formats/flush_mark.h"
+#include "log/formats/index_format.h"
 #include "tools/inspect/report.h"
 
 namespace hayward::tools {

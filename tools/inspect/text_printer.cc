@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include "tools/inspect/report.h"
+#include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
 namespace {
@@ -39,7 +40,8 @@ class TextPrinter final : public Printer {
 
   void end_file(const Facts& facts) override {
     std::string line;
-    for (const auto& [name, json] : facts.all()) {
+    for (const auto& [name, json, only_in_json] : facts.all()) {
+      if (only_in_json) continue;
       std::string words = name;
       for (char& c : words)
         if (c == '_') c = ' ';
@@ -50,7 +52,7 @@ class TextPrinter final : public Printer {
   }
 
   bool end() override {
-    if (faults() == 0) print("no damage found\n");
+    if (faults() == 0) print("{}\n", is_complete() ? "no damage found" : "not everything could be inspected");
     else print("{} found\n", faults() == 1 ? std::string("1 fault") : std::to_string(faults()) + " faults");
     return std::fflush(out_) == 0 && !std::ferror(out_);
   }
@@ -61,7 +63,7 @@ class TextPrinter final : public Printer {
   }
   template <class... T>
   void print(fmt::format_string<T...> format, T&&... values) {
-    const std::string text = fmt::format(format, std::forward<T>(values)...);
+    const std::string text = terminal::format(format, std::forward<T>(values)...);
     std::fwrite(text.data(), 1, text.size(), out_);
   }
 

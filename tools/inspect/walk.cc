@@ -4,7 +4,7 @@
 #include <thread>
 #include <utility>
 
-#include "log/error.h"
+#include "log/io/error.h"
 #include "schemas/batch/batch_reader.h"
 #include "tools/inspect/record_line.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "engine/core/types.h"
-#include "log/batch_check.h"
+#include "log/io/batch_check.h"
 #include "schemas/runtime/arena.h"
 #include "tools/inspect/file_bytes.h"
 #include "tools/inspect/report.h"

@@ -72,7 +72,7 @@ def broker_keys(facts, before):
                         f"{decided.get(name, UNDECIDED)})")
     return ("All keys of server.properties:\n"
             "// KEY(name, type, default, kind, valid values, use)\n"
-            "// type and kind: see broker_configs.h. use: what Hayward does with the key, see tools/config/kafka_keys.h. This column\n"
+            "// type and kind: see broker_configs.h. use: what Hayward does with the key, see tools/server/config/kafka_keys.h. This column\n"
             "// is written by hand, and kept by the import."), rows
 
 

@@ -57,10 +57,7 @@ Bytes RegisterWork::request(std::size_t slot) {
   request.broker_id = broker.id;
   request.cluster_id = cluster_id_;
   request.incarnation_id = broker.incarnation;
-  auto& listener = request.listeners.push_back(arena_);
-  listener.name = "PLAINTEXT";
-  listener.host = "127.0.0.1";
-  listener.port = static_cast<std::uint16_t>(1024 + broker.id.value % 60000);
+  // Nothing listens for these brokers. With a listener, the controller would probe a port of some other program.
   const auto add_feature = [&](std::string_view name) {
     const core::FeatureInfo range = core::supported_feature(name, false);
     request.features.push_back(arena_, {range.name, range.min, range.max});

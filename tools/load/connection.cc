@@ -3,8 +3,8 @@
 
 #include <cerrno>
 
-#include "net/frame.h"
-#include "net/request_frame.h"
+#include "net/wire/frame.h"
+#include "net/wire/request_frame.h"
 #include "schemas/runtime/assert.h"
 #include "schemas/runtime/writer.h"
 

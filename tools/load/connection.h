@@ -9,8 +9,8 @@
 #include <memory>
 
 #include "engine/host/ring/ring.h"
-#include "net/background.h"
 #include "net/sasl/client_login.h"
+#include "net/system/background.h"
 #include "net/tls/stream.h"
 #include "schemas/runtime/bytes.h"
 #include "tools/load/options.h"

@@ -4,9 +4,8 @@
 #include <utility>
 
 #include "schemas/batch/batch_reader.h"
-#include "schemas/messages/fetch_request.h"
-#include "schemas/messages/fetch_snapshot_request.h"
 #include "schemas/runtime/codec.h"
+#include "tools/client/metadata_fetch.h"
 #include "tools/load/frame.h"
 
 namespace hayward::tools {
@@ -15,9 +14,7 @@ namespace {
 constexpr std::int16_t high_watermark_since = 18;
 constexpr std::int16_t snapshot_version = 1;
 constexpr std::int32_t max_wait_ms = 100;
-constexpr std::int32_t max_bytes = 1 << 20;
 constexpr std::int64_t pause_ns = 50'000'000;
-constexpr std::string_view metadata_topic = "__cluster_metadata";
 
 // The size of the complete batches at the beginning of `bytes`, and the header of the last one.
 struct Whole {
@@ -68,33 +65,18 @@ void Observer::fetch() {
 }
 
 void Observer::fetch_log() {
-  messages::FetchRequest request;
+  auto request = metadata_fetch(leader_epoch_, next_, last_epoch_, arena_);
   request.cluster_id = cluster_id_;
   request.replica_state.replica_id = id_;
   request.max_wait_ms = max_wait_ms;
-  request.max_bytes = max_bytes;
-  auto& topic = request.topics.push_back(arena_);
-  topic.topic_id = metadata_topic_id;
-  auto& partition = topic.partitions.push_back(arena_);
-  partition.current_leader_epoch = leader_epoch_;
-  partition.fetch_offset = next_;
-  partition.last_fetched_epoch = last_epoch_;
-  if (version_ >= high_watermark_since) partition.high_watermark = high_watermark_;
+  if (version_ >= high_watermark_since) request.topics[0].partitions[0].high_watermark = high_watermark_;
   connection_.send(load_frame(request, version_), ++correlation_id_);
 }
 
 void Observer::fetch_snapshot() {
-  messages::FetchSnapshotRequest request;
+  auto request = snapshot_fetch(leader_epoch_, snapshot_end_, snapshot_epoch_, snapshot_position_, arena_);
   request.cluster_id = cluster_id_;
   request.replica_id = id_;
-  request.max_bytes = max_bytes;
-  auto& topic = request.topics.push_back(arena_);
-  topic.name = metadata_topic;
-  auto& partition = topic.partitions.push_back(arena_);
-  partition.current_leader_epoch = leader_epoch_;
-  partition.snapshot_id.end_offset = snapshot_end_;
-  partition.snapshot_id.epoch = snapshot_epoch_;
-  partition.position = snapshot_position_;
   connection_.send(load_frame(request, snapshot_version), ++correlation_id_);
 }
 

@@ -2,14 +2,16 @@
 #include "tools/load/report.h"
 
 #include <fmt/format.h>
+#include <simdjson.h>
 
 #include <algorithm>
 #include <numeric>
 
 #include "engine/base/json.h"
 #include "engine/host/ring/wall_clock.h"
-#include "tools/quantile.h"
-#include "tools/web/pages.h"
+#include "tools/server/monitor/web/pages.h"
+#include "tools/server/process/printable.h"
+#include "tools/server/process/quantile.h"
 
 namespace hayward::tools {
 namespace {
@@ -145,14 +147,21 @@ std::string report_json(const LoadOutcome& outcome, const std::string& controlle
   json.end_array().key("failures").value(failures(outcome)).key("phases").begin_array();
   for (const PhaseResult& result : outcome.phases) add_phase(json, result);
   json.end_array().end_object();
-  return json.text();
+  return printable(json.text());
+}
+
+bool is_report_json(const std::string& text) {
+  simdjson::dom::parser parser;
+  simdjson::dom::object report;
+  if (parser.parse(text).get(report) != simdjson::SUCCESS) return false;
+  return report["controller"].is_string() && report["phases"].is_array();
 }
 
 std::string report_page(const std::string& json, const std::string& other_json) {
   constexpr std::string_view place = "/*RUNS*/";
   std::string runs = json + (other_json.empty() ? "" : "," + other_json);
-  // The data can contain "</script>", which would end the script. So write "<\/" instead of "</".
-  for (std::size_t at = 0; (at = runs.find("</", at)) != std::string::npos; at += 3) runs.insert(at + 1, "\\");
+  // A text in the data can contain "</script>" or "<!--", which would change where the script ends.
+  for (std::size_t at = 0; (at = runs.find('<', at)) != std::string::npos;) runs.replace(at, 1, "\\u003c");
   std::string page(web::load_page());
   return page.replace(page.find(place), place.size(), runs);
 }

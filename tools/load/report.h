@@ -28,6 +28,8 @@ std::string report_text(const LoadOutcome& outcome);
 // The timeline has one entry for each second: [responses, errors, p50, p99, max], with times in us.
 std::string report_json(const LoadOutcome& outcome, const std::string& controller, const LoadOptions& options,
                         std::size_t threads);
+// True if `text` is one JSON object, with a controller and phases.
+bool is_report_json(const std::string& text);
 // A web page with plots, which needs no other files. `other_json` is the report of a run to compare with, or empty.
 std::string report_page(const std::string& json, const std::string& other_json);
 // The number of errors and of requests without a response, in all phases.

@@ -10,7 +10,7 @@
 #include "schemas/messages/add_raft_voter_response.h"
 #include "schemas/messages/remove_raft_voter_request.h"
 #include "schemas/messages/remove_raft_voter_response.h"
-#include "tools/exit_code.h"
+#include "tools/server/process/exit_code.h"
 
 namespace hayward::tools {
 namespace {

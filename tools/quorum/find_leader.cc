@@ -16,7 +16,7 @@
 #include "schemas/messages/describe_quorum_response.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/hayward_status_response.h"
-#include "tools/config/text.h"
+#include "tools/server/config/text.h"
 
 namespace hayward::tools {
 namespace {
@@ -139,7 +139,7 @@ class Search {
                            ? "expected the right to DESCRIBE the cluster, found CLUSTER_AUTHORIZATION_FAILED"
                            : fmt::format(
                                  "expected a leader of the quorum within {} ms, found none (start more voters, or give "
-                                 "more addresses):",
+                                 "more addresses; if a majority is lost for good, see `hayward recover`):",
                                  options_.timeout_ms);
     for (const auto& [address, line] : problems_) text += "\n  " + line;
     return text;

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "tools/client/client.h"
-#include "tools/quorum/view.h"
+#include "tools/server/monitor/quorum/view.h"
 
 namespace hayward::tools {
 

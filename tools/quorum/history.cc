@@ -6,14 +6,13 @@
 
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/control.h"
-#include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_response.h"
+#include "tools/client/metadata_fetch.h"
 
 namespace hayward::tools {
 namespace {
 
 constexpr std::int16_t fetch_version = 17;  // supported by every controller from Kafka 4.0 on
-constexpr std::int32_t max_bytes = 1 << 20;
 // If a new leader wrote its first record within this time after the old leader's last record, the old leader probably
 // handed the leadership over. A healthy leader writes a record at least every 500 ms (NoOpRecord), and an orderly stop
 // hands the leadership over immediately. A leader that stops without notice is replaced after a fetch timeout (2 s by
@@ -31,15 +30,8 @@ struct FetchPosition {
 
 std::expected<FetchedPartition, std::string> fetch(Client& leader, const QuorumView& view, FetchPosition position) {
   Arena arena;
-  messages::FetchRequest request;  // replica id -1: an ordinary consumer, which the leader does not track
+  auto request = metadata_fetch(view.epoch, Offset{position.offset}, position.last_epoch, arena);
   if (!view.cluster_id.empty()) request.cluster_id = view.cluster_id;
-  request.max_bytes = max_bytes;
-  auto& topic = request.topics.push_back(arena);
-  topic.topic_id = metadata_topic_id;
-  auto& partition = topic.partitions.push_back(arena);
-  partition.current_leader_epoch = view.epoch;
-  partition.fetch_offset = Offset{position.offset};
-  partition.last_fetched_epoch = position.last_epoch;
   const auto answer = leader.call<messages::FetchResponse>(request, fetch_version);
   if (!answer) return std::unexpected(answer.error());
   if (answer->error_code != ErrorCode::none)
@@ -142,8 +134,9 @@ std::string why_changed(const QuorumView& view, const std::vector<LeaderChange>&
   }
   if (!now.quiet_ms) return fmt::format("{} led before", before.leader.value) + failed;
   if (*now.quiet_ms <= handed_over_ms) {
-    return fmt::format("{} led before and was replaced within {}: it was probably stopped, or its process ended",
-                       before.leader.value, seconds(*now.quiet_ms)) +
+    return fmt::format(
+               "{} led before and was replaced within {}: it was probably stopped or handed over, or its process ended",
+               before.leader.value, seconds(*now.quiet_ms)) +
            failed;
   }
   return fmt::format("{} led before and had written nothing for {}: it probably hung, crashed or was unreachable",

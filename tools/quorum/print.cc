@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "engine/base/json.h"
+#include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
 namespace {
@@ -45,14 +46,14 @@ std::string summary(const QuorumView& view) {
 std::string leader_lines(const QuorumView& view, const std::vector<LeaderChange>& history) {
   const ReplicaView* leader = view.find(view.leader);
   std::string text =
-      fmt::format("leader     {}{} in epoch {}", view.leader.value,
-                  leader && !leader->program.empty() ? " (" + leader->program + ")" : "", view.epoch.value);
+      terminal::format("leader     {}{} in epoch {}", view.leader.value,
+                       leader && !leader->program.empty() ? " (" + leader->program + ")" : "", view.epoch.value);
   if (history.empty()) return text + "\n";
   const LeaderChange& now = history[0];
   text += fmt::format(", for {}, since {}", duration_text(std::max<std::int64_t>(0, view.now_ms - now.time_ms)),
                       time_text(now.time_ms));
   text += now.elected_by.empty() ? "\n" : fmt::format("; elected by {}\n", list(now.elected_by));
-  if (const std::string why = why_changed(view, history); !why.empty()) text += "           " + why + "\n";
+  if (const std::string why = why_changed(view, history); !why.empty()) text += "           " + printable(why) + "\n";
   for (std::size_t i = 1; i < history.size(); ++i)
     text += fmt::format("           before: {} in epoch {} from {}\n", history[i].leader.value, history[i].epoch.value,
                         time_text(history[i].time_ms));
@@ -67,7 +68,7 @@ void add_replica(Json& json, const QuorumView& view, const ReplicaView& r) {
   json.key("fetched_ago_ms").value(r.fetched_ago_ms).key("caught_up_ago_ms").value(r.caught_up_ago_ms);
   const Verdict verdict = may_stop(view, r.id);
   json.key("may_stop").begin_object().key("allowed").value(verdict.allowed).key("reason").value(verdict.reason);
-  json.key("advice").value(verdict.advice).end_object().end_object();
+  json.key("advice").value(verdict.advice).key("partitions_checked").value(false).end_object().end_object();
 }
 
 void add_replicas(Json& json, const QuorumView& view) {
@@ -111,7 +112,7 @@ std::string duration_text(std::int64_t ms) {
 }
 
 std::string status_text(const QuorumView& view, const std::vector<LeaderChange>& history) {
-  std::string text = fmt::format("cluster    {}\n{}", or_dash(view.cluster_id), leader_lines(view, history));
+  std::string text = terminal::format("cluster    {}\n", or_dash(view.cluster_id)) + leader_lines(view, history);
   text += view.high_watermark < 0
               ? fmt::format("committed  nothing in this epoch yet; the leader's log ends at {}\n", view.log_end)
               : fmt::format("committed  up to {}; the leader's log ends at {}\n", view.high_watermark, view.log_end);
@@ -120,13 +121,16 @@ std::string status_text(const QuorumView& view, const std::vector<LeaderChange>&
                       "fetched", "can be stopped");
   for (const auto* group : {&view.voters, &view.observers})
     for (const auto& r : *group)
-      text += fmt::format("{:>11}  {:<13} {:<22} {:<8} {:>7}  {:<13} {}\n",
-                          fmt::format("{}{}", r.id.value, r.voter ? "" : " (obs.)"), answer_text(r), or_dash(r.address),
-                          name(r.state), r.lag, ago_text(r.fetched_ago_ms), verdict_text(may_stop(view, r.id)));
+      text += terminal::format(
+          "{:>11}  {:<13} {:<22} {:<8} {:>7}  {:<13} {}\n", fmt::format("{}{}", r.id.value, r.voter ? "" : " (obs.)"),
+          answer_text(r), or_dash(r.address), name(r.state), r.lag, ago_text(r.fetched_ago_ms),
+          r.voter || !r.address.empty() ? verdict_text(may_stop(view, r.id))
+                                        : fmt::format("ask `hayward quorum may-stop {}`", r.id.value));
   return text;
 }
 
-std::string status_json(const QuorumView& view, const std::vector<LeaderChange>& history) {
+std::string status_json(const QuorumView& view, const std::vector<LeaderChange>& history,
+                        const std::vector<std::string>& alarms) {
   Json json;
   json.begin_object();
   add_head(json, view);
@@ -137,10 +141,13 @@ std::string status_json(const QuorumView& view, const std::vector<LeaderChange>&
       .key("up_to_date")
       .value(view.up_to_date());
   json.key("spare").value(view.spare()).key("why").value(why_changed(view, history));
+  json.key("alarms").begin_array();
+  for (const std::string& alarm : alarms) json.value(alarm);
+  json.end_array();
   add_history(json, history);
   add_replicas(json, view);
   json.end_object();
-  return json.text() + "\n";
+  return printable(json.text()) + "\n";
 }
 
 std::string replication_text(const QuorumView& view) {
@@ -148,9 +155,9 @@ std::string replication_text(const QuorumView& view) {
                                  "directory", "log end", "behind", "fetched", "caught up", "address");
   for (const auto* group : {&view.voters, &view.observers})
     for (const auto& r : *group)
-      text += fmt::format("{:>8} {:<9} {:<8} {:<22} {:>12} {:>8}  {:<14} {:<14} {}\n", r.id.value,
-                          r.voter ? "voter" : "observer", name(r.state), r.directory.to_string(), r.log_end, r.lag,
-                          ago_text(r.fetched_ago_ms), ago_text(r.caught_up_ago_ms), or_dash(r.address));
+      text += terminal::format("{:>8} {:<9} {:<8} {:<22} {:>12} {:>8}  {:<14} {:<14} {}\n", r.id.value,
+                               r.voter ? "voter" : "observer", name(r.state), r.directory.to_string(), r.log_end, r.lag,
+                               ago_text(r.fetched_ago_ms), ago_text(r.caught_up_ago_ms), or_dash(r.address));
   return text;
 }
 
@@ -160,7 +167,7 @@ std::string replication_json(const QuorumView& view) {
   add_head(json, view);
   add_replicas(json, view);
   json.end_object();
-  return json.text() + "\n";
+  return printable(json.text()) + "\n";
 }
 
 }  // namespace hayward::tools

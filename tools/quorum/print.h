@@ -6,13 +6,14 @@
 #include <vector>
 
 #include "tools/quorum/history.h"
-#include "tools/quorum/view.h"
+#include "tools/server/monitor/quorum/view.h"
 
 namespace hayward::tools {
 
 // The output of `hayward quorum status`. `history` has the newest change first and may be empty.
 std::string status_text(const QuorumView& view, const std::vector<LeaderChange>& history);
-std::string status_json(const QuorumView& view, const std::vector<LeaderChange>& history);
+std::string status_json(const QuorumView& view, const std::vector<LeaderChange>& history,
+                        const std::vector<std::string>& alarms = {});
 
 // The output of `hayward quorum replication`: one line for each replica, with its lag in records and in time.
 std::string replication_text(const QuorumView& view);

@@ -6,13 +6,13 @@
 #include <map>
 
 #include "engine/base/parse_number.h"
-#include "log/meta_properties.h"
-#include "log/names.h"
-#include "tools/config/listeners.h"
-#include "tools/config/server_config.h"
-#include "tools/config/text.h"
+#include "log/formats/meta_properties.h"
+#include "log/io/names.h"
 #include "tools/quorum/change_voters.h"
-#include "tools/read_file.h"
+#include "tools/server/config/listeners.h"
+#include "tools/server/config/server_config.h"
+#include "tools/server/config/text.h"
+#include "tools/server/process/read_file.h"
 
 namespace hayward::tools {
 namespace {

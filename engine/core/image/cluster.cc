@@ -35,10 +35,7 @@ DirectoryId BrokerRegistration::default_dir() const {
   return log_dirs.size() == 1 ? log_dirs.front() : directory_unassigned;
 }
 
-const BrokerRegistration* Cluster::broker(NodeId id) const {
-  const auto at = brokers_.find(id);
-  return at == brokers_.end() ? nullptr : &at->second;
-}
+const BrokerRegistration* Cluster::broker(NodeId id) const { return by_id_.find(brokers_, id); }
 
 const ControllerRegistration* Cluster::controller(NodeId id) const {
   const auto at = controllers_.find(id);
@@ -64,8 +61,11 @@ void Cluster::exchange_broker(NodeId id, std::optional<BrokerRegistration>& othe
   if (const BrokerRegistration* before = broker(id)) {
     for (DirectoryId directory : before->log_dirs) dir_owners_.erase(directory);
   }
+  by_id_.forget(id);
   exchange_entry(brokers_, id, other);
   changed_brokers_.insert(id);
+  ++broker_changes_;
+  rack_layout_.reset();
   if (const BrokerRegistration* now = broker(id)) {
     for (DirectoryId directory : now->log_dirs) dir_owners_[directory] = id;
   }

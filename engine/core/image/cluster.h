@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "engine/core/image/lookup_cache.h"
+#include "engine/core/image/rack_layout.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/ids.h"
 
@@ -83,11 +85,15 @@ class Cluster {
   // The directory of a new replica on broker `id`; UNASSIGNED if the broker is not registered. Below metadata.version
   // 17 the caller must use MIGRATING instead.
   DirectoryId default_dir(NodeId id) const;
+  // Valid until a broker changes.
+  const RackLayout& rack_layout() const { return rack_layout_ ? *rack_layout_ : rack_layout_.emplace(*this); }
 
   // Each of these functions swaps the present registration with `other`. Swapping again undoes the change.
   void exchange_broker(NodeId id, std::optional<BrokerRegistration>& other);
   void exchange_controller(NodeId id, std::optional<ControllerRegistration>& other);
 
+  // Grows with each change of a broker's registration.
+  std::uint64_t broker_changes() const { return broker_changes_; }
   // Returns the brokers whose registration has changed since the last call.
   std::set<NodeId> take_changed_brokers() { return std::exchange(changed_brokers_, {}); }
 
@@ -95,7 +101,10 @@ class Cluster {
   std::map<NodeId, BrokerRegistration> brokers_;
   std::map<NodeId, ControllerRegistration> controllers_;
   std::unordered_map<DirectoryId, NodeId> dir_owners_;  // only for lookups: its order is not deterministic
+  mutable LookupCache<NodeId, const BrokerRegistration> by_id_;
   std::set<NodeId> changed_brokers_;
+  std::uint64_t broker_changes_ = 0;
+  mutable std::optional<RackLayout> rack_layout_;
 };
 
 }  // namespace hayward::core

@@ -11,6 +11,8 @@
 #include <string>
 #include <string_view>
 
+#include "engine/core/image/garbage.h"
+
 namespace hayward::core {
 
 // Kafka's ConfigResource.Type ids, as records contain them.
@@ -39,6 +41,8 @@ class Configs {
 
   // Swaps the present value with `other`. Swapping again undoes the change.
   void exchange(const ConfigResource& resource, const std::string& key, std::optional<std::string>& other);
+
+  void discard(Garbage& garbage) { garbage.add(std::exchange(configs_, {})); }
 
  private:
   std::map<ConfigResource, ConfigMap> configs_;

@@ -24,15 +24,12 @@ std::int16_t Features::level(std::string_view name) const {
   return at == levels_.end() ? std::int16_t{0} : at->second;
 }
 
-std::optional<MetadataVersion> Features::metadata_version() const {
-  const auto at = levels_.find(metadata_version_feature);
-  if (at == levels_.end()) return std::nullopt;
-  return MetadataVersion{at->second};
-}
-
 void Features::exchange(const std::string& name, std::optional<std::int16_t>& level, Offset& changed_at) {
   exchange_entry(levels_, name, level);
   std::swap(changed_at_, changed_at);
+  const auto version = levels_.find(metadata_version_feature);
+  metadata_version_ = version == levels_.end() ? std::nullopt : std::optional(MetadataVersion{version->second});
+  elr_enabled_ = this->level(elr_feature) >= 1;
 }
 
 }  // namespace hayward::core

@@ -21,10 +21,10 @@ std::optional<Mismatch> unsupported_level(std::string_view feature, std::int16_t
 class Features {
  public:
   // Returns nullopt if metadata.version is not finalized yet (in an empty log).
-  std::optional<MetadataVersion> metadata_version() const;
+  std::optional<MetadataVersion> metadata_version() const { return metadata_version_; }
   // Returns 0 if the feature is not finalized.
   std::int16_t level(std::string_view name) const;
-  bool elr_enabled() const { return level(elr_feature) >= 1; }
+  bool elr_enabled() const { return elr_enabled_; }
   // The finalized levels in ascending order of feature name, including metadata.version. Features at level 0 are not in
   // the map.
   const std::map<std::string, std::int16_t, std::less<>>& all() const { return levels_; }
@@ -38,6 +38,9 @@ class Features {
  private:
   std::map<std::string, std::int16_t, std::less<>> levels_;
   Offset changed_at_ = no_offset;
+  // Copies from levels_, because they are needed for each partition.
+  std::optional<MetadataVersion> metadata_version_;
+  bool elr_enabled_ = false;
 };
 
 }  // namespace hayward::core

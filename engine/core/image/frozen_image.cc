@@ -21,7 +21,10 @@ FrozenImage::FrozenImage(const ImageParts& parts, UndoLog& undo)
   undo_.set_frozen_image(this);
 }
 
-FrozenImage::~FrozenImage() { undo_.set_frozen_image(nullptr); }
+FrozenImage::~FrozenImage() {
+  undo_.set_frozen_image(nullptr);
+  topics_.discard(undo_.garbage());
+}
 
 bool FrozenImage::walk(WalkBudget& budget, Visitor& visitor) {
   const bool before_producer_ids =
@@ -48,6 +51,9 @@ bool FrozenImage::walk(WalkBudget& budget, Visitor& visitor) {
 struct FrozenImage::Keeper {
   FrozenImage& frozen;
   void operator()(const PartitionChange& c) { frozen.topics_.save_partition_before_change(c.topic, c.index); }
+  void operator()(const PartitionGroupChange& group) {
+    for (const PartitionChange& c : group.changes) (*this)(c);
+  }
   void operator()(const TopicChange& c) { frozen.topics_.save_topic_before_change(c.ordinal); }
   void operator()(const std::unique_ptr<BrokerChange>& c) { frozen.brokers_.save_before_change(c->id); }
   void operator()(const std::unique_ptr<ControllerChange>& c) { frozen.controllers_.save_before_change(c->id); }

@@ -14,7 +14,7 @@ FrozenTopics::~FrozenTopics() = default;
 void FrozenTopics::save_topic_before_change(TopicOrdinal ordinal) {
   if (has_passed(ordinal) || saved_topics_.contains(ordinal)) return;
   const auto present = topics_.all().find(ordinal);
-  saved_topics_[ordinal] = present == topics_.all().end() ? nullptr : copy_of(present->second);
+  saved_topics_[ordinal] = present == topics_.all().end() ? nullptr : std::make_unique<Topic>(present->second);
 }
 
 void FrozenTopics::save_partition_before_change(TopicOrdinal ordinal, PartitionIndex index) {
@@ -46,15 +46,9 @@ bool FrozenTopics::each_partition(const Topic& topic, std::int64_t from, Visit&&
   return true;
 }
 
-std::unique_ptr<DetachedTopic> FrozenTopics::copy_of(const Topic& topic) const {
-  auto copy = std::make_unique<DetachedTopic>();
-  copy->id = topic.id;
-  copy->name = topic.name;
-  each_partition(topic, INT64_MIN, [&](PartitionIndex, const Partition* was) {
-    if (was != nullptr) copy->partitions.push_back(*was);
-    return true;
-  });
-  return copy;
+void FrozenTopics::discard(Garbage& garbage) {
+  garbage.add(std::move(saved_topics_));
+  garbage.add(std::move(saved_partitions_));
 }
 
 std::optional<TopicOrdinal> FrozenTopics::next_topic() const {
@@ -71,11 +65,18 @@ bool FrozenTopics::walk(WalkBudget& budget, Visitor& visitor) {
     at_ = *next;
     const auto saved = saved_topics_.find(at_);
     bool done = true;
-    if (saved == saved_topics_.end()) done = visit_existing_topic(topics_.all().at(at_), budget, visitor);
-    else if (saved->second) done = visit_saved_topic(*saved->second, budget, visitor);
+    if (saved == saved_topics_.end()) done = visit_topic(topics_.all().at(at_), budget, visitor);
+    else if (saved->second) done = visit_topic(*saved->second, budget, visitor);
     else if (budget.spent()) done = false;
     else budget.charge(1);
-    if (!done) return false;
+    if (!done) {
+      while (!saved_partitions_.empty()) {
+        const auto [topic, index] = saved_partitions_.begin()->first;
+        if (topic != at_ || index.value >= next_) break;
+        saved_partitions_.erase(saved_partitions_.begin());
+      }
+      return false;
+    }
     saved_topics_.erase(at_);
     saved_partitions_.erase(saved_partitions_.begin(), saved_partitions_.upper_bound({at_, PartitionIndex{INT32_MAX}}));
     ++at_;
@@ -95,7 +96,7 @@ bool FrozenTopics::begin_topic(TopicId id, std::string_view name, WalkBudget& bu
   return true;
 }
 
-bool FrozenTopics::visit_existing_topic(const Topic& topic, WalkBudget& budget, Visitor& visitor) {
+bool FrozenTopics::visit_topic(const Topic& topic, WalkBudget& budget, Visitor& visitor) {
   if (!begin_topic(topic.id, topic.name, budget, visitor)) return false;
   return each_partition(topic, next_, [&](PartitionIndex index, const Partition* was) {
     if (budget.spent()) return false;
@@ -104,20 +105,6 @@ bool FrozenTopics::visit_existing_topic(const Topic& topic, WalkBudget& budget, 
     if (was != nullptr) visitor.partition(topic.id, *was);
     return true;
   });
-}
-
-bool FrozenTopics::visit_saved_topic(const DetachedTopic& topic, WalkBudget& budget, Visitor& visitor) {
-  if (!begin_topic(topic.id, topic.name, budget, visitor)) return false;
-  const auto first =
-      std::lower_bound(topic.partitions.begin(), topic.partitions.end(), next_,
-                       [](const Partition& partition, std::int64_t i) { return partition.index.value < i; });
-  for (auto partition = first; partition != topic.partitions.end(); ++partition) {
-    if (budget.spent()) return false;
-    budget.charge(1);
-    next_ = std::int64_t{partition->index.value} + 1;
-    visitor.partition(topic.id, *partition);
-  }
-  return true;
 }
 
 }  // namespace hayward::core

@@ -20,7 +20,7 @@ namespace hayward::core {
 
 class Topics;
 struct Topic;
-struct DetachedTopic;
+class Garbage;
 
 class FrozenTopics {
  public:
@@ -43,22 +43,22 @@ class FrozenTopics {
   void save_topic_before_change(TopicOrdinal ordinal);
   void save_partition_before_change(TopicOrdinal ordinal, PartitionIndex index);
 
+  // Gives up the walk, and moves the saved values to `garbage`.
+  void discard(Garbage& garbage);
+
   std::size_t saved_value_count() const { return saved_partitions_.size() + saved_topics_.size(); }
 
  private:
   using Key = std::pair<TopicOrdinal, PartitionIndex>;
   bool has_passed(TopicOrdinal ordinal) const { return ordinal < at_ || ordinal >= end_; }
-  std::unique_ptr<DetachedTopic> copy_of(const Topic& topic) const;
   std::optional<TopicOrdinal> next_topic() const;
   // Calls visit(index, old state) for each partition that exists now or existed when the image was frozen, but skips
   // indexes below `from`. The old state is nullptr if the partition was created after the freeze. Stops when `visit`
   // returns false.
   template <class Visit>
   bool each_partition(const Topic& topic, std::int64_t from, Visit&& visit) const;
-  // These functions visit the remaining partitions of one topic until the budget is spent. They return true when all
-  // have been visited. The first function reads a topic that still exists, the second one reads a saved copy.
-  bool visit_existing_topic(const Topic& topic, WalkBudget& budget, Visitor& visitor);
-  bool visit_saved_topic(const DetachedTopic& topic, WalkBudget& budget, Visitor& visitor);
+  // Visits the remaining partitions of one topic until the budget is spent. Returns true when all have been visited.
+  bool visit_topic(const Topic& topic, WalkBudget& budget, Visitor& visitor);
   bool begin_topic(TopicId id, std::string_view name, WalkBudget& budget, Visitor& visitor);
 
   const Topics& topics_;
@@ -67,7 +67,8 @@ class FrozenTopics {
   bool begun_ = false;             // the topic `at_` has been visited, but perhaps not all of its partitions
   std::int64_t next_ = INT64_MIN;  // the lowest partition index that has not been visited
   // The old state of topics that were added or removed since the freeze; nullptr if the topic did not exist before.
-  std::map<TopicOrdinal, std::unique_ptr<DetachedTopic>> saved_topics_;
+  // They have no slots: partitions are removed before their topic, so they are in saved_partitions_.
+  std::map<TopicOrdinal, std::unique_ptr<Topic>> saved_topics_;
   // The old state of partitions that have changed since the freeze; nullopt if the partition did not exist before.
   std::map<Key, std::optional<Partition>> saved_partitions_;
 };

@@ -105,13 +105,29 @@ std::string describe_frame(Bytes value) {
 
 std::expected<void, ReplayError> Image::replay(Bytes record_frame, Offset offset, ReplaySource source,
                                                ElectionCounts* elections) {
+  WalkBudget unlimited(SIZE_MAX);
+  ReplayContext context{parts_, undo_, offset, source, unstable_feature_versions_, elections, unlimited, cursor_};
+  return apply_record(record_frame, context);
+}
+
+std::expected<bool, ReplayError> Image::replay_part(Bytes record_frame, Offset offset, WalkBudget& budget,
+                                                    ElectionCounts* own) {
+  constexpr std::size_t bytes_per_unit = 256;
+  ReplayContext context{parts_, undo_, offset, ReplaySource::log, unstable_feature_versions_, own, budget, cursor_};
+  if (own != nullptr) context.checked = this;
+  if (auto applied = apply_record(record_frame, context); !applied) return std::unexpected(std::move(applied.error()));
+  budget.charge(1 + record_frame.size() / bytes_per_unit);
+  return context.complete;
+}
+
+std::expected<void, ReplayError> Image::apply_record(Bytes record_frame, ReplayContext& context) {
+  const Offset offset = context.offset;
   const std::expected<records::Frame, records::FrameError> frame = records::parse_frame(record_frame);
   if (!frame) {
     return std::unexpected(ReplayError{offset, "(" + std::string(name(frame.error())) + ")",
                                        "frame 1 of a known type and version", describe_frame(record_frame)});
   }
   arena_.reset();
-  ReplayContext context{parts_, undo_, offset, source, unstable_feature_versions_, elections};
   Applied applied = dispatch(context, *frame, arena_);
   if (!applied) {
     const records::RecordInfo* info = records::find_record_type(static_cast<std::int32_t>(frame->type));
@@ -127,14 +143,30 @@ std::unique_ptr<FrozenImage> Image::freeze() { return std::make_unique<FrozenIma
 void Image::take(Image&& other) {
   HAYWARD_ASSERT(!undo_.reports() && !other.undo_.reports(),
                  "an image is replaced only while no snapshot of it is being written");
+  discard(parts_);
   parts_ = std::move(other.parts_);
-  undo_ = std::move(other.undo_);
+  undo_.replace_by(std::move(other.undo_));
+  cursor_ = {};
   last_offset_ = other.last_offset_;
 }
 
+void Image::discard(Image&& other) { discard(other.parts_); }
+
+void Image::discard(ImageParts& parts) {
+  parts.topics.discard(undo_.garbage());
+  parts.configs.discard(undo_.garbage());
+}
+
 void Image::revert_to(Offset offset) {
-  undo_.revert_to(parts_, offset);
+  WalkBudget unlimited(SIZE_MAX);
+  revert_to(offset, unlimited);
+}
+
+bool Image::revert_to(Offset offset, WalkBudget& budget) {
+  cursor_ = {};
+  if (!undo_.revert_to(parts_, offset, budget)) return false;
   last_offset_ = std::min(last_offset_, offset);
+  return true;
 }
 
 }  // namespace hayward::core

@@ -24,6 +24,14 @@ struct ElectionCounts;
 // Where a replayed record comes from. The log may contain transaction records, but a snapshot must not.
 enum class ReplaySource : std::uint8_t { log, snapshot };
 
+// Where a record that visits all partitions continues in the next step.
+struct ReplayCursor {
+  TopicOrdinal topic = 0;
+  std::size_t partition = 0;  // a position in Topic::slots
+};
+
+struct ReplayContext;
+
 class Image {
  public:
   // `unstable_feature_versions`: also accept feature levels that are not released for production yet.
@@ -38,6 +46,20 @@ class Image {
   // in the record are added to it.
   std::expected<void, ReplayError> replay(Bytes record_frame, Offset offset, ReplaySource source = ReplaySource::log,
                                           ElectionCounts* elections = nullptr);
+
+  // Like replay() for a record of the log, but stops when the budget is spent: one record can change any number of
+  // partitions. Returns false if the record is not complete. Then call it again with the same record, or undo the
+  // record; until then, the topics must not be read. After an error, the earlier parts of the record are still applied.
+  //
+  // `own` is set for a record that this node is about to write. Then the elections are counted, and the record is
+  // refused if it breaks the rules for a partition (check_change() in invariants.h).
+  std::expected<bool, ReplayError> replay_part(Bytes record_frame, Offset offset, WalkBudget& budget,
+                                               ElectionCounts* own = nullptr);
+
+  // Takes over the memory of an image that is no longer needed, to free it in steps.
+  void discard(Image&& other);
+  bool has_garbage() const { return !undo_.garbage().empty(); }
+  void free_garbage(WalkBudget& budget) { undo_.garbage().free(budget); }
 
   // Replaces the content by that of `other`, which was loaded from a snapshot. This cannot be undone. Call it only
   // while neither image has a view from freeze().
@@ -58,6 +80,8 @@ class Image {
   std::pair<Scram, DelegationTokens> committed_logins() const { return undo_.committed_logins(parts_); }
   // Undoes all records after `offset`, which must not be below the committed offset.
   void revert_to(Offset offset);
+  // The same in steps. Returns false if the budget was not enough; then call it again before any replay.
+  bool revert_to(Offset offset, WalkBudget& budget);
 
   // Returns a view of the present state, for a snapshot that is written in slices. Only one may exist at a time, and
   // the image must outlive it.
@@ -93,10 +117,14 @@ class Image {
   std::size_t undo_size() const { return undo_.size(); }
 
  private:
+  std::expected<void, ReplayError> apply_record(Bytes record_frame, ReplayContext& context);
+  void discard(ImageParts& parts);
+
   bool unstable_feature_versions_;
   ImageParts parts_;
   UndoLog undo_;
   Arena arena_;  // for the arrays of the record that is being replayed
+  ReplayCursor cursor_;
   Offset last_offset_ = no_offset;
 };
 

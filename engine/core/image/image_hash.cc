@@ -56,7 +56,8 @@ void add(ContentHash& hash, const Cluster& cluster) {
 void add(ContentHash& hash, const Partition& p) {
   hash.add(p.index).add(p.leader).add(p.leader_epoch).add(p.partition_epoch);
   hash.add(word(static_cast<std::int8_t>(p.leader_recovery_state)));
-  hash.add(p.replicas()).add(p.isr()).add(p.directories()).add(p.removing_replicas()).add(p.adding_replicas());
+  hash.add(p.replicas()).add(p.isr()).add(std::span<const DirectoryId>(p.directories()));
+  hash.add(p.removing_replicas()).add(p.adding_replicas());
   hash.add(p.elr()).add(p.last_known_elr());
 }
 

@@ -9,7 +9,8 @@ namespace {
 std::uint64_t content(const Partition& p) {
   ContentHash hash;
   hash.add(p.leader).add(p.leader_epoch).add(static_cast<std::uint64_t>(p.leader_recovery_state));
-  hash.add(p.replicas()).add(p.isr()).add(p.directories()).add(p.removing_replicas()).add(p.adding_replicas());
+  hash.add(p.replicas()).add(p.isr()).add(std::span<const DirectoryId>(p.directories()));
+  hash.add(p.removing_replicas()).add(p.adding_replicas());
   return hash.add(p.elr()).add(p.last_known_elr()).value();
 }
 

@@ -26,13 +26,13 @@ bool within(std::span<const NodeId> nodes, std::span<const NodeId> all) {
 
 Broken check_leader(const Image& image, const Topic& topic, const Partition& p) {
   if (!p.has_leader()) return std::nullopt;
-  const std::string leader = "leader " + std::to_string(p.leader.value);
+  const auto leader = [&p] { return "leader " + std::to_string(p.leader.value); };
   if (!p.in_isr(p.leader) && p.leader_recovery_state != LeaderRecoveryState::recovering) {
-    return "C1: " + place(topic, p) + leader + " is not in the ISR " + text(p.isr());
+    return "C1: " + place(topic, p) + leader() + " is not in the ISR " + text(p.isr());
   }
   const BrokerRegistration* broker = image.cluster().broker(p.leader);
-  if (!broker) return "C4: " + place(topic, p) + leader + " is not registered";
-  if (broker->fenced) return "C4: " + place(topic, p) + leader + " is fenced";
+  if (!broker) return "C4: " + place(topic, p) + leader() + " is not registered";
+  if (broker->fenced) return "C4: " + place(topic, p) + leader() + " is fenced";
   return std::nullopt;
 }
 
@@ -47,12 +47,16 @@ std::optional<std::int32_t> min_isr(const Configs& configs, const Topic& topic) 
   return number;
 }
 
-Broken check_elr(const Image& image, const Topic& topic, const Partition& p) {
+Broken check_elr_members(const Topic& topic, const Partition& p) {
   if (!within(p.elr(), p.replicas()))
     return "C2: " + place(topic, p) + "ELR " + text(p.elr()) + " is not within the replicas";
   for (NodeId node : p.elr()) {
     if (p.in_isr(node)) return "C2: " + place(topic, p) + std::to_string(node.value) + " is in both ISR and ELR";
   }
+  return std::nullopt;
+}
+
+Broken check_elr_is_needed(const Image& image, const Topic& topic, const Partition& p) {
   if (p.elr().empty() || !image.features().elr_enabled()) return std::nullopt;
   const std::optional<std::int32_t> least = min_isr(image.configs(), topic);
   if (least && p.isr().size() >= std::min(static_cast<std::size_t>(std::max(*least, 0)), p.replicas().size())) {
@@ -78,6 +82,12 @@ Broken check_isr(const Image& image, const Topic& topic, const Partition& p) {
            " is in the ISR " + text(p.isr());
   }
   return std::nullopt;
+}
+
+Broken check_members(const Image& image, const Topic& topic, const Partition& p) {
+  if (Broken broken = check_leader(image, topic, p)) return broken;
+  if (Broken broken = check_isr(image, topic, p)) return broken;
+  return check_elr_members(topic, p);
 }
 
 bool has_directories(const Partition& p) {
@@ -110,11 +120,8 @@ Broken check_level(const Image& image, const Topic& topic, const Partition& p) {
 }
 
 Broken check_partition(const Image& image, const Topic& topic, const Partition& p) {
-  if (p.directories().size() != p.replicas().size())
-    return "C2: " + place(topic, p) + "the number of directories and replicas differs";
-  if (Broken broken = check_leader(image, topic, p)) return broken;
-  if (Broken broken = check_isr(image, topic, p)) return broken;
-  if (Broken broken = check_elr(image, topic, p)) return broken;
+  if (Broken broken = check_members(image, topic, p)) return broken;
+  if (Broken broken = check_elr_is_needed(image, topic, p)) return broken;
   return check_level(image, topic, p);
 }
 
@@ -136,6 +143,13 @@ Broken check_brokers(const Cluster& cluster) {
 }
 
 }  // namespace
+
+std::optional<std::string> check_change(const Image& image, const Topic& topic, const Partition* before,
+                                        const Partition& next) {
+  Broken broken = check_members(image, topic, next);
+  if (!broken || before == nullptr || !check_members(image, topic, *before)) return broken;
+  return next.leader == before->leader ? std::nullopt : check_leader(image, topic, next);
+}
 
 std::optional<std::string> check_indexes(const Topics& topics) {
   PartitionIndexes expected;

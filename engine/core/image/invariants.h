@@ -1,6 +1,6 @@
 // Checks of the invariants in docs/invariants.md that are visible in the image. check() looks at one image;
 // InvariantHistory compares the successive images of one node. Both read the whole image, so they are meant for tests
-// and the simulator.
+// and the simulator. The controller itself calls check_change() for each partition that it writes.
 // check() covers C1-C4, C17, a part of C8, and the image's own indexes. InvariantHistory covers C5-C8 and C18.
 // Owner: engine/core/image. Runs on shard 0.
 #pragma once
@@ -19,6 +19,14 @@ namespace hayward::core {
 // Returns the first broken invariant, for example "C1: topic foo partition 3: leader 5 is not in the ISR [1, 2]", or
 // nullopt if all hold.
 std::optional<std::string> check(const Image& image);
+
+// Checks C1 to C4 for a partition that is about to change from `before` (null if it is new) to `next`. Java's
+// controller can leave partitions that break these rules, and it must be possible to fence their brokers and to repair
+// them. So if `before` already breaks a rule, only a newly elected leader is checked.
+std::optional<std::string> check_change(const Image& image, const Topic& topic, const Partition* before,
+                                        const Partition& next);
+// ReplayError::expected of a record that check_change() has refused.
+inline constexpr std::string_view valid_partition = "a partition that keeps the invariants";
 
 // Checks that the indexes of partitions by broker match the partitions. Its errors begin with "index: ". check()
 // includes this check.

@@ -2,12 +2,14 @@
 // Owner: engine/core/image. Runs on shard 0.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
-#include <memory>
 #include <span>
+#include <utility>
 #include <vector>
 
-#include "engine/core/image/small_list.h"
+#include "engine/core/image/shared_directory.h"
 #include "schemas/runtime/ids.h"
 
 namespace hayward::core {
@@ -26,22 +28,15 @@ class Partition {
   PartitionEpoch partition_epoch{0};
   LeaderRecoveryState leader_recovery_state = LeaderRecoveryState::recovered;
 
-  std::span<const NodeId> replicas() const { return replicas_.view(); }
-  std::span<const NodeId> isr() const { return isr_.view(); }
+  std::span<const NodeId> replicas() const { return list(replica_list); }
+  std::span<const NodeId> isr() const { return list(isr_list); }
   // One directory per replica, in the order of replicas(). MIGRATING if the directory was never recorded.
-  std::span<const DirectoryId> directories() const { return directories_.view(); }
-  std::span<const NodeId> removing_replicas() const {
-    return rare_ ? std::span<const NodeId>(rare_->removing) : std::span<const NodeId>();
-  }
-  std::span<const NodeId> adding_replicas() const {
-    return rare_ ? std::span<const NodeId>(rare_->adding) : std::span<const NodeId>();
-  }
-  std::span<const NodeId> elr() const {
-    return rare_ ? std::span<const NodeId>(rare_->elr) : std::span<const NodeId>();
-  }
-  std::span<const NodeId> last_known_elr() const {
-    return rare_ ? std::span<const NodeId>(rare_->last_known_elr) : std::span<const NodeId>();
-  }
+  std::span<const SharedDirectory> shared_directories() const;
+  std::vector<DirectoryId> directories() const;
+  std::span<const NodeId> removing_replicas() const { return list(removing_list); }
+  std::span<const NodeId> adding_replicas() const { return list(adding_list); }
+  std::span<const NodeId> elr() const { return list(elr_list); }
+  std::span<const NodeId> last_known_elr() const { return list(last_known_list); }
 
   bool has_leader() const { return leader != no_node; }
   // The first replica, or -1 if there are no replicas.
@@ -54,43 +49,85 @@ class Partition {
   // The directory of the replica on `node`; nullptr if `node` has no replica.
   const DirectoryId* directory_of(NodeId node) const;
 
-  void set_replicas(std::span<const NodeId> nodes) { replicas_.assign(nodes); }
-  void set_isr(std::span<const NodeId> nodes) { isr_.assign(nodes); }
-  void set_directories(std::span<const DirectoryId> directories) { directories_.assign(directories); }
-  void set_removing_replicas(std::span<const NodeId> nodes) { set_optional_list(&Rare::removing, nodes); }
-  void set_adding_replicas(std::span<const NodeId> nodes) { set_optional_list(&Rare::adding, nodes); }
-  void set_elr(std::span<const NodeId> nodes) { set_optional_list(&Rare::elr, nodes); }
-  void set_last_known_elr(std::span<const NodeId> nodes) { set_optional_list(&Rare::last_known_elr, nodes); }
+  enum List : std::uint8_t {
+    replica_list,
+    isr_list,
+    elr_list,
+    last_known_list,
+    removing_list,
+    adding_list,
+    list_count
+  };
+  using Lists = std::array<std::span<const NodeId>, list_count>;
+  Lists lists() const { return {replicas(), isr(), elr(), last_known_elr(), removing_replicas(), adding_replicas()}; }
+  // Sets the lists of a new partition. Returns the places for one directory per replica, which the caller must fill.
+  std::span<SharedDirectory> set_lists(const Lists& lists);
 
   Partition() = default;
   Partition(const Partition& other);
   Partition& operator=(const Partition& other);
-  Partition(Partition&&) noexcept = default;
-  Partition& operator=(Partition&&) noexcept = default;
+  Partition(Partition&& other) noexcept : directories_(std::move(other.directories_)) {
+    copy_fields(other);
+    other.is_large_ = false;
+    other.ends_ = 0;
+  }
+  Partition& operator=(Partition&& other) noexcept;
+  ~Partition() {
+    if (is_large_) free_large();
+  }
 
   // The memory that this partition uses on the heap. The size of the object itself is not included.
   std::size_t heap_bytes() const;
 
   static bool contains(std::span<const NodeId> nodes, NodeId node) {
-    return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
+    for (const NodeId member : nodes) {
+      if (member == node) return true;
+    }
+    return false;
   }
 
   friend bool operator==(const Partition& a, const Partition& b);
 
  private:
-  // Lists that are empty in most partitions. Memory for them is allocated only when one of them is needed.
-  struct Rare {
-    std::vector<NodeId> removing;
-    std::vector<NodeId> adding;
-    std::vector<NodeId> elr;
-    std::vector<NodeId> last_known_elr;
+  // The lists follow each other inside the object. This has room for four replicas with their ISR and ELR. A partition
+  // that needs more, or that is being reassigned, is "large" and has everything on the heap.
+  static constexpr std::size_t small_replicas = 4;
+  static constexpr std::size_t small_nodes = 2 * small_replicas;
+  struct Large {
+    std::array<std::uint32_t, list_count + 1> starts{};
+    std::vector<NodeId> nodes;
+    std::vector<SharedDirectory> directories;
   };
-  void set_optional_list(std::vector<NodeId> Rare::* list, std::span<const NodeId> nodes);
+  union Storage {
+    std::array<NodeId, small_nodes> nodes{};
+    Large* large;
+  };
 
-  SmallList<NodeId, 3> replicas_;
-  SmallList<NodeId, 3> isr_;
-  SmallList<DirectoryId, 3> directories_;
-  std::unique_ptr<Rare> rare_;
+  [[gnu::always_inline]] std::span<const NodeId> list(List which) const {
+    if (is_large_) return large_list(which);
+    if (which >= removing_list) return {};
+    const unsigned bounds = (unsigned{ends_} << 4) >> (4 * which);
+    return {storage_.nodes.data() + (bounds & 15), (bounds >> 4 & 15) - (bounds & 15)};
+  }
+  std::span<const NodeId> large_list(List which) const;
+  void free_large();
+  // Copies everything but directories_. Of a large partition, this copies only the pointer.
+  void copy_fields(const Partition& other) {
+    topic = other.topic;
+    index = other.index;
+    leader = other.leader;
+    leader_epoch = other.leader_epoch;
+    partition_epoch = other.partition_epoch;
+    leader_recovery_state = other.leader_recovery_state;
+    is_large_ = other.is_large_;
+    ends_ = other.ends_;
+    storage_ = other.storage_;
+  }
+
+  bool is_large_ = false;
+  std::uint16_t ends_ = 0;  // where each of the first four lists ends in storage_.nodes, in four bits each
+  Storage storage_{};
+  std::array<SharedDirectory, small_replicas> directories_;
 };
 
 }  // namespace hayward::core

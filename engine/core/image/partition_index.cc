@@ -19,23 +19,45 @@ void set_membership(SlotSet& set, std::uint32_t slot, bool was, bool is) {
   else set.erase(slot);
 }
 
+bool is_healthy(const Partition& p) {
+  return p.has_leader() && p.has_preferred_leader() && p.elr().empty() && !p.is_reassigning() &&
+         std::ranges::equal(p.isr(), p.replicas());
+}
+
 }  // namespace
+
+PartitionIndexes::Broker& PartitionIndexes::find_or_add(NodeId id) {
+  Broker* found = by_id_.find(brokers_, id);
+  return found != nullptr ? *found : brokers_[id];
+}
 
 void PartitionIndexes::update_members(std::uint32_t slot, SlotSet Broker::* set, std::span<const NodeId> before,
                                       std::span<const NodeId> now) {
   for (NodeId node : before) {
     if (Partition::contains(now, node)) continue;
-    const auto at = brokers_.find(node);
-    if (at == brokers_.end()) continue;
-    (at->second.*set).erase(slot);
-    if (at->second.empty()) brokers_.erase(at);
+    Broker* sets = by_id_.find(brokers_, node);
+    if (sets == nullptr) continue;
+    (sets->*set).erase(slot);
+    if (!sets->empty()) continue;
+    by_id_.forget(node);
+    brokers_.erase(node);
   }
   for (NodeId node : now) {
-    if (!Partition::contains(before, node)) (brokers_[node].*set).insert(slot);
+    if (!Partition::contains(before, node)) (find_or_add(node).*set).insert(slot);
   }
 }
 
 void PartitionIndexes::update(std::uint32_t slot, const Partition* before, const Partition* now) {
+  // Most partitions of a new topic or a snapshot need only one lookup for each replica.
+  if (before == nullptr && is_healthy(*now)) {
+    for (const NodeId node : now->replicas()) {
+      Broker& sets = find_or_add(node);
+      if (node == now->leader) sets.leads.insert(slot);
+      sets.in_isr.insert(slot);
+      sets.replica.insert(slot);
+    }
+    return;
+  }
   static const Partition none{};
   const Partition& a = before ? *before : none;
   const Partition& b = now ? *now : none;
@@ -52,8 +74,8 @@ void PartitionIndexes::update(std::uint32_t slot, const Partition* before, const
 
 const PartitionIndexes::Broker& PartitionIndexes::broker(NodeId id) const {
   static const Broker none;
-  const auto at = brokers_.find(id);
-  return at == brokers_.end() ? none : at->second;
+  const Broker* found = by_id_.find(brokers_, id);
+  return found != nullptr ? *found : none;
 }
 
 std::size_t PartitionIndexes::heap_bytes() const {

@@ -7,6 +7,7 @@
 #include <map>
 #include <span>
 
+#include "engine/core/image/lookup_cache.h"
 #include "engine/core/image/partition.h"
 #include "engine/core/image/slot_set.h"
 #include "schemas/runtime/ids.h"
@@ -42,8 +43,10 @@ class PartitionIndexes {
  private:
   void update_members(std::uint32_t slot, SlotSet Broker::* set, std::span<const NodeId> before,
                       std::span<const NodeId> now);
+  Broker& find_or_add(NodeId id);
 
   std::map<NodeId, Broker> brokers_;
+  mutable LookupCache<NodeId, Broker> by_id_;
   SlotSet leaderless_;
   SlotSet imbalanced_;
   SlotSet reassigning_;

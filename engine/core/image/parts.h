@@ -16,6 +16,7 @@ struct ImageParts {
   Features features;
   Cluster cluster;
   Topics topics;
+  DirectoryPool directories;
   Configs configs;
   ClientQuotas client_quotas;
   ProducerIds producer_ids;

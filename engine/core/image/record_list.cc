@@ -32,7 +32,6 @@ std::optional<std::int16_t> version_zero_if(bool allowed) {
 }  // namespace
 
 std::optional<std::int16_t> record_version(std::int16_t record_key, MetadataVersion version) {
-  if (!records::find_record_type(record_key)) return std::nullopt;
   switch (static_cast<RecordType>(record_key)) {
     case RecordType::register_broker: return register_broker_version(version);
     case RecordType::broker_registration_change: return registration_change_version(version);
@@ -52,7 +51,7 @@ std::optional<std::int16_t> record_version(std::int16_t record_key, MetadataVers
     case RecordType::fence_broker:
     case RecordType::unfence_broker:
     case RecordType::zk_migration_state: return std::nullopt;
-    default: return std::int16_t{0};
+    default: return version_zero_if(records::find_record_type(record_key) != nullptr);
   }
 }
 

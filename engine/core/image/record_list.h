@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -48,7 +47,7 @@ class RecordList {
                      "C17: ELR without its feature");
     }
     HAYWARD_ASSERT(version.has_value(), "C17: record type above the finalized metadata.version");
-    return add(record, *version);
+    return append(record, *version);
   }
 
   // Encodes `record` in `version`. This may be lower than the highest allowed version: Kafka writes some records in the
@@ -57,16 +56,8 @@ class RecordList {
   Offset add(const Record& record, std::int16_t version) {
     const std::optional<std::int16_t> highest = record_version(Record::api_key, version_);
     HAYWARD_ASSERT(highest && version <= *highest, "C17: record version above the finalized metadata.version");
-    HAYWARD_ASSERT(representable(record, version), "C17: record field above the finalized metadata.version");
-    records::append_frame(bytes_, record, version);
-    ends_.push_back(bytes_.size());
-    if (poll_heartbeats_ != nullptr) (*poll_heartbeats_)();
-    return Offset{base_.value + static_cast<std::int64_t>(ends_.size()) - 1};
+    return append(record, version);
   }
-
-  // Sets a function that is called after each added record, so that heartbeats are answered even while a handler adds
-  // very many records (see Node::set_poll_heartbeats). The function must outlive this object.
-  void set_poll_heartbeats(const std::function<void()>& poll_heartbeats) { poll_heartbeats_ = &poll_heartbeats; }
 
   // Makes all records take effect together, like Kafka's ControllerResult.atomicOf. Without this call, they may be
   // split into several batches.
@@ -91,13 +82,20 @@ class RecordList {
   void truncate(std::size_t count);
 
  private:
+  template <class Record>
+  Offset append(const Record& record, std::int16_t version) {
+    HAYWARD_ASSERT(representable(record, version), "C17: record field above the finalized metadata.version");
+    records::append_frame(bytes_, record, version);
+    ends_.push_back(bytes_.size());
+    return Offset{base_.value + static_cast<std::int64_t>(ends_.size()) - 1};
+  }
+
   Offset base_;
   MetadataVersion version_;
   bool elr_enabled_;
   bool atomic_ = false;
   Buffer bytes_;                   // the encoded records, one after another
   std::vector<std::size_t> ends_;  // the end of each record in bytes_
-  const std::function<void()>* poll_heartbeats_ = nullptr;
 };
 
 }  // namespace hayward::core

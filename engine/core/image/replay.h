@@ -50,15 +50,20 @@ struct ReplayContext {
   ReplaySource source;
   bool unstable_feature_versions;
   ElectionCounts* elections;  // null: elections are not counted
+  WalkBudget& budget;         // a record that changes many partitions pays for each
+  ReplayCursor& cursor;
+  const Image* checked = nullptr;  // if set, changed partitions must keep the invariants C1 to C4 in this image
+  bool complete = true;            // apply() clears this if the budget was not enough for the whole record
 
-  void apply_change(Change change) { undo.apply(parts, offset, std::move(change)); }
+  void apply_change(Change&& change) { undo.apply(parts, offset, std::move(change)); }
 };
 
 using Applied = std::expected<void, Mismatch>;
 
 // Returns the partition as it will be after `record`. Request handlers use this to see the result of a change in
 // advance.
-std::expected<Partition, Mismatch> merge(const Partition& before, const records::PartitionChangeRecord& record);
+std::expected<Partition, Mismatch> merge(const Partition& before, const records::PartitionChangeRecord& record,
+                                         DirectoryPool* pool = nullptr);
 
 inline std::unexpected<Mismatch> mismatch(std::string expected, std::string found) {
   return std::unexpected(Mismatch{std::move(expected), std::move(found)});

@@ -10,9 +10,9 @@ namespace hayward::core {
 namespace {
 
 // Returns an entry that sorts before every ACL of this resource.
-Acls::Entry lowest_entry_of_resource(std::int8_t resource_type, std::string_view name) {
+Acl lowest_entry_of_resource(std::int8_t resource_type, std::string_view name) {
   constexpr std::int8_t least = std::numeric_limits<std::int8_t>::min();
-  return {Acl{resource_type, std::string(name), least, "", "", least, least}, Uuid{}};
+  return {resource_type, std::string(name), least, "", "", least, least};
 }
 
 }  // namespace
@@ -23,8 +23,8 @@ const Acl* Acls::find(Uuid id) const {
 }
 
 bool Acls::contains(const Acl& acl) const {
-  const auto at = by_value_.lower_bound({acl, Uuid{}});
-  return at != by_value_.end() && at->first == acl;
+  const auto at = by_value_.lower_bound(acl);
+  return at != by_value_.end() && (*at)->second == acl;
 }
 
 Acls::Range Acls::of_type(std::int8_t resource_type) const {
@@ -44,26 +44,32 @@ Acls::Range Acls::of_resource(std::int8_t resource_type, std::string_view name) 
 
 Acls::Range Acls::of_principal(std::int8_t resource_type, std::string_view name, std::int8_t pattern_type,
                                std::string_view principal) const {
-  Entry first = lowest_entry_of_resource(resource_type, name);
-  first.first.pattern_type = pattern_type;
-  first.first.principal = principal;
-  Entry behind = first;
-  behind.first.principal += '\0';
+  Acl first = lowest_entry_of_resource(resource_type, name);
+  first.pattern_type = pattern_type;
+  first.principal = principal;
+  Acl behind = first;
+  behind.principal += '\0';
   return {by_value_.lower_bound(first), by_value_.lower_bound(behind)};
 }
 
 std::vector<std::int8_t> Acls::resource_types() const {
   std::vector<std::int8_t> types;
   for (auto at = by_value_.begin(); at != by_value_.end(); at = of_type(types.back()).end()) {
-    types.push_back(at->first.resource_type);
+    types.push_back((*at)->second.resource_type);
   }
   return types;
 }
 
 void Acls::exchange(Uuid id, std::optional<Acl>& other) {
-  if (other) by_value_.emplace(*other, id);
-  exchange_entry(by_id_, id, other);
-  if (other) by_value_.erase({*other, id});
+  auto at = by_id_.lower_bound(id);
+  std::optional<Acl> before;
+  if (at != by_id_.end() && at->first == id) {
+    by_value_.erase(&*at);
+    before = std::move(at->second);
+    at = by_id_.erase(at);
+  }
+  if (other) by_value_.insert(&*by_id_.emplace_hint(at, id, std::move(*other)));
+  other = std::move(before);
 }
 
 const ScramCredential* Scram::find(std::string_view user, std::int8_t mechanism) const {

@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -34,6 +35,10 @@ struct Acl {
 
 class Acls {
  public:
+  Acls() = default;
+  Acls(Acls&&) = default;
+  Acls& operator=(Acls&&) = default;
+
   // All ACLs in ascending order of id.
   const std::map<Uuid, Acl>& all() const { return by_id_; }
   const Acl* find(Uuid id) const;
@@ -41,8 +46,15 @@ class Acls {
   bool contains(const Acl& acl) const;
 
   // The ACLs in ascending order of resource type, then name, then the other fields.
-  using Entry = std::pair<Acl, Uuid>;
-  using Range = std::ranges::subrange<std::set<Entry>::const_iterator>;
+  using Entry = std::pair<const Uuid, Acl>;
+  struct ByValue {
+    using is_transparent = void;
+    bool operator()(const Entry* a, const Entry* b) const {
+      return std::tie(a->second, a->first) < std::tie(b->second, b->first);
+    }
+    bool operator()(const Entry* a, const Acl& b) const { return a->second < b; }
+  };
+  using Range = std::ranges::subrange<std::set<const Entry*, ByValue>::const_iterator>;
   Range of_type(std::int8_t resource_type) const;
   Range of_resource(std::int8_t resource_type, std::string_view name) const;
   Range of_principal(std::int8_t resource_type, std::string_view name, std::int8_t pattern_type,
@@ -55,7 +67,7 @@ class Acls {
 
  private:
   std::map<Uuid, Acl> by_id_;
-  std::set<Entry> by_value_;
+  std::set<const Entry*, ByValue> by_value_;  // points into by_id_
 };
 
 struct ScramKey {

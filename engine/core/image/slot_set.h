@@ -1,5 +1,5 @@
 // An ordered set of 32-bit slot numbers, stored in sorted chunks. A walk can stop at any slot and continue later, even
-// if the set has changed. The set needs about 6 bytes per entry, where std::set needs 40; a hash set would have no
+// if the set has changed. The set needs about 3 bytes per entry, where std::set needs 40; a hash set would have no
 // deterministic order.
 // Owner: engine/core/image. Runs on shard 0.
 #pragma once
@@ -12,6 +12,17 @@
 namespace hayward::core {
 
 class SlotSet {
+  // The slots of a chunk have the same upper 16 bits, so only the lower ones are stored.
+  struct Chunk {
+    std::uint32_t from = 0;  // at most the first slot, and above all slots of the chunk before
+    std::vector<std::uint16_t> lows;
+
+    bool covers(std::uint32_t slot) const { return slot >> 16 == from >> 16; }
+    std::uint32_t operator[](std::size_t i) const { return (from & 0xffff0000) | lows[i]; }
+    // The position of the first member that is not below `slot`.
+    std::size_t position(std::uint32_t slot) const;
+  };
+
  public:
   // insert returns false if the slot was already in the set. erase returns false if it was not in the set.
   bool insert(std::uint32_t slot);
@@ -30,7 +41,7 @@ class SlotSet {
     Iterator() = default;
     std::uint32_t operator*() const { return (*chunks_)[chunk_][at_]; }
     Iterator& operator++() {
-      if (++at_ == (*chunks_)[chunk_].size()) {
+      if (++at_ == (*chunks_)[chunk_].lows.size()) {
         ++chunk_;
         at_ = 0;
       }
@@ -45,9 +56,8 @@ class SlotSet {
 
    private:
     friend class SlotSet;
-    Iterator(const std::vector<std::vector<std::uint32_t>>* chunks, std::size_t chunk)
-        : chunks_(chunks), chunk_(chunk) {}
-    const std::vector<std::vector<std::uint32_t>>* chunks_ = nullptr;
+    Iterator(const std::vector<Chunk>* chunks, std::size_t chunk) : chunks_(chunks), chunk_(chunk) {}
+    const std::vector<Chunk>* chunks_ = nullptr;
     std::size_t chunk_ = 0;
     std::size_t at_ = 0;
   };
@@ -59,11 +69,13 @@ class SlotSet {
  private:
   // The chunk that contains `slot`, or into which it would be inserted.
   std::size_t chunk_of(std::uint32_t slot) const;
-  void split(std::size_t chunk, bool ascending);
+  bool insert_anywhere(std::uint32_t slot);
+  void split(std::size_t chunk);
 
   // Each chunk is sorted and not empty, and the chunks are in ascending order.
-  std::vector<std::vector<std::uint32_t>> chunks_;
-  std::size_t size_ = 0;
+  std::vector<Chunk> chunks_;
+  std::uint32_t size_ = 0;
+  std::uint32_t highest_ = 0;  // no member is higher
 };
 
 }  // namespace hayward::core

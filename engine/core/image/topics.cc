@@ -20,20 +20,23 @@ std::string unified(std::string_view name) {
 }  // namespace
 
 const Topic* Topics::find(TopicId id) const {
-  const auto at = by_id_.find(id);
-  return at == by_id_.end() ? nullptr : at->second;
+  if (recent_ == nullptr || recent_->id != id) recent_ = by_id_.find(id);
+  return recent_;
 }
 
-const Topic* Topics::find(std::string_view name) const {
-  const auto at = by_name_.find(name);
-  return at == by_name_.end() ? nullptr : at->second;
+Topic& Topics::at_ordinal(TopicOrdinal ordinal) const {
+  if (recent_ == nullptr || recent_->ordinal != ordinal) recent_ = const_cast<Topic*>(&topics_.at(ordinal));
+  return *recent_;
 }
+
+const Topic* Topics::find(std::string_view name) const { return by_name_.find(name); }
 
 // Returns the position of partition `index` in topic.slots, or the position where it would be inserted. Tries the
 // position `index` first, because partitions are usually numbered from 0 without gaps.
 std::size_t Topics::position_of(const Topic& topic, PartitionIndex index) const {
   const auto guess = static_cast<std::size_t>(index.value);
   if (index.value >= 0 && guess < topic.slots.size() && at_slot(topic.slots[guess]).index == index) return guess;
+  if (topic.slots.empty() || at_slot(topic.slots.back()).index < index) return topic.slots.size();
   const auto at = std::lower_bound(topic.slots.begin(), topic.slots.end(), index,
                                    [this](std::uint32_t slot, PartitionIndex i) { return at_slot(slot).index < i; });
   return static_cast<std::size_t>(at - topic.slots.begin());
@@ -91,16 +94,15 @@ void Topics::exchange_topic(TopicOrdinal ordinal, std::unique_ptr<DetachedTopic>
 }
 
 void Topics::attach(TopicOrdinal ordinal, DetachedTopic&& from) {
-  const auto [at, added] = topics_.try_emplace(ordinal);
-  HAYWARD_ASSERT(added, "a new topic has a new ordinal");
-  Topic& topic = at->second;
+  const std::size_t before = topics_.size();
+  Topic& topic = topics_.try_emplace(topics_.end(), ordinal)->second;
+  HAYWARD_ASSERT(topics_.size() > before, "a new topic has a new ordinal");
+  recent_ = &topic;
   topic.id = from.id;
   topic.name = std::move(from.name);
   topic.ordinal = ordinal;
-  topic.slots.reserve(from.partitions.size());
-  for (Partition& partition : from.partitions) topic.slots.push_back(add_partition(std::move(partition)));
-  by_id_[topic.id] = &topic;
-  by_name_[topic.name] = &topic;
+  by_id_.insert(topic.id, &topic);
+  by_name_.insert(topic.name, &topic);
   if (may_collide(topic.name)) collisions_[unified(topic.name)].insert(topic.name);
   next_ordinal_ = std::max(next_ordinal_, ordinal + 1);
 }
@@ -111,8 +113,7 @@ std::unique_ptr<DetachedTopic> Topics::detach(TopicOrdinal ordinal) {
   Topic& topic = at->second;
   auto taken = std::make_unique<DetachedTopic>();
   taken->id = topic.id;
-  taken->partitions.reserve(topic.slots.size());
-  for (const std::uint32_t slot : topic.slots) taken->partitions.push_back(remove_partition(slot));
+  HAYWARD_ASSERT(topic.slots.empty(), "the partitions are removed before their topic");
   by_id_.erase(topic.id);
   by_name_.erase(topic.name);
   if (may_collide(topic.name)) {
@@ -121,12 +122,13 @@ std::unique_ptr<DetachedTopic> Topics::detach(TopicOrdinal ordinal) {
     if (names->second.empty()) collisions_.erase(names);
   }
   taken->name = std::move(topic.name);
+  recent_ = nullptr;
   topics_.erase(at);
   return taken;
 }
 
 void Topics::exchange_partition(TopicOrdinal ordinal, PartitionIndex index, std::optional<Partition>& other) {
-  Topic& topic = topics_.at(ordinal);
+  Topic& topic = at_ordinal(ordinal);
   const std::size_t at = position_of(topic, index);
   const auto position = topic.slots.begin() + static_cast<std::ptrdiff_t>(at);
   if (at == topic.slots.size() || at_slot(topic.slots[at]).index != index) {
@@ -143,10 +145,18 @@ void Topics::exchange_partition(TopicOrdinal ordinal, PartitionIndex index, std:
   }
 }
 
+void Topics::discard(Garbage& garbage) {
+  garbage.add(std::move(chunks_), chunk_size);
+  garbage.add(std::move(topics_));  // freed after by_name_, whose keys point into it
+  garbage.add(std::move(collisions_));
+  by_id_.discard(garbage);
+  by_name_.discard(garbage);
+}
+
 std::size_t Topics::memory_bytes() const {
   constexpr std::size_t map_node = 40;  // estimated bytes per map entry for pointers, hash and allocator overhead
   std::size_t bytes = chunks_.size() * chunk_size * sizeof(Partition) + chunks_.capacity() * sizeof(chunks_[0]) +
-                      free_slots_.capacity() * sizeof(std::uint32_t) + indexes_.heap_bytes();
+                      free_slots_.size() * sizeof(std::uint32_t) + indexes_.heap_bytes();
   for (std::uint32_t slot = 0; slot < slots_used_; ++slot) bytes += at_slot(slot).heap_bytes();
   for (const auto& [ordinal, topic] : topics_) {
     bytes += sizeof(ordinal) + sizeof(topic) + topic.name.capacity() + topic.slots.capacity() * sizeof(std::uint32_t) +

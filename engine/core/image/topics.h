@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -11,9 +12,9 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
+#include "engine/core/image/lookup_table.h"
 #include "engine/core/image/partition.h"
 #include "engine/core/image/partition_index.h"
 #include "engine/core/image/slot_set.h"
@@ -28,11 +29,10 @@ struct Topic {
   std::vector<std::uint32_t> slots;  // the partitions in ascending order of index; use Topics::partition for lookups
 };
 
-// A topic and its partitions while they are not in the image: before the topic is added, or after it was removed.
+// A topic without partitions while it is not in the image: before the topic is added, or after it was removed.
 struct DetachedTopic {
   TopicId id;
   std::string name;
-  std::vector<Partition> partitions;
 };
 
 class Topics;
@@ -95,7 +95,7 @@ class Topics {
   const Partition* partition(const Topic& topic, PartitionIndex index) const;
   const Partition* partition(TopicId id, PartitionIndex index) const;
   // Returns the topic of `partition`, which must be in this image.
-  const Topic& topic_of(const Partition& partition) const { return topics_.at(partition.topic); }
+  const Topic& topic_of(const Partition& partition) const { return at_ordinal(partition.topic); }
   const Partition& at_slot(std::uint32_t slot) const { return chunks_[slot / chunk_size][slot % chunk_size]; }
 
   // All topics in the order of their creation.
@@ -120,17 +120,20 @@ class Topics {
   // The approximate memory use of topics, partitions and indexes.
   std::size_t memory_bytes() const;
 
-  // If `other` contains a topic, adds it and sets `other` to nullptr. If `other` is nullptr, removes the topic and
-  // moves it to `other`. Calling this again undoes the change.
+  // If `other` contains a topic, adds it and sets `other` to nullptr. If `other` is nullptr, removes the topic,
+  // which must have no partitions, and moves it to `other`. Calling this again undoes the change.
   void exchange_topic(TopicOrdinal ordinal, std::unique_ptr<DetachedTopic>& other);
   // Swaps the present partition with `other`; nullopt stands for no partition. Calling this again undoes the change.
   void exchange_partition(TopicOrdinal topic, PartitionIndex index, std::optional<Partition>& other);
+  // Moves the content to `garbage`. This object can then only be replaced or destroyed.
+  void discard(Garbage& garbage);
   // The number of the next new topic.
   TopicOrdinal next_ordinal() const { return next_ordinal_; }
 
  private:
   static constexpr std::size_t chunk_size = 256;
 
+  Topic& at_ordinal(TopicOrdinal ordinal) const;
   std::size_t position_of(const Topic& topic, PartitionIndex index) const;
   // add_partition and remove_partition also update the indexes.
   std::uint32_t add_partition(Partition&& partition);
@@ -140,12 +143,14 @@ class Topics {
   std::unique_ptr<DetachedTopic> detach(TopicOrdinal ordinal);
 
   std::map<TopicOrdinal, Topic> topics_;
-  std::unordered_map<TopicId, Topic*> by_id_;             // only for lookups: its order is not deterministic
-  std::unordered_map<std::string_view, Topic*> by_name_;  // only for lookups; the keys point to Topic::name
+  // The topic of the last lookup, or nullptr. Records and partitions of one topic mostly follow each other.
+  mutable Topic* recent_ = nullptr;
+  LookupTable<TopicId, Topic> by_id_;
+  LookupTable<std::string_view, Topic> by_name_;  // the keys point to Topic::name
   // The topic names that contain '.' or '_', grouped by metric name. The metric name has '_' instead of each '.'.
   std::map<std::string, std::set<std::string>, std::less<>> collisions_;
   std::vector<std::unique_ptr<Partition[]>> chunks_;
-  std::vector<std::uint32_t> free_slots_;
+  std::deque<std::uint32_t> free_slots_;
   std::uint32_t slots_used_ = 0;
   std::size_t partition_count_ = 0;
   TopicOrdinal next_ordinal_ = 0;

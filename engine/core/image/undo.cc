@@ -2,7 +2,7 @@
 // Owner: engine/core/image. Runs on shard 0.
 #include "engine/core/image/undo.h"
 
-#include <map>
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -15,6 +15,10 @@ namespace {
 struct Exchanger {
   ImageParts& parts;
   void operator()(PartitionChange& c) { parts.topics.exchange_partition(c.topic, c.index, c.other); }
+  void operator()(PartitionGroupChange& group) {
+    for (PartitionChange& c : group.changes) (*this)(c);
+    std::ranges::reverse(group.changes);
+  }
   void operator()(std::unique_ptr<BrokerChange>& c) { parts.cluster.exchange_broker(c->id, c->other); }
   void operator()(std::unique_ptr<ControllerChange>& c) { parts.cluster.exchange_controller(c->id, c->other); }
   void operator()(TopicChange& c) { parts.topics.exchange_topic(c.ordinal, c.other); }
@@ -43,16 +47,17 @@ void UndoLog::exchange(ImageParts& parts, Change& change) {
   std::visit(Exchanger{parts}, change);
 }
 
-void UndoLog::apply(ImageParts& parts, Offset offset, Change change) {
+void UndoLog::apply(ImageParts& parts, Offset offset, Change&& change) {
   const Offset start = parts.transaction_start;
   exchange(parts, change);
   if (offset <= committed_ && parts.transaction_start == no_offset) {
     note_committed(change);
-    trim(parts);  // if this record ends a transaction, the old values of the transaction are no longer needed
+    // If this record ends a transaction, the old values of the transaction are no longer needed.
+    if (!entries_.empty()) trim(parts);
     return;
   }
   if (start != no_offset && parts.transaction_start == no_offset) ended_.push_back({start, offset});
-  entries_.push_back({offset, std::move(change)});
+  entries_.emplace_back(offset, std::move(change));
 }
 
 void UndoLog::set_committed(const ImageParts& parts, Offset offset) {
@@ -69,6 +74,8 @@ void UndoLog::trim(const ImageParts& parts) {
   while (!entries_.empty() && entries_.front().offset <= committed_ &&
          (keep_from == no_offset || entries_.front().offset < keep_from)) {
     note_committed(entries_.front().change);
+    if (auto* group = std::get_if<PartitionGroupChange>(&entries_.front().change))
+      garbage_.add(std::move(group->changes));
     entries_.pop_front();
   }
 }
@@ -80,22 +87,23 @@ void UndoLog::note_committed(const Change& change) {
 // The committed value of an ACL is the old value in its oldest uncommitted change, or the present value if there is no
 // such change. Aborted transactions can be ignored, because the abort has restored the old values.
 std::vector<std::pair<Uuid, std::optional<Acl>>> UndoLog::take_committed_acls(const ImageParts& parts) {
-  std::map<Uuid, std::optional<Acl>> changed;
-  for (const Uuid& id : std::exchange(committed_acls_, {})) {
+  std::vector<Uuid> ids = std::exchange(committed_acls_, {});
+  if (ids.empty()) return {};
+  std::ranges::sort(ids);
+  ids.erase(std::ranges::unique(ids).begin(), ids.end());
+  std::vector<std::pair<Uuid, std::optional<Acl>>> changed;
+  changed.reserve(ids.size());
+  for (const Uuid& id : ids) {
     const Acl* present = parts.acls.find(id);
-    changed.emplace(id, present == nullptr ? std::nullopt : std::optional(*present));
+    changed.emplace_back(id, present == nullptr ? std::nullopt : std::optional(*present));
   }
-  if (!changed.empty()) {
-    for (auto entry = entries_.rbegin(); entry != entries_.rend(); ++entry) {
-      const auto* acl = std::get_if<AclChange>(&entry->change);
-      if (acl == nullptr) continue;
-      if (const auto at = changed.find(acl->id); at != changed.end()) at->second = acl->other;
-    }
+  for (auto entry = entries_.rbegin(); entry != entries_.rend(); ++entry) {
+    const auto* acl = std::get_if<AclChange>(&entry->change);
+    if (acl == nullptr) continue;
+    const auto at = std::ranges::lower_bound(ids, acl->id);
+    if (at != ids.end() && *at == acl->id) changed[static_cast<std::size_t>(at - ids.begin())].second = acl->other;
   }
-  std::vector<std::pair<Uuid, std::optional<Acl>>> result;
-  result.reserve(changed.size());
-  for (auto& [id, acl] : changed) result.emplace_back(id, std::move(acl));
-  return result;
+  return changed;
 }
 
 std::pair<Scram, DelegationTokens> UndoLog::committed_logins(const ImageParts& parts) const {
@@ -127,10 +135,25 @@ void UndoLog::undo_newest(ImageParts& parts) {
   }
 }
 
-void UndoLog::revert_to(ImageParts& parts, Offset offset) {
+bool UndoLog::revert_to(ImageParts& parts, Offset offset, WalkBudget& budget) {
   HAYWARD_ASSERT(offset >= committed_, "C13: committed records are never undone");
-  while (!entries_.empty() && entries_.back().offset > offset) undo_newest(parts);
+  while (!entries_.empty() && entries_.back().offset > offset) {
+    if (budget.spent()) return false;
+    const auto* group = std::get_if<PartitionGroupChange>(&entries_.back().change);
+    budget.charge(group == nullptr ? 1 : group->changes.size());
+    undo_newest(parts);
+  }
   while (!ended_.empty() && ended_.back().end > offset) ended_.pop_back();
+  return true;
+}
+
+void UndoLog::replace_by(UndoLog&& other) {
+  for (UndoEntry& entry : entries_) {
+    if (auto* group = std::get_if<PartitionGroupChange>(&entry.change)) garbage_.add(std::move(group->changes));
+  }
+  garbage_.add(std::move(entries_));
+  other.garbage_ = std::move(garbage_);
+  *this = std::move(other);
 }
 
 void UndoLog::abort_from(ImageParts& parts, Offset start, Offset offset) {

@@ -36,6 +36,10 @@ struct PartitionChange {
   PartitionIndex index;
   std::optional<Partition> other;
 };
+// Many partitions that one record changes. As one entry of the undo log, they can be committed without visiting each.
+struct PartitionGroupChange {
+  std::vector<PartitionChange> changes;  // in the order in which they are swapped next
+};
 struct ConfigChange {
   ConfigResource resource;
   std::string key;
@@ -75,10 +79,10 @@ struct AbortedRecords;
 
 // Large types are stored by pointer, so that a Change needs no more memory than its most common type, PartitionChange,
 // requires.
-using Change =
-    std::variant<PartitionChange, std::unique_ptr<BrokerChange>, std::unique_ptr<ControllerChange>, TopicChange,
-                 ConfigChange, FeatureChange, AclChange, ScramChange, std::unique_ptr<TokenChange>, QuotaChange,
-                 ProducerIdsChange, TransactionChange, std::unique_ptr<AbortedRecords>>;
+using Change = std::variant<PartitionChange, PartitionGroupChange, std::unique_ptr<BrokerChange>,
+                            std::unique_ptr<ControllerChange>, TopicChange, ConfigChange, FeatureChange, AclChange,
+                            ScramChange, std::unique_ptr<TokenChange>, QuotaChange, ProducerIdsChange,
+                            TransactionChange, std::unique_ptr<AbortedRecords>>;
 
 struct UndoEntry {
   Offset offset;
@@ -95,12 +99,13 @@ class UndoLog {
  public:
   // Applies the change of the record at `offset`. Remembers the change if the record is not committed or a transaction
   // is open. Offsets must not decrease.
-  void apply(ImageParts& parts, Offset offset, Change change);
+  void apply(ImageParts& parts, Offset offset, Change&& change);
   // Called when all records up to `offset` are committed. They will not be undone, except the records of a transaction
   // whose end is not committed.
   void set_committed(const ImageParts& parts, Offset offset);
   // Undoes all changes above `offset`, the newest first. `offset` must not be below the committed offset.
-  void revert_to(ImageParts& parts, Offset offset);
+  // Returns false if the budget was not enough; then call it again.
+  bool revert_to(ImageParts& parts, Offset offset, WalkBudget& budget);
   // Undoes all changes from `start` on, because the record at `offset` aborts the transaction. The abort can be undone,
   // too.
   void abort_from(ImageParts& parts, Offset start, Offset offset);
@@ -114,6 +119,11 @@ class UndoLog {
   // From now on, calls frozen->save_before_change() before each change. If `frozen` is nullptr, the calls end.
   void set_frozen_image(FrozenImage* frozen);
   bool reports() const { return frozen_ != nullptr; }
+
+  // Forgets all changes and continues with those of `other`.
+  void replace_by(UndoLog&& other);
+  Garbage& garbage() { return garbage_; }
+  const Garbage& garbage() const { return garbage_; }
 
   std::size_t size() const { return entries_.size(); }
 
@@ -132,6 +142,7 @@ class UndoLog {
   std::deque<UndoEntry> entries_;       // in ascending order of offset
   std::deque<EndedTransaction> ended_;  // transactions whose EndTransactionRecord is not committed yet
   std::vector<Uuid> committed_acls_;    // ids of the ACLs for the next take_committed_acls()
+  Garbage garbage_;
   Offset committed_ = no_offset;
   FrozenImage* frozen_ = nullptr;  // the view of the snapshot that is being written, if any
 };

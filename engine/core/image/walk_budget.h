@@ -1,9 +1,10 @@
 // Limits how much work one slice of a walk over the image does.
-// Owner: a SnapshotWriter. Runs on shard 0.
+// Owner: the job that does the work. Runs on shard 0.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 namespace hayward::core {
 
@@ -12,6 +13,9 @@ class WalkBudget {
   explicit WalkBudget(std::size_t entries) : left_(entries) {}
 
   bool spent() const { return left_ == 0; }
+  std::size_t left() const { return left_; }
+  // Spends all that is left and returns it, for work that takes a number instead of a budget.
+  std::size_t take_all() { return std::exchange(left_, 0); }
   void charge(std::size_t entries) { left_ -= std::min(left_, entries); }
 
  private:

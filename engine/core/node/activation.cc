@@ -9,6 +9,7 @@
 #include "engine/core/node/append.h"
 #include "engine/core/node/bootstrap.h"
 #include "engine/core/node/periodic_work.h"
+#include "engine/core/node/unversioned_log.h"
 #include "engine/core/raft/control_records.h"
 #include "schemas/records/abort_transaction_record.h"
 
@@ -35,6 +36,10 @@ void abort_open_transaction(NodeState& node, const Time& now, Effects& out) {
 
 void write_bootstrap_records(NodeState& node, const Time& now, Effects& out) {
   if (node.image.features().metadata_version()) return;
+  if (const auto refusal = refuse_unversioned_log(node)) {  // this node has fetched such a log after its start
+    node.fail(*refusal, out);
+    return;
+  }
   const auto bootstrap = make_bootstrap(node.config, node.bootstrap_records);
   if (!bootstrap) {
     node.fail("bootstrap records: " + bootstrap.error(), out);
@@ -73,7 +78,9 @@ void activate(NodeState& node, const Time& now, Effects& out) {
     if (node.failed) return;
   }
   node.brokers.last_change_end = node.raft.log.end();
-  node.brokers.states.activate(node.image.cluster(), node.raft.quorum.epoch(), now.mono, out);
+  // Brokers do not find this node sooner because it was elected early, so their leases must not end sooner.
+  node.brokers.states.activate(node.image.cluster(), node.raft.quorum.epoch(), now.mono, out,
+                               node.raft.quorum.watch().time_gained_ns(now.mono));
   node.published.brokers.activate(node.image.cluster(), node.raft.log.end());
   node.active = true;
   start_periodic_work(node, now);

@@ -7,7 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/mutant.h"
+#include "engine/core/image/invariants.h"
+#include "engine/core/node/event_notes.h"
+#include "engine/core/node/replay.h"
 #include "schemas/records/frame.h"
 
 namespace hayward::core {
@@ -33,9 +35,13 @@ void append_batch(NodeState& node, BatchBuilder batch, BatchKind kind, const Tim
   encoded->append_wall_ms = now.wall_ms;
   encoded->control = kind == BatchKind::control;
   encoded->bytes = batch.finish();
-  node.snapshots.writer.appended(encoded->bytes.size());
-  node.last_append_wall_ms = now.wall_ms;
-  node.image_end = Offset{encoded->last.value + 1};
+  // A leader whose image is behind can only append control batches. They are replayed with the batches before them.
+  if (image_is_ready(node)) {
+    if (encoded->control) node.image.advance(encoded->last);
+    node.snapshots.writer.appended(encoded->bytes.size());
+    node.last_append_wall_ms = now.wall_ms;
+    node.image_end = Offset{encoded->last.value + 1};
+  }
   out.push_back(Append{encoded});
   raft::Context context = node.raft_context(now, out);
   raft::batch_appended(context, std::move(encoded));
@@ -54,22 +60,73 @@ std::expected<void, Unstorable> check_sizes(std::span<const Bytes> frames) {
   return {};
 }
 
-// Replays the records into the image. After an error the image is unchanged.
-std::expected<void, Unstorable> replay(NodeState& node, std::span<const Bytes> frames) {
-  Offset offset = node.raft.log.end();
-  ElectionCounts elections;
-  for (const Bytes frame : frames) {
-    if (const auto replayed = node.image.replay(frame, offset, ReplaySource::log, &elections); !replayed) {
-      node.image.revert_to(Offset{node.raft.log.end().value - 1});
+// Replays the next records into the image, which checks them. Returns true when all are replayed. After an error,
+// progress.next is the refused record, and the records before it are still in the image.
+std::expected<bool, Unstorable> replay(NodeState& node, std::span<const Bytes> frames, OwnReplay& progress,
+                                       WalkBudget& budget) {
+  for (; progress.next < frames.size(); ++progress.next) {
+    if (budget.spent()) return false;
+    const Offset offset{node.raft.log.end().value + static_cast<std::int64_t>(progress.next)};
+    const events::RecordWatch watch(node, frames[progress.next], offset, progress.elections);
+    const auto complete = node.image.replay_part(frames[progress.next], offset, budget, &progress.elections);
+    if (!complete) {
       // The controller has encoded this record itself. The body of such a record is malformed only if it contains a
       // text from the request that is too long. This is not a mistake in Hayward's code.
-      const bool by_mistake = replayed.error().found != records::name(records::FrameError::malformed_body);
-      return std::unexpected(Unstorable{replayed.error().to_string(), by_mistake});
+      const ReplayError& error = complete.error();
+      const bool by_mistake = error.found != records::name(records::FrameError::malformed_body);
+      return std::unexpected(Unstorable{error.to_string(), by_mistake, error.expected == valid_partition});
     }
-    offset = Offset{offset.value + 1};
-    node.poll_heartbeats();
+    if (!*complete) return false;
+    watch.replayed(progress.elections);
   }
-  node.elections += elections;
+  node.elections += progress.elections;
+  return true;
+}
+
+// The first call of replay(), with at most `work` for its budget. After an error the image is unchanged.
+std::expected<bool, Unstorable> begin_replay(NodeState& node, std::span<const Bytes> frames, OwnReplay& progress,
+                                             std::size_t work) {
+  HAYWARD_ASSERT(image_is_ready(node), "records are decided from an image that has the whole log");
+  if (auto fitting = check_sizes(frames); !fitting) return std::unexpected(std::move(fitting.error()));
+  if (frames.size() > work) return false;  // deciding on so many records was enough for this step
+  WalkBudget budget(work);
+  auto complete = replay(node, frames, progress, budget);
+  if (!complete) node.image.revert_to(Offset{node.raft.log.end().value - 1});
+  return complete;
+}
+
+void append_replayed(NodeState& node, std::span<const Bytes> frames, bool atomic, const Time& now, Effects& out) {
+  if (frames.empty()) return;
+  node.events.appended();
+  BatchBuilder batch(node.raft.log.end(), node.raft.quorum.epoch(), now.wall_ms);
+  for (const Bytes frame : frames) {
+    const bool full = static_cast<std::size_t>(batch.count()) == max_records_per_batch ||
+                      batch.size() + batch.size_of_next(frame.size()) > largest_batch(node);
+    if (!atomic && full && !batch.empty()) {
+      append_batch(node, std::move(batch), BatchKind::data, now, out);
+      batch = BatchBuilder(node.raft.log.end(), node.raft.quorum.epoch(), now.wall_ms);
+    }
+    batch.add(std::nullopt, frame);
+  }
+  append_batch(node, std::move(batch), BatchKind::data, now, out);
+}
+
+// Appends the records, except those that would break a partition.
+std::expected<void, Unstorable> append_valid_records(NodeState& node, std::vector<Bytes> frames, const Time& now,
+                                                     Effects& out) {
+  OwnReplay progress;
+  WalkBudget unlimited(SIZE_MAX);
+  events::begin_change(node, nullptr, now);
+  for (;;) {
+    auto complete = replay(node, frames, progress, unlimited);
+    if (complete) break;
+    if (!complete.error().breaks_partition) return std::unexpected(std::move(complete.error()));
+    out.push_back(LogLine{
+        LogLevel::error,
+        "left a partition unchanged because of an error in Hayward, please report it: " + complete.error().reason});
+    frames.erase(frames.begin() + static_cast<std::ptrdiff_t>(progress.next));
+  }
+  append_replayed(node, frames, false, now, out);
   return {};
 }
 
@@ -100,7 +157,6 @@ RecordList new_records(const NodeState& node) {
   const Features& features = node.image.features();
   RecordList records(node.raft.log.end(), features.metadata_version().value_or(minimum_metadata_version),
                      features.elr_enabled());
-  records.set_poll_heartbeats(node.poll_heartbeats);
   return records;
 }
 
@@ -116,42 +172,68 @@ HandlerContext handler_context(NodeState& node, const RequestContext& request) {
           node.brokers.work.lost_directories(),
           node.brokers.work.unregistering(),
           /*mutation_quota=*/nullptr,
-          &node.denied};
+          &node.denied,
+          &node.topic_defaults};
 }
 
 std::expected<void, Unstorable> append_frames(NodeState& node, std::span<const Bytes> frames, const Time& now,
                                               Effects& out, bool atomic) {
   if (frames.empty()) return {};
-  if (auto fitting = check_sizes(frames); !fitting) return fitting;
-  if (auto replayed = replay(node, frames); !replayed) return replayed;
-  BatchBuilder batch(node.raft.log.end(), node.raft.quorum.epoch(), now.wall_ms);
-  for (const Bytes frame : frames) {
-    const bool full = static_cast<std::size_t>(batch.count()) == max_records_per_batch ||
-                      batch.size() + batch.size_of_next(frame.size()) > largest_batch(node);
-    if ((atomic ? mutant(Mutant::splits_atomic_records) : full) && !batch.empty()) {
-      append_batch(node, std::move(batch), BatchKind::data, now, out);
-      batch = BatchBuilder(node.raft.log.end(), node.raft.quorum.epoch(), now.wall_ms);
-    }
-    batch.add(std::nullopt, frame);
-  }
-  append_batch(node, std::move(batch), BatchKind::data, now, out);
+  events::begin_change(node, nullptr, now);
+  OwnReplay progress;
+  if (auto complete = begin_replay(node, frames, progress, SIZE_MAX); !complete)
+    return std::unexpected(std::move(complete.error()));
+  append_replayed(node, frames, atomic, now, out);
   return {};
 }
 
-ErrorCode append_records(NodeState& node, const RecordList& records, const Time& now, Effects& out) {
+ErrorCode append_records(NodeState& node, const RecordList& records, const Time& now, Effects& out, Pace pace,
+                         const RequestContext* request) {
+  if (records.empty()) return ErrorCode::none;
+  events::begin_change(node, request, now);
   // If atomic records do not fit into one batch, refuse them. A transaction of several batches would not be safe: if a
   // new leader aborts it, and a Java broker reads the abort together with later records, the broker applies the aborted
   // records.
   const std::vector<Bytes> frames = frames_of(records);
   if (records.atomic() && !fits_one_batch(node, records) && check_sizes(frames)) return ErrorCode::policy_violation;
-  const auto appended = append_frames(node, frames, now, out, records.atomic());
-  if (appended) return ErrorCode::none;
-  log_refusal(node, appended.error(), now, out);
-  return ErrorCode::unknown_server_error;
+  OwnReplay progress;
+  const auto complete =
+      begin_replay(node, frames, progress, pace == Pace::in_steps ? node.config.records_per_step : SIZE_MAX);
+  if (!complete) {
+    log_refusal(node, complete.error(), now, out);
+    return ErrorCode::unknown_server_error;
+  }
+  if (*complete) {
+    append_replayed(node, frames, records.atomic(), now, out);
+  } else {
+    node.image_work.change = std::make_unique<LargeChange>(LargeChange{records, {}, progress});
+    node.image_work.change->frames = frames_of(node.image_work.change->records);
+  }
+  return ErrorCode::none;
+}
+
+void continue_large_change(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
+  const auto complete = replay(node, node.image_work.change->frames, node.image_work.change->progress, budget);
+  if (complete && !*complete) return;
+  budget.take_all();  // building the batch takes the rest of the step
+  const std::unique_ptr<LargeChange> change = std::move(node.image_work.change);
+  if (complete) {
+    append_replayed(node, change->frames, change->records.atomic(), now, out);
+  } else {
+    log_refusal(node, complete.error(), now, out);
+    begin_undo(node, node.raft.log.end());
+  }
+  for (WaitingRequest& waiting : node.waiting.take(WaitFor::replay)) {
+    waiting.end = node.raft.log.end();
+    if (complete) node.waiting.add(WaitFor::commit, std::move(waiting));
+    else out.push_back(Reply{waiting.connection, std::move(waiting.refusal)});
+  }
 }
 
 void append_own_records(NodeState& node, std::span<const Bytes> frames, const Time& now, Effects& out) {
-  const auto appended = append_frames(node, frames, now, out);
+  auto appended = append_frames(node, frames, now, out);
+  if (!appended && appended.error().breaks_partition)
+    appended = append_valid_records(node, {frames.begin(), frames.end()}, now, out);
   if (!appended) node.fail("the controller cannot store its own record: " + appended.error().reason, out);
 }
 
@@ -160,7 +242,7 @@ void append_own_records(NodeState& node, const RecordList& records, const Time& 
 }
 
 void append_control_batch(NodeState& node, BatchBuilder batch, const Time& now, Effects& out) {
-  node.image.advance(Offset{batch.next_offset().value - 1});
+  HAYWARD_ASSERT(!node.image_work.change, "nothing is appended in the middle of a large change");
   append_batch(node, std::move(batch), BatchKind::control, now, out);
 }
 

@@ -4,6 +4,8 @@
 #include <optional>
 #include <string_view>
 
+#include "engine/base/parse_number.h"
+#include "engine/base/text.h"
 #include "engine/core/image/configs.h"
 #include "engine/core/image/features.h"
 #include "engine/core/metadata_version.h"
@@ -69,7 +71,11 @@ Buffer min_isr_record(const NodeConfig& config) {
   records::ConfigRecord record;
   record.resource_type = static_cast<std::int8_t>(ConfigResourceType::broker);
   record.name = min_isr_key;
-  record.value = configured == config.static_configs.end() ? "1" : std::string_view(configured->second);
+  // The file may have spaces around the number. Java's controller cannot parse them in a record.
+  const auto number =
+      configured == config.static_configs.end() ? std::nullopt : parse_integer(trim(configured->second));
+  const std::string value = std::to_string(number.value_or(1));
+  record.value = value;
   return frame_of_version_0(record);
 }
 

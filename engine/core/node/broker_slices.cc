@@ -7,11 +7,10 @@
 #include "engine/core/control/brokers/fence_brokers.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
 #include "engine/core/node/append.h"
+#include "engine/core/node/replay.h"
 
 namespace hayward::core {
 namespace {
-
-constexpr std::size_t max_uncommitted_slices = 40;
 
 std::size_t partitions_of(const NodeState& node, const std::vector<BrokerIncarnation>& brokers) {
   std::size_t partitions = 0;
@@ -35,7 +34,8 @@ void continue_unregistrations(NodeState& node) {
 
 void fence_expired(NodeState& node, const LeasesExpired& expired, const Time& now, Effects& out) {
   const std::vector<BrokerIncarnation> brokers = node.brokers.states.take_expired(expired);
-  if (node.brokers.work.is_removing_brokers() || partitions_of(node, brokers) > node.config.partitions_per_slice) {
+  if (!image_is_ready(node) || node.brokers.work.is_removing_brokers() ||
+      partitions_of(node, brokers) > node.config.partitions_per_slice) {
     for (const BrokerIncarnation& broker : brokers) node.brokers.work.add(BrokerChangeKind::fence, broker);
     return;
   }
@@ -45,11 +45,10 @@ void fence_expired(NodeState& node, const LeasesExpired& expired, const Time& no
   node.brokers.last_change_end = node.raft.log.end();
 }
 
-void run_slice(NodeState& node, const Time& now, Effects& out) {
-  if (!node.active || !node.timers.take(Timer::pending_broker_changes, now.mono)) return;
+void run_slice(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
   PendingBrokerChanges::SliceResult done;
   append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
-    done = node.brokers.work.slice(context, node.config.partitions_per_slice, records);
+    done = node.brokers.work.slice(context, budget.take_all(), records);
   });
   if (node.failed) return;
   for (const BrokerIncarnation& broker : done.drained)
@@ -61,14 +60,12 @@ void run_slice(NodeState& node, const Time& now, Effects& out) {
 
 bool commits_keep_up(const NodeState& node) {
   const auto uncommitted = static_cast<std::size_t>(node.raft.log.end().value - node.raft.high_watermark().value);
-  return uncommitted <= max_uncommitted_slices * node.config.partitions_per_slice;
+  return uncommitted <= node.config.max_uncommitted_slices * node.config.partitions_per_slice;
 }
 
-void schedule_slice(NodeState& node, const Time& now) {
+void drop_outdated_broker_changes(NodeState& node) {
   if (!node.active) node.waiting.list(WaitFor::broker_removal).clear();
   node.brokers.work.drop_outdated(node.image.cluster());
-  if (!node.active || node.brokers.work.idle()) return node.timers.clear(Timer::pending_broker_changes);
-  node.timers.set(Timer::pending_broker_changes, commits_keep_up(node) ? now.mono : mono_never);
 }
 
 }  // namespace hayward::core

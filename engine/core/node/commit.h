@@ -9,11 +9,8 @@
 namespace hayward::core {
 
 // Call this after each event. If there are new commits, a follower replays them. A leader sends the responses that have
-// waited for them, and becomes the active controller after the first commit of its epoch. Both also finish a snapshot
-// that has waited for these commits.
+// waited for them, and becomes the active controller after the first commit of its epoch, as soon as its image is
+// ready. Both also finish a snapshot that has waited for these commits.
 void process_commits(NodeState& node, const Time& now, Effects& out);
-
-// Replays the batches below `end` that are not in the image yet. If a record cannot be replayed, the node fails.
-void replay_tail(NodeState& node, Offset end, Effects& out);
 
 }  // namespace hayward::core

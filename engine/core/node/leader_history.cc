@@ -29,10 +29,15 @@ void LeaderHistory::update(const raft::Quorum& quorum, const Time& now) {
   if ((follower != nullptr && follower->leader_gone) || (prospective != nullptr && prospective->leader_gone) ||
       quorum.as<raft::Resigned>() != nullptr) {
     stopped_ = true;
-  } else if (prospective != nullptr && prospective->leader != no_node) {
+  } else if ((prospective != nullptr && prospective->leader != no_node) ||
+             (follower != nullptr && follower->leader_silent)) {
     silent_ = true;
   }
   const bool changed = last_.empty() || last_.back().epoch != quorum.epoch() || last_.back().leader != quorum.leader();
+  if (!changed && quorum.has_live_leader(now.mono)) {  // a false alarm says nothing about the next change
+    stopped_ = silent_ = false;
+    missed_at_ = mono_never;
+  }
   if (!works || !changed) return;
 
   LeaderChange change{.epoch = quorum.epoch(), .leader = quorum.leader(), .at_wall_ms = now.wall_ms};

@@ -6,6 +6,7 @@
 
 #include "engine/core/image/features.h"
 #include "engine/core/node/bootstrap.h"
+#include "engine/core/node/unversioned_log.h"
 #include "engine/core/raft/control_records.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/control.h"
@@ -176,7 +177,7 @@ std::optional<std::string> why_not_startable(const NodeState& node) {
     const auto bootstrap = make_bootstrap(node.config, node.bootstrap_records);
     if (!bootstrap) return "the records for an empty log: " + bootstrap.error();
   }
-  return std::nullopt;
+  return refuse_unversioned_log(node);
 }
 
 }  // namespace hayward::core

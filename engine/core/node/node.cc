@@ -8,22 +8,23 @@
 #include <utility>
 #include <variant>
 
-#include "engine/base/mutant.h"
 #include "engine/core/node/activation.h"
 #include "engine/core/node/append.h"
 #include "engine/core/node/broker_slices.h"
 #include "engine/core/node/commit.h"
+#include "engine/core/node/fence_crashed.h"
+#include "engine/core/node/jobs.h"
 #include "engine/core/node/leadership.h"
 #include "engine/core/node/load.h"
 #include "engine/core/node/node_state.h"
-#include "engine/core/node/periodic_work.h"
 #include "engine/core/node/register_with_leader.h"
+#include "engine/core/node/replay.h"
 #include "engine/core/node/report.h"
 #include "engine/core/node/requests/fetch.h"
-#include "engine/core/node/requests/handle_request.h"
-#include "engine/core/node/requests/long_requests.h"
+#include "engine/core/node/requests/queued_requests.h"
 #include "engine/core/node/requests/waiting_for_leader.h"
 #include "engine/core/node/snapshot_download.h"
+#include "engine/core/node/snapshot_repair.h"
 #include "schemas/messages/fetch_snapshot_request.h"
 #include "schemas/runtime/assert.h"
 
@@ -46,12 +47,17 @@ class EventHandler {
   void operator()(const Tick&) {
     node_.timers.ticked();
     answer_fetches(node_, node_.waiting.fetches.take_due(now_.mono), out_);
-    run_slice(node_, now_, out_);
-    run_long_request(node_, now_, out_);
-    run_periodic_work(node_, now_, out_);
+    run_jobs(node_, now_, out_);
   }
-  void operator()(const Request& request) { handle_request(node_, request, now_, out_); }
-  void operator()(const ConnectionClosed& closed) { node_.waiting.connection_closed(closed.connection); }
+  void operator()(const Request& request) { handle_or_queue_request(node_, request, now_, out_); }
+  void operator()(const ConnectionClosed& closed) {
+    node_.waiting.connection_closed(closed.connection);
+    // While the disk hangs, clients give up and connect again. Their responses must not pile up.
+    std::erase_if(node_.messages_until_durable, [&](const Effect& effect) {
+      const auto* reply = std::get_if<Reply>(&effect);
+      return reply != nullptr && reply->connection == closed.connection;
+    });
+  }
   void operator()(const Flushed& flushed) {
     raft::Context context = node_.raft_context(now_, out_);
     raft::flushed(context, flushed.end);
@@ -69,6 +75,8 @@ class EventHandler {
     const auto& known = node_.raft.log.snapshots();
     const bool is_newest = known.empty() || known.back().id < written.id;
     if (written.ok && is_newest) node_.raft.log.snapshot_written(written.id, written.size);
+    else if (written.ok && known.back().id == written.id && node_.snapshots.writer.must_replace())
+      snapshot_rewritten(node_, {written.id, written.size}, now_, out_);
     node_.snapshots.writer.written(written.ok);
   }
   void operator()(const SnapshotDamaged& damaged) {
@@ -78,6 +86,8 @@ class EventHandler {
     // host checks the file again at each request.
     if (node_.raft.committed >= node_.raft.log.end()) node_.raft.log.snapshot_damaged(damaged.id);
     node_.snapshots.writer.replace_soon();
+    if (node_.active && !node_.stopping && node_.raft.committed >= node_.raft.log.end())
+      node_.jobs.due.set(Job::no_op);  // an idle leader has no next record otherwise
   }
   void operator()(const SnapshotPartWritten& written) { download_written(node_, written, now_, out_); }
   void operator()(const LogStartMoved& moved) {
@@ -87,6 +97,7 @@ class EventHandler {
   void operator()(const LeasesExpired& expired) {
     if (node_.active && !node_.stopping) fence_expired(node_, expired, now_, out_);
   }
+  void operator()(const BrokerCrashed& crashed) { fence_crashed(node_, crashed, now_, out_); }
   void operator()(const BrokerContacts& contacts) { node_.brokers.states.note_contacts(contacts); }
   void operator()(const ObserverContacts& contacts) { note_observers(node_.raft, contacts); }
   void operator()(const PeerReply& reply) {
@@ -104,11 +115,10 @@ class EventHandler {
     if (node_.stopping) return;
     node_.stopping = true;
     end_voter_probe(node_, now_, out_);
-    stop_periodic_work(node_.timers);
     if (node_.active) node_.brokers.states.deactivate(out_);
     node_.published.brokers.deactivate();
     node_.active = false;
-    node_.brokers.work.clear();
+    cancel_jobs_of_active_controller(node_);
     // If this node leads other voters, do not answer the waiting fetches yet, so that the responses can contain the
     // last records.
     if (node_.raft.quorum.leading() == nullptr || node_.raft.quorum.is_only_voter()) {
@@ -134,7 +144,10 @@ bool has_successor(NodeState& node, const Time& now) {
 // Resigns when all waiting responses have been sent, or after stop_grace_ms. Adds the effect Stopped when another voter
 // has begun an election, or after resignation_grace_ms.
 void finish_stop(NodeState& node, const Time& now, Effects& out) {
-  if (node.waiting.any(WaitFor::commit) && !node.timers.take(Timer::stop_grace, now.mono)) return;
+  const bool has_queued = node.waiting.any(WaitFor::turn) || node.waiting.any(WaitFor::broker_turn);
+  const bool owes_responses = node.waiting.any(WaitFor::commit) || node.waiting.any(WaitFor::replay) ||
+                              (has_queued && node.timers.is_set(Timer::stop_grace));
+  if (owes_responses && !node.timers.take(Timer::stop_grace, now.mono)) return;
   node.timers.clear(Timer::stop_grace);
   if (node.raft.quorum.leading() != nullptr) {
     node.raft.quorum.resign(mono_never);
@@ -161,6 +174,7 @@ void advance(NodeState& node, const Time& now, Effects& out) {
   node.raft.poll_at =
       std::min({raft::poll(context), poll_download(node, now, out), poll_register_with_leader(node, now, out),
                 poll_voter_probe(node, now, out), poll_waiting_for_leader(node, now, out)});
+  node.raft.poll_at = std::min(node.raft.poll_at, poll_snapshot_repair(node, now, out));
   node.arena.reset();
   apply_role_change(node, now, out);  // raft::poll may have changed the role
 }
@@ -173,7 +187,7 @@ bool is_message(const Effect& effect) {
 // R3: this node sends no message before its vote and its epoch are on stable storage. A failed node sends no message at
 // all, because its image may contain half of a change. All effects pass through this function.
 void keep_messages_until_durable(NodeState& node, std::size_t from, Effects& out) {
-  const bool durable = node.raft.quorum.durable() || mutant(Mutant::sends_before_sync);
+  const bool durable = node.raft.quorum.durable();
   if (durable && !node.failed) return;
   const auto first = out.begin() + static_cast<std::ptrdiff_t>(from);
   std::copy_if(std::make_move_iterator(first), std::make_move_iterator(out.end()),
@@ -193,8 +207,8 @@ void publish_brokers(NodeState& node, const Time& now, Effects& out) {
 void publish_log(NodeState& node, Effects& out) {
   const RaftState& raft = node.raft;
   const bool leads = node.active && !node.stopping && raft.quorum.durable();
-  node.published.log.update(leads, node.config, raft.quorum.epoch(), raft.voters, raft.high_watermark(),
-                            raft.log.start(), out);
+  node.published.log.update(leads, node.config, raft.quorum.epoch(), raft.voters,
+                            node.brokers.ahead.suspected_brokers(), raft.high_watermark(), raft.log.start(), out);
 }
 
 void begin(NodeState& node, const Time& now, Effects& out) {
@@ -210,6 +224,7 @@ void begin(NodeState& node, const Time& now, Effects& out) {
   raft::Context context = node.raft_context(now, out);
   if (!raft::begin(context)) return node.fail("leader epoch overflow (2147483647)", out);
   advance(node, now, out);
+  schedule_jobs(node, now);
   node.timers.arm(node.raft.poll_at, out);
 }
 
@@ -219,16 +234,11 @@ void follow_up(NodeState& node, const Time& now, Effects& out) {
   if (node.failed) return;
   node.leaders.update(node.raft.quorum, now);
   publish_log(node, out);
-  if (node.stopping) {
-    finish_stop(node, now, out);
-  } else if (node.active || (!node.raft.led_epoch && node.raft.knows_high_watermark)) {
-    node.snapshots.writer.encode(now, node.image, node.raft.log, node.raft.voters, node.last_append_wall_ms);
-    const bool too_early = mutant(Mutant::snapshots_uncommitted);
-    node.snapshots.writer.release(too_early ? node.raft.log.end() : node.raft.high_watermark(), out);
-  }
+  if (node.stopping) finish_stop(node, now, out);
+  start_job(Job::free_memory, node, now, out);
+  start_job(Job::snapshot, node, now, out);
   publish_brokers(node, now, out);
-  schedule_slice(node, now);
-  schedule_long_request(node, now);
+  schedule_jobs(node, now);
   node.timers.arm(std::min(node.waiting.fetches.next_deadline(), node.raft.poll_at), out);
 }
 
@@ -251,24 +261,39 @@ void Node::start(const Time& now, Effects& out) {
 
 void Node::step(const Time& now, const Event& event, Effects& out) {
   if (state_->failed || state_->stopped) return;
+  state_->jobs.budget = {};
   EventHandler handler(*state_, now, out);
   std::visit(handler, event);
   follow_up(*state_, now, out);
   keep_messages_until_durable(*state_, handler.unchecked_from(), out);
 }
 
-void Node::set_poll_heartbeats(std::function<void()> poll_heartbeats) {
-  state_->poll_heartbeats = std::move(poll_heartbeats);
-}
+bool Node::queue_is_full() const { return request_queue_is_full(*state_); }
 
 NodeView Node::view() const {
   const RaftState& raft = state_->raft;
-  return {raft.quorum.epoch(),   raft.quorum.leader(), state_->active,
-          raft.high_watermark(), raft.log.end(),       state_->log_level};
+  return {raft.quorum.epoch(),
+          raft.quorum.leader(),
+          state_->active,
+          raft.high_watermark(),
+          raft.log.end(),
+          state_->loggers.level_of_log(),
+          state_->has_applied_commits ? state_->applied_commit : no_offset,
+          state_->image_work.idle(),
+          !state_->image_work.idle() || has_records_to_replay(*state_)};
 }
 
 Report Node::report(const Time& now) const { return make_report(*state_, now); }
 
 const Image& Node::image() const { return state_->image; }
+
+MonoTime Node::events_due() {
+  state_->events.settle(state_->raft.committed, state_->raft.log);
+  return state_->events.due();
+}
+
+std::vector<LogLine> Node::take_events(MonoTime now, std::size_t most) {
+  return events_due() <= now ? state_->events.take(now, most) : std::vector<LogLine>{};
+}
 
 }  // namespace hayward::core

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <expected>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -30,6 +29,11 @@ struct NodeView {
   Offset high_watermark = no_offset;
   Offset log_end{0};
   LogLevel log_level = LogLevel::info;  // for the host's log
+  // The image has all committed records below this offset. It can be behind the high watermark, and is -1 until the
+  // image has caught up after a start.
+  Offset applied_commit = no_offset;
+  bool image_is_whole = true;   // false: the image is in the middle of a batch, or records are being undone
+  bool image_has_work = false;  // the next Ticks will replay or undo records
 };
 
 class Node {
@@ -55,14 +59,17 @@ class Node {
   // Handles one event. Appends the effects to `out`, in the order in which the host must carry them out.
   void step(const Time& now, const Event& event, Effects& out);
 
-  // While the node handles a long event it calls `poll_heartbeats` often. The host can then answer heartbeats that do
-  // not need the controller. `poll_heartbeats` must not call the node.
-  void set_poll_heartbeats(std::function<void()> poll_heartbeats);
+  // Whether the host should hold back requests above small_request_bytes, because too many requests are queued.
+  bool queue_is_full() const;
 
   NodeView view() const;
   // Returns a copy of the state for operators (report.h). This takes about 0.1 ms with 300 brokers.
   Report report(const Time& now) const;
   const Image& image() const;
+
+  // The event log (event_log.h): from when on it has a line, and its next lines. With mono_never, no summary waits.
+  MonoTime events_due();
+  std::vector<LogLine> take_events(MonoTime now, std::size_t most);
 
  private:
   std::unique_ptr<NodeState> state_;

@@ -24,6 +24,7 @@ Offset RaftState::high_watermark() const {
 NodeState::NodeState(const NodeConfig& node_config, const LogState& recovered)
     : config(node_config),
       raft(config, recovered),
+      image(config.unstable_feature_versions),
       snapshots{Snapshotter(config), nullptr},
       published{PublishedBrokers(ms_to_ns(config.fetch_timeout_ms)), {}, {}},
       authorizer(config.authorizer),
@@ -38,6 +39,7 @@ raft::Context NodeState::raft_context(const Time& now, Effects& out) {
           raft.voters,
           raft.peer_requests,
           raft.leader_search,
+          raft.history,
           raft.uncommitted,
           raft.committed,
           raft.prng,

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,12 +13,18 @@
 #include "engine/core/authorizer/authorizer.h"
 #include "engine/core/control/brokers/broker_states.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
+#include "engine/core/control/configs/loggers.h"
+#include "engine/core/control/partitions/leader_return.h"
 #include "engine/core/control/request/mutation_quota.h"
 #include "engine/core/control/security/delegation_tokens.h"
+#include "engine/core/control/topics/topic_defaults.h"
 #include "engine/core/effect.h"
 #include "engine/core/image/election_counts.h"
 #include "engine/core/image/image.h"
-#include "engine/core/log_level.h"
+#include "engine/core/node/brokers_ahead.h"
+#include "engine/core/node/event_log.h"
+#include "engine/core/node/image_work.h"
+#include "engine/core/node/job_queue.h"
 #include "engine/core/node/leader_history.h"
 #include "engine/core/node/node_timers.h"
 #include "engine/core/node/requests/voter_probe.h"
@@ -50,6 +55,7 @@ struct RaftState {
   raft::Quorum quorum;
   raft::PeerRequests peer_requests;
   raft::LeaderSearch leader_search;
+  raft::HistoryGuard history;
   raft::UncommittedBatches uncommitted;  // the batches from `committed` on
   Offset committed{0};                   // records below it are known to be committed; never decreases (invariant R7)
   bool knows_high_watermark = false;     // the high watermark came from a leader, or from this node as the leader
@@ -67,6 +73,7 @@ struct RaftState {
 // The state of brokers that is not stored in records: their heartbeats, and changes that are in progress.
 struct ActiveBrokers {
   BrokerStates states;
+  BrokersAhead ahead;
   PendingBrokerChanges work;  // changes of brokers with many partitions, done in slices
   Offset last_change_end{0};  // end of the last batch that changed a broker's registration
 };
@@ -94,7 +101,13 @@ struct NodeState {
   Image image;
   Offset image_end{
       0};  // the next record to replay; the image of a follower contains only committed records (invariant C15)
-  Offset applied_commit{0};  // process_commits() has processed the commits up to this offset
+  ImageWork image_work;
+
+  // The state of process_commits().
+  Offset seen_commit{0};             // raft.committed at the last call
+  Offset first_commit{0};            // the first high watermark that this process has learnt
+  Offset applied_commit{0};          // the commits up to this offset are in the image, and their effects are published
+  bool has_applied_commits = false;  // the image has reached first_commit
 
   ActiveBrokers brokers;
   SnapshotState snapshots;
@@ -112,22 +125,24 @@ struct NodeState {
   // Responses and peer requests that must wait until quorum-state is on stable storage (invariant R3).
   Effects messages_until_durable;
 
+  JobQueue jobs;
   Timers timers;
-  std::uint32_t unclean_election_slot = 0;  // where the periodic scans for elections continue
-  std::uint32_t preferred_election_slot = 0;
+  std::uint32_t unclean_election_slot = 0;  // where the periodic scan for unclean elections continues
+  LeaderReturn leader_return;
   std::string denied;                           // the first denied permission of the present request; empty: none
   MonoTime next_denial_log{INT64_MIN};          // no denial of a client is logged before this time
   MonoTime next_replica_denial_log{INT64_MIN};  // no denial of a broker or controller is logged before this time
   MonoTime next_refusal_log{INT64_MIN};         // no new log line about too large records before this time
 
   // For operators: the log level, the last leaders, and the numbers of elections.
-  LogLevel log_level = LogLevel::info;
+  Loggers loggers;
   LeaderHistory leaders;
   ElectionCounts elections;
+  events::EventLog events;
 
-  Prng prng;                                      // for ids
-  Arena arena;                                    // memory for the requests and responses of one event
-  std::function<void()> poll_heartbeats = [] {};  // see Node::set_poll_heartbeats
+  Prng prng;  // for ids
+  TopicDefaults topic_defaults;
+  Arena arena;  // memory for the requests and responses of one event
 
   // Loading.
   std::vector<Buffer> bootstrap_records;  // the first records of an empty log

@@ -13,14 +13,13 @@
 namespace hayward::core {
 
 enum class Timer : std::uint8_t {
-  no_op,                   // metadata.max.idle.interval.ms
-  unclean_election,        // unclean.leader.election.interval.ms
-  preferred_election,      // leader.imbalance.check.interval.seconds
-  token_sweep,             // delegation.token.expiry.check.interval.ms
-  pending_broker_changes,  // fires immediately, to handle the next slice of these changes
-  long_request,            // fires immediately, to handle the next part of a long request
-  stop_grace,              // how long a stopping node waits until it can send all waiting responses
-  resignation_grace,       // how long a stopping leader waits until another voter begins an election
+  no_op,               // metadata.max.idle.interval.ms
+  unclean_election,    // unclean.leader.election.interval.ms
+  preferred_election,  // leader.imbalance.check.interval.seconds
+  token_sweep,         // delegation.token.expiry.check.interval.ms
+  jobs,                // fires immediately, for the next step of the jobs (jobs.h)
+  stop_grace,          // how long a stopping node waits until it can send all waiting responses
+  resignation_grace,   // how long a stopping leader waits until another voter begins an election
   count_,
 };
 

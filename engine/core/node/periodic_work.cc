@@ -19,43 +19,23 @@ void set_after(Timers& timers, Timer timer, const Time& now, std::int64_t period
   if (period_ms > 0 && period_ms < longest_ms) timers.set(timer, now.mono + ms_to_ns(period_ms));
 }
 
-// If there is more work, it continues as soon as the events that have already arrived are handled.
-void set_next(Timers& timers, Timer timer, const Time& now, bool more, std::int64_t period_ms) {
-  if (more) timers.set(timer, now.mono);
-  else set_after(timers, timer, now, period_ms);
+void finish_period(NodeState& node, Job job, Timer timer, const Time& now, std::int64_t period_ms) {
+  node.jobs.due.set(job, false);
+  set_after(node.timers, timer, now, period_ms);
 }
 
-// A no-op record shows that the controller can still commit. If a higher metadata.version has made the registration of
-// controllers possible, this function also registers this controller.
-void write_no_op(NodeState& node, const Time& now, Effects& out) {
-  set_after(node.timers, Timer::no_op, now, node.config.max_idle_interval_ms);
-  append_records_without_request(node, now, out, [](const HandlerContext& context, RecordList& records) {
-    register_self(context, records);
-    records.add(records::NoOpRecord{});
-  });
-}
-
-// Checks the next partitions from slot `from` on. After the last partition, waits for one period and then starts again
-// at the first one.
+// Checks the next partitions from slot `from` on. Returns true after the last partition; the next scan then starts
+// again at the first one.
 template <class Elect>
-void scan(NodeState& node, Timer timer, std::uint32_t& from, std::int64_t period_ms, const Time& now, Effects& out,
+bool scan(NodeState& node, std::uint32_t& from, WalkBudget& budget, const Time& now, Effects& out,
           Elect&& elect_leaders) {
   std::optional<std::uint32_t> next;
   append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
     PartitionChanges changes(context, records);
-    next = elect_leaders(from, max_partitions_per_scan, changes);
+    next = elect_leaders(from, budget.take_all(), changes);
   });
   from = next.value_or(0);
-  set_next(node.timers, timer, now, next.has_value(), period_ms);
-}
-
-void sweep_tokens(NodeState& node, const Time& now, Effects& out) {
-  bool more = false;
-  append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
-    more = sweep_expired_tokens(context, max_tokens_per_sweep, records);
-  });
-  if (!more) node.token_hmacs.erase_removed(node.image.delegation_tokens());
-  set_next(node.timers, Timer::token_sweep, now, more, node.config.delegation_token_expiry_check_interval_ms);
+  return !next;
 }
 
 std::int64_t imbalance_check_ms(const NodeState& node) {
@@ -65,25 +45,59 @@ std::int64_t imbalance_check_ms(const NodeState& node) {
 }  // namespace
 
 void start_periodic_work(NodeState& node, const Time& now) {
-  node.unclean_election_slot = node.preferred_election_slot = 0;
+  node.unclean_election_slot = 0;
+  node.leader_return = {};
   set_after(node.timers, Timer::no_op, now, node.config.max_idle_interval_ms);
   set_after(node.timers, Timer::unclean_election, now, node.config.unclean_election_interval_ms);
   set_after(node.timers, Timer::preferred_election, now, imbalance_check_ms(node));
   set_after(node.timers, Timer::token_sweep, now, node.config.delegation_token_expiry_check_interval_ms);
 }
 
-void run_periodic_work(NodeState& node, const Time& now, Effects& out) {
+void note_due_periodic_work(NodeState& node, const Time& now) {
   if (!node.active) return;
-  if (node.timers.take(Timer::unclean_election, now.mono)) {
-    scan(node, Timer::unclean_election, node.unclean_election_slot, node.config.unclean_election_interval_ms, now, out,
-         elect_unclean_leaders);
-  }
-  if (node.timers.take(Timer::preferred_election, now.mono)) {
-    scan(node, Timer::preferred_election, node.preferred_election_slot, imbalance_check_ms(node), now, out,
-         elect_preferred_leaders);
-  }
-  if (node.timers.take(Timer::token_sweep, now.mono)) sweep_tokens(node, now, out);
-  if (node.timers.take(Timer::no_op, now.mono)) write_no_op(node, now, out);
+  if (node.timers.take(Timer::no_op, now.mono)) node.jobs.due.set(Job::no_op);
+  if (node.timers.take(Timer::unclean_election, now.mono)) node.jobs.due.set(Job::unclean_elections);
+  if (node.timers.take(Timer::preferred_election, now.mono)) node.jobs.due.set(Job::preferred_elections);
+  if (node.timers.take(Timer::token_sweep, now.mono)) node.jobs.due.set(Job::expired_tokens);
+}
+
+// A no-op record shows that the controller can still commit. If a higher metadata.version has made the registration of
+// controllers possible, this function also registers this controller.
+void write_no_op(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
+  budget.charge(1);
+  finish_period(node, Job::no_op, Timer::no_op, now, node.config.max_idle_interval_ms);
+  append_records_without_request(node, now, out, [](const HandlerContext& context, RecordList& records) {
+    register_self(context, records);
+    records.add(records::NoOpRecord{});
+  });
+}
+
+void scan_for_unclean_elections(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
+  if (!scan(node, node.unclean_election_slot, budget, now, out, elect_unclean_leaders)) return;
+  finish_period(node, Job::unclean_elections, Timer::unclean_election, now, node.config.unclean_election_interval_ms);
+}
+
+void scan_for_preferred_elections(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
+  LeaderReturn::Next next = LeaderReturn::Next::next_period;
+  append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
+    PartitionChanges changes(context, records);
+    next = node.leader_return.scan(budget.take_all(), changes);
+  });
+  if (next == LeaderReturn::Next::at_once) return;
+  const std::int64_t wait_ms =
+      next == LeaderReturn::Next::after_pause ? LeaderReturn::pause_ms : imbalance_check_ms(node);
+  finish_period(node, Job::preferred_elections, Timer::preferred_election, now, wait_ms);
+}
+
+void sweep_tokens(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
+  bool more = false;
+  append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
+    more = sweep_expired_tokens(context, budget.take_all(), records);
+  });
+  if (more) return;
+  node.token_hmacs.erase_removed(node.image.delegation_tokens());
+  finish_period(node, Job::expired_tokens, Timer::token_sweep, now,
+                node.config.delegation_token_expiry_check_interval_ms);
 }
 
 void stop_periodic_work(Timers& timers) {

@@ -9,8 +9,14 @@
 namespace hayward::core {
 
 void start_periodic_work(NodeState& node, const Time& now);
-// Does the work whose timers have expired.
-void run_periodic_work(NodeState& node, const Time& now, Effects& out);
+// Marks the jobs whose timers have expired as due.
+void note_due_periodic_work(NodeState& node, const Time& now);
 void stop_periodic_work(Timers& timers);
+
+// The jobs (jobs.h). Each stays due until it has finished, and then sets its timer again.
+void write_no_op(NodeState& node, WalkBudget& budget, const Time& now, Effects& out);
+void scan_for_unclean_elections(NodeState& node, WalkBudget& budget, const Time& now, Effects& out);
+void scan_for_preferred_elections(NodeState& node, WalkBudget& budget, const Time& now, Effects& out);
+void sweep_tokens(NodeState& node, WalkBudget& budget, const Time& now, Effects& out);
 
 }  // namespace hayward::core

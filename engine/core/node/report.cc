@@ -50,6 +50,7 @@ void add_quorum(const NodeState& node, const Time& now, Report& report) {
   report.log_start = raft.log.start();
   report.log_end = raft.log.end();
   report.flushed = raft.log.flushed();
+  report.open_write_ms = raft.quorum.disk().open_write_ms(now.mono);
   if (const auto* endpoints = raft.quorum.leader_endpoints(); endpoints != nullptr && !endpoints->empty()) {
     report.leader_endpoint = endpoints->front();
   }
@@ -58,7 +59,8 @@ void add_quorum(const NodeState& node, const Time& now, Report& report) {
     Report::Replica row = describe(voter.id, voter.endpoints, leads == nullptr ? nullptr : leads->voter(voter.id));
     if (voter.id == raft.quorum.self().id) {
       row.log_end = raft.log.end();
-      row.last_fetch_wall_ms = row.last_caught_up_wall_ms = now.wall_ms;
+      row.last_fetch_wall_ms = now.wall_ms;
+      row.last_caught_up_wall_ms = raft.quorum.disk().caught_up_wall_ms(now);
     }
     report.voters.push_back(std::move(row));
   }
@@ -141,7 +143,13 @@ Report make_report(const NodeState& node, const Time& now) {
   report.cluster_id = node.config.cluster_id;
   report.started = node.started;
   add_quorum(node, now, report);
+  report.history_conflict = node.raft.history.conflict();
+  if (node.active) {
+    report.lost_metadata = node.brokers.ahead.problem(now.mono);
+    report.brokers_ahead = node.brokers.ahead.brokers(now.mono).size();
+  }
   report.applied = node.image_end;
+  if (!node.has_applied_commits) report.unapplied_records = report.log_end.value - node.image_end.value;
   report.last_applied_wall_ms = node.last_append_wall_ms;
   report.static_voters_ignored = !node.config.static_voters.empty() && node.raft.voters.kraft_version() > 0;
   report.leader_changes.assign(node.leaders.last().begin(), node.leaders.last().end());
@@ -150,6 +158,8 @@ Report make_report(const NodeState& node, const Time& now) {
   }
   report.brokers.reserve(node.image.cluster().brokers().size());
   for (const auto& [id, broker] : node.image.cluster().brokers()) report.brokers.push_back(describe(node, broker, now));
+  report.early_fences = node.brokers.states.early_fences();
+  report.mistaken_fences = node.brokers.states.mistaken_fences();
   add_partitions(node.image.topics(), report);
   report.unclean_elections = node.elections.unclean;
   report.elections_from_elr = node.elections.from_elr;

@@ -65,17 +65,26 @@ struct Report {
   Offset log_start{0};
   Offset log_end{0};
   Offset flushed{0};
+  std::int64_t open_write_ms = 0;         // age of the open write to the log or to quorum-state; 0: none
   Offset applied{0};                      // the image contains all records below this offset
   std::int64_t last_applied_wall_ms = 0;  // when the last applied record was appended
   bool voter_change_pending = false;
   bool static_voters_ignored = false;
+  std::string history_conflict;   // why this node stays apart (raft/history_guard.h); empty: it does not
+  std::string lost_metadata;      // describes brokers_ahead
+  std::size_t brokers_ahead = 0;  // only on the active controller
   std::vector<Replica> voters;
   std::vector<Replica> observers;            // known only on the leader
   std::vector<LeaderChange> leader_changes;  // the newest is the last one
   std::array<std::uint64_t, leader_change_reasons> leader_change_counts{};
   std::optional<std::pair<Offset, std::int64_t>> snapshot;  // end offset and size in bytes of the newest snapshot
 
+  // After a start, the log is applied only when a leader has said how much of it is committed. Until then, this counts
+  // the waiting records, and the brokers and topics below are incomplete. Afterwards it is 0.
+  std::int64_t unapplied_records = 0;
   std::vector<Broker> brokers;
+  std::uint64_t early_fences = 0;     // on evidence of a crash
+  std::uint64_t mistaken_fences = 0;  // early fences after which the same process came back
   std::size_t topics = 0;
   std::size_t partitions = 0;
   std::size_t offline = 0;           // partitions without a leader
@@ -88,6 +97,7 @@ struct Report {
   std::vector<std::pair<std::string, std::int16_t>> features;  // finalized levels
 
   std::size_t fenced_brokers() const;
+  NodeId live_leader() const { return leader_answers ? leader : no_node; }
 };
 
 struct NodeState;

@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "engine/core/node/jobs.h"
 #include "engine/core/node/node_state.h"
 #include "engine/core/raft/context.h"
 #include "engine/core/raft/control_records.h"
@@ -21,8 +22,13 @@ namespace {
 using messages::FetchSnapshotRequest;
 using messages::FetchSnapshotResponse;
 
-void cancel_download(NodeState& node) {
+void drop_download(NodeState& node) {
+  if (node.snapshots.download) node.image.discard(std::move(node.snapshots.download->image()));
   node.snapshots.download.reset();
+}
+
+void cancel_download(NodeState& node) {
+  drop_download(node);
   if (auto* follower = node.raft.quorum.as<raft::Follower>()) follower->wanted_snapshot.reset();
 }
 
@@ -46,9 +52,8 @@ bool send_request(NodeState& node, const Time& now, Effects& out) {
   return raft::send(context, follower.leader, follower.leader_endpoints, raft::Lane::fetches, request);
 }
 
-// Replays the part and orders the host to write it to the disk. Returns an error text if the part is invalid.
-std::expected<void, std::string> accept_part(NodeState& node, const FetchSnapshotResponse::PartitionSnapshot& p,
-                                             Effects& out) {
+// Keeps the part for load_downloaded_part(). Returns an error text if the part is invalid.
+std::expected<void, std::string> accept_part(NodeState& node, const FetchSnapshotResponse::PartitionSnapshot& p) {
   SnapshotDownload& download = *node.snapshots.download;
   const Bytes bytes = p.unaligned_records.value_or(Bytes{});
   const std::int64_t end = p.position + static_cast<std::int64_t>(bytes.size());
@@ -56,13 +61,8 @@ std::expected<void, std::string> accept_part(NodeState& node, const FetchSnapsho
                        p.position == download.position() && (download.size == 0 || p.size == download.size);
   if (!is_next || bytes.empty() || end > p.size) return std::unexpected("the leader sent other bytes than requested");
   download.size = p.size;
-  if (auto added = download.add(bytes); !added) return added;
-  const bool last = end == p.size;
-  if (last && !download.is_complete()) return std::unexpected("the snapshot ends too early");
-  download.writing = true;
-  node.raft.log.set_loading(true);
-  out.push_back(WriteSnapshotPart{download.id(), p.position, Buffer(bytes.begin(), bytes.end()), last,
-                                  download.last_contained_wall_ms()});
+  download.add(bytes);
+  download.part = WriteSnapshotPart{download.id(), p.position, Buffer(bytes.begin(), bytes.end()), end == p.size, 0};
   return {};
 }
 
@@ -99,6 +99,7 @@ void install(NodeState& node, Effects& out) {
   node.raft.uncommitted.clear();
   node.raft.voters.replaced_by(Offset{id.end.value - 1}, download.voters(), download.kraft_version());
   node.snapshots.writer.drop();
+  node.image_work = {};
   node.image.take(std::move(download.image()));
   node.image.advance(Offset{id.end.value - 1});
   node.image.take_committed_acls();  // discard the list of changed ACLs: the next line passes on all ACLs
@@ -106,16 +107,23 @@ void install(NodeState& node, Effects& out) {
   node.image_end = id.end;
   node.last_append_wall_ms = download.last_contained_wall_ms();
   node.raft.committed = std::max(node.raft.committed, id.end);
+  node.snapshots.download.reset();
   cancel_download(node);
 }
 
 }  // namespace
 
-std::expected<void, std::string> SnapshotDownload::add(Bytes bytes) {
+void SnapshotDownload::add(Bytes bytes) {
   position_ += static_cast<std::int64_t>(bytes.size());
   rest_.insert(rest_.end(), bytes.begin(), bytes.end());
+}
+
+std::expected<bool, std::string> SnapshotDownload::replay(WalkBudget& budget) {
   Bytes left = rest_;
+  bool done = true;
   while (left.size() >= batch_format::records_at) {
+    done = !budget.spent();
+    if (!done) break;
     const auto header = check_batch(left);
     if (!header && header.error() == BatchError::truncated) {
       const std::int64_t begins_at = position_ - static_cast<std::int64_t>(left.size());
@@ -124,11 +132,12 @@ std::expected<void, std::string> SnapshotDownload::add(Bytes bytes) {
       return std::unexpected("a batch that is longer than the rest of the snapshot");
     }
     if (!header) return std::unexpected("expected a valid record batch, found " + std::string(name(header.error())));
-    if (auto loaded = load(*header, left.first(header->size())); !loaded) return loaded;
+    if (auto loaded = load(*header, left.first(header->size())); !loaded) return std::unexpected(loaded.error());
+    budget.charge(static_cast<std::size_t>(header->last_offset().value - header->base_offset.value) + 1);
     left = left.subspan(header->size());
   }
   rest_.erase(rest_.begin(), rest_.end() - static_cast<std::ptrdiff_t>(left.size()));
-  return {};
+  return done;
 }
 
 std::expected<void, std::string> SnapshotDownload::load(const BatchHeader& header, Bytes batch) {
@@ -174,14 +183,14 @@ MonoTime poll_download(NodeState& node, const Time& now, Effects& out) {
   const bool wanted = follower != nullptr && follower->wanted_snapshot && !node.stopping;
   if (node.snapshots.download && (!wanted || node.snapshots.download->id() != *follower->wanted_snapshot)) {
     if (node.snapshots.download->writing) return mono_never;  // wait until the part is written
-    node.snapshots.download.reset();
+    drop_download(node);
   }
   if (!wanted) return mono_never;
   if (!node.snapshots.download) {
     node.snapshots.download =
         std::make_unique<SnapshotDownload>(*follower->wanted_snapshot, node.config.unstable_feature_versions);
   }
-  if (node.snapshots.download->writing) return mono_never;
+  if (node.snapshots.download->writing || node.snapshots.download->part) return mono_never;
   const MonoTime free_at = node.raft.peer_requests.next_request_time(follower->leader, raft::Lane::fetches);
   if (now.mono < free_at) return free_at;
   send_request(node, now, out);
@@ -202,15 +211,32 @@ void download_answered(NodeState& node, const PeerReply& reply, const Time& now,
   auto* follower = node.raft.quorum.as<raft::Follower>();
   const bool current = follower != nullptr && follower->leader == reply.peer &&
                        request->epoch == node.raft.quorum.epoch() && node.snapshots.download &&
-                       !node.snapshots.download->writing;
+                       !node.snapshots.download->writing && !node.snapshots.download->part;
   if (!current) return;
   // Handle all errors in the same way, because a Java leader sends the same error for every cause.
   if (p == nullptr || p->error_code != ErrorCode::none) {
     return retry_with_fetch(node, reply.peer, "the leader " + raft::describe_response(response, p), now, out);
   }
-  if (const auto taken = accept_part(node, *p, out); !taken)
+  if (const auto taken = accept_part(node, *p); !taken)
     return retry_with_fetch(node, reply.peer, taken.error(), now, out);
-  follower->fetch_deadline = context.fetch_timeout();
+  start_job(Job::download, node, now, out);
+}
+
+void load_downloaded_part(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
+  auto* follower = node.raft.quorum.as<raft::Follower>();
+  if (follower == nullptr) return cancel_download(node);
+  SnapshotDownload& download = *node.snapshots.download;
+  const auto done = download.replay(budget);
+  if (!done) return retry_with_fetch(node, follower->leader, done.error(), now, out);
+  if (!*done) return;
+  WriteSnapshotPart part = *std::exchange(download.part, std::nullopt);
+  if (part.last && !download.is_complete())
+    return retry_with_fetch(node, follower->leader, "the snapshot ends too early", now, out);
+  part.last_contained_wall_ms = download.last_contained_wall_ms();
+  download.writing = true;
+  node.raft.log.set_loading(true);
+  out.push_back(std::move(part));
+  follower->fetch_deadline = node.raft_context(now, out).fetch_timeout();
   follower->fetched = true;
 }
 

@@ -31,8 +31,11 @@ class SnapshotDownload {
 
   SnapshotId id() const { return id_; }
   std::int64_t position() const { return position_; }  // of the next byte
-  // Replays the next bytes. They may end within a batch. The error is one line of text.
-  std::expected<void, std::string> add(Bytes bytes);
+  // Takes the next bytes. They may end within a batch.
+  void add(Bytes bytes);
+  // Replays the batches that have arrived, until the budget is spent. Returns true if no whole batch is left. The error
+  // is one line of text.
+  std::expected<bool, std::string> replay(WalkBudget& budget);
   // Whether the bytes so far are a complete snapshot.
   bool is_complete() const { return rest_.empty() && saw_footer_; }
 
@@ -42,8 +45,9 @@ class SnapshotDownload {
   std::int16_t kraft_version() const { return kraft_version_; }
   std::int64_t last_contained_wall_ms() const { return last_contained_wall_ms_; }
 
-  bool writing = false;   // the host is still writing the newest part to the disk
-  std::int64_t size = 0;  // of the whole snapshot, according to the leader; 0: unknown
+  std::optional<WriteSnapshotPart> part;  // the newest part, until it is replayed
+  bool writing = false;                   // the host is still writing the newest part to the disk
+  std::int64_t size = 0;                  // of the whole snapshot, according to the leader; 0: unknown
 
  private:
   std::expected<void, std::string> load(const BatchHeader& header, Bytes batch);
@@ -51,7 +55,7 @@ class SnapshotDownload {
   SnapshotId id_;
   std::int64_t position_ = 0;
   Offset next_{0};  // offset of the next batch
-  Buffer rest_;     // the beginning of an incomplete batch
+  Buffer rest_;     // the bytes that are not replayed yet
   Image image_;
   Arena arena_;
   std::optional<raft::VoterSet> voters_;
@@ -65,6 +69,9 @@ class SnapshotDownload {
 MonoTime poll_download(NodeState& node, const Time& now, Effects& out);
 // Called when the response to a FetchSnapshot request has arrived, or the request has failed.
 void download_answered(NodeState& node, const PeerReply& reply, const Time& now, Effects& out);
+// The job that replays the newest part, and then orders the host to write it to the disk.
+void load_downloaded_part(NodeState& node, WalkBudget& budget, const Time& now, Effects& out);
+
 // Called when the host has written a part to the disk, or could not write it. When it has written the final part, the
 // snapshot has also replaced the log.
 void download_written(NodeState& node, const SnapshotPartWritten& written, const Time& now, Effects& out);

@@ -25,7 +25,8 @@ MonoTime poll_candidate(Context& context) {
     candidate.lost = true;
     candidate.timeout_at = std::min(candidate.timeout_at, context.after_ms(50, 150));
   }
-  if (context.now.mono >= candidate.timeout_at) {
+  const MonoTime timeout_at = candidate.timeout_at + context.quorum.disk().election_patience_ns(context);
+  if (context.now.mono >= timeout_at) {
     if (may_start_election(context)) {
       context.quorum.become_prospective(context.election_timeout());
     } else if (!in_last_epoch(context)) {
@@ -36,7 +37,7 @@ MonoTime poll_candidate(Context& context) {
     }
     return context.now.mono;
   }
-  return std::min(ask_for_votes(context, candidate.election, false), candidate.timeout_at);
+  return std::min(ask_for_votes(context, candidate.election, false), timeout_at);
 }
 
 }  // namespace hayward::core::raft

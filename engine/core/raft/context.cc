@@ -5,7 +5,6 @@
 #include <limits>
 #include <variant>
 
-#include "engine/base/mutant.h"
 #include "engine/core/raft/begin_quorum_epoch.h"
 #include "engine/core/raft/control_records.h"
 #include "engine/core/raft/end_quorum_epoch.h"
@@ -86,11 +85,10 @@ bool in_last_epoch(const Context& context) {
   return context.quorum.epoch().value == std::numeric_limits<Epoch::value_type>::max();
 }
 
-bool vote_counts(const Context& context) {
-  return context.quorum.is_only_voter() || !context.log.must_refetch() || mutant(Mutant::votes_after_loss);
-}
+bool vote_counts(const Context& context) { return context.quorum.is_only_voter() || !context.log.must_refetch(); }
 
 bool may_start_election(const Context& context) {
+  if (context.history.yields(context) || !context.history.conflict().empty()) return false;
   return context.quorum.may_become_candidate() && vote_counts(context);
 }
 
@@ -119,14 +117,17 @@ bool begin(Context& context) {
 }
 
 MonoTime poll(Context& context) {
+  DiskWatch& disk = context.quorum.disk();
+  disk.observe(context);
+  const MonoTime watch_at = context.quorum.watch().poll(context);
   // If the work of a role changes the role or the epoch, continue with the work of the new role. The limit of 4 rounds
   // only prevents an endless loop.
   MonoTime next = mono_never;
-  for (int i = 0; i < 4; ++i) {
+  for (int i = 0; i < 4 && !disk.holds_timeouts(context.now.mono); ++i) {
     const std::size_t role = context.quorum.role().index();
     const Epoch epoch = context.quorum.epoch();
     if (context.quorum.as<Unattached>() != nullptr) next = poll_unattached(context);
-    else if (context.quorum.as<Prospective>() != nullptr) next = poll_prospective(context);
+    else if (context.quorum.as<Prospective>() != nullptr) next = poll_guarded_prospective(context);
     else if (context.quorum.as<Candidate>() != nullptr) next = poll_candidate(context);
     else if (context.quorum.as<Follower>() != nullptr) next = poll_follower(context);
     else if (context.quorum.as<Leader>() != nullptr) next = poll_leader(context);
@@ -134,12 +135,14 @@ MonoTime poll(Context& context) {
     if (context.quorum.role().index() == role && context.quorum.epoch() == epoch) break;
   }
   context.leader_search.report_if_due(context);
-  return next;
+  disk.observe(context);
+  return std::min({next, watch_at, disk.report_if_due(context)});
 }
 
 namespace {
 
 RequestResult read_response(Context& context, const PeerReply& reply, const InFlightRequest& request) {
+  if (request.lane == Lane::probes) return RequestResult::progress;  // LeaderWatch has read it
   switch (request.api_key) {
     case messages::VoteRequest::api_key: return vote_answered(context, reply, request);
     case messages::BeginQuorumEpochRequest::api_key: return begin_quorum_epoch_answered(context, reply);
@@ -160,9 +163,11 @@ RequestResult read_response(Context& context, const PeerReply& reply, const InFl
 void peer_replied(Context& context, const PeerReply& reply) {
   const std::optional<InFlightRequest> request = context.peer_requests.answered(reply, context.now.mono, context.prng);
   if (!request) return;
+  context.quorum.watch().peer_replied(context, reply);
   if (reply.failed) {
     if (reply.highest_version < 0) {
-      context.leader_search.note_answer(reply.peer, reply.refused ? "refuses the connection" : "does not answer");
+      const char* answer = reply.refused ? "refuses the connection" : "does not answer";
+      context.leader_search.note_answer(reply.peer, reply.unresolved ? "has a name that cannot be looked up" : answer);
     }
     const auto* follower = context.quorum.as<Follower>();
     if (reply.refused && follower != nullptr && follower->leader == reply.peer) leader_refused_connection(context);

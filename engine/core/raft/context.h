@@ -13,6 +13,8 @@
 #include "engine/base/time.h"
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
+#include "engine/core/limits.h"
+#include "engine/core/raft/history_guard.h"
 #include "engine/core/raft/leader_search.h"
 #include "engine/core/raft/log_view.h"
 #include "engine/core/raft/peer_requests.h"
@@ -34,6 +36,7 @@ struct Context {
   VoterHistory& voters;
   PeerRequests& peer_requests;
   LeaderSearch& leader_search;
+  HistoryGuard& history;
   UncommittedBatches& uncommitted;
   Offset& committed;  // all records below this offset are committed; it never falls
   Prng& prng;
@@ -130,7 +133,6 @@ bool vote_counts(const Context& context);
 // leader and `sender` is not a voter. Also returns false if `epoch` is more than max_epoch_jump higher, because no
 // series of elections explains such a jump.
 bool may_raise_epoch(const Context& context, const ReplicaKey& sender, Epoch epoch);
-inline constexpr std::int32_t max_epoch_jump = 10'000;
 
 // Gives up leadership: the role becomes Resigned.
 void resign(Context& context, const std::string& why);

@@ -14,6 +14,7 @@ class Election {
  public:
   void granted_by(NodeId voter) { granted_.insert(voter); }
   void refused_by(NodeId voter) { refused_.insert(voter); }
+  void forget_refusal(NodeId voter) { refused_.erase(voter); }
   bool answered(NodeId voter) const { return granted_.contains(voter) || refused_.contains(voter); }
   bool refused_by_any() const { return !refused_.empty(); }
   const std::set<NodeId>& granted() const { return granted_; }

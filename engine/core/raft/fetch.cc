@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "engine/base/mutant.h"
-
 namespace hayward::core::raft {
 namespace {
 
@@ -53,7 +51,7 @@ FetchOutcome fetch(const StateView& view, const FetchParameters& call) {
   if (const SnapshotInfo* latest = view.log.latest_snapshot(); latest != nullptr && call.fetch_offset == Offset{0}) {
     outcome.position.kind = FetchPosition::Kind::snapshot;
     outcome.position.snapshot = latest->id;
-  } else if (!mutant(Mutant::ignores_divergence)) {
+  } else {
     outcome.position = view.log.check(call.fetch_offset, call.last_fetched_epoch);
   }
   if (outcome.position.kind == FetchPosition::Kind::valid) {

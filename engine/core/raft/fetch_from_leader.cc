@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <memory>
 
-#include "engine/base/mutant.h"
 #include "engine/core/raft/append_from_leader.h"
 #include "engine/core/raft/context.h"
 #include "engine/core/raft/fetch.h"
@@ -26,8 +25,10 @@ bool send_fetch(Context& context, NodeId peer, std::span<const Endpoint> endpoin
   const std::int16_t version = context.peer_requests.version(peer, FetchRequest::api_key, FetchRequest::max_version);
   FetchRequest request;
   request.cluster_id = context.config.cluster_id;
-  if (version >= first_fetch_with_replica_state) request.replica_state.replica_id = context.quorum.self().id;
-  else request.replica_id = context.quorum.self().id;
+  // R24: a leader of another history must not count this node toward its majority.
+  const NodeId replica = context.history.conflict().empty() ? context.quorum.self().id : no_node;
+  if (version >= first_fetch_with_replica_state) request.replica_state.replica_id = replica;
+  else request.replica_id = replica;
   request.max_wait_ms = max_wait_ms;
   request.min_bytes = 0;
   request.max_bytes = context.config.fetch_max_bytes;
@@ -44,12 +45,12 @@ bool send_fetch(Context& context, NodeId peer, std::span<const Endpoint> endpoin
   topic.topic_id = metadata_topic_id;
   topic.partitions.push_back(context.arena, partition);
   request.topics.push_back(context.arena, topic);
+  if (max_wait_ms > 0 && context.history.must_compare(context)) context.history.ask_for_sample(context, request);
   return send_as(version, context, peer, endpoints, Lane::fetches, request);
 }
 
 // The offset at which this log must be truncated so that it matches the leader's log again.
 Offset truncation_offset(const Context& context, const FetchedPartition& p) {
-  if (mutant(Mutant::truncates_to_high_watermark)) return context.committed;
   const auto own = context.log.epochs().end_of(p.diverging_epoch.epoch, context.log.end());
   if (!own) return std::min(context.log.end(), p.diverging_epoch.end_offset);
   return own->epoch == p.diverging_epoch.epoch ? std::min(own->end, p.diverging_epoch.end_offset) : own->end;
@@ -99,6 +100,9 @@ RequestResult want_snapshot(Context& context, const FetchedPartition& p) {
 
 // Handles a successful response from the leader of this epoch.
 RequestResult apply_fetched(Context& context, const FetchedPartition& p, const InFlightRequest& request) {
+  if (context.history.must_compare(context)) {  // a request of ask_for_leader() has not asked for the sample
+    return request.urgent ? context.history.compare(context, p) : RequestResult::progress;
+  }
   if (p.diverging_epoch.epoch >= Epoch{0}) return truncate(context, p);
   if (p.snapshot_id.epoch >= Epoch{0}) return want_snapshot(context, p);
   const bool any = p.records && !p.records->empty();
@@ -120,7 +124,7 @@ RequestResult apply_fetched(Context& context, const FetchedPartition& p, const I
 
 MonoTime fetch_from_leader(Context& context) {
   const auto* follower = context.quorum.as<Follower>();
-  const bool flushed = context.log.flushed() >= context.log.end() || mutant(Mutant::fetches_before_flush);
+  const bool flushed = context.log.flushed() >= context.log.end();
   if (!flushed || context.log.loading() || follower->wanted_snapshot) return mono_never;
   const MonoTime free_at = context.peer_requests.next_request_time(follower->leader, Lane::fetches);
   if (context.now.mono < free_at) return free_at;
@@ -169,20 +173,25 @@ RequestResult fetch_answered(Context& context, const PeerReply& reply, const InF
     context.leader_search.note_answer(reply.peer, describe_response(response, p));
   if (p == nullptr) return RequestResult::nothing;
   const Epoch epoch = context.quorum.epoch();
-  note_leader(context, p->current_leader.leader_epoch, p->current_leader.leader_id,
-              endpoints_of(context, *response, p->current_leader.leader_id));
+  const bool fits = note_leader(context, p->current_leader.leader_epoch, p->current_leader.leader_id,
+                                endpoints_of(context, *response, p->current_leader.leader_id));
+  if (!fits && p->current_leader.leader_epoch == epoch)
+    context.history.note_second_leader(context, p->current_leader.leader_id);
 
   auto* follower = context.quorum.as<Follower>();
   const bool from_leader = follower != nullptr && follower->leader == reply.peer && request.epoch == epoch &&
                            context.quorum.epoch() == epoch;
   if (!from_leader || p->error_code != ErrorCode::none) {
-    // The leader has resigned or was restarted, and never leads this epoch again (invariant R12).
-    if (from_leader && p->error_code == ErrorCode::not_leader_or_follower) leader_refused_connection(context);
+    // The leader has resigned or was restarted, and never leads this epoch again (invariant R12). But a request of
+    // ask_for_leader(), which is not urgent, may have reached it before it began to lead.
+    if (from_leader && request.urgent && p->error_code == ErrorCode::not_leader_or_follower) {
+      leader_refused_connection(context);
+    }
     return request.epoch == context.quorum.epoch() ? RequestResult::nothing : RequestResult::no_new_data;
   }
   const RequestResult result = apply_fetched(context, *p, request);
   if (result == RequestResult::nothing) return result;
-  if (!mutant(Mutant::forgets_leader_contact)) follower->fetch_deadline = context.fetch_timeout();
+  follower->fetch_deadline = context.fetch_timeout();
   follower->early_election_at = mono_never;
   follower->leader_gone = false;
   follower->fetched = true;

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "engine/base/mutant.h"
 #include "engine/core/raft/context.h"
 #include "engine/core/raft/fetch_from_leader.h"
 #include "engine/core/raft/voter_requests.h"
@@ -34,9 +33,12 @@ MonoTime poll_follower(Context& context) {
   // Each voter waits for a different time. If all started an election together, each would vote for itself, and no
   // candidate would win.
   const std::int64_t wait_ms = rank_among_voters_except(context, follower->leader) * wait_per_rank_ms;
-  const MonoTime election_at = std::min(follower->fetch_deadline + ms_to_ns(wait_ms), follower->early_election_at);
+  // While this node writes, it does not fetch (R11), so the silence of the leader means nothing.
+  const bool writes = context.log.flushed() < context.log.end();
+  const MonoTime silent_at = writes ? mono_never : follower->fetch_deadline + ms_to_ns(wait_ms);
+  const MonoTime election_at = std::min(silent_at, follower->early_election_at);
   const bool overdue = context.now.mono >= election_at;
-  if (!may_start_election(context) && !mutant(Mutant::observers_start_elections)) {
+  if (!may_start_election(context)) {
     // An observer keeps fetching. If the leader does not answer, it also asks other nodes for the leader.
     return std::min({voter_request_at, fetch_from_leader(context), overdue ? ask_for_leader(context) : election_at});
   }

@@ -23,11 +23,12 @@ struct Follower {
   MonoTime early_election_at = mono_never;  // set when the leader is gone: start an election at this time at the latest
   bool fetched = false;                     // this leader has answered a fetch in this epoch
   bool leader_gone = false;                 // the leader refused a connection, or said that it no longer leads
+  bool leader_silent = false;               // the leader does not answer probes (leader_watch.h)
   MonoTime voter_request_at{INT64_MIN};     // earliest time for the next request about the voter set (voter_requests.h)
   bool has_updated = false;                 // the leader has accepted this voter's addresses (kraft.version 0 only)
   std::optional<SnapshotId> wanted_snapshot;  // must be loaded before the next fetch
 
-  bool has_live_leader(MonoTime now) const { return fetched && !leader_gone && now < fetch_deadline; }
+  bool has_live_leader(MonoTime now) const { return fetched && !leader_gone && !leader_silent && now < fetch_deadline; }
 };
 
 // Fetches, or starts an election. Returns the time for the next call of this function.

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "engine/base/mutant.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core::raft {
@@ -61,18 +60,12 @@ bool Leader::update_high_watermark(const VoterSet& voters) {
     const bool self = each.id == self_.id && voters.has(self_);
     ends.push_back(self ? flushed_ : progress != nullptr ? progress->end : no_offset);
   }
-  if (!voters.has(self_) && mutant(Mutant::counts_removed_leader)) ends.push_back(flushed_);
-  if (mutant(Mutant::counts_observers) && !ends.empty()) {
-    Offset& least = *std::ranges::min_element(ends);
-    for (const auto& [observer, progress] : observers_) least = std::max(least, progress.end);
-  }
-  if (mutant(Mutant::counts_unflushed_leader)) std::ranges::replace(ends, flushed_, std::ranges::max(ends));
   std::sort(ends.begin(), ends.end(), [](Offset a, Offset b) { return a > b; });
   const Offset reached = ends.empty() ? no_offset : ends[ends.size() / 2];
   // R9: no majority has stored a record of this epoch yet
-  if (reached <= epoch_start_ && !mutant(Mutant::commits_old_epoch)) return false;
+  if (reached <= epoch_start_) return false;
   // R7: a new voter that lags must not lower the high watermark
-  if (reached == high_watermark_ || (reached < high_watermark_ && !mutant(Mutant::lowers_high_watermark))) return false;
+  if (reached <= high_watermark_) return false;
   high_watermark_ = reached;
   return true;
 }

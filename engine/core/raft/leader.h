@@ -5,11 +5,14 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "engine/base/time.h"
+#include "engine/core/limits.h"
 #include "engine/core/raft/replica_key.h"
+#include "engine/core/raft/transfer.h"
 #include "engine/core/raft/voters.h"
 #include "schemas/runtime/ids.h"
 
@@ -37,9 +40,6 @@ class Leader {
  public:
   // The leader forgets an observer that has not fetched for this time.
   static constexpr std::int64_t observer_session_ms = 300'000;
-  // The leader remembers at most this many observers. If there are more, it forgets the one with the oldest fetch. The
-  // number is limited because any client can claim to be an observer.
-  static constexpr std::size_t max_observers = 10'000;
 
   // `epoch_start` is the end of the log, where the epoch will begin. The log is on stable storage up to `flushed`.
   // `granting` are the voters that voted for this leader, including itself.
@@ -79,6 +79,8 @@ class Leader {
   MonoTime last_majority_contact(const VoterSet& voters) const;
   // The other voters, the one with the longest log first.
   std::vector<ReplicaKey> successors(const VoterSet& voters) const;
+
+  std::optional<Transfer> transfer;  // in progress
 
   friend MonoTime poll_leader(Context& context);
 

@@ -88,6 +88,8 @@ void LogView::replaced_by(const SnapshotInfo& snapshot) {
 }
 
 void LogView::snapshot_written(SnapshotId id, std::int64_t size) {
+  if (id == damaged_snapshot_) damaged_snapshot_.reset();
+  if (!snapshots_.empty() && snapshots_.back().id == id) snapshots_.pop_back();  // the file was replaced
   HAYWARD_ASSERT(snapshots_.empty() || snapshots_.back().id < id, "R13: snapshots come in order");
   snapshots_.push_back({id, size});
 }

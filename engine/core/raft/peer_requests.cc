@@ -29,7 +29,7 @@ std::uint64_t PeerRequests::sent(NodeId peer, Lane lane, InFlightRequest request
 }
 
 std::optional<InFlightRequest> PeerRequests::answered(const PeerReply& reply, MonoTime now, Prng& prng) {
-  for (const Lane lane : {Lane::requests, Lane::fetches}) {
+  for (const Lane lane : {Lane::requests, Lane::fetches, Lane::probes}) {
     const auto at = lanes_.find({reply.peer, lane});
     if (at == lanes_.end() || !at->second.request || at->second.request->token != reply.token) continue;
     LaneState& state = at->second;
@@ -62,7 +62,7 @@ void PeerRequests::note_result(NodeId peer, Lane lane, RequestResult result, Off
 }
 
 void PeerRequests::end_pauses(NodeId peer, MonoTime now) {
-  for (const Lane lane : {Lane::requests, Lane::fetches}) {
+  for (const Lane lane : {Lane::requests, Lane::fetches, Lane::probes}) {
     const auto at = lanes_.find({peer, lane});
     if (at == lanes_.end() || now < at->second.resumed_at + ms_to_ns(min_time_between_resumes_ms)) continue;
     at->second.resumed_at = now;

@@ -1,8 +1,7 @@
-// The requests that this node has sent to other replicas, and when it may send the next ones. Each peer has two lanes
-// with at most one request in flight: one for fetches, which may wait long for an answer, and one for all other
-// requests, which must not wait behind a fetch. After a failure or a useless response the lane pauses, longer each
-// time, so that a peer that answers immediately is not asked in a busy loop.
-// Owner: the node. Runs on shard 0.
+// The requests that this node has sent to other replicas, and when it may send the next ones. Each peer has three lanes
+// with at most one request in flight: one for fetches, which may wait long for an answer, one for probes, and one for
+// all other requests, which must not wait behind a fetch. After a failure or a useless response the lane pauses, longer
+// each time, so that a peer that answers immediately is not asked in a busy loop. Owner: the node. Runs on shard 0.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +16,7 @@
 
 namespace hayward::core::raft {
 
-enum class Lane : std::uint8_t { requests, fetches };
+enum class Lane : std::uint8_t { requests, fetches, probes };
 
 // How useful the response to a request was. This decides when the next request may follow. Every function that reads a
 // response must return a RequestResult, so that no function can forget the pause.

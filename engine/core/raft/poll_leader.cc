@@ -2,7 +2,6 @@
 // Owner: engine/core/raft. Runs on shard 0.
 #include <algorithm>
 
-#include "engine/base/mutant.h"
 #include "engine/core/raft/begin_quorum_epoch.h"
 #include "engine/core/raft/context.h"
 #include "engine/core/raft/leader.h"
@@ -16,7 +15,7 @@ MonoTime poll_leader(Context& context) {
   context.may_join = false;  // if this node is removed from the voters, it must not add itself again
   const MonoTime last_contact = leader->last_majority_contact(voters);
   MonoTime next = mono_never;
-  if (last_contact != mono_never && !mutant(Mutant::leads_without_majority)) {
+  if (last_contact != mono_never) {
     next = last_contact + ms_to_ns(context.config.fetch_timeout_ms) * 3 / 2;
     if (context.now.mono >= next) {
       resign(context, "a majority of the voters has not fetched for 1.5 times controller.quorum.fetch.timeout.ms");
@@ -27,6 +26,9 @@ MonoTime poll_leader(Context& context) {
     resign(context, "this node is no longer a voter");
     return context.now.mono;
   }
+  next = std::min(next, context.quorum.disk().resign_if_hanging(context));
+  if (context.quorum.leading() != nullptr) next = std::min(next, poll_transfer(context));
+  if (context.quorum.leading() == nullptr) return context.now.mono;
   for (const Voter* voter : other_voters(context)) {
     VoterProgress& progress = leader->voters_.at(voter->id);
     const MonoTime free_at = context.peer_requests.next_request_time(voter->id, Lane::requests);

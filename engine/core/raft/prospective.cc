@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "engine/base/mutant.h"
 #include "engine/core/raft/context.h"
 #include "engine/core/raft/vote.h"
 #include "schemas/runtime/assert.h"
@@ -46,11 +45,12 @@ MonoTime poll_prospective(Context& context) {
     prospective.timeout_at = mono_never;
     return mono_never;
   }
-  if (prospective.election.won(voters) || mutant(Mutant::skips_pre_vote)) {
+  if (prospective.election.won(voters)) {
     const bool is_candidate = context.quorum.become_candidate(context.election_timeout(), context.out);
     HAYWARD_ASSERT(is_candidate, "there is an epoch after this one");
     return context.now.mono;
   }
+  if (context.quorum.watch().in_early_pre_vote()) return context.quorum.watch().poll_early_pre_vote(context);
   if (prospective.election.lost(voters) || context.now.mono >= prospective.timeout_at) {
     give_up_pre_vote(context);
     return context.now.mono;

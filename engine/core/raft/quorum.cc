@@ -4,7 +4,6 @@
 #include <limits>
 #include <utility>
 
-#include "engine/base/mutant.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core::raft {
@@ -14,8 +13,7 @@ Role initial_role(const ReplicaKey& self, const QuorumState& stored, Epoch epoch
   Unattached unattached;
   if (stored.epoch != epoch) return unattached;
   if (stored.leader == self.id) return Resigned{};
-  if (stored.voted != no_node && !mutant(Mutant::forgets_vote))
-    unattached.voted = ReplicaKey{stored.voted, stored.voted_directory};
+  if (stored.voted != no_node) unattached.voted = ReplicaKey{stored.voted, stored.voted_directory};
   unattached.leader = stored.leader;
   return unattached;
 }
@@ -29,7 +27,7 @@ bool same_election(const QuorumState& a, const QuorumState& b) {
 Quorum::Quorum(ReplicaKey self, const VoterHistory& voters, const std::optional<QuorumState>& stored, Epoch log_epoch)
     : self_(self),
       voters_(voters),
-      epoch_(stored && !mutant(Mutant::forgets_epoch) ? std::max(stored->epoch, log_epoch) : log_epoch),
+      epoch_(stored ? std::max(stored->epoch, log_epoch) : log_epoch),
       written_(stored.value_or(QuorumState{})) {
   role_ = initial_role(self_, written_, epoch_);
 }
@@ -83,6 +81,10 @@ bool Quorum::may_vote_for(const ReplicaKey& candidate) const {
 
 void Quorum::vote_for(const ReplicaKey& candidate, MonoTime election_at, Effects& out) {
   HAYWARD_ASSERT(may_vote_for(candidate), "R2: one vote in an epoch, and none after its leader is known");
+  // A repeated request must not shorten a timeout that was extended for slow disks.
+  if (const auto* before = as<Unattached>(); before != nullptr && before->voted) {
+    election_at = std::max(election_at, before->election_at);
+  }
   role_ = Unattached{.voted = candidate, .leader = no_node, .election_at = election_at};
   persist(out);
 }
@@ -108,7 +110,7 @@ void Quorum::become_prospective(MonoTime timeout_at) {
 bool Quorum::become_candidate(MonoTime timeout_at, Effects& out) {
   HAYWARD_ASSERT(as<Prospective>() != nullptr, "R18: only a prospective replica becomes a candidate");
   if (epoch_.value == std::numeric_limits<Epoch::value_type>::max()) return false;
-  if (written_.leader != self_.id || !mutant(Mutant::leads_epoch_again)) epoch_ = Epoch{epoch_.value + 1};
+  epoch_ = Epoch{epoch_.value + 1};
   Candidate next{.timeout_at = timeout_at, .lost = false, .election = {}};
   next.election.granted_by(self_.id);
   role_ = std::move(next);

@@ -11,8 +11,10 @@
 #include <vector>
 
 #include "engine/core/raft/candidate.h"
+#include "engine/core/raft/disk_watch.h"
 #include "engine/core/raft/follower.h"
 #include "engine/core/raft/leader.h"
+#include "engine/core/raft/leader_watch.h"
 #include "engine/core/raft/prospective.h"
 #include "engine/core/raft/replica_key.h"
 #include "engine/core/raft/resigned.h"
@@ -45,6 +47,8 @@ class Quorum {
   // The state of this node as the leader. nullptr if it is not the leader, or if quorum-state is not on disk yet.
   Leader* leading();
   const Leader* leading() const { return const_cast<Quorum*>(this)->leading(); }
+  // Whether this node leads, but accepts no changes because it is about to hand over (transfer.h).
+  bool hands_over() const { return leading() != nullptr && leading()->transfer.has_value(); }
   const Role& role() const { return role_; }
   template <class R>
   R* as() {
@@ -96,6 +100,9 @@ class Quorum {
   bool durable() const { return durable_token_ == last_token_; }
   // Writes quorum-state if it has changed.
   void persist(Effects& out);
+  LeaderWatch& watch() { return watch_; }
+  DiskWatch& disk() { return disk_; }
+  const DiskWatch& disk() const { return disk_; }
 
  private:
   QuorumState current_state() const;
@@ -107,6 +114,8 @@ class Quorum {
   QuorumState written_;  // the newest state that is on disk or being written
   std::uint64_t last_token_ = 0;
   std::uint64_t durable_token_ = 0;
+  LeaderWatch watch_;
+  DiskWatch disk_;
 };
 
 }  // namespace hayward::core::raft

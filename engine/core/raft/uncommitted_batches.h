@@ -38,16 +38,29 @@ class UncommittedBatches {
   }
   // Removes the batches below `end`, which are committed now.
   void committed(Offset end) {
-    while (!batches_.empty() && batches_.front()->last < end) batches_.pop_front();
+    while (!batches_.empty() && batches_.front()->last < end) {
+      BatchPtr& batch = batches_.front();
+      if (!sample_ || sample_->epoch != batch->epoch || batch->bytes.size() <= small_batch_bytes)
+        sample_ = std::move(batch);
+      batches_.pop_front();
+    }
   }
+  // One of the last committed batches, if possible a small one (history_guard.h); null if there is none yet.
+  const BatchPtr& committed_sample() const { return sample_; }
   // Removes the batches from `end` on: the log was truncated there.
   void truncated(Offset end) {
     while (!batches_.empty() && batches_.back()->base >= end) batches_.pop_back();
   }
-  void clear() { batches_.clear(); }
+  void clear() {
+    batches_.clear();
+    sample_.reset();
+  }
 
  private:
+  static constexpr std::size_t small_batch_bytes = 16384;
+
   std::deque<BatchPtr> batches_;
+  BatchPtr sample_;
 };
 
 }  // namespace hayward::core::raft

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/base/mutant.h"
 #include "engine/core/raft/context.h"
 #include "engine/core/raft/election_response.h"
 #include "engine/core/raft/peer_answer.h"
@@ -24,7 +23,6 @@ bool well_formed(const VoteRequest::PartitionData& p) {
 }
 
 bool up_to_date(const Context& context, const VoteRequest::PartitionData& p) {
-  if (mutant(Mutant::votes_for_any_log)) return true;
   return std::pair(p.last_offset_epoch, p.last_offset) >= std::pair(context.log.last_epoch(), context.log.end());
 }
 
@@ -33,7 +31,7 @@ bool up_to_date(const Context& context, const VoteRequest::PartitionData& p) {
 bool grants_pre_vote(const Context& context, const VoteRequest::PartitionData& p) {
   if (context.quorum.as<Leader>() != nullptr || !vote_counts(context) || !up_to_date(context, p)) return false;
   const auto* follower = context.quorum.as<Follower>();
-  return follower == nullptr || !follower->has_live_leader(context.now.mono) || mutant(Mutant::grants_any_pre_vote);
+  return follower == nullptr || !follower->has_live_leader(context.now.mono);
 }
 
 bool grants_vote(Context& context, const ReplicaKey& candidate, const VoteRequest::PartitionData& p) {
@@ -41,6 +39,16 @@ bool grants_vote(Context& context, const ReplicaKey& candidate, const VoteReques
   context.quorum.vote_for(candidate, may_start_election(context) ? context.election_timeout() : mono_never,
                           context.out);
   return true;
+}
+
+// The sender of a pre-vote misses the leader. If its log is shorter, it cannot win, but now grants what it may have
+// refused before. Without a second request, both nodes would wait for their election timeouts.
+void note_rival(Context& context, const VoteRequest::PartitionData& p, bool granted) {
+  if (granted) {
+    context.quorum.watch().give_way_to(context, p.replica_id, p.last_offset != context.log.end());
+  } else if (auto* prospective = context.quorum.as<Prospective>(); prospective != nullptr && !up_to_date(context, p)) {
+    prospective->election.forget_refusal(p.replica_id);
+  }
 }
 
 VoteRequest make_request(const Context& context, const Voter& voter, bool pre_vote) {
@@ -78,8 +86,7 @@ VoteResponse vote(Context& context, const RequestInfo& call, const VoteRequest& 
 
   const ReplicaKey candidate{p->replica_id, p->replica_directory_id};
   const auto answer = [&](ErrorCode error) {
-    return answer_partition<VoteResponse>(
-        view, call, error, candidate.id != view.quorum.leader() || mutant(Mutant::names_asker_as_leader));
+    return answer_partition<VoteResponse>(view, call, error, candidate.id != view.quorum.leader());
   };
   // If the candidate has the same id as this node, name no leader: if the response named this node, the candidate would
   // believe that it is the leader itself (case P4).
@@ -94,19 +101,26 @@ VoteResponse vote(Context& context, const RequestInfo& call, const VoteRequest& 
     if (!may_raise_epoch(context, candidate, p->replica_epoch)) return answer(ErrorCode::unknown_leader_epoch);
     note_leader(context, p->replica_epoch, no_node, {});
   }
-  const bool granted = p->pre_vote ? grants_pre_vote(context, *p) : grants_vote(context, candidate, *p);
+  if (p->last_offset > Offset{0}) context.history.note_log_of(context, candidate.id);
+  // A node that yields still grants pre-votes, because an empty candidate takes a refusal as the sign of a log (R23).
+  const bool yields = !p->pre_vote && p->last_offset == Offset{0} && context.history.yields(context);
+  const bool granted = !yields && context.history.conflict().empty() &&
+                       (p->pre_vote ? grants_pre_vote(context, *p) : grants_vote(context, candidate, *p));
   VoteResponse response = answer(ErrorCode::none);
   response.topics[0].partitions[0].vote_granted = granted;
+  if (p->pre_vote) note_rival(context, *p, granted);
   return response;
+}
+
+bool knows_pre_vote(const Context& context, NodeId voter) {
+  return context.peer_requests.version(voter, VoteRequest::api_key, VoteRequest::max_version) >= first_with_pre_vote;
 }
 
 MonoTime ask_for_votes(Context& context, Election& election, bool pre_vote) {
   MonoTime next = mono_never;
   for (const Voter* voter : other_voters(context)) {
     if (election.answered(voter->id)) continue;
-    const std::int16_t version =
-        context.peer_requests.version(voter->id, VoteRequest::api_key, VoteRequest::max_version);
-    if (pre_vote && version < first_with_pre_vote) {  // the peer does not know pre-votes; assume that it would agree
+    if (pre_vote && !knows_pre_vote(context, voter->id)) {  // assume that it would agree
       election.granted_by(voter->id);
       next = context.now.mono;
       continue;
@@ -129,6 +143,8 @@ RequestResult vote_answered(Context& context, const PeerReply& reply, const InFl
                                       p->vote_granted ? "votes for this node" : "does not vote for this node");
   if (p == nullptr) return RequestResult::nothing;
   note_leader_in(context, *response, *p);
+  if (request.pre_vote && p->error_code == ErrorCode::none && !p->vote_granted)
+    context.history.note_log_of(context, reply.peer);
   Election* election = election_of(context, request);
   if (election == nullptr) return RequestResult::progress;
   if (p->error_code == ErrorCode::none && p->vote_granted) election->granted_by(reply.peer);

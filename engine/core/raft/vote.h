@@ -17,6 +17,8 @@ struct Context;
 // Handles a replica's request for a vote. The response must not be sent before quorum-state is on disk (invariant R3).
 messages::VoteResponse vote(Context& context, const RequestInfo& call, const messages::VoteRequest& request);
 
+// False if the voter is known to be too old for pre-votes.
+bool knows_pre_vote(const Context& context, NodeId voter);
 // Sends Vote to each voter that has not answered yet. Returns the time for the next call of this function.
 MonoTime ask_for_votes(Context& context, Election& election, bool pre_vote);
 RequestResult vote_answered(Context& context, const PeerReply& reply, const InFlightRequest& request);

@@ -1,8 +1,6 @@
 // See voter_change.h.
 #include "engine/core/raft/voter_change.h"
 
-#include "engine/base/mutant.h"
-
 namespace hayward::core::raft {
 
 VoterChangeCheck check_voter_change(const StateView& view, std::string_view verb) {
@@ -15,7 +13,7 @@ VoterChangeCheck check_voter_change(const StateView& view, std::string_view verb
     return {ErrorCode::unsupported_version,
             "Cluster doesn't support " + std::string(verb) + " voter because the kraft.version feature is 0"};
   }
-  if (view.voters.last_offset() >= high_watermark && !mutant(Mutant::changes_two_voters)) {
+  if (view.voters.last_offset() >= high_watermark) {
     return {ErrorCode::request_timed_out,
             "Request timed out waiting for voters to commit the latest voter change at Optional[" +
                 std::to_string(view.voters.last_offset().value) + "] with HWM " + std::to_string(high_watermark.value)};

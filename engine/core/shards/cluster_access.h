@@ -15,6 +15,7 @@
 
 #include "engine/core/authorizer/access_rules.h"
 #include "engine/core/event.h"
+#include "engine/core/limits.h"
 #include "engine/core/types.h"
 
 namespace hayward::core {
@@ -51,7 +52,6 @@ class ClusterAccess {
 
  private:
   using Key = std::pair<std::uint8_t, std::array<std::uint8_t, 16>>;
-  static constexpr std::size_t max_decisions = 4096;
 
   std::shared_ptr<const AccessRules> rules_;
   std::map<std::string, std::map<Key, bool>, std::less<>> decisions_;  // by user and address

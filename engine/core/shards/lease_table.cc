@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/base/mutant.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core {
@@ -91,8 +90,8 @@ const LeaseTable::EarlyHeartbeat* LeaseTable::find_early_heartbeat(BrokerIncarna
   return early.broker == broker && early.offset >= recorded ? &early : nullptr;
 }
 
-void LeaseTable::grant(BrokerIncarnation broker, Offset recorded, MonoTime from) {
-  MonoTime deadline = to_lease_clock(std::max(from, idle_until_)) + session_ns_;
+void LeaseTable::grant(BrokerIncarnation broker, Offset recorded, MonoTime from, std::int64_t extra_ns) {
+  MonoTime deadline = to_lease_clock(std::max(from, idle_until_)) + session_ns_ + extra_ns;
   if (const EarlyHeartbeat* early = find_early_heartbeat(broker, recorded)) {
     from = std::max(from, early->arrival);
     deadline = std::max(deadline, early->arrival_without_pauses + session_ns_);
@@ -126,7 +125,7 @@ std::int64_t LeaseTable::detect_pause(MonoTime now) {
   const std::int64_t gap_ns = now - last_iteration_;
   last_iteration_ = std::max(last_iteration_, now);
   just_paused_ = false;
-  if (gap_ns <= session_ns_ / 4 || mutant(Mutant::ignores_pauses)) return 0;
+  if (gap_ns <= session_ns_ / 4) return 0;
   if (by_id_.empty()) {
     idle_until_ = now;
     return 0;

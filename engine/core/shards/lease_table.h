@@ -59,7 +59,7 @@ class LeaseTable {
   // already arrived (invariant L1). Replaces a lease of an older broker epoch. Never shortens a lease of the same epoch
   // or lowers its recorded offset, and never touches a lease of a newer epoch. `recorded` is the known metadata offset
   // of this broker epoch; -1 if none.
-  void grant(BrokerIncarnation broker, Offset recorded, MonoTime from);
+  void grant(BrokerIncarnation broker, Offset recorded, MonoTime from, std::int64_t extra_ns = 0);
 
   // Removes the lease of this broker id without reporting an expiration.
   void drop(NodeId broker);

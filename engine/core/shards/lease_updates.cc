@@ -25,7 +25,7 @@ bool apply_lease_effect(LeaseTable& leases, ClusterAccess& access, const Effect&
   if (const auto* reset = std::get_if<ResetLeases>(&effect)) {
     leases.reset(reset->controller_epoch);
   } else if (const auto* grant = std::get_if<GrantLease>(&effect)) {
-    leases.grant(grant->broker, grant->recorded, grant->from);
+    leases.grant(grant->broker, grant->recorded, grant->from, grant->extra_ns);
   } else if (const auto* drop = std::get_if<DropLease>(&effect)) {
     leases.drop(drop->broker);
   } else if (const auto* published = std::get_if<PublishClusterAccess>(&effect)) {

@@ -38,7 +38,11 @@ std::optional<NodeId> fetching_replica(const Request& request) {
 
 void ObserverFetches::publish(const PublishLog& published, Offset begin, std::span<const BatchPtr> batches,
                               Answers& out) {
-  if (published.leader != leader_) answer_all(out);
+  if (published.leader != leader_) {
+    answer_all(out);
+    while (!queue_.empty()) answer_first_queued(out);
+  }
+  envelopes_.clear();
   if (!published.leader || !leader_ || published.leader->epoch != leader_->epoch) {
     window_.clear();
     window_size_ = 0;
@@ -57,7 +61,11 @@ void ObserverFetches::publish(const PublishLog& published, Offset begin, std::sp
   }
   // Drop old batches only after the waiting fetches have been answered. These fetches need all new batches, even if the
   // new batches alone exceed window_bytes.
-  while (window_.size() > 1 && (window_size_ > window_bytes || window_.front()->last < log_start_)) drop_oldest();
+  const Offset needed = queue_.empty() ? high_watermark_ : queued_offsets_.begin()->first;
+  while (window_.size() > 1 && window_.front()->last < needed &&
+         (window_size_ > limits_.window_bytes || window_.front()->last < log_start_)) {
+    drop_oldest();
+  }
 }
 
 void ObserverFetches::add(std::span<const BatchPtr> batches) {
@@ -66,6 +74,7 @@ void ObserverFetches::add(std::span<const BatchPtr> batches) {
                    "committed batches arrive without gaps");
     window_size_ += batch->bytes.size();
     window_.push_back(batch);
+    if (has_many_brokers() || !queue_.empty()) pace_.committed(*batch);
   }
 }
 
@@ -88,6 +97,8 @@ const FetchRequest::FetchPartition* ObserverFetches::find_answerable_partition(c
   // The response to a fetch from offset 0 may have to name a snapshot, which only the controller can do.
   const bool in_memory = asked.fetch_offset > Offset{0} && asked.fetch_offset >= std::max(window_begin_, log_start_) &&
                          asked.fetch_offset <= high_watermark_;
+  // Queued fetches keep their batches in the window. A slow broker must not make it grow without end.
+  if (window_size_ > 4 * limits_.window_bytes && asked.fetch_offset < window_[window_.size() / 2]->base) return nullptr;
   const bool is_observer = replica != leader_->id && !std::ranges::binary_search(leader_->voters, replica) &&
                            leases_.find(replica).has_value();
   return well_formed && in_epoch && in_memory && is_observer ? &asked : nullptr;
@@ -121,18 +132,46 @@ bool ObserverFetches::take(const Request& request, Offset log_end, const Time& n
     HAYWARD_ASSERT(inserted, "a connection has only one request at a time");
     by_deadline_.emplace(deadline, call.connection);
   } else {
-    answer(call, out);
+    answer_in_turn(call, out);
   }
   return true;
 }
 
 void ObserverFetches::answer_due(MonoTime now, Answers& out) {
-  while (next_deadline() <= now) {
+  while (!by_deadline_.empty() && by_deadline_.begin()->first <= now) {
     const auto at = waiting_.find(by_deadline_.begin()->second);
     answer(at->second.call, out);
     waiting_.erase(at);
     by_deadline_.erase(by_deadline_.begin());
   }
+  if (next_slice() > now) return;
+  std::size_t count = 0, bytes = 0;
+  for (; !queue_.empty() && count < limits_.fetches_per_slice && bytes < limits_.fetch_bytes_per_slice; ++count) {
+    answer_first_queued(out);
+    for (const BatchPtr& batch : out.back().batches) bytes += batch->bytes.size();
+  }
+  pace_.sent(count, std::max(leases_.size(), queue_.size()), now);
+}
+
+MonoTime ObserverFetches::next_slice() const {
+  return queue_.empty() ? mono_never : pace_.next_slice(queued_offsets_.begin()->first);
+}
+
+MonoTime ObserverFetches::next_deadline() const {
+  return std::min(next_slice(), by_deadline_.empty() ? mono_never : by_deadline_.begin()->first);
+}
+
+void ObserverFetches::answer_in_turn(const Call& call, Answers& out) {
+  if (!has_many_brokers()) return answer(call, out);
+  queue_.push_back(call);
+  ++queued_offsets_[call.fetch_offset];
+}
+
+void ObserverFetches::answer_first_queued(Answers& out) {
+  const Call& call = queue_.front();
+  answer(call, out);
+  if (--queued_offsets_[call.fetch_offset] == 0) queued_offsets_.erase(call.fetch_offset);
+  queue_.pop_front();
 }
 
 void ObserverFetches::forget(ConnectionId connection) {
@@ -151,7 +190,7 @@ std::optional<ObserverContacts> ObserverFetches::take_contacts() {
 }
 
 void ObserverFetches::answer_all(Answers& out) {
-  for (const auto& [connection, waiting] : waiting_) answer(waiting.call, out);
+  for (const auto& [connection, waiting] : waiting_) answer_in_turn(waiting.call, out);
   waiting_.clear();
   by_deadline_.clear();
 }
@@ -171,7 +210,10 @@ std::vector<BatchPtr> ObserverFetches::batches_for(const Call& call) const {
   return batches;
 }
 
-void ObserverFetches::answer(const Call& call, Answers& out) {
+const ObserverFetches::Envelope& ObserverFetches::envelope_for(const Call& call) {
+  for (const Envelope& envelope : envelopes_) {
+    if (envelope.version == call.version && envelope.listener == call.listener) return envelope;
+  }
   FetchResponse::PartitionData partition;
   partition.partition_index = metadata_partition;
   partition.high_watermark = high_watermark_;
@@ -188,19 +230,27 @@ void ObserverFetches::answer(const Call& call, Answers& out) {
     response.node_endpoints.push_back(
         arena_, {.node_id = leader_->id, .host = endpoint.host, .port = endpoint.port, .rack = std::nullopt});
   }
+  SplitAnswer split = split_answer(0, call.version, response, records);
+  envelopes_.push_back({call.version, call.listener, std::move(split.head), std::move(split.tail)});
+  ++encoded_;
+  arena_.reset();
+  return envelopes_.back();
+}
 
+void ObserverFetches::answer(const Call& call, Answers& out) {
+  const Envelope& envelope = envelope_for(call);
   Answer& answer = out.emplace_back();
   answer.connection = call.connection;
   answer.batches = batches_for(call);
+  answer.head = envelope.head;
+  Writer(answer.head).write_i32(call.correlation_id);
   if (answer.batches.empty()) {
-    answer.head = encode_response(call.correlation_id, call.version, response);
+    answer.head.push_back(std::byte{1});  // the compact length of no bytes
+    answer.head.insert(answer.head.end(), envelope.tail.begin(), envelope.tail.end());
   } else {
-    SplitAnswer split = split_answer(call.correlation_id, call.version, response, records);
-    answer.head = std::move(split.head);
-    answer.tail = std::move(split.tail);
+    answer.tail = envelope.tail;
   }
   ++answered_;
-  arena_.reset();
 }
 
 }  // namespace hayward::core

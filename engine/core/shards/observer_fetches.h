@@ -3,7 +3,9 @@
 // by all shards. Handles a fetch only if the broker has a lease on this shard, is not a voter, has already fetched in
 // the current leader epoch, and needs no batch older than those in memory. The controller answers all other fetches. It
 // does not matter who answers: the controller would send the same response as this shard.
-// Owner: the shard that owns the brokers. Any shard except shard 0.
+// With many brokers, fetches that are due take turns in a queue. Each iteration of the loop answers one slice of it
+// with the newest records, so that a heartbeat never waits for a thousand responses (see also fetch_pace.h). Owner: the
+// shard that owns the brokers. Any shard except shard 0.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +23,9 @@
 #include "engine/base/batch.h"
 #include "engine/base/time.h"
 #include "engine/core/event.h"
+#include "engine/core/limits.h"
 #include "engine/core/shard_effects.h"
+#include "engine/core/shards/fetch_pace.h"
 #include "engine/core/shards/lease_table.h"
 #include "engine/core/types.h"
 #include "schemas/messages/fetch_request.h"
@@ -36,10 +40,6 @@ std::optional<NodeId> fetching_replica(const Request& request);
 
 class ObserverFetches {
  public:
-  // Each shard keeps the newest committed batches in memory: as many as fit into this size, but always at least one
-  // batch. The batches are shared with the other shards and with the log's cache.
-  static constexpr std::size_t window_bytes = 2 << 20;
-
   // An encoded response. If `batches` is empty, `head` is the whole response. Otherwise the response consists of
   // `head`, the total size of `batches` (a varint, as in Kafka's compact types), `batches`, and `tail`.
   struct Answer {
@@ -50,7 +50,8 @@ class ObserverFetches {
   };
   using Answers = std::vector<Answer>;
 
-  explicit ObserverFetches(const LeaseTable& leases) : leases_(leases) {}
+  explicit ObserverFetches(const LeaseTable& leases, const WorkLimits& limits = {})
+      : leases_(leases), limits_(limits), pace_(limits) {}
 
   // Applies what the controller has published. `batches` are the batches committed since the last call, without gaps.
   // `begin` matters only when the controller starts to publish: the first published batch begins at this offset.
@@ -61,10 +62,10 @@ class ObserverFetches {
   // Returns true if this shard answers `request`, either now (the response is appended to `out`) or later. `log_end` is
   // the end (exclusive) of the log as far as this shard knows.
   bool take(const Request& request, Offset log_end, const Time& now, Answers& out);
-  // Answers the fetches whose maximum wait time has passed.
+  // Answers the fetches whose maximum wait time has passed, and a slice of the queue. Call this in each iteration.
   void answer_due(MonoTime now, Answers& out);
-  // Returns mono_never if no fetch is waiting.
-  MonoTime next_deadline() const { return by_deadline_.empty() ? mono_never : by_deadline_.begin()->first; }
+  // Returns mono_never if no fetch is waiting. The result may be in the past.
+  MonoTime next_deadline() const;
   // Call this when the connection has closed.
   void forget(ConnectionId connection);
 
@@ -72,6 +73,7 @@ class ObserverFetches {
   std::optional<ObserverContacts> take_contacts();
 
   std::uint64_t answered() const { return answered_; }
+  std::uint64_t encoded() const { return encoded_; }
 
  private:
   struct Call {
@@ -86,6 +88,13 @@ class ObserverFetches {
     Call call;
     MonoTime deadline;
   };
+  // What responses have in common until the next publish(): everything but the correlation id and the batches.
+  struct Envelope {
+    std::int16_t version = 0;
+    std::string_view listener;
+    Buffer head;
+    Buffer tail;
+  };
 
   // Returns the requested partition if this shard can answer the fetch (see the conditions at the top of this file).
   const messages::FetchRequest::FetchPartition* find_answerable_partition(const messages::FetchRequest& fetch,
@@ -93,10 +102,17 @@ class ObserverFetches {
   void add(std::span<const BatchPtr> batches);
   void drop_oldest();
   void answer(const Call& call, Answers& out);
+  const Envelope& envelope_for(const Call& call);
+  bool has_many_brokers() const { return leases_.size() > limits_.unpaced_brokers; }
+  void answer_in_turn(const Call& call, Answers& out);
+  void answer_first_queued(Answers& out);
+  MonoTime next_slice() const;
   void answer_all(Answers& out);
   std::vector<BatchPtr> batches_for(const Call& call) const;
 
   const LeaseTable& leases_;
+  const WorkLimits limits_;
+  FetchPace pace_;
   std::shared_ptr<const LeaderFacts> leader_;  // null while the controller publishes nothing
   Offset high_watermark_{0};
   Offset log_start_{0};
@@ -105,9 +121,13 @@ class ObserverFetches {
   std::size_t window_size_ = 0;
   std::map<ConnectionId, Waiting> waiting_;
   std::set<std::pair<MonoTime, ConnectionId>> by_deadline_;
+  std::deque<Call> queue_;                        // may contain closed connections; the net ignores responses to them
+  std::map<Offset, std::size_t> queued_offsets_;  // how many fetches of the queue ask for each offset
+  std::vector<Envelope> envelopes_;
   std::map<NodeId, ObserverContact> contacts_;
   Arena arena_;
   std::uint64_t answered_ = 0;
+  std::uint64_t encoded_ = 0;
 };
 
 }  // namespace hayward::core

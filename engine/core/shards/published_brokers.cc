@@ -2,13 +2,26 @@
 #include "engine/core/shards/published_brokers.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "engine/core/image/cluster.h"
 
 namespace hayward::core {
+namespace {
+
+std::vector<std::uint16_t> ports_of(const BrokerRegistration& broker) {
+  std::vector<std::uint16_t> ports;
+  for (const Endpoint& endpoint : broker.endpoints) {
+    if (endpoint.port != 0) ports.push_back(endpoint.port);
+  }
+  return ports;
+}
+
+}  // namespace
 
 void PublishedBrokers::activate(const Cluster& cluster, Offset log_end) {
   withdrawn_.clear();
+  leaving_.clear();
   for (const auto& [id, registration] : cluster.brokers()) withdrawn_[id] = log_end;
   next_publish_ = log_end;
   seen_high_watermark_ = no_offset;
@@ -22,10 +35,19 @@ void PublishedBrokers::withdraw(NodeId broker, Offset until, Effects& out) {
   next_publish_ = std::min(next_publish_, until);
 }
 
+// Thousands of brokers can be leaving, and most events do not change the list.
+void PublishedBrokers::set_leaving(std::span<const NodeId> leaving, Offset log_end, Effects& out) {
+  if (as_text(std::as_bytes(leaving)) == as_text(std::as_bytes(std::span(leaving_)))) return;
+  std::vector<NodeId> differing;
+  std::ranges::set_symmetric_difference(leaving, leaving_, std::back_inserter(differing));
+  for (const NodeId id : differing) withdraw(id, log_end, out);
+  leaving_.assign(leaving.begin(), leaving.end());
+}
+
 void PublishedBrokers::update(const std::set<NodeId>& changed, std::span<const NodeId> leaving, const Cluster& cluster,
                               Offset log_end, Offset high_watermark, MonoTime now, Effects& out) {
   for (const NodeId id : changed) withdraw(id, log_end, out);
-  for (const NodeId id : leaving) withdraw(id, log_end, out);
+  set_leaving(leaving, log_end, out);
   if (high_watermark >= next_publish_) publish_committed(leaving, cluster, high_watermark, out);
   publish_sign_of_life(log_end, high_watermark, now, out);
 }
@@ -36,7 +58,8 @@ void PublishedBrokers::publish_committed(std::span<const NodeId> leaving, const 
                                          Effects& out) {
   next_publish_ = Offset{INT64_MAX};
   for (auto at = withdrawn_.begin(); at != withdrawn_.end();) {
-    if (at->second > high_watermark || std::ranges::binary_search(leaving, at->first)) {
+    if (at->second <= high_watermark && std::ranges::binary_search(leaving, at->first)) at->second = Offset{INT64_MAX};
+    if (at->second > high_watermark) {
       next_publish_ = std::min(next_publish_, at->second);
       ++at;
       continue;
@@ -47,7 +70,8 @@ void PublishedBrokers::publish_committed(std::span<const NodeId> leaving, const 
                                   broker->fenced,
                                   broker->register_offset,
                                   broker->log_dirs,
-                                  broker->cordoned_log_dirs});
+                                  broker->cordoned_log_dirs,
+                                  ports_of(*broker)});
     }
     at = withdrawn_.erase(at);
   }

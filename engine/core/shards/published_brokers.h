@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 #include <span>
+#include <vector>
 
 #include "engine/base/time.h"
 #include "engine/core/effect.h"
@@ -36,12 +37,14 @@ class PublishedBrokers {
 
  private:
   void withdraw(NodeId broker, Offset until, Effects& out);
+  void set_leaving(std::span<const NodeId> leaving, Offset log_end, Effects& out);
   void publish_committed(std::span<const NodeId> leaving, const Cluster& cluster, Offset high_watermark, Effects& out);
   void publish_sign_of_life(Offset log_end, Offset high_watermark, MonoTime now, Effects& out);
 
   std::int64_t life_ns_;
   // Maps each withdrawn broker to an offset. The broker is published again when the log is committed up to this offset.
   std::map<NodeId, Offset> withdrawn_;
+  std::vector<NodeId> leaving_;     // as of the last update
   Offset next_publish_{INT64_MAX};  // the lowest offset in `withdrawn_`
   Offset seen_high_watermark_ = no_offset;
   MonoTime last_sign_of_life_{INT64_MIN / 2};

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 
 #include "engine/core/effect.h"
 #include "engine/core/raft/voters.h"
@@ -17,13 +18,14 @@ namespace hayward::core {
 class PublishedLog {
  public:
   // Call this after each event. Publishes what has changed. `active`: this node leads `epoch` and is the active
-  // controller.
+  // controller. `suspects` are listed with the voters, so that they also fetch from the controller (invariant R25).
   void update(bool active, const NodeConfig& config, Epoch epoch, const raft::VoterHistory& voters,
-              Offset high_watermark, Offset log_start, Effects& out);
+              const std::set<NodeId>& suspects, Offset high_watermark, Offset log_start, Effects& out);
 
  private:
   std::shared_ptr<const LeaderFacts> leader_;  // null while nothing is published
   Offset voters_offset_ = no_offset;           // offset of the voter set in `leader_`
+  std::set<NodeId> suspects_;                  // as listed in `leader_`
   Offset high_watermark_ = no_offset;
   Offset log_start_ = no_offset;
 };

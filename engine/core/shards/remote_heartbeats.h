@@ -12,6 +12,7 @@
 
 #include "engine/base/time.h"
 #include "engine/core/event.h"
+#include "engine/core/limits.h"
 #include "engine/core/shard_effects.h"
 #include "schemas/runtime/ids.h"
 
@@ -19,9 +20,6 @@ namespace hayward::core {
 
 class RemoteHeartbeats {
  public:
-  // The maximum number of remembered brokers. It is limited because a client can send any number of different ids.
-  static constexpr std::size_t max_brokers = 65536;
-
   explicit RemoteHeartbeats(std::int64_t session_timeout_ms) : session_ns_(ms_to_ns(session_timeout_ms)) {}
 
   void record(BrokerIncarnation broker, Offset metadata_offset, MonoTime arrival);

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/mutant.h"
 #include "engine/core/image/frozen_image.h"
 #include "engine/core/snapshots/snapshot_batches.h"
 #include "schemas/records/access_control_entry_record.h"
@@ -100,7 +99,7 @@ void SnapshotWriter::Encoder::broker(const BrokerRegistration& broker) {
   }
   for (const FeatureRange& f : broker.features) record.features.push_back(arena_, {f.name, f.min, f.max});
   record.rack = broker.rack;
-  record.fenced = broker.fenced || mutant(Mutant::snapshots_fenced_brokers);
+  record.fenced = broker.fenced;
   record.in_controlled_shutdown = broker.in_controlled_shutdown;
   record.log_dirs = Array<DirectoryId>(broker.log_dirs.data(), broker.log_dirs.size());
   if (broker.cordoned_log_dirs) {
@@ -133,7 +132,9 @@ void SnapshotWriter::Encoder::partition(TopicId topic, const Partition& partitio
   record.leader_recovery_state = static_cast<std::int8_t>(partition.leader_recovery_state);
   record.leader_epoch = partition.leader_epoch;
   record.partition_epoch = partition.partition_epoch;
-  record.directories = partition.directories();
+  record.directories.reserve(arena_, record.replicas.size());
+  for (const SharedDirectory& directory : partition.shared_directories())
+    record.directories.push_back(arena_, directory.id());
   // If the ISR is empty, write the ELR even while the ELR feature is disabled, because the next leader must come from
   // the ELR.
   if (elr_enabled_ || partition.isr().empty()) {
@@ -144,7 +145,6 @@ void SnapshotWriter::Encoder::partition(TopicId topic, const Partition& partitio
 }
 
 void SnapshotWriter::Encoder::config(const ConfigResource& resource, std::string_view key, std::string_view value) {
-  if (mutant(Mutant::snapshots_without_configs)) return;
   add(records::ConfigRecord{static_cast<std::int8_t>(resource.type), resource.name, key, value});
 }
 

@@ -9,12 +9,11 @@
 #include <vector>
 
 #include "engine/core/image/image.h"
+#include "engine/core/limits.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/bytes.h"
 
 namespace hayward::core {
-
-inline constexpr std::size_t snapshot_records_per_batch = 1024;  // same as Kafka
 
 // The parts of a snapshot that do not come from the image.
 struct SnapshotMeta {

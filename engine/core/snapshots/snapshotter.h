@@ -2,6 +2,9 @@
 // two events, where a batch ends and no transaction is open (case P10). The next slice is encoded when the log has
 // written the previous one, so that memory stays bounded. The last slice waits until the whole snapshot is committed
 // (invariant R13).
+//
+// With a fixed distance between snapshots, the bytes that are written grow with the square of the cluster's size. So
+// unless the operator has set the distance, a snapshot also waits until it saves a restart enough work.
 // Owner: the node. Runs on shard 0.
 #pragma once
 
@@ -23,8 +26,8 @@ class Snapshotter {
  public:
   explicit Snapshotter(const NodeConfig& config)
       : max_bytes_(config.snapshot_bytes),
-        max_interval_ns_(ms_to_ns(config.snapshot_interval_ms)),
-        slice_entries_(config.snapshot_slice_entries) {}
+        distance_grows_(!config.static_configs.contains("metadata.log.max.record.bytes.between.snapshots")),
+        max_interval_ns_(ms_to_ns(config.snapshot_interval_ms)) {}
 
   // Starts to measure the time until the next snapshot is due. Before this, call appended() for each loaded batch that
   // is not in the newest snapshot.
@@ -34,13 +37,18 @@ class Snapshotter {
     bytes_since_last_ += static_cast<std::int64_t>(bytes);
     appended_since_last_ = true;
   }
-  // Call this if the newest snapshot is damaged. A new snapshot is then due after the next record. If the new snapshot
-  // is dropped or cannot be written, another one follows a minute later.
+  // Call this if the newest snapshot is damaged. A new snapshot is then due. If it cannot be written, another one
+  // follows a minute later. See also engine/core/node/snapshot_repair.h.
   void replace_soon() { must_replace_ = true; }
-  // Called after each event. Begins a snapshot if one is due, and encodes the next slice unless the log is still
-  // writing the previous one.
+  bool must_replace() const { return must_replace_; }
+  bool should_begin(MonoTime now, const Image& image, const raft::LogView& log) const {
+    return due(now, image, log) && may_begin(image, log);
+  }
+  // Whether a snapshot has begun, and the log has written all its slices so far.
+  bool wants_slice() const { return writer_ && !slice_ && !log_is_writing_; }
+  // Begins a snapshot if it should, and encodes the next slice of at most `entries` entries if one is wanted.
   void encode(const Time& now, Image& image, const raft::LogView& log, const raft::VoterHistory& voters,
-              std::int64_t last_append_wall_ms);
+              std::int64_t last_append_wall_ms, std::size_t entries);
   // Sends the encoded slice to the log. The last slice is sent only after the snapshot is committed.
   void release(Offset high_watermark, Effects& out);
   // Call this when the log has written a slice and expects the next one.
@@ -48,6 +56,7 @@ class Snapshotter {
   // Gives up the current snapshot, because the image is about to be reverted or replaced. If the log is still writing a
   // slice of it, this does no harm, because the next snapshot starts a new file.
   void drop() {
+    if (writer_ || slice_) replace_after_ = MonoTime{INT64_MIN};
     writer_.reset();
     slice_.reset();
   }
@@ -55,14 +64,22 @@ class Snapshotter {
   // again; the next one begins when it is due.
   void written(bool ok);
 
+  // How long a leader with a damaged snapshot waits for a commit above `committed`.
+  struct Stall {
+    Offset committed;
+    MonoTime until;
+  };
+  std::optional<Stall> stall;
+
  private:
-  bool due(MonoTime now) const;
+  bool due(MonoTime now, const Image& image, const raft::LogView& log) const;
+  bool is_worth_its_cost(const Image& image, const raft::LogView& log) const;
   bool may_begin(const Image& image, const raft::LogView& log) const;
   bool in_progress() const { return writer_.has_value() || slice_.has_value() || log_is_writing_; }
 
   std::int64_t max_bytes_;
+  bool distance_grows_;           // max_bytes_ is only the smallest distance
   std::int64_t max_interval_ns_;  // 0: snapshots depend on the size of the log only
-  std::size_t slice_entries_;
   std::int64_t bytes_since_last_ = 0;
   MonoTime last_begun_at_;
   bool appended_since_last_ = false;

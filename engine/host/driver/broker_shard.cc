@@ -1,11 +1,13 @@
 // See broker_shard.h.
 #include "engine/host/driver/broker_shard.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "engine/core/shards/lease_updates.h"
 #include "engine/core/shards/shard_of_broker.h"
+#include "engine/host/driver/crash_watch.h"
 #include "engine/host/driver/route.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/runtime/assert.h"
@@ -27,7 +29,7 @@ BrokerShard::BrokerShard(ring::Port& port, const Settings& settings, std::uint16
       log_end_(log_end),
       log_line_(std::move(log_line)),
       leases_(settings.session_timeout_ms, settings.fetch_timeout_ms, MonoTime{port.now_ns()}),
-      fetches_(leases_.leases()),
+      fetches_(leases_.leases(), settings.limits),
       observers_reported_at_{port.now_ns()},
       outbox_(link.to_controller, std::move(wake_controller)),
       lease_timer_(
@@ -37,17 +39,22 @@ BrokerShard::BrokerShard(ring::Port& port, const Settings& settings, std::uint16
       retry_timer_(port, [](void*) {}, this) {}
 
 NetEvents BrokerShard::net_events() {
-  return {.arrived = [this](const core::Request& request) { on_arrived(request); },
-          .request = [this](const core::Request& request) { on_request(request); },
-          .closed =
-              [this](core::ConnectionId connection) {
-                fetches_.forget(connection);
-                outbox_.send(core::ConnectionClosed{connection});
-              },
-          .owner = [this](const core::Request& request) { return owner_of(request, index_, settings_.shards); },
-          .handed_over = [this](Handover&& handover) { outbox_.send(std::move(handover)); },
-          .moved_connection_closed =
-              [this](const core::ClientAddress& address) { outbox_.send(HandedOverEnded{address}); }};
+  NetEvents events{
+      .arrived = [this](const core::Request& request) { on_arrived(request); },
+      .request = [this](const core::Request& request) { on_request(request); },
+      .closed =
+          [this](core::ConnectionId connection) {
+            fetches_.forget(connection);
+            outbox_.send(core::ConnectionClosed{connection});
+          },
+      .owner = [this](const core::Request& request) { return owner_of(request, index_, settings_.shards); },
+      .handed_over = [this](Handover&& handover) { outbox_.send(std::move(handover)); },
+      .moved_connection_closed =
+          [this](const core::ClientAddress& address) { outbox_.send(HandedOverEnded{address}); }};
+  if (settings_.crash_detection == core::CrashDetection::off) return events;
+  return with_connection_news(
+      std::move(events), [this](const core::Request& request) { return leases_.allows(request); },
+      [this](const core::ConnectionNews& news) { outbox_.send(news); });
 }
 
 // --- the loop
@@ -82,7 +89,10 @@ void BrokerShard::end_iteration(unsigned completions) {
   if (mail.contacts) outbox_.send(std::move(*mail.contacts));
   if (mail.expired) {
     MailedExpiry expiry{std::move(*mail.expired), {}};
-    for (const auto& lease : leases_.leases().last_expired()) expiry.recorded.push_back(lease.offset);
+    for (const auto& lease : leases_.leases().last_expired()) {
+      expiry.recorded.push_back(lease.offset);
+      expiry.last_contacts.push_back(lease.last_contact);
+    }
     outbox_.send(std::move(expiry));
   }
   answer_due_fetches();
@@ -101,7 +111,7 @@ void BrokerShard::answer_due_fetches() {
   core::ObserverFetches::Answers answers;
   fetches_.answer_due(at, answers);
   send(std::move(answers));
-  if (!leases_.is_reading_queued_input()) fetch_timer_.set(fetches_.next_deadline().ns);
+  if (!leases_.is_reading_queued_input()) fetch_timer_.set(std::max(at, fetches_.next_deadline()).ns);
 }
 
 void BrokerShard::report_observers() {
@@ -158,6 +168,8 @@ void BrokerShard::receive(ToShard& mail) {
     leases_.touch(touch->broker, touch->metadata_offset, log_end(), touch->arrival);
   } else if (auto* handover = std::get_if<Handover>(&mail)) {
     net_->adopt(std::move(*handover));
+  } else if (const auto* cut = std::get_if<CutOff>(&mail)) {
+    net_->cut_off(cut->connection);
   } else if (std::holds_alternative<StopNet>(mail)) {
     net_->stop([this] { outbox_.send(NetStopped{}); });
   }
@@ -170,6 +182,7 @@ void BrokerShard::send(core::ObserverFetches::Answers&& answers) {
       continue;
     }
     LogBytes slice;
+    slice.parts.reserve(answer.batches.size());
     for (const BatchPtr& batch : answer.batches) slice.parts.push_back(batch->bytes);
     slice.owner = std::make_shared<const std::vector<BatchPtr>>(std::move(answer.batches));
     net_->reply_with_log_bytes(answer.connection, std::move(answer.head), std::move(slice), std::move(answer.tail),

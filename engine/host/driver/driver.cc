@@ -5,28 +5,24 @@
 #include <utility>
 #include <variant>
 
-#include "engine/base/mutant.h"
 #include "engine/core/shards/lease_updates.h"
+#include "schemas/messages/alter_partition_request.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::driver {
-namespace {
-
-// When a loop iteration has spent this much time on requests, further requests wait for the next iteration.
-constexpr std::int64_t max_request_ns_per_iteration = ms_to_ns(5);
-// During a long event, heartbeats are answered at this interval.
-constexpr std::int64_t poll_heartbeats_every_ns = ms_to_ns(2);
-
-}  // namespace
 
 Driver::Driver(ring::Port& port, const Settings& settings, Offset log_end, Controller controller, LogLine log_line)
     : port_(port),
       controller_(std::move(controller)),
       log_line_(std::move(log_line)),
       shard_count_(settings.shards),
+      limits_(settings.limits),
       shard_metrics_(settings.shard_metrics),
       controller_metrics_(settings.controller_metrics),
       leases_(settings.session_timeout_ms, settings.fetch_timeout_ms, MonoTime{port.now_ns()}),
+      crashes_(port, settings),
+      grace_(settings.session_timeout_ms),
+      reads_(port, settings),
       log_end_(log_end),
       node_timer_(
           port, [](void* owner) { static_cast<Driver*>(owner)->on_node_timer(); }, this),
@@ -63,10 +59,11 @@ NetEvents Driver::net_events() {
       .request = [this](const core::Request& request) { on_request(request); },
       .closed = [this](core::ConnectionId connection) { post(core::ConnectionClosed{.connection = connection}); },
       .postponed = [this](const core::Request& request, bool others_wait) { return must_wait(request, others_wait); }};
-  if (shard_count_ == 1) return events;
+  events.crowded = [this] { grace_.crowded({port_.now_ns()}); };
+  if (shard_count_ == 1) return crashes_.watch(std::move(events));
   events.owner = [this](const core::Request& request) { return shards_->owner_of(request); };
   events.handed_over = [this](Handover&& handover) { shards_->hand_over(std::move(handover)); };
-  return events;
+  return crashes_.watch(std::move(events));
 }
 
 PeerEvents Driver::peer_events() {
@@ -81,6 +78,7 @@ void Driver::attach(const Attached& attached) {
   net_ = &attached.net;
   peers_ = attached.peers;
   shards_ = attached.shards;
+  reads_.attach(*log_, shards_ != nullptr ? *shards_ : *net_);
   if (shards_ == nullptr) return;
   shards_->attach(attached.net);
   shards_->set_log_end(log_end_);
@@ -128,7 +126,8 @@ void Driver::begin_iteration() {
 void Driver::receive() {
   HAYWARD_ASSERT(!handling_event_, "mail is not received while an event is being handled");
   shards_->receive({port_.now_ns()}, {.event = [this](core::Event event) { post(std::move(event)); },
-                                      .request = [this](const core::Request& request) { post_mailed(request); }});
+                                      .request = [this](const core::Request& request) { post_mailed(request); },
+                                      .connection = [this](const core::ConnectionNews& news) { crashes_.note(news); }});
 }
 
 // While this node shuts down, it closes the connection instead of handling the request. Otherwise, the other shard
@@ -136,7 +135,7 @@ void Driver::receive() {
 // time.
 void Driver::post_mailed(const core::Request& request) {
   if (shutting_down_) net_->close_connection(request.connection, "this controller shuts down");
-  else post(request);
+  else post_request(request);
 }
 
 void Driver::end_iteration(unsigned completions) {
@@ -144,62 +143,77 @@ void Driver::end_iteration(unsigned completions) {
   if (shard_metrics_ != nullptr) shard_metrics_->loop.record(now.ns - iteration_begun_ns_);
   core::ShardLeases::Mail mail = leases_.end_iteration(completions, now);
   if (mail.contacts) post(std::move(*mail.contacts));
-  if (mail.expired) post(std::move(*mail.expired));
+  if (mail.expired) report_expired(std::move(*mail.expired));
+  for (const core::BrokerCrashed& crashed : crashes_.poll()) post(crashed);
   if (shards_ != nullptr) {
-    for (core::LeasesExpired& expired : shards_->take_expired(completions, now)) post(std::move(expired));
-    if (!shards_->flush()) retry_timer_.set_if_earlier(port_.now_ns() + mailbox_retry_ns);
+    shards_->awake(now);
+    for (core::LeasesExpired& expired : shards_->take_expired(completions, now, &grace_)) post(std::move(expired));
   }
+  if (outcome_ == Outcome::running) retry_timer_.set_if_earlier(reads_.end_iteration());
+  if (shards_ != nullptr && !shards_->flush()) retry_timer_.set_if_earlier(port_.now_ns() + mailbox_retry_ns);
   // While the shard still reads queued input, the loop never sleeps, so it needs no timer. A timer would even do harm,
   // because its completion would look like more input.
-  if (!leases_.is_reading_queued_input()) lease_timer_.set(leases_.next_wake().ns);
+  if (!leases_.is_reading_queued_input())
+    lease_timer_.set((shards_ != nullptr ? shards_->next_wake() : leases_.next_wake()).ns);
 }
 
-void Driver::on_node_timer() { post(core::Tick{}); }
+void Driver::report_expired(core::LeasesExpired expired) {
+  std::vector<Offset> recorded;
+  for (const auto& lease : leases_.leases().last_expired()) recorded.push_back(lease.offset);
+  const auto extended = grace_.extend(expired, recorded, {port_.now_ns()});
+  for (const core::GrantLease& again : extended) leases_.apply(again);
+  if (extended.empty()) post(std::move(expired));
+}
+
+// Short steps of jobs follow each other directly, so that a queue of cheap requests does not need an iteration for
+// each.
+void Driver::on_node_timer() {
+  const std::int64_t until_ns = port_.now_ns() + limits_.job_ns_per_iteration;
+  for (std::size_t steps = 0; steps < limits_.steps_per_iteration; ++steps) {
+    wants_tick_ = false;
+    post(core::Tick{});
+    if (!wants_tick_ || port_.now_ns() >= until_ns) break;
+  }
+}
 
 // --- events
 
 // Renews the broker's lease as soon as a heartbeat has arrived, because the request itself may have to wait.
 void Driver::on_arrived(const core::Request& request) {
   begin_iteration();
-  if (mutant(Mutant::forgets_heartbeats)) return;
   if (shards_ != nullptr) shards_->touch(request);
   else leases_.touch(request, log_end_);
 }
 
-// Heartbeats never wait for the next loop iteration. So they are handled between the other requests, even if many
-// connections send expensive requests at the same time.
+// Limits the memory of the controller's queue: while it is full, large requests stay in their connections.
 bool Driver::must_wait(const core::Request& request, bool others_wait) {
-  begin_iteration();
-  if (request.api_key == core::broker_heartbeat_api_key) return false;
-  return handling_event_ || others_wait || spent_on_requests_ns_ > max_request_ns_per_iteration;
-}
-
-void Driver::poll_heartbeats() {
-  if (port_.now_ns() < poll_heartbeats_at_ns_) return;
-  port_.run_prompt();
-  poll_heartbeats_at_ns_ = port_.now_ns() + poll_heartbeats_every_ns;
+  // Changes of ISRs must not wait behind the requests of users.
+  if (request.api_key == messages::AlterPartitionRequest::api_key &&
+      request.body.size() <= 64 * core::small_request_bytes)
+    return false;
+  return request.body.size() > core::small_request_bytes && (others_wait || controller_.queue_is_full());
 }
 
 // Answers steady heartbeats, and passes all other requests to the controller. Before it passes a heartbeat, it reports
 // the renewed leases to the controller.
 void Driver::on_request(const core::Request& request) {
-  HAYWARD_ASSERT(!handling_event_ || request.api_key == core::broker_heartbeat_api_key,
-                 "only heartbeats arrive while an event is being handled");
+  HAYWARD_ASSERT(!handling_event_, "no request arrives while an event is being handled");
   if (outcome_ != Outcome::running || shutting_down_) return;
   begin_iteration();
   if (const auto* answer = leases_.answer(request, {port_.now_ns()})) {
     net_->reply_with_copy(request.connection, *answer);
     return;
   }
-  if (handling_event_) {
-    waiting_heartbeats_.emplace_back(request);
-    return;
-  }
   if (request.api_key == core::broker_heartbeat_api_key) {
     if (std::optional<core::BrokerContacts> contacts = leases_.take_contacts()) post(std::move(*contacts));
   }
+  post_request(request);
+}
+
+void Driver::post_request(core::Request request) {
+  request.host_is_busy = spent_on_requests_ns_ >= limits_.request_ns_per_iteration;
   const std::int64_t begun_ns = port_.now_ns();
-  post(request);
+  post(std::move(request));
   spent_on_requests_ns_ += port_.now_ns() - begun_ns;
 }
 
@@ -217,14 +231,7 @@ void Driver::post(core::Event event) {
 }
 
 void Driver::handle_waiting() {
-  while (!waiting_events_.empty() || !waiting_heartbeats_.empty()) {
-    if (waiting_events_.empty()) {
-      const MailedRequest late = std::move(waiting_heartbeats_.front());
-      waiting_heartbeats_.pop_front();
-      if (std::optional<core::BrokerContacts> contacts = leases_.take_contacts()) handle(std::move(*contacts));
-      handle(late.view());
-      continue;
-    }
+  while (!waiting_events_.empty()) {
     const core::Event next = std::move(waiting_events_.front());
     waiting_events_.pop_front();
     handle(next);
@@ -233,15 +240,18 @@ void Driver::handle_waiting() {
 
 void Driver::handle(const core::Event& event) {
   if (outcome_ != Outcome::running || shutting_down_) return;
+  if (const auto* closed = std::get_if<core::ConnectionClosed>(&event)) reads_.forget(closed->connection);
   const Time at = now();
-  poll_heartbeats_at_ns_ = at.mono.ns + poll_heartbeats_every_ns;
+  if (controller_metrics_ != nullptr) step_meter_.begin(at.mono.ns);
   controller_.step(at, event, effects_);
   carry_out();
   if (controller_metrics_ == nullptr) return;
   if (const auto* request = std::get_if<core::Request>(&event)) {
     controller_metrics_->event_wait.record(at.mono - request->arrival);
   }
-  controller_metrics_->event_work.record(port_.now_ns() - at.mono.ns);
+  const std::int64_t duration_ns = port_.now_ns() - at.mono.ns;
+  controller_metrics_->event_work.record(duration_ns);
+  step_meter_.end(duration_ns, *controller_metrics_);
 }
 
 void Driver::stop() { post(core::Stop{}); }
@@ -258,6 +268,9 @@ void Driver::carry_out() {
 
 void Driver::carry_out(core::Effect& effect) {
   if (batch_times_) batch_times_->note(effect, port_.now_ns());
+  crashes_.follow(effect);
+  if (const auto* reset = std::get_if<core::ResetLeases>(&effect))
+    grace_.leases_reset(reset->controller_epoch, {port_.now_ns()});
   if (shards_ != nullptr ? shards_->send(effect) : leases_.apply(effect)) return;
   std::visit(core::Overloaded{
                  [&](core::Append& append) {
@@ -270,8 +283,8 @@ void Driver::carry_out(core::Effect& effect) {
                    log_->truncate(truncate.end);
                  },
                  [&](core::Reply& reply) { net_->reply(reply.connection, std::move(reply.bytes)); },
-                 [&](core::ReplyWithRecords& reply) { reply_with_records(reply); },
-                 [&](core::ReplyWithSnapshotBytes& reply) { reply_with_snapshot(reply); },
+                 [&](core::ReplyWithRecords& reply) { reads_.add(std::move(reply)); },
+                 [&](core::ReplyWithSnapshotBytes& reply) { reads_.add(std::move(reply)); },
                  [&](core::CloseConnection& close) { net_->close_connection(close.connection, close.reason); },
                  [&](core::SendToPeer& send) { send_to_peer(send); },
                  [&](core::WriteSnapshot& snapshot) { log_->write_snapshot(std::move(snapshot)); },
@@ -279,7 +292,10 @@ void Driver::carry_out(core::Effect& effect) {
                    log_end_ = part.last ? part.id.end : log_end_;
                    log_->write_snapshot_part(std::move(part));
                  },
-                 [&](core::ArmTimer& timer) { node_timer_.set(timer.at.ns); },
+                 [&](core::ArmTimer& timer) {
+                   wants_tick_ = timer.at.ns <= port_.now_ns();
+                   node_timer_.set(timer.at.ns);
+                 },
                  [&](core::LogLine& line) { log_line_(line.level, line.text); },
                  [&](core::Fail& failure) { fail(std::move(failure.reason)); },
                  [&](core::Stopped&) { shut_down(); },
@@ -305,33 +321,12 @@ void Driver::set_log_end(Offset end) {
   if (shards_ != nullptr) shards_->set_log_end(end);
 }
 
-LogPort::ReadDone Driver::reply_when_read(core::ConnectionId connection, Buffer head, Buffer tail,
-                                          bool compact_length) {
-  return [this, connection, head = std::move(head), tail = std::move(tail), compact_length](bool ok,
-                                                                                            LogBytes slice) mutable {
-    if (ok) net_->reply_with_log_bytes(connection, std::move(head), std::move(slice), std::move(tail), compact_length);
-    else net_->close_connection(connection, "the requested part of the log no longer exists");
-  };
-}
-
-void Driver::reply_with_records(core::ReplyWithRecords& reply) {
-  LogPort::ReadDone done =
-      reply_when_read(reply.connection, std::move(reply.head), std::move(reply.tail), reply.compact_length);
-  if (reply.from >= reply.to) done(true, {});
-  else log_->read(reply.from, reply.to, reply.max_bytes, std::move(done));
-}
-
-void Driver::reply_with_snapshot(core::ReplyWithSnapshotBytes& reply) {
-  LogPort::ReadDone done = reply_when_read(reply.connection, std::move(reply.head), std::move(reply.tail), true);
-  if (reply.length <= 0) done(true, {});
-  else log_->read_snapshot(reply.id, reply.position, reply.length, std::move(done));
-}
-
 // --- shutdown and failure
 
 void Driver::shut_down() {
   if (std::exchange(shutting_down_, true)) return;
   if (peers_ != nullptr) peers_->stop();
+  reads_.stop();
   net_->stop([this] {
     log_->close([this] {
       if (outcome_ == Outcome::running) outcome_ = Outcome::stopped;

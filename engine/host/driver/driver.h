@@ -16,9 +16,13 @@
 #include "engine/core/event.h"
 #include "engine/core/shards/shard_leases.h"
 #include "engine/host/driver/batch_times.h"
+#include "engine/host/driver/crash_watch.h"
 #include "engine/host/driver/driver_settings.h"
 #include "engine/host/driver/ports.h"
+#include "engine/host/driver/reconnect_grace.h"
+#include "engine/host/driver/replica_reads.h"
 #include "engine/host/driver/shard_set.h"
+#include "engine/host/driver/step_meter.h"
 #include "engine/host/ring/deadline_timer.h"
 #include "engine/host/ring/ring.h"
 
@@ -28,6 +32,7 @@ namespace hayward::driver {
 struct Controller {
   std::function<void(const Time& now, core::Effects& out)> start;
   std::function<void(const Time& now, const core::Event& event, core::Effects& out)> step;
+  std::function<bool()> queue_is_full = [] { return false; };
 };
 
 class Driver {
@@ -59,9 +64,6 @@ class Driver {
   // Runs one loop iteration: waits for completions (if `wait` is true and there is no other work), handles them, and
   // then checks for expired leases. Returns false when the loop must end, because outcome() is not `running` any more.
   bool run_once(bool wait);
-  // The controller calls this repeatedly while it handles a long event. Answers steady heartbeats that have arrived;
-  // all other input waits.
-  void poll_heartbeats();
   // Starts an orderly shutdown (for SIGTERM): first the controller stops, then the connections, then the log.
   void stop();
 
@@ -79,12 +81,11 @@ class Driver {
   void carry_out();
   void carry_out(core::Effect& effect);
   void send_to_peer(core::SendToPeer& send);
-  void reply_with_records(core::ReplyWithRecords& reply);
-  void reply_with_snapshot(core::ReplyWithSnapshotBytes& reply);
   void set_log_end(Offset end);
-  LogPort::ReadDone reply_when_read(core::ConnectionId connection, Buffer head, Buffer tail, bool compact_length);
+  void report_expired(core::LeasesExpired expired);
   void on_node_timer();
   void receive();
+  void post_request(core::Request request);
   void post_mailed(const core::Request& request);
   void on_arrived(const core::Request& request);
   bool must_wait(const core::Request& request, bool others_wait);
@@ -97,6 +98,7 @@ class Driver {
   Controller controller_;
   LogLine log_line_;
   const std::uint16_t shard_count_;
+  const core::WorkLimits limits_;
   metrics::ShardMetrics* const shard_metrics_;            // null: no metrics
   metrics::ControllerMetrics* const controller_metrics_;  // null: no metrics
   LogPort* log_ = nullptr;
@@ -105,6 +107,9 @@ class Driver {
   ShardSet* shards_ = nullptr;
 
   core::ShardLeases leases_;  // owns leases only if there are no other shards
+  CrashWatch crashes_;
+  ReconnectGrace grace_;
+  ReplicaReads reads_;
   Offset log_end_;
   ring::DeadlineTimer node_timer_;
   ring::DeadlineTimer lease_timer_;  // lease_timer_ and retry_timer_ only wake the loop
@@ -113,8 +118,8 @@ class Driver {
   core::Effects effects_;
   // Events that arrived while another event was being handled. They must not refer to memory that they do not own.
   std::deque<core::Event> waiting_events_;
-  std::deque<MailedRequest> waiting_heartbeats_;  // non-steady heartbeats that arrived while an event was being handled
-  std::int64_t poll_heartbeats_at_ns_ = 0;
+  bool wants_tick_ = false;  // the controller has asked for a Tick without any delay
+  StepMeter step_meter_;
   bool handling_event_ = false;
   bool iteration_begun_ = false;
   std::int64_t spent_on_requests_ns_ = 0;  // in this loop iteration

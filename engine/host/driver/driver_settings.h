@@ -6,7 +6,9 @@
 #include <functional>
 #include <string>
 
+#include "engine/core/limits.h"
 #include "engine/core/log_level.h"
+#include "engine/core/start.h"
 #include "engine/host/metrics/metrics.h"
 
 namespace hayward::driver {
@@ -17,6 +19,9 @@ struct Settings {
   std::uint16_t shards = 1;                                  // hayward.shards
   metrics::ShardMetrics* shard_metrics = nullptr;            // an array with an entry for each shard; null: no metrics
   metrics::ControllerMetrics* controller_metrics = nullptr;  // null: no metrics
+  core::WorkLimits limits{};
+  // hayward.broker.crash.detection. All other values need a port that can open connections.
+  core::CrashDetection crash_detection = core::CrashDetection::off;
 };
 
 // Writes a line to the server's log. Must be safe to call from any thread.

@@ -17,6 +17,7 @@
 #include "engine/base/time.h"
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
+#include "engine/core/shards/broker_connections.h"
 #include "engine/core/types.h"
 #include "engine/host/driver/ports.h"
 #include "engine/host/shard/mailbox.h"
@@ -31,10 +32,11 @@ struct Touch {
   MonoTime arrival;
 };
 
-// Expired leases, each with its recorded metadata offset.
+// Expired leases, each with its recorded metadata offset and the time of its last heartbeat.
 struct MailedExpiry {
   core::LeasesExpired expired;
   std::vector<Offset> recorded;
+  std::vector<MonoTime> last_contacts{};
 };
 
 // A request for the controller, with a copy of all data that it refers to.
@@ -66,6 +68,11 @@ struct CommittedBatches {
   std::vector<BatchPtr> batches;
 };
 
+// See NetPort::cut_off.
+struct CutOff {
+  core::ConnectionId connection;
+};
+
 struct StopNet {};
 struct NetStopped {};
 // Reports to shard 0 that a connection has closed. Shard 0 had accepted this connection and moved it to another shard.
@@ -74,9 +81,11 @@ struct HandedOverEnded {
 };
 
 // In ToShard, core::Effect is always an effect on leases or published state, a Reply or a CloseConnection.
-using ToShard = std::variant<std::monostate, core::Effect, LogBytesReply, CommittedBatches, Touch, Handover, StopNet>;
-using ToController = std::variant<std::monostate, MailedRequest, core::ConnectionClosed, core::BrokerContacts,
-                                  core::ObserverContacts, MailedExpiry, Touch, Handover, HandedOverEnded, NetStopped>;
+using ToShard =
+    std::variant<std::monostate, core::Effect, LogBytesReply, CommittedBatches, Touch, Handover, StopNet, CutOff>;
+using ToController =
+    std::variant<std::monostate, MailedRequest, core::ConnectionClosed, core::BrokerContacts, core::ObserverContacts,
+                 MailedExpiry, Touch, Handover, HandedOverEnded, NetStopped, core::ConnectionNews>;
 
 // The sender's end of a mailbox.
 template <class Mail>

@@ -54,6 +54,8 @@ class LogPort {
   // the batches no longer exist or cannot be read, `ok` is false and the slice is empty.
   using ReadDone = std::function<void(bool ok, LogBytes slice)>;
   virtual void read(Offset from, Offset to, std::int32_t max_bytes, ReadDone done) = 0;
+  // Whether read() needs neither the disk nor memory of its own for this offset.
+  virtual bool has_in_memory(Offset) const { return false; }
   virtual void read_snapshot(core::SnapshotId id, std::int64_t position, std::int32_t length, ReadDone done) = 0;
   // Finishes all writes and then calls `done`. Nothing may be appended after this call.
   virtual void close(std::function<void()> done) = 0;
@@ -104,6 +106,8 @@ struct NetEvents {
   std::function<void(const core::Request& request)> request;
   // Called once when a connection has closed, possibly from within close_connection.
   std::function<void(core::ConnectionId connection)> closed;
+  // If set, it is called before `closed` when the other side has closed or reset the connection.
+  std::function<void(core::ConnectionId connection)> closed_by_peer = {};
 
   // `owner`, `handed_over` and `moved_connection_closed` are set only if there is more than one shard. `owner` returns
   // the shard to which the connection of `request` belongs, or nullopt if it belongs to this shard. If `owner` returns
@@ -114,10 +118,12 @@ struct NetEvents {
   std::function<void(Handover&& handover)> handed_over = {};
   std::function<void(const core::ClientAddress& address)> moved_connection_closed = {};
 
-  // Returns true if the request must wait for the next loop iteration, because the present iteration has already taken
-  // long, or because older requests of other connections are waiting (`others_wait`). In the next iteration, the net
+  // Returns true if the request must wait for the next loop iteration, because the controller's queue of requests is
+  // full, or because older requests of other connections are waiting (`others_wait`). In the next iteration, the net
   // calls this function again for the same request.
   std::function<bool(const core::Request& request, bool others_wait)> postponed = {};
+  // If set, it is called when a client has completed its handshake while many others still wait for theirs.
+  std::function<void()> crowded = {};
 };
 
 class NetPort {
@@ -133,6 +139,8 @@ class NetPort {
                                     bool compact_length) = 0;
   // Closes the connection without a response to its current request, after earlier responses have been sent.
   virtual void close_connection(core::ConnectionId connection, const std::string& reason) = 0;
+  // Closes the connection at once, and frees the response that its client does not read.
+  virtual void cut_off(core::ConnectionId connection) { close_connection(connection, "the client does not read"); }
   // Takes over a connection from another shard. May call the callbacks for its requests immediately.
   virtual void adopt(Handover&& handover) = 0;
   // Call this when a connection that was accepted on this shard and moved to another shard has closed.

@@ -1,7 +1,6 @@
 // See route.h.
 #include "engine/host/driver/route.h"
 
-#include "engine/base/mutant.h"
 #include "engine/core/shards/lease_updates.h"
 #include "engine/core/shards/shard_of_broker.h"
 #include "schemas/messages/broker_registration_request.h"
@@ -12,7 +11,7 @@ namespace hayward::driver {
 std::optional<std::uint16_t> owner_of(const core::Request& request, std::uint16_t here, std::uint16_t shards) {
   const bool of_broker = request.api_key == core::broker_heartbeat_api_key ||
                          request.api_key == messages::BrokerRegistrationRequest::api_key;
-  if (!of_broker || shards <= 1 || mutant(Mutant::keeps_connections)) return std::nullopt;
+  if (!of_broker || shards <= 1) return std::nullopt;
   Reader reader(request.body);
   const NodeId broker{reader.read_i32()};  // registrations and heartbeats begin with the broker id, in every version
   if (!reader.ok()) return std::nullopt;   // the request handler will refuse it

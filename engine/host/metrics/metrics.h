@@ -95,12 +95,15 @@ struct PeerMetrics {
 
 // Written by shard 0.
 struct ControllerMetrics {
-  Histogram event_wait;        // from the arrival of a request until the controller has begun to handle it
-  Histogram event_work;        // how long the controller took to handle an event
+  Histogram event_wait;  // from the arrival of a request until the controller has begun to handle it
+  Histogram event_work;  // how long the controller took to handle an event
+  Histogram step_cpu;    // the same in CPU time
+  Counter longest_step_cpu_ns;
   Histogram commit;            // on the leader: from the append of a batch until its commit
   Histogram sync;              // from the append of a batch until it is on stable storage
   Counter unwritten_since_ns;  // append time of the oldest batch that is not on stable storage yet; 0: no such batch
   PeerMetrics peers;
+  Counter watched_brokers;  // unfenced brokers with a port that has accepted a probe
 };
 
 }  // namespace hayward::metrics

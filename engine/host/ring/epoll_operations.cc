@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "engine/host/ring/epoll_port.h"
+#include "engine/host/ring/shrink_file.h"
 #include "engine/host/ring/transfer.h"
 #include "schemas/runtime/assert.h"
 
@@ -176,6 +177,10 @@ void EpollPort::rename(Operation& operation, const char* from, const char* to) {
 
 void EpollPort::unlink(Operation& operation, const char* path) {
   run_on_pool(operation, [=] { return result_of([&] { return ::unlink(path); }); });
+}
+
+void EpollPort::shrink_unused(Operation& operation, const char* path, std::uint64_t bytes) {
+  run_on_pool(operation, [file = std::string(path), bytes] { return shrink_unused_file(file.c_str(), bytes) ? 1 : 0; });
 }
 
 void EpollPort::make_directory(Operation& operation, const char* path, unsigned mode) {

@@ -204,7 +204,7 @@ unsigned EpollPort::run_once(bool wait) {
 // iteration.
 unsigned EpollPort::deliver(std::deque<Ready>& queue) {
   unsigned delivered = 0;
-  for (std::size_t left = queue.size(); left > 0 && !queue.empty(); --left) {  // run_prompt may remove entries
+  for (std::size_t left = queue.size(); left > 0 && !queue.empty(); --left) {
     const Ready ready = queue.front();
     queue.pop_front();
     delivered += deliver(ready);
@@ -247,24 +247,6 @@ bool EpollPort::attempt(Fd fd, Waiting Socket::* side, std::uint32_t events) {
   operation.handler(operation, completion);
   if (!completion.more) forget_if_unused(fd);
   return true;
-}
-
-void EpollPort::run_prompt() {
-  collect(false);
-  std::deque<Ready> rest;
-  for (const Ready& ready : std::exchange(ready_, {})) {
-    if (ready.operation != nullptr) {
-      if (ready.operation->prompt) deliver(ready);
-      else rest.push_back(ready);
-      continue;
-    }
-    const Operation* reader = socket_of(ready.fd).reader.operation;
-    const bool prompt = reader != nullptr && reader->prompt && (ready.events & readable) != 0;
-    if (prompt) attempt(ready.fd, &Socket::reader, ready.events);
-    if (!prompt || socket_of(ready.fd).writer.operation != nullptr) rest.push_back(ready);
-  }
-  rest.insert(rest.end(), ready_.begin(), ready_.end());  // the entries that handlers have just added come last
-  ready_ = std::move(rest);
 }
 
 }  // namespace hayward::ring

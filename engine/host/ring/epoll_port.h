@@ -48,6 +48,7 @@ class EpollPort final : public SystemPort {
   void truncate(Operation&, Fd, std::uint64_t length) override;
   void rename(Operation&, const char* from, const char* to) override;
   void unlink(Operation&, const char* path) override;
+  void shrink_unused(Operation&, const char* path, std::uint64_t bytes) override;
   void make_directory(Operation&, const char* path, unsigned mode) override;
 
   void nop(Operation&) override;
@@ -55,7 +56,6 @@ class EpollPort final : public SystemPort {
   void cancel(Operation&, Operation& target) override;
 
   unsigned run_once(bool wait) override;
-  void run_prompt() override;
   void wake() override;
 
  private:

@@ -9,10 +9,11 @@
 #include <mutex>
 #include <utility>
 
+#include "engine/host/ring/file_threads.h"
+
 namespace hayward::ring {
 namespace {
 
-constexpr int max_file_threads = 4;
 constexpr std::chrono::seconds longest_wait_for_files{5};
 
 }  // namespace

@@ -35,7 +35,6 @@ struct Operation {
   void* owner = nullptr;
   // Set when the operation is submitted; cleared before the handler is called with the last completion.
   bool in_flight = false;
-  bool prompt = false;         // both run_once and run_prompt handle its completions
   std::uint64_t sequence = 0;  // used only by the port
 };
 
@@ -87,6 +86,9 @@ class Port {
   virtual void truncate(Operation&, Fd, std::uint64_t length) = 0;
   virtual void rename(Operation&, const char* from, const char* to) = 0;
   virtual void unlink(Operation&, const char* path) = 0;
+  // Prepares the deletion of a large file: removes `bytes` bytes from its end, and completes with 1. Completes with 0
+  // if the file is not larger than that, has a second name, is open anywhere, or if the port cannot shrink it.
+  virtual void shrink_unused(Operation& operation, const char* /*path*/, std::uint64_t /*bytes*/) { nop(operation); }
   virtual void make_directory(Operation&, const char* path, unsigned mode) = 0;
 
   // --- time and control
@@ -108,10 +110,6 @@ class Port {
   // completed operations. Handlers may submit operations. Returns the number of completions, which can be 0, for
   // example after a wake().
   virtual unsigned run_once(bool wait) = 0;
-  // A handler that takes long can call this function from time to time. It handles the completions of operations marked
-  // `prompt` and leaves all others to run_once, in their order. The simulator needs no implementation, because no
-  // simulated time passes while a handler runs.
-  virtual void run_prompt() {}
   // Ends a waiting run_once. May be called from any thread.
   virtual void wake() = 0;
 

@@ -1,11 +1,13 @@
 // UringPort: one function for each operation. Most functions submit an entry to the ring; the others make a normal
 // system call.
 #include <fcntl.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 
+#include "engine/host/ring/shrink_file.h"
 #include "engine/host/ring/transfer.h"
 #include "engine/host/ring/uring_port.h"
 
@@ -18,9 +20,18 @@ constexpr std::int64_t ns_per_s = 1'000'000'000;
 
 // --- sockets
 
+// The multishot accept of the kernel takes the whole backlog at once, even if that uses up all descriptors of the
+// process. So this function takes a few waiting connections itself, and asks the kernel for only one more.
 void UringPort::accept_multishot(Operation& operation, Fd listener) {
-  submit(operation,
-         [=](io_uring_sqe* entry) { io_uring_prep_multishot_accept(entry, listener, nullptr, nullptr, SOCK_CLOEXEC); });
+  io_uring_sqe& entry = next_entry();
+  io_uring_prep_accept(&entry, listener, nullptr, nullptr, SOCK_CLOEXEC);
+  entry.user_data = start(operation);
+  pollfd waiting{.fd = listener, .events = POLLIN, .revents = 0};
+  for (int taken = 1; taken < max_accepts_at_once && ::poll(&waiting, 1, 0) == 1; ++taken) {
+    const Fd fd = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
+    if (fd < 0) break;  // the submitted entry reports an error that lasts
+    queued_completions_.push_back({entry.user_data, fd, IORING_CQE_F_MORE});
+  }
 }
 
 void UringPort::connect(Operation& operation, Fd fd, const sockaddr* address, socklen_t length) {
@@ -88,14 +99,15 @@ void UringPort::fsync(Operation& operation, Fd fd) {
   submit(operation, [=](io_uring_sqe* entry) { io_uring_prep_fsync(entry, fd, 0); });
 }
 
-// io_uring supports ftruncate only since kernel 6.9. So this function makes a normal system call and queues the
-// completion.
+// io_uring supports ftruncate only since kernel 6.9.
 void UringPort::truncate(Operation& operation, Fd fd, std::uint64_t length) {
-  int result = 0;
-  do {
-    result = ::ftruncate(fd, static_cast<off_t>(length)) == 0 ? 0 : -errno;
-  } while (result == -EINTR);
-  queued_completions_.push_back({start(operation), result, 0});
+  run_on_pool(operation, [=] {
+    int result = 0;
+    do {
+      result = ::ftruncate(fd, static_cast<off_t>(length)) == 0 ? 0 : -errno;
+    } while (result == -EINTR);
+    return result;
+  });
 }
 
 void UringPort::rename(Operation& operation, const char* from, const char* to) {
@@ -104,6 +116,10 @@ void UringPort::rename(Operation& operation, const char* from, const char* to) {
 
 void UringPort::unlink(Operation& operation, const char* path) {
   submit(operation, [=](io_uring_sqe* entry) { io_uring_prep_unlinkat(entry, AT_FDCWD, path, 0); });
+}
+
+void UringPort::shrink_unused(Operation& operation, const char* path, std::uint64_t bytes) {
+  run_on_pool(operation, [file = std::string(path), bytes] { return shrink_unused_file(file.c_str(), bytes) ? 1 : 0; });
 }
 
 void UringPort::make_directory(Operation& operation, const char* path, unsigned mode) {

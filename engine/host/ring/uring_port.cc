@@ -54,6 +54,13 @@ void UringPort::cancel(Operation& operation, Operation& target) {
   submit(operation, [tag](io_uring_sqe* entry) { io_uring_prep_cancel64(entry, tag, 0); });
 }
 
+void UringPort::run_on_pool(Operation& operation, FilePool::Call call) {
+  if (!files_) files_.emplace([this] { wake(); });
+  start(operation);
+  --in_flight_;  // drain() must not wait for the kernel to end it; it counts again when its result is queued
+  files_->run(operation, std::move(call));
+}
+
 void UringPort::arm_wake_read() {
   io_uring_sqe& entry = next_entry();
   io_uring_prep_read(&entry, wake_fd_, &wake_count_, sizeof wake_count_, 0);
@@ -87,7 +94,6 @@ void UringPort::queue_completions() {
 unsigned UringPort::run_once(bool wait) {
   enter(wait && queued_completions_.empty());
   unsigned delivered = 0;
-  // A handler may call run_prompt, which removes some of the queued completions.
   for (std::size_t left = queued_completions_.size(); left > 0 && !queued_completions_.empty(); --left) {
     const QueuedCompletion queued = queued_completions_.front();
     queued_completions_.pop_front();
@@ -105,20 +111,6 @@ unsigned UringPort::run_once(bool wait) {
   return delivered;
 }
 
-void UringPort::run_prompt() {
-  enter(false);
-  queue_completions();
-  std::deque<QueuedCompletion> rest;
-  for (const QueuedCompletion& queued : std::exchange(queued_completions_, {})) {
-    const Operation* operation = operation_of(queued);
-    if (operation != nullptr && operation->prompt) deliver(queued);
-    else rest.push_back(queued);
-  }
-  rest.insert(rest.end(), queued_completions_.begin(),
-              queued_completions_.end());  // completions that were queued by handlers come last
-  queued_completions_ = std::move(rest);
-}
-
 // Returns nullptr for an operation of the port itself.
 Operation* UringPort::operation_of(const QueuedCompletion& queued) {
   return queued.tag == own_tag ? nullptr : reinterpret_cast<Operation*>(queued.tag & address_mask);
@@ -130,6 +122,11 @@ bool UringPort::deliver(const QueuedCompletion& queued) {
   if (queued.tag == own_tag) {
     wake_pending_.exchange(false, std::memory_order_acq_rel);
     arm_wake_read();
+    if (!files_) return false;
+    for (const FilePool::Result& done : files_->take()) {
+      queued_completions_.push_back({tag_of(*done.operation), done.result, 0});
+      ++in_flight_;
+    }
     return false;
   }
   Operation& operation = *operation_of(queued);

@@ -9,8 +9,10 @@
 #include <atomic>
 #include <deque>
 #include <memory>
+#include <optional>
 
 #include "engine/host/ring/buffer_ring.h"
+#include "engine/host/ring/file_pool.h"
 #include "engine/host/ring/system_port.h"
 #include "engine/host/ring/uring.h"
 
@@ -42,6 +44,7 @@ class UringPort final : public SystemPort {
   void truncate(Operation&, Fd, std::uint64_t length) override;
   void rename(Operation&, const char* from, const char* to) override;
   void unlink(Operation&, const char* path) override;
+  void shrink_unused(Operation&, const char* path, std::uint64_t bytes) override;
   void make_directory(Operation&, const char* path, unsigned mode) override;
 
   void nop(Operation&) override;
@@ -49,7 +52,6 @@ class UringPort final : public SystemPort {
   void cancel(Operation&, Operation& target) override;
 
   unsigned run_once(bool wait) override;
-  void run_prompt() override;
   void wake() override;
 
  private:
@@ -78,6 +80,8 @@ class UringPort final : public SystemPort {
   Argument& argument_of(const io_uring_sqe* entry);
   // Marks the operation as in flight and returns the tag that its completions will carry.
   std::uint64_t start(Operation& operation);
+  // For blocking calls that io_uring does not offer.
+  void run_on_pool(Operation& operation, FilePool::Call call);
   void arm_wake_read();
   void enter(bool wait);
   void queue_completions();
@@ -95,6 +99,7 @@ class UringPort final : public SystemPort {
   int wake_fd_ = -1;
   std::uint64_t wake_count_ = 0;  // the kernel writes the value of the eventfd here
   std::atomic<bool> wake_pending_ = false;
+  std::optional<FilePool> files_;  // made when it is first needed
 };
 
 }  // namespace hayward::ring

@@ -4,6 +4,7 @@
 
 #include <cerrno>
 
+#include "engine/host/ring/file_threads.h"
 #include "engine/host/ring/uring_port.h"
 
 namespace hayward::ring {
@@ -49,6 +50,8 @@ RingError UringPort::open(const RingOptions& options) {
   if (const int error = set_up(uring_, options, entries); error != 0) return failed(error, "io_uring_setup");
   opened_ = true;
   arguments_ = std::make_unique<Argument[]>(entries);
+  unsigned workers[] = {max_file_threads, 0};  // the kernel's default for files is only four for each core
+  io_uring_register_iowq_max_workers(&uring_, workers);
   io_uring_register_ring_fd(&uring_);  // makes each call a little faster; not required
   if (const int error = buffers_.open(uring_, options.recv_buffers, options.recv_buffer_bytes); error != 0) {
     return failed(error, "registering the receive buffers");
@@ -62,6 +65,7 @@ RingError UringPort::open(const RingOptions& options) {
 }
 
 UringPort::~UringPort() {
+  files_.reset();
   if (opened_) {
     drain();
     io_uring_queue_exit(&uring_);
@@ -73,6 +77,9 @@ UringPort::~UringPort() {
 // wait is limited, so that a dead disk cannot keep the process from ending. Does not touch handlers or Operation
 // objects, because their owners may already be destroyed.
 void UringPort::drain() {
+  for (const QueuedCompletion& queued : queued_completions_) {
+    if ((queued.flags & IORING_CQE_F_MORE) == 0) --in_flight_;  // it has already ended
+  }
   for (int round = 0; round < drain_rounds && in_flight_ > 0; ++round) {
     if (io_uring_sqe* entry = io_uring_get_sqe(&uring_); entry != nullptr) {
       io_uring_prep_cancel64(entry, 0, IORING_ASYNC_CANCEL_ANY | IORING_ASYNC_CANCEL_ALL);

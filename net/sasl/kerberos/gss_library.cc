@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "net/shared_library.h"
+#include "net/system/shared_library.h"
 
 namespace hayward::net::sasl::gss {
 namespace {
@@ -79,6 +79,23 @@ std::expected<Credential, std::string> acquire(const std::string& principal, con
       library().acquire_cred_from(&minor, name->get(), GSS_C_INDEFINITE, &mechanisms, usage,
                                   key_tab.empty() ? GSS_C_NO_CRED_STORE : &store, credential.put(), nullptr, nullptr);
   if (GSS_ERROR(major)) return std::unexpected(explain(major, minor));
+  return credential;
+}
+
+std::expected<Credential, std::string> acquire_cached(const std::string& principal, const std::string& cache) {
+  const auto name = principal.empty() ? std::expected<Name, std::string>() : read_name(principal, principal_name);
+  if (!name) return std::unexpected(name.error());
+  gss_key_value_element_desc element{"ccache", cache.c_str()};
+  const gss_key_value_set_desc store{1, &element};
+  gss_OID_set_desc mechanisms{1, &kerberos};
+  Credential credential;
+  OM_uint32 minor = 0;
+  OM_uint32 lifetime_s = 0;
+  const OM_uint32 major =
+      library().acquire_cred_from(&minor, name->get(), GSS_C_INDEFINITE, &mechanisms, GSS_C_INITIATE,
+                                  cache.empty() ? GSS_C_NO_CRED_STORE : &store, credential.put(), nullptr, &lifetime_s);
+  if (GSS_ERROR(major)) return std::unexpected(explain(major, minor));
+  if (lifetime_s == 0) return std::unexpected("the tickets in the cache have expired; run kinit");
   return credential;
 }
 

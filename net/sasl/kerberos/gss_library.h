@@ -90,5 +90,7 @@ std::expected<Name, std::string> read_name(std::string_view text, gss_OID_desc& 
 // the credential is for accepting clients or for our own logins.
 std::expected<Credential, std::string> acquire(const std::string& principal, const std::string& key_tab,
                                                gss_cred_usage_t usage);
+// Gets the credential from the tickets in `cache`. Empty texts stand for the default cache, and for its principal.
+std::expected<Credential, std::string> acquire_cached(const std::string& principal, const std::string& cache);
 
 }  // namespace hayward::net::sasl::gss

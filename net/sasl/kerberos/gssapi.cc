@@ -5,9 +5,10 @@
 #include <string_view>
 #include <utility>
 
-#include "net/resolver.h"
 #include "net/sasl/kerberos/gss_library.h"
-#include "net/shared_library.h"
+#include "net/sasl/kerberos/service_name.h"
+#include "net/system/resolver.h"
+#include "net/system/shared_library.h"
 
 namespace hayward::net::sasl {
 namespace {
@@ -125,17 +126,40 @@ class InitiatingExchange final : public GssExchange {
       : account_(account), service_(std::move(service)), host_(std::move(host)) {}
 
  private:
-  Step extend_context(Bytes token) override {
-    if (credential_ == nullptr) {
-      // gss::acquire() also gets a new ticket if the previous ticket has expired.
-      auto credential = gss::acquire(account_.principal, account_.key_tab, GSS_C_INITIATE);
-      // The ticket needs the host name of the other controller, but the configuration may contain its IP address. Like
-      // Java's clients, look up the name for this address.
-      auto service = gss::read_name(service_ + "@" + name_of_host(host_), gss::host_based_name);
-      if (!credential || !service) return fail("", credential ? service.error() : credential.error());
-      credential_ = std::make_unique<gss::Credential>(std::move(*credential));
-      target_ = std::make_unique<gss::Name>(std::move(*service));
+  std::expected<gss::Credential, std::string> acquire_credential() const {
+    if (account_.ticket_cache) {
+      auto cached = gss::acquire_cached(account_.principal, *account_.ticket_cache);
+      if (cached || account_.principal.empty()) return cached;
     }
+    // gss::acquire() also gets a new ticket if the previous ticket has expired.
+    return gss::acquire(account_.principal, account_.key_tab, GSS_C_INITIATE);
+  }
+
+  Step extend_context(Bytes token) override {
+    if (credential_ != nullptr) return initiate(token);
+    auto credential = acquire_credential();
+    if (!credential) return fail("", credential.error());
+    credential_ = std::make_unique<gss::Credential>(std::move(*credential));
+    // The ticket needs the host name of the other controller, but the configuration may contain its IP address. Like
+    // Java's clients, look up the name for this address.
+    const std::string host = name_of_host(host_);
+    const auto principal = kerberos_service_name(service_, host);
+    if (!principal) return fail("", principal.error());
+    Step first = begin_with(*principal, gss::principal_name);
+    if (!service_is_unknown_) return first;
+    // With this type of name, libkrb5 follows aliases as krb5.conf says, and the KDC can refer to another realm.
+    Step second = begin_with(service_ + "@" + host, gss::host_based_name);
+    return service_is_unknown_ ? first : second;
+  }
+
+  Step begin_with(const std::string& service, gss_OID_desc& type) {
+    auto name = gss::read_name(service, type);
+    if (!name) return fail("", name.error());
+    target_ = std::make_unique<gss::Name>(std::move(*name));
+    return initiate({});
+  }
+
+  Step initiate(Bytes token) {
     OM_uint32 minor = 0;
     gss::Text answer;
     gss_buffer_desc input = gss::view(token);
@@ -143,6 +167,7 @@ class InitiatingExchange final : public GssExchange {
         gss::library().init_sec_context(&minor, credential_->get(), context_.put(), target_->get(), &gss::kerberos,
                                         GSS_C_MUTUAL_FLAG | GSS_C_INTEG_FLAG, GSS_C_INDEFINITE,
                                         GSS_C_NO_CHANNEL_BINDINGS, &input, nullptr, answer.put(), nullptr, nullptr);
+    service_is_unknown_ = GSS_ERROR(major) && minor == static_cast<OM_uint32>(KRB5KDC_ERR_S_PRINCIPAL_UNKNOWN);
     if (GSS_ERROR(major)) return fail("", gss::explain(major, minor));
     if ((major & GSS_S_CONTINUE_NEEDED) == 0) state_ = State::layer;
     return {.state = Step::State::more, .token = answer.copy()};
@@ -162,6 +187,7 @@ class InitiatingExchange final : public GssExchange {
   const std::string host_;
   std::unique_ptr<gss::Credential> credential_;
   std::unique_ptr<gss::Name> target_;
+  bool service_is_unknown_ = false;
   bool chosen_ = false;
 };
 

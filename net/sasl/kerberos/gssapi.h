@@ -5,6 +5,7 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "net/sasl/mechanism.h"
@@ -14,6 +15,9 @@ namespace hayward::net::sasl {
 struct KerberosAccount {
   std::string principal;  // for example kafka/host1@REALM
   std::string key_tab;    // the file with its keys; "": the default one
+  // If this is set, our own logins first try the tickets that kinit has stored there; "": the default cache.
+  // `principal` may then be empty.
+  std::optional<std::string> ticket_cache{};
 };
 
 // The default realm in krb5.conf, for principals without a realm. Empty if there is none.

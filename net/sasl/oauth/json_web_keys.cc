@@ -6,11 +6,14 @@
 #include <openssl/param_build.h>
 #include <openssl/rsa.h>
 #include <simdjson.h>
+#include <strings.h>
 
 #include <algorithm>
 #include <array>
 #include <memory>
 #include <utility>
+
+#include "net/wire/limits.h"
 
 namespace hayward::net::sasl {
 namespace {
@@ -22,17 +25,17 @@ using ParametersPtr = std::unique_ptr<OSSL_PARAM, Free<OSSL_PARAM_free>>;
 using BuilderPtr = std::unique_ptr<OSSL_PARAM_BLD, Free<OSSL_PARAM_BLD_free>>;
 using KeyContextPtr = std::unique_ptr<EVP_PKEY_CTX, Free<EVP_PKEY_CTX_free>>;
 
-enum class Family : std::uint8_t { rsa, rsa_pss, ecdsa, eddsa };
+enum class Family : std::uint8_t { rsa, rsa_pss, ecdsa, eddsa, hmac };
 
 struct Algorithm {
   std::string_view name;
   Family family;
   const char* digest;
   std::string_view curve;  // the name of the curve in a JSON web key
-  int bits;                // of a curve
+  int bits;                // of a curve, or of the shortest secret
 };
 
-constexpr std::array<Algorithm, 10> algorithms = {{
+constexpr std::array<Algorithm, 13> algorithms = {{
     {"RS256", Family::rsa, "SHA256", "", 0},
     {"RS384", Family::rsa, "SHA384", "", 0},
     {"RS512", Family::rsa, "SHA512", "", 0},
@@ -43,6 +46,9 @@ constexpr std::array<Algorithm, 10> algorithms = {{
     {"ES384", Family::ecdsa, "SHA384", "P-384", 384},
     {"ES512", Family::ecdsa, "SHA512", "P-521", 521},
     {"EdDSA", Family::eddsa, nullptr, "Ed25519", 256},
+    {"HS256", Family::hmac, "SHA256", "", 256},
+    {"HS384", Family::hmac, "SHA384", "", 384},
+    {"HS512", Family::hmac, "SHA512", "", 512},
 }};
 constexpr int least_rsa_bits = 2048;
 
@@ -71,8 +77,11 @@ KeyPtr read_rsa_key(const Claims& key) {
   const NumberPtr n(BN_bin2bn(data_of(modulus), static_cast<int>(modulus.size()), nullptr));
   const NumberPtr e(BN_bin2bn(data_of(exponent), static_cast<int>(exponent.size()), nullptr));
   const BuilderPtr builder(OSSL_PARAM_BLD_new());
-  OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_N, n.get());
-  OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_E, e.get());
+  // With the exponent 1, everyone could sign.
+  if (n == nullptr || e == nullptr || builder == nullptr || BN_get_word(e.get()) < 3 ||
+      OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_N, n.get()) != 1 ||
+      OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_E, e.get()) != 1)
+    return nullptr;
   KeyPtr made = make_key("RSA", builder.get());
   return made != nullptr && EVP_PKEY_get_bits(made.get()) >= least_rsa_bits ? std::move(made) : nullptr;
 }
@@ -80,15 +89,21 @@ KeyPtr read_rsa_key(const Claims& key) {
 KeyPtr read_curve_key(const Claims& key) {
   const auto curve = std::ranges::find(algorithms, key.text("crv").value_or("-"), &Algorithm::curve);
   if (curve == algorithms.end() || curve->family != Family::ecdsa) return nullptr;
-  const Buffer x = bytes_of(key, "x"), y = bytes_of(key, "y");
   const std::size_t length = static_cast<std::size_t>(curve->bits + 7) / 8;
-  if (x.size() != length || y.size() != length) return nullptr;
   Buffer point{std::byte{4}};  // 4 means that both coordinates follow
-  point.insert(point.end(), x.begin(), x.end());
-  point.insert(point.end(), y.begin(), y.end());
+  for (const char* field : {"x", "y"}) {
+    // Providers that write a coordinate as a number leave out zeros at its beginning, or add one for the sign.
+    const Buffer number = bytes_of(key, field);
+    const auto first = std::ranges::find_if(number, [](std::byte each) { return each != std::byte{0}; });
+    if (std::cmp_greater(number.end() - first, length)) return nullptr;
+    point.resize(point.size() + length);
+    std::copy_backward(first, number.end(), point.end());
+  }
   const BuilderPtr builder(OSSL_PARAM_BLD_new());
-  OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve->curve.data(), 0);
-  OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
+  if (builder == nullptr ||
+      OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve->curve.data(), 0) != 1 ||
+      OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size()) != 1)
+    return nullptr;
   return make_key("EC", builder.get());
 }
 
@@ -96,11 +111,50 @@ KeyPtr read_key(const Claims& key) {
   const auto type = key.text("kty");
   if (type == "RSA") return read_rsa_key(key);
   if (type == "EC") return read_curve_key(key);
-  if (type == "OKP" && key.text("crv") == "Ed25519") {
+  if (type == "OKP" && (key.text("crv") == "Ed25519" || key.text("crv") == "Ed448")) {
     const Buffer x = bytes_of(key, "x");
-    return KeyPtr(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, data_of(x), x.size()));
+    const int curve = key.text("crv") == "Ed448" ? EVP_PKEY_ED448 : EVP_PKEY_ED25519;
+    return KeyPtr(EVP_PKEY_new_raw_public_key(curve, nullptr, data_of(x), x.size()));
   }
+  if (const Buffer secret = bytes_of(key, "k"); type == "oct" && secret.size() >= 32)
+    return KeyPtr(EVP_PKEY_new_raw_private_key(EVP_PKEY_HMAC, nullptr, data_of(secret), secret.size()));
   return nullptr;
+}
+
+bool is_for_signatures(const Claims& key) {
+  const Claim* operations = key.find("key_ops");
+  return key.text("use").value_or("sig") == "sig" &&
+         (operations == nullptr || !operations->list || std::ranges::count(*operations->list, "verify") > 0);
+}
+
+tls::CertificatePtr read_certificate(const std::string& text) {
+  const Buffer bytes = from_base64url(text).value_or(Buffer{});
+  const unsigned char* at = data_of(bytes);
+  return tls::CertificatePtr(bytes.empty() ? nullptr : d2i_X509(nullptr, &at, static_cast<long>(bytes.size())));
+}
+
+std::string thumbprint(const X509* certificate, const EVP_MD* digest) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
+  unsigned int size = 0;
+  if (X509_digest(certificate, digest, hash.data(), &size) != 1) return "";
+  return to_base64url(std::as_bytes(std::span(hash).first(size)));
+}
+
+// Whether the header asks for nothing that this code does not do: no token inside the token, and no extension.
+bool is_plain_header(const Claims& header) {
+  for (const char* name : {"kid", "cty", "x5t", "x5t#S256"})
+    if (!header.allows_text(name)) return false;
+  const std::string content = header.text("cty").value_or("");
+  if (strcasecmp(content.c_str(), "jwt") == 0 || strcasecmp(content.c_str(), "application/jwt") == 0) return false;
+  if (const Claim* in_base64 = header.find("b64"); in_base64 != nullptr && !in_base64->is_true) return false;
+  return header.allows_list("crit") &&
+         std::ranges::all_of(header.list("crit"), [](const std::string& name) { return name == "b64"; });
+}
+
+// Whether the field alg of a key names a standard algorithm. Some providers write other names, such as SHA256withRSA.
+bool is_standard_algorithm(const std::string& name) {
+  return std::ranges::count(algorithms, name, &Algorithm::name) > 0 || name == "RSA1_5" ||
+         name.starts_with("RSA-OAEP") || name.starts_with("ECDH-ES");
 }
 
 // The type of the key decides which algorithms are allowed, so that no token can choose a weaker check.
@@ -109,7 +163,8 @@ bool fits(EVP_PKEY* key, const Algorithm& algorithm) {
     case Family::rsa:
     case Family::rsa_pss: return EVP_PKEY_is_a(key, "RSA") == 1;
     case Family::ecdsa: return EVP_PKEY_is_a(key, "EC") == 1 && EVP_PKEY_get_bits(key) == algorithm.bits;
-    case Family::eddsa: return EVP_PKEY_is_a(key, "ED25519") == 1;
+    case Family::eddsa: return EVP_PKEY_is_a(key, "ED25519") == 1 || EVP_PKEY_is_a(key, "ED448") == 1;
+    case Family::hmac: return EVP_PKEY_is_a(key, "HMAC") == 1;
   }
   return false;
 }
@@ -119,16 +174,35 @@ Buffer to_asn1(const Buffer& signature, const Algorithm& algorithm) {
   const std::size_t half = static_cast<std::size_t>(algorithm.bits + 7) / 8;
   if (signature.size() != 2 * half) return {};
   const std::unique_ptr<ECDSA_SIG, Free<ECDSA_SIG_free>> parts(ECDSA_SIG_new());
-  ECDSA_SIG_set0(parts.get(), BN_bin2bn(data_of(signature), static_cast<int>(half), nullptr),
-                 BN_bin2bn(data_of(signature) + half, static_cast<int>(half), nullptr));
-  Buffer encoded(static_cast<std::size_t>(i2d_ECDSA_SIG(parts.get(), nullptr)));
+  BIGNUM* r = BN_bin2bn(data_of(signature), static_cast<int>(half), nullptr);
+  BIGNUM* s = BN_bin2bn(data_of(signature) + half, static_cast<int>(half), nullptr);
+  if (parts == nullptr || ECDSA_SIG_set0(parts.get(), r, s) != 1) {  // after a success, `parts` owns the numbers
+    BN_free(r);
+    BN_free(s);
+    return {};
+  }
+  const int size = i2d_ECDSA_SIG(parts.get(), nullptr);
+  if (size <= 0) return {};
+  Buffer encoded(static_cast<std::size_t>(size));
   auto* at = reinterpret_cast<unsigned char*>(encoded.data());
-  i2d_ECDSA_SIG(parts.get(), &at);
-  return encoded;
+  return i2d_ECDSA_SIG(parts.get(), &at) == size ? encoded : Buffer{};
+}
+
+bool has_hmac_of(EVP_PKEY* key, const Algorithm& algorithm, const JsonWebToken& token, EVP_MD_CTX* context) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> expected{};
+  std::size_t size = expected.size(), key_size = 0;
+  const auto* text = reinterpret_cast<const unsigned char*>(token.signed_part.data());
+  return EVP_PKEY_get_raw_private_key(key, nullptr, &key_size) == 1 &&
+         std::cmp_greater_equal(8 * key_size, algorithm.bits) &&
+         EVP_DigestSignInit_ex(context, nullptr, algorithm.digest, nullptr, nullptr, key, nullptr) == 1 &&
+         EVP_DigestSign(context, expected.data(), &size, text, token.signed_part.size()) == 1 &&
+         size == token.signature.size() && CRYPTO_memcmp(expected.data(), token.signature.data(), size) == 0;
 }
 
 bool is_signed_by(EVP_PKEY* key, const Algorithm& algorithm, const JsonWebToken& token) {
   const std::unique_ptr<EVP_MD_CTX, Free<EVP_MD_CTX_free>> context(EVP_MD_CTX_new());
+  if (context == nullptr) return false;
+  if (algorithm.family == Family::hmac) return has_hmac_of(key, algorithm, token, context.get());
   EVP_PKEY_CTX* options = nullptr;
   if (EVP_DigestVerifyInit_ex(context.get(), &options, algorithm.digest, nullptr, nullptr, key, nullptr) != 1)
     return false;
@@ -143,37 +217,74 @@ bool is_signed_by(EVP_PKEY* key, const Algorithm& algorithm, const JsonWebToken&
 
 }  // namespace
 
-std::expected<JsonWebKeys, std::string> JsonWebKeys::parse(std::string_view json) {
+std::expected<JsonWebKeys, std::string> JsonWebKeys::parse(std::string_view json, Secrets secrets) {
   simdjson::dom::parser parser;
   simdjson::dom::array items;
   if (json.empty() || parser.parse(json.data(), json.size())["keys"].get(items) != simdjson::SUCCESS)
     return std::unexpected("it contains no JSON web keys");
+  if (const auto whole = Claims::parse(json); !whole) return std::unexpected(whole.error());
   JsonWebKeys keys;
   for (const simdjson::dom::element item : items) {
-    const auto fields = Claims::parse(simdjson::minify(item));
-    if (!fields || fields->text("use").value_or("sig") != "sig") continue;
-    KeyPtr key = read_key(*fields);
+    const Claims fields = Claims::parse(simdjson::minify(item)).value_or(Claims{});
+    if (!is_for_signatures(fields)) continue;
+    const auto added = keys.add(fields, secrets);
     ERR_clear_error();
-    if (key != nullptr) keys.keys_.push_back({fields->text("kid"), fields->text("alg"), std::move(key)});
+    if (added || keys.ignored_.size() >= max_ignored_lines) continue;
+    keys.ignored_.push_back("the key \"" + fields.text("kid").value_or("").substr(0, 100) +
+                            "\" is ignored: " + added.error());
   }
+  if (keys.keys_.empty()) keys.ignored_.emplace_back("there is no key for signatures, so every token is refused");
   return keys;
+}
+
+std::expected<void, std::string> JsonWebKeys::add(const Claims& fields, Secrets secrets) {
+  for (const std::string name : {"kid", "use", "alg", "x5t", "x5t#S256", "x5u"})
+    if (!fields.allows_text(name)) return std::unexpected(name + " must be a text");
+  for (const std::string name : {"key_ops", "x5c"})
+    if (!fields.allows_list(name) || (name == "x5c" && fields.is_null(name)))
+      return std::unexpected(name + " must be a list of texts");
+  if (fields.text("kty") == "oct" && secrets == Secrets::ignored)
+    return std::unexpected("it is a shared secret, which is only accepted from a file");
+  Key key{fields.text("kid"), fields.text("alg"), fields.text("x5t"), fields.text("x5t#S256"), read_key(fields)};
+  if (key.key == nullptr) {
+    return std::unexpected(
+        "expected a valid key of the type RSA (2048 bits or more), EC (P-256, P-384, P-521), OKP (Ed25519, Ed448) or "
+        "oct (256 bits or more)");
+  }
+  bool is_first = true;
+  for (const std::string& text : fields.list("x5c")) {
+    const tls::CertificatePtr certificate = read_certificate(text);
+    if (certificate == nullptr) return std::unexpected("a certificate in x5c is malformed");
+    if (!std::exchange(is_first, false)) continue;
+    const EVP_PKEY* certified = X509_get0_pubkey(certificate.get());
+    if (certified == nullptr || EVP_PKEY_eq(certified, key.key.get()) != 1)
+      return std::unexpected("the first certificate in x5c is for another key");
+    if (!key.sha1_thumbprint) key.sha1_thumbprint = thumbprint(certificate.get(), EVP_sha1());
+    if (!key.sha256_thumbprint) key.sha256_thumbprint = thumbprint(certificate.get(), EVP_sha256());
+  }
+  keys_.push_back(std::move(key));
+  return {};
 }
 
 JsonWebKeys::Result JsonWebKeys::verify(const JsonWebToken& token) const {
   const auto name = token.header.text("alg");
   const auto algorithm = std::ranges::find(algorithms, name.value_or(""), &Algorithm::name);
-  if (algorithm == algorithms.end()) return Result::invalid;
-  // "crit" lists extensions that the receiver must support. This code supports no extensions, so it refuses the token.
-  if (token.header.find("crit") != nullptr) return Result::invalid;
-  const auto id = token.header.text("kid");
-  Result result = Result::no_key;
+  if (algorithm == algorithms.end() || !is_plain_header(token.header)) return Result::invalid;
+  const auto id = token.header.text("kid"), sha1 = token.header.text("x5t"), sha256 = token.header.text("x5t#S256");
+  const auto differ = [](const auto& a, const auto& b) { return a && b && a != b; };
+  std::vector<const Key*> matching;
   for (const Key& key : keys_) {
-    if ((id && key.id != id) || (key.algorithm && key.algorithm != name) || !fits(key.key.get(), *algorithm)) continue;
-    if (is_signed_by(key.key.get(), *algorithm, token)) return Result::valid;
-    ERR_clear_error();
-    result = Result::invalid;
+    if ((id && key.id != id) || differ(sha1, key.sha1_thumbprint) || differ(sha256, key.sha256_thumbprint)) continue;
+    if (fits(key.key.get(), *algorithm)) matching.push_back(&key);
   }
-  return result;
+  for (const Key* key : matching) {
+    if (differ(key->algorithm, name) && (matching.size() > 1 || is_standard_algorithm(*key->algorithm))) continue;
+    const bool is_valid = is_signed_by(key->key.get(), *algorithm, token);
+    ERR_clear_error();
+    return is_valid ? Result::valid : Result::invalid;
+  }
+  // Reading the keys of a provider again would never bring a shared secret.
+  return algorithm->family == Family::hmac ? Result::invalid : Result::no_key;
 }
 
 }  // namespace hayward::net::sasl

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "engine/base/base64.h"
@@ -21,17 +22,42 @@ Claim read_claim(const simdjson::dom::element& value) {
     claim.list.emplace();
     for (const simdjson::dom::element item : items)
       if (std::string_view name; item.get(name) == simdjson::SUCCESS) claim.list->emplace_back(name);
+    claim.has_other_items = claim.list->size() != items.size();
+  } else if (bool flag = false; value.get(flag) == simdjson::SUCCESS) {
+    claim.is_true = flag;
   }
+  claim.is_null = value.is_null();
   return claim;
+}
+
+bool repeats_a_name(const simdjson::dom::element& root) {
+  std::vector<simdjson::dom::element> waiting{root};
+  while (!waiting.empty()) {
+    const simdjson::dom::element next = waiting.back();
+    waiting.pop_back();
+    if (simdjson::dom::array items; next.get(items) == simdjson::SUCCESS) {
+      for (const simdjson::dom::element item : items) waiting.push_back(item);
+    } else if (simdjson::dom::object object; next.get(object) == simdjson::SUCCESS) {
+      std::set<std::string_view> names;
+      for (const auto [name, value] : object) {
+        if (!names.insert(name).second) return true;
+        waiting.push_back(value);
+      }
+    }
+  }
+  return false;
 }
 
 }  // namespace
 
 std::expected<Claims, std::string> Claims::parse(std::string_view json) {
   simdjson::dom::parser parser;
+  simdjson::dom::element root;
   simdjson::dom::object object;
-  if (json.empty() || parser.parse(json.data(), json.size()).get(object) != simdjson::SUCCESS)
+  if (json.empty() || parser.parse(json.data(), json.size()).get(root) != simdjson::SUCCESS ||
+      root.get(object) != simdjson::SUCCESS)
     return std::unexpected("it contains no JSON object");
+  if (repeats_a_name(root)) return std::unexpected("a JSON object in it has the same name twice");
   Claims claims;
   for (const auto [name, value] : object) claims.values_[std::string(name)] = read_claim(value);
   return claims;
@@ -39,7 +65,16 @@ std::expected<Claims, std::string> Claims::parse(std::string_view json) {
 
 const Claim* Claims::find(std::string_view name) const {
   const auto at = values_.find(name);
-  return at == values_.end() ? nullptr : &at->second;
+  return at == values_.end() || at->second.is_null ? nullptr : &at->second;
+}
+
+bool Claims::is_null(std::string_view name) const { return values_.contains(name) && find(name) == nullptr; }
+
+bool Claims::allows_text(std::string_view name) const { return find(name) == nullptr || text(name).has_value(); }
+
+bool Claims::allows_list(std::string_view name) const {
+  const Claim* claim = find(name);
+  return claim == nullptr || (claim->list && !claim->has_other_items);
 }
 
 std::optional<std::string> Claims::text(std::string_view name) const {
@@ -87,8 +122,10 @@ std::string to_base64url(Bytes bytes) {
 }
 
 std::optional<Buffer> from_base64url(std::string_view text) {
-  if (text.size() % 4 == 1 || text.find_first_of("+/=") != std::string_view::npos) return std::nullopt;
   std::string plain(text);
+  std::erase_if(plain, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
+  while (plain.ends_with('=')) plain.pop_back();
+  if (plain.size() % 4 == 1 || plain.contains('=')) return std::nullopt;
   std::ranges::replace(plain, '-', '+');
   std::ranges::replace(plain, '_', '/');
   plain.append((4 - plain.size() % 4) % 4, '=');

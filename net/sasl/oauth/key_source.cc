@@ -3,22 +3,32 @@
 #include <algorithm>
 #include <utility>
 
-#include "net/http_client/http_client.h"
+#include "net/wire/limits.h"
 
 namespace hayward::net::sasl {
 namespace {
 
 // Kafka has the same limits. Without them, clients could cause many requests and use much memory with invented key ids.
-constexpr std::size_t max_unknown_ids = 16;
-constexpr std::size_t max_id_length = 1000;
 constexpr std::chrono::minutes pause_per_id(1);
+// Kafka's library for tokens tries this often, and waits this long, whatever the settings say.
+constexpr int least_attempts = 4;
+constexpr std::chrono::seconds keys_timeout(20);
+constexpr std::chrono::milliseconds least_pause(100);
 
 }  // namespace
 
 std::expected<std::unique_ptr<KeySource>, std::string> KeySource::start(KeySourceSettings settings) {
   std::unique_ptr<KeySource> source(new KeySource(std::move(settings)));
+  const auto deadline = Clock::now() + source->settings_.retry_backoff_max;
+  auto pause = std::max(source->settings_.retry_backoff, least_pause);
   auto keys = source->read();
-  if (!keys) return std::unexpected(keys.error());
+  for (int attempts = 1; !keys; ++attempts, pause *= 2) {
+    if (!keys.error().is_temporary || (attempts >= least_attempts && Clock::now() + pause > deadline))
+      return std::unexpected(keys.error().text);
+    if (attempts == 1) source->settings_.warn(keys.error().text + "; trying again");
+    std::this_thread::sleep_for(pause);
+    keys = source->read();
+  }
   source->keys_ = std::make_shared<const JsonWebKeys>(std::move(*keys));
   source->thread_ = std::thread([raw = source.get()] { raw->run(); });
   return source;
@@ -48,27 +58,33 @@ void KeySource::report_unknown_key(const std::string& id) {
   changed_.notify_all();
 }
 
-std::expected<JsonWebKeys, std::string> KeySource::read() const {
-  const auto refuse = [this](const std::string& reason) {
-    return std::unexpected("the keys at " + settings_.url + " cannot be read: " + reason);
+std::expected<JsonWebKeys, HttpError> KeySource::read() {
+  const auto refuse = [this](const std::string& reason, bool is_temporary) {
+    return std::unexpected(HttpError{"the keys at " + settings_.url + " cannot be read: " + reason, is_temporary});
   };
   HttpRequest request;
   request.url = settings_.url;
-  request.authorities = settings_.authorities;
+  request.access = settings_.access;
+  request.follow_redirects = true;
+  request.headers = {"Cache-Control: no-cache"};  // a cache could keep a key that the provider has withdrawn
+  request.connect_timeout = request.timeout = keys_timeout;
   request.cancelled = &ended_;
   const auto response = send_http_request(request);
-  if (!response) return refuse(response.error());
+  if (!response) return refuse(response.error().text, response.error().is_temporary);
   if (response->status != 0 && response->status != 200)
-    return refuse("the server has answered with status " + std::to_string(response->status));
+    return refuse("the server has answered with status " + std::to_string(response->status), response->status != 404);
   auto keys = JsonWebKeys::parse(response->body);
-  if (!keys) return refuse(keys.error());
-  return keys;
+  if (!keys) return refuse(keys.error(), false);
+  if (std::exchange(ignored_, keys->ignored()) != keys->ignored()) {
+    for (const std::string& line : ignored_) settings_.warn("the keys at " + settings_.url + ": " + line);
+  }
+  return std::move(*keys);
 }
 
 void KeySource::run() {
   std::unique_lock lock(mutex_);
   while (!ended_) {
-    changed_.wait_for(lock, settings_.refresh, [this] { return ended_ || refresh_soon_; });
+    changed_.wait_for(lock, std::max(settings_.refresh, least_pause), [this] { return ended_ || refresh_soon_; });
     if (!ended_) refresh(lock);
   }
 }
@@ -82,7 +98,7 @@ void KeySource::refresh(std::unique_lock<std::mutex>& lock) {
     lock.unlock();
     auto keys = read();
     if (!keys && !ended_ && Clock::now() >= warn_at) {
-      settings_.warn(keys.error());
+      settings_.warn(keys.error().text);
       warn_at = Clock::now() + settings_.refresh;
     }
     lock.lock();

@@ -14,14 +14,16 @@
 #include <mutex>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "net/sasl/oauth/json_web_keys.h"
+#include "net/system/http_client/http_client.h"
 
 namespace hayward::net::sasl {
 
 struct KeySourceSettings {
-  std::string url;          // http, https or file
-  std::string authorities;  // see HttpRequest
+  std::string url;  // http, https or file
+  HttpAccess access{};
   std::chrono::milliseconds refresh{3'600'000};
   std::chrono::milliseconds retry_backoff{100};
   std::chrono::milliseconds retry_backoff_max{10'000};
@@ -31,7 +33,8 @@ struct KeySourceSettings {
 
 class KeySource {
  public:
-  // Waits until the keys are read. The error says why they cannot be read.
+  // Waits until the keys are read, and tries again for retry_backoff_max after a temporary failure. The error says why
+  // they cannot be read.
   static std::expected<std::unique_ptr<KeySource>, std::string> start(KeySourceSettings settings);
   ~KeySource();
 
@@ -44,13 +47,14 @@ class KeySource {
   using Clock = std::chrono::steady_clock;
 
   explicit KeySource(KeySourceSettings settings) : settings_(std::move(settings)) {}
-  std::expected<JsonWebKeys, std::string> read() const;
+  std::expected<JsonWebKeys, HttpError> read();
   void run();
   void refresh(std::unique_lock<std::mutex>& lock);
 
   const KeySourceSettings settings_;
-  std::atomic<bool> ended_ = false;  // also cancels a running request
-  mutable std::mutex mutex_;         // for everything below
+  std::vector<std::string> ignored_;  // the last warnings about single keys; only for read()
+  std::atomic<bool> ended_ = false;   // also cancels a running request
+  mutable std::mutex mutex_;          // for everything below
   std::condition_variable changed_;
   std::shared_ptr<const JsonWebKeys> keys_;
   std::map<std::string, Clock::time_point> unknown_;  // the reported key ids, and when each was reported

@@ -15,8 +15,9 @@
 #include "engine/base/base64.h"
 #include "engine/base/json.h"
 #include "engine/base/parse_number.h"
-#include "net/http_client/http_client.h"
+#include "engine/base/text.h"
 #include "net/sasl/oauth/json_web_token.h"
+#include "net/system/http_client/http_client.h"
 
 namespace hayward::net::sasl {
 namespace {
@@ -75,7 +76,8 @@ std::expected<std::string, std::string> request(const TokenEndpoint& endpoint) {
   };
   HttpRequest http;
   http.url = endpoint.url;
-  http.authorities = endpoint.authorities;
+  http.access = endpoint.access;
+  http.follow_redirects = true;
   http.timeout = endpoint.timeout;
   http.headers = {
       "Accept: application/json", "Cache-Control: no-cache",
@@ -83,18 +85,15 @@ std::expected<std::string, std::string> request(const TokenEndpoint& endpoint) {
   http.body = "grant_type=client_credentials";
   if (!endpoint.scope.empty()) *http.body += "&scope=" + encode(endpoint.scope);
   const auto deadline = std::chrono::steady_clock::now() + endpoint.retry_backoff_max;
-  for (auto pause = endpoint.retry_backoff;; pause *= 2) {
+  for (auto pause = endpoint.retry_backoff;; pause = std::max(2 * pause, std::chrono::milliseconds(1))) {
     const auto response = send_http_request(http);
-    if (response && response->status == 0) {  // a file
-      std::string token = response->body;
-      token.erase(token.find_last_not_of(" \t\r\n") + 1);
-      return token;
-    }
+    if (response && response->status == 0) return std::string(trim(response->body));  // a file
     if (response && (response->status == 200 || response->status == 201)) return read_response(response->body);
-    if ((response && !is_temporary(response->status)) || std::chrono::steady_clock::now() + pause >= deadline) {
-      return std::unexpected(
-          "no token from " + endpoint.url + ": " +
-          (response ? "the server has answered with status " + std::to_string(response->status) : response.error()));
+    if (!(response ? is_temporary(response->status) : response.error().is_temporary) ||
+        std::chrono::steady_clock::now() + pause >= deadline) {
+      return std::unexpected("no token from " + endpoint.url + ": " +
+                             (response ? "the server has answered with status " + std::to_string(response->status)
+                                       : response.error().text));
     }
     std::this_thread::sleep_for(pause);
   }

@@ -9,6 +9,8 @@
 #include <memory>
 #include <string>
 
+#include "net/system/http_client/http_access.h"
+
 namespace hayward::net::sasl {
 
 // Writes an unsecured token from the options of the JAAS line, as Kafka does by default. The options are
@@ -23,7 +25,7 @@ struct TokenEndpoint {
   std::string client_secret;
   std::string scope;        // "": not sent
   bool url_encode = false;  // whether to URL-encode the id, the secret and the scope
-  std::string authorities;  // see HttpRequest
+  HttpAccess access;
   std::chrono::milliseconds retry_backoff{100};
   std::chrono::milliseconds retry_backoff_max{10'000};
   std::chrono::milliseconds timeout{10'000};  // of one request

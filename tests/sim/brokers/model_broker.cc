@@ -110,7 +110,7 @@ void ModelBroker::send_registration(std::int64_t now_ms, std::vector<OutFrame>& 
   auto& listener = request.listeners.push_back(arena_);
   listener.name = "PLAINTEXT";
   listener.host = "127.0.0.1";
-  listener.port = static_cast<std::uint16_t>(20000 + options_.id.value);
+  listener.port = port();
   const auto feature = [&](std::string_view name, std::int16_t min, std::int16_t max) {
     auto& to = request.features.push_back(arena_);
     to.name = name;

@@ -81,6 +81,7 @@ class ModelBroker {
 
   const Options& options() const { return options_; }
   NodeId id() const { return options_.id; }
+  std::uint16_t port() const { return static_cast<std::uint16_t>(20000 + options_.id.value); }
   State state() const { return state_; }
   bool alive() const { return state_ != State::stopped; }
   BrokerEpoch epoch() const { return epoch_; }

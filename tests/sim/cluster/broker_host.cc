@@ -31,12 +31,30 @@ void BrokerHost::start() {
   newest_ = {};
   const IncarnationId incarnation{prng_.uuid()};
   broker_.start(incarnation, prng_.chance(1, 2), now_ms());
+  update_listener();
 }
 
 void BrokerHost::kill() {
   broker_.kill();
   port_.reset();
   connections_.reset();
+  update_listener();
+}
+
+void BrokerHost::set_front(Front front) {
+  front_ = front;
+  update_listener();
+}
+
+void BrokerHost::update_listener() {
+  const bool accepts = front_ == Front::proxy || (front_ == Front::nothing && runs());
+  if (!accepts) return listener_.reset();
+  if (listener_) return;
+  listener_ = std::make_unique<SimPort>(clock_, disk_, 1);
+  listener_->attach(network_, host_, {.recv_buffers = 0, .recv_buffer_bytes = 0});
+  const sockaddr_in at = SimNetwork::address(host_, broker_.port());
+  listener_->make_listener(reinterpret_cast<const sockaddr*>(&at), sizeof at, 100);
+  listens_since_ns_ = clock_.now_ns();
 }
 
 void BrokerHost::received(Connections::Number connection, Bytes frame) {

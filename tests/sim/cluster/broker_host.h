@@ -26,10 +26,17 @@ class BrokerHost {
   const ModelBroker& broker() const { return broker_; }
   Host host() const { return host_; }
 
+  // What stands before the broker's port: a firewall always refuses, and a proxy always accepts.
+  enum class Front : std::uint8_t { nothing, firewall, proxy };
+  void set_front(Front front);
+  // Whether the port was closed at any time from `at_ns` on.
+  bool has_refused_since(std::int64_t at_ns) const { return !listener_ || listens_since_ns_ >= at_ns; }
+
  private:
   static Connections::Number number(Channel channel, std::uint32_t connection) {
     return static_cast<std::uint64_t>(channel) << 32 | connection;
   }
+  void update_listener();
   void send(const OutFrame& frame);
   void received(Connections::Number connection, Bytes frame);
   void ended(Connections::Number connection);
@@ -45,6 +52,9 @@ class BrokerHost {
   std::unique_ptr<SimPort> port_;  // null if the process does not run
   std::unique_ptr<Connections> connections_;
   std::array<std::uint32_t, channel_count> newest_{};  // the newest connection of each channel
+  Front front_ = Front::nothing;
+  std::unique_ptr<SimPort> listener_;  // null while the port refuses; connections only enter its backlog
+  std::int64_t listens_since_ns_ = 0;
   bool wants_other_server_ = false;
 };
 

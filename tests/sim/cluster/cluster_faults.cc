@@ -104,6 +104,9 @@ void ClusterWorld::make_fault(Fault kind) {
     case Fault::change_features: happens(); return change_features();
     case Fault::broker_kill:
     case Fault::broker_silence:
+    case Fault::broker_cut:
+    case Fault::refusing_firewall:
+    case Fault::accepting_proxy:
     case Fault::broker_shutdown: return disturb_broker(kind);
     case Fault::duplicate_broker:
       if (twin_) return;
@@ -229,8 +232,19 @@ void ClusterWorld::disturb_broker(Fault kind) {
     shutdowns_[host.broker().id()] = clock_.now_ns();
     return host.broker().begin_shutdown(clock_.now_ns() / ms);
   }
+  if (kind == Fault::broker_cut || kind == Fault::refusing_firewall) {
+    const std::int64_t length_ms = pick(0, 2000);
+    if (kind == Fault::refusing_firewall) host.set_front(BrokerHost::Front::firewall);
+    for (const auto& machine : machines_) network_.reset(static_cast<Host>(machine->id()), host.host());
+    host.broker().be_silent(clock_.now_ns() / ms + length_ms);
+    return plan(length_ms, [&host] { host.set_front(BrokerHost::Front::nothing); });
+  }
+  if (kind == Fault::accepting_proxy) host.set_front(BrokerHost::Front::proxy);
   host.kill();
-  plan(pick(100, 12'000), [this, &host] { start(host); });
+  plan(pick(100, 12'000), [this, &host] {
+    start(host);
+    host.set_front(BrokerHost::Front::nothing);
+  });
 }
 
 // Starts a second broker with the id of an existing one. The controller must not register it while the first one is

@@ -127,7 +127,7 @@ std::optional<std::string> ClusterWorld::why_controllers_differ(const Machine*& 
     const core::NodeView view = machine->node().view();
     if (view.leader != known.leader || view.epoch != known.epoch)
       return "V1: " + text(machine->id()) + " does not follow " + text(leader->id());
-    if (machine->node().image().last_offset() != leader->node().image().last_offset())
+    if (view.image_has_work || machine->node().image().last_offset() != leader->node().image().last_offset())
       return "V4: " + text(machine->id()) + " lags behind the leader";
   }
   return std::nullopt;

@@ -38,11 +38,18 @@ TEST(Cluster, KeepsItsInvariantsWithAllKindsOfFaults) {
   EXPECT_EQ(never_reached(all), std::vector<std::string>{});
 }
 
-// Each run of this test uses new random seeds. Some seeds simulate long-lived clusters.
+// The long form takes new random seeds in each run. Some seeds simulate long-lived clusters.
 TEST(Cluster, KeepsItsInvariantsWithNewSeeds) {
-  const std::uint64_t first = std::random_device{}(), seeds = seed_count(20);
+  const std::uint64_t first = is_long_form() ? std::random_device{}() : 1000, seeds = seed_count(20);
   Tally all;
   for (std::uint64_t seed = first; seed < first + seeds && !HasFatalFailure(); ++seed) run_seed(seed, all);
+}
+
+TEST(Cluster, NoLivingBrokerIsFencedWhenOneShardStandsStill) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    ClusterWorld world({.seed = seed, .often = Fault::pause_shard});
+    EXPECT_EQ(world.run(), std::nullopt) << "seed " << seed;
+  }
 }
 
 TEST(Cluster, TheSameSeedGivesTheSameTrace) {

@@ -7,6 +7,8 @@
 
 #include "schemas/records/feature_level_record.h"
 #include "schemas/records/frame.h"
+#include "tests/sim/cluster/tiny_limits.h"
+#include "tests/sim/log/tiny_log_limits.h"
 #include "tests/sim/quorum/network.h"
 
 namespace hayward::sim {
@@ -54,6 +56,7 @@ ClusterWorld::Setting ClusterWorld::choose(Prng& prng, const Options& options) {
   setting.brokers = 3 + static_cast<int>(prng.below(3));
   setting.dynamic = prng.chance(1, 2);
   setting.changing = setting.dynamic && prng.chance(1, 2);
+  if (options.often == Fault::pause_shard) setting.voters = 1;  // so that the leader stays after a long pause
   if (options.often == Fault::change_voters) setting.dynamic = setting.changing = true;
   setting.noisy = prng.chance(1, 2);
   setting.snapshot_bytes = setting.changing || prng.chance(1, 2) ? 4000 : 20971520;
@@ -68,7 +71,8 @@ ClusterWorld::Setting ClusterWorld::choose(Prng& prng, const Options& options) {
   }
   if (prng.chance(1, 2)) setting.metadata_version = static_cast<std::int16_t>(7 + prng.below(27));
   setting.small_fetches = prng.chance(1, 3);
-  if (prng.chance(1, 2)) setting.shards = static_cast<std::uint16_t>(2 + prng.below(2));
+  if (prng.chance(1, 2) || options.often == Fault::pause_shard)
+    setting.shards = static_cast<std::uint16_t>(2 + prng.below(2));
   return setting;
 }
 
@@ -81,11 +85,16 @@ ClusterWorld::ClusterWorld(const Options& options)
       judge_(clock_, story_, ids_up_to(setting_.voters), fetch_timeout_ms * ms, setting_.session_ms * ms) {
   judge_.voted = [this](Machine& machine) { voted(machine); };
   judge_.downloads = [this] { snapshot_download_begins(); };
+  judge_.has_accepted_since = [this](Host host, std::int64_t at_ns) {
+    return std::ranges::any_of(
+        brokers_, [&](const auto& broker) { return broker->host() == host && !broker->has_refused_since(at_ns); });
+  };
   build();
 }
 
 core::NodeConfig ClusterWorld::config_of(Id id) const {
   core::NodeConfig config;
+  choose_limits(options_.seed, config);
   config.node_id = NodeId{id};
   config.cluster_id = cluster_id;
   config.directory_id = directory_of(id);
@@ -95,8 +104,13 @@ core::NodeConfig ClusterWorld::config_of(Id id) const {
     for (const Id server : ids_up_to(setting_.voters + 1)) config.bootstrap_servers.push_back(endpoint_of(server));
   }
   config.fetch_timeout_ms = fetch_timeout_ms;
+  config.fast_failover = options_.seed % 5 == 4;
   config.broker_session_timeout_ms = setting_.session_ms;
   config.broker_heartbeat_interval_ms = setting_.heartbeat_ms;
+  if (options_.seed % 4 == 0) config.crash_detection = core::CrashDetection::off;
+  if (options_.seed % 4 == 3) config.crash_detection = core::CrashDetection::disconnected;
+  if (options_.seed % 3 == 1) config.leader_imbalance_check_interval_s = 5;
+  config.spread_leaders = options_.seed % 3 == 0;
   config.max_idle_interval_ms = setting_.max_idle_ms;
   config.snapshot_interval_ms = setting_.snapshot_interval_ms;
   config.snapshot_bytes = setting_.snapshot_bytes;
@@ -117,6 +131,7 @@ void ClusterWorld::build() {
   std::vector<Host> hosts;
   for (const Id id : ids_up_to(setting_.voters + (setting_.changing ? 1 : 0))) {
     log::LogOptions logs;
+    choose_log_limits(options_.seed, logs);
     logs.cache_bytes = setting_.cache_bytes;
     if (setting_.snapshot_bytes < 10'000) {
       logs.segment_bytes = 6000;

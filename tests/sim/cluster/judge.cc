@@ -77,6 +77,13 @@ void Judge::note_request(Machine& machine, Seen& seen, const core::Request& requ
   Requester& requester = seen.requesters[request.connection];
   requester = {from, request.api_key, request.api_version, Epoch{-1}};
   if (from != 0) note_vote_request(machine, request, requester);
+  if (from != 0 && request.api_key == messages::FetchRequest::api_key) {
+    Arena arena;
+    Reader reader(request.body);
+    messages::FetchRequest fetch;
+    requester.anonymous = decode(reader, request.api_version, arena, fetch) && fetch.replica_id == no_node &&
+                          fetch.replica_state.replica_id == no_node;
+  }
   if (from != 0 && (request.api_key == messages::FetchRequest::api_key ||
                     request.api_key == messages::FetchSnapshotRequest::api_key)) {
     oracle_.fetch_received(machine.id(), from, clock_.now_ns());
@@ -98,6 +105,7 @@ void Judge::before(Machine& machine, const core::Event& event) {
   if (const auto* closed = std::get_if<core::ConnectionClosed>(&event)) seen.requesters.erase(closed->connection);
   if (std::holds_alternative<core::SnapshotDamaged>(event)) story_.count("damaged snapshot that is not sent");
   if (const auto* expired = std::get_if<core::LeasesExpired>(&event)) check_expired(machine, seen, *expired);
+  if (const auto* crashed = std::get_if<core::BrokerCrashed>(&event)) check_crashed(machine, seen, *crashed);
   if (const auto* part = std::get_if<core::SnapshotPartWritten>(&event)) {
     if (part->installed) {
       seen.image_offset = -1;
@@ -155,10 +163,11 @@ void Judge::observe(Machine& machine, Seen& seen) {
   observed.is_leader = view.leader == machine.config().node_id;
   observed.high_watermark = view.high_watermark;
   observed.log_end = view.log_end;
-  observed.image_offset = image.last_offset();
+  observed.image_offset = view.image_is_whole ? image.last_offset() : no_offset;
+  if (!view.image_is_whole) story_.count(view.active ? "large change in steps" : "replay or undo in steps");
   if (observed.is_leader) {
     seen.image_offset = -1;
-  } else if (image.last_offset().value != seen.image_offset) {
+  } else if (view.image_is_whole && image.last_offset().value != seen.image_offset) {
     observe_image(machine, seen, image);
   }
   observed.image_hash = seen.image_hash;
@@ -271,7 +280,8 @@ void Judge::check_response(Machine& machine, Seen& seen, core::ConnectionId conn
   const Requester& to = at->second;
   story_.count("P1 - P12");
   if (to.pre_vote >= Epoch{0}) check_pre_vote(machine, to, frame);
-  oracle_.response_sent(machine.id(), to.id, to.api_key, to.version, response_body(frame, to.api_key, to.version));
+  oracle_.response_sent(machine.id(), to.anonymous ? 0 : to.id, to.api_key, to.version,
+                        response_body(frame, to.api_key, to.version));
 }
 
 void Judge::line(Machine& machine, core::LogLevel level, const std::string& line) {

@@ -56,7 +56,7 @@ class Judge final : public MachineWatch {
   // A crash has interrupted the recovery of the controller's log.
   void recovery_interrupted(Id id) { seen_[id].recovery_interrupted = true; }
 
-  // Whether the lease of this broker has ever expired.
+  // Whether the lease of this broker has ever expired, or it was reported as crashed.
   bool has_expired(const core::BrokerIncarnation& broker) const { return expired_.contains(broker); }
   // When a controller last became active.
   std::int64_t activated_ns() const { return activated_ns_; }
@@ -67,6 +67,8 @@ class Judge final : public MachineWatch {
   std::function<void(Machine& machine)> voted;
   // Called when a controller begins to download a snapshot.
   std::function<void()> downloads;
+  // Whether the port of the broker on this host has been open all the time from `at_ns` on.
+  std::function<bool(Host host, std::int64_t at_ns)> has_accepted_since;
 
   void recovered(Machine& machine, const core::LogState& state, const std::vector<Buffer>& batches) override;
   void arrived(Machine& machine, const core::Request& request) override;
@@ -84,18 +86,21 @@ class Judge final : public MachineWatch {
     std::int16_t version = 0;
     Epoch pre_vote{-1};            // the epoch of the requested pre-vote; -1: not a pre-vote
     bool leader_answered = false;  // for a pre-vote: whether its receiver was in contact with the leader
+    bool anonymous = false;        // a fetch without a replica id, so its receiver cannot know who asks
   };
   // The last heartbeat with which a broker renewed its lease at this controller.
   struct Heard {
     std::int64_t at_ns = 0;
     std::int64_t time_without_pauses_ns = 0;  // at_ns minus all earlier pauses of the shard that has the lease
     std::int64_t metadata_offset = -1;
+    std::int64_t controller_awake_ns = 0;  // at_ns minus all earlier pauses of shard 0
   };
   // How long a broker had been silent when its lease expired.
   struct Silence {
     std::int64_t ns = INT64_MAX;
     std::int64_t time_without_pauses_ns = INT64_MAX;  // `ns` minus the pauses of the shard that has the lease
     std::int64_t awake_since_activation_ns = INT64_MAX;
+    std::optional<std::int64_t> controller_awake_ns;  // of the last heartbeat, as in Heard
   };
   struct Seen {
     SeenLog log;
@@ -127,6 +132,7 @@ class Judge final : public MachineWatch {
   void check_vote(Machine& machine, Seen& seen, const core::QuorumState& durable);
   void observe_role(Machine& machine, Seen& seen, const core::NodeView& view);
   void check_expired(Machine& machine, Seen& seen, const core::LeasesExpired& expired);
+  void check_crashed(Machine& machine, Seen& seen, const core::BrokerCrashed& crashed);
   void observe(Machine& machine, Seen& seen);
   void observe_image(Machine& machine, Seen& seen, const core::Image& image);
   void check_message(Machine& machine, Seen& seen, const core::Effect& effect);

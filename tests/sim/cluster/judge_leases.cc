@@ -23,7 +23,7 @@ void Judge::arrived(Machine& machine, const core::Request& request) {
   if (known != nullptr && broker.epoch != known->epoch) story_.count("C9");
   if (offset < heard.metadata_offset) return;        // perhaps an older heartbeat that has arrived late
   if (request.arrival.ns < clock_.now_ns()) return;  // already reported by the connection's previous shard
-  heard = {clock_.now_ns(), time_without_pauses_ns(machine, broker.id), offset};
+  heard = {clock_.now_ns(), time_without_pauses_ns(machine, broker.id), offset, clock_.now_ns() - machine.paused_ns(0)};
 }
 
 std::int64_t Judge::time_without_pauses_ns(const Machine& machine, NodeId broker) const {
@@ -33,6 +33,7 @@ std::int64_t Judge::time_without_pauses_ns(const Machine& machine, NodeId broker
 Judge::Silence Judge::silence_of(const Machine& machine, Seen& seen, const core::BrokerIncarnation& broker) const {
   Silence silence;
   if (const auto heard = seen.heard.find(broker); heard != seen.heard.end()) {
+    silence.controller_awake_ns = heard->second.controller_awake_ns;
     silence.ns = clock_.now_ns() - heard->second.at_ns;
     silence.time_without_pauses_ns = time_without_pauses_ns(machine, broker.id) - heard->second.time_without_pauses_ns;
   }
@@ -64,6 +65,22 @@ void Judge::handled(Machine& machine, std::uint16_t shard, const core::Request& 
            std::to_string(broker.value) + ", whose lease is on shard " + std::to_string(owner));
 }
 
+// L11: only evidence fences a broker before its lease ends. The evidence is compared with what has really happened.
+void Judge::check_crashed(Machine& machine, Seen& seen, const core::BrokerCrashed& crashed) {
+  story_.count("L11");
+  expired_.insert(crashed.broker);
+  const std::string claim =
+      "L11: " + text(machine.id()) + " takes broker " + std::to_string(crashed.broker.id.value) + " for crashed, but ";
+  const bool refused = crashed.refusing_port != 0;
+  const core::CrashDetection mode = machine.config().crash_detection;
+  if (mode == core::CrashDetection::off || (!refused && mode != core::CrashDetection::disconnected))
+    report(claim + "its settings do not allow this evidence");
+  if (refused && has_accepted_since(crashed.address.bytes[3], crashed.closed_at.ns)) report(claim + "its port is open");
+  const std::int64_t absent_ns = clock_.now_ns() - crashed.closed_at.ns;
+  if (absent_ns < ms_to_ns(refused ? 50 : 1000)) report(claim + "it has had no time to connect again");
+  if (silence_of(machine, seen, crashed.broker).ns < absent_ns) report(claim + "a heartbeat has arrived since");
+}
+
 void Judge::check_expired(Machine& machine, Seen& seen, const core::LeasesExpired& expired) {
   if (expired.controller_epoch != machine.node().view().epoch) return;  // the controller ignores an outdated report
   for (const core::BrokerIncarnation& broker : expired.brokers) {
@@ -80,6 +97,9 @@ void Judge::check_expired(Machine& machine, Seen& seen, const core::LeasesExpire
              std::to_string(silence.ns / 1'000'000) + " ms before");
     if (silence.time_without_pauses_ns < session_ns_)
       report("L4: the session of " + who + " expires at " + text(machine.id()) + " because the controller was paused");
+    if (silence.controller_awake_ns && machine.node().view().active &&
+        clock_.now_ns() - machine.paused_ns(0) - *silence.controller_awake_ns < session_ns_)
+      report("L4: the session of " + who + " expires at " + text(machine.id()) + " because shard 0 was paused");
     if (silence.awake_since_activation_ns < session_ns_)
       report("L3: the session of " + who + " expires directly after " + text(machine.id()) + " has become active");
   }

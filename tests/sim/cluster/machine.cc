@@ -4,10 +4,11 @@
 #include <cstring>
 #include <utility>
 
+#include "engine/core/node/own_incarnation.h"
 #include "engine/core/node/requests/served_apis.h"
-#include "log/flush_mark.h"
-#include "log/format_directory.h"
-#include "log/names.h"
+#include "log/formats/flush_mark.h"
+#include "log/io/names.h"
+#include "log/store/format_directory.h"
 #include "tests/sim/quorum/network.h"
 
 namespace hayward::sim {
@@ -27,6 +28,15 @@ class HostNames final : public net::Resolver {
     done(addresses);
   }
 };
+
+// Simulated work takes no time. This lets time pass between two steps of a job, so that other things can happen there.
+void delay_next_step(const Time& now, Prng& prng, core::Effects& effects) {
+  for (core::Effect& effect : effects) {
+    auto* timer = std::get_if<core::ArmTimer>(&effect);
+    if (timer == nullptr || timer->at > now.mono) continue;
+    timer->at = now.mono + static_cast<std::int64_t>(prng.below(prng.chance(1, 50) ? 50'000'000 : 2'000'000));
+  }
+}
 
 }  // namespace
 
@@ -129,7 +139,7 @@ void Machine::start(const SimFaults& faults) {
   pauses_ = {};
   again_ns_ = SimPort::never;
   refused_damage_ = false;
-  config_.incarnation_id = IncarnationId{prng_.uuid()};
+  config_.incarnation_id = core::hayward_incarnation(prng_.uuid());
   config_.random_seed = prng_.next();
   port_ = std::make_unique<SimPort>(clock_, disk_, prng_.next(), faults);
   port_->attach(network_, static_cast<Host>(id()), {.entries = 64, .recv_buffers = 8, .recv_buffer_bytes = 4096});
@@ -173,14 +183,18 @@ void Machine::serve() {
                                 [this](const Time& now, const core::Event& event, core::Effects& out) {
                                   watch_.before(*this, event);
                                   node_->step(now, event, out);
+                                  if (config_.records_per_step < core::WorkLimits{}.records_per_step)
+                                    delay_next_step(now, prng_, out);
                                   watch_.after(*this, &event, out);
                                 }};
+  controller.queue_is_full = [this] { return node_->queue_is_full(); };
   const auto write_line = [this](core::LogLevel level, const std::string& text) { watch_.line(*this, level, text); };
   const driver::Settings settings{.session_timeout_ms = config_.broker_session_timeout_ms,
                                   .fetch_timeout_ms = config_.fetch_timeout_ms,
-                                  .shards = shard_count_};
+                                  .shards = shard_count_,
+                                  .limits = config_,
+                                  .crash_detection = config_.crash_detection};
   driver_ = std::make_unique<driver::Driver>(*port_, settings, log_->state().end, std::move(controller), write_line);
-  if (shard_count_ == 1) node_->set_poll_heartbeats([this] { driver_->poll_heartbeats(); });
   net_ = std::make_unique<net::Server>(*port_, net::ServerConfig{}, core::served_apis(), net_events(), write_line);
   if (shard_count_ > 1) {
     shards_ = std::make_unique<MachineShards>(

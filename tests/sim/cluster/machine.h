@@ -12,8 +12,8 @@
 #include "engine/core/node/node.h"
 #include "engine/host/driver/driver.h"
 #include "log/log.h"
-#include "net/peers.h"
-#include "net/server.h"
+#include "net/inbound/server.h"
+#include "net/outbound/peers.h"
 #include "tests/sim/cluster/machine_shards.h"
 #include "tests/sim/ring/sim_port.h"
 

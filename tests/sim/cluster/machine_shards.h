@@ -1,6 +1,6 @@
-// The shards 1, 2, ... of a simulated controller: the same objects as in tools/server/shard_threads.cc. They have no
-// threads. Each runs an iteration of its loop when it is due, and wakes other shards after a random delay.
-// Owner: Machine.
+// The shards 1, 2, ... of a simulated controller: the same objects as in tools/server/run/shard_threads.cc. They have
+// no threads. Each runs an iteration of its loop when it is due, and wakes other shards after a random delay. Owner:
+// Machine.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 #include "engine/host/driver/broker_shard.h"
 #include "engine/host/driver/shard_set.h"
-#include "net/server.h"
+#include "net/inbound/server.h"
 #include "tests/sim/cluster/loop_pauses.h"
 #include "tests/sim/ring/sim_port.h"
 

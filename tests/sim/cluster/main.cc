@@ -34,7 +34,7 @@ constexpr std::string_view usage =
     "  --processes N  how many simulations run at the same time (1)\n"
     "  --story      print what happens, even if nothing fails\n"
     "  --report=F   write the numbers of faults and checks to this file, as Markdown tables\n"
-    "  --mutant M   switch on this deliberate bug (engine/base/mutant.h); needs a build with HAYWARD_MUTANTS\n";
+    "  --mutant M   switch on this deliberate bug (tests/mutants/mutant.h); needs a build with HAYWARD_MUTANTS\n";
 
 constexpr std::string_view report_head =
     "# Simulated clusters\n\n"

@@ -1,4 +1,4 @@
-// The deliberate bugs (engine/base/mutant.h), each with a seed that finds it and the invariant that reports it.
+// The deliberate bugs (tests/mutants/mutant.h), each with a seed that finds it and the invariant that reports it.
 // Owner: tests/sim/cluster.
 #pragma once
 
@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "engine/base/mutant.h"
+#include "tests/mutants/mutant.h"
 #include "tests/sim/cluster/faults.h"
 
 namespace hayward::sim {
@@ -26,59 +26,61 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::forgets_vote, "forgets_vote", "R2", 664, Fault::slow_network},
     KnownMutant{Mutant::commits_old_epoch, "commits_old_epoch", "R9", 5},
     KnownMutant{Mutant::fetches_before_flush, "fetches_before_flush", "R11", 1},
-    KnownMutant{Mutant::truncates_to_high_watermark, "truncates_to_high_watermark", "R8", 23},
+    KnownMutant{Mutant::truncates_to_high_watermark, "truncates_to_high_watermark", "R8", 32},
     KnownMutant{Mutant::changes_two_voters, "changes_two_voters", "R14", 1, Fault::change_voters},
-    KnownMutant{Mutant::counts_removed_leader, "counts_removed_leader", "R10", 9, Fault::change_voters},
-    KnownMutant{Mutant::keeps_uncommitted, "keeps_uncommitted", "C15", 2},
-    KnownMutant{Mutant::answers_before_commit, "answers_before_commit", "C12", 1},
+    KnownMutant{Mutant::counts_removed_leader, "counts_removed_leader", "R10", 12, Fault::change_voters},
+    KnownMutant{Mutant::keeps_uncommitted, "keeps_uncommitted", "C15", 3},
+    KnownMutant{Mutant::answers_before_commit, "answers_before_commit", "C12", 2},
     KnownMutant{Mutant::admits_fenced_replica, "admits_fenced_replica", "C3", 1, Fault::broker_kill},
-    KnownMutant{Mutant::grants_no_leases, "grants_no_leases", "L2", 37},
+    KnownMutant{Mutant::grants_no_leases, "grants_no_leases", "L2", 40},
     KnownMutant{Mutant::ignores_failed_write, "ignores_failed_write", "S3", 1, Fault::write_error},
     KnownMutant{Mutant::ignores_short_write, "ignores_short_write", "S3", 10},
     KnownMutant{Mutant::counts_unflushed_leader, "counts_unflushed_leader", "R10", 1},
-    KnownMutant{Mutant::lowers_high_watermark, "lowers_high_watermark", "R7", 13, Fault::old_disk},
+    KnownMutant{Mutant::lowers_high_watermark, "lowers_high_watermark", "R7", 14, Fault::old_disk},
     KnownMutant{Mutant::leads_epoch_again, "leads_epoch_again", "R12", 10},
     KnownMutant{Mutant::leads_without_majority, "leads_without_majority", "R16", 1, Fault::partition},
-    KnownMutant{Mutant::votes_for_any_log, "votes_for_any_log", "R6", 8},
+    KnownMutant{Mutant::votes_for_any_log, "votes_for_any_log", "R6", 12},
     KnownMutant{Mutant::forgets_epoch, "forgets_epoch", "R4", 3},
-    KnownMutant{Mutant::names_asker_as_leader, "names_asker_as_leader", "P4", 23},
-    KnownMutant{Mutant::ignores_divergence, "ignores_divergence", "V4", 12},
+    KnownMutant{Mutant::names_asker_as_leader, "names_asker_as_leader", "P4", 31},
+    KnownMutant{Mutant::ignores_divergence, "ignores_divergence", "V4", 13},
     KnownMutant{Mutant::applies_uncommitted, "applies_uncommitted", "C15", 1},
     KnownMutant{Mutant::snapshots_uncommitted, "snapshots_uncommitted", "R13", 1},
     KnownMutant{Mutant::snapshots_fenced_brokers, "snapshots_fenced_brokers", "C4", 1},
-    KnownMutant{Mutant::answers_reads_early, "answers_reads_early", "C22", 833, Fault::partition},
+    KnownMutant{Mutant::answers_reads_early, "answers_reads_early", "C22", 1011, Fault::partition},
     KnownMutant{Mutant::hides_damage, "hides_damage", "S3", 1, Fault::damaged_log},
-    KnownMutant{Mutant::votes_after_loss, "votes_after_loss", "S2", 8, Fault::damaged_log},
+    KnownMutant{Mutant::votes_after_loss, "votes_after_loss", "S2", 25, Fault::damaged_log},
     KnownMutant{Mutant::forgets_directory_sync, "forgets_directory_sync", "S6", 1, Fault::power_loss},
     KnownMutant{Mutant::sends_damaged_batches, "sends_damaged_batches", "S1", 2, Fault::flipped_bit},
     KnownMutant{Mutant::elects_fenced_leader, "elects_fenced_leader", "C4", 1},
-    KnownMutant{Mutant::elects_outside_isr, "elects_outside_isr", "C1", 4},
+    KnownMutant{Mutant::elects_outside_isr, "elects_outside_isr", "C1", 5},
     KnownMutant{Mutant::empties_isr, "empties_isr", "C3", 1},
-    KnownMutant{Mutant::fences_one_by_one, "fences_one_by_one", "C4", 6, Fault::broker_kill},
+    KnownMutant{Mutant::fences_one_by_one, "fences_one_by_one", "C4", 57, Fault::broker_kill},
     KnownMutant{Mutant::elects_no_returned_broker, "elects_no_returned_broker", "V5", 3},
-    KnownMutant{Mutant::keeps_leader_epoch, "keeps_leader_epoch", "C5", 1},
+    KnownMutant{Mutant::keeps_leader_epoch, "keeps_leader_epoch", "C5", 2},
     KnownMutant{Mutant::keeps_partition_epoch, "keeps_partition_epoch", "C7", 1},
     KnownMutant{Mutant::reuses_broker_epoch, "reuses_broker_epoch", "C8", 2},
     KnownMutant{Mutant::replaces_live_broker, "replaces_live_broker", "L7", 1, Fault::duplicate_broker},
     KnownMutant{Mutant::accepts_old_heartbeats, "accepts_old_heartbeats", "C9", 1},
     KnownMutant{Mutant::forgets_heartbeats, "forgets_heartbeats", "L1", 2},
-    KnownMutant{Mutant::keeps_connections, "keeps_connections", "L6", 1},
+    KnownMutant{Mutant::keeps_connections, "keeps_connections", "L6", 3},
     KnownMutant{Mutant::ignores_pauses, "ignores_pauses", "L4", 10, Fault::pause},
-    KnownMutant{Mutant::grants_any_pre_vote, "grants_any_pre_vote", "R15", 36, Fault::partial_partition},
+    KnownMutant{Mutant::ignores_stalls, "ignores_stalls", "L4", 1, Fault::pause_shard},
+    KnownMutant{Mutant::grants_any_pre_vote, "grants_any_pre_vote", "R15", 46, Fault::partial_partition},
     KnownMutant{Mutant::skips_pre_vote, "skips_pre_vote", "R15", 1},
     KnownMutant{Mutant::forgets_leader_contact, "forgets_leader_contact", "V9", 1},
-    KnownMutant{Mutant::counts_observers, "counts_observers", "R17", 52, Fault::change_voters},
+    KnownMutant{Mutant::counts_observers, "counts_observers", "R17", 55, Fault::change_voters},
     KnownMutant{Mutant::observers_start_elections, "observers_start_elections", "R18", 1, Fault::change_voters},
     KnownMutant{Mutant::replaces_in_place, "replaces_in_place", "S6", 29, Fault::power_loss},
-    KnownMutant{Mutant::trusts_flush_mark, "trusts_flush_mark", "S3", 133, Fault::damaged_file},
+    KnownMutant{Mutant::trusts_flush_mark, "trusts_flush_mark", "S3", 138, Fault::damaged_file},
     KnownMutant{Mutant::snapshots_without_configs, "snapshots_without_configs", "S7", 1},
     KnownMutant{Mutant::splits_atomic_records, "splits_atomic_records", "C16", 8},
     KnownMutant{Mutant::ignores_metadata_version, "ignores_metadata_version", "C17", 1},
     KnownMutant{Mutant::repeats_producer_ids, "repeats_producer_ids", "C18", 1},
     KnownMutant{Mutant::stops_brokers_early, "stops_brokers_early", "C19", 28, Fault::broker_shutdown},
-    KnownMutant{Mutant::leaks_input, "leaks_input", "V8", 1, Fault::garbage},
+    KnownMutant{Mutant::leaks_input, "leaks_input", "V8", 3, Fault::garbage},
+    KnownMutant{Mutant::ignores_open_port, "ignores_open_port", "L11", 1, Fault::accepting_proxy},
     KnownMutant{Mutant::fences_after_failover, "fences_after_failover", "L3", 1},
-    KnownMutant{Mutant::loses_responses, "loses_responses", "V2", 493},
+    KnownMutant{Mutant::loses_responses, "loses_responses", "V2", 85, Fault::slow_disk},
 };
 
 }  // namespace hayward::sim

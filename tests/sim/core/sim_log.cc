@@ -27,7 +27,8 @@ void SimLog::begin_flush(std::int64_t now_ns) { flush_ = Completion{now_ns + lat
 
 void SimLog::persist(const core::QuorumState& state, std::uint64_t token, std::int64_t now_ns) {
   persisting_[token] = state;
-  last_persist_ns_ = std::max(last_persist_ns_, now_ns + latency());  // the writes complete in order
+  // The writes happen one after the other.
+  last_persist_ns_ = std::max(last_persist_ns_, now_ns) + syncs_per_state_ * latency();
   others_.push_back({last_persist_ns_, core::QuorumStatePersisted{token}});
 }
 
@@ -105,6 +106,7 @@ void SimLog::crash() {
   flush_.reset();
   others_.clear();
   persisting_.clear();
+  last_persist_ns_ = 0;
   writing_.clear();
   loading_.clear();
   while (!batches_.empty() && batches_.back()->last >= flushed_end_) batches_.pop_back();

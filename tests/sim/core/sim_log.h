@@ -23,6 +23,8 @@ class SimLog {
 
   // From now on, each write takes a random time in this range.
   void set_latency(std::int64_t min_ns, std::int64_t max_ns);
+  // From now on, a write of quorum-state takes as long as this many writes. The real log syncs a file and its folder.
+  void set_syncs_per_state(int syncs) { syncs_per_state_ = syncs; }
 
   void append(BatchPtr batch, std::int64_t now_ns);
   void persist(const core::QuorumState& state, std::uint64_t token, std::int64_t now_ns);
@@ -66,6 +68,7 @@ class SimLog {
   Prng prng_;
   std::int64_t min_latency_ns_ = 100'000;
   std::int64_t max_latency_ns_ = 2'000'000;
+  int syncs_per_state_ = 1;
   std::vector<BatchPtr> batches_;
   std::int64_t last_persist_ns_ = 0;
   Offset start_{0};

@@ -1,5 +1,6 @@
 // The disk has lost acknowledged data, and a recovery with --accept-data-loss continues without this data. The recovery
-// may crash at any point, but the next start must still know that data was lost (invariant S2).
+// may crash at any point, but the next start must still know that data was lost (invariant S2), and no byte may be
+// erased (S9).
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -74,8 +75,10 @@ TEST_P(AcceptedLoss, AnAcceptedLossIsRememberedIfTheRecoveryCrashes) {
     const std::int64_t acknowledged = world.flushed;
     world.end_process(End::killed);
     ASSERT_GE(segments(world.disk).size(), 3u);
+    const std::size_t batch_bytes = world.stored_bytes().size() / 15;
     damage.inflict(world.disk);
     const SimDisk damaged = world.disk;
+    const std::string before = world.stored_bytes();
     int refused = 0, known = 0;
     bool whole = false;
     for (std::uint64_t place = 0; !whole; ++place) {
@@ -99,6 +102,9 @@ TEST_P(AcceptedLoss, AnAcceptedLossIsRememberedIfTheRecoveryCrashes) {
             continue;
           }
           ASSERT_EQ(remembered, acknowledged) << damage.name << ", place " << place << " how " << static_cast<int>(how);
+          const std::string stored = world.stored_bytes();
+          for (std::size_t at = 0; at < before.size(); at += batch_bytes)
+            ASSERT_TRUE(stored.contains(before.substr(at, batch_bytes))) << damage.name << ", place " << place;
           ++known;
         }
       }

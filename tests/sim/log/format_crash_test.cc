@@ -2,11 +2,11 @@
 // if all its files are complete, and formatting it again must finish the work.
 #include <gtest/gtest.h>
 
-#include "log/format_directory.h"
+#include "log/formats/meta_properties.h"
+#include "log/io/names.h"
 #include "log/log.h"
-#include "log/meta_properties.h"
-#include "log/names.h"
-#include "log/snapshot_check.h"
+#include "log/store/format_directory.h"
+#include "log/store/snapshot_check.h"
 #include "tests/sim/ring/sim_port.h"
 
 namespace hayward::sim {

@@ -7,6 +7,7 @@
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/batch_writer.h"
 #include "schemas/batch/control.h"
+#include "tests/sim/log/tiny_log_limits.h"
 
 namespace hayward::sim {
 namespace {
@@ -20,6 +21,7 @@ std::string at(std::int64_t offset) { return "offset " + std::to_string(offset);
 LogWorld::LogWorld(std::uint64_t seed) : disk(seed), seed_(seed), read_prng_(seed) {
   disk.put_directory("/m");
   options.directory = "/m";
+  choose_log_limits(seed, options);
 }
 
 LogWorld::~LogWorld() {
@@ -66,6 +68,10 @@ bool LogWorld::boot() {
 }
 
 void LogWorld::end_process(End how) {
+  // On a full disk, a truncation may erase earlier cuts.
+  const auto erasable = std::min(std::exchange(of_earlier_cuts_, 0), std::ssize(removed_));
+  if (port->counts().no_space > 0 || disk.capacity_bytes != UINT64_MAX)
+    removed_.erase(removed_.begin(), removed_.begin() + erasable);
   if (!port->crashed()) port->crash_now();
   log.reset();
   trace_.add(port->trace());
@@ -107,6 +113,8 @@ void LogWorld::append(std::int32_t epoch, std::int32_t records, std::size_t valu
 
 void LogWorld::truncate(std::int64_t to) {
   if (!alive() || to >= end) return;
+  of_earlier_cuts_ = std::ssize(removed_);
+  expect_aside(to);
   while (!current_.empty() && current_.back().base >= to) current_.pop_back();
   end = to;
   ++cuts_;
@@ -197,6 +205,7 @@ void LogWorld::part_written(core::SnapshotId id, bool ok, bool installed) {
     core::WriteSnapshotPart part = std::move(parts_.front());
     parts_.pop_front();
     if (part.last) {
+      expect_aside(snapshots.empty() ? start : snapshots.rbegin()->end.value);  // retention may take the others
       replaced_from_ = id.end.value;
       flushed = std::min(flushed, id.end.value);
       ++cuts_;
@@ -324,8 +333,26 @@ std::string LogWorld::check_all() {
         std::find(states_.begin() + static_cast<std::ptrdiff_t>(persisted) - 1, states_.end(), *quorum_state);
     if (kept == states_.end()) return "the quorum state is older than the acknowledged one";
   }
+  const std::string stored = removed_.empty() ? "" : stored_bytes();
+  for (const Written& batch : std::exchange(removed_, {}))
+    if (!stored.contains(batch.bytes)) return "S9: an acknowledged batch was erased, not set aside: " + at(batch.base);
   adopt();
   return "";
+}
+
+void LogWorld::expect_aside(std::int64_t from) {
+  for (const Written& batch : current_)
+    if (batch.base >= from && batch.base < flushed) removed_.push_back(batch);
+}
+
+std::string LogWorld::stored_bytes() const {
+  const std::string folder = "/m/__cluster_metadata-0/";
+  std::vector<std::string> names;
+  disk.list(folder, names);
+  std::string bytes;
+  for (const std::string& name : names)
+    if (name.ends_with(".log") || name.ends_with(".aside")) bytes += disk.content(folder + name);
+  return bytes;
 }
 
 // From now on, expects the content that the recovery has found.

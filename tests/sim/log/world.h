@@ -66,6 +66,9 @@ class LogWorld {
   // next batch or the flush mark.)
   std::string check_only_written_batches(bool honest = false);
 
+  // The content of all segments, also of those that were set aside.
+  std::string stored_bytes() const;
+
   // A hash of all operations of all processes.
   std::uint64_t trace() const;
 
@@ -98,6 +101,8 @@ class LogWorld {
   // All batches of the restarted log. Returns nullopt and sets `fault` if they cannot be read.
   std::optional<std::vector<Written>> recovered(std::string& fault);
   void adopt();
+  // The acknowledged batches from `from` on are about to leave the log. They must stay on the disk (invariant S9).
+  void expect_aside(std::int64_t from);
   std::vector<Buffer> snapshot_batches(core::SnapshotId id, std::size_t value_bytes);
   void part_written(core::SnapshotId id, bool ok, bool installed);
   void run_once();
@@ -118,6 +123,8 @@ class LogWorld {
   unsigned reading_ = 0;
   std::uint64_t cuts_ = 0;  // number of truncations and other changes that may cause a running read to fail
   std::string read_fault_;
+  std::vector<Written> removed_;
+  std::ptrdiff_t of_earlier_cuts_ = 0;  // how many of them were removed before the last truncation
   std::map<core::SnapshotId, std::set<std::string>> snapshot_files_;  // the contents of all requested snapshots, by id
 };
 

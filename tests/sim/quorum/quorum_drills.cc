@@ -107,4 +107,86 @@ std::optional<std::string> QuorumWorld::isolate_a_follower(std::int64_t for_ms) 
   return std::nullopt;
 }
 
+std::optional<std::string> QuorumWorld::keep_leader(std::int64_t for_ms) {
+  const Controller* leader = active();
+  const std::int64_t end_ns = now_ns_ + for_ms * ms;
+  const auto over = [&] { return now_ns_ >= end_ns || active() != leader; };
+  if (auto failure = run_until(for_ms, "the end of the drill", over)) return failure;
+  if (leader != nullptr && active() == leader) return std::nullopt;
+  return "at " + std::to_string(now_ns_ / ms) + " ms: the quorum has lost its leader without need";
+}
+
+std::optional<std::string> QuorumWorld::hang_the_leaders_disk(int lost_followers) {
+  begin_drill();
+  if (auto failure = run_until(max_wait_ms, "a healthy quorum", [&] { return is_healthy(); })) return failure;
+  Controller* hanging = active();
+  const bool others_are_majority = options_.voters - 1 - lost_followers > options_.voters / 2;
+  for (auto& [id, controller] : controllers_) {
+    if (controller.get() == hanging || lost_followers-- <= 0) continue;
+    crash(*controller);
+    controller->restart_ns = now_ns_ + 20'000 * ms;
+  }
+  if (options_.seed % 2 == 0) next_write_ns_ = now_ns_ + 6000 * ms;  // only no-op records show the fault
+  hanging->disk_hangs_until_ns = now_ns_ + 900 * ms;                 // too short to be a reason for an election
+  if (auto failure = keep_leader(pick(2000, 3000))) return failure;
+
+  hanging->disk_hangs_until_ns = now_ns_ + 12'000 * ms;
+  if (others_are_majority) {
+    const auto replaced = [&] { return active() != nullptr && active() != hanging; };
+    if (auto failure = run_until(hanging->config.fetch_timeout_ms, "R20: a new leader", replaced)) return failure;
+    const std::uint64_t wanted = counters_.acknowledged + 10;
+    if (auto failure = run_until(8000, "writes", [&] { return counters_.acknowledged >= wanted; })) return failure;
+  }
+  if (auto failure = keep_leader(20'000)) return failure;
+  return run_until(max_wait_ms, "the return of all voters", [&] { return is_healthy(); });
+}
+
+std::optional<std::string> QuorumWorld::run_with_slow_disks(int slow_voters, std::int64_t sync_ms) {
+  const std::int64_t fastest_ms = options_.seed % 2 == 0 ? sync_ms : sync_ms / 2;
+  for (Id id = 1; id <= slow_voters; ++id) {
+    controllers_.at(id)->log.set_latency(fastest_ms * ms, sync_ms * ms);
+    controllers_.at(id)->log.set_syncs_per_state(2);
+  }
+  begin_drill();
+  for (int round = 0; round < 2; ++round) {
+    if (auto failure = run_until(40'000, "R21: a leader", [&] { return active() != nullptr; })) return failure;
+    const std::uint64_t written = counters_.acknowledged;
+    if (auto failure = keep_leader(20'000)) return failure;
+    if (counters_.acknowledged < written + 100) return "R21: too few writes were acknowledged";
+    crash(*active());
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> QuorumWorld::transfer_leadership() {
+  begin_drill();
+  const auto a_follower = [&] {
+    const std::int64_t index = (active()->config.node_id.value + pick(0, options_.voters - 2)) % options_.voters;
+    return controllers_.at(static_cast<Id>(index + 1)).get();
+  };
+  if (auto failure = run_until(max_wait_ms, "a healthy quorum", [&] { return is_healthy(); })) return failure;
+  for (int round = 0; round < 4; ++round) {
+    // Followers may pause before they fetch from a node that has already led in the last 2 s (R19).
+    if (auto failure = keep_leader(pick(2100, 2600))) return failure;
+    const Controller* chosen = a_follower();
+    const Epoch next{active()->node->view().epoch.value + 1};
+    ask_for_transfer(*chosen);
+    const auto leads = [&] { return active() == chosen && chosen->node->view().epoch == next; };
+    if (auto failure = run_until(200, "R22: the chosen leader", leads)) return failure;
+  }
+  if (auto failure = keep_leader(500)) return failure;
+  // The leader accepts the first request and gives up later. At the second request, it knows that the voter is behind.
+  Controller* hanging = a_follower();
+  hanging->disk_hangs_until_ns = INT64_MAX;
+  const std::uint64_t accepted = counters_.transfers + 1;
+  for (int round = 0; round < 2; ++round) {
+    const std::uint64_t written = counters_.acknowledged;
+    ask_for_transfer(*hanging);
+    if (auto failure = keep_leader(3000)) return failure;
+    if (counters_.transfers != accepted) return "R22: expected that only the first transfer begins";
+    if (counters_.acknowledged < written + 3) return "R22: the leader accepts no writes after a failed transfer";
+  }
+  return std::nullopt;
+}
+
 }  // namespace hayward::sim

@@ -104,8 +104,8 @@ void QuorumWorld::observe(Controller& controller) {
   observed.is_leader = view.leader == controller.config.node_id;
   observed.high_watermark = view.high_watermark;
   observed.log_end = view.log_end;
-  observed.image_offset = image.last_offset();
-  if (!observed.is_leader && image.last_offset().value != controller.image_offset) {
+  observed.image_offset = view.image_is_whole ? image.last_offset() : no_offset;
+  if (!observed.is_leader && view.image_is_whole && image.last_offset().value != controller.image_offset) {
     controller.image_offset = image.last_offset().value;
     controller.image_hash = image.hash();
     if (auto failure = core::check(image); failure && !failure_) failure_ = *failure;

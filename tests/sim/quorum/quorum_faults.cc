@@ -6,6 +6,8 @@
 #include "schemas/messages/add_raft_voter_response.h"
 #include "schemas/messages/controller_registration_request.h"
 #include "schemas/messages/controller_registration_response.h"
+#include "schemas/messages/hayward_transfer_request.h"
+#include "schemas/messages/hayward_transfer_response.h"
 #include "schemas/messages/remove_raft_voter_request.h"
 #include "schemas/messages/remove_raft_voter_response.h"
 #include "schemas/runtime/reader.h"
@@ -70,6 +72,15 @@ void QuorumWorld::change_voters() {
   ask_all(request, {});
 }
 
+void QuorumWorld::ask_for_transfer(const Controller& to) {
+  const Controller* leader = active();
+  if (leader == nullptr) return;
+  HaywardTransferRequest request;
+  request.current_leader_epoch = leader->node->view().epoch;
+  request.voter_id = to.config.node_id;
+  ask_all(request, {});
+}
+
 template <class Response>
 std::optional<ErrorCode> QuorumWorld::error_in(Bytes body, std::int16_t version) {
   Arena arena;
@@ -85,6 +96,8 @@ void QuorumWorld::client_answered(const Requester& requester, Bytes body) {
     counters_.voters_added += error_in<AddRaftVoterResponse>(body, requester.version) == ErrorCode::none;
   } else if (requester.api_key == RemoveRaftVoterRequest::api_key) {
     counters_.voters_removed += error_in<RemoveRaftVoterResponse>(body, requester.version) == ErrorCode::none;
+  } else if (requester.api_key == HaywardTransferRequest::api_key) {
+    counters_.transfers += error_in<HaywardTransferResponse>(body, requester.version) == ErrorCode::none;
   } else if (const auto error = error_in<ControllerRegistrationResponse>(body, requester.version)) {
     counters_.acknowledged += *error == ErrorCode::none;
     counters_.refused_writes += *error != ErrorCode::none;
@@ -122,7 +135,7 @@ void QuorumWorld::slow_down(SimLog& log) {
 void QuorumWorld::fault() {
   next_fault_ns_ = now_ns_ + pick(200, 4000) * ms;
   Controller& controller = any();
-  switch (pick(0, 6)) {
+  switch (pick(0, 8)) {
     case 0:
     case 1:
       if (!controller.node) break;
@@ -157,6 +170,11 @@ void QuorumWorld::fault() {
     case 6:
       if (controller.node) stop(controller);
       break;
+    case 7:
+      ++counters_.hanging_disks;
+      controller.disk_hangs_until_ns = now_ns_ + pick(500, 10'000) * ms;
+      break;
+    case 8: ask_for_transfer(controller); break;
   }
 }
 
@@ -165,7 +183,7 @@ void QuorumWorld::heal() {
   next_fault_ns_ = INT64_MAX;
   repair_ns_ = now_ns_;
   for (auto& [id, controller] : controllers_) {
-    controller->paused_until_ns = 0;
+    controller->paused_until_ns = controller->disk_hangs_until_ns = 0;
     if (!controller->node) controller->restart_ns = std::min(controller->restart_ns, now_ns_ + 1000 * ms);
   }
   acknowledged_at_heal_ = counters_.acknowledged;

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "tests/sim/quorum/quorum_world.h"
@@ -20,6 +21,7 @@ QuorumWorld::Options options_of(std::uint64_t seed) {
   options.dynamic = seed / 10 % 2 == 1;
   options.changing = options.dynamic && seed % 2 == 0;
   if (seed % 3 == 0) options.snapshot_bytes = 5000;
+  if (seed % 7 < 3) options.fast_failover_up_to = seed % 7 == 0 ? 3 : 6;
   return options;
 }
 
@@ -36,9 +38,10 @@ TEST(QuorumSim, InvariantsHoldOverManySeeds) {  // cases.md rows 65, P1, P3, P4,
   }
   if (only != 0) return;
   for (const std::uint64_t count :
-       {all.crashes, all.pauses, all.partitions, all.one_way, all.bad_networks, all.slow_disks, all.stops,
-        all.elections, all.truncations, all.refused_dials, all.timeouts, all.duplicates, all.resets, all.drops,
-        all.acknowledged, all.refused_writes, all.voters_added, all.voters_removed}) {
+       {all.crashes,        all.pauses,       all.partitions,     all.one_way,       all.bad_networks,
+        all.slow_disks,     all.stops,        all.elections,      all.truncations,   all.refused_dials,
+        all.timeouts,       all.duplicates,   all.resets,         all.drops,         all.acknowledged,
+        all.refused_writes, all.voters_added, all.voters_removed, all.hanging_disks, all.transfers}) {
     EXPECT_GT(count, 0u);
   }
   RecordProperty("events", static_cast<int>(all.events));
@@ -85,6 +88,32 @@ TEST(QuorumDrill, AFollowerThatReturnsDoesNotChangeTheEpoch) {
     QuorumWorld world({.seed = seed, .voters = seed % 2 == 0 ? 3 : 5, .dynamic = seed % 4 < 2});
     const auto failure = world.isolate_a_follower(300'000);
     EXPECT_FALSE(failure.has_value()) << "seed " << seed << ": " << *failure;
+  }
+}
+
+TEST(QuorumDrill, ALeaderWhoseDiskHangsHandsOverIfTheOthersAreAMajority) {
+  for (std::uint64_t seed = 1; seed <= seed_count(12); ++seed) {
+    for (const auto& [voters, lost] : {std::pair{1, 0}, {2, 0}, {3, 0}, {3, 1}, {5, 1}, {5, 2}}) {
+      QuorumWorld world({.seed = seed, .voters = voters, .dynamic = seed % 4 < 2});
+      EXPECT_EQ(world.hang_the_leaders_disk(lost), std::nullopt) << "seed " << seed << ", " << lost << " of " << voters;
+    }
+  }
+}
+
+TEST(QuorumDrill, AQuorumWithSlowDisksGetsALeaderAndKeepsIt) {
+  for (std::uint64_t seed = 1; seed <= seed_count(12); ++seed) {
+    for (const auto& [voters, slow] : {std::pair{3, 3}, {3, 2}, {5, 5}, {5, 3}}) {
+      QuorumWorld world({.seed = seed, .voters = voters, .dynamic = seed % 4 < 2});
+      EXPECT_EQ(world.run_with_slow_disks(slow, seed % 3 == 0 ? 500 : 1000), std::nullopt)
+          << "seed " << seed << ", " << slow << " of " << voters;
+    }
+  }
+}
+
+TEST(QuorumDrill, ATransferElectsTheChosenVoterOrKeepsTheLeader) {
+  for (std::uint64_t seed = 1; seed <= seed_count(12); ++seed) {
+    QuorumWorld world({.seed = seed, .voters = seed % 2 == 0 ? 3 : 5, .dynamic = seed % 4 < 2});
+    EXPECT_EQ(world.transfer_leadership(), std::nullopt) << "seed " << seed;
   }
 }
 

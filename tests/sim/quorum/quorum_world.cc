@@ -14,7 +14,6 @@ namespace hayward::sim {
 namespace {
 
 constexpr std::string_view cluster_id = "kVZkUoYoQ2q1n0xq1m0Pxw";
-constexpr std::int32_t fetch_timeout_ms = 2000;
 
 core::Endpoint endpoint_of(Id id) { return {"CONTROLLER", std::string(host_prefix) + std::to_string(id), 9093, 0}; }
 
@@ -28,13 +27,14 @@ std::vector<Id> ids_up_to(int voters) {
 
 void QuorumCounters::add(const QuorumCounters& other) {
   for (auto counter :
-       {&QuorumCounters::events,       &QuorumCounters::crashes,        &QuorumCounters::pauses,
-        &QuorumCounters::partitions,   &QuorumCounters::one_way,        &QuorumCounters::bad_networks,
-        &QuorumCounters::slow_disks,   &QuorumCounters::stops,          &QuorumCounters::elections,
-        &QuorumCounters::truncations,  &QuorumCounters::refused_dials,  &QuorumCounters::timeouts,
-        &QuorumCounters::duplicates,   &QuorumCounters::resets,         &QuorumCounters::drops,
-        &QuorumCounters::acknowledged, &QuorumCounters::refused_writes, &QuorumCounters::snapshots_loaded,
-        &QuorumCounters::records,      &QuorumCounters::voters_added,   &QuorumCounters::voters_removed}) {
+       {&QuorumCounters::events,        &QuorumCounters::crashes,        &QuorumCounters::pauses,
+        &QuorumCounters::partitions,    &QuorumCounters::one_way,        &QuorumCounters::bad_networks,
+        &QuorumCounters::slow_disks,    &QuorumCounters::stops,          &QuorumCounters::elections,
+        &QuorumCounters::truncations,   &QuorumCounters::refused_dials,  &QuorumCounters::timeouts,
+        &QuorumCounters::duplicates,    &QuorumCounters::resets,         &QuorumCounters::drops,
+        &QuorumCounters::acknowledged,  &QuorumCounters::refused_writes, &QuorumCounters::snapshots_loaded,
+        &QuorumCounters::records,       &QuorumCounters::voters_added,   &QuorumCounters::voters_removed,
+        &QuorumCounters::hanging_disks, &QuorumCounters::transfers}) {
     this->*counter += other.*counter;
   }
 }
@@ -42,7 +42,7 @@ void QuorumCounters::add(const QuorumCounters& other) {
 QuorumWorld::QuorumWorld(const Options& options)
     : options_(options),
       prng_(options.seed),
-      oracle_(ids_up_to(options.voters), fetch_timeout_ms * ms),
+      oracle_(ids_up_to(options.voters), options.fetch_timeout_ms * ms),
       network_(prng_.next(), network_events()) {
   for (const Id id : ids_up_to(options.voters + (options.changing ? 1 : 0))) {
     controllers_[id] = std::make_unique<Controller>(config_of(id), prng_.next());
@@ -65,7 +65,8 @@ core::NodeConfig QuorumWorld::config_of(Id id) const {
     for (const Id server : ids_up_to(options_.voters + 1)) config.bootstrap_servers.push_back(endpoint_of(server));
     config.auto_join = options_.seed % 4 == 0;
   }
-  config.fetch_timeout_ms = fetch_timeout_ms;
+  config.fetch_timeout_ms = options_.fetch_timeout_ms;
+  config.fast_failover = id <= options_.fast_failover_up_to;
   config.snapshot_bytes = options_.snapshot_bytes;
   if (config.snapshot_bytes < config.fetch_snapshot_max_bytes)
     config.fetch_snapshot_max_bytes = 300;  // so that a snapshot needs several requests
@@ -149,7 +150,8 @@ std::int64_t QuorumWorld::next_ns() const {
   for (const auto& [id, controller] : controllers_) {
     next = std::min(next, controller->restart_ns);
     if (!controller->node) continue;
-    std::int64_t wake = std::min(controller->timer_ns, controller->log.next_completion_ns());
+    const std::int64_t written_ns = std::max(controller->log.next_completion_ns(), controller->disk_hangs_until_ns);
+    std::int64_t wake = std::min(controller->timer_ns, written_ns);
     if (!controller->inputs.empty()) wake = now_ns_;
     next = std::min(next, std::max(wake, controller->paused_until_ns));
   }
@@ -203,7 +205,9 @@ void QuorumWorld::run_inputs(Controller& controller) {
     input->event = std::move(event);
     controller.inputs.push_back(std::move(input));
   };
-  for (core::Event& event : controller.log.take_completions(now_ns_)) {
+  std::vector<core::Event> written;
+  if (now_ns_ >= controller.disk_hangs_until_ns) written = controller.log.take_completions(now_ns_);
+  for (core::Event& event : written) {
     if (std::holds_alternative<core::QuorumStatePersisted>(event)) {
       const core::QuorumState& state = *controller.log.quorum_state();
       oracle_.persisted(controller.config.node_id.value, {state.epoch, state.leader, state.voted});

@@ -29,7 +29,7 @@ struct QuorumCounters {
   std::uint64_t events = 0, crashes = 0, pauses = 0, partitions = 0, one_way = 0, bad_networks = 0, slow_disks = 0,
                 stops = 0, elections = 0, truncations = 0, refused_dials = 0, timeouts = 0, duplicates = 0, resets = 0,
                 drops = 0, acknowledged = 0, refused_writes = 0, snapshots_loaded = 0, records = 0, voters_added = 0,
-                voters_removed = 0;
+                voters_removed = 0, hanging_disks = 0, transfers = 0;
   void add(const QuorumCounters& other);
 };
 
@@ -42,6 +42,8 @@ class QuorumWorld {
     bool changing = false;  // voters are added and removed; one more controller starts as an observer
     std::int64_t faults_ms = 40'000;
     std::int64_t snapshot_bytes = 20971520;
+    int fast_failover_up_to = 0;  // the controllers up to this id use probes
+    std::int32_t fetch_timeout_ms = 2000;
   };
   explicit QuorumWorld(const Options& options);
 
@@ -55,10 +57,35 @@ class QuorumWorld {
   // Runs without random faults, but isolates one follower for `for_ms`. Returns nullopt if the leader and the epoch are
   // the same afterwards.
   std::optional<std::string> isolate_a_follower(std::int64_t for_ms);
+  // R20: the leader's disk hangs, after `lost_followers` have crashed. If the others are a majority, one of them must
+  // lead within the fetch timeout. Otherwise the leader must stay.
+  std::optional<std::string> hang_the_leaders_disk(int lost_followers);
+  // R21: on `slow_voters` disks, each sync takes up to `sync_ms`. The quorum must get a leader and keep it, at its
+  // start and after a crash of the leader.
+  std::optional<std::string> run_with_slow_disks(int slow_voters, std::int64_t sync_ms);
+  // R22: the chosen voter must lead the next epoch. If it cannot store the log, the leader must stay and accept writes.
+  std::optional<std::string> transfer_leadership();
+
+  // --- functions in quorum_silence.cc; they can follow each other in one world
+  // Waits for a healthy quorum, which must then keep its leader for at least this time.
+  std::optional<std::string> settle(std::int64_t for_ms);
+  // These two return the ms until another controller is active.
+  enum class Silence : std::uint8_t { frozen, cut_off, cannot_send };
+  std::expected<std::int64_t, std::string> silence_the_leader(Silence silence);
+  std::expected<std::int64_t, std::string> kill_the_leader_while_a_follower_writes();
+  enum class Paused : std::uint8_t { leader, any, all };
+  std::optional<std::string> pause_without_election(Paused who, std::int64_t for_ms);
+  // R27: pauses of 100 ms, busy cores, up to 50 ms for each packet and syncs of 300 ms. The leader must stay.
+  std::optional<std::string> disturb(std::int64_t for_ms);
+  // Each leader pauses directly after its election. One of the first must stay.
+  std::optional<std::string> stall_each_new_leader(std::int64_t for_ms);
+
   const QuorumCounters& counters() const { return counters_; }
   std::uint64_t trace_hash() const { return trace_.value(); }
 
  private:
+  friend class MajorityLoss;  // majority_loss_test.cc
+
   // A controller: its disk, and its process while it runs.
   struct Controller {
     explicit Controller(core::NodeConfig node_config, std::uint64_t seed) : config(std::move(node_config)), log(seed) {}
@@ -68,6 +95,7 @@ class QuorumWorld {
     std::uint64_t process = 0;  // number of the process; a restart changes it
     std::int64_t timer_ns = INT64_MAX;
     std::int64_t paused_until_ns = 0;
+    std::int64_t disk_hangs_until_ns = 0;
     std::int64_t restart_ns = INT64_MAX;
     std::int64_t image_offset = -1;
     std::uint64_t image_hash = 0;
@@ -86,12 +114,16 @@ class QuorumWorld {
     Buffer mark;  // the unique bytes in a client's write
   };
 
+  std::expected<std::int64_t, std::string> time_to_replace(const Controller& lost, Epoch epoch);
+
   // --- functions in quorum_drills.cc
   void begin_drill();
   std::optional<std::string> run_until(std::int64_t max_wait_ms, const std::string& what,
                                        const std::function<bool()>& done);
   Controller* active();
   bool is_healthy();
+  // The active controller must stay the same for this time.
+  std::optional<std::string> keep_leader(std::int64_t for_ms);
 
   // --- functions in quorum_events.cc
   Network::Events network_events();
@@ -106,6 +138,7 @@ class QuorumWorld {
   // --- functions in quorum_faults.cc
   void write_something();
   void change_voters();
+  void ask_for_transfer(const Controller& to);
   // Sends the request to every controller, like a client that does not know the leader.
   template <class Request>
   void ask_all(const Request& request, const Buffer& mark);

@@ -85,6 +85,7 @@ class SimPort final : public ring::Port, private SocketUser {
   void truncate(Operation&, Fd, std::uint64_t length) override;
   void rename(Operation&, const char* from, const char* to) override;
   void unlink(Operation&, const char* path) override;
+  void shrink_unused(Operation&, const char* path, std::uint64_t bytes) override;
   void make_directory(Operation&, const char* path, unsigned mode) override;
   void nop(Operation&) override;
   void timeout(Operation&, std::int64_t deadline_ns) override;
@@ -114,6 +115,7 @@ class SimPort final : public ring::Port, private SocketUser {
     truncate,
     rename,
     unlink,
+    shrink,
     make_directory,
     nop,
     timeout,
@@ -180,6 +182,7 @@ class SimPort final : public ring::Port, private SocketUser {
   std::int32_t do_read(const Pending& pending);
   std::int32_t do_write(const Pending& pending);
   std::int32_t do_fsync(const Pending& pending);
+  std::int32_t do_shrink(const Pending& pending);
   std::int32_t do_name_operation(const Pending& pending);
   bool sync_fails(const Pending& pending, std::uint64_t offset, std::uint64_t length);
 

@@ -98,6 +98,12 @@ void SimPort::rename(Operation& operation, const char* from, const char* to) {
 
 void SimPort::unlink(Operation& operation, const char* path) { submit(operation, Kind::unlink).path = path; }
 
+void SimPort::shrink_unused(Operation& operation, const char* path, std::uint64_t bytes) {
+  Pending& pending = submit(operation, Kind::shrink);
+  pending.path = path;
+  pending.length = bytes;
+}
+
 void SimPort::make_directory(Operation& operation, const char* path, unsigned) {
   submit(operation, Kind::make_directory).path = path;
 }
@@ -120,6 +126,7 @@ std::int32_t SimPort::execute_operation(Pending& pending) {
     case Kind::read: return do_read(pending);
     case Kind::write: return do_write(pending);
     case Kind::fsync: return do_fsync(pending);
+    case Kind::shrink: return do_shrink(pending);
     case Kind::truncate:
     case Kind::rename:
     case Kind::unlink:
@@ -207,6 +214,17 @@ std::int32_t SimPort::do_fsync(const Pending& pending) {
   if (sync_fails(pending, 0, disk_.file(inode).size())) return -EIO;
   disk_.sync(inode);
   return 0;
+}
+
+std::int32_t SimPort::do_shrink(const Pending& pending) {
+  if (happens(faults_.metadata_error_ppm, counts_.metadata_errors)) return 0;
+  SimFile* const file = disk_.file(std::string_view(pending.path));
+  if (file == nullptr || file->size() <= pending.length) return 0;
+  for (const auto& [fd, description] : descriptors_)
+    if (description->socket == nullptr && &disk_.file(description->inode) == file) return 0;
+  file->truncate(file->size() - pending.length);
+  file->sync();
+  return 1;
 }
 
 std::int32_t SimPort::do_name_operation(const Pending& pending) {

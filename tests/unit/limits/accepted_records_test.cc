@@ -12,7 +12,8 @@
 #include "engine/core/node/commit.h"
 #include "engine/core/node/leadership.h"
 #include "engine/core/snapshots/snapshot_writer.h"
-#include "log/batch_check.h"
+#include "log/io/batch_check.h"
+#include "schemas/records/partition_change_record.h"
 #include "schemas/records/partition_record.h"
 #include "schemas/records/record_type.h"
 #include "schemas/records/register_broker_record.h"
@@ -118,6 +119,21 @@ Buffer random_record(conformance::Random& random, const conformance::Codec& code
   return frame;
 }
 
+// Random members nearly always break the rules for a partition. A partition without leader, ISR and ELR keeps them.
+template <class Record>
+void remove_members(Buffer& frame) {
+  const auto parsed = records::parse_frame(frame);
+  if (!parsed || static_cast<std::int16_t>(parsed->type) != Record::api_key) return;
+  Arena arena;
+  auto record = records::decode_body<Record>(*parsed, arena);
+  if (!record) return;
+  record->leader = no_node;
+  record->isr = record->eligible_leader_replicas = Array<NodeId>();
+  Buffer changed;
+  records::append_frame(changed, *record, Record::max_version);
+  frame = std::move(changed);
+}
+
 // Records that create the brokers, topics and partitions to which the random records refer.
 std::vector<Buffer> some_cluster() {
   std::vector<Buffer> frames;
@@ -170,6 +186,10 @@ void append_random_records(std::uint64_t seed, Counts& accepted, Counts& refused
       const conformance::Codec* codec = conformance::find_codec(std::string(type.name) + "Record");
       ASSERT_NE(codec, nullptr) << type.name;
       frames.push_back(random_record(random, *codec, type));
+      if (i % 4 != 0) {
+        remove_members<records::PartitionRecord>(frames.back());
+        remove_members<records::PartitionChangeRecord>(frames.back());
+      }
       names.push_back(type.name);
     }
     SCOPED_TRACE(testing::PrintToString(names));

@@ -1,11 +1,11 @@
 // Tests the appender without the rest of the log: a truncation that is requested during a write waits in the queue of
 // the appender. Today, the controller never requests a truncation during a write.
-#include "log/appender.h"
+#include "log/store/appender.h"
 
 #include <vector>
 
-#include "log/log_reader.h"
-#include "log/recovery.h"
+#include "log/recovery/recovery.h"
+#include "log/store/log_reader.h"
 #include "tests/unit/log/log_fixture.h"
 
 namespace hayward::log {

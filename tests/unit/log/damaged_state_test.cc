@@ -1,6 +1,6 @@
 // Damages each byte of quorum-state, its copy and the flush mark, one at a time. A node must never continue with a
 // different vote, an older epoch or fewer records.
-#include "log/quorum_state.h"
+#include "log/formats/quorum_state.h"
 #include "tests/unit/log/log_fixture.h"
 
 namespace hayward::log {

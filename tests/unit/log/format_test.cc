@@ -1,6 +1,6 @@
 // Formatting writes the same content as kafka-storage 4.3.1. It creates either all files or none.
-#include "log/format_directory.h"
-#include "log/meta_properties.h"
+#include "log/formats/meta_properties.h"
+#include "log/store/format_directory.h"
 #include "schemas/batch/control.h"
 #include "schemas/records/feature_level_record.h"
 #include "schemas/records/frame.h"

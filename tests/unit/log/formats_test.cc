@@ -2,12 +2,12 @@
 // the error in an invalid file.
 #include <gtest/gtest.h>
 
-#include "log/epoch_checkpoint.h"
-#include "log/flush_mark.h"
-#include "log/index_format.h"
-#include "log/meta_properties.h"
-#include "log/names.h"
-#include "log/quorum_state.h"
+#include "log/formats/epoch_checkpoint.h"
+#include "log/formats/flush_mark.h"
+#include "log/formats/index_format.h"
+#include "log/formats/meta_properties.h"
+#include "log/formats/quorum_state.h"
+#include "log/io/names.h"
 #include "schemas/batch/crc32c.h"
 #include "schemas/runtime/reader.h"
 

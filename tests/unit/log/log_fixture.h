@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "log/io/names.h"
 #include "log/log.h"
-#include "log/names.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/batch_writer.h"
 #include "tests/sim/ring/sim_port.h"

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "log/flush_mark.h"
-#include "log/index_format.h"
+#include "log/formats/flush_mark.h"
+#include "log/formats/index_format.h"
 #include "tests/unit/log/log_fixture.h"
 
 namespace hayward::log {

@@ -95,6 +95,40 @@ class RealLog : public testing::Test {
   std::string failure;
 };
 
+TEST_F(RealLog, ManyReplicasThatCatchUpNeedFewDescriptors) {
+  ASSERT_NO_FATAL_FAILURE(open());
+  core::QuorumState state;
+  state.epoch = Epoch{1};
+  log->persist_quorum_state(state, 1);
+  log->append(make_control_batch(0, 1));
+  for (std::int64_t base = 1; base < 60; ++base) log->append(make_batch(base, 1, 1, 500));
+  run_until([this] { return flushed == 60; });
+  close();  // empties the cache
+  ASSERT_NO_FATAL_FAILURE(open());
+  const core::SnapshotId snapshot{Offset{40}, Epoch{1}};
+  log->write_snapshot({snapshot, 1'750'000'000'000, make_snapshot_batches(1, 1'750'000'000'000)});
+  run_until([this] { return snapshot_bytes != 0; });
+
+  const auto descriptors = [] { return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {}); };
+  const auto before = descriptors();
+  auto most = before;
+  int reads = 0;
+  const auto done = [&](bool ok, const driver::LogBytes&) {
+    EXPECT_TRUE(ok);
+    ++reads;
+  };
+  for (int replica = 0; replica < 100; ++replica) {
+    log->read(Offset{replica % 30}, Offset{60}, 1000, done);
+    log->read_snapshot(snapshot, 1, 10, done);
+  }
+  run_until([&] {
+    most = std::max(most, descriptors());
+    return reads == 200;
+  });
+  EXPECT_LE(most - before, max_files_for_replicas);
+  close();
+}
+
 TEST_F(RealLog, HasTheSameContentAfterEachRestart) {
   core::QuorumState state;
   state.epoch = Epoch{1};

@@ -2,9 +2,9 @@
 // damaged, and accepts the files of a Java controller.
 #include <algorithm>
 
-#include "log/epoch_checkpoint.h"
-#include "log/flush_mark.h"
-#include "log/quorum_state.h"
+#include "log/formats/epoch_checkpoint.h"
+#include "log/formats/flush_mark.h"
+#include "log/formats/quorum_state.h"
 #include "tests/unit/log/log_fixture.h"
 
 namespace hayward::log {
@@ -43,7 +43,8 @@ TEST_F(RecoveryTest, AnIncompleteWriteAboveTheFlushMarkIsRemoved) {
     put(log_name, content(log_name) + torn.substr(0, length));
     open_successfully();
     EXPECT_EQ(log->state().end, Offset{10}) << length;
-    ASSERT_EQ(log->notes().size(), 1u);
+    ASSERT_EQ(log->notes().size(), 2u);
+    EXPECT_TRUE(log->notes()[1].contains("set aside"));
     EXPECT_NE(log->notes()[0].find("incomplete write"), std::string::npos);
     EXPECT_EQ(disk.durable_content(path(log_name)).size(), 10 * one);
     close();
@@ -98,7 +99,7 @@ TEST_F(RecoveryTest, DamagedDataIsRemovedOnlyWithAcceptDataLoss) {
   options.accept_data_loss = true;
   open_successfully();
   EXPECT_EQ(log->state().end, Offset{5});
-  ASSERT_EQ(log->notes().size(), 2u);
+  ASSERT_EQ(log->notes().size(), 3u);
   EXPECT_NE(log->notes()[0].find("offsets 5 to 9"), std::string::npos) << log->notes()[0];
   append_many(1, 2, 20, true);
   close();

@@ -158,6 +158,21 @@ TEST_F(SnapshotTest, RetentionByAgeKeepsTheNewestSnapshot) {
   EXPECT_EQ(starts.size(), 1u) << "the newest snapshot must stay";
 }
 
+TEST_F(SnapshotTest, RetentionWaitsWhileTheNewestSnapshotIsDamaged) {
+  options.retention_bytes = 0;
+  open_successfully();
+  append_many(10, 1);
+  write(id(5, 1));
+  write(id(8, 1));
+  disk.file(path("00000000000000000008-0000000001.checkpoint"))->flip_bit(100, 0);
+  run_for_ms(61'000);
+  EXPECT_TRUE(starts.empty());
+  EXPECT_EQ(snapshots_damaged, std::vector{id(8, 1)});
+  write(id(10, 1));
+  run_for_ms(61'000);
+  EXPECT_EQ(starts, (std::vector<std::int64_t>{8, 10}));
+}
+
 TEST_F(SnapshotTest, NegativeLimitsDisableRetention) {
   options.retention_bytes = options.retention_ms = -1;
   open_successfully();

@@ -1,5 +1,5 @@
 // Kafka's limits for connections: their number in total, per listener and per address, and the rate of new ones.
-#include "net/admission.h"
+#include "net/inbound/admission.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // The class Background runs work on new threads, never on the thread of the shard. If the system allows no more
 // threads, it refuses the work.
-#include "net/background.h"
+#include "net/system/background.h"
 
 #include <pthread.h>
 

@@ -1,5 +1,5 @@
 // New logins on an open connection.
-#include "net/client_session.h"
+#include "net/inbound/client_session.h"
 
 #include "tests/unit/net/harness.h"
 #include "tests/unit/net/sasl/login_requests.h"

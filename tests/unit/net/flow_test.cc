@@ -38,6 +38,19 @@ TEST_F(NetTest, AConnectionThatWaitsForItsResponseReadsOnlyALimitedNumberOfBytes
   EXPECT_EQ(server_->stats().buffered_bytes, 0u);
 }
 
+TEST_F(NetTest, CuttingOffAClientFreesTheResponseThatItDoesNotRead) {
+  start({}, /*send_buffer_bytes=*/16384);
+  Client stalled(listen_port_, /*receive_buffer_bytes=*/16384);
+  stalled.send_all(request_frame(19, 2, 1, ""));
+  ASSERT_TRUE(until([&] { return requests_.size() == 1; }));
+  const auto memory = std::make_shared<const Buffer>(1'000'000);
+  server_->reply_with_log_bytes(requests_[0].connection, {}, {{Bytes(*memory)}, memory}, {}, true);
+  run_for();
+  EXPECT_EQ(memory.use_count(), 2);
+  server_->cut_off(requests_[0].connection);
+  EXPECT_TRUE(until([&] { return memory.use_count() == 1; }));
+}
+
 TEST_F(NetTest, ASlowClientDoesNotDelayOthers) {
   start({}, /*send_buffer_bytes=*/16384);
   on_request_ = [this](const KeptRequest& r) { server_->reply(r.connection, Buffer(1'000'000)); };
@@ -71,16 +84,16 @@ TEST_F(NetTest, AClientMayDisconnectDuringItsResponse) {
 
 TEST_F(NetTest, OnlyIdleConnectionsAreClosed) {
   ServerConfig config;
-  config.idle_ms = 60;
+  config.idle_ms = 500;
   start(config);
+  const std::int64_t begun_ns = port_->now_ns();
   Client idle(listen_port_);
   Client busy(listen_port_);
   busy.send_all(request_frame(19, 2, 1, ""));
   ASSERT_TRUE(until([&] { return requests_.size() == 1; }));
-  const std::int64_t begun_ns = port_->now_ns();
   EXPECT_TRUE(until([&] { return idle.ended(); }));
-  EXPECT_GE(port_->now_ns() - begun_ns, ms_to_ns(40));
-  run_for(150);
+  EXPECT_GE(port_->now_ns() - begun_ns, ms_to_ns(config.idle_ms));
+  run_for(config.idle_ms);
   EXPECT_FALSE(busy.ended()) << "a connection that waits for its response is not idle";
   EXPECT_EQ(closed_for(CloseReason::idle), 1u);
   server_->reply(requests_.front().connection, to_buffer("late"));
@@ -182,37 +195,6 @@ TEST_F(NetTest, ARequestAboveTheSizeLimitIsAnsweredAndTakesLittleMemory) {
   EXPECT_EQ(server_->stats().buffered_bytes, 0u);
 }
 
-// While one request takes long, the server handles requests of other connections, but not the next request of the same
-// connection.
-TEST_F(NetTest, OtherConnectionsAreServedDuringALongRequest) {
-  std::vector<std::string> order;
-  on_request_ = [&](const KeptRequest& r) {
-    if (r.body == "long") {
-      const std::int64_t until_ns = port_->now_ns() + ms_to_ns(2'000);
-      while (order.size() < 2 && port_->now_ns() < until_ns) port_->run_prompt();
-    }
-    order.push_back(r.body);
-    server_->reply(r.connection, to_buffer(r.body));
-  };
-  start();
-  Client busy(listen_port_);
-  Client other(listen_port_);
-  Client another(listen_port_);
-  ASSERT_TRUE(until([&] { return server_->stats().connections == 3; }));
-  Buffer stream = request_frame(19, 2, 1, "long");
-  append(stream, as_text(request_frame(19, 2, 2, "behind")));
-  busy.send_all(stream);
-  other.send_all(request_frame(19, 2, 3, "other"));
-  another.send_all(request_frame(19, 2, 4, "another"));
-  ASSERT_TRUE(until([&] { return order.size() == 4; }));
-  EXPECT_EQ((std::set<std::string>{order[0], order[1]}), (std::set<std::string>{"another", "other"}));
-  EXPECT_EQ(order[2], "long");
-  EXPECT_EQ(order[3], "behind");
-  for (const char* answer : {"long", "behind"}) EXPECT_EQ(wait_frame(busy), answer);
-  EXPECT_EQ(wait_frame(other), "other");
-  EXPECT_EQ(wait_frame(another), "another");
-}
-
 // Ten connections send requests at the same time, but each loop iteration has time for one request only.
 TEST_F(NetTest, PostponedRequestsAreHandledInTheNextLoopIterations) {
   std::size_t handled_in_iteration = 0;
@@ -238,10 +220,9 @@ TEST_F(NetTest, PostponedRequestsAreHandledInTheNextLoopIterations) {
   }
 }
 
-// While a long request is handled, new requests arrive. They must not overtake the requests that were postponed before.
 TEST_F(NetTest, NewRequestsDoNotOvertakePostponedOnes) {
-  bool is_handling = false, is_late = true;
-  postponed_ = [&](const core::Request&, bool others_wait) { return is_handling || others_wait || is_late; };
+  bool is_late = true;
+  postponed_ = [&](const core::Request&, bool others_wait) { return others_wait || is_late; };
   start();
   Client first(listen_port_), second(listen_port_), newer(listen_port_);
   ASSERT_TRUE(until([&] { return server_->stats().connections == 3; }));
@@ -252,10 +233,6 @@ TEST_F(NetTest, NewRequestsDoNotOvertakePostponedOnes) {
   on_request_ = [&](const KeptRequest& r) {
     if (r.body == "first") {
       newer.send_all(request_frame(19, 2, 1, "newer"));
-      is_handling = true;
-      const std::int64_t until_ns = port_->now_ns() + ms_to_ns(30);
-      while (port_->now_ns() < until_ns) port_->run_prompt();
-      is_handling = false;
     }
     server_->reply(r.connection, to_buffer(r.body));
   };

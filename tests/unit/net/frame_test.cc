@@ -1,11 +1,11 @@
 // Frames, request headers, and the stored input and output of a connection, without a socket.
-#include "net/frame.h"
+#include "net/wire/frame.h"
 
 #include <gtest/gtest.h>
 
-#include "net/input.h"
-#include "net/output.h"
-#include "net/request_header.h"
+#include "net/inbound/input.h"
+#include "net/inbound/output.h"
+#include "net/wire/request_header.h"
 #include "tests/unit/net/harness.h"
 
 namespace hayward::net {

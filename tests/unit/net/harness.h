@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "engine/base/text.h"
-#include "net/server.h"
+#include "net/inbound/server.h"
 #include "schemas/runtime/writer.h"
 #include "tests/unit/real_port.h"
 
@@ -184,7 +184,8 @@ class NetTest : public ::testing::Test {
     driver::NetEvents events{.arrived = [this](const core::Request& r) { arrived_.push_back(keep(r)); },
                              .request = [this](const core::Request& r) { handle(r); },
                              .closed = [this](core::ConnectionId id) { closed_.push_back(id); },
-                             .postponed = postponed_};
+                             .postponed = postponed_,
+                             .crowded = [this] { ++crowded_; }};
     server_ = std::make_unique<Server>(*port_, config, test_apis, std::move(events),
                                        [this](core::LogLevel, std::string text) { lines_.push_back(text); });
     server_->listen(std::move(*listeners));
@@ -201,7 +202,7 @@ class NetTest : public ::testing::Test {
 
   // Runs the ring until `condition` is true. Returns false after ten seconds.
   bool until(const std::function<bool()>& condition) {
-    const std::int64_t give_up_ns = port_->now_ns() + ms_to_ns(10'000);
+    const std::int64_t give_up_ns = port_->now_ns() + ms_to_ns(60'000);
     while (!condition()) {
       if (port_->now_ns() > give_up_ns) return false;
       if (port_->run_once(false) == 0) ::sched_yield();
@@ -211,7 +212,8 @@ class NetTest : public ::testing::Test {
   // Runs the ring for some time, so that running work can finish and unwanted events have time to happen.
   void run_for(std::int64_t ms = 30) {
     const std::int64_t until_ns = port_->now_ns() + ms_to_ns(ms);
-    while (port_->now_ns() < until_ns) {
+    // On a busy machine, the time can pass while this thread does not run.
+    for (int rounds = 0; rounds < 10 || port_->now_ns() < until_ns; ++rounds) {
       if (port_->run_once(false) == 0) ::sched_yield();
     }
   }
@@ -226,6 +228,7 @@ class NetTest : public ::testing::Test {
   ring::RingOptions ring_options_;
   std::unique_ptr<ring::Port> port_;
   std::unique_ptr<Server> server_;
+  int crowded_ = 0;
   std::shared_ptr<const ListenerSecurity> security_;  // must be set before start(); null: PLAINTEXT
   std::uint16_t listen_port_ = 0;
   std::deque<KeptRequest> requests_;

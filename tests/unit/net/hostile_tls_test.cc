@@ -119,6 +119,8 @@ TEST_F(HostileTlsTest, AClientThatReadsNoTlsMessagesIsDisconnected) {
     const sockaddr_in address = loopback(listen_port_);
     EXPECT_EQ(::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)), 0);
     const tls::SslPtr ssl(SSL_new(client_context_->handle()));
+    std::string host = "localhost";
+    SSL_set_app_data(ssl.get(), &host);  // the context checks the certificate against this host
     SSL_set_fd(ssl.get(), fd);
     EXPECT_EQ(SSL_connect(ssl.get()), 1);
     constexpr int max_updates = 1'000'000;  // enough to fill all buffers: the answers would have 27 MB

@@ -1,5 +1,5 @@
 // Opening listeners: addresses, ports that are in use, pairs of IPv4 and IPv6 listeners.
-#include "net/listener.h"
+#include "net/inbound/listener.h"
 
 #include <gtest/gtest.h>
 #include <netinet/in.h>

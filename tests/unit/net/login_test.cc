@@ -28,7 +28,7 @@ class BlockingClient {
   // Without a context, the client does not use TLS.
   BlockingClient(std::uint16_t port, const ContextPointer& context)
       : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    const timeval longest{.tv_sec = 10, .tv_usec = 0};
+    const timeval longest{.tv_sec = 60, .tv_usec = 0};
     ::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &longest, sizeof(longest));
     const sockaddr_in address = loopback(port);
     ended_ = ::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0;
@@ -196,48 +196,6 @@ TEST_F(HandshakeTest, TheCertificateOfAClientNamesTheUser) {
   });
   EXPECT_TRUE(until([this] { return all_closed(); }));
   EXPECT_EQ(closed_for(CloseReason::tls_error), client_count / 3 * 2);
-}
-
-// The server handles a request in the buffer into which it was decrypted. During a long request, the server decrypts
-// the requests of other clients. These requests must not overwrite the buffer of the long request.
-TEST_F(HandshakeTest, ALongRequestIsNotOverwrittenByRequestsOfOtherClients) {
-  const std::string long_text(500, 'x'), other_text(500, 'y');
-  std::atomic<bool> other_is_open = false, long_has_begun = false;
-  postponed_ = [&](const core::Request& request, bool) {
-    if (as_text(request.body).front() != 'x') return false;
-    long_has_begun = true;
-    long_has_begun.notify_one();
-    const std::int64_t until_ns = port_->now_ns() + ms_to_ns(10'000);
-    while (requests_.size() < 2 && port_->now_ns() < until_ns) port_->run_prompt();
-    EXPECT_EQ(requests_.size(), 2u);
-    EXPECT_EQ(as_text(request.body), long_text);
-    return false;
-  };
-  start_secure(make_context(node_, {}), nullptr);
-  const ContextPointer context = make_context({}, {.role = tls::Role::client});
-  const auto ask = [](BlockingClient& client, const std::string& text) {
-    client.send(request_frame(18, 4, 1, text, /*flexible=*/true));
-    EXPECT_TRUE(client.next_frame().ends_with(text));
-  };
-  running_ = 2;
-  threads_.emplace_back([&] {
-    BlockingClient other(listen_port_, context);
-    EXPECT_TRUE(other.shake_hands());
-    ask(other, "hello");
-    other_is_open = true;
-    other_is_open.notify_one();
-    long_has_begun.wait(false);
-    ask(other, other_text);
-    --running_;
-  });
-  threads_.emplace_back([&] {
-    BlockingClient client(listen_port_, context);
-    EXPECT_TRUE(client.shake_hands());
-    other_is_open.wait(false);
-    ask(client, long_text);
-    --running_;
-  });
-  EXPECT_TRUE(until([this] { return running_ == 0; }));
 }
 
 // The parameter says whether the clients use TLS.

@@ -1,6 +1,6 @@
 // Host names are resolved on threads, and the results return through a real ring. Most tests use a fake name server,
 // which can be slow.
-#include "net/resolver.h"
+#include "net/system/resolver.h"
 
 #include <condition_variable>
 #include <map>
@@ -12,15 +12,17 @@ namespace hayward::net {
 namespace {
 
 // Returns one address for each letter of the name. The name "slow" gets its result only after release().
+// "fading" is found only once. Then the name server fails, except that its fourth answer says that the name is gone.
 class NameServer {
  public:
-  Addresses look_up(const std::string& host, std::uint16_t port) {
+  NameRecord look_up(const std::string& host, std::uint16_t port) {
     std::unique_lock lock(mutex_);
     ++asked_[host];
     if (host == "slow") released_.wait(lock, [&] { return open_; });
     Addresses addresses;
     while (addresses.size() < host.size()) addresses.push_back(numeric_address("127.0.0.1", port).front());
-    return addresses;
+    if (host == "fading" && asked_[host] > 1) return {.error = "failed", .name_server_failed = asked_[host] != 4};
+    return {.addresses = addresses};
   }
   void release() {
     const std::lock_guard lock(mutex_);
@@ -84,6 +86,15 @@ TEST_F(ResolverTest, RepeatedRequestsForANameShareOneLookup) {
   ask("slow");
   ASSERT_TRUE(run_until([&] { return found["slow"].size() == 4; }));
   EXPECT_EQ(names->asked("slow"), 2) << "a later request needs a new lookup";
+}
+
+TEST_F(ResolverTest, ANameKeepsItsAddressesUntilTheNameServerSaysThatItIsGone) {
+  for (std::size_t count = 1; count <= 5; ++count) {
+    ask("fading");
+    ASSERT_TRUE(run_until([&] { return found["fading"].size() == count; }));
+  }
+  EXPECT_EQ(found["fading"], (std::vector<std::size_t>{6, 6, 6, 0, 0}));
+  EXPECT_EQ(resolver->last_result("fading", 9093).error, "failed");
 }
 
 TEST_F(ResolverTest, ANumericAddressNeedsNoLookup) {

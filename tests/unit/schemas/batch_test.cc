@@ -194,5 +194,25 @@ TEST(Batch, AllErrorsHaveNames) {
   }
 }
 
+// A length that is padded to four bytes makes the reader take the general way.
+TEST(Batch, TheShortcutForUsualRecordsFindsTheSameErrors) {
+  const std::string body = "00 00 00 01 10 01 02 03 04 05 06 07 00 00";
+  EXPECT_EQ(fault_of(batch_of("1c " + body)), std::nullopt);
+  for (std::size_t from_end = 1; from_end <= 14; ++from_end) {
+    for (std::uint64_t byte = 0; byte < 256; ++byte) {
+      Buffer usual = batch_of("1c " + body);
+      Buffer padded = batch_of("9c 80 80 00 " + body);
+      patch(usual, usual.size() - from_end, byte, 1);
+      patch(padded, padded.size() - from_end, byte, 1);
+      ASSERT_EQ(fault_of(usual), fault_of(padded)) << from_end << " " << byte;
+    }
+  }
+  for (std::uint64_t length = 0; length < 256; ++length) {
+    Buffer bytes = batch_of("1c " + body);
+    patch(bytes, batch_format::records_at, length, 1);
+    EXPECT_EQ(fault_of(bytes).has_value(), length != 0x1c) << length;
+  }
+}
+
 }  // namespace
 }  // namespace hayward

@@ -35,5 +35,17 @@ TEST(Crc32c, AChecksumCanBeComputedInSeveralParts) {
   }
 }
 
+TEST(Crc32c, LongInputsWhichAreComputedInLanesHaveTheChecksumOfTheTable) {
+  Prng prng(2);
+  Buffer bytes(1 << 20);
+  for (std::byte& b : bytes) b = static_cast<std::byte>(prng.next());
+  EXPECT_EQ(crc32c(bytes), crc32c_by_table(bytes));
+  for (std::size_t size = 0; size < 5000; ++size) {
+    const Bytes part = Bytes(bytes).subspan(prng.below(1000), size);
+    const auto so_far = static_cast<std::uint32_t>(prng.next());
+    ASSERT_EQ(crc32c(part, so_far), crc32c_by_table(part, so_far)) << size;
+  }
+}
+
 }  // namespace
 }  // namespace hayward

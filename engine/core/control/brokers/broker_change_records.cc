@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <vector>
 
-#include "engine/base/mutant.h"
 #include "engine/core/control/partitions/leader_and_isr.h"
 #include "engine/core/image/image.h"
 #include "schemas/records/broker_registration_change_record.h"
@@ -35,17 +34,15 @@ records::BrokerRegistrationChangeRecord change_of(BrokerIncarnation broker) {
 
 void remove_from_isrs(const HandlerContext& context, std::span<const NodeId> brokers, RecordList& records) {
   PartitionChanges changes(context, records);
-  generate_leader_and_isr_updates({.to_remove = brokers}, changes);
+  std::vector<NodeId> ascending(brokers.begin(), brokers.end());
+  std::ranges::sort(ascending);
+  generate_leader_and_isr_updates({.to_remove = ascending}, changes);
 }
 
 void fence(const HandlerContext& context, std::span<const BrokerIncarnation> brokers, RecordList& records) {
   std::vector<NodeId> ids;
   for (const BrokerIncarnation& broker : brokers) ids.push_back(broker.id);
-  if (mutant(Mutant::fences_one_by_one)) {
-    for (const NodeId id : ids) remove_from_isrs(context, {&id, 1}, records);
-  } else {
-    remove_from_isrs(context, ids, records);
-  }
+  remove_from_isrs(context, ids, records);
   for (const BrokerIncarnation& broker : brokers) add_fence_record(broker, records);
 }
 
@@ -64,7 +61,6 @@ void add_unfence_record(BrokerIncarnation broker, RecordList& records) {
 void unfence(const HandlerContext& context, BrokerIncarnation broker, std::span<const DirectoryId> offline_dirs,
              RecordList& records) {
   add_unfence_record(broker, records);
-  if (mutant(Mutant::elects_no_returned_broker)) return;
   PartitionChanges changes(context, records);
   for (const Partition& partition : context.image.topics().leaderless_of(broker.id)) {
     const DirectoryId* dir = partition.directory_of(broker.id);

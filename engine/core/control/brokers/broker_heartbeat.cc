@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/mutant.h"
 #include "engine/core/control/brokers/broker_change_records.h"
 #include "engine/core/control/partitions/eligibility.h"
 #include "engine/core/image/image.h"
@@ -57,7 +56,7 @@ ControlState next_if_unfenced(const Heartbeat& heartbeat) {
 ControlState next_in_controlled_shutdown(const Heartbeat& heartbeat) {
   if (heartbeat.leads()) return ControlState::controlled_shutdown;
   const Offset lowest = heartbeat.states.lowest_active_offset(heartbeat.context.image.cluster());
-  const bool is_known = heartbeat.state.shutdown_offset <= lowest || mutant(Mutant::stops_brokers_early);
+  const bool is_known = heartbeat.state.shutdown_offset <= lowest;
   return is_known ? ControlState::shutdown_now : ControlState::controlled_shutdown;
 }
 
@@ -256,7 +255,7 @@ std::optional<Heartbeat> look_up(const HandlerContext& context, const BrokerStat
                                  const BrokerHeartbeatRequest& request) {
   const BrokerRegistration* broker = context.image.cluster().broker(request.broker_id);
   if (broker == nullptr) return std::nullopt;
-  if (broker->epoch != request.broker_epoch && !mutant(Mutant::accepts_old_heartbeats)) return std::nullopt;
+  if (broker->epoch != request.broker_epoch) return std::nullopt;
   const BrokerState state = states.of({broker->id, broker->epoch});
   if (state.may_stop && !request.want_shut_down) return std::nullopt;
   return Heartbeat{context, states, request, *broker, state};
@@ -273,7 +272,9 @@ HeartbeatOutcome broker_heartbeat(const HandlerContext& context, const BrokerSta
     return outcome;
   }
   if (is_ignored(*heartbeat)) return answer_from_current_state(*heartbeat, heartbeat->state.metadata_offset);
-  if (is_being_removed_from_isrs(context, request.broker_id)) {
+  const bool from_before_crash =
+      heartbeat->state.fenced_early() && context.request.arrival <= heartbeat->state.fenced_early_at;
+  if (from_before_crash || is_being_removed_from_isrs(context, request.broker_id)) {
     return answer_from_current_state(*heartbeat, request.current_metadata_offset);
   }
   return handle(*heartbeat, records);

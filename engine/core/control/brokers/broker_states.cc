@@ -4,21 +4,20 @@
 #include <algorithm>
 #include <string>
 
-#include "engine/base/mutant.h"
 #include "engine/core/effect.h"
 #include "engine/core/image/cluster.h"
 
 namespace hayward::core {
 
-void BrokerStates::activate(const Cluster& cluster, Epoch controller_epoch, MonoTime now, Effects& out) {
+void BrokerStates::activate(const Cluster& cluster, Epoch controller_epoch, MonoTime now, Effects& out,
+                            std::int64_t extra_ns) {
   controller_epoch_ = controller_epoch;
   states_.clear();
   out.push_back(ResetLeases{controller_epoch});
   for (const auto& [id, registration] : cluster.brokers()) {
-    if (registration.fenced || mutant(Mutant::grants_no_leases)) continue;
+    if (registration.fenced) continue;
     states_[id] = {.epoch = registration.epoch, .leased = true, .last_contact = now};
-    out.push_back(
-        GrantLease{{id, registration.epoch}, no_offset, mutant(Mutant::fences_after_failover) ? MonoTime{} : now});
+    out.push_back(GrantLease{{id, registration.epoch}, no_offset, now, extra_ns});
   }
 }
 
@@ -52,6 +51,16 @@ void BrokerStates::apply(const BrokerStateUpdate& update, Effects& out) {
                                               "): its metadata offset is lower than in an earlier heartbeat"});
     return;
   }
+  if (update.arrival > state.fenced_early_at) {
+    state.fenced_early_at = mono_never;
+    state.replaceable = false;
+    state.fenced_by_mistake = true;
+    ++mistaken_fences_;
+    out.push_back(LogLine{LogLevel::warn,
+                          "broker " + std::to_string(update.broker.id.value) +
+                              " was fenced by mistake: the same process has sent a heartbeat; check for a firewall or "
+                              "proxy between it and this controller, or set hayward.broker.crash.detection=off"});
+  }
   state.metadata_offset = std::max(state.metadata_offset, update.metadata_offset);
   state.shutdown_offset = update.shutdown_offset;
   state.last_contact = std::max(state.last_contact, update.arrival);
@@ -63,6 +72,14 @@ void BrokerStates::apply(const BrokerStateUpdate& update, Effects& out) {
     state.leased = true;
     out.push_back(GrantLease{update.broker, state.metadata_offset, update.arrival});
   }
+}
+
+void BrokerStates::note_early_fence(NodeId broker, MonoTime now, bool replaceable) {
+  BrokerState& state = states_.at(broker);
+  state.fenced_early_at = now;
+  state.replaceable = replaceable;
+  state.shutdown_offset = no_offset;  // fencing ends a controlled shutdown
+  ++early_fences_;
 }
 
 void BrokerStates::set_shutdown_offset(BrokerIncarnation broker, Offset offset) {
@@ -97,7 +114,7 @@ std::vector<BrokerIncarnation> BrokerStates::take_expired(const LeasesExpired& e
     if (found == states_.end() || found->second.epoch != broker.epoch || !found->second.leased) continue;
     found->second.leased = false;
     found->second.shutdown_offset = no_offset;  // fencing ends a controlled shutdown
-    brokers.push_back(broker);
+    if (!found->second.fenced_early()) brokers.push_back(broker);
   }
   return brokers;
 }

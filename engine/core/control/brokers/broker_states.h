@@ -30,7 +30,12 @@ struct BrokerState {
   bool may_stop = false;    // the controller has allowed the broker to stop
   MonoTime last_contact{};  // when the last heartbeat arrived
   std::uint64_t ignored_heartbeats = 0;
+  // When the broker was fenced on evidence of a crash. Only a heartbeat that arrives later shows that it lives.
+  MonoTime fenced_early_at = mono_never;
+  bool replaceable = false;        // a new process with the same log directories need not wait for the lease
+  bool fenced_by_mistake = false;  // it came back after an early fence, so only the lease may fence it again
 
+  bool fenced_early() const { return fenced_early_at != mono_never; }
   bool in_controlled_shutdown() const { return shutdown_offset != no_offset; }
 };
 
@@ -54,8 +59,8 @@ struct BrokerStateUpdate {
 class BrokerStates {
  public:
   // Grants a new lease to every unfenced broker when this node becomes the active controller. Fenced brokers get no
-  // lease (invariant L3).
-  void activate(const Cluster& cluster, Epoch controller_epoch, MonoTime now, Effects& out);
+  // lease (invariant L3). The leases last `extra_ns` longer than a session.
+  void activate(const Cluster& cluster, Epoch controller_epoch, MonoTime now, Effects& out, std::int64_t extra_ns = 0);
   // Removes all states and leases when this node is no longer the active controller (invariant L9).
   void deactivate(Effects& out);
 
@@ -79,7 +84,15 @@ class BrokerStates {
   // controller granted or that belong to an old incarnation.
   std::vector<BrokerIncarnation> take_expired(const LeasesExpired& expired);
 
+  // The broker, which has a lease, is being fenced on evidence of a crash.
+  void note_early_fence(NodeId broker, MonoTime now, bool replaceable);
+  // Both count from the start of this process.
+  std::uint64_t early_fences() const { return early_fences_; }
+  std::uint64_t mistaken_fences() const { return mistaken_fences_; }
+
  private:
+  std::uint64_t early_fences_ = 0;
+  std::uint64_t mistaken_fences_ = 0;
   Epoch controller_epoch_{-1};
   std::map<NodeId, BrokerState> states_;
 };

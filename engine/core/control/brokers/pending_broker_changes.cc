@@ -6,9 +6,18 @@
 #include "engine/core/image/image.h"
 
 namespace hayward::core {
+namespace {
+
+std::vector<NodeId> first_group(const HandlerContext& context, const std::set<NodeId>& brokers) {
+  const std::size_t count = std::min(brokers.size(), context.config.brokers_per_slice);
+  return {brokers.begin(), std::next(brokers.begin(), static_cast<std::ptrdiff_t>(count))};
+}
+
+}  // namespace
 
 void PendingBrokerChanges::add(BrokerChangeKind kind, BrokerIncarnation broker) {
   if (kind == BrokerChangeKind::none) return;
+  checked_at_.reset();
   if (kind == BrokerChangeKind::elect_leaders) {
     unfenced_.insert(broker.id);
     next_election_slot_ = 0;
@@ -20,11 +29,19 @@ void PendingBrokerChanges::add(BrokerChangeKind kind, BrokerIncarnation broker) 
   // Begin again with the first partition, because this broker can still be in the ISRs of partitions that earlier
   // slices have handled.
   next_leaving_slot_ = 0;
-  update_lists();
+  unvisited_.insert(broker.id);
+  if (is_new) add_to_lists(broker.id, kind);
+  else update_lists();
+}
+
+void PendingBrokerChanges::add_crashed(BrokerIncarnation broker) {
+  add(BrokerChangeKind::fence, broker);
+  next_led_slot_ = 0;
 }
 
 void PendingBrokerChanges::add_offline_directories(BrokerIncarnation broker, std::span<const DirectoryId> directories) {
   if (directories.empty()) return;
+  checked_at_.reset();
   OfflineDirectories& offline = offline_[broker.id];
   if (offline.epoch != broker.epoch) offline = {broker.epoch, {}, 0};
   offline.directories.insert(offline.directories.end(), directories.begin(), directories.end());
@@ -37,13 +54,16 @@ void PendingBrokerChanges::add_offline_directories(BrokerIncarnation broker, std
 
 void PendingBrokerChanges::clear() { *this = {}; }
 
+void PendingBrokerChanges::add_to_lists(NodeId id, BrokerChangeKind kind) {
+  const auto add_to = [id](std::vector<NodeId>& list) { list.insert(std::ranges::upper_bound(list, id), id); };
+  add_to(kind == BrokerChangeKind::unclean_restart ? unclean_ : clean_);
+  if (kind != BrokerChangeKind::remove_from_isrs) add_to(ineligible_);
+  if (kind == BrokerChangeKind::unregister) add_to(unregistering_);
+}
+
 void PendingBrokerChanges::update_lists() {
-  ineligible_.clear();
-  unregistering_.clear();
-  for (const auto& [id, leaving] : leaving_) {
-    if (leaving.kind != BrokerChangeKind::remove_from_isrs) ineligible_.push_back(id);
-    if (leaving.kind == BrokerChangeKind::unregister) unregistering_.push_back(id);
-  }
+  for (auto* list : {&clean_, &unclean_, &ineligible_, &unregistering_}) list->clear();
+  for (const auto& [id, leaving] : leaving_) add_to_lists(id, leaving.kind);
   lost_directories_.clear();
   for (const auto& [id, offline] : offline_) {
     for (const DirectoryId directory : offline.directories) lost_directories_.push_back({id, directory});
@@ -51,19 +71,23 @@ void PendingBrokerChanges::update_lists() {
 }
 
 void PendingBrokerChanges::drop_outdated(const Cluster& cluster) {
-  if (idle()) return;
+  if (idle() || std::exchange(checked_at_, cluster.broker_changes()) == cluster.broker_changes()) return;
   const auto epoch_of = [&](NodeId id) {
     const BrokerRegistration* broker = cluster.broker(id);
     return broker == nullptr ? no_broker_epoch : broker->epoch;
   };
-  std::erase_if(leaving_, [&](const auto& entry) {
+  std::size_t dropped = std::erase_if(leaving_, [&](const auto& entry) {
     const auto& [id, leaving] = entry;
     if (epoch_of(id) != leaving.epoch) return true;
     return leaving.kind == BrokerChangeKind::remove_from_isrs && !cluster.broker(id)->fenced;
   });
-  std::erase_if(offline_, [&](const auto& entry) { return epoch_of(entry.first) != entry.second.epoch; });
+  dropped += std::erase_if(offline_, [&](const auto& entry) { return epoch_of(entry.first) != entry.second.epoch; });
+  // If a broker is dropped from a group, another one may take its place. So the group begins again.
+  if (std::erase_if(unfenced_, [&](NodeId id) { return !cluster.is_active(id) || leaving_.contains(id); }) > 0)
+    next_election_slot_ = 0;
+  if (dropped == 0) return;
+  if (std::erase_if(unvisited_, [&](NodeId id) { return !leaving_.contains(id); }) > 0) next_leaving_slot_ = 0;
   update_lists();
-  std::erase_if(unfenced_, [&](NodeId id) { return !cluster.is_active(id) || leaving_.contains(id); });
 }
 
 PendingBrokerChanges::SliceResult PendingBrokerChanges::slice(const HandlerContext& context, std::size_t max_partitions,
@@ -80,15 +104,28 @@ PendingBrokerChanges::SliceResult PendingBrokerChanges::remove_leaving_brokers(c
                                                                                std::size_t max_partitions,
                                                                                RecordList& records) {
   std::vector<NodeId> ids, unclean;
-  for (const auto& [id, leaving] : leaving_) {
-    (leaving.kind == BrokerChangeKind::unclean_restart ? unclean : ids).push_back(id);
-  }
+  const std::vector<NodeId> members = first_group(context, unvisited_);
+  for (const NodeId id : members) (contains_sorted<NodeId>(unclean_, id) ? unclean : ids).push_back(id);
   PartitionChanges changes(context, records);
-  const ChangedBrokers brokers{.to_remove = ids, .unclean_shutdown = unclean};
-  if (const auto next = generate_leader_and_isr_updates(brokers, next_leaving_slot_, max_partitions, changes)) {
+  changes.change_each_partition_once();
+  const ChangedBrokers group{.to_remove = ids, .unclean_shutdown = unclean};
+  const ChangedBrokers brokers{.to_remove = clean_, .unclean_shutdown = unclean_};
+  if (next_led_slot_) {
+    std::size_t partitions = 0;
+    for (const NodeId id : ids) partitions += changes.topics().in_isr_of(id).size();
+    if (partitions > max_partitions) {
+      next_led_slot_ = replace_leaders(group, brokers, *next_led_slot_, max_partitions, changes);
+      return {};
+    }
+    next_led_slot_.reset();  // the rest fits into this slice
+  }
+  if (const auto next = update_partitions_of(group, brokers, next_leaving_slot_, max_partitions, changes)) {
     next_leaving_slot_ = *next;
     return {};
   }
+  next_leaving_slot_ = 0;
+  for (const NodeId id : members) unvisited_.erase(id);
+  if (!unvisited_.empty()) return {};
   SliceResult result;
   for (const auto& [id, leaving] : leaving_) {
     const BrokerIncarnation broker{id, leaving.epoch};
@@ -126,11 +163,12 @@ PendingBrokerChanges::SliceResult PendingBrokerChanges::remove_offline_directori
 
 void PendingBrokerChanges::elect_leaders(const HandlerContext& context, std::size_t max_partitions,
                                          RecordList& records) {
-  const std::vector<NodeId> ids(unfenced_.begin(), unfenced_.end());
+  const std::vector<NodeId> ids = first_group(context, unfenced_);
   PartitionChanges changes(context, records);
-  if (const auto next = generate_leader_and_isr_updates({.to_add = ids}, next_election_slot_, max_partitions, changes))
-    next_election_slot_ = *next;
-  else unfenced_.clear();
+  changes.change_each_partition_once();
+  const auto next = generate_leader_and_isr_updates({.to_add = ids}, next_election_slot_, max_partitions, changes);
+  next_election_slot_ = next.value_or(0);
+  if (!next) unfenced_.erase(unfenced_.begin(), unfenced_.upper_bound(ids.back()));
 }
 
 void PendingBrokerChanges::finish_reassignments(const HandlerContext& context, std::size_t max_partitions,

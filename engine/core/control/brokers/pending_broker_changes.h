@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <vector>
@@ -40,6 +41,8 @@ inline constexpr BrokerEpoch no_broker_epoch{-1};
 class PendingBrokerChanges {
  public:
   void add(BrokerChangeKind kind, BrokerIncarnation broker);
+  // Fences the broker, and begins with the partitions that it leads, because nobody can even read them.
+  void add_crashed(BrokerIncarnation broker);
   // Removes the broker from the ISRs of partitions in these offline directories, then removes the directories from its
   // registration.
   void add_offline_directories(BrokerIncarnation broker, std::span<const DirectoryId> directories);
@@ -85,15 +88,23 @@ class PendingBrokerChanges {
   void finish_reassignments(const HandlerContext& context, std::size_t max_partitions, RecordList& records);
   // Computes the lists that HandlerContext needs.
   void update_lists();
+  void add_to_lists(NodeId id, BrokerChangeKind kind);
 
   std::map<NodeId, Leaving> leaving_;             // brokers that are being removed from ISRs
   std::map<NodeId, OfflineDirectories> offline_;  // brokers with offline directories
   std::set<NodeId> unfenced_;                     // unfenced brokers that can now lead their leaderless partitions
   bool reassigning_ = false;                      // whether there may be reassignments to finish
+  // The leaving brokers whose partitions are still to be visited. The slices take the first brokers_per_slice of them,
+  // and then the next group, so that the cost of a slice does not depend on the number of brokers.
+  std::set<NodeId> unvisited_;
+  std::optional<std::uint64_t> checked_at_;  // Cluster::broker_changes() when nothing was outdated
+  std::vector<NodeId> clean_;                // the leaving brokers, divided as ChangedBrokers needs them
+  std::vector<NodeId> unclean_;
   std::vector<NodeId> ineligible_;
   std::vector<NodeId> unregistering_;
   std::vector<LostDirectory> lost_directories_;
   // The slots at which the next slice of each kind begins. A slot is the position of a partition in the image.
+  std::optional<std::uint32_t> next_led_slot_;  // nullopt: no partitions come before the others
   std::uint32_t next_leaving_slot_ = 0;
   std::uint32_t next_election_slot_ = 0;
   std::uint32_t next_reassignment_slot_ = 0;

@@ -1,7 +1,9 @@
 // See register_broker.h.
 #include "engine/core/control/brokers/register_broker.h"
 
-#include "engine/base/mutant.h"
+#include <algorithm>
+#include <set>
+
 #include "engine/core/control/brokers/broker_change_records.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
 #include "engine/core/control/brokers/registration_checks.h"
@@ -17,6 +19,16 @@ using records::RegisterBrokerRecord;
 
 constexpr std::int16_t first_version_with_previous_epoch = 3;
 
+// After a crash, a process with the same log directories is the successor of the old one, because Kafka locks them. It
+// may have more directories than the registration, which lacks those that have failed.
+bool lease_keeps_out(const BrokerStates& states, const BrokerRegistration& old,
+                     const BrokerRegistrationRequest& request) {
+  const BrokerState state = states.of({old.id, old.epoch});
+  if (!state.replaceable || old.log_dirs.empty()) return state.leased;
+  const std::set<DirectoryId> dirs(request.log_dirs.begin(), request.log_dirs.end());
+  return state.leased && !std::ranges::all_of(old.log_dirs, [&](DirectoryId dir) { return dirs.contains(dir); });
+}
+
 ErrorCode check(const HandlerContext& context, const BrokerStates& states, std::int16_t kraft_version,
                 const BrokerRegistrationRequest& request, MetadataVersion version) {
   if (request.cluster_id != context.config.cluster_id) return ErrorCode::inconsistent_cluster_id;
@@ -26,8 +38,7 @@ ErrorCode check(const HandlerContext& context, const BrokerStates& states, std::
   // A new incarnation must wait until the lease of the old one has ended (invariant L7) and the old one is removed from
   // all ISRs.
   if (existing != nullptr && existing->incarnation_id != request.incarnation_id &&
-      (states.has_lease({existing->id, existing->epoch}) || is_being_removed_from_isrs(context, existing->id)) &&
-      !mutant(Mutant::replaces_live_broker)) {
+      (lease_keeps_out(states, *existing, request) || is_being_removed_from_isrs(context, existing->id))) {
     return ErrorCode::duplicate_broker_registration;
   }
   if (request.is_migrating_zk_broker) return ErrorCode::broker_id_not_registered;
@@ -71,7 +82,6 @@ RegisterBrokerOutcome register_broker(const HandlerContext& context, const Broke
   outcome.new_incarnation = existing == nullptr || existing->incarnation_id != request.incarnation_id;
   if (outcome.new_incarnation) {
     record.broker_epoch = BrokerEpoch{context.next_offset.value};  // always higher than earlier epochs (invariant C8)
-    if (existing != nullptr && mutant(Mutant::reuses_broker_epoch)) record.broker_epoch = existing->epoch;
     const bool clean = was_shut_down_cleanly(context, existing, request);
     outcome.work = remove_old_incarnation(context, request.broker_id, clean, records);
     if (outcome.work != BrokerChangeKind::none) {

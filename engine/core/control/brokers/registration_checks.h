@@ -10,6 +10,7 @@
 
 #include "engine/core/control/request/context.h"
 #include "engine/core/image/image.h"
+#include "engine/core/limits.h"
 #include "schemas/messages/broker_registration_request.h"
 #include "schemas/runtime/error_code.h"
 
@@ -21,10 +22,6 @@ inline bool is_known_security_protocol(std::int16_t id) { return id >= 0 && id <
 // The broker must have at least one log directory. No directory may have a reserved id, occur twice or belong to
 // another broker. Otherwise returns invalid_registration.
 ErrorCode check_log_dirs(const Cluster& cluster, const messages::BrokerRegistrationRequest& request);
-
-// The maximum number of listeners, of features, and of log directories in one registration. There is a limit, because
-// every change of a registration copies all of them.
-inline constexpr std::size_t max_registration_items = 1000;
 
 template <class Request>
 bool has_too_many_items(const Request& request) {

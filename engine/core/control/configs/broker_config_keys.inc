@@ -1,6 +1,6 @@
 // Written by tools/import_kafka.py from the jars of Kafka 4.4.0. All keys of server.properties:
 // KEY(name, type, default, kind, valid values, use)
-// type and kind: see broker_configs.h. use: what Hayward does with the key, see tools/config/kafka_keys.h. This column
+// type and kind: see broker_configs.h. use: what Hayward does with the key, see tools/server/config/kafka_keys.h. This column
 // is written by hand, and kept by the import.
 #ifndef KEY
 #define KEY(...)
@@ -55,7 +55,7 @@ KEY("delegation.token.max.lifetime.ms", long_integer, "604800000", fixed, "[1,..
 KEY("delegation.token.secret.key", password, none, fixed, "", honoured)
 KEY("delete.records.purgatory.purge.interval.requests", integer, "1", fixed, "", broker)
 KEY("delete.topic.enable", boolean, "true", fixed, "", honoured)
-KEY("early.start.listeners", list, none, fixed, "", refused)
+KEY("early.start.listeners", list, none, fixed, "", honoured)
 KEY("errors.deadletterqueue.auto.create.topics.enable", boolean, "false", dynamic, "", broker)
 KEY("errors.deadletterqueue.topic.name.prefix", string, "dlq.", dynamic, "", broker)
 KEY("fetch.max.bytes", integer, "57671680", fixed, "[1024,...]", broker)
@@ -225,7 +225,7 @@ KEY("process.roles", list, none, fixed, "[broker, controller]", honoured)
 KEY("producer.id.expiration.check.interval.ms", integer, "600000", internal, "[1,...]", broker)
 KEY("producer.id.expiration.ms", integer, "86400000", dynamic, "[1,...]", broker)
 KEY("producer.purgatory.purge.interval.requests", integer, "1000", fixed, "", broker)
-KEY("queued.max.request.bytes", long_integer, "-1", fixed, "", unused)
+KEY("queued.max.request.bytes", long_integer, "-1", fixed, "", honoured)
 KEY("queued.max.requests", integer, "500", fixed, "[1,...]", unused)
 KEY("quota.window.num", integer, "11", fixed, "[1,...]", unused)
 KEY("quota.window.size.seconds", integer, "1", fixed, "[1,...]", unused)
@@ -353,7 +353,7 @@ KEY("ssl.enabled.protocols", list, "TLSv1.2,TLSv1.3", dynamic, "", security)
 KEY("ssl.endpoint.identification.algorithm", string, "https", dynamic, "", security)
 KEY("ssl.engine.factory.class", class_name, none, dynamic, "", security)
 KEY("ssl.key.password", password, none, dynamic, "", security)
-KEY("ssl.keymanager.algorithm", string, "SunX509", dynamic, "", unused)
+KEY("ssl.keymanager.algorithm", string, "SunX509", dynamic, "", security)
 KEY("ssl.keystore.certificate.chain", password, none, dynamic, "", security)
 KEY("ssl.keystore.key", password, none, dynamic, "", security)
 KEY("ssl.keystore.location", string, none, dynamic, "", security)
@@ -382,6 +382,6 @@ KEY("transaction.two.phase.commit.enable", boolean, "false", fixed, "", broker)
 KEY("transactional.id.expiration.ms", integer, "604800000", fixed, "[1,...]", broker)
 KEY("unclean.leader.election.enable", boolean, "false", dynamic, "", honoured)
 KEY("unclean.leader.election.interval.ms", long_integer, "300000", internal, "[1,...]", honoured)
-KEY("unstable.api.versions.enable", boolean, "false", internal, "", refused)
+KEY("unstable.api.versions.enable", boolean, "false", internal, "", unused)
 KEY("unstable.feature.versions.enable", boolean, "false", internal, "", honoured)
 #undef KEY

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <utility>
 
+#include "engine/base/parse_double.h"
 #include "engine/core/control/configs/config_checks.h"
 
 namespace hayward::core {
@@ -27,9 +28,7 @@ CanonicalText canonical_integer(const ConfigKey& key, std::string_view raw) {
 }
 
 CanonicalText canonical_double(const ConfigKey& key, std::string_view raw) {
-  std::string_view digits = trim(raw);
-  if (digits.starts_with('+')) digits.remove_prefix(1);
-  const auto number = parse_number<double>(digits);
+  const auto number = parse_double(trim(raw));
   if (!number || std::isnan(*number)) return std::unexpected(invalid_value(key, raw, "Not a number of type DOUBLE"));
   std::string text = format_double(*number);
   if (auto error = check_number(key, *number, text)) return std::unexpected(std::move(*error));

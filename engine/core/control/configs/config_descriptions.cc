@@ -16,6 +16,13 @@ namespace {
 // The canonical text of a broker config. An invalid value is returned without a change. Such values exist, because the
 // controller does not validate broker configs before it stores them.
 std::string canonical_or_raw(ConfigType type, std::string_view value) {
+  if (type == ConfigType::list) {  // Kafka keeps only the first of equal entries
+    std::set<std::string_view> seen;
+    std::vector<std::string_view> distinct;
+    for (const std::string_view entry : split_list(value))
+      if (seen.insert(entry).second) distinct.push_back(entry);
+    return join_list(distinct, ",");
+  }
   return canonical_value({"", type, {}}, value).value_or(std::string(value));
 }
 
@@ -66,7 +73,9 @@ ConfigDescription describe_broker_key(std::string_view name, const BrokerLayers&
   described.type = broker_config_type(name);
   described.sensitive = is_sensitive(described.type);
   const BrokerKey* key = find_broker_key(name);
-  described.read_only = key == nullptr || key->kind != BrokerKey::Kind::dynamic;
+  // The replication throttles have a type but no key, because they can only be set dynamically.
+  const bool is_throttle = described.type != ConfigType::unknown && !name.starts_with("listener.name.");
+  described.read_only = key == nullptr ? !is_throttle : key->kind != BrokerKey::Kind::dynamic;
   described.synonyms = broker_synonyms(layers, name, described.sensitive);
   const auto value = broker_value(layers, name);
   if (value && !described.sensitive) described.value = canonical_or_raw(described.type, *value);

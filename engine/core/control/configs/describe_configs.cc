@@ -52,20 +52,23 @@ Described describe_node(const HandlerContext& context, std::string_view name) {
   return describe_own_node(broker_layers(context));
 }
 
-Described describe_loggers(const HandlerContext& context, std::string_view name, const LogLevel* log_level) {
+Described describe_loggers(const HandlerContext& context, std::string_view name, const Loggers* loggers) {
   if (name.empty()) return std::unexpected(invalid_request("Broker id must not be empty"));
   if (auto fault = check_own_node(context, name, "")) return std::unexpected(std::move(*fault));
-  if (log_level == nullptr) return ConfigDescriptions{};
-  ConfigDescription level;
-  level.name = root_logger;
-  level.value = core::name(*log_level);
-  level.source_without_synonyms = ConfigSource::broker_logger;
-  return ConfigDescriptions{std::move(level)};
+  if (loggers == nullptr) return ConfigDescriptions{};
+  ConfigDescriptions all;
+  for (const auto& [logger, level] : loggers->all()) {
+    ConfigDescription& described = all.emplace_back();
+    described.name = logger;
+    described.value = core::name(level);
+    described.source_without_synonyms = ConfigSource::broker_logger;
+  }
+  return all;
 }
 
-Described describe(const HandlerContext& context, const DescribedResource& resource, const LogLevel* log_level) {
+Described describe(const HandlerContext& context, const DescribedResource& resource, const Loggers* loggers) {
   const std::string_view name = resource.resource_name;
-  if (resource.resource_type == broker_logger_resource_type) return describe_loggers(context, name, log_level);
+  if (resource.resource_type == broker_logger_resource_type) return describe_loggers(context, name, loggers);
   const Configs& configs = context.image.configs();
   switch (static_cast<ConfigResourceType>(resource.resource_type)) {
     case ConfigResourceType::topic: return describe_existing_topic(context, name);
@@ -136,7 +139,7 @@ void set_fault(const HandlerContext& context, const ApiError& fault,
 }  // namespace
 
 DescribeConfigsResponse describe_configs(const HandlerContext& context, const DescribeConfigsRequest& request,
-                                         const LogLevel* log_level) {
+                                         const Loggers* loggers) {
   DescribeConfigsResponse response;
   // Resources that the client may not describe. As in Kafka, they come at the end of the response.
   std::vector<std::pair<const DescribedResource*, ApiError>> refused;
@@ -147,7 +150,7 @@ DescribeConfigsResponse describe_configs(const HandlerContext& context, const De
       continue;
     }
     auto& result = add_result(context, resource, response);
-    Described described = describe(context, resource, log_level);
+    Described described = describe(context, resource, loggers);
     if (!described) {
       set_fault(context, described.error(), result);
       continue;

@@ -2,8 +2,8 @@
 // Owner: engine/core/control. Runs on shard 0, also on controllers that are not active.
 #pragma once
 
+#include "engine/core/control/configs/loggers.h"
 #include "engine/core/control/request/context.h"
-#include "engine/core/log_level.h"
 #include "schemas/messages/describe_configs_request.h"
 #include "schemas/messages/describe_configs_response.h"
 
@@ -15,9 +15,9 @@ namespace hayward::core {
 // - unknown_topic_or_partition, invalid_topic_exception
 // - invalid_request: the resource is another broker, or has an empty name or an unknown type
 // - topic_authorization_failed, group_authorization_failed, cluster_authorization_failed
-// `log_level` is the level of this node's log. If it is nullptr, a BROKER_LOGGER resource has no configs.
+// If `loggers` is nullptr, a BROKER_LOGGER resource has no configs.
 messages::DescribeConfigsResponse describe_configs(const HandlerContext& context,
                                                    const messages::DescribeConfigsRequest& request,
-                                                   const LogLevel* log_level = nullptr);
+                                                   const Loggers* loggers = nullptr);
 
 }  // namespace hayward::core

@@ -32,14 +32,16 @@ std::optional<ApiError> check_logger_change(const IncrementalAlterConfigsRequest
   switch (operation) {
     case ConfigOperation::set:
     case ConfigOperation::remove:
-      if (!has_logger || config.name != root_logger) {
+      if (!has_logger) {
         return invalid_config("Logger " + std::string(config.name) + " does not exist!");
       }
       if (operation == ConfigOperation::remove) {
+        if (config.name != root_logger) return std::nullopt;
         return invalid_request("Removing the log level of the root logger is not allowed");
       }
       if (parse_log_level(config.value.value_or(""))) return std::nullopt;
-      return invalid_config("Cannot set the log level of root to " + std::string(config.value.value_or("null")) +
+      return invalid_config("Cannot set the log level of " + std::string(config.name) + " to " +
+                            std::string(config.value.value_or("null")) +
                             " as it is not a supported log level. Valid log levels are DEBUG, ERROR, FATAL, INFO, "
                             "TRACE, WARN");
     case ConfigOperation::append: return invalid_request("APPEND operation" + std::string(not_allowed));
@@ -50,7 +52,7 @@ std::optional<ApiError> check_logger_change(const IncrementalAlterConfigsRequest
 }
 
 std::optional<ApiError> alter_loggers(const HandlerContext& context, const ResourceChanges& resource,
-                                      bool validate_only, LogLevel* log_level) {
+                                      bool validate_only, Loggers* loggers) {
   if (!is_allowed_on_cluster(context, AclOperation::cluster_action)) {
     constexpr ErrorCode error = ErrorCode::cluster_authorization_failed;
     return ApiError{error, std::string(default_error_text(error))};
@@ -63,10 +65,14 @@ std::optional<ApiError> alter_loggers(const HandlerContext& context, const Resou
                            std::to_string(*id));
   }
   for (const auto& config : resource.configs) {
-    if (auto fault = check_logger_change(config, log_level != nullptr)) return fault;
+    const bool has_logger = loggers != nullptr && loggers->exists(config.name, resource.configs.size());
+    if (auto fault = check_logger_change(config, has_logger)) return fault;
   }
   if (validate_only) return std::nullopt;
-  for (const auto& config : resource.configs) *log_level = *parse_log_level(*config.value);
+  for (const auto& config : resource.configs) {
+    const bool is_set = static_cast<ConfigOperation>(config.config_operation) == ConfigOperation::set;
+    loggers->set(config.name, is_set ? parse_log_level(config.value.value_or("")) : std::nullopt);
+  }
   return std::nullopt;
 }
 
@@ -74,12 +80,12 @@ std::optional<ApiError> alter_loggers(const HandlerContext& context, const Resou
 
 IncrementalAlterConfigsResponse incremental_alter_configs(const HandlerContext& context,
                                                           const IncrementalAlterConfigsRequest& request,
-                                                          RecordList& records, LogLevel* log_level) {
+                                                          RecordList& records, Loggers* loggers) {
   return alter_each_resource<IncrementalAlterConfigsResponse>(
       context, request, records,
       [&](const ResourceChanges& resource, RecordList& to, StaleElrs& stale_elrs) -> std::optional<ApiError> {
         if (resource.resource_type == broker_logger_resource_type) {
-          return alter_loggers(context, resource, request.validate_only, log_level);
+          return alter_loggers(context, resource, request.validate_only, loggers);
         }
         const ConfigResource target{static_cast<ConfigResourceType>(resource.resource_type),
                                     std::string(resource.resource_name)};

@@ -2,8 +2,8 @@
 // Owner: engine/core/control. Runs on shard 0 of the active controller.
 #pragma once
 
+#include "engine/core/control/configs/loggers.h"
 #include "engine/core/control/request/context.h"
-#include "engine/core/log_level.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
 
@@ -14,10 +14,10 @@ namespace hayward::core {
 // - invalid_request: the resource is listed twice or has an invalid name; an operation is unknown or has no value
 // - invalid_topic_exception, invalid_config, unknown_topic_or_partition, broker_id_not_registered
 // - policy_violation, for all resources: the request needs more than 10,000 records
-// A change of a BROKER_LOGGER resource sets `log_level`, the level of this node's log. The new level is not stored, so
-// it is lost when the process ends. If `log_level` is nullptr, such a change fails.
+// A change of a BROKER_LOGGER resource sets a level in `loggers`. The new level is not stored, so
+// it is lost when the process ends. If `loggers` is nullptr, such a change fails.
 messages::IncrementalAlterConfigsResponse incremental_alter_configs(
     const HandlerContext& context, const messages::IncrementalAlterConfigsRequest& request, RecordList& records,
-    LogLevel* log_level = nullptr);
+    Loggers* loggers = nullptr);
 
 }  // namespace hayward::core

@@ -2,19 +2,14 @@
 
 #include <algorithm>
 
-#include "engine/base/mutant.h"
 #include "engine/core/image/image.h"
 
 namespace hayward::core {
 
 bool Eligibility::is_active(NodeId broker) const {
-  if (mutant(Mutant::elects_fenced_leader)) return context_->image.cluster().broker(broker) != nullptr;
-  if (Partition::contains(changed_.to_remove, broker) || Partition::contains(changed_.unclean_shutdown, broker)) {
-    return false;
-  }
-  if (std::ranges::binary_search(context_->ineligible_brokers, broker)) return false;
+  if (contains_sorted(context_->ineligible_brokers, broker) || changed_.removes(broker)) return false;
   const Cluster& cluster = context_->image.cluster();
-  if (!Partition::contains(changed_.to_add, broker)) return cluster.is_active(broker);
+  if (!contains_sorted(changed_.to_add, broker)) return cluster.is_active(broker);
   const BrokerRegistration* registration = cluster.broker(broker);
   // An operation can unfence a broker in controlled shutdown, but this broker must not lead (invariant C4).
   return registration != nullptr && !registration->in_controlled_shutdown;

@@ -8,11 +8,12 @@
 #include "engine/core/control/request/context.h"
 #include "engine/core/image/cluster.h"
 #include "engine/core/image/partition.h"
+#include "engine/core/image/sorted_search.h"
 #include "schemas/runtime/ids.h"
 
 namespace hayward::core {
 
-// The brokers that the current operation changes.
+// The brokers that the current operation changes. Each list is in ascending order.
 struct ChangedBrokers {
   // Brokers that are being fenced, shut down or unregistered. They are removed from ISRs and cannot lead.
   std::span<const NodeId> to_remove{};
@@ -21,6 +22,10 @@ struct ChangedBrokers {
   // Brokers that restarted after an unclean shutdown while eligible leader replicas (ELR) are enabled. They may have
   // lost records, so they are removed from ISRs and ELRs and cannot lead.
   std::span<const NodeId> unclean_shutdown{};
+
+  bool removes(NodeId broker) const {
+    return contains_sorted(to_remove, broker) || contains_sorted(unclean_shutdown, broker);
+  }
 };
 
 // Whether the broker has registered the directory and has not reported it as offline.

@@ -1,10 +1,10 @@
 #include "engine/core/control/partitions/leader_and_isr.h"
 
 #include <algorithm>
+#include <functional>
+#include <queue>
 #include <utility>
 #include <vector>
-
-#include "engine/base/mutant.h"
 
 namespace hayward::core {
 namespace {
@@ -26,24 +26,28 @@ std::vector<PartitionRange> affected_partitions(const ChangedBrokers& brokers, c
 class UnionIterator {
  public:
   UnionIterator(std::vector<PartitionRange> ranges, std::uint32_t from) : ranges_(std::move(ranges)) {
-    for (const PartitionRange& range : ranges_) next_.push_back(range.next_slot(from).value_or(none));
+    for (std::size_t i = 0; i < ranges_.size(); ++i) push(i, from);
   }
   // The slot of the current partition; nullopt after the last one.
   std::optional<std::uint32_t> slot() const {
-    const std::uint32_t lowest = next_.empty() ? none : *std::ranges::min_element(next_);
-    return lowest == none ? std::nullopt : std::optional(lowest);
+    return next_.empty() ? std::nullopt : std::optional(static_cast<std::uint32_t>(next_.top() >> 32));
   }
   void advance() {
-    const std::uint32_t current = *slot();
-    for (std::size_t i = 0; i < next_.size(); ++i) {
-      if (next_[i] == current) next_[i] = ranges_[i].next_slot(current + 1).value_or(none);
+    for (const std::uint32_t current = *slot(); slot() == current;) {
+      const auto range = static_cast<std::uint32_t>(next_.top());
+      next_.pop();
+      push(range, current + 1);
     }
   }
 
  private:
-  static constexpr std::uint32_t none = UINT32_MAX;
+  void push(std::size_t range, std::uint32_t from) {
+    if (const auto next = ranges_[range].next_slot(from)) next_.push(std::uint64_t{*next} << 32 | range);
+  }
+
   std::vector<PartitionRange> ranges_;
-  std::vector<std::uint32_t> next_;  // for each range, the slot of its next partition; `none` after the last one
+  // For each range that has partitions left: the next slot in the upper half, and the number of the range below it.
+  std::priority_queue<std::uint64_t, std::vector<std::uint64_t>, std::greater<>> next_;
 };
 
 // Returns the member that stays in the ISR when one operation would remove all members. Without ELR an ISR is never
@@ -81,7 +85,22 @@ void generate_leader_and_isr_updates(const ChangedBrokers& brokers, PartitionCha
 
 std::optional<std::uint32_t> generate_leader_and_isr_updates(const ChangedBrokers& brokers, std::uint32_t from,
                                                              std::size_t max_partitions, PartitionChanges& changes) {
-  return visit_slice(affected_partitions(brokers, changes.topics()), from, max_partitions, changes,
+  return update_partitions_of(brokers, brokers, from, max_partitions, changes);
+}
+
+std::optional<std::uint32_t> update_partitions_of(const ChangedBrokers& group, const ChangedBrokers& brokers,
+                                                  std::uint32_t from, std::size_t max_partitions,
+                                                  PartitionChanges& changes) {
+  return visit_slice(affected_partitions(group, changes.topics()), from, max_partitions, changes,
+                     [&](const Partition& partition) { update_leader_and_isr(partition, brokers, changes); });
+}
+
+std::optional<std::uint32_t> replace_leaders(const ChangedBrokers& group, const ChangedBrokers& brokers,
+                                             std::uint32_t from, std::size_t max_partitions,
+                                             PartitionChanges& changes) {
+  std::vector<PartitionRange> led;
+  for (NodeId broker : group.to_remove) led.push_back(changes.topics().led_by(broker));
+  return visit_slice(std::move(led), from, max_partitions, changes,
                      [&](const Partition& partition) { update_leader_and_isr(partition, brokers, changes); });
 }
 
@@ -109,14 +128,15 @@ void update_leader_and_isr(const Partition& partition, const ChangedBrokers& bro
   const Topic& topic = changes.topics().topic_of(partition);
   const Eligibility eligibility(changes.context(), brokers);
   std::vector<NodeId> isr(now.isr().begin(), now.isr().end());
-  std::erase_if(isr, [&](NodeId node) {
-    return Partition::contains(brokers.to_remove, node) || Partition::contains(brokers.unclean_shutdown, node);
-  });
+  std::erase_if(isr, [&](NodeId node) { return brokers.removes(node); });
   const PartitionChangeBuilder::Rules rules = changes.rules_of(topic);
-  const bool keeps_last = !rules.elr_enabled && !mutant(Mutant::empties_isr);
+  const bool keeps_last = !rules.elr_enabled;
   if (isr.empty() && !now.isr().empty() && keeps_last) isr.push_back(remaining_member(now));
   PartitionChangeBuilder builder(now, topic.id, eligibility, rules);
   builder.target_isr(isr).election(changes.election_of(topic));
+  if (changes.context().config.spread_leaders) {
+    builder.spread_leaders([&changes](NodeId node) { return changes.leaderships(node); });
+  }
   changes.add(partition, builder);
 }
 

@@ -23,6 +23,15 @@ void generate_leader_and_isr_updates(const ChangedBrokers& brokers, PartitionCha
 std::optional<std::uint32_t> generate_leader_and_isr_updates(const ChangedBrokers& brokers, std::uint32_t from,
                                                              std::size_t max_partitions, PartitionChanges& changes);
 
+// The same, but only for the partitions of `group`, which is a part of `brokers`.
+std::optional<std::uint32_t> update_partitions_of(const ChangedBrokers& group, const ChangedBrokers& brokers,
+                                                  std::uint32_t from, std::size_t max_partitions,
+                                                  PartitionChanges& changes);
+
+// The same, but only for the partitions that one of `group.to_remove` leads.
+std::optional<std::uint32_t> replace_leaders(const ChangedBrokers& group, const ChangedBrokers& brokers,
+                                             std::uint32_t from, std::size_t max_partitions, PartitionChanges& changes);
+
 // Removes `broker` from the ISR and leadership of the partitions that it stores in one of `directories`, because these
 // directories are offline. Works in slices like generate_leader_and_isr_updates.
 std::optional<std::uint32_t> generate_offline_directory_updates(NodeId broker, std::span<const DirectoryId> directories,
@@ -45,7 +54,4 @@ std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size
 // slices like generate_leader_and_isr_updates.
 std::optional<std::uint32_t> elect_preferred_leaders(std::uint32_t from, std::size_t max_partitions,
                                                      PartitionChanges& changes);
-// The maximum number of partitions in one slice of the periodic elections. A slice takes about one millisecond.
-inline constexpr std::size_t max_partitions_per_scan = 1000;
-
 }  // namespace hayward::core

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "engine/base/mutant.h"
 #include "engine/core/image/image.h"
 #include "schemas/records/partition_record.h"
 
@@ -62,20 +61,26 @@ std::string text_for_inactive_replicas(std::size_t replication_factor) {
 
 bool add_partition(const Eligibility& eligibility, TopicId topic, PartitionIndex index,
                    std::span<const NodeId> replicas, RecordList& records) {
-  std::vector<NodeId> isr;
-  std::ranges::copy_if(replicas, std::back_inserter(isr), [&](NodeId node) { return eligibility.is_active(node); });
+  const auto is_active = [&](NodeId node) { return eligibility.is_active(node); };
+  std::span<const NodeId> isr = replicas;
+  std::vector<NodeId> active;
+  if (!std::ranges::all_of(replicas, is_active)) {
+    std::ranges::copy_if(replicas, std::back_inserter(active), is_active);
+    isr = active;
+  }
   if (isr.empty()) return false;
   std::vector<DirectoryId> directories;
+  directories.reserve(replicas.size());
   for (NodeId node : replicas) directories.push_back(eligibility.default_dir(node));
   records::PartitionRecord record;
   record.partition_id = index;
   record.topic_id = topic;
   record.replicas = Array<NodeId>(replicas);
-  record.isr = Array<NodeId>(std::span<const NodeId>(isr));
+  record.isr = Array<NodeId>(isr);
   record.leader = isr.front();
   record.leader_epoch = LeaderEpoch{0};
   record.partition_epoch = PartitionEpoch{0};
-  if (records.metadata_version().directory_assignment() || mutant(Mutant::ignores_metadata_version)) {
+  if (records.metadata_version().directory_assignment()) {
     record.directories = Array<DirectoryId>(std::span<const DirectoryId>(directories));
   }
   records.add(record);

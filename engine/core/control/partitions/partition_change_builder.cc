@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "engine/base/mutant.h"
 #include "engine/core/control/partitions/reassignment.h"
 
 namespace hayward::core {
@@ -42,7 +41,7 @@ PartitionChangeBuilder::PartitionChangeBuilder(const Partition& partition, Topic
 }
 
 PartitionChangeBuilder& PartitionChangeBuilder::target_isr(std::span<const NodeId> isr) {
-  isr_ = list(isr);
+  isr_.assign(isr.begin(), isr.end());
   return *this;
 }
 PartitionChangeBuilder& PartitionChangeBuilder::target_replicas(std::span<const NodeId> replicas) {
@@ -63,6 +62,10 @@ PartitionChangeBuilder& PartitionChangeBuilder::target_recovery_state(LeaderReco
 }
 PartitionChangeBuilder& PartitionChangeBuilder::election(Election election) {
   election_ = election;
+  return *this;
+}
+PartitionChangeBuilder& PartitionChangeBuilder::spread_leaders(std::function<std::int64_t(NodeId)> leaderships) {
+  leaderships_ = std::move(leaderships);
   return *this;
 }
 PartitionChangeBuilder& PartitionChangeBuilder::directory(NodeId broker, DirectoryId directory) {
@@ -115,10 +118,12 @@ void PartitionChangeBuilder::populate_elr() {
     elr_.clear();
     return;
   }
+  elr_.reserve(replicas_.size());
   for (NodeId node : partition_.isr()) {
     if (!contains(elr_, node)) elr_.push_back(node);
   }
-  elr_ = without(without(elr_, isr_), eligibility_.changed_brokers().unclean_shutdown);
+  const std::span<const NodeId> unclean = eligibility_.changed_brokers().unclean_shutdown;
+  std::erase_if(elr_, [&](NodeId node) { return contains(isr_, node) || contains_sorted(unclean, node); });
   std::erase_if(elr_, [&](NodeId node) { return !contains(replicas_, node); });  // invariant C2
   std::ranges::sort(elr_);
 }
@@ -135,12 +140,17 @@ bool PartitionChangeBuilder::may_lead(NodeId node) const {
 
 bool PartitionChangeBuilder::is_valid_leader(NodeId node) const {
   const bool in_sync = contains(isr_, node) || (isr_.empty() && contains(elr_, node));
-  return (in_sync || mutant(Mutant::elects_outside_isr)) && may_lead(node);
+  return in_sync && may_lead(node);
 }
 
-std::optional<NodeId> PartitionChangeBuilder::first_valid_leader() const {
-  const auto at = std::ranges::find_if(replicas_, [&](NodeId node) { return is_valid_leader(node); });
-  return at == replicas_.end() ? std::nullopt : std::optional(*at);
+std::optional<NodeId> PartitionChangeBuilder::best_valid_leader() const {
+  std::optional<NodeId> best;
+  for (NodeId node : replicas_) {
+    if (!is_valid_leader(node)) continue;
+    if (!leaderships_) return node;
+    if (!best || leaderships_(node) < leaderships_(*best)) best = node;
+  }
+  return best;
 }
 
 // If both ISR and ELR are empty, the last known leader can be elected, because it probably has the most records.
@@ -152,7 +162,7 @@ bool PartitionChangeBuilder::can_elect_last_known_leader() const {
 PartitionChangeBuilder::Elected PartitionChangeBuilder::elect() const {
   if (election_ == Election::preferred && !replicas_.empty() && is_valid_leader(replicas_[0])) return {replicas_[0]};
   if (is_valid_leader(partition_.leader)) return {partition_.leader};
-  if (const auto node = first_valid_leader()) return {*node};
+  if (const auto node = best_valid_leader()) return {*node};
   if (can_elect_last_known_leader()) return {partition_.last_known_elr()[0], true};
   if (election_ == Election::unclean) {
     for (NodeId node : replicas_) {
@@ -197,7 +207,7 @@ void PartitionChangeBuilder::write_elr() {
 void PartitionChangeBuilder::write_isr() {
   // Without ELR the last member stays in the ISR when the partition loses its leader, because only this member can be
   // elected without losing records.
-  const bool writable = !isr_.empty() || rules_.elr_enabled || mutant(Mutant::empties_isr);
+  const bool writable = !isr_.empty() || rules_.elr_enabled;
   if (record_.isr.is_null() && writable && !std::ranges::equal(isr_, partition_.isr())) record_.isr = view(isr_);
   if (rules_.version.skips_leader_epoch_bump_on_isr_shrink()) return;
   if (leader_unchanged() && !record_.isr.is_null() &&
@@ -234,6 +244,7 @@ void PartitionChangeBuilder::write_assignment() {
 }
 
 void PartitionChangeBuilder::write_directories() {
+  if (new_directories_.empty() && std::ranges::equal(replicas_, partition_.replicas())) return;
   for (NodeId node : replicas_) {
     const auto moved = new_directories_.find(node);
     const DirectoryId* current = partition_.directory_of(node);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -39,6 +40,8 @@ class PartitionChangeBuilder {
   PartitionChangeBuilder& target_adding(std::span<const NodeId> replicas);
   PartitionChangeBuilder& target_recovery_state(LeaderRecoveryState state);
   PartitionChangeBuilder& election(Election election);
+  // If a new leader is needed, elects the valid replica with the fewest leaderships, and not the first one.
+  PartitionChangeBuilder& spread_leaders(std::function<std::int64_t(NodeId)> leaderships);
   // Sets the log directory in which `broker` has its replica.
   PartitionChangeBuilder& directory(NodeId broker, DirectoryId directory);
 
@@ -56,7 +59,7 @@ class PartitionChangeBuilder {
   void populate_elr();
   bool may_lead(NodeId node) const;
   bool is_valid_leader(NodeId node) const;
-  std::optional<NodeId> first_valid_leader() const;
+  std::optional<NodeId> best_valid_leader() const;
   bool can_elect_last_known_leader() const;
   Elected elect() const;
   void apply_election();
@@ -75,6 +78,7 @@ class PartitionChangeBuilder {
   const Eligibility& eligibility_;
   Rules rules_;
   Election election_ = Election::online;
+  std::function<std::int64_t(NodeId)> leaderships_;  // set by spread_leaders()
   Nodes isr_;
   Nodes replicas_;
   Nodes removing_;

@@ -35,13 +35,23 @@ Election PartitionChanges::election_of(const Topic& topic) const {
   return settings_of(topic).unclean_election ? Election::unclean : Election::online;
 }
 
+std::int64_t PartitionChanges::leaderships(NodeId broker) const {
+  const auto gained = gained_leaderships_.find(broker);
+  return static_cast<std::int64_t>(topics().led_by(broker).size()) +
+         (gained == gained_leaderships_.end() ? 0 : gained->second);
+}
+
 bool PartitionChanges::add(const Partition& partition, PartitionChangeBuilder& builder) {
   const records::PartitionChangeRecord* record = builder.build();
   if (record == nullptr) return false;
   auto after = merge(now(partition), *record);
   if (!after) return false;  // an epoch of the partition has reached its maximum: no change is possible any more
   records_.add(*record);
-  changed_.insert_or_assign({partition.topic, partition.index}, std::move(*after));
+  if (context_.config.spread_leaders) {
+    --gained_leaderships_[now(partition).leader];
+    ++gained_leaderships_[after->leader];
+  }
+  if (keeps_changes_) changed_.insert_or_assign({partition.topic, partition.index}, std::move(*after));
   return true;
 }
 

@@ -30,6 +30,12 @@ class PartitionChanges {
   // reference is valid until the next add().
   const Partition& now(const Partition& partition) const;
 
+  // Promises that the operation does not look at a partition again after its change. So add() need not keep a copy.
+  void change_each_partition_once() { keeps_changes_ = false; }
+
+  // How many partitions the broker leads after the changes so far. Only for hayward.leader.election.spread.
+  std::int64_t leaderships(NodeId broker) const;
+
   // The settings that decide how partitions of this topic may change.
   PartitionChangeBuilder::Rules rules_of(const Topic& topic) const;
   // `unclean` if unclean.leader.election.enable is true for the topic, otherwise `online`.
@@ -49,7 +55,9 @@ class PartitionChanges {
   const HandlerContext& context_;
   RecordList& records_;
   ElectionConfigs configs_;
+  bool keeps_changes_ = true;
   std::map<std::pair<TopicOrdinal, PartitionIndex>, Partition> changed_;
+  std::map<NodeId, std::int64_t> gained_leaderships_;
   mutable std::optional<TopicOrdinal> cached_topic_;  // the topic of `cached_`
   mutable TopicSettings cached_;
 };

@@ -1,61 +1,45 @@
 #include "engine/core/control/partitions/replica_placer.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
-#include "engine/core/control/partitions/eligibility.h"
 #include "engine/core/image/image.h"
 
 namespace hayward::core {
 namespace {
 
-template <class T>
-void shuffle_in_place(std::vector<T>& items, Prng& prng) {
-  for (std::size_t left = items.size(); left > 1; --left) std::swap(items[left - 1], items[prng.below(left)]);
+// An empty broker gets at most this many times its share of the new leaderships.
+constexpr int leader_candidates = 4;
+constexpr std::uint32_t not_looked_up = UINT32_MAX;
+
+// Scales 32 random bits to a number below `bound`, without a division.
+std::size_t scaled(std::uint64_t bits, std::size_t bound) { return (bits & UINT32_MAX) * bound >> 32; }
+
+std::unique_ptr<RackLayout> layout_without_leaving(const HandlerContext& context) {
+  if (context.ineligible_brokers.empty() && context.unregistering_brokers.empty()) return nullptr;
+  return std::make_unique<RackLayout>(context.image.cluster(), context.ineligible_brokers,
+                                      context.unregistering_brokers);
 }
 
 }  // namespace
 
-void ReplicaPlacer::BrokerCircle::start(Prng& prng) {
-  if (!brokers_.empty()) offset_ = prng.below(brokers_.size());
-}
+ReplicaPlacer::ReplicaPlacer(const HandlerContext& context)
+    : prng_(context.prng),
+      topics_(context.image.topics()),
+      own_layout_(layout_without_leaving(context)),
+      layout_(own_layout_ ? *own_layout_ : context.image.cluster().rack_layout()),
+      rounds_(layout_.racks.size()),
+      candidates_(layout_.indexes),
+      leaderships_(layout_.indexes.size(), not_looked_up),
+      leading_racks_(layout_.leading_racks),
+      active_brokers_(layout_.indexes.size()),
+      partitions_(topics_.partition_count()) {}
 
-void ReplicaPlacer::BrokerCircle::shuffle(Prng& prng) { shuffle_in_place(brokers_, prng); }
-
-std::optional<NodeId> ReplicaPlacer::BrokerCircle::next(std::uint64_t round) {
-  if (brokers_.empty()) return std::nullopt;
-  if (round_ != round) {
-    round_ = round;
-    taken_ = 0;
-    offset_ = (offset_ + 1) % brokers_.size();
-  }
-  if (taken_ == brokers_.size()) return std::nullopt;
-  return brokers_[(taken_++ + offset_) % brokers_.size()];
-}
-
-std::optional<NodeId> ReplicaPlacer::Rack::next(std::uint64_t round) {
-  const auto broker = active.next(round);
-  return broker ? broker : inactive.next(round);
-}
-
-ReplicaPlacer::ReplicaPlacer(const HandlerContext& context) : prng_(context.prng) {
-  const Eligibility eligibility(context);
-  std::map<std::optional<std::string>, Rack> racks;
-  for (const auto& [id, broker] : context.image.cluster().brokers()) {
-    if (!broker.has_uncordoned_dirs() || std::ranges::binary_search(context.unregistering_brokers, id)) continue;
-    const bool active = eligibility.is_active(id);
-    Rack& rack = racks[broker.rack];
-    (active ? rack.active : rack.inactive).add(id);
-    ++brokers_;
-    if (active) ++active_brokers_;
-  }
-  for (auto& [name, rack] : racks) {
-    rack.inactive.start(prng_);
-    rack.active.start(prng_);
-    racks_.push_back(std::move(rack));
-  }
-  if (!racks_.empty()) first_rack_ = prng_.below(racks_.size());
+std::uint32_t& ReplicaPlacer::leaderships_of(Position broker) {
+  const Rack& rack = layout_.racks[broker.rack];
+  std::uint32_t& count = leaderships_[rack.first + broker.index];
+  if (count == not_looked_up) count = static_cast<std::uint32_t>(topics_.led_by(rack.active[broker.index]).size());
+  return count;
 }
 
 std::expected<std::vector<std::vector<NodeId>>, std::string> ReplicaPlacer::place(std::size_t partitions,
@@ -67,52 +51,78 @@ std::expected<std::vector<std::vector<NodeId>>, std::string> ReplicaPlacer::plac
   if (active_brokers_ == 0) {
     return std::unexpected("All brokers are currently fenced, or have all their log directories cordoned.");
   }
-  if (static_cast<std::size_t>(replication_factor) > brokers_) {
+  if (static_cast<std::size_t>(replication_factor) > layout_.brokers) {
     return std::unexpected("The target replication factor of " + factor + " cannot be reached because only " +
-                           std::to_string(brokers_) +
+                           std::to_string(layout_.brokers) +
                            " broker(s) are registered or some brokers have all their log directories cordoned.");
   }
   std::vector<std::vector<NodeId>> placed;
   placed.reserve(partitions);
-  for (std::size_t i = 0; i < partitions; ++i) {
-    if (i > 0 && i % active_brokers_ == 0 && active_brokers_ > 1) shuffle();
-    placed.push_back(place_one(static_cast<std::size_t>(replication_factor)));
+  while (placed.size() < partitions) {
+    begin_round();
+    const std::size_t count = std::min(partitions - placed.size(), active_brokers_);
+    for (std::size_t i = 0; i < count; ++i) {
+      const Position leader = take_leader();
+      const std::size_t own_turn = leaderships_of(leader)++;
+      // If all leaders of a complete round use the same turn, the brokers also get equal numbers of followers.
+      const std::size_t turn = count == active_brokers_ ? partitions_ / active_brokers_ : own_turn;
+      placed.push_back(with_followers(leader, turn, static_cast<std::size_t>(replication_factor)));
+    }
+    partitions_ += count;
   }
   return placed;
 }
 
-// Both loops in this function end, because place() has checked that at least one broker is active, and that there are
-// enough brokers for all replicas.
-std::vector<NodeId> ReplicaPlacer::place_one(std::size_t replication_factor) {
+void ReplicaPlacer::begin_round() {
   ++round_;
-  std::vector<NodeId> replicas;
-  replicas.reserve(replication_factor);
-  std::size_t leader_rack = first_rack_;
-  while (true) {
-    if (const auto broker = racks_[leader_rack].active.next(round_)) {
-      replicas.push_back(*broker);
-      break;
-    }
-    leader_rack = (leader_rack + 1) % racks_.size();
-  }
-  bool leader_rack_skipped = false;  // set when the first pass over the racks skips the leader's rack
-  for (std::size_t rack = first_rack_; replicas.size() < replication_factor; rack = (rack + 1) % racks_.size()) {
-    if (rack == leader_rack && !leader_rack_skipped) {
-      leader_rack_skipped = true;
-      continue;
-    }
-    if (const auto broker = racks_[rack].next(round_)) replicas.push_back(*broker);
-  }
-  first_rack_ = (first_rack_ + 1) % racks_.size();
-  return replicas;
+  racks_in_round_ = racks_in_pass_ = leading_racks_.size();
 }
 
-void ReplicaPlacer::shuffle() {
-  shuffle_in_place(racks_, prng_);
-  for (Rack& rack : racks_) {
-    rack.inactive.shuffle(prng_);
-    rack.active.shuffle(prng_);
+ReplicaPlacer::Position ReplicaPlacer::take_leader() {
+  if (racks_in_pass_ == 0) racks_in_pass_ = racks_in_round_;
+  std::size_t best_rack = 0, best_candidate = 0, fewest = SIZE_MAX;
+  for (int i = 0; i < leader_candidates; ++i) {
+    const std::uint64_t random = prng_.next();
+    const std::size_t at = scaled(random, racks_in_pass_), number = leading_racks_[at];
+    const Rack& rack = layout_.racks[number];
+    RackRound& state = rounds_[number];
+    if (std::exchange(state.round, round_) != round_) state.left = rack.active.size();
+    const std::size_t candidate = rack.first + scaled(random >> 32, state.left);
+    const std::size_t leaderships = leaderships_of({number, candidates_[candidate]});
+    if (leaderships >= fewest) continue;
+    fewest = leaderships;
+    best_rack = at;
+    best_candidate = candidate;
   }
+  const Position leader{leading_racks_[best_rack], candidates_[best_candidate]};
+  const std::size_t left = --rounds_[leader.rack].left;
+  std::swap(candidates_[best_candidate], candidates_[layout_.racks[leader.rack].first + left]);
+  std::swap(leading_racks_[best_rack], leading_racks_[--racks_in_pass_]);
+  if (left == 0) std::swap(leading_racks_[racks_in_pass_], leading_racks_[--racks_in_round_]);
+  return leader;
+}
+
+// The loop ends, because place() has checked that there are enough brokers for all replicas.
+std::vector<NodeId> ReplicaPlacer::with_followers(Position leader, std::size_t turn,
+                                                  std::size_t replication_factor) const {
+  const Rack& own = layout_.racks[leader.rack];
+  const std::size_t other_racks = layout_.racks.size() - 1;
+  const std::size_t shift = turn / std::max<std::size_t>(other_racks, 1);
+  std::vector<NodeId> replicas;
+  replicas.reserve(replication_factor);
+  replicas.push_back(own.active[leader.index]);
+  for (std::size_t step = 0; replicas.size() < replication_factor; ++step) {
+    const std::size_t nth = step / layout_.racks.size(), in_pass = step % layout_.racks.size();
+    NodeId broker = no_node;
+    if (in_pass < other_racks) {
+      const Rack& rack = layout_.racks[(leader.rack + 1 + (turn + in_pass) % other_racks) % layout_.racks.size()];
+      broker = rack.follower(nth, leader.index + shift, nullptr);
+    } else {
+      broker = own.follower(nth, shift, &leader.index);
+    }
+    if (broker != no_node) replicas.push_back(broker);
+  }
+  return replicas;
 }
 
 }  // namespace hayward::core

@@ -1,17 +1,23 @@
-// Chooses brokers for new partitions in the same way as Kafka's StripedReplicaPlacer. It takes racks in turn, and
-// brokers within each rack in turn, from a random start. The first replica is always on an active broker.
+// Chooses brokers for new partitions. As in Kafka, the replicas of a partition and the leaders of a topic take the
+// racks in turn, and the first replica is always on an active broker.
 // Owner: engine/core/control; lives for one operation. Runs on shard 0.
+//
+// Two things differ from Kafka. The leader is the least loaded of a few random candidates: this keeps the brokers
+// level, but does not give every new partition to an empty broker. And the second replica, which leads when the first
+// one fails, is not always the leader's neighbour: each further partition of a leader takes the next broker.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <expected>
-#include <optional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "engine/base/prng.h"
 #include "engine/core/control/request/context.h"
+#include "engine/core/image/rack_layout.h"
+#include "engine/core/image/topics.h"
 #include "schemas/runtime/ids.h"
 
 namespace hayward::core {
@@ -29,38 +35,40 @@ class ReplicaPlacer {
                                                                      std::int32_t replication_factor);
 
  private:
-  // Brokers in a circle. One round chooses the replicas of one partition. It takes every broker at most once, and
-  // begins one broker later than the round before.
-  class BrokerCircle {
-   public:
-    void add(NodeId broker) { brokers_.push_back(broker); }
-    void start(Prng& prng);
-    void shuffle(Prng& prng);
-    // Returns the next broker of this round, or nullopt if the round has already taken all brokers.
-    std::optional<NodeId> next(std::uint64_t round);
-
-   private:
-    std::vector<NodeId> brokers_;
-    std::size_t taken_ = 0;
-    std::size_t offset_ = 0;
-    std::uint64_t round_ = 0;
+  // In a round, each active broker becomes a leader once. A round consists of passes, which take each rack once.
+  using Rack = RackLayout::Rack;
+  struct RackRound {
+    std::size_t left = 0;     // the first `left` candidates of the rack have not led in this round
+    std::uint64_t round = 0;  // the round for which `left` is valid
   };
-  struct Rack {
-    BrokerCircle active;
-    BrokerCircle inactive;  // fenced or leaving the cluster; used only when no active broker is left in this round
-    std::optional<NodeId> next(std::uint64_t round);
+  struct Position {
+    std::size_t rack = 0;
+    std::size_t index = 0;  // of Rack::active
   };
 
-  std::vector<NodeId> place_one(std::size_t replication_factor);
-  // Changes the order of racks and brokers, so that later partitions do not get the same combinations of brokers.
-  void shuffle();
+  void begin_round();
+  Position take_leader();
+  // Of an active broker, including the new partitions.
+  std::uint32_t& leaderships_of(Position broker);
+  // Successive values of `turn` give the second replica to each possible broker in turn.
+  std::vector<NodeId> with_followers(Position leader, std::size_t turn, std::size_t replication_factor) const;
 
   Prng& prng_;
-  std::vector<Rack> racks_;  // at first in the order of their names; brokers without a rack share one entry
-  std::size_t brokers_ = 0;
-  std::size_t active_brokers_ = 0;
-  std::size_t first_rack_ = 0;
+  const Topics& topics_;
+  const std::unique_ptr<RackLayout> own_layout_;  // only while brokers are leaving, which the image does not know yet
+  const RackLayout& layout_;
+  std::vector<RackRound> rounds_;
+  // These two have an entry for each active broker. Those of a rack begin at Rack::first.
+  std::vector<std::uint32_t> candidates_;   // indexes of Rack::active
+  std::vector<std::uint32_t> leaderships_;  // looked up when they are needed
+  // The racks with active brokers. The first racks_in_round_ of them have candidates left, and the first
+  // racks_in_pass_ were not taken in this pass.
+  std::vector<std::size_t> leading_racks_;
+  std::size_t racks_in_round_ = 0;
+  std::size_t racks_in_pass_ = 0;
   std::uint64_t round_ = 0;
+  const std::size_t active_brokers_;
+  std::size_t partitions_;  // of the cluster, including the new ones
 };
 
 }  // namespace hayward::core

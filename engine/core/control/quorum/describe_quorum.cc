@@ -44,7 +44,7 @@ DescribeQuorumResponse::ReplicaState replica_state(const raft::ReplicaKey& key, 
   return state;
 }
 
-// How far a voter has replicated the log. The leader itself always has the complete log.
+// How far a voter has replicated the log. The leader itself has the complete log, unless its disk stalls.
 raft::ReplicaProgress progress_of(const raft::StateView& view, const Voter& voter, const Time& now) {
   raft::ReplicaProgress progress;
   if (voter.id != view.quorum.self().id) {
@@ -54,7 +54,7 @@ raft::ReplicaProgress progress_of(const raft::StateView& view, const Voter& vote
   }
   progress.end = view.log.end();
   progress.last_fetch_wall_ms = now.wall_ms;
-  progress.last_caught_up_wall_ms = now.wall_ms;
+  progress.last_caught_up_wall_ms = view.quorum.disk().caught_up_wall_ms(now);
   return progress;
 }
 

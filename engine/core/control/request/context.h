@@ -52,6 +52,8 @@ struct LostDirectory {
   friend constexpr auto operator<=>(const LostDirectory&, const LostDirectory&) = default;
 };
 
+struct TopicDefaults;
+
 struct HandlerContext {
   const Image& image;
   const NodeConfig& config;
@@ -71,11 +73,9 @@ struct HandlerContext {
   MutationQuota* mutation_quota = nullptr;
   // Gets a text for the log if the client lacks a permission (see control/request/access.h); nullptr: no log.
   std::string* denied = nullptr;
+  TopicDefaults* topic_defaults = nullptr;  // nullptr: they are not kept between requests
 };
 
-// The maximum number of records of one user operation. A larger operation fails with POLICY_VIOLATION and writes
-// nothing.
-inline constexpr std::size_t max_records_per_user_operation = 10'000;
 // Kafka's error text for a user operation that is too large.
 inline constexpr std::string_view excessively_large = "Unable to perform excessively large batch operation.";
 

@@ -102,6 +102,9 @@ EnvelopeResponse error_response(const EnvelopeRequest&, ErrorCode error, Arena&)
 HaywardStatusResponse error_response(const HaywardStatusRequest&, ErrorCode error, Arena&) {
   return top_level_error<HaywardStatusResponse>(error);
 }
+HaywardTransferResponse error_response(const HaywardTransferRequest&, ErrorCode error, Arena&) {
+  return top_level_error<HaywardTransferResponse>(error);
+}
 RemoveRaftVoterResponse error_response(const RemoveRaftVoterRequest&, ErrorCode error, Arena&) {
   return top_level_error<RemoveRaftVoterResponse>(error, default_error_text(error));
 }

@@ -62,6 +62,8 @@
 #include "schemas/messages/expire_delegation_token_response.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/hayward_status_response.h"
+#include "schemas/messages/hayward_transfer_request.h"
+#include "schemas/messages/hayward_transfer_response.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
 #include "schemas/messages/list_partition_reassignments_request.h"
@@ -122,6 +124,7 @@ messages::EnvelopeResponse error_response(const messages::EnvelopeRequest&, Erro
 messages::ExpireDelegationTokenResponse error_response(const messages::ExpireDelegationTokenRequest&, ErrorCode,
                                                        Arena&);
 messages::HaywardStatusResponse error_response(const messages::HaywardStatusRequest&, ErrorCode, Arena&);
+messages::HaywardTransferResponse error_response(const messages::HaywardTransferRequest&, ErrorCode, Arena&);
 messages::IncrementalAlterConfigsResponse error_response(const messages::IncrementalAlterConfigsRequest&, ErrorCode,
                                                          Arena&);
 messages::ListPartitionReassignmentsResponse error_response(const messages::ListPartitionReassignmentsRequest&,

@@ -92,7 +92,6 @@ inline std::size_t items_in(const messages::DescribeQuorumRequest& request) {
 // The limit for items_in(request).
 template <class Request>
 inline constexpr std::size_t max_items = max_records_per_user_operation;
-inline constexpr std::size_t max_listed_partitions = 50'000;
 template <>
 inline constexpr std::size_t max_items<messages::ElectLeadersRequest> = max_listed_partitions;
 // This limit is higher than the limit of 10,000 records, because some partitions need no record, for example if the

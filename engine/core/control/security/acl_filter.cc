@@ -83,7 +83,8 @@ void for_each_match(const Acls& acls, const AclFilter& filter, WalkBudget& budge
   constexpr std::size_t lookup_cost = 10;  // one lookup takes about as long as visiting 10 ACLs
   for (const Acls::Range& range : ranges_of(acls, filter)) {
     budget.charge(lookup_cost);
-    for (const auto& [acl, id] : range) {
+    for (const Acls::Entry* entry : range) {
+      const auto& [id, acl] = *entry;
       if (budget.spent()) return;
       budget.charge(1);
       if (filter.matches(acl) && !visit(id, acl)) return;

@@ -59,6 +59,5 @@ void add_token_removal(std::string_view token_id, RecordList& records);
 
 // Removes up to `limit` expired tokens. Returns true if there are more expired tokens than `limit`.
 bool sweep_expired_tokens(const HandlerContext& context, std::size_t limit, RecordList& records);
-inline constexpr std::size_t max_tokens_per_sweep = 1000;
 
 }  // namespace hayward::core

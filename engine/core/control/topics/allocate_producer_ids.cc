@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "engine/base/mutant.h"
 #include "engine/core/control/partitions/broker_epoch.h"
 #include "engine/core/image/image.h"
 #include "engine/core/image/record_list.h"
@@ -32,7 +31,7 @@ messages::AllocateProducerIdsResponse allocate_producer_ids(const HandlerContext
   records::ProducerIdsRecord record;
   record.broker_id = request.broker_id;
   record.broker_epoch = request.broker_epoch;
-  record.next_producer_id = start + (mutant(Mutant::repeats_producer_ids) ? 1 : block_length);
+  record.next_producer_id = start + block_length;
   records.add(record);
   response.producer_id_start = start;
   response.producer_id_len = block_length;

@@ -7,7 +7,6 @@
 #include <span>
 #include <vector>
 
-#include "engine/base/mutant.h"
 #include "engine/core/control/partitions/broker_epoch.h"
 #include "engine/core/control/partitions/partition_changes.h"
 #include "engine/core/image/image.h"
@@ -55,7 +54,6 @@ bool are_distinct_replicas(const Partition& partition, std::vector<NodeId> membe
 // Whether a broker may be in the ISR. It must be active, and must not have restarted since the leader saw it catch up
 // (KIP-841, KIP-903).
 bool is_eligible(const HandlerContext& context, const Eligibility& eligibility, const BrokerState& member) {
-  if (mutant(Mutant::admits_fenced_replica)) return true;
   if (!eligibility.is_active(member.broker_id)) return false;
   if (member.broker_epoch == BrokerEpoch{-1}) return true;
   return is_current_broker(context.image.cluster(), member.broker_id, member.broker_epoch);

@@ -15,6 +15,7 @@
 #include "engine/core/control/partitions/partition_changes.h"
 #include "engine/core/control/partitions/replica_placer.h"
 #include "engine/core/control/request/access.h"
+#include "engine/core/control/topics/topic_defaults.h"
 #include "engine/core/image/image.h"
 #include "schemas/records/topic_record.h"
 
@@ -146,21 +147,36 @@ using EffectiveConfigs = Array<CreateTopicsResponse::CreatableTopicConfigs>;
 
 // The effective value of every topic config, in the order of the names. Internal configs are left out unless the
 // request sets them.
-EffectiveConfigs effective_configs(const HandlerContext& context, const WantedTopic& topic) {
+EffectiveConfigs effective_configs(const HandlerContext& context, const WantedTopic& topic, Arena& arena) {
   ConfigMap own;
   for (const auto& config : topic.configs) own.insert_or_assign(std::string(config.name), std::string(*config.value));
   const BrokerLayers layers = broker_layers(context);
   EffectiveConfigs configs;
+  configs.reserve(arena, topic_config_keys().size());
   for (const ConfigKey& key : topic_config_keys()) {
     if (key.internal && !own.contains(key.name)) continue;
     const EffectiveConfig effective = effective_topic_config(key, &own, layers);
-    auto& config = configs.push_back(context.arena);
+    auto& config = configs.push_back(arena);
     config.name = key.name;
     config.value = std::nullopt;
-    if (effective.value) config.value = context.arena.copy(*effective.value);
+    if (effective.value) config.value = arena.copy(*effective.value);
     config.config_source = static_cast<std::int8_t>(effective.source);
   }
   return configs;
+}
+
+// The effective configs of a topic without configs of its own.
+EffectiveConfigs default_configs(const HandlerContext& context) {
+  if (context.topic_defaults == nullptr) return effective_configs(context, {}, context.arena);
+  TopicDefaults& kept = *context.topic_defaults;
+  const BrokerLayers layers = broker_layers(context);
+  if (kept.configs.empty() || kept.own_node != *layers.own_node || kept.cluster_default != *layers.cluster_default) {
+    kept.own_node = *layers.own_node;
+    kept.cluster_default = *layers.cluster_default;
+    kept.arena.reset();
+    kept.configs = effective_configs(context, {}, kept.arena);
+  }
+  return kept.configs;
 }
 
 // Returns a random id that no topic has. Two topics with the same id would break the image (invariant C18). Random ids
@@ -222,8 +238,8 @@ void answer_created(const HandlerContext& context, const WantedTopic& topic, con
   }
   item.num_partitions = static_cast<std::int32_t>(created.assignment.size());
   item.replication_factor = static_cast<std::int16_t>(created.assignment.front().size());
-  if (topic.configs.empty() && defaults.empty()) defaults = effective_configs(context, topic);
-  item.configs = topic.configs.empty() ? defaults : effective_configs(context, topic);
+  if (topic.configs.empty() && defaults.empty()) defaults = default_configs(context);
+  item.configs = topic.configs.empty() ? defaults : effective_configs(context, topic, context.arena);
 }
 
 }  // namespace

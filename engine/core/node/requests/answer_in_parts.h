@@ -73,7 +73,7 @@ class PartsOf final : public RequestParts {
       outcome = api_.handle(call, part, items);
       if (outcome.wait == WaitFor::nothing) return true;  // only errors are sent immediately; they end the request
       joined_.add(call.context.api_version, outcome.response, items);
-      if (joined_.size() <= max_response_bytes) return false;
+      if (joined_.size() <= max_joined_response_bytes) return false;
       outcome = refuse_request(call, whole_, ErrorCode::policy_violation);
       return true;
     }
@@ -83,8 +83,6 @@ class PartsOf final : public RequestParts {
   }
 
  private:
-  static constexpr std::size_t max_response_bytes = 32 * 1024 * 1024;
-
   bool begun_ = false;
   Arena arena_;
   typename Api::Request whole_;

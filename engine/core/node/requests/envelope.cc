@@ -85,6 +85,8 @@ Outcome forward(HandlerCall& outer, const RequestContext& context, std::int32_t 
   if (outcome.not_controller) return refuse_envelope(outer, ErrorCode::not_controller);
   Outcome wrapped = wrap(outer, ErrorCode::none, outcome.response, outcome.wait);
   wrapped.leaving_broker = outcome.leaving_broker;
+  if (outcome.wait == WaitFor::replay)
+    wrapped.refusal = wrap(outer, ErrorCode::none, outcome.refusal, outcome.wait).response;
   return wrapped;
 }
 

@@ -72,18 +72,25 @@ void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::
   FetchResponse::FetchableTopicResponse topic;
   topic.topic_id = metadata_topic_id;
   auto& partition = topic.partitions.push_back(node.arena, partition_response(node.raft, call, outcome));
+  const bool withheld = node.brokers.ahead.withholds(node, call, outcome);
+  if (withheld) {  // after this error, a broker changes nothing and asks again
+    raft::FetchOutcome refusal;
+    refusal.error = ErrorCode::unknown_leader_epoch;
+    partition = partition_response(node.raft, call, refusal);
+    partition.current_leader.leader_id = no_node;  // the broker may know another leader of this epoch (case P3)
+  }
   response.responses.push_back(node.arena, topic);
   const bool names_leader = call.version >= first_with_node_endpoints && partition.current_leader.leader_id != no_node;
   if (names_leader && !add_leader_endpoint(node.raft_view(), {call.version, call.listener, node.arena}, response)) {
     partition.current_leader.leader_id = no_node;  // a leader without an address would mislead the replica (case P5)
   }
-  if (!outcome.has_records()) {
+  if (withheld || !outcome.has_records()) {
     out.push_back(Reply{call.connection, encode_response(call.correlation_id, call.version, response)});
     return;
   }
   SplitAnswer split = split_answer(call.correlation_id, call.version, response, partition.records);
   out.push_back(ReplyWithRecords{call.connection, std::move(split.head), std::move(split.tail), outcome.from,
-                                 outcome.to, call.max_bytes});
+                                 outcome.to, call.max_bytes, true, node.raft.voters.last().has(call.replica)});
 }
 
 // From the fetch offset, the leader knows which records the replica has.
@@ -118,10 +125,16 @@ void handle_fetch(NodeState& node, const Request& request, Decision access, cons
     return;
   }
   raft::FetchOutcome outcome = raft::fetch(node.raft_view(), call);
-  note_progress(node.raft, call, outcome, now);
+  if (call.fetch_offset > Offset{0}) {
+    raft::Context context = node.raft_context(now, out);
+    node.raft.history.note_log_of(context, call.replica.id);
+  }
+  node.brokers.ahead.note_fetch(node, call, outcome, now.mono, out);
+  const bool withheld = node.brokers.ahead.withholds(node, call, outcome);
+  if (!withheld) note_progress(node.raft, call, outcome, now);
   // The fetch may have raised the high watermark, so build the response again.
   if (outcome.error == ErrorCode::none) outcome = raft::fetch(node.raft_view(), call);
-  if (raft::may_wait(outcome, call)) {
+  if (withheld || raft::may_wait(outcome, call)) {
     const MonoTime deadline = now.mono + ms_to_ns(call.max_wait_ms);
     node.waiting.fetches.add(std::move(call), deadline);
   } else {

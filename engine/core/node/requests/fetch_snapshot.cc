@@ -45,8 +45,9 @@ void handle_fetch_snapshot(NodeState& node, const Request& request, Decision acc
   }
   auto& bytes = piece.response.topics[0].partitions[0].unaligned_records;
   SplitAnswer split = split_answer(request.correlation_id, request.api_version, piece.response, bytes);
+  const raft::ReplicaKey replica{body.replica_id, body.topics[0].partitions[0].replica_directory_id};
   out.push_back(ReplyWithSnapshotBytes{request.connection, std::move(split.head), std::move(split.tail), piece.id,
-                                       piece.position, piece.length});
+                                       piece.position, piece.length, node.raft.voters.last().has(replica)});
 }
 
 }  // namespace hayward::core

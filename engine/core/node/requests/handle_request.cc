@@ -21,9 +21,6 @@ namespace {
 
 using messages::ApiKey;
 
-// A decoded request may take this many bytes of memory in addition to the size of its encoded form.
-constexpr std::size_t min_decoded_bytes = 2 * 1024 * 1024;
-
 // The limit for the memory of a decoded request. It is higher for AlterPartition: a broker lists all partitions whose
 // ISR has changed, and if this request were refused, the broker would repeat it for ever.
 std::size_t max_decoded_bytes(const Request& request) {
@@ -91,10 +88,12 @@ void respond(NodeState& node, const Request& request, Outcome outcome, Effects& 
                          .response = std::move(outcome.response),
                          .end = node.raft.log.end(),
                          .broker = outcome.leaving_broker,
-                         .parts = std::move(outcome.parts)};
+                         .parts = std::move(outcome.parts),
+                         .refusal = std::move(outcome.refusal)};
   // If the response is ready and this node is the only voter, the request is not needed any more. Otherwise keep it:
   // another voter may become the leader before the response is sent, and then this node handles the request again.
-  const bool is_ready = outcome.wait == WaitFor::commit || outcome.wait == WaitFor::broker_removal;
+  const bool is_ready =
+      outcome.wait == WaitFor::commit || outcome.wait == WaitFor::broker_removal || outcome.wait == WaitFor::replay;
   if (!is_ready || !node.raft.quorum.is_only_voter()) waiting.request = std::make_unique<KeptRequest>(request);
   node.waiting.add(outcome.wait, std::move(waiting));
 }

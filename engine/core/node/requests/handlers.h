@@ -65,6 +65,7 @@ Outcome handle_update_features(HandlerCall& call);
 Outcome handle_add_raft_voter(HandlerCall& call);
 Outcome handle_remove_raft_voter(HandlerCall& call);
 Outcome handle_update_raft_voter(HandlerCall& call);
+Outcome handle_transfer(HandlerCall& call);
 
 // envelope.cc
 Outcome handle_envelope(HandlerCall& call);

@@ -3,6 +3,7 @@
 #include "engine/core/control/brokers/describe_cluster.h"
 #include "engine/core/control/brokers/register_broker.h"
 #include "engine/core/control/brokers/unregister_broker.h"
+#include "engine/core/node/event_notes.h"
 #include "engine/core/node/requests/handlers.h"
 #include "engine/core/node/requests/waiting_for_leader.h"
 
@@ -22,10 +23,12 @@ Outcome handle_broker_registration(HandlerCall& call) {
   if (auto refused = decode_request(call, request)) return std::move(*refused);
   if (!call.is_active()) return refuse_request(call, request, ErrorCode::not_controller);
   ActiveBrokers& brokers = call.node.brokers;
+  brokers.ahead.note_broker(request.broker_id);
   const RegisterBrokerOutcome decided =
       register_broker(call.handler(), brokers.states, call.node.raft.voters.kraft_version(), request, call.records);
   Outcome outcome = encode_and_append(call, request, decided.response);
   if (outcome.refused) return outcome;
+  events::note_refusal(call.node, call.context, request, decided.response.error_code);
   if (decided.new_incarnation) brokers.states.forget(request.broker_id, call.out);
   brokers.work.add(decided.work, {request.broker_id, decided.previous_epoch});
   note_broker_change(call);
@@ -37,6 +40,7 @@ Outcome handle_broker_heartbeat(HandlerCall& call) {
   if (auto refused = decode_request(call, request)) return std::move(*refused);
   if (!call.is_active()) return refuse_request(call, request, ErrorCode::not_controller);
   ActiveBrokers& brokers = call.node.brokers;
+  brokers.ahead.note_broker(request.broker_id);
   // A heartbeat that has waited too long gets an error, but it renewed the broker's lease when it arrived.
   if (call.is_late(call.node.config.broker_heartbeat_interval_ms / 2)) {
     const auto update = note_late_heartbeat(call.handler(), brokers.states, request);
@@ -69,6 +73,7 @@ Outcome handle_unregister_broker(HandlerCall& call) {
   if (decided.in_slices) {
     outcome.wait = WaitFor::broker_removal;
     outcome.leaving_broker = *decided.in_slices;
+    call.node.events.unregistering[request.broker_id].set(call.context);
     call.node.brokers.work.add(BrokerChangeKind::unregister, *decided.in_slices);
   } else if (decided.response.error_code == ErrorCode::none) {
     call.node.brokers.states.forget(request.broker_id, call.out);

@@ -3,12 +3,15 @@
 #include "engine/core/control/quorum/describe_quorum.h"
 #include "engine/core/control/quorum/unregister_controller.h"
 #include "engine/core/control/quorum/update_features.h"
+#include "engine/core/control/request/access.h"
+#include "engine/core/node/event_notes.h"
 #include "engine/core/node/requests/api_versions.h"
 #include "engine/core/node/requests/handlers.h"
 #include "engine/core/node/requests/kraft_version.h"
 #include "engine/core/node/requests/status.h"
 #include "engine/core/raft/begin_quorum_epoch.h"
 #include "engine/core/raft/end_quorum_epoch.h"
+#include "engine/core/raft/leader_probe.h"
 #include "engine/core/raft/vote.h"
 
 namespace hayward::core {
@@ -44,6 +47,9 @@ Outcome handle_api_versions(HandlerCall& call) {
   }
   ApiVersionsRequest request;
   if (auto refused = decode_request(call, request)) return std::move(*refused);
+  if (const auto response = raft::probe_response(call.node.config, request, call.node.arena)) {
+    return outcome_with(call, *response, WaitFor::nothing);
+  }
   // The response contains only committed feature levels, so it need not wait for a commit. A node that has just started
   // does not know any committed levels yet.
   const RaftState& raft = call.node.raft;
@@ -64,9 +70,15 @@ Outcome handle_end_quorum_epoch(HandlerCall& call) {
 Outcome handle_describe_quorum(HandlerCall& call) {
   DescribeQuorumRequest request;
   auto refused = decode_request(call, request);
-  Outcome outcome = refused ? std::move(*refused)
-                            : outcome_with(call, describe_quorum(call.node.raft_view(), call.raft(), request, call.now),
-                                           WaitFor::nothing);
+  const auto describe = [&] {
+    auto response = describe_quorum(call.node.raft_view(), call.raft(), request, call.now);
+    // `hayward quorum status` shows this text. Kafka's tools ignore it, because there is no error code.
+    const std::string problem =
+        call.node.active ? call.node.brokers.ahead.problem(call.now.mono) : call.node.raft.history.conflict();
+    if (!problem.empty() && response.error_code == ErrorCode::none) response.error_message = problem;
+    return outcome_with(call, response, WaitFor::nothing);
+  };
+  Outcome outcome = refused ? std::move(*refused) : describe();
   outcome.not_controller = call.access == Decision::allowed && call.node.raft.quorum.leading() == nullptr;
   return outcome;
 }
@@ -74,7 +86,15 @@ Outcome handle_describe_quorum(HandlerCall& call) {
 Outcome handle_status(HandlerCall& call) {
   HaywardStatusRequest request;
   if (auto refused = decode_request(call, request)) return std::move(*refused);
-  return outcome_with(call, status(call.node, call.now), WaitFor::nothing);
+  HaywardStatusResponse response = status(call.node, call.now);
+  const auto offline = response.offline_partitions;
+  response.offline_partitions = {};
+  for (const std::string_view partition : offline) {
+    const std::string_view topic = partition.substr(0, partition.rfind('-'));
+    if (is_allowed(call.handler(), AclOperation::describe, ResourceType::topic, topic, IfDenied::silent))
+      response.offline_partitions.push_back(call.node.arena, partition);
+  }
+  return outcome_with(call, response, WaitFor::nothing);
 }
 
 Outcome handle_update_features(HandlerCall& call) {
@@ -86,9 +106,15 @@ Outcome handle_update_features(HandlerCall& call) {
   const QuorumFeatures raft{voters.kraft_version(), why_not_raise_kraft_version(call.node.config, voters, leader),
                             replicas(voters, leader, call.now.mono)};
   const UpdateFeaturesOutcome decided = update_features(call.handler(), raft, request, call.records);
-  if (decided.kraft_version) raise_kraft_version(call.node, *decided.kraft_version, call.now, call.out);
+  if (decided.kraft_version) {
+    raise_kraft_version(call.node, *decided.kraft_version, call.now, call.out);
+    events::note_request(call.node, call.context, events::Kind::feature, voters.last_offset(), [&] {
+      return "feature \"kraft.version\" was set to level " + std::to_string(voters.kraft_version());
+    });
+  }
   // Write the next no-op record soon: this also registers the controller, if the new metadata.version allows that.
   if (!call.records.empty()) call.node.timers.set(Timer::no_op, call.now.mono);
+  call.pace = Pace::in_steps;
   return encode_and_append(call, request, decided.response);
 }
 

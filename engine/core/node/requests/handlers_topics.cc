@@ -7,6 +7,7 @@
 
 #include "engine/core/control/configs/alter_client_quotas.h"
 #include "engine/core/control/configs/alter_configs.h"
+#include "engine/core/control/configs/config_changes.h"
 #include "engine/core/control/configs/config_definition.h"
 #include "engine/core/control/configs/describe_configs.h"
 #include "engine/core/control/configs/incremental_alter_configs.h"
@@ -19,6 +20,7 @@
 #include "engine/core/control/topics/delete_topics.h"
 #include "engine/core/control/topics/elect_leaders.h"
 #include "engine/core/control/topics/list_partition_reassignments.h"
+#include "engine/core/node/event_notes.h"
 #include "engine/core/node/requests/answer_in_parts.h"
 #include "engine/core/node/requests/handlers.h"
 
@@ -73,15 +75,14 @@ class DescribeConfigsParts {
  public:
   using Request = DescribeConfigsRequest;
   using Response = DescribeConfigsResponse;
-  // Each part describes at most this many resources. That is enough work for one event: one broker has 230 configs.
-  static constexpr std::size_t max_resources = 10;
-
-  static bool is_long(const HandlerCall&, const Request& request) { return request.resources.size() > max_resources; }
+  static bool is_long(const HandlerCall& call, const Request& request) {
+    return request.resources.size() > call.node.config.resources_per_step;
+  }
   // Skips resources that an earlier part has described.
   bool take(const HandlerCall& call, const Request& whole, Request& part) {
     part = whole;
     part.resources = {};
-    for (; next_ < whole.resources.size() && part.resources.size() < max_resources; ++next_) {
+    for (; next_ < whole.resources.size() && part.resources.size() < call.node.config.resources_per_step; ++next_) {
       const auto& resource = whole.resources[next_];
       if (described_.emplace(resource.resource_type, resource.resource_name).second) {
         part.resources.push_back(call.node.arena, resource);
@@ -90,7 +91,7 @@ class DescribeConfigsParts {
     return !part.resources.empty();
   }
   static Outcome handle(HandlerCall& call, const Request& part, std::size_t& items) {
-    const Response response = describe_configs(call.handler(), part, &call.node.log_level);
+    const Response response = describe_configs(call.handler(), part, &call.node.loggers);
     items = response.results.size();
     return outcome_with(call, response, WaitFor::commit);
   }
@@ -105,6 +106,30 @@ Outcome handle_in_parts_if_long(HandlerCall& call, const typename Parts::Request
   if (Parts::is_long(call, request)) return handle_in_parts<Parts>();
   std::size_t items = 0;
   return Parts::handle(call, request, items);
+}
+
+// The levels of loggers have no records, so their events come from the response.
+IncrementalAlterConfigsResponse alter_configs_and_loggers(NodeState& node, const HandlerContext& context,
+                                                          const IncrementalAlterConfigsRequest& request,
+                                                          RecordList& records) {
+  IncrementalAlterConfigsResponse response = incremental_alter_configs(context, request, records, &node.loggers);
+  if (request.validate_only) return response;
+  std::set<std::string_view> changed;
+  for (const auto& item : response.responses) {
+    if (item.resource_type == broker_logger_resource_type && item.error_code == ErrorCode::none)
+      changed.insert(item.resource_name);
+  }
+  for (const auto& resource : request.resources) {
+    if (resource.resource_type != broker_logger_resource_type || !changed.contains(resource.resource_name)) continue;
+    for (const auto& config : resource.configs) {
+      events::note_request(node, context.request, events::Kind::logger, no_offset, [&] {
+        const bool is_set = static_cast<ConfigOperation>(config.config_operation) == ConfigOperation::set;
+        return "logger " + events::quote(config.name) + " was set to " +
+               std::string(is_set ? config.value.value_or("") : "the level of its parent");
+      });
+    }
+  }
+  return response;
 }
 
 }  // namespace
@@ -126,14 +151,14 @@ Outcome handle_incremental_alter_configs(HandlerCall& call) {
     const bool only_loggers = std::ranges::all_of(
         request.resources, [](const auto& resource) { return resource.resource_type == broker_logger_resource_type; });
     if (only_loggers && !request.resources.empty()) {
-      return outcome_with(call, incremental_alter_configs(call.handler(), request, call.records, &call.node.log_level),
+      return outcome_with(call, alter_configs_and_loggers(call.node, call.handler(), request, call.records),
                           WaitFor::nothing);
     }
   }
   return change_metadata<IncrementalAlterConfigsRequest>(
       call,
       [&call](const HandlerContext& context, const IncrementalAlterConfigsRequest& request, RecordList& records) {
-        return incremental_alter_configs(context, request, records, &call.node.log_level);
+        return alter_configs_and_loggers(call.node, context, request, records);
       },
       checks_size_itself);
 }

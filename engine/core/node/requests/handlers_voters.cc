@@ -1,16 +1,20 @@
 // See handlers.h: requests that change the voters of the quorum. Before the leader adds a voter or changes the address
 // of a voter, it checks that it can reach this voter (voter_probe.h). Kafka checks this only for AddRaftVoter, not for
-// UpdateRaftVoter (docs/decisions/0006).
+// UpdateRaftVoter (docs/differences.md).
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "engine/core/node/event_notes.h"
 #include "engine/core/node/requests/handlers.h"
 #include "engine/core/node/requests/voter_probe.h"
 #include "engine/core/raft/add_raft_voter.h"
 #include "engine/core/raft/control_records.h"
 #include "engine/core/raft/remove_raft_voter.h"
+#include "engine/core/raft/transfer.h"
 #include "engine/core/raft/update_raft_voter.h"
+#include "engine/core/raft/voter_change.h"
+#include "schemas/records/no_op_record.h"
 
 namespace hayward::core {
 namespace {
@@ -28,11 +32,13 @@ Voter voter_of(const Request& request) {
   return voter;
 }
 
-void append_voters(HandlerCall& call, const raft::VoterSet& voters) {
+void append_voters(HandlerCall& call, const raft::VoterSet& voters, NodeId changed, const char* what) {
   NodeState& node = call.node;
   BatchBuilder batch(node.raft.log.end(), node.raft.quorum.epoch(), call.now.wall_ms, BatchKind::control);
   raft::add_voters(batch, voters, node.raft.voters, node.arena);
   append_control_batch(node, std::move(batch), call.now, call.out);
+  events::note_request(node, call.context, events::Kind::quorum, node.raft.voters.last_offset(),
+                       [&] { return "voter " + std::to_string(changed.value) + " was " + what; });
 }
 
 // If this node is not the leader, the Envelope response to a broker must have the error NOT_CONTROLLER. Otherwise the
@@ -99,7 +105,7 @@ Outcome handle_add_raft_voter(HandlerCall& call) {
   }
   voter.min_kraft_version = probe.min_kraft_version;
   voter.max_kraft_version = probe.max_kraft_version;
-  append_voters(call, node.raft.voters.last().with(std::move(voter)));
+  append_voters(call, node.raft.voters.last().with(std::move(voter)), request.voter_id, "added");
   return outcome_with(call, response, request.ack_when_committed ? WaitFor::commit : WaitFor::nothing);
 }
 
@@ -113,7 +119,7 @@ Outcome handle_remove_raft_voter(HandlerCall& call) {
     return refuse_voter_change(call, response, ErrorCode::request_timed_out,
                                "Another change of the voters is under way.");
   }
-  append_voters(call, node.raft.voters.last().without(request.voter_id));
+  append_voters(call, node.raft.voters.last().without(request.voter_id), request.voter_id, "removed");
   return outcome_with(call, response, WaitFor::commit);
 }
 
@@ -139,8 +145,27 @@ Outcome handle_update_raft_voter(HandlerCall& call) {
   if (node.voter_probe->state != VoterProbe::State::reached) {
     return refuse_voter_change(call, response, ErrorCode::request_timed_out, "");
   }
-  append_voters(call, node.raft.voters.last().with(std::move(voter)));
+  append_voters(call, node.raft.voters.last().with(std::move(voter)), request.voter_id, "updated");
   return outcome_with(call, response, WaitFor::nothing);
+}
+
+// The response says that the transfer has begun. Only the election shows its result.
+Outcome handle_transfer(HandlerCall& call) {
+  HaywardTransferRequest request;
+  if (auto refused = decode_request(call, request)) return std::move(*refused);
+  NodeState& node = call.node;
+  if (!node.active) return refuse_request(call, request, ErrorCode::not_controller);
+  raft::Context context = node.raft_context(call.now, call.out);
+  const auto response = raft::voter_change_response<HaywardTransferResponse>(
+      call.raft(), raft::begin_transfer(context, request.current_leader_epoch, request.voter_id));
+  if (response.error_code != ErrorCode::none) return refuse_voter_change(call, response);
+  events::note_request(node, call.context, events::Kind::quorum, no_offset, [&] {
+    return "a transfer of the leadership to voter " + std::to_string(request.voter_id.value) + " began";
+  });
+  // This is the last no-op record. With more of them, a voter with a slow disk would never have the whole log.
+  call.records.add(records::NoOpRecord{});
+  if (node.timers.is_set(Timer::no_op)) node.timers.set(Timer::no_op, context.fetch_timeout());
+  return encode_and_append(call, request, response);
 }
 
 }  // namespace hayward::core

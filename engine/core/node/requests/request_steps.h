@@ -11,7 +11,6 @@
 #include <optional>
 #include <utility>
 
-#include "engine/base/mutant.h"
 #include "engine/core/control/request/access.h"
 #include "engine/core/control/request/context.h"
 #include "engine/core/control/request/error_responses.h"
@@ -35,6 +34,7 @@ struct Outcome {
   BrokerIncarnation leaving_broker{};     // for WaitFor::broker_removal: the broker that must be removed first
   Buffer response;                        // header and body
   std::unique_ptr<RequestParts> parts{};  // for WaitFor::next_part: handles the request in parts
+  Buffer refusal{};                       // for WaitFor::replay: the response if a record is refused
 };
 
 // All that a handler needs to handle one request.
@@ -48,10 +48,12 @@ struct HandlerCall {
   Decision access;     // whether the caller may use this API; decode_request() checks it
   RecordList records;  // the records that the handler decides on
   bool cut = false;    // the request is too large: `body` is only its beginning
+  // Pace::in_steps is only for handlers that do nothing more after encode_and_append().
+  Pace pace = Pace::at_once;
 
   HandlerContext handler() const { return handler_context(node, context); }
   raft::RequestInfo raft() const { return {context.api_version, context.listener, node.arena}; }
-  bool is_active() const { return node.active && !node.stopping; }
+  bool is_active() const { return node.active && !node.stopping && !node.raft.quorum.hands_over(); }
   // Whether the request has waited longer than `timeout_ms`. If `timeout_ms` is 0 or less, the request is always late,
   // as in Kafka.
   bool is_late(std::int64_t timeout_ms) const {
@@ -111,10 +113,13 @@ bool is_error(const Response& response) {
 // that the records remove. If the records cannot be stored, the request is refused and call.records is empty.
 template <class Request, class Response>
 Outcome encode_and_append(HandlerCall& call, const Request& request, const Response& response) {
-  const bool is_only_error = is_error(response) || mutant(Mutant::answers_reads_early);
-  const bool only_error = (call.records.empty() && is_only_error) || mutant(Mutant::answers_before_commit);
+  const bool only_error = call.records.empty() && is_error(response);
   Outcome outcome = outcome_with(call, response, only_error ? WaitFor::nothing : WaitFor::commit);
-  const ErrorCode error = append_records(call.node, call.records, call.now, call.out);
+  const ErrorCode error = append_records(call.node, call.records, call.now, call.out, call.pace, &call.context);
+  if (call.node.image_work.change) {
+    outcome.wait = WaitFor::replay;
+    outcome.refusal = refuse_request(call, request, ErrorCode::unknown_server_error).response;
+  }
   if (error == ErrorCode::none) return outcome;
   call.records.truncate(0);
   return refuse_request(call, request, error);
@@ -154,6 +159,7 @@ Outcome change_metadata(HandlerCall& call, Decide&& decide, const ChangeRules& r
     if (quota) response.throttle_time_ms = quota->throttle_time_ms();
   }
   if (call.records.size() > rules.max_records) return refuse_request(call, request, ErrorCode::policy_violation);
+  call.pace = Pace::in_steps;
   return encode_and_append(call, request, response);
 }
 

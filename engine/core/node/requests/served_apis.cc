@@ -69,6 +69,7 @@ constexpr Row rows[] = {
     {ApiKey::update_raft_voter, handle_update_raft_voter, needs_cluster_action},
     {ApiKey::unregister_controller, handle_unregister_controller, needs_alter},
     {ApiKey::hayward_status, handle_status, needs_describe},
+    {ApiKey::hayward_transfer, handle_transfer, needs_alter},
 };
 
 constexpr auto apis = [] {
@@ -76,7 +77,7 @@ constexpr auto apis = [] {
   for (std::size_t i = 0; i < result.size(); ++i) {
     const messages::ApiInfo& info = *messages::find_api(static_cast<std::int16_t>(rows[i].key));
     result[i] = {info.key, info.min_version, info.max_version, info.first_flexible_version,
-                 info.key != hayward_status_key};
+                 info.key < hayward_status_key};
   }
   return result;
 }();

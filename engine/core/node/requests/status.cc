@@ -1,6 +1,8 @@
 // See status.h.
 #include "engine/core/node/requests/status.h"
 
+#include "engine/core/node/problems.h"
+
 namespace hayward::core {
 namespace {
 
@@ -26,6 +28,8 @@ HaywardStatusResponse::Broker broker_status(const NodeState& node, const BrokerR
   row.metadata_offset = state.metadata_offset;
   row.leader_count = static_cast<std::int32_t>(node.image.topics().led_by(broker.id).size());
   row.replica_count = static_cast<std::int32_t>(node.image.topics().replica_of(broker.id).size());
+  row.directory_count = static_cast<std::int32_t>(broker.log_dirs.size());
+  if (broker.cordoned_log_dirs) row.cordoned_count = static_cast<std::int32_t>(broker.cordoned_log_dirs->size());
   return row;
 }
 
@@ -57,6 +61,18 @@ void add_quorum(const RaftState& raft, const Time& now, Arena& arena, HaywardSta
   }
 }
 
+void add_health(const Report& report, Arena& arena, HaywardStatusResponse& response) {
+  response.leader_id = report.live_leader();
+  for (const std::string& problem : quorum_problems(report)) response.problems.push_back(arena, arena.copy(problem));
+  response.unapplied_records = report.unapplied_records;
+  response.offline_count = static_cast<std::int32_t>(report.offline);
+  for (const Report::Partition& partition : report.troubled) {
+    if (partition.leader != no_node) continue;
+    response.offline_partitions.push_back(arena,
+                                          arena.copy(partition.topic + "-" + std::to_string(partition.index.value)));
+  }
+}
+
 }  // namespace
 
 HaywardStatusResponse status(NodeState& node, const Time& now) {
@@ -65,7 +81,7 @@ HaywardStatusResponse status(NodeState& node, const Time& now) {
   response.cluster_id = node.config.cluster_id;
   response.version = version;
   response.is_active = node.active;
-  response.leader_id = node.raft.quorum.leader();
+  add_health(make_report(node, now), node.arena, response);
   response.epoch = node.raft.quorum.epoch();
   response.high_watermark = node.raft.high_watermark();
   response.log_start_offset = node.raft.log.start();

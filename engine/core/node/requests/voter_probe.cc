@@ -65,19 +65,24 @@ void voter_probe_answered(NodeState& node, const PeerReply& reply, const Time& n
   probe->state = reached ? VoterProbe::State::reached : VoterProbe::State::not_reached;
   if (reached) read_range(*probe, *response);
   node.arena.reset();
-  finish_voter_probe(node, now, out);
+  poll_voter_probe(node, now, out);
 }
 
 MonoTime poll_voter_probe(NodeState& node, const Time& now, Effects& out) {
-  if (!node.voter_probe) return mono_never;
-  if (now.mono < node.voter_probe->deadline) return node.voter_probe->deadline;
-  node.voter_probe->state = VoterProbe::State::not_reached;
+  // No record about the voters can be appended in the middle of a large change.
+  if (!node.voter_probe || node.image_work.change) return mono_never;
+  if (node.voter_probe->state == VoterProbe::State::waiting) {
+    if (now.mono < node.voter_probe->deadline) return node.voter_probe->deadline;
+    node.voter_probe->state = VoterProbe::State::not_reached;
+  }
   finish_voter_probe(node, now, out);
   return mono_never;
 }
 
 void end_voter_probe(NodeState& node, const Time& now, Effects& out) {
-  if (node.voter_probe) finish_voter_probe(node, now, out);
+  if (!node.voter_probe) return;
+  node.voter_probe->state = VoterProbe::State::waiting;  // so that the request is refused
+  finish_voter_probe(node, now, out);
 }
 
 }  // namespace hayward::core

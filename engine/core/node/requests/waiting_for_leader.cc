@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "engine/core/node/node_state.h"
-#include "engine/core/node/requests/handle_request.h"
+#include "engine/core/node/requests/queued_requests.h"
 
 namespace hayward::core {
 namespace {
@@ -36,7 +36,7 @@ MonoTime poll_waiting_for_leader(NodeState& node, const Time& now, Effects& out)
       next = std::min(next, request.arrival + ms_to_ns(max_wait_ms));
       node.waiting.add(WaitFor::leader, std::move(waiting));
     } else {
-      handle_request(node, request, now, out);
+      handle_or_queue_request(node, request, now, out);
     }
   }
   return next;

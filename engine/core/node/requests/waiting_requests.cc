@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "engine/base/mutant.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core {
@@ -13,6 +12,7 @@ KeptRequest::KeptRequest(const Request& original)
       body_(original.body.begin(), original.body.end()),
       listener_(original.listener),
       client_id_(original.client_id.value_or("")) {
+  request.host_is_busy = false;
   request.body = body_;
   request.listener = listener_;
   if (request.client_id) request.client_id = client_id_;
@@ -30,15 +30,15 @@ WaitingRequests::List WaitingRequests::take(WaitFor reason) { return std::exchan
 void WaitingRequests::send_committed(Offset high_watermark, Effects& out) {
   List& waiting = list(WaitFor::commit);
   while (!waiting.empty() && waiting.front().end <= high_watermark) {
-    const bool is_lost = mutant(Mutant::loses_responses) && waiting.size() > 1 && waiting[1].end <= high_watermark;
-    if (!is_lost) out.push_back(Reply{waiting.front().connection, std::move(waiting.front().response)});
+    out.push_back(Reply{waiting.front().connection, std::move(waiting.front().response)});
     waiting.pop_front();
   }
 }
 
 void WaitingRequests::connection_closed(ConnectionId connection) {
   fetches.connection_closed(connection);
-  for (const WaitFor reason : {WaitFor::commit, WaitFor::broker_removal, WaitFor::leader, WaitFor::next_part}) {
+  for (const WaitFor reason : {WaitFor::commit, WaitFor::broker_removal, WaitFor::leader, WaitFor::next_part,
+                               WaitFor::replay, WaitFor::broker_turn, WaitFor::turn}) {
     std::erase_if(list(reason), [&](const WaitingRequest& waiting) { return waiting.connection == connection; });
   }
 }

@@ -49,6 +49,9 @@ enum class WaitFor : std::uint8_t {
   leader,          // the request is handled again when this node knows a leader (waiting_for_leader.h)
   voter,           // the request is handled again when the new voter has answered (voter_probe.h)
   next_part,       // the request is long; each part is handled in its own event (long_requests.h)
+  replay,          // the response is ready; the records of this large change are not appended yet (append.h)
+  broker_turn,     // the request of a broker is queued (queued_requests.h)
+  turn,            // any other request is queued
   count_,
 };
 
@@ -61,6 +64,7 @@ struct WaitingRequest {
   Offset end{0};                          // for WaitFor::commit: all records below this offset must be committed first
   BrokerIncarnation broker{};             // for WaitFor::broker_removal: the broker that must be removed first
   std::unique_ptr<RequestParts> parts{};  // for WaitFor::next_part: the remaining parts
+  Buffer refusal{};                       // for WaitFor::replay: the response if a record is refused
 };
 
 class WaitingRequests {
@@ -72,6 +76,7 @@ class WaitingRequests {
   void add(WaitFor reason, WaitingRequest request);
   // All requests that wait for `reason`, the oldest first.
   List& list(WaitFor reason) { return lists_[static_cast<std::size_t>(reason)]; }
+  const List& list(WaitFor reason) const { return lists_[static_cast<std::size_t>(reason)]; }
   bool any(WaitFor reason) const { return !lists_[static_cast<std::size_t>(reason)].empty(); }
   // Removes all requests that wait for `reason` and returns them.
   List take(WaitFor reason);

@@ -6,7 +6,7 @@
 #include <latch>
 #include <thread>
 
-#include "net/peers.h"
+#include "net/outbound/peers.h"
 #include "schemas/messages/sasl_handshake_response.h"
 #include "tests/unit/net/harness.h"
 

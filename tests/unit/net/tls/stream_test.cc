@@ -92,7 +92,8 @@ TEST_F(TlsStreamTest, AClientWithoutACertificateIsRefusedOnlyIfOneIsRequired) {
 }
 
 TEST_F(TlsStreamTest, ACertificateOfAnotherAuthorityIsRefused) {
-  const Certificate other = make_authority("another authority");
+  const Certificate other =
+      make_authority();  // it has the name of the trusted one, so the client sends its certificate
   const Certificate mallory = make_certificate({}, &other);
   for (const ClientCertificate wanted : {ClientCertificate::required, ClientCertificate::requested}) {
     const Pair pair(server_context(wanted), client_context(mallory));
@@ -175,6 +176,8 @@ TEST_F(TlsStreamTest, TheClientChecksTheHostName) {
   EXPECT_TRUE(connects_to("127.0.0.1"));
   EXPECT_FALSE(connects_to("127.0.0.2"));
   EXPECT_FALSE(connects_to("example.com"));
+  EXPECT_FALSE(connects_to(""));
+  EXPECT_FALSE(connects_to(std::string(300, 'a') + ".com")) << "OpenSSL refuses this name for SNI";
   const auto unchecked =
       make_context(make_identity(alice_, {&authority_}), {.role = Role::client, .verify_host_name = false});
   EXPECT_TRUE(Pair(server_context(), unchecked, "example.com").is_open());

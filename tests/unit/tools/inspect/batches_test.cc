@@ -1,6 +1,6 @@
 // Tests how `hayward inspect` shows and filters batches and records. It must find every kind of damage, and continue
 // with the next batch.
-#include "log/names.h"
+#include "log/io/names.h"
 #include "schemas/records/client_quota_record.h"
 #include "tests/unit/tools/inspect/inspect_fixture.h"
 #include "tools/record_json/record_json.h"

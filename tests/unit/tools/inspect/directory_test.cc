@@ -3,11 +3,11 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "log/epoch_checkpoint.h"
-#include "log/flush_mark.h"
-#include "log/index_format.h"
-#include "log/names.h"
-#include "log/quorum_state.h"
+#include "log/formats/epoch_checkpoint.h"
+#include "log/formats/flush_mark.h"
+#include "log/formats/index_format.h"
+#include "log/formats/quorum_state.h"
+#include "log/io/names.h"
 #include "tests/unit/tools/inspect/inspect_fixture.h"
 
 namespace hayward::tools {
@@ -56,6 +56,7 @@ TEST_F(InspectDirectoryTest, ShowsAllFilesOfALogDirectory) {
   EXPECT_EQ(std::int64_t(find_file(output, "quorum state")["epoch"]), 2);
   EXPECT_EQ(std::int64_t(find_file(output, "epochs")["epochs"].at(1)["start"]), 4);
   EXPECT_EQ(std::string_view(find_file(output, "flush mark")["compared_with_log"]), "matches");
+  EXPECT_EQ(std::string_view(find_file(output, "flush mark")["fit"]), "fits");
   EXPECT_EQ(std::int64_t(find_file(output, "segment")["end_offset"]), 4);
   EXPECT_EQ(std::int64_t(find_file(output, "segment", 1)["first_offset"]), 4);
   EXPECT_EQ(std::int64_t(find_file(output, "metadata log")["end_offset"]), 5);
@@ -77,10 +78,11 @@ TEST_F(InspectDirectoryTest, ReportsALogThatEndsBeforeTheFlushMark) {
   ASSERT_EQ(faults, 1u) << text;
   EXPECT_NE(fault(output).find("expected the log to reach offset 9, which was flushed, found that it ends at 5"),
             std::string::npos);
+  EXPECT_EQ(std::string_view(find_file(output, "flush mark")["fit"]), "beyond the log's end");
   // This flush mark names offset 9 in epoch 1. Epoch 2 begins at a lower offset, so the log was truncated on purpose
   // and is not damaged.
   put_mark(Offset{9}, 1);
-  inspect(folder / "data");
+  EXPECT_EQ(std::string_view(find_file(inspect(folder / "data"), "flush mark")["fit"]), "contradicted");
   EXPECT_EQ(faults, 0u) << text;
 }
 

@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "net/frame.h"
+#include "net/wire/frame.h"
 #include "schemas/messages/response_header.h"
 
 namespace hayward::tools {

@@ -1,5 +1,5 @@
 // Tests for `hayward quorum`: the states of voters, which nodes can be stopped or removed, and why the leader changed.
-#include "tools/quorum/view.h"
+#include "tools/server/monitor/quorum/view.h"
 
 #include <gtest/gtest.h>
 

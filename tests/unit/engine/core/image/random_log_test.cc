@@ -53,6 +53,32 @@ TEST_P(RandomLogTest, RevertRestoresTheEarlierImage) {  // cases.md row 65
   EXPECT_GT(reverts, 10);
 }
 
+// Each record is begun with a tiny budget, undone in steps, and then replayed in steps.
+TEST_P(RandomLogTest, ReplayAndUndoInStepsGiveTheSameImage) {
+  RandomLog log(GetParam());
+  Image at_once;
+  Image in_steps;
+  int interrupted = 0;
+  for (int step = 0; step < steps; ++step) {
+    const Buffer record = log.next(at_once);
+    const auto replay_part = [&] {
+      WalkBudget budget(1 + log.prng().below(2));
+      return in_steps.replay_part(record, Offset{step}, budget).value();
+    };
+    if (!replay_part()) {
+      ++interrupted;
+      for (WalkBudget budget(0); !in_steps.revert_to(Offset{step - 1}, budget);) budget = WalkBudget(1);
+      ASSERT_EQ(in_steps.hash(), at_once.hash());
+      while (!replay_part()) ASSERT_EQ(check_indexes(in_steps.topics()), std::nullopt);
+    }
+    replay(at_once, record, Offset{step});
+    if (step % 20 == 0) {
+      ASSERT_EQ(in_steps.hash(), at_once.hash()) << "after record " << step;
+    }
+  }
+  EXPECT_GT(interrupted, 0);
+}
+
 TEST_P(RandomLogTest, RefusingADamagedRecordChangesNothing) {
   RandomLog log(GetParam());
   Image image;

@@ -21,17 +21,18 @@ void expect_same(const SlotSet& found, const std::set<std::uint32_t>& expected) 
 TEST(SlotSet, BehavesLikeStdSet) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     Prng prng(seed);
+    const std::uint64_t gap = std::uint64_t{1} << 4 * (seed - 1);  // with large gaps, the upper bits differ too
     SlotSet found;
     std::set<std::uint32_t> expected;
     for (int step = 0; step < 20'000; ++step) {
-      const auto slot = static_cast<std::uint32_t>(prng.below(4'000));
+      const auto slot = static_cast<std::uint32_t>(prng.below(4'000) * gap);
       // The set grows in the first half and shrinks in the second, so that chunks are split and removed.
       if (prng.chance(step < 10'000 ? 7 : 3, 10)) {
         ASSERT_EQ(found.insert(slot), expected.insert(slot).second);
       } else {
         ASSERT_EQ(found.erase(slot), expected.erase(slot) == 1);
       }
-      const auto probe = static_cast<std::uint32_t>(prng.below(4'100));
+      const auto probe = static_cast<std::uint32_t>(prng.below(4'100) * gap + prng.below(2));
       ASSERT_EQ(found.contains(probe), expected.contains(probe));
       const auto next = expected.lower_bound(probe);
       ASSERT_EQ(found.at_or_after(probe), next == expected.end() ? std::nullopt : std::optional(*next));
@@ -48,7 +49,7 @@ TEST(SlotSet, BehavesLikeStdSet) {
 TEST(SlotSet, NeedsLittleMemoryWhenFilledInAscendingOrder) {
   SlotSet set;
   for (std::uint32_t slot = 0; slot < 100'000; ++slot) ASSERT_TRUE(set.insert(slot));
-  EXPECT_LT(set.heap_bytes(), 100'000 * 5u);
+  EXPECT_LT(set.heap_bytes(), 100'000 * 3u);
 }
 
 TEST(SlotSet, AnEmptySetContainsNothing) {

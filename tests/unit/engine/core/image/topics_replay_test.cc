@@ -1,4 +1,5 @@
 // Replay of records about topics and partitions: their effect, and which records are refused.
+#include "engine/core/image/election_counts.h"
 #include "engine/core/image/invariants.h"
 #include "tests/unit/engine/core/image/image_fixture.h"
 
@@ -25,6 +26,23 @@ TEST_F(TopicsReplay, TopicsWithCollidingNamesAreFound) {
   EXPECT_EQ(image_.topics().colliding_name("a_c"), nullptr);
   apply(records::RemoveTopicRecord{topic_id(1)});
   EXPECT_EQ(image_.topics().colliding_name("a_b"), nullptr);
+}
+
+TEST_F(TopicsReplay, TheEndOfAReassignmentIsNoUncleanElection) {
+  apply(topic("foo", 1));
+  for (const bool unclean : {false, true}) {
+    records::PartitionRecord moving = partition(1, 0, {2, 1}, 1);
+    moving.isr = moving.removing_replicas = ids({1});
+    moving.adding_replicas = ids({2});
+    apply(moving);
+    records::PartitionChangeRecord elected = change(1, 0);
+    elected.isr = ids({2});
+    elected.leader = node(2);
+    if (unclean) elected.leader_recovery_state = 1;
+    ElectionCounts counts;
+    ASSERT_TRUE(image_.replay(frame(elected), Offset{next_.value++}, ReplaySource::log, &counts));
+    EXPECT_EQ(counts.unclean, unclean ? 1u : 0u);
+  }
 }
 
 TEST_F(TopicsReplay, PartitionRecordSetsEverything) {
@@ -64,7 +82,7 @@ TEST_F(TopicsReplay, EveryVersionOfPartitionRecordIsRead) {
     record.eligible_leader_replicas = ids({2});
     apply(record, version);
   }
-  EXPECT_EQ(list(at(1, 0).directories()), std::vector<DirectoryId>(2, directory_migrating));
+  EXPECT_EQ(at(1, 0).directories(), std::vector<DirectoryId>(2, directory_migrating));
   EXPECT_EQ(at(1, 1).directories()[1], dir_id(2));
   EXPECT_TRUE(at(1, 1).elr().empty());
   EXPECT_EQ(list(at(1, 2).elr()), nodes({2}));
@@ -120,7 +138,7 @@ TEST_F(TopicsReplay, APartitionHasOneDirectoryForEachReplica) {
   records::PartitionChangeRecord record = change(1, 0);
   record.replicas = ids({1, 2, 3});
   apply(record);  // the directory of the new replica is also MIGRATING, because all old directories are MIGRATING
-  EXPECT_EQ(list(at(1, 0).directories()), std::vector<DirectoryId>(3, directory_migrating));
+  EXPECT_EQ(at(1, 0).directories(), std::vector<DirectoryId>(3, directory_migrating));
   record.replicas = Array<NodeId>::null();
   record.directories = dirs({1, 2, 3});
   apply(record);

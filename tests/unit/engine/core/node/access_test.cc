@@ -75,6 +75,7 @@ const std::map<std::int16_t, std::optional<Right>> expected_rights = {
     {82, Right{AclOperation::cluster_action}},
     {94, Right{AclOperation::alter}},
     {hayward_status_key, Right{AclOperation::describe}},
+    {30001, Right{AclOperation::alter}},
 };
 
 // Whether the right to `operation` includes the right to `wanted`.

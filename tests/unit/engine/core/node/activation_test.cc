@@ -63,13 +63,17 @@ TEST(Activation, WithoutBootstrapRecordsTheLatestMetadataVersionIsUsed) {
 TEST(Activation, SendsNoMessageBeforeQuorumStateIsDurable) {
   Machine machine;
   ASSERT_TRUE(machine.boot());
+  const auto effects_without_timer = [&] {
+    std::erase_if(machine.effects(), [](const Effect& effect) { return std::holds_alternative<ArmTimer>(effect); });
+    return machine.effects().size();
+  };
   machine.start();
-  ASSERT_EQ(machine.effects().size(), 2u);
+  ASSERT_EQ(effects_without_timer(), 2u);
   EXPECT_EQ(describe(machine.effects()[0]), "publish who may act on the cluster: everybody");
   EXPECT_EQ(describe(machine.effects()[1]), "persist quorum-state epoch 1 leader -1 voted 1 kraft.version 1");
   EXPECT_EQ(machine.node().view().leader, no_node);
   machine.persist();
-  ASSERT_EQ(machine.effects().size(), 1u);
+  ASSERT_EQ(effects_without_timer(), 1u);
   EXPECT_EQ(describe(machine.effects()[0]), "persist quorum-state epoch 1 leader 1 voted -1 kraft.version 1");
   EXPECT_EQ(machine.node().view().leader, no_node);
   machine.persist();

@@ -9,6 +9,8 @@
 #include "schemas/batch/batch_writer.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"
 #include "schemas/messages/fetch_response.h"
+#include "schemas/records/frame.h"
+#include "schemas/records/remove_topic_record.h"
 #include "tests/node_machine/machine.h"
 
 namespace hayward::core {
@@ -16,10 +18,12 @@ namespace {
 
 using namespace messages;
 
-// A record of an unknown type, written by another program. A follower stores it, but fails when it replays the record
-// after the commit.
-BatchPtr unknown_record() {
-  const Buffer frame{std::byte{1}, std::byte{126}, std::byte{0}};
+// A batch whose record cannot be applied. A follower notices this only after the commit.
+BatchPtr removal_of_unknown_topic() {
+  records::RemoveTopicRecord removal;
+  removal.topic_id = TopicId{Uuid{9, 9}};
+  Buffer frame;
+  records::append_frame(frame, removal, 0);
   BatchBuilder batch(Offset{0}, Epoch{1}, 1000);
   batch.add(std::nullopt, frame);
   auto encoded = std::make_shared<EncodedBatch>();
@@ -31,8 +35,8 @@ BatchPtr unknown_record() {
 TEST(FailedNode, SendsNothingBeforeItsVoteIsDurable) {
   Machine machine({.voters = 3});
   Arena arena;
-  machine.disk.batches = {unknown_record()};
-  machine.disk.flushed = machine.disk.end();
+  const BatchPtr batch = removal_of_unknown_topic();
+  machine.disk.quorum_state.emplace().epoch = Epoch{1};
   NodeId asked = no_node;  // the voter to which this node has sent a fetch, to find the leader
   machine.watch = [&](const Effect& effect) {
     if (const auto* send = std::get_if<SendToPeer>(&effect)) asked = send->peer;
@@ -56,8 +60,8 @@ TEST(FailedNode, SendsNothingBeforeItsVoteIsDurable) {
   FetchResponse response;
   FetchResponse::PartitionData partition;
   partition.current_leader = {asked, Epoch{1}};
-  partition.high_watermark = machine.disk.end();
-  partition.records = Bytes{};
+  partition.high_watermark = Offset{1};
+  partition.records = Bytes(batch->bytes);
   FetchResponse::FetchableTopicResponse topic;
   topic.topic_id = metadata_topic_id;
   topic.partitions.push_back(arena, partition);

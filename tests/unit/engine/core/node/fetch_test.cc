@@ -212,7 +212,9 @@ TEST_F(Fetch, TheResponseHasTheLeadersEndpointFromVersion17) {
 }
 
 TEST_F(Fetch, AReplicaWithADivergingLogGetsTheDivergingEpoch) {  // cases.md row P6
-  machine.ask(1, request(end() + 5));                            // beyond the end of the log
+  FetchRequest beyond_the_end = request(end() + 5);
+  beyond_the_end.max_wait_ms = 0;  // a broker in this position is not told to truncate (R25)
+  machine.ask(1, beyond_the_end);
   EXPECT_EQ(answered()->diverging_epoch.epoch, epoch());
   EXPECT_EQ(answered()->diverging_epoch.end_offset.value, end());
 

@@ -29,6 +29,20 @@ class LeaderHistoryTest : public ::testing::Test {
   LeaderHistory history_;
 };
 
+TEST_F(LeaderHistoryTest, AFalseAlarmIsForgotten) {
+  follow(1, 2);
+  update_at(10);
+  quorum_.become_prospective(mono_never);
+  update_at(100);
+  follow(1, 2);
+  quorum_.as<raft::Follower>()->fetched = true;
+  update_at(200);
+  follow(2, 3);
+  update_at(60'000);
+  EXPECT_EQ(last().reason, Reason::replaced);
+  EXPECT_EQ(last().without_leader_ms, 0);
+}
+
 TEST_F(LeaderHistoryTest, RecordsWhyTheLeaderChanged) {
   update_at(0);
   EXPECT_TRUE(history_.last().empty());

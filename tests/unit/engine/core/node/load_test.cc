@@ -6,6 +6,7 @@
 #include "schemas/batch/control.h"
 #include "schemas/records/broker_registration_change_record.h"
 #include "schemas/records/feature_level_record.h"
+#include "schemas/records/topic_record.h"
 #include "schemas/records/unregister_broker_record.h"
 #include "tests/node_machine/machine.h"
 #include "tests/unit/engine/core/node/samples.h"
@@ -102,6 +103,48 @@ TEST(Load, ANewerMetadataVersionIsReportedBeforeTheStart) {
     Machine formatted({.format = Format::static_voters, .metadata_version = 34, .voters = voters});
     ASSERT_TRUE(formatted.boot());
     EXPECT_NE(formatted.node().why_not_startable().value_or("").find(expected), std::string::npos) << voters;
+  }
+}
+
+TEST(Load, AnUnstableMetadataVersionRunsIfItIsEnabled) {
+  Machine machine({.metadata_version = 34});
+  machine.config.unstable_feature_versions = true;
+  machine.boot_and_start();
+  ASSERT_EQ(machine.failure(), "");
+  machine.restart_and_start();
+  EXPECT_TRUE(machine.node().view().active);
+  EXPECT_EQ(machine.node().image().features().level("metadata.version"), 34);
+}
+
+TEST(Load, MetadataWithoutAVersionIsRefusedUntilTheLogHasOne) {
+  for (const int voters : {1, 3}) {
+    Machine machine({.format = Format::static_voters, .voters = voters});
+    BatchBuilder old(Offset{0}, Epoch{1}, 1);
+    records::TopicRecord topic;
+    topic.name = "old";
+    topic.topic_id = TopicId{Uuid{7, 7}};
+    old.add(topic, 0);
+    put(machine, std::move(old));
+    ASSERT_TRUE(machine.boot());
+    machine.start();
+    EXPECT_TRUE(machine.failure().contains("found metadata without any")) << voters << machine.failure();
+    EXPECT_EQ(machine.disk.end(), Offset{1});
+    EXPECT_FALSE(machine.disk.quorum_state);
+
+    BatchBuilder upgrade(Offset{1}, Epoch{1}, 1);
+    upgrade.add(records::FeatureLevelRecord{"metadata.version", 7}, 0);
+    put(machine, std::move(upgrade));
+    ASSERT_TRUE(machine.boot());
+    EXPECT_EQ(machine.node().why_not_startable(), std::nullopt);
+  }
+}
+
+TEST(Load, TheMinimumIsrOfTheFileBecomesAPlainNumberInTheLog) {
+  for (const char* value : {"2", "2 ", "\t+02\t"}) {
+    Machine machine({.bootstrap_features = true});
+    machine.config.static_configs["min.insync.replicas"] = value;
+    machine.boot_and_start();
+    EXPECT_EQ(machine.node().image().configs().of(ConfigResourceType::broker, "").at("min.insync.replicas"), "2");
   }
 }
 

@@ -145,6 +145,7 @@ TEST(LongRequests, ANodeThatNoLongerLeadsHandlesTheWholeRequestAgain) {
   };
   machine.boot_and_start();
   machine.advance_time_ms(2000);
+  peer("granted", {{"peer", "3"}});                              // an empty voter waits for all pre-votes
   for (int i = 0; i < 2; ++i) peer("granted", {{"peer", "2"}});  // the pre-vote and the vote
   ASSERT_EQ(machine.node().view().leader, machine.config.node_id);
   DescribeConfigsRequest request;

@@ -115,6 +115,17 @@ class ObserverAnswers : public ::testing::Test {
   Arena arena;
 };
 
+TEST_F(ObserverAnswers, ABrokerThatWasAheadIsLeftToTheController) {
+  const std::int64_t ahead = end() + 2;
+  EXPECT_FALSE(ask(1, request(ahead, ahead)));
+  for (int i = 0; i < 4; ++i) write();
+  ASSERT_GT(last_news.high_watermark, Offset{ahead});
+  EXPECT_FALSE(ask_shard(2, request(ahead, ahead)));
+  ask(3, request(0, -1));  // the operator has removed the broker's copy
+  tell();
+  EXPECT_TRUE(ask_shard(4, request(ahead, ahead)));
+}
+
 TEST_F(ObserverAnswers, AShardAnswersFetchesWithTopicIdsAsTheControllerDoes) {
   for (std::int16_t version = 13; version <= FetchRequest::max_version; ++version) {
     for (std::int64_t offset = begin.value; offset <= end(); ++offset) {
@@ -157,7 +168,7 @@ TEST_F(ObserverAnswers, AWaitingFetchGetsTheFirstOfManyNewBatches) {
   for (std::int64_t offset = end(); offset < end() + 3; ++offset) {
     auto batch = std::make_shared<EncodedBatch>();
     batch->base = batch->last = Offset{offset};
-    batch->bytes = Buffer(ObserverFetches::window_bytes);
+    batch->bytes = Buffer(WorkLimits{}.window_bytes);
     batches.push_back(std::move(batch));
   }
   last_news.high_watermark = Offset{end() + 3};
@@ -235,7 +246,7 @@ TEST_F(ObserverAnswers, TheControllerAnswersVoters) {
 TEST_F(ObserverAnswers, FetchesOfOlderBatchesGoToTheController) {
   auto batch = std::make_shared<EncodedBatch>();
   batch->base = batch->last = told;
-  batch->bytes.resize(ObserverFetches::window_bytes - 100);
+  batch->bytes.resize(WorkLimits{}.window_bytes - 100);
   last_news.high_watermark = Offset{told.value + 1};
   const BatchPtr batches[] = {batch};
   const std::int64_t before = told.value;

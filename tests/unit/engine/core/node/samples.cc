@@ -1,6 +1,7 @@
 // See samples.h.
 #include "tests/unit/engine/core/node/samples.h"
 
+#include "engine/core/metadata_version.h"
 #include "schemas/messages/add_raft_voter_request.h"
 #include "schemas/messages/allocate_producer_ids_request.h"
 #include "schemas/messages/alter_client_quotas_request.h"
@@ -32,6 +33,7 @@
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_snapshot_request.h"
 #include "schemas/messages/hayward_status_request.h"
+#include "schemas/messages/hayward_transfer_request.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/list_partition_reassignments_request.h"
 #include "schemas/messages/remove_raft_voter_request.h"
@@ -63,6 +65,7 @@ class Samples {
     security();
     add("ApiVersions", api_versions());
     add("HaywardStatus", HaywardStatusRequest{});
+    add("HaywardTransfer", HaywardTransferRequest{});
     return std::move(samples_);
   }
 

@@ -187,7 +187,9 @@ TEST_F(Download, ASnapshotWithAnyDamagedByteIsRefused) {
   const auto is_accepted = [&](Bytes snapshot) {
     SnapshotDownload download(id, false);
     download.size = size();
-    return download.add(snapshot).has_value() && download.is_complete();
+    download.add(snapshot);
+    WalkBudget budget(SIZE_MAX);
+    return download.replay(budget).has_value() && download.is_complete();
   };
   EXPECT_TRUE(is_accepted(bytes));
   for (std::byte& byte : bytes) {

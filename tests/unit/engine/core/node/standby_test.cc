@@ -203,35 +203,36 @@ TEST_F(SnapshotsOfAStandby, NoSnapshotIsWrittenWithinATransactionOfSeveralBatche
   follow();
   BatchBuilder first(Offset{0}, epoch, 1000);
   add(first, records::BeginTransactionRecord{});
+  add(first, records::FeatureLevelRecord{"metadata.version", 33});
   add(first, topic("a", 1));
-  fetched(first.finish(), Offset{2});
+  fetched(first.finish(), Offset{3});
   advance_time_ms(1000);
   EXPECT_TRUE(machine.node().image().in_transaction());
   EXPECT_TRUE(snapshots.empty());
-  fetched({}, Offset{2});
+  fetched({}, Offset{3});
   EXPECT_TRUE(snapshots.empty());
 
-  BatchBuilder second(Offset{2}, epoch, 1000);
+  BatchBuilder second(Offset{3}, epoch, 1000);
   add(second, topic("b", 2));
   add(second, records::EndTransactionRecord{});
-  fetched(second.finish(), Offset{4});
+  fetched(second.finish(), Offset{5});
   ASSERT_EQ(snapshots.size(), 1u);
   EXPECT_TRUE(snapshots[0].begins && snapshots[0].ends);
-  EXPECT_EQ(snapshots[0].id, (SnapshotId{Offset{4}, epoch}));
-  EXPECT_EQ(machine.disk.end(), Offset{4}) << "the first batch of the transaction ends here";
+  EXPECT_EQ(snapshots[0].id, (SnapshotId{Offset{5}, epoch}));
+  EXPECT_EQ(machine.disk.end(), Offset{5}) << "the first batch of the transaction ends here";
 
   // A node can load this snapshot and continue without the log.
   machine.finish_all_writes();
   const std::uint64_t hash = machine.node().image().hash();
-  machine.disk.start = Offset{4};
+  machine.disk.start = Offset{5};
   machine.disk.batches.clear();
   follow();
-  EXPECT_EQ(machine.disk.end(), Offset{4});
-  BatchBuilder third(Offset{4}, epoch, 1000);
+  EXPECT_EQ(machine.disk.end(), Offset{5});
+  BatchBuilder third(Offset{5}, epoch, 1000);
   add(third, topic("c", 3));
-  fetched({}, Offset{4});
+  fetched({}, Offset{5});
   EXPECT_EQ(machine.node().image().hash(), hash);
-  fetched(third.finish(), Offset{5});
+  fetched(third.finish(), Offset{6});
   for (const char* name : {"a", "b", "c"}) EXPECT_NE(machine.node().image().topics().find(name), nullptr) << name;
 }
 
@@ -299,7 +300,7 @@ TEST_F(AutoJoin, AVoterThatWasRemovedWhileItWasStoppedJoinsAgain) {
   join();
   append_voters_record({voter(machine.config.node_id), voter(leader)});
   follow();
-  fetched({}, Offset{machine.disk.end().value + 1});
+  for (int i = 0; i < 3; ++i) fetched({}, Offset{machine.disk.end().value + 1});  // two of these compare the logs
   has_asked_to_join();
   append_voters_record({voter(leader)});
   fetched({}, machine.disk.end());

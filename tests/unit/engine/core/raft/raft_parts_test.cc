@@ -167,11 +167,11 @@ TEST(Leader, RemembersALimitedNumberOfObservers) {
   leader.fetched({NodeId{1}, {}}, Offset{1}, Offset{1}, one, at_ms(0));   // the leader itself
   leader.fetched({NodeId{-1}, {}}, Offset{1}, Offset{1}, one, at_ms(0));  // a consumer
   EXPECT_TRUE(leader.observers(at_ms(0).mono).empty());
-  const auto count = static_cast<std::int32_t>(Leader::max_observers) + 10;
+  const auto count = static_cast<std::int32_t>(max_observers) + 10;
   for (std::int32_t id = 2; id < 2 + count; ++id)
     leader.fetched({NodeId{id}, {}}, Offset{1}, Offset{1}, one, at_ms(id));
   const auto observers = leader.observers(at_ms(count).mono);
-  EXPECT_EQ(observers.size(), Leader::max_observers);
+  EXPECT_EQ(observers.size(), max_observers);
   EXPECT_EQ(observers.front().first.id, NodeId{12});  // the ten observers with the oldest fetches are forgotten
 }
 

@@ -39,6 +39,13 @@ TEST(LeaseTable, ALeaseExpiresAfterTheSessionAndAtMostOneTickLate) {
   EXPECT_EQ(leases.next_wake(), mono_never);
 }
 
+TEST(LeaseTable, TheFirstLeaseAfterAnEarlyElectionLastsLonger) {
+  LeaseTable leases(session, at(0));
+  leases.grant(broker(1), no_offset, at(0), 1700 * ms);
+  EXPECT_EQ(run_until(leases, at(10'700)), Brokers{});
+  EXPECT_EQ(run_until(leases, at(10'720)), Brokers{broker(1)});
+}
+
 // Invariant L1 in docs/invariants.md.
 TEST(LeaseTable, TheSessionStartsWhenTheHeartbeatArrived) {
   LeaseTable leases(session, at(0));

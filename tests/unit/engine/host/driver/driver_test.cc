@@ -21,7 +21,8 @@ class DriverTest : public ::testing::Test {
                                                   if (const auto* expired = std::get_if<core::LeasesExpired>(&event))
                                                     expired_.push_back(*expired);
                                                   if (on_event_) on_event_(event, out);
-                                                }},
+                                                },
+                                            .queue_is_full = [this] { return queue_is_full_; }},
                                  [this](core::LogLevel, const std::string& text) { lines_.push_back(text); });
     events_ = driver_->net_events();
     log_events_ = driver_->log_events();
@@ -86,6 +87,7 @@ class DriverTest : public ::testing::Test {
   static Buffer bytes(std::string_view text) { return Buffer(as_bytes(text).begin(), as_bytes(text).end()); }
   static core::ConnectionId connection(std::uint32_t slot) { return {.slot = slot, .generation = 1, .shard = 0}; }
 
+  bool queue_is_full_ = false;
   FakePort port_;
   std::vector<std::string> calls_;
   FakeLog log_;
@@ -118,36 +120,29 @@ TEST_F(DriverTest, EffectsAreCarriedOutInOrder) {
   EXPECT_EQ(lines_, std::vector<std::string>{"hello"});
 }
 
-// The driver takes heartbeats even while the controller handles a long event. If the controller must answer a
-// heartbeat, it does so after that event.
-TEST_F(DriverTest, OnlyHeartbeatsAreTakenWhileAnEventIsHandled) {
-  grant();
-  events_handled_.clear();
-  core::Request beat;
-  const Buffer body(20);
-  beat.api_key = 63;
-  beat.body = body;
-  core::Request other;
-  other.api_key = 19;
-  EXPECT_FALSE(events_.postponed(other, false));
+TEST_F(DriverTest, RequestsAreMarkedForTheQueueAfterALongIteration) {
+  std::vector<bool> busy;
   on_event_ = [&](const core::Event& event, core::Effects&) {
-    if (!std::holds_alternative<core::Flushed>(event)) return;
-    EXPECT_TRUE(events_.postponed(other, false));
-    EXPECT_FALSE(events_.postponed(beat, true));
-    events_.request(beat);  // not a steady heartbeat
+    busy.push_back(std::get<core::Request>(event).host_is_busy);
+    port_.now += ms_to_ns(3);
   };
-  log_events_.flushed(Offset{2});
-  on_event_ = nullptr;
-  ASSERT_EQ(events_handled_.size(), 2u);
-  EXPECT_EQ(events_handled_[1], kind<core::Request>);
-  EXPECT_FALSE(events_.postponed(other, false));
-  on_event_ = [&](const core::Event&, core::Effects&) { port_.now += ms_to_ns(6); };
-  events_.request(other);
-  on_event_ = nullptr;
-  EXPECT_TRUE(events_.postponed(other, false)) << "a request has taken long in this iteration";
+  core::Request request;
+  request.api_key = 19;
+  for (int i = 0; i < 3; ++i) events_.request(request);
   run_iteration(0);
-  EXPECT_FALSE(events_.postponed(other, false));
-  EXPECT_TRUE(events_.postponed(other, true)) << "older requests are waiting";
+  events_.request(request);
+  EXPECT_EQ(busy, (std::vector<bool>{false, false, true, false}));
+}
+
+TEST_F(DriverTest, OnlyLargeRequestsStayInTheirConnectionsWhileTheQueueIsFull) {
+  const Buffer body(core::small_request_bytes + 1);
+  core::Request large;
+  large.body = body;
+  EXPECT_FALSE(events_.postponed(large, false));
+  EXPECT_TRUE(events_.postponed(large, true)) << "older requests are waiting";
+  queue_is_full_ = true;
+  EXPECT_TRUE(events_.postponed(large, false));
+  EXPECT_FALSE(events_.postponed(core::Request{}, true));
 }
 
 TEST_F(DriverTest, RepliesWithRecordsAreReadFromTheLog) {
@@ -176,6 +171,29 @@ TEST_F(DriverTest, RepliesWithRecordsAreReadFromTheLog) {
   EXPECT_EQ(calls_, (std::vector<std::string>{"read 3-9 1000", "slice 3 h|t compact", "read snapshot 10 20",
                                               "slice 2 h|ab|cd|t classic",
                                               "close 4 the requested part of the log no longer exists"}));
+}
+
+TEST_F(DriverTest, AfterAnActivationSessionsCountFromTheEndOfAQueueOfHandshakes) {
+  driver_->start();
+  grant();
+  for (int second = 0; second < 20; ++second) {
+    idle(1000);
+    events_.crowded();
+  }
+  idle(session_ms - 100);
+  EXPECT_TRUE(expired_.empty());
+  idle(200);
+  EXPECT_EQ(expired_.size(), 1u);
+}
+
+TEST_F(DriverTest, AnEndlessQueueOfHandshakesKeepsNoDeadBrokerAlive) {
+  driver_->start();
+  grant();
+  for (std::int64_t ms = 0; ms <= (core::max_reconnect_sessions + 1) * session_ms; ms += 1000) {
+    idle(1000);
+    events_.crowded();
+  }
+  EXPECT_EQ(expired_.size(), 1u);
 }
 
 TEST_F(DriverTest, EventsCausedByEffectsAreHandledLater) {

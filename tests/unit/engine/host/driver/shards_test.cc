@@ -3,8 +3,11 @@
 #include "engine/host/driver/broker_shard.h"
 #include "engine/host/driver/route.h"
 #include "engine/host/driver/shard_set.h"
+#include "schemas/batch/batch_writer.h"
 #include "schemas/messages/broker_heartbeat_request.h"
 #include "schemas/messages/fetch_request.h"
+#include "schemas/records/fence_broker_record.h"
+#include "schemas/records/topic_record.h"
 #include "tests/unit/engine/host/driver/fakes.h"
 
 namespace hayward::driver {
@@ -51,7 +54,7 @@ class ShardsTest : public ::testing::Test {
                                             std::string(*request.client_id) + " " +
                                             std::to_string(request.body.size()));
                            }});
-    for (const auto& expired : set_.take_expired(completions, now)) record(expired);
+    for (const auto& expired : set_.take_expired(completions, now, &grace_)) record(expired);
     set_.flush();
   }
   void record(const core::Event& event) {
@@ -78,8 +81,9 @@ class ShardsTest : public ::testing::Test {
     request.arrival = {port_.now};
     return request;
   }
-  // Returns a Fetch request from `replica` in epoch 3. The replica already knows the high watermark 100.
-  core::Request fetch(core::ConnectionId from, std::int64_t offset, NodeId replica = broker.id) {
+  // Returns a Fetch request from `replica` in epoch 3. The replica already knows the high watermark `known`.
+  core::Request fetch(core::ConnectionId from, std::int64_t offset, NodeId replica = broker.id,
+                      std::int64_t known = 100) {
     Arena arena;
     messages::FetchRequest message;
     message.replica_state.replica_id = replica;
@@ -87,7 +91,7 @@ class ShardsTest : public ::testing::Test {
     messages::FetchRequest::FetchPartition partition;
     partition.current_leader_epoch = partition.last_fetched_epoch = Epoch{3};
     partition.fetch_offset = Offset{offset};
-    partition.high_watermark = Offset{100};
+    partition.high_watermark = Offset{known};
     messages::FetchRequest::FetchTopic topic;
     topic.topic_id = metadata_topic_id;
     topic.partitions.push_back(arena, partition);
@@ -134,6 +138,7 @@ class ShardsTest : public ::testing::Test {
 
   const Settings settings_{.session_timeout_ms = session_ms, .fetch_timeout_ms = 60'000, .shards = 2};
   FakePort port_;
+  ReconnectGrace grace_{session_ms};
   ShardLink link_;
   SharedLogEnd log_end_{0};
   int wakes_0_ = 0, wakes_1_ = 0;
@@ -218,6 +223,99 @@ TEST_F(ShardsTest, AHeartbeatAtShard0RenewsAnExpiredLease) {
   EXPECT_TRUE(std::ranges::find(log_, "expired") == log_.end());
   shard_.run_once(true);
   ASSERT_TRUE(shard_.leases().leases().find(broker.id).has_value()) << "the lease was granted again";
+}
+
+TEST_F(ShardsTest, AQueueOfHandshakesExtendsTheLeasesOfOtherShards) {
+  grace_.leases_reset(Epoch{3}, {port_.now});
+  run_shard_1(5000);
+  grace_.crowded({port_.now});
+  std::int64_t waited_ms = 0;
+  for (; log_.empty() && waited_ms < 2 * session_ms; waited_ms += 10) {
+    port_.now += ms_to_ns(10);
+    run_both();
+  }
+  EXPECT_GE(waited_ms, session_ms);
+  EXPECT_LE(waited_ms, session_ms + 100);
+}
+
+TEST_F(ShardsTest, AStalledReplicaIsCutOffByItsShard) {
+  set_.cut_off(connection(1, 4));
+  run_both();
+  EXPECT_EQ(calls_1_, std::vector<std::string>{"close 4 the client does not read"});
+}
+
+// A thousand brokers that fetch again as soon as they have a response.
+class ManyFetchesTest : public ShardsTest {
+ protected:
+  ManyFetchesTest() {
+    fetches_.publish({leader_, Offset{end_}, Offset{0}}, Offset{end_}, {}, answers_);
+    for (std::uint32_t slot = 0; slot < offsets_.size(); ++slot) {
+      leases_.grant({id_of(slot), BrokerEpoch{1}}, no_offset, {port_.now});
+      ask(slot);
+    }
+  }
+  static NodeId id_of(std::uint32_t slot) { return NodeId{static_cast<std::int32_t>(slot)}; }
+  void ask(std::uint32_t slot) {
+    const core::Request request = fetch(connection(1, slot), offsets_[slot], id_of(slot), end_);
+    ASSERT_TRUE(fetches_.take(request, Offset{end_}, {{port_.now}, 0}, answers_));
+  }
+  template <class Record>
+  void commit(const Record& record) {
+    BatchBuilder builder(Offset{end_}, Epoch{3}, 0);
+    builder.add(record, 0);
+    auto batch = std::make_shared<EncodedBatch>();
+    batch->base = batch->last = Offset{end_++};
+    batch->bytes = builder.finish();
+    const BatchPtr batches[] = {batch};
+    fetches_.publish({leader_, Offset{end_}, Offset{0}}, Offset{0}, batches, answers_);
+  }
+  // Runs the iterations that the shard asks for at the present time.
+  void run_now() {
+    while (fetches_.next_deadline().ns <= port_.now) {
+      fetches_.answer_due({port_.now}, answers_);
+      ASSERT_LE(answers_.size(), 8u) << "a heartbeat waits for one slice at most";
+      for (const auto& answer : std::exchange(answers_, {})) {
+        for (const BatchPtr& batch : answer.batches) ASSERT_EQ(batch->base.value, offsets_[answer.connection.slot]++);
+        ask(answer.connection.slot);
+      }
+    }
+  }
+  void create_topics_for_ms(int ms) {
+    for (int i = 0; i < ms; ++i, port_.now += ms_to_ns(1)) {
+      commit(records::TopicRecord{});
+      run_now();
+      ASSERT_LE(end_ - std::ranges::min(offsets_), 101) << "no broker is more than a round behind";
+    }
+  }
+
+  std::int64_t end_ = 100;
+  std::vector<std::int64_t> offsets_ = std::vector<std::int64_t>(1000, end_);
+  core::LeaseTable leases_{ms_to_ns(session_ms), {port_.now += ms_to_ns(1000)}};
+  core::ObserverFetches fetches_{leases_, {.window_bytes = 1}};  // only the queue keeps batches
+  core::ObserverFetches::Answers answers_;
+};
+
+TEST_F(ManyFetchesTest, ASingleCommitIsEncodedOnceAndReachesAllWithoutARest) {
+  commit(records::TopicRecord{});
+  run_now();
+  EXPECT_EQ(std::ranges::min(offsets_), end_);
+  EXPECT_EQ(fetches_.encoded(), 1u);
+}
+
+TEST_F(ManyFetchesTest, RoutineCommitsShareResponsesButAFencingDoesNotWait) {
+  create_topics_for_ms(300);
+  EXPECT_LE(fetches_.answered(), 5010u) << "three rounds, and two that were saved up";
+  EXPECT_LE(fetches_.encoded(), 300u);
+  commit(records::FenceBrokerRecord{});
+  run_now();
+  EXPECT_EQ(std::ranges::min(offsets_), end_);
+}
+
+TEST_F(ManyFetchesTest, TheEndOfTheLeadershipAnswersTheQueue) {
+  create_topics_for_ms(10);
+  fetches_.publish({}, Offset{0}, {}, answers_);
+  EXPECT_EQ(answers_.size(), offsets_.size());
+  EXPECT_EQ(fetches_.next_deadline(), mono_never);
 }
 
 TEST_F(ShardsTest, LaterMailIsHandledAfterTheExpiredLease) {

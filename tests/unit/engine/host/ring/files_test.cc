@@ -1,5 +1,6 @@
 // File operations on every implementation of the port.
 #include <fcntl.h>
+#include <unistd.h>
 
 #include "tests/unit/engine/host/ring/machine.h"
 
@@ -106,6 +107,34 @@ TEST_P(Files, TooManyPartsCauseAShortWrite) {
   const auto put = wait_for(port(), [&](Port& p, Operation& op) { p.write(op, fd, parts, 0, false); });
   EXPECT_GT(put, 0);
   EXPECT_LE(put, 1500);
+}
+
+std::int32_t shrink_by_four(Port& port, const std::string& file) {
+  return wait_for(port, [&](Port& p, Operation& op) { p.shrink_unused(op, file.c_str(), 4); });
+}
+
+TEST_P(Files, OnlyAFileThatNobodyElseCanReadIsShrunk) {
+  const std::string file = path("f"), other = path("other");
+  EXPECT_EQ(shrink_by_four(port(), file), 0);
+  const Fd fd = wait_for(port(), [&](Port& p, Operation& op) { p.open(op, file.c_str(), O_RDWR | O_CREAT, 0400); });
+  ASSERT_EQ(write_all(port(), fd, "0123456789", 0, false), 0);
+  const Fd reader = open_and_wait(port(), file, O_RDONLY);
+  wait_for(port(), [&](Port& p, Operation& op) { p.close(op, fd); });
+  EXPECT_EQ(shrink_by_four(port(), file), 0);
+  wait_for(port(), [&](Port& p, Operation& op) { p.close(op, reader); });
+  if (std::string_view(GetParam()) != "sim") {  // the simulated disk has no links
+    for (const bool hard : {true, false}) {
+      ASSERT_EQ(hard ? ::link(file.c_str(), other.c_str()) : ::symlink(file.c_str(), other.c_str()), 0);
+      EXPECT_EQ(shrink_by_four(port(), other), 0);
+      ASSERT_EQ(::unlink(other.c_str()), 0);
+    }
+  }
+  EXPECT_EQ(port().file_size(file.c_str()), 10);
+  // The kernel can keep a closed file open for a moment.
+  for (int tries = 0; tries < 10'000 && shrink_by_four(port(), file) == 0; ++tries) ::usleep(1000);
+  EXPECT_EQ(shrink_by_four(port(), file), 1);
+  EXPECT_EQ(shrink_by_four(port(), file), 0);
+  EXPECT_EQ(read_all(port(), file, O_RDONLY), "01");
 }
 
 }  // namespace

@@ -29,6 +29,7 @@ class Sockets : public OnEveryPort {
 
   // Returns the descriptors of a new connection: the client's and the server's.
   std::pair<Fd, Fd> connected() {
+    if (accept_.done()) port().accept_multishot(accept_.operation, listener_);
     const std::size_t before = accept_.results.size();
     const Fd client = port().make_socket(AF_INET);
     EXPECT_EQ(wait_for(port(), [&](Port& p, Operation& op) { p.connect(op, client, address(), sizeof(sockaddr_in)); }),

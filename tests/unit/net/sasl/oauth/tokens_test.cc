@@ -41,7 +41,9 @@ TEST(JsonWebKeys, KeysAreFoundByTheirId) {
   const Signer first("RS256", "1"), second("RS256", "2");
   const std::string both = R"({"keys":[)" + first.key() + "," + second.key() + "]}";
   EXPECT_EQ(verify(both, second.sign("{}")), Result::valid);
-  EXPECT_EQ(verify(both, second.sign("{}", R"({"alg":"RS256"})")), Result::valid) << "without an id, all are tried";
+  EXPECT_EQ(verify(both, second.sign("{}", R"({"alg":"RS256"})")), Result::invalid)
+      << "without an id, Kafka tries only the first key";
+  EXPECT_EQ(verify(both, first.sign("{}", R"({"alg":"RS256"})")), Result::valid);
   EXPECT_EQ(verify(both, second.sign("{}", R"({"alg":"RS256","kid":"1"})")), Result::invalid);
   EXPECT_EQ(verify(both, second.sign("{}", R"({"alg":"RS256","kid":"3"})")), Result::no_key);
 }
@@ -68,6 +70,7 @@ TEST(JsonWebKeys, UnsupportedKeysAreIgnored) {
                                        for_encryption + "," + signer.key() + "]}");
   ASSERT_TRUE(keys);
   EXPECT_EQ(keys->size(), 1u);
+  EXPECT_EQ(keys->ignored().size(), 6u) << "a key for encryption needs no warning";
   for (const char* json : {"", "{}", "[]", R"({"keys":{}})", "<html>"}) EXPECT_FALSE(JsonWebKeys::parse(json)) << json;
 }
 
@@ -96,7 +99,8 @@ TEST(SignedTokens, SignedTokensAreValidForALimitedTime) {
   EXPECT_EQ(check(rules, R"({"sub":"alice","iat":1,"nbf":1000020,"exp":1000100})"), "alice");
   EXPECT_EQ(check(rules, R"({"sub":"alice","iat":1,"nbf":1000040,"exp":1000100})"), "it is not valid yet");
   EXPECT_EQ(check(rules, R"({"sub":"alice","iat":1000101,"exp":1000100})"), "it expires before it becomes valid");
-  EXPECT_EQ(check(rules, R"({"sub":"alice","iat":1,"exp":1e300})"), "alice");
+  EXPECT_EQ(check(rules, R"({"sub":"alice","iat":1,"exp":1e300})"), "exp or nbf is out of range");
+  EXPECT_EQ(check(rules, R"({"sub":"alice","iat":1,"exp":1e15})"), "alice");
 }
 
 TEST(SignedTokens, ASignedTokenNeedsTheExpectedAudienceAndIssuer) {

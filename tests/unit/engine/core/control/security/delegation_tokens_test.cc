@@ -76,7 +76,7 @@ class Tokens : public ::testing::Test {
       return expire_delegation_token(context, hmacs, request, records);
     });
   }
-  bool sweep(std::size_t limit = max_tokens_per_sweep) {
+  bool sweep(std::size_t limit = WorkLimits{}.tokens_per_step) {
     return cluster.run([&](const HandlerContext& context, RecordList& records) {
       return sweep_expired_tokens(context, limit, records);
     });

@@ -1,0 +1,27 @@
+// Binary search for code that runs for each partition. The standard algorithms branch at each step, and the processor
+// guesses half of these branches wrong. This search computes the next position instead.
+// Owner: engine/core/image. Runs on any shard.
+#pragma once
+
+#include <cstddef>
+#include <span>
+
+namespace hayward::core {
+
+// The number of items for which `is_before` is true. They must come before all other items.
+template <class T, class IsBefore>
+std::size_t count_leading(std::span<const T> items, IsBefore is_before) {
+  if (items.empty()) return 0;
+  std::size_t at = 0;
+  for (std::size_t left = items.size(); left > 1; left -= left / 2)
+    at += static_cast<std::size_t>(is_before(items[at + left / 2])) * (left / 2);
+  return at + static_cast<std::size_t>(is_before(items[at]));
+}
+
+template <class T>
+bool contains_sorted(std::span<const T> ascending, T wanted) {
+  const std::size_t at = count_leading(ascending, [wanted](T item) { return item < wanted; });
+  return at < ascending.size() && ascending[at] == wanted;
+}
+
+}  // namespace hayward::core

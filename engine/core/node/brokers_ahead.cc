@@ -1,0 +1,141 @@
+// See brokers_ahead.h.
+#include "engine/core/node/brokers_ahead.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "engine/core/limits.h"
+#include "engine/core/node/node_state.h"
+#include "engine/core/node/own_incarnation.h"
+
+namespace hayward::core {
+namespace {
+
+constexpr std::int64_t suspect_silence_ns = ms_to_ns(raft::Leader::observer_session_ms);
+constexpr std::int64_t suspect_repeat_ns = ms_to_ns(60'000);
+
+// Brokers let their fetches wait. Tools and controllers that compare logs do not, and need the true answer.
+bool fetches_like_a_broker(const NodeState& node, const raft::FetchParameters& call) {
+  return node.raft.quorum.leading() != nullptr && call.replica.id >= NodeId{0} && call.max_wait_ms > 0 &&
+         !node.raft.voters.last().has(call.replica);
+}
+
+// If the sender has records that the leader lacks: an offset from which on all its records are of that kind.
+std::optional<Offset> start_of_surplus(const NodeState& node, const raft::FetchParameters& call,
+                                       const raft::FetchOutcome& outcome) {
+  if (outcome.position.kind == raft::FetchPosition::Kind::diverging) return outcome.position.diverging.end;
+  if (outcome.position.kind != raft::FetchPosition::Kind::snapshot) return std::nullopt;
+  const SnapshotId oldest = node.raft.log.snapshots().front().id;
+  if (call.last_fetched_epoch < oldest.epoch && call.fetch_offset > oldest.end) return oldest.end;
+  return std::nullopt;
+}
+
+bool sends_high_watermark(const raft::FetchParameters& call) {
+  return call.known_high_watermark >= Offset{0} && call.known_high_watermark != raft::FetchParameters::not_sent;
+}
+
+bool only_hayward_is_registered(const NodeState& node) {
+  const auto& controllers = node.image.cluster().controllers();
+  const auto is_registered = [&](const Voter& voter) { return node.image.cluster().controller(voter.id) != nullptr; };
+  const auto is_hayward = [](const auto& entry) { return is_hayward_incarnation(entry.second.incarnation_id); };
+  return std::ranges::all_of(node.raft.voters.last().all(), is_registered) &&
+         std::ranges::all_of(controllers, is_hayward);
+}
+
+}  // namespace
+
+void BrokersAhead::activate(const NodeState& node) {
+  for (const auto& entry : node.image.cluster().controllers()) {
+    if (!is_hayward_incarnation(entry.second.incarnation_id)) java_before_ = node.raft.quorum.epoch();
+  }
+}
+
+BrokersAhead::Position BrokersAhead::position_of(const raft::FetchParameters& call) {
+  return {call.replica.directory, call.last_fetched_epoch, call.fetch_offset};
+}
+
+bool BrokersAhead::has_committed_beyond(const NodeState& node, const raft::FetchParameters& call, Offset end) const {
+  if (call.last_fetched_epoch == node.raft.quorum.epoch()) return true;  // a leader has all records of its epoch
+  const Offset committed = call.known_high_watermark;
+  if (sends_high_watermark(call)) return committed > end || committed >= call.fetch_offset;
+  return call.last_fetched_epoch >= java_before_ && only_hayward_is_registered(node);
+}
+
+void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters& call,
+                              const raft::FetchOutcome& outcome, MonoTime now, Effects& out) {
+  if (!node.active || !fetches_like_a_broker(node, call)) return;
+  const Epoch epoch = node.raft.quorum.epoch();
+  auto known = suspects_.find(call.replica.id);
+  if (known != suspects_.end() &&
+      (known->second.position != position_of(call) || (!known->second.proven && known->second.leader_epoch != epoch))) {
+    suspects_.erase(known);
+    brokers_.erase(call.replica.id);
+    known = suspects_.end();
+  }
+  if (known == suspects_.end()) {
+    const auto surplus = start_of_surplus(node, call, outcome);
+    const bool proven = surplus && has_committed_beyond(node, call, *surplus);
+    if (!proven && call.last_fetched_epoch <= epoch) return;
+    if (suspects_.size() >= max_observers && now >= next_cleanup_) {
+      next_cleanup_ = now + suspect_repeat_ns;
+      std::erase_if(suspects_, [&](const auto& entry) {
+        return !brokers_.contains(entry.first) || now - entry.second.last_fetch > suspect_silence_ns;
+      });
+      std::erase_if(brokers_, [&](NodeId id) { return !suspects_.contains(id); });
+    }
+    if (suspects_.size() >= max_observers) return;
+    const bool may_be_from_java = call.last_fetched_epoch < epoch && !sends_high_watermark(call);
+    const Suspect found{position_of(call), epoch, node.raft.log.end(), now, proven, may_be_from_java};
+    known = suspects_.emplace(call.replica.id, found).first;
+  }
+  Suspect& suspect = known->second;
+  suspect.last_fetch = now;
+  // Records of a higher epoch can mean that this leader has been replaced. But then it could commit nothing new.
+  if (node.raft.high_watermark() > suspect.leader_end) suspect.proven = true;
+  // A quorum that has lost everything knows no broker, and running brokers do not register again.
+  const auto& registered = node.image.cluster().brokers();
+  if (registered.empty() || registered.contains(call.replica.id)) brokers_.insert(call.replica.id);
+  if (!suspect.proven || !brokers_.contains(call.replica.id) || now < next_log_) return;
+  next_log_ = now + suspect_repeat_ns;
+  out.push_back(LogLine{LogLevel::error, problem(now)});
+}
+
+void BrokersAhead::note_broker(NodeId id) {
+  if (suspects_.contains(id)) brokers_.insert(id);
+}
+
+bool BrokersAhead::withholds(const NodeState& node, const raft::FetchParameters& call,
+                             const raft::FetchOutcome& outcome) const {
+  if (outcome.error == ErrorCode::fenced_leader_epoch || !fetches_like_a_broker(node, call)) return false;
+  const auto known = suspects_.find(call.replica.id);
+  if (known != suspects_.end() && known->second.proven && known->second.position == position_of(call)) return true;
+  const auto surplus = start_of_surplus(node, call, outcome);
+  // The registrations are known only when this leader is active.
+  return surplus && (!node.active || has_committed_beyond(node, call, *surplus));
+}
+
+std::vector<NodeId> BrokersAhead::brokers(MonoTime now) const {
+  std::vector<NodeId> ids;
+  for (const auto& [id, suspect] : suspects_) {
+    if (suspect.proven && brokers_.contains(id) && now - suspect.last_fetch <= suspect_silence_ns) ids.push_back(id);
+  }
+  return ids;
+}
+
+std::string BrokersAhead::problem(MonoTime now) const {
+  const std::vector<NodeId> ids = brokers(now);
+  if (ids.empty()) return {};
+  const Position& position = suspects_.at(ids.front()).position;
+  const bool in_doubt = std::ranges::all_of(ids, [&](NodeId id) { return suspects_.at(id).may_be_from_java; });
+  const char* const other_cause =
+      ". But if no controller has lost its disk, and this broker was down since Java's controller led, the records "
+      "were never committed: stop the broker, move its __cluster_metadata-0 away, and start it";
+  return "lost metadata: broker " + std::to_string(ids.front().value) +
+         " has records that the leader lacks, up to offset " + std::to_string(std::get<Offset>(position).value) +
+         " of epoch " + std::to_string(std::get<Epoch>(position).value) +
+         " (brokers ahead: " + std::to_string(ids.size()) +
+         "). Leave the brokers running, stop all controllers, and use `hayward recover`; see docs/recovery.md" +
+         (in_doubt ? other_cause : "");
+}
+
+}  // namespace hayward::core

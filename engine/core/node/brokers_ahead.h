@@ -1,0 +1,68 @@
+// R25: a broker with committed records that the leader lacks shows that the quorum has lost metadata. Its copy is the
+// way back. So the leader does not tell it to truncate, and sends it neither records nor a snapshot.
+//
+// A diverging log alone proves nothing, because Java's leaders also send uncommitted records to brokers. The records
+// count as committed if the broker's high watermark says so. Old and restarted brokers send none; then the records
+// count if only Hayward can have sent them. The registrations do not show who led an old epoch, so only the first
+// leader after Java's knows of it. Later ones protect the records, and tell the operator of the doubt.
+//
+// The quorum itself goes on, so a false claim only harms its sender. A broker fetches before it registers, so every
+// observer is protected, but strangers are not reported.
+// Owner: the node. Runs on shard 0.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "engine/base/time.h"
+#include "engine/core/effect.h"
+#include "engine/core/raft/fetch.h"
+
+namespace hayward::core {
+
+struct NodeState;
+
+class BrokersAhead {
+ public:
+  // Called when this node becomes the active controller, before it registers itself.
+  void activate(const NodeState& node);
+  // Called when a fetch arrives. `outcome` is Raft's answer to it.
+  void note_fetch(const NodeState& node, const raft::FetchParameters& call, const raft::FetchOutcome& outcome,
+                  MonoTime now, Effects& out);
+  // Called when a broker tries to register, or sends a heartbeat.
+  void note_broker(NodeId id);
+  // Whether the sender must not get `outcome`.
+  bool withholds(const NodeState& node, const raft::FetchParameters& call, const raft::FetchOutcome& outcome) const;
+
+  // The brokers that may be ahead. Their fetches must come here, and not be answered by a shard.
+  const std::set<NodeId>& suspected_brokers() const { return brokers_; }
+  // The brokers that are ahead, and still fetch from this node.
+  std::vector<NodeId> brokers(MonoTime now) const;
+  // A sentence for the operator; empty if no broker is ahead.
+  std::string problem(MonoTime now) const;
+
+ private:
+  // The verdict stays while the position is the same. The leader's log grows, and would seem to match some day.
+  using Position = std::tuple<DirectoryId, Epoch, Offset>;
+  struct Suspect {
+    Position position;
+    Epoch leader_epoch;  // the leader's epoch and log end when it first saw this position
+    Offset leader_end;
+    MonoTime last_fetch;
+    bool proven = false;
+    bool may_be_from_java = false;  // only the present registrations speak against it
+  };
+  static Position position_of(const raft::FetchParameters& call);
+  bool has_committed_beyond(const NodeState& node, const raft::FetchParameters& call, Offset end) const;
+
+  std::map<NodeId, Suspect> suspects_;  // at most max_observers
+  std::set<NodeId> brokers_;            // the suspects that are no strangers
+  Epoch java_before_{0};                // Java's controller may have led the epochs below this one
+  MonoTime next_log_{INT64_MIN};
+  MonoTime next_cleanup_{INT64_MIN};
+};
+
+}  // namespace hayward::core

@@ -1,0 +1,144 @@
+// See replica_reads.h. A call of the net can close a connection, which calls forget() and add(). So no loop here calls
+// the net while it iterates over a member.
+#include "engine/host/driver/replica_reads.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace hayward::driver {
+namespace {
+
+// Other shards do not report that they have sent a response, so a full budget is checked at this interval.
+constexpr std::int64_t budget_poll_ns = ms_to_ns(1);
+
+core::ConnectionId connection_of(const ReplicaReads::Read& read) {
+  return std::visit([](const auto& reply) { return reply.connection; }, read);
+}
+
+ReplicaReads::Read take_first(std::deque<ReplicaReads::Read>& queue) {
+  ReplicaReads::Read first = std::move(queue.front());
+  queue.pop_front();
+  return first;
+}
+
+}  // namespace
+
+void ReplicaReads::add(Read read) {
+  if (std::visit([](const auto& reply) { return reply.for_voter; }, read)) return start(std::move(read), 0);
+  (is_in_memory(read) ? for_memory_ : for_disk_).push_back(std::move(read));
+  serve_from_memory();
+  serve_from_disk();
+}
+
+void ReplicaReads::forget(core::ConnectionId connection) {
+  std::erase_if(for_disk_, [&](const Read& read) { return connection_of(read) == connection; });
+}
+
+std::int64_t ReplicaReads::end_iteration() {
+  serve_from_memory();
+  serve_from_disk();
+  slice_answers_ = slice_bytes_ = 0;
+  if (!for_disk_.empty() && free_bytes() == 0) disconnect_stalled();
+  if (!for_memory_.empty()) return port_.now_ns();
+  return for_disk_.empty() || running_ > 0 ? INT64_MAX : port_.now_ns() + budget_poll_ns;
+}
+
+void ReplicaReads::stop() {
+  while (!for_memory_.empty()) {
+    slice_answers_ = slice_bytes_ = 0;
+    serve_from_memory();
+  }
+  disconnect_waiting("this controller shuts down");
+}
+
+bool ReplicaReads::is_in_memory(const Read& read) const {
+  const auto* records = std::get_if<core::ReplyWithRecords>(&read);
+  return records != nullptr && (records->from >= records->to || log_->has_in_memory(records->from));
+}
+
+bool ReplicaReads::slice_has_room() const {
+  return slice_answers_ < limits_.fetches_per_slice && slice_bytes_ < limits_.fetch_bytes_per_slice;
+}
+
+void ReplicaReads::serve_from_memory() {
+  // The first response does not need room, so that large responses to voters cannot hold the others back.
+  while (!for_memory_.empty() && (slice_answers_ == 0 || slice_has_room())) {
+    ++slice_answers_;
+    Read read = take_first(for_memory_);
+    if (is_in_memory(read)) start(std::move(read), 0);
+    else for_disk_.push_back(std::move(read));
+  }
+}
+
+void ReplicaReads::serve_from_disk() {
+  while (!for_disk_.empty() && running_ < limits_.catch_up_reads) {
+    const std::size_t room = free_bytes();
+    if (room == 0) return;
+    const std::size_t share = room / (for_disk_.size() + limits_.catch_up_reads);
+    start(take_first(for_disk_), std::max(share, limits_.min_catch_up_piece_bytes));
+  }
+}
+
+std::size_t ReplicaReads::free_bytes() {
+  std::erase_if(loans_, [](const Loan& loan) { return loan.memory.expired(); });
+  std::size_t used = reserved_bytes_;
+  for (const Loan& loan : loans_) used += loan.bytes;
+  return limits_.catch_up_bytes - std::min(used, limits_.catch_up_bytes);
+}
+
+void ReplicaReads::start(Read read, std::size_t reserved) {
+  if (reserved > 0) ++running_;
+  reserved_bytes_ += reserved;
+  const std::int32_t most = reserved > 0 ? static_cast<std::int32_t>(reserved) : INT32_MAX;
+  if (auto* records = std::get_if<core::ReplyWithRecords>(&read)) {
+    LogPort::ReadDone done = reply_when_read(records->connection, std::move(records->head), std::move(records->tail),
+                                             records->compact_length, reserved);
+    if (records->from >= records->to) done(true, {});
+    else log_->read(records->from, records->to, std::min(records->max_bytes, most), std::move(done));
+  } else if (auto* piece = std::get_if<core::ReplyWithSnapshotBytes>(&read)) {
+    LogPort::ReadDone done =
+        reply_when_read(piece->connection, std::move(piece->head), std::move(piece->tail), true, reserved);
+    if (piece->length <= 0) done(true, {});
+    else log_->read_snapshot(piece->id, piece->position, std::min(piece->length, most), std::move(done));
+  }
+}
+
+LogPort::ReadDone ReplicaReads::reply_when_read(core::ConnectionId connection, Buffer head, Buffer tail,
+                                                bool compact_length, std::size_t reserved) {
+  return [this, connection, before = std::move(head), after = std::move(tail), compact_length, reserved](
+             bool ok, LogBytes slice) mutable {
+    std::size_t bytes = 0;
+    for (const Bytes part : slice.parts) bytes += part.size();
+    slice_bytes_ += bytes;
+    if (reserved > 0) {
+      --running_;
+      reserved_bytes_ -= reserved;
+      loans_.push_back({connection, slice.owner, bytes, port_.now_ns(), false});
+    }
+    if (ok)
+      net_->reply_with_log_bytes(connection, std::move(before), std::move(slice), std::move(after), compact_length);
+    else net_->close_connection(connection, "the requested part of the log no longer exists");
+  };
+}
+
+void ReplicaReads::disconnect_stalled() {
+  const std::int64_t now_ns = port_.now_ns();
+  std::vector<core::ConnectionId> stalled;
+  std::size_t slow_bytes = 0;
+  for (Loan& loan : loans_) {
+    if (now_ns - loan.since_ns > patience_ns_ / 2) slow_bytes += loan.bytes;
+    if (now_ns - loan.since_ns > patience_ns_ && !std::exchange(loan.recalled, true))
+      stalled.push_back(loan.connection);
+  }
+  // If the queue has stood still, it may be full of replicas that have stalled, too, and each group of them would block
+  // it for another timeout. Those that are alive connect again.
+  if (!stalled.empty() && slow_bytes >= limits_.catch_up_bytes)
+    disconnect_waiting("other replicas have kept the memory for catching up; this one must ask again");
+  for (const core::ConnectionId connection : stalled) net_->cut_off(connection);
+}
+
+void ReplicaReads::disconnect_waiting(const std::string& reason) {
+  for (const Read& read : std::exchange(for_disk_, {})) net_->close_connection(connection_of(read), reason);
+}
+
+}  // namespace hayward::driver

@@ -1,0 +1,35 @@
+// The name of a file that was set aside (see log/store/set_aside.h): ORIGINAL.CUT.aside. ORIGINAL is the name of a
+// segment or snapshot with this content. CUT counts the removals from this log. Kafka ignores files with this suffix.
+// Owner: the log. Runs on any shard.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "engine/base/parse_number.h"
+
+namespace hayward::log {
+
+inline constexpr std::string_view aside_suffix = ".aside";
+inline constexpr std::string_view damaged_suffix = ".damaged";  // of a snapshot; Kafka ignores it, too
+
+struct AsideName {
+  std::string original;
+  std::int64_t cut = 0;
+
+  std::string text() const { return original + "." + std::to_string(cut) + std::string(aside_suffix); }
+};
+
+inline std::optional<AsideName> parse_aside_name(std::string_view name) {
+  if (!name.ends_with(aside_suffix)) return std::nullopt;
+  name.remove_suffix(aside_suffix.size());
+  const std::size_t dot = name.rfind('.');
+  if (dot == std::string_view::npos) return std::nullopt;
+  const auto cut = parse_number<std::int64_t>(name.substr(dot + 1));
+  if (!cut || *cut < 1 || *cut > INT64_MAX / 2) return std::nullopt;
+  return AsideName{std::string(name.substr(0, dot)), *cut};
+}
+
+}  // namespace hayward::log

@@ -1,0 +1,25 @@
+// Settings of the log. Each comment names the key in server.properties, if there is one.
+// Owner: the log. Runs on shard 0.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "log/io/limits.h"
+
+namespace hayward::log {
+
+struct LogOptions : LogLimits {
+  std::string directory;                       // metadata.log.dir, or else the first of log.dirs; must exist
+  std::int64_t segment_bytes = 1 << 30;        // metadata.log.segment.bytes, at most 2^31 - 1
+  std::int64_t segment_ms = 604'800'000;       // metadata.log.segment.ms
+  std::int64_t retention_bytes = 104'857'600;  // metadata.max.retention.bytes; negative: no limit
+  std::int64_t retention_ms = 604'800'000;     // metadata.max.retention.ms; negative: no limit
+  std::int64_t delete_delay_ms = 60'000;       // a file that was renamed to NAME.deleted is deleted after this time
+  std::int64_t set_aside_bytes = 2LL << 30;    // hayward.set.aside.bytes; see set_aside.h
+  // Set by `run --accept-data-loss`: start even if acknowledged data is lost or damaged, and set the rest aside.
+  bool accept_data_loss = false;
+  bool separate_sync = false;  // a durable write consists of a write and an fsync; see log/io/file_system.h
+};
+
+}  // namespace hayward::log

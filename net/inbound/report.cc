@@ -1,0 +1,53 @@
+// See report.h.
+#include "net/inbound/report.h"
+
+#include <cstring>
+#include <utility>
+
+#include "engine/base/time.h"
+#include "net/system/address.h"
+
+namespace hayward::net {
+namespace {
+
+constexpr std::int64_t interval_ns = ms_to_ns(10'000);
+
+bool is_ordinary(CloseReason reason) {
+  return reason == CloseReason::peer_closed || reason == CloseReason::idle || reason == CloseReason::stopping;
+}
+
+}  // namespace
+
+void Report::closed(std::int64_t now_ns, CloseReason reason, const core::ClientAddress& address,
+                    const std::string& detail) {
+  if (is_ordinary(reason)) return;
+  std::string text = "closed the connection from " + to_text(address) + ": " + to_text(reason);
+  if (!detail.empty()) text += " (" + detail + ")";
+  line(closed_[static_cast<std::size_t>(reason)], now_ns, std::move(text));
+}
+
+void Report::accept_failed(std::int64_t now_ns, const std::string& listener, int error) {
+  line(accept_, now_ns,
+       "listener " + listener + ": cannot accept connections: " + std::string(std::strerror(error)) + "; trying again");
+}
+
+void Report::peer_failed(std::int64_t now_ns, const core::Endpoint& peer, const std::string& what,
+                         const std::string& reason) {
+  line(peer_, now_ns,
+       "cannot connect to the controller " + peer.host + ":" + std::to_string(peer.port) + ": " + what + " failed (" +
+           reason + ")");
+}
+
+void Report::line(RateLimit& limit, std::int64_t now_ns, std::string text) {
+  if (now_ns < limit.next_line_ns) {
+    ++limit.suppressed;
+    return;
+  }
+  limit.next_line_ns = now_ns + interval_ns;
+  if (const std::uint64_t suppressed = std::exchange(limit.suppressed, 0); suppressed > 0) {
+    text += "; suppressed " + std::to_string(suppressed) + " similar lines before this one";
+  }
+  if (log_) log_(core::LogLevel::warn, std::move(text));
+}
+
+}  // namespace hayward::net

@@ -1,0 +1,27 @@
+// Decides whether the certificate of a peer is accepted, with the same result as Java.
+//
+// OpenSSL builds the chain, and checks its signatures, dates, constraints and revocation lists. Some of its objections
+// are overruled, because Java does not have them. Then the finished chain must pass the checks that only Java has.
+// Owner: TlsContext. Runs on any thread.
+#pragma once
+
+#include <expected>
+#include <string>
+
+#include "net/tls/algorithm_rules.h"
+#include "net/tls/identity.h"
+
+namespace hayward::net::tls {
+
+struct TrustRules {
+  AlgorithmRules algorithms;
+  AlgorithmRules for_trusted_keys;  // Java does not apply jdk.tls.disabledAlgorithms to a trusted authority
+  int max_chain_length = 0;
+  bool verify_host_name = true;  // the application data of a client's SSL object is its host, a std::string
+  bool public_authorities = false;
+};
+
+// `rules` must live as long as `context`.
+std::expected<void, std::string> set_trust(SSL_CTX* context, const Identity& identity, TrustRules& rules);
+
+}  // namespace hayward::net::tls

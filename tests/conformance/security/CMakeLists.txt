@@ -1,0 +1,3 @@
+# Answers the same questions as SecurityAnswers.java. The tests in this folder compare the answers.
+add_executable(security_answers security_answers.cc)
+target_link_libraries(security_answers PRIVATE hayward_client)

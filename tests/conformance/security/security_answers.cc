@@ -1,0 +1,84 @@
+// Answers questions about TLS, mapping rules and the settings of tools with Hayward's code. answers.py has the format.
+#include <iostream>
+#include <map>
+#include <sstream>
+
+#include "engine/base/base64.h"
+#include "net/tls/stream.h"
+#include "net/tls/subject_name.h"
+#include "tools/client/read_security.h"
+#include "tools/server/config/security/kerberos_names.h"
+#include "tools/server/config/text.h"
+#include "tools/server/security/key_store/tls_context.h"
+
+namespace {
+
+using namespace hayward;
+using net::tls::TlsStream;
+using Texts = std::vector<std::string>;
+using Streams = std::map<std::string, std::unique_ptr<TlsStream>>;
+
+Texts open_stream(Streams& streams, const std::string& role, const std::string& file, const std::string& host) {
+  const Properties properties = parse_properties(file).value();
+  const auto settings = config::read_tls_settings(config::ListenerValues(properties, "X"), false);
+  if (!settings) return {"refused", settings.error()};
+  const auto context =
+      key_store::load_tls_context(*settings, role == "server" ? net::tls::Role::server : net::tls::Role::client);
+  if (!context) return {"refused", context.error()};
+  streams[role] = std::make_unique<TlsStream>(*context, host);
+  return {"ready"};
+}
+
+Texts feed(TlsStream& stream, const std::string& bytes) {
+  Buffer text;
+  stream.clear_output();
+  const auto state = stream.receive(as_bytes(bytes), text);
+  if (state == TlsStream::State::failed) return {"refused", stream.error()};
+  const auto peer = stream.peer_certificate();
+  return {state == TlsStream::State::open ? "open" : "busy", std::string(as_text(stream.output())),
+          peer == nullptr ? "" : net::tls::subject_name(peer.get()), stream.version()};
+}
+
+Texts apply_pattern(const std::string& text, const std::string& name) {
+  const auto pattern = config::JavaPattern::compile(text);
+  if (!pattern) return {"refused", pattern.error()};
+  return {pattern->matches(name) ? "true" : "false", pattern->replace_all(name, "<$0>").value_or("error")};
+}
+
+template <class Mapping>
+Texts map_name(const std::expected<Mapping, std::string>& mapping, const std::string& name) {
+  if (!mapping) return {"refused", mapping.error()};
+  const auto user = mapping->apply(name);
+  return user ? Texts{"user", *user} : Texts{"none"};
+}
+
+Texts read_tool_settings(const std::string& file) {
+  const auto security = tools::read_client_security(parse_properties(file).value());
+  if (!security) return {"refused", security.error()};
+  const config::Secret* user = security->sasl ? security->sasl->mechanisms.front().login.option("username") : nullptr;
+  return {std::string(config::name_of(security->protocol)), user == nullptr ? "" : user->reveal()};
+}
+
+Texts answer(Streams& streams, const Texts& q) {
+  if (q[0] == "open") return open_stream(streams, q[1], q[2], q[3]);
+  if (q[0] == "feed") return feed(*streams.at(q[1]), q[2]);
+  if (q[0] == "pattern") return apply_pattern(q[1], q[2]);
+  if (q[0] == "subject") return map_name(config::PrincipalMapping::parse(q[1]), q[2]);
+  if (q[0] == "kerberos") return map_name(config::KerberosNames::parse(config::split_list(q[1]), "LAB"), q[2]);
+  if (q[0] == "tool") return read_tool_settings(q[1]);
+  return {config::JvmOptions::of_process().find(q[1]).value_or("not set")};
+}
+
+}  // namespace
+
+int main() {
+  Streams streams;
+  for (std::string line; std::getline(std::cin, line);) {
+    Texts question;
+    std::istringstream fields(line + ",");
+    for (std::string field; std::getline(fields, field, ',');)
+      question.emplace_back(as_text(from_base64(field).value_or(Buffer{})));
+    for (const std::string& text : answer(streams, question)) std::cout << to_base64(as_bytes(text)) << ',';
+    std::cout << '\n' << std::flush;
+  }
+}

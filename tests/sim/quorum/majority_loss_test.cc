@@ -1,0 +1,181 @@
+// Quorums that lose the disks of their majority (R23, R24). While there is one history, the usual oracle checks it. For
+// two histories, the rules are: no node loses a batch that it knew as committed, and no log has batches of both.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "engine/core/raft/voters_record.h"
+#include "schemas/batch/control.h"
+#include "tests/sim/quorum/quorum_world.h"
+#include "tests/sim/seeds.h"
+
+namespace hayward::sim {
+
+class MajorityLoss {
+ public:
+  MajorityLoss(std::uint64_t seed, bool dynamic)
+      : world_({.seed = seed, .voters = seed % 3 == 0 ? 5 : 3, .dynamic = dynamic}) {}
+
+  void start_with_a_bare_majority() {
+    world_.begin_drill();
+    for (Id id = 1; id <= world_.options_.voters / 2; ++id) {
+      world_.crash(at(id));
+      if (coin()) isolate(id);
+    }
+    expect_writes();
+  }
+
+  void empty_voters_meet_the_survivor() {
+    lose_the_majority();
+    if (coin()) restart(survivor_);
+    start_the_lost(true);
+    expect_writes();
+  }
+
+  void the_survivor_comes_too_late() {
+    lose_the_majority();
+    remember(survivor_);
+    isolate(survivor_);
+    start_the_lost(true);
+    pass(world_.pick(6000, 12'000));
+    meet();
+  }
+
+  void the_old_majority_returns() {
+    lose_the_majority();
+    isolate(survivor_);
+    recover_standalone();
+    start_the_lost(false);
+    pass(world_.pick(6000, 9000));
+    meet();
+    EXPECT_TRUE(at(survivor_).node->view().active);
+    for (const auto& [id, each] : world_.controllers_) EXPECT_TRUE(id == survivor_ || !each->node->view().active) << id;
+  }
+
+ private:
+  QuorumWorld::Controller& at(Id id) { return *world_.controllers_.at(id); }
+  bool coin() { return world_.pick(0, 1) == 0; }
+  void isolate(Id id) {
+    for (const auto& entry : world_.controllers_) {
+      world_.network_.block(id, entry.first);
+      world_.network_.block(entry.first, id);
+    }
+  }
+  void restart(Id id) {
+    world_.crash(at(id));
+    world_.start(at(id));
+  }
+  void expect_writes() {
+    const std::uint64_t wanted = world_.counters_.acknowledged + static_cast<std::uint64_t>(world_.pick(10, 150));
+    EXPECT_EQ(world_.run_until(60'000, "writes", [&] { return world_.counters_.acknowledged >= wanted; }),
+              std::nullopt);
+  }
+  // Runs without the verdict of the oracle.
+  void pass(std::int64_t for_ms) {
+    for (const std::int64_t end_ns = world_.now_ns_ + for_ms * ms; world_.now_ns_ < end_ns;) {
+      world_.now_ns_ = std::min(world_.next_ns(), end_ns);
+      world_.run_due_faults_and_repairs();
+      if (world_.failure_ && world_.failure_->contains("two histories")) {
+        reported_ = true;
+        world_.failure_.reset();
+      }
+    }
+    EXPECT_EQ(world_.failure_, std::nullopt);
+  }
+
+  // The only survivor has all committed records.
+  void lose_the_majority() {
+    world_.begin_drill();
+    expect_writes();
+    for (auto elections = world_.pick(0, 2); elections > 0 && world_.active() != nullptr; --elections) {
+      restart(world_.active()->config.node_id.value);
+      expect_writes();
+    }
+    do survivor_ = world_.any().config.node_id.value;
+    while (at(survivor_).log.flushed_end().value < world_.oracle_.log().end());
+    for (const auto& [id, each] : world_.controllers_) {
+      if (id != survivor_) world_.crash(*each);
+    }
+    pass(world_.pick(3100, 6000));
+  }
+  void start_the_lost(bool empty) {
+    for (const auto& [id, each] : world_.controllers_) {
+      if (id == survivor_) continue;
+      each->restart_ns = world_.now_ns_ + world_.pick(1, 300) * ms;
+      if (!empty) continue;
+      each->log = SimLog(world_.prng_.next());
+      if (world_.options_.dynamic) world_.put_bootstrap_snapshot(*each);
+      world_.oracle_.disk_replaced(id);
+    }
+  }
+  void recover_standalone() {
+    QuorumWorld::Controller& node = at(survivor_);
+    world_.crash(node);
+    node.config.directory_id = directory_of(100);
+    const std::vector<core::Voter> voters{
+        {node.config.node_id, node.config.directory_id, node.config.advertised, 0, 1}};
+    Arena arena;
+    auto batch = std::make_shared<EncodedBatch>();
+    batch->base = batch->last = node.log.end();
+    batch->epoch = Epoch{2000};
+    batch->control = true;
+    BatchBuilder builder(batch->base, batch->epoch, 0, BatchKind::control);
+    add_control(builder, core::raft::to_record(voters, arena));
+    batch->bytes = builder.finish();
+    node.log.append(batch, world_.now_ns_);
+    node.log.take_completions(INT64_MAX);
+    world_.start(node);
+  }
+
+  void remember(Id id) {
+    const Offset end = std::min(at(id).node->view().high_watermark, at(id).log.flushed_end());
+    committed_[id] = at(id).log.batches();
+    std::erase_if(committed_[id], [&](const BatchPtr& batch) { return batch->last >= end; });
+    EXPECT_FALSE(committed_[id].empty());
+  }
+  // The two sides can reach each other again. Some nodes restart, and forget their high watermark.
+  void meet() {
+    for (const auto& entry : world_.controllers_) remember(entry.first);
+    world_.network_.unblock_all();
+    for (int round = 0; round < 2; ++round) {
+      for (const auto& entry : world_.controllers_) {
+        if (coin()) restart(entry.first);
+      }
+      pass(10'000);
+    }
+    const auto same = [](const BatchPtr& a, const BatchPtr& b) { return a->bytes == b->bytes; };
+    const auto& survivors = at(survivor_).log.batches();
+    for (const auto& [id, each] : world_.controllers_) {
+      const auto& batches = each->log.batches();
+      EXPECT_TRUE(std::ranges::mismatch(committed_[id], batches, same).in1 == committed_[id].end())
+          << "R24: " << text(id) << " has lost committed records";
+      const auto fork = std::ranges::mismatch(batches, survivors, same);
+      EXPECT_TRUE(std::find_first_of(fork.in1, batches.end(), fork.in2, survivors.end(), same) == batches.end())
+          << "R24: " << text(id) << " and the survivor have joined their histories";
+    }
+    EXPECT_TRUE(reported_) << "R24: no node reports the two histories";
+  }
+
+  QuorumWorld world_;
+  Id survivor_ = 0;
+  bool reported_ = false;
+  std::map<Id, std::vector<BatchPtr>> committed_;
+};
+
+namespace {
+
+void run_loss_drill(void (MajorityLoss::*drill)(), bool only_dynamic = false) {
+  for (std::uint64_t seed = 1; seed <= seed_count(24); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    MajorityLoss loss(seed, only_dynamic || seed % 2 == 0);
+    (loss.*drill)();
+  }
+}
+
+TEST(LostMajority, ANewClusterStartsWithABareMajority) { run_loss_drill(&MajorityLoss::start_with_a_bare_majority); }
+TEST(LostMajority, EmptyVotersYieldToTheSurvivor) { run_loss_drill(&MajorityLoss::empty_voters_meet_the_survivor); }
+TEST(LostMajority, ALateSurvivorKeepsItsLog) { run_loss_drill(&MajorityLoss::the_survivor_comes_too_late); }
+TEST(LostMajority, AnOldMajorityStaysApart) { run_loss_drill(&MajorityLoss::the_old_majority_returns, true); }
+
+}  // namespace
+}  // namespace hayward::sim

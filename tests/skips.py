@@ -1,0 +1,18 @@
+"""The tests that may be skipped. In CI, any other skip is a failure, because it would hide that nothing was tested."""
+import re
+
+# A pattern for the name of the test, and the reason that the test must give.
+ALLOWED = (
+    (r"tests\.interop\.test_move\..*_while_real_brokers_run", "in the long form only"),
+    (r"tests\.interop\.test_quorum\.test_each_controller_of_a_mixed_quorum_leads\[.*", "in the long form only"),
+    (r"tests\.interop\.random_failures\..*", "in the long form only"),
+    (r"tests\.interop\.test_(archive|examples|other_builds)\..*", "only with HAYWARD_OTHER_SYSTEMS=1"),
+    (r"Listener\.AllWildcardsAcceptIpv6", "no IPv6 here"),
+    (r"Listener\.AnIpv4AndAnIpv6ListenerCanUseTheSamePort", "no IPv6 here"),
+    (r"ServerConfig\.AListenerOnEveryAddressDoesNotAdvertiseLocalhost", "this machine has no other name"),
+)
+
+
+def is_allowed(test, reason):
+    """`reason` is None if the report has no reasons, as that of GoogleTest."""
+    return any(re.fullmatch(pattern, test) and (reason is None or listed in reason) for pattern, listed in ALLOWED)

@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""Runs the standard linters on all files that exempt.txt does not name: flake8, mypy (outside tests/) and shellcheck, or
+with --clang-tidy BUILD the checks of C++ files. The exit code is 1 if a linter reports anything."""
+import argparse
+import json
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+EXEMPT = {line for line in (ROOT / "tests/tidy/exempt.txt").read_text().splitlines() if not line.startswith("#")}
+
+
+def passes(command, files):
+    return not files or subprocess.run([*command, *files], cwd=ROOT).returncode == 0
+
+
+def is_shell_script(path):
+    with open(ROOT / path, "rb") as file:
+        return path.endswith(".sh") or re.match(rb"#!.*\b(ba)?sh\b", file.readline(100))
+
+
+def check_scripts(files):
+    gone = sorted(path for path in EXEMPT if not (ROOT / path).exists())
+    for path in gone:
+        print(f"tests/tidy/exempt.txt: {path} does not exist; change or remove its line")
+    python = [path for path in files if path.endswith(".py")]
+    return all([not gone, passes([sys.executable, "-m", "flake8"], python),
+                passes([sys.executable, "-m", "mypy"], [path for path in python if not path.startswith("tests/")]),
+                passes(["shellcheck"], list(filter(is_shell_script, files)))])
+
+
+def translation_units(build, files):
+    """Yields (files, compiler options). The files stay in the groups of the build, because the headers take most of the time."""
+    left, folders = {path for path in files if path.endswith(".cc")}, set()
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        options = [word for word in shlex.split(entry["command"].replace("-isystem ", "-isystem")) if word.startswith(("-I", "-D", "-isystem"))]
+        folders.update(option for option in options if not option.startswith("-D"))
+        unit = pathlib.Path(entry["file"])
+        sources = re.findall(r'#include "(.+)"', unit.read_text()) if unit.parent.name == "Unity" else [unit]
+        compiled = {pathlib.Path(source).resolve() for source in sources}
+        if group := sorted(path for path in left if ROOT / path in compiled):
+            left -= set(group)
+            yield group, options
+    for path in sorted(left):  # not part of this build, for example a fuzzer
+        yield [path], sorted(folders)
+    if headers := [path for path in files if path.endswith(".h") and path[:-1] + "cc" not in files]:
+        yield headers, sorted(folders)
+
+
+def check_cpp(build, files):
+    files = [path for path in files if path.endswith((".cc", ".h"))]
+    reported = json.dumps([{"name": path} for path in files])
+    results = []
+    for group, options in translation_units(build, files):
+        with tempfile.NamedTemporaryFile("w", suffix=".cc") as unit:
+            unit.writelines(f'#include "{path}"\n' for path in group)
+            unit.flush()
+            results.append(passes(["clang-tidy-19", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*", f"--line-filter={reported}"],
+                                  [unit.name, "--", "-std=c++23", "-w", *options]))
+    return all(results)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--clang-tidy", type=pathlib.Path, metavar="BUILD", help="the folder of a finished build")
+    parser.add_argument("paths", nargs="*", help="check only these files and folders")
+    arguments = parser.parse_args()
+    tracked = subprocess.check_output(["git", "ls-files", *arguments.paths], cwd=ROOT, text=True).splitlines()
+    files = [path for path in tracked if path not in EXEMPT and (ROOT / path).is_file()]
+    return 0 if (check_cpp(arguments.clang_tidy, files) if arguments.clang_tidy else check_scripts(files)) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

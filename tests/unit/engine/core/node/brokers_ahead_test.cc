@@ -1,0 +1,126 @@
+// R25: what a leader does with an observer that has more than the leader.
+#include <gtest/gtest.h>
+
+#include "engine/core/node/own_incarnation.h"
+#include "schemas/messages/broker_registration_request.h"
+#include "schemas/messages/broker_registration_response.h"
+#include "schemas/messages/describe_quorum_request.h"
+#include "schemas/messages/describe_quorum_response.h"
+#include "schemas/messages/fetch_request.h"
+#include "schemas/messages/fetch_response.h"
+#include "tests/node_machine/machine.h"
+
+namespace hayward::core {
+namespace {
+
+class ObserverAhead : public ::testing::Test {
+ protected:
+  enum class Told { nothing, truncate, go_on };
+
+  // Epoch 1 ends at `old_end`, and Hayward leads epoch 2.
+  void start(bool java_led_before) {
+    if (!java_led_before) machine.config.incarnation_id = hayward_incarnation(Uuid{1, 1});
+    machine.boot_and_start();
+    register_broker(100);
+    old_end = machine.disk.end().value;
+    machine.config.incarnation_id = hayward_incarnation(Uuid{1, 2});
+    machine.restart_and_start();
+  }
+  void register_broker(int id) {
+    messages::BrokerRegistrationRequest request;
+    request.broker_id = NodeId{id};
+    request.cluster_id = test_cluster;
+    request.incarnation_id = IncarnationId{Uuid{7, 7}};
+    request.features.push_back(arena, {"metadata.version", 7, 33});
+    request.features.push_back(arena, {"kraft.version", 0, 1});
+    request.log_dirs.push_back(arena, DirectoryId{Uuid{7, static_cast<std::uint64_t>(id)}});
+    ASSERT_EQ(machine.asked<messages::BrokerRegistrationResponse>(request).error_code, ErrorCode::none);
+  }
+  Told fetch(int id, std::int64_t offset, int last_epoch, std::int64_t high_watermark) {
+    messages::FetchRequest request;
+    request.replica_state.replica_id = NodeId{id};
+    request.max_wait_ms = 500;
+    auto& topic = request.topics.push_back(arena);
+    topic.topic_id = metadata_topic_id;
+    auto& partition = topic.partitions.push_back(arena);
+    partition.current_leader_epoch = std::max(machine.node().view().epoch, Epoch{last_epoch});
+    partition.fetch_offset = Offset{offset};
+    partition.last_fetched_epoch = Epoch{last_epoch};
+    partition.high_watermark = Offset{high_watermark};
+    machine.ask(1, request);
+    machine.advance_time_ms(500);
+    machine.finish_all_writes();
+    const auto answer = machine.answer<messages::FetchResponse>(1).value().responses[0].partitions[0];
+    if (answer.diverging_epoch.epoch >= Epoch{0}) return Told::truncate;
+    return answer.error_code == ErrorCode::unknown_leader_epoch ? Told::nothing : Told::go_on;
+  }
+  bool is_reported(std::string_view text = "lost metadata") {
+    messages::DescribeQuorumRequest request;
+    auto& topic = request.topics.push_back(arena);
+    topic.topic_name = "__cluster_metadata";
+    topic.partitions.push_back(arena);
+    return machine.asked<messages::DescribeQuorumResponse>(request).error_message.value_or("").contains(text);
+  }
+
+  Machine machine;
+  Arena arena;
+  std::int64_t old_end = 0;
+};
+
+TEST_F(ObserverAhead, RecordsFromJavaAreKeptOnlyBelowTheHighWatermark) {
+  start(true);
+  for (const std::int64_t high_watermark : {old_end, std::int64_t{-1}, INT64_MAX}) {
+    EXPECT_EQ(fetch(100, old_end + 5, 1, high_watermark), Told::truncate);
+  }
+  EXPECT_FALSE(is_reported());
+  EXPECT_EQ(fetch(100, old_end + 5, 1, old_end + 1), Told::nothing);
+  EXPECT_EQ(fetch(100, old_end + 5, 1, -1), Told::nothing) << "the broker has restarted";
+  EXPECT_TRUE(is_reported());
+}
+
+TEST_F(ObserverAhead, RecordsFromHaywardAreKeptUntilTheOperatorRemovesThem) {
+  start(false);
+  EXPECT_EQ(fetch(100, old_end + 5, 1, -1), Told::nothing);
+  EXPECT_TRUE(is_reported());
+  EXPECT_EQ(fetch(100, 0, 0, -1), Told::go_on);
+  EXPECT_FALSE(is_reported());
+}
+
+TEST_F(ObserverAhead, ALaterLeaderNamesTheRemedyForRecordsFromJava) {
+  start(true);
+  machine.restart_and_start();
+  EXPECT_EQ(fetch(100, old_end + 5, 1, -1), Told::nothing);
+  EXPECT_TRUE(is_reported("move its __cluster_metadata-0 away"));
+  EXPECT_EQ(fetch(100, 0, 0, -1), Told::go_on);
+  EXPECT_FALSE(is_reported());
+  EXPECT_EQ(fetch(100, old_end + 5, 1, old_end + 5), Told::nothing);
+  EXPECT_TRUE(is_reported());
+  EXPECT_FALSE(is_reported("move its")) << "the high watermark leaves no doubt";
+}
+
+TEST_F(ObserverAhead, AStrangerIsReportedOnlyWhenItRegisters) {
+  start(false);
+  EXPECT_EQ(fetch(7, old_end + 5, 1, -1), Told::nothing);
+  EXPECT_FALSE(is_reported());
+  register_broker(7);
+  fetch(7, old_end + 5, 1, -1);
+  EXPECT_TRUE(is_reported());
+}
+
+TEST_F(ObserverAhead, TheVerdictStaysWhenTheLeaderPassesTheOffset) {
+  start(false);
+  const std::int64_t offset = machine.disk.end().value + 2;
+  for (int i = 0; i < 8; ++i) EXPECT_EQ(fetch(100, offset, 2, offset), Told::nothing);
+  EXPECT_GT(machine.disk.end().value, offset + 1);
+}
+
+TEST_F(ObserverAhead, AHigherEpochCountsOnlyIfTheLeaderStillCommits) {
+  start(true);
+  fetch(100, 3, 9, -1);
+  EXPECT_FALSE(is_reported());
+  fetch(100, 3, 9, -1);
+  EXPECT_TRUE(is_reported());
+}
+
+}  // namespace
+}  // namespace hayward::core

@@ -1,0 +1,26 @@
+// The options of the JVM in the environment of the process.
+#include "tools/server/config/security/jvm_options.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+namespace hayward::config {
+namespace {
+
+TEST(JvmOptions, LaterVariablesWinAndOnlyTheJvmKnowsQuotes) {
+  setenv("JAVA_TOOL_OPTIONS", "-Da=1 -Db='x y' -Dc=1 -Dflag", 1);
+  setenv("KAFKA_JMX_OPTS", "-Da=\"2\" -Dc=2", 1);
+  setenv("_JAVA_OPTIONS", "-Dc==3", 1);
+  const JvmOptions options = JvmOptions::of_process();
+  for (const char* name : {"JAVA_TOOL_OPTIONS", "KAFKA_JMX_OPTS", "_JAVA_OPTIONS"}) unsetenv(name);
+  EXPECT_EQ(options.find("a"), "\"2\"");
+  EXPECT_EQ(options.find("b"), "x y");
+  EXPECT_EQ(options.find("c"), "=3");
+  EXPECT_EQ(options.find("flag"), "");
+  EXPECT_EQ(options.find("other"), std::nullopt);
+  EXPECT_EQ(options.properties.at("a").source, "KAFKA_JMX_OPTS");
+}
+
+}  // namespace
+}  // namespace hayward::config

@@ -1,0 +1,86 @@
+// Responses that take long do not delay other responses.
+#include "tools/server/monitor/http_server.h"
+
+#include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include <array>
+#include <future>
+
+#include "net/inbound/listener.h"
+
+namespace hayward::tools {
+namespace {
+
+using std::chrono::seconds;
+
+// Returns everything that the server sends within 5 s.
+std::string get(std::uint16_t port, const std::string& path) {
+  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const timeval timeout{5, 0};
+  ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  EXPECT_EQ(::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+  const std::string request = "GET " + path + " HTTP/1.1\r\nHost: x\r\n\r\n";
+  EXPECT_EQ(::send(fd, request.data(), request.size(), 0), static_cast<ssize_t>(request.size()));
+  std::string answer;
+  std::array<char, 4096> part{};
+  for (ssize_t size = 0; (size = ::recv(fd, part.data(), part.size(), 0)) > 0;)
+    answer.append(part.data(), static_cast<std::size_t>(size));
+  ::close(fd);
+  return answer;
+}
+
+// The response to /slow waits until the test sets `finish_`. All other responses are ready immediately.
+class HttpServerTest : public ::testing::Test {
+ protected:
+  HttpServerTest() {
+    const net::ListenerSpec spec{.name = "HTTP", .host = "127.0.0.1"};
+    const auto listeners = net::open_listeners({&spec, 1});
+    port_ = listeners->front().port;
+    server_ = std::move(
+        *HttpServer::start(listeners->front().fd, {.get = [this](auto path) { return answer(path); }, .tick = [] {}}));
+  }
+
+  HttpResponse answer(std::string_view path) {
+    if (path != "/slow") return {.body = "fast"};
+    asked_.set_value();  // throws if the server asks for the slow response a second time
+    return {.later = [finished = finished_] {
+      finished.wait();
+      return HttpResponse{.body = "slow"};
+    }};
+  }
+
+  std::promise<void> asked_, finish_;
+  const std::shared_future<void> finished_ = finish_.get_future();
+  std::uint16_t port_ = 0;
+  std::unique_ptr<HttpServer> server_;
+};
+
+TEST_F(HttpServerTest, ASlowResponseDoesNotDelayOtherResponses) {
+  auto first = std::async(std::launch::async, get, port_, "/slow");
+  asked_.get_future().wait();
+  auto second = std::async(std::launch::async, get, port_, "/slow");
+  EXPECT_TRUE(get(port_, "/fast").ends_with("fast"));
+  EXPECT_EQ(first.wait_for(seconds(0)), std::future_status::timeout);
+  finish_.set_value();
+  EXPECT_TRUE(first.get().ends_with("slow"));
+  EXPECT_TRUE(second.get().ends_with("slow"));
+}
+
+TEST_F(HttpServerTest, TheServerStopsWithoutWaitingForASlowResponse) {
+  auto waiting = std::async(std::launch::async, get, port_, "/slow");
+  asked_.get_future().wait();
+  server_.reset();
+  EXPECT_EQ(waiting.get(), "");
+  finish_.set_value();
+}
+
+}  // namespace
+}  // namespace hayward::tools

@@ -1,0 +1,90 @@
+// See check.h.
+#include "tools/check/check.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <ctime>
+
+#include "tools/check/directory.h"
+#include "tools/check/voters.h"
+#include "tools/server/config/settings.h"
+#include "tools/server/monitor/http_settings.h"
+#include "tools/server/process/descriptor_limit.h"
+#include "tools/server/run/login_tracker.h"
+#include "tools/server/run/prepared_net.h"
+
+namespace hayward::tools::check {
+namespace {
+
+// Only the names are shown, because the values can be passwords.
+void check_bitnami_variables(bool container, Findings& findings) {
+  std::vector<std::string> names;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view variable = *entry;
+    if (variable.starts_with("KAFKA_CFG_")) names.emplace_back(variable.substr(0, variable.find('=')));
+  }
+  if (names.empty()) return;
+  std::ranges::sort(names);
+  const std::string text = "Hayward does not read Bitnami's variables " + config::joined(names) +
+                           ". Use the file that Bitnami's script writes from them, or, for Hayward's image, remove "
+                           "CFG_ from their names";
+  if (container) findings.problem(exit_usage, "environment", text);
+  else findings.note("environment", text);
+}
+
+void check_system(const config::ServerConfig& settings, Findings& findings) {
+  const auto opened = ring::open_port({}, settings.backend);
+  if (!opened) findings.problem(exit_unavailable, "environment", opened.error().what);
+  else if (opened->backend == ring::Backend::io_uring) findings.ok("environment", "Hayward would use io_uring");
+  else findings.ok("environment", "Hayward would use epoll");
+
+  const auto http = read_http_settings(settings.node.static_configs);
+  if (!http) findings.problem(exit_usage, "metrics", http.error());
+  else if (const auto& at = *http) findings.ok("metrics", fmt::format("on http://{}:{}/metrics", at->host, at->port));
+  else findings.note("metrics", "Hayward has no JMX. To get Kafka's metrics for Prometheus, set hayward.http.listener");
+}
+
+// Returns what this node would use for its connections to other controllers.
+std::optional<ClientSecurity> check_listeners(const config::ServerConfig& settings, const Properties& changed_settings,
+                                              Findings& findings) {
+  raise_descriptor_limit();
+  LoginTracker logins;
+  const auto prepared = prepare_net(settings, logins.store(), [&](core::LogLevel level, const std::string& text) {
+    if (level == core::LogLevel::error) findings.problem(exit_usage, "listeners", text);
+    else if (level == core::LogLevel::warn) findings.note("listeners", text);
+    else findings.ok("listeners", text);
+  });
+  if (!prepared) {
+    findings.problem(exit_usage, "listeners", prepared.error());
+    return std::nullopt;
+  }
+  prepared->certificates->set_node_settings(changed_settings);
+  prepared->certificates->check(std::time(nullptr));
+  const auto tls = prepared->certificates->outgoing();
+  return ClientSecurity{.tls = tls ? tls->get() : nullptr, .login = prepared->login};
+}
+
+}  // namespace
+
+void check_node(const std::expected<Properties, config::Faults>& properties, const Options& options,
+                Findings& findings) {
+  check_bitnami_variables(options.container, findings);
+  if (properties && config::Settings(*properties).boolean("zookeeper.metadata.migration.enable"))
+    findings.problem(exit_usage, "settings",
+                     fmt::format("zookeeper.metadata.migration.enable is true: {}", unfinished_migration));
+  const auto settings = properties ? config::read_server_config(*properties) : std::unexpected(properties.error());
+  if (!settings) {
+    for (const std::string& fault : settings.error()) findings.problem(exit_usage, "settings", fault);
+    return;
+  }
+  findings.ok("settings", fmt::format("read for node {}", settings->node.node_id.value));
+  for (const std::string& note : settings->notes) findings.note("settings", note);
+  check_system(*settings, findings);
+  const Stored stored = check_directory(*settings, findings);
+  const auto security = check_listeners(*settings, stored.node_settings, findings);
+  if (options.skip_voters || !security) findings.note("voters", "they were not asked");
+  else check_voters(*settings, stored, *security, options.timeout_ms, findings);
+}
+
+}  // namespace hayward::tools::check

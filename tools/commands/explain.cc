@@ -1,0 +1,111 @@
+// `hayward explain`: the state and the history of a topic, a partition or a broker.
+// Owner: tools. Runs on the main thread.
+#include "tools/explain/explain.h"
+
+#include <cstdlib>
+
+#include "engine/base/json.h"
+#include "tools/commands/commands.h"
+#include "tools/commands/steps.h"
+#include "tools/explain/private_copy.h"
+#include "tools/recovery/backup.h"
+#include "tools/recovery/describe.h"
+#include "tools/recovery/stop.h"
+#include "tools/server/process/terminal.h"
+
+namespace hayward::tools {
+namespace {
+
+struct ExplainArguments {
+  explain::Question question;
+  recovery::BackupOptions source;
+  std::string command_config;
+  bool json = false;
+};
+
+void print_answer(const recovery::Copy& copy, const explain::Answer& answer) {
+  terminal::print("At offset {}, {}:\n", copy.end.value - 1, recovery::utc_text(copy.time_ms));
+  for (const auto& finding : answer.findings) {
+    terminal::print("  {}: {}\n", finding.subject, finding.state);
+    for (const auto& line : finding.advice) terminal::print("    {}\n", line);
+  }
+  terminal::print("History{}:\n", answer.history_start > Offset{0} ? fmt::format(", from the snapshot at offset {} on",
+                                                                                 answer.history_start.value - 1)
+                                                                   : "");
+  if (answer.omitted > 0) terminal::print("  ({} earlier events; --history shows more)\n", answer.omitted);
+  for (const auto& event : answer.events)
+    terminal::print("  {}  offset {}  {}: {}\n", recovery::utc_text(event.time_ms), event.offset.value, event.subject,
+                    event.state);
+}
+
+std::string answer_json(const recovery::Copy& copy, const explain::Answer& answer) {
+  Json json;
+  json.begin_object()
+      .key("end_offset")
+      .value(copy.end.value)
+      .key("time_ms")
+      .value(copy.time_ms)
+      .key("findings")
+      .begin_array();
+  for (const auto& finding : answer.findings) {
+    json.begin_object().key("subject").value(finding.subject).key("state").value(finding.state);
+    json.key("offline").value(finding.offline).key("start").begin_array();
+    for (const NodeId node : finding.start) json.value(node.value);
+    json.end_array().key("advice").begin_array();
+    for (const auto& line : finding.advice) json.value(line);
+    json.end_array().end_object();
+  }
+  json.end_array().key("history_start").value(answer.history_start.value).key("omitted").value(answer.omitted);
+  json.key("history").begin_array();
+  for (const auto& event : answer.events) {
+    json.begin_object().key("offset").value(event.offset.value).key("time_ms").value(event.time_ms);
+    json.key("subject").value(event.subject).key("state").value(event.state).end_object();
+  }
+  return json.end_array().end_object().take();
+}
+
+void run_explain(ExplainArguments& arguments) {
+  auto& source = arguments.source;
+  if (arguments.question.topic.empty() == (arguments.question.broker == no_node))
+    throw recovery::Stop(exit_usage, "expected either TOPIC[-PARTITION] or --broker ID");
+  if (source.directory.empty() == source.search.servers.empty())
+    throw recovery::Stop(exit_usage, "expected either --bootstrap-controller or --from DIRECTORY");
+  std::unique_ptr<explain::PrivateCopy> temporary;
+  if (source.directory.empty()) {
+    auto security = load_client_security(arguments.command_config);
+    if (!security) throw recovery::Stop(exit_usage, security.error());
+    source.search.security = std::move(*security);
+    temporary = std::make_unique<explain::PrivateCopy>();
+  }
+  const auto copy = temporary ? temporary->fetch(source) : recovery::read_copy(source.directory);
+  const auto answer = explain::answer(copy, arguments.question);
+  temporary.reset();  // a closed pipe can end the process while it prints
+  if (arguments.json) std::puts(answer_json(copy, answer).c_str());
+  else print_answer(copy, answer);
+}
+
+}  // namespace
+
+void add_explain(CLI::App& app, Command& chosen) {
+  auto* command =
+      app.add_subcommand("explain", "Show the state and history of a topic or broker, and why a partition is offline");
+  auto arguments = std::make_shared<ExplainArguments>();
+  auto& source = arguments->source;
+  command->add_option("topic", arguments->question.topic, "TOPIC or TOPIC-PARTITION");
+  command->add_option("--broker", arguments->question.broker.value, "the id of a broker")
+      ->check(CLI::Range(0, INT32_MAX));
+  command->add_option("--from", source.directory, "the log directory of a controller or broker, or a backup");
+  command->add_option("--bootstrap-controller", source.search.servers, "host:port,... of one or more controllers");
+  command->add_option("--command-config", arguments->command_config, command_config_help);
+  command->add_option("-t,--cluster-id", source.cluster_id, "needed if the controllers do not tell it to this user")
+      ->excludes("--from");
+  command->add_option("--history", arguments->question.most_events, "how many events to show")
+      ->check(CLI::Range(0, INT32_MAX))
+      ->capture_default_str();
+  command->add_flag("--json", arguments->json, "print one JSON object instead of text");
+  command->callback([&chosen, arguments] {
+    chosen = [arguments] { return run_until_stop(arguments->json, [&] { run_explain(*arguments); }); };
+  });
+}
+
+}  // namespace hayward::tools

@@ -1,0 +1,187 @@
+// `hayward recover`, `hayward backup` and `hayward list-replicas`: the commands of docs/recovery.md.
+// Owner: tools. Runs on the main thread.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <iostream>
+
+#include "engine/base/json.h"
+#include "log/io/names.h"
+#include "tools/commands/commands.h"
+#include "tools/commands/container_directory.h"
+#include "tools/commands/steps.h"
+#include "tools/recovery/backup.h"
+#include "tools/recovery/describe.h"
+#include "tools/recovery/install.h"
+#include "tools/recovery/listing.h"
+#include "tools/recovery/stop.h"
+#include "tools/server/config/text.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/process/terminal.h"
+
+namespace hayward::tools {
+namespace {
+
+constexpr const char* recover_footer =
+    R"(Stop all controllers, and leave the brokers running. Copy meta.properties and __cluster_metadata-0 of every broker and
+every surviving controller into one folder each. Then run on each controller, before any of them starts:
+  hayward recover -c server.properties --from copies/*
+docs/recovery.md has the other cases, and says what this command cannot check.
+Exit codes: 0 done; 1 failed, and can be repeated; 2 wrong arguments or not confirmed; 3 refused, the log is unchanged.)";
+
+struct RecoverArguments {
+  recovery::RecoverOptions options;
+  std::string config, command_config;
+  std::vector<std::string> assumed_down;
+  bool container = false, yes = false, dry_run = false, json = false;
+};
+
+void confirm_recovery(bool json) {
+  std::string answer;
+  if (!json && ::isatty(STDIN_FILENO) == 1) {
+    std::fputs("Type yes to carry out this plan: ", stderr);
+    std::getline(std::cin, answer);
+  }
+  if (answer != "yes")
+    throw recovery::Stop(exit_usage, "the plan was not confirmed, and nothing was changed. --yes confirms it");
+}
+
+void recover(RecoverArguments& arguments) {
+  if (arguments.container == !arguments.config.empty())
+    throw recovery::Stop(exit_usage, "expected either --config FILE or --container");
+  auto properties = arguments.container ? read_container_settings() : config::load_properties(arguments.config, {});
+  std::vector<std::string> notes;
+  if (properties && arguments.container)
+    if (const auto chosen = choose_container_directory(*properties, notes); !chosen)
+      recovery::refuse("{}", chosen.error());
+  const auto settings = check_settings(properties);
+  if (!settings) throw recovery::Stop(exit_usage, "the settings have errors");
+  const auto unclean = properties->find("unclean.leader.election.enable");
+  arguments.options.unclean_by_default = unclean != properties->end() && config::upper(unclean->second) != "FALSE";
+  const auto& directory = settings->log.metadata_dir;
+  auto lock = recovery::lock_if_used(directory);
+  recovery::Plan plan = recovery::make_plan(arguments.options, *settings);
+  plan.warnings.insert(plan.warnings.end(), notes.begin(), notes.end());
+  const std::string& security = arguments.command_config.empty() ? arguments.config : arguments.command_config;
+  recovery::check_controllers_stopped(plan, arguments.assumed_down, security);
+  if (!arguments.json) recovery::print_plan(plan, *settings);
+  std::fflush(stdout);
+  if (!arguments.dry_run) {
+    if (!arguments.yes) {
+      confirm_recovery(arguments.json);
+      recovery::check_controllers_stopped(plan, arguments.assumed_down, security);  // the answer may have taken long
+    }
+    recovery::make_directories(directory);
+    // If the lock file exists now, another process has used the directory since the plan was made.
+    if (!lock) lock.emplace(directory / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
+    recovery::install(plan, *settings);
+  }
+  if (arguments.json) std::puts(recovery::plan_json(plan, !arguments.dry_run).c_str());
+  else if (arguments.dry_run) terminal::print("This was a dry run. Nothing was changed.\n");
+  else terminal::print("Done. {}\n", recovery::next_step(plan));
+}
+
+}  // namespace
+
+int run_until_stop(bool json, const std::function<void()>& steps) {
+  const auto stopped = [&](int exit_code, const char* line) {
+    if (json)
+      std::puts(Json().begin_object().key("done").value(false).key("error").value(line).end_object().text().c_str());
+    std::fflush(stdout);
+    return report_error(exit_code, line);
+  };
+  try {
+    steps();
+    return exit_ok;
+  } catch (const recovery::Stop& stop) {
+    return stopped(stop.exit_code, stop.what());
+  } catch (const std::filesystem::filesystem_error& error) {
+    return stopped(exit_failed, error.what());
+  }
+}
+
+void add_recover(CLI::App& app, Command& chosen) {
+  auto* command =
+      app.add_subcommand("recover", "Rebuild a controller of a lost quorum from the newest copy of the log");
+  command->footer(recover_footer);
+  auto arguments = std::make_shared<RecoverArguments>();
+  auto& options = arguments->options;
+  command->add_option("-c,--config", arguments->config, "the controller's server.properties");
+  command->add_flag("--container", arguments->container, "read the settings as `hayward container` does");
+  command->add_option("--from", options.copies,
+                      "log directories of brokers and controllers, copies of them, or backups");
+  command->add_option("-t,--cluster-id", options.cluster_id, "refuse copies of any other cluster");
+  command->add_flag("--standalone", options.standalone, "make this node the only voter of a dynamic quorum");
+  command->add_option("--replicas", options.listings,
+                      "if only an old copy is left: the files from `hayward list-replicas`");
+  command
+      ->add_option("--without-brokers", options.without_brokers,
+                   "ID,... or all: go on without a copy or listing from these brokers; this can lose data")
+      ->delimiter(',');
+  command->add_flag("--ignore-own-log", options.ignore_own_log, "set the log of this node aside without using it");
+  command->add_flag("--accept-torn-end", options.accept_torn_end, "use copies whose last batch is incomplete");
+  command
+      ->add_option("--assume-down", arguments->assumed_down,
+                   "host:port,... that accept connections but are no controllers")
+      ->delimiter(',');
+  command->add_option("--command-config", arguments->command_config, command_config_help);
+  command->add_flag("--yes", arguments->yes, "carry out the plan without asking");
+  command->add_flag("--dry-run", arguments->dry_run, "show the plan, but change nothing");
+  command->add_flag("--json", arguments->json, "print one JSON object instead of text; needs --yes or --dry-run");
+  command->callback([&chosen, arguments] {
+    chosen = [arguments] { return run_until_stop(arguments->json, [&] { recover(*arguments); }); };
+  });
+}
+
+void add_backup(CLI::App& app, Command& chosen) {
+  auto* command =
+      app.add_subcommand("backup", "Copy the metadata log of a running quorum of Hayward or Java controllers");
+  auto options = std::make_shared<recovery::BackupOptions>();
+  auto file = std::make_shared<std::string>();
+  command->add_option("directory", options->directory, "a new or empty directory, or a backup to bring up to date")
+      ->required();
+  command->add_option("--bootstrap-controller", options->search.servers, "host:port,... of one or more controllers")
+      ->required();
+  command->add_option("--command-config", *file, command_config_help);
+  command->add_option("-t,--cluster-id", options->cluster_id, "refuse any other cluster");
+  command->add_flag("--follow", options->follow, "stay current until SIGTERM, also across changes of the leader");
+  command->add_option("--timeout-ms", options->search.timeout_ms, "how long to try without progress")
+      ->check(CLI::Range(1, 600000))
+      ->capture_default_str();
+  command
+      ->add_option("--segment-bytes", options->segment_bytes,
+                   "after so many bytes, replace old records by the leader's snapshot")
+      ->check(CLI::Range(1, 1 << 30))
+      ->capture_default_str();
+  command->add_flag("--dry-run", options->dry_run, "show the plan, but change nothing");
+  command->add_flag("--json", options->json, "print a JSON object instead of text; with --follow, one for each leader");
+  command->callback([&chosen, options, file] {
+    chosen = [options, file] {
+      return run_until_stop(options->json, [&] {
+        if (options->directory.empty()) throw recovery::Stop(exit_usage, "expected a directory, found an empty name");
+        auto security = load_client_security(*file);
+        if (!security) throw recovery::Stop(exit_usage, security.error());
+        options->search.security = std::move(*security);
+        recovery::back_up(*options);
+      });
+    };
+  });
+}
+
+void add_list_replicas(CLI::App& app, Command& chosen) {
+  auto* command =
+      app.add_subcommand("list-replicas", "Print what a stopped broker has on its disks, for `recover --replicas`");
+  auto directories = std::make_shared<std::vector<std::string>>();
+  command->add_option("directories", *directories, "all of the broker's log.dirs, and its metadata.log.dir")
+      ->required();
+  command->callback([&chosen, directories] {
+    chosen = [directories] {
+      return run_until_stop(false, [&] {
+        if (std::fputs(recovery::list_replicas(*directories).c_str(), stdout) < 0 || std::fflush(stdout) != 0)
+          throw recovery::Stop(exit_failed, "cannot write the listing");
+      });
+    };
+  });
+}
+
+}  // namespace hayward::tools

@@ -1,0 +1,215 @@
+// See explain.h.
+#include "tools/explain/explain.h"
+
+#include <map>
+
+#include "engine/base/parse_number.h"
+#include "log/io/names.h"
+#include "schemas/records/frame.h"
+#include "schemas/records/partition_change_record.h"
+#include "schemas/records/partition_record.h"
+#include "tools/recovery/stop.h"
+
+namespace hayward::tools::explain {
+namespace {
+
+using core::Image;
+using core::Partition;
+
+std::string list_of(std::span<const NodeId> nodes, const char* separator = ",") {
+  std::string text;
+  for (const NodeId node : nodes) text += (text.empty() ? "" : separator) + std::to_string(node.value);
+  return text.empty() ? "none" : text;
+}
+
+std::string name_of(NodeId broker) { return fmt::format("broker {}", broker.value); }
+std::string name_of(const Image& image, const Partition& p) {
+  return fmt::format("{}-{}", image.topics().topic_of(p).name, p.index.value);
+}
+
+std::string state_of(const Partition& p) {
+  std::string text =
+      fmt::format("{}, replicas {}, ISR {}", p.has_leader() ? fmt::format("leader {}", p.leader.value) : "offline",
+                  list_of(p.replicas()), list_of(p.isr()));
+  if (!p.elr().empty()) text += ", eligible " + list_of(p.elr());
+  if (p.is_reassigning())
+    text += ", adding " + list_of(p.adding_replicas()) + ", removing " + list_of(p.removing_replicas());
+  if (p.leader_recovery_state == core::LeaderRecoveryState::recovering) text += ", after an unclean election";
+  return text;
+}
+
+std::string state_of(const core::BrokerRegistration* broker) {
+  if (broker == nullptr) return "not registered";
+  return fmt::format("{}{}, broker epoch {}, online directories {}",
+                     broker->fenced                   ? "fenced"
+                     : broker->in_controlled_shutdown ? "shutting down"
+                                                      : "active",
+                     broker->all_dirs_cordoned ? ", cordoned" : "", broker->epoch.value, broker->log_dirs.size());
+}
+
+// Why the replica on `node` cannot serve; nullptr if it can.
+const char* obstacle(const Image& image, const Partition& p, NodeId node) {
+  const auto* broker = image.cluster().broker(node);
+  const DirectoryId* directory = p.directory_of(node);
+  if (broker == nullptr) return "is not registered";
+  if (directory != nullptr && !broker->has_online_dir(*directory)) return "lacks the disk with this replica";
+  if (broker->fenced) return "is fenced";
+  return broker->in_controlled_shutdown ? "is shutting down" : nullptr;
+}
+
+Finding examine(const Image& image, const Partition& p) {
+  Finding finding{name_of(image, p), state_of(p), !p.has_leader(), {}, {}};
+  std::vector<NodeId> running;
+  for (const NodeId node : p.replicas()) {
+    const char* reason = obstacle(image, p, node);
+    if (reason != nullptr || !p.in_isr(node))
+      finding.advice.push_back(
+          fmt::format("Broker {} {}.", node.value, reason ? reason : "is active, but not in sync"));
+    if (reason == nullptr) running.push_back(node);
+    if (finding.offline && (p.in_isr(node) || p.in_elr(node))) finding.start.push_back(node);
+  }
+  if (!finding.offline) return finding;
+  if (!finding.start.empty()) {
+    finding.advice.push_back("Start broker " + list_of(finding.start, " or ") +
+                             " with its disks. It had all committed messages.");
+  } else if (image.features().elr_enabled() && p.last_known_elr().size() == 1) {
+    finding.start = {p.last_known_elr()[0]};
+    finding.advice.push_back("Start broker " + list_of(finding.start) +
+                             ", the last leader. No replica is sure to have all committed messages.");
+  } else {
+    finding.advice.emplace_back("No replica can be elected cleanly.");
+  }
+  finding.advice.push_back(running.empty() ? "An unclean election cannot help, because no replica is available."
+                                           : "An unclean election would choose " + name_of(running[0]) +
+                                                 ", and can lose all messages since it left the ISR.");
+  return finding;
+}
+
+// The same log, to be replayed from the earliest point that it still has.
+recovery::Copy from_the_start(recovery::Copy copy) {
+  if (copy.segments.empty()) return copy;
+  const Offset start = copy.segments.front().base;
+  if (start == Offset{0}) copy.snapshot.reset();
+  for (const auto& entry : std::filesystem::directory_iterator(copy.folder)) {
+    const auto id = log::parse_snapshot_file_name(entry.path().filename().string());
+    if (id && id->end >= start && id < copy.snapshot) copy.snapshot = id;
+  }
+  return copy;
+}
+
+class Inquiry {
+ public:
+  explicit Inquiry(Question question) : question_(std::move(question)) {}
+
+  Answer run(const recovery::Copy& copy) {
+    answer_.history_start = copy.snapshot_end();
+    auto metadata = replay(copy);
+    // A topic's own name can end with a number, so the whole name is tried first.
+    const std::string asked = question_.topic;
+    if (const std::size_t dash = asked.rfind('-'); states_.empty() && dash != asked.npos) {
+      index_ = parse_number<std::int32_t>(asked.substr(dash + 1));
+      question_.topic = asked.substr(0, dash);
+      if (index_) metadata = replay(copy);
+    }
+    if (states_.empty())
+      throw recovery::Stop(exit_usage,
+                           fmt::format("expected {} in the log, found nothing about it from offset {} on",
+                                       asked.empty() ? name_of(question_.broker) : asked, answer_.history_start.value));
+    const Image& image = metadata->image;
+    if (asked.empty()) examine_broker(image);
+    for (const Partition* p : partitions(image)) answer_.findings.push_back(examine(image, *p));
+    if (answer_.findings.empty()) answer_.findings.push_back({asked, "deleted", false, {}, {}});
+    return std::move(answer_);
+  }
+
+ private:
+  std::unique_ptr<recovery::Metadata> replay(const recovery::Copy& copy) {
+    return std::make_unique<recovery::Metadata>(copy,
+                                                [&](Image& image, Bytes record, Offset offset, std::int64_t time_ms) {
+                                                  offset_ = offset;
+                                                  time_ms_ = time_ms;
+                                                  observe(image, record);
+                                                });
+  }
+
+  std::vector<const Partition*> partitions(const Image& image) const {
+    std::vector<const Partition*> found;
+    if (const auto* topic = image.topics().find(question_.topic))
+      for (const auto slot : topic->slots)
+        if (const Partition& p = image.topics().at_slot(slot); !index_ || p.index.value == *index_) found.push_back(&p);
+    return found;
+  }
+
+  void note(const std::string& subject, const std::string& state) {
+    if (std::exchange(states_[subject], state) == state) return;
+    answer_.events.push_back({offset_, time_ms_, subject, state});
+    if (answer_.events.size() <= question_.most_events) return;
+    answer_.events.pop_front();
+    ++answer_.omitted;
+  }
+
+  void note(const Image& image, const Partition& p) {
+    note(name_of(image, p), state_of(p));
+    present_.insert(name_of(image, p));
+    brokers_.insert(p.replicas().begin(), p.replicas().end());
+  }
+
+  template <class Record>
+  void observe_partition(const Image& image, const records::Frame& frame) {
+    Arena arena;
+    const auto record = records::decode_body<Record>(frame, arena);
+    const Partition* p = record ? image.topics().partition(record->topic_id, record->partition_id) : nullptr;
+    if (p && image.topics().topic_of(*p).name == question_.topic && (!index_ || p->index.value == *index_))
+      note(image, *p);
+  }
+
+  void observe(Image& image, Bytes record) {
+    using Type = records::RecordType;
+    const auto frame = records::parse_frame(record);
+    if (!frame || frame->type == Type::remove_topic || frame->type == Type::clear_elr ||
+        frame->type == Type::abort_transaction) {
+      const auto before = std::exchange(present_, {});
+      for (const Partition* p : partitions(image)) note(image, *p);
+      for (const std::string& subject : before)
+        if (!present_.contains(subject)) note(subject, "deleted");
+      if (present_.empty()) brokers_.clear();
+    } else if (frame->type == Type::partition) {
+      observe_partition<records::PartitionRecord>(image, *frame);
+    } else if (frame->type == Type::partition_change) {
+      observe_partition<records::PartitionChangeRecord>(image, *frame);
+    }
+    for (const NodeId id : image.take_changed_brokers())
+      if (id == question_.broker || brokers_.contains(id)) note(name_of(id), state_of(image.cluster().broker(id)));
+  }
+
+  void examine_broker(const Image& image) {
+    const NodeId id = question_.broker;
+    const auto& topics = image.topics();
+    const auto* broker = image.cluster().broker(id);
+    answer_.findings.push_back(
+        {name_of(id),
+         state_of(broker),
+         broker == nullptr || broker->fenced,
+         {},
+         {fmt::format("Partitions: it has {}, is in the ISR of {}, and leads {}.", topics.replica_of(id).size(),
+                      topics.in_isr_of(id).size(), topics.led_by(id).size())}});
+    for (const Partition& p : topics.leaderless_of(id)) answer_.findings.push_back(examine(image, p));
+  }
+
+  Question question_;
+  std::optional<std::int32_t> index_;
+  std::map<std::string, std::string> states_;  // the last description of each subject
+  std::set<std::string> present_;              // the chosen partitions that exist
+  std::set<NodeId> brokers_;                   // that have had one of them
+  Offset offset_{0};
+  std::int64_t time_ms_ = 0;
+  Answer answer_;
+};
+
+}  // namespace
+
+Answer answer(const recovery::Copy& copy, const Question& question) {
+  return Inquiry(question).run(from_the_start(copy));
+}
+
+}  // namespace hayward::tools::explain

@@ -1,0 +1,65 @@
+// See private_copy.h.
+#include "tools/explain/private_copy.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <cstddef>
+#include <cstdlib>
+#include <cstring>
+
+namespace hayward::tools::explain {
+namespace {
+
+std::atomic<const char*> present_copy{nullptr};
+
+// Unlike std::filesystem, this allocates nothing, so a signal handler can call it.
+void remove_tree(int parent, const char* name) {
+  if (std::strcmp(name, ".") == 0 || std::strcmp(name, "..") == 0 || ::unlinkat(parent, name, 0) == 0) return;
+  const int folder = ::openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+  if (folder < 0) return;
+  alignas(dirent64) char entries[4096];
+  for (ssize_t size = 0; (size = ::getdents64(folder, entries, sizeof entries)) > 0;) {
+    decltype(dirent64::d_reclen) length = 0;
+    for (const char* entry = entries; entry < entries + size; entry += length) {
+      std::memcpy(&length, entry + offsetof(dirent64, d_reclen), sizeof length);
+      remove_tree(folder, entry + offsetof(dirent64, d_name));
+    }
+  }
+  ::close(folder);
+  ::unlinkat(parent, name, AT_REMOVEDIR);
+}
+
+void remove_and_end(int number) {
+  const int error = errno;
+  if (const char* path = present_copy.load()) remove_tree(AT_FDCWD, path);
+  std::signal(number, SIG_DFL);
+  std::raise(number);
+  errno = error;
+}
+
+}  // namespace
+
+PrivateCopy::PrivateCopy() {
+  sigset_t all, before;
+  ::sigfillset(&all);
+  ::pthread_sigmask(SIG_BLOCK, &all, &before);
+  for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGPIPE}) {
+    if (std::signal(number, remove_and_end) == SIG_IGN) std::signal(number, SIG_IGN);  // as under nohup
+  }
+  present_copy = ::mkdtemp(path_.data());
+  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  if (present_copy == nullptr)
+    throw recovery::Stop(exit_failed, "cannot create " + path_ + ". Set TMPDIR to a writable directory");
+}
+
+PrivateCopy::~PrivateCopy() {
+  remove_tree(AT_FDCWD, path_.c_str());
+  present_copy = nullptr;
+}
+
+}  // namespace hayward::tools::explain

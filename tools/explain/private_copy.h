@@ -1,0 +1,33 @@
+// A backup of a running quorum in a temporary directory, for commands that answer questions from the metadata log.
+// Owner: tools. Runs on the main thread.
+#pragma once
+
+#include <filesystem>
+
+#include "tools/recovery/backup.h"
+#include "tools/recovery/copy.h"
+#include "tools/recovery/stop.h"
+
+namespace hayward::tools::explain {
+
+// The copy contains credentials, so SIGINT, SIGTERM, SIGHUP and SIGPIPE remove it too. Only one may exist at a time.
+class PrivateCopy {
+ public:
+  PrivateCopy();
+  PrivateCopy(const PrivateCopy&) = delete;
+  PrivateCopy& operator=(const PrivateCopy&) = delete;
+  ~PrivateCopy();
+
+  // The files of the result exist as long as this object.
+  recovery::Copy fetch(recovery::BackupOptions source) const {
+    source.directory = path_;
+    source.quiet = true;
+    recovery::back_up(source);
+    return recovery::read_copy(path_);
+  }
+
+ private:
+  std::string path_ = std::filesystem::temp_directory_path() / "hayward-XXXXXX";
+};
+
+}  // namespace hayward::tools::explain

@@ -1,0 +1,13 @@
+// Keeps the metrics at the address where Java served them, with Strimzi's Metrics Reporter or with the JMX exporter.
+// Owner: tools/launcher. Runs on the main thread.
+#pragma once
+
+#include "engine/base/properties.h"
+
+namespace hayward::tools::launcher {
+
+// Sets hayward.http.listener, unless it is set. Hayward's HTTP server has neither TLS nor passwords, so a port that had
+// such protection stays closed, and a line on standard error says so.
+void keep_metrics_port(Properties& settings);
+
+}  // namespace hayward::tools::launcher

@@ -1,0 +1,16 @@
+// Looks for signs that a cluster has lost metadata, or has two histories. The leader's own description of the quorum
+// cannot show these, so every known controller is asked.
+// Owner: `hayward quorum status`. Runs on the main thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/quorum/find_leader.h"
+
+namespace hayward::tools {
+
+// Returns one line for each sign. `leader` is nullptr if none was found.
+std::vector<std::string> find_lost_metadata(const LeaderSearchOptions& options, const Leader* leader);
+
+}  // namespace hayward::tools

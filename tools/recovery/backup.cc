@@ -1,0 +1,337 @@
+// See backup.h.
+#include "tools/recovery/backup.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <atomic>
+#include <csignal>
+#include <thread>
+
+#include "engine/base/json.h"
+#include "engine/base/properties.h"
+#include "log/formats/flush_mark.h"
+#include "log/io/batch_check.h"
+#include "log/io/names.h"
+#include "schemas/batch/batch_reader.h"
+#include "schemas/messages/fetch_response.h"
+#include "schemas/messages/fetch_snapshot_response.h"
+#include "tools/client/metadata_fetch.h"
+#include "tools/recovery/copy.h"
+#include "tools/recovery/stop.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/process/terminal.h"
+
+namespace hayward::tools::recovery {
+namespace {
+
+constexpr std::int16_t fetch_version = 17, fetch_snapshot_version = 1;
+constexpr std::int32_t fetch_wait_ms = 500;
+using Fetched = messages::FetchResponse::PartitionData;
+using Clock = std::chrono::steady_clock;
+
+std::atomic<bool> stop_requested{false};
+
+// A problem that another attempt or another leader can solve.
+[[noreturn]] void unavailable(const std::string& line) { throw Stop(exit_unavailable, line); }
+
+void check_code(ErrorCode code) {
+  if (code == ErrorCode::inconsistent_cluster_id)
+    refuse("expected the cluster id of the backup, found a leader with another");
+  if (code == ErrorCode::cluster_authorization_failed)
+    throw Stop(exit_failed, "expected the right CLUSTER_ACTION on the cluster, found CLUSTER_AUTHORIZATION_FAILED");
+  if (code != ErrorCode::none) unavailable("the leader answered " + std::string(name(code)));
+}
+
+auto only_partition(const auto& topics) {
+  if (topics.size() != 1 || topics[0].partitions.size() != 1) unavailable("expected one partition in the answer");
+  check_code(topics[0].partitions[0].error_code);
+  return topics[0].partitions[0];
+}
+
+std::optional<core::SnapshotId> offered_snapshot(const Fetched& fetched) {
+  if (fetched.snapshot_id.end_offset <= Offset{0}) return std::nullopt;
+  return core::SnapshotId{fetched.snapshot_id.end_offset, fetched.snapshot_id.epoch};
+}
+
+class Backup {
+ public:
+  explicit Backup(const BackupOptions& options)
+      : options_(options),
+        search_(options.search),
+        directory_(options.directory),
+        folder_(directory_ / log::partition_directory_name),
+        lock_(lock_if_used(directory_)) {}
+
+  void run() {
+    read_directory();
+    progress_at_ = Clock::now();
+    std::string last_problem;
+    while (!stop_requested) {
+      try {
+        copy_from_leader();
+        return;
+      } catch (const Stop& stop) {
+        if (stop.exit_code != exit_unavailable || (!(options_.follow && prepared_) && overdue())) throw;
+        if (std::exchange(current_, false) || last_problem != stop.what())
+          report_error(0, std::string("trying again: ") + stop.what());
+        last_problem = stop.what();
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+      }
+    }
+  }
+
+ private:
+  bool overdue() const { return Clock::now() - progress_at_ >= std::chrono::milliseconds(search_.timeout_ms); }
+
+  void read_directory() {
+    const auto stored = cluster_of_backup(directory_);
+    cluster_id_ = stored.value_or(options_.cluster_id);
+    if (!options_.cluster_id.empty()) check_cluster(options_.cluster_id);
+    if (!fs::exists(directory_)) return;
+    for (const auto& entry : fs::directory_iterator(directory_)) {
+      const std::string file = entry.path().filename();
+      const bool harmless = file == log::lock_name || file == "lost+found" || file.starts_with(backup_properties_name);
+      if (stored ? file == log::meta_properties_name : !harmless)
+        refuse("{}: expected a backup or an empty directory, found {} in it", directory_.string(), file);
+    }
+    try {
+      copy_ = read_log(folder_);
+    } catch (const Stop& stop) {
+      refuse("{}. Make a new backup in another directory", stop.what());
+    }
+  }
+
+  void check_cluster(const std::string& id) {
+    if (cluster_id_.empty()) cluster_id_ = id;
+    if (id != cluster_id_) refuse("{}: expected the cluster id {}, found {}", directory_.string(), cluster_id_, id);
+  }
+
+  void copy_from_leader() {
+    const auto leader = find_leader(search_);
+    if (!leader) unavailable(leader.error());
+    const QuorumView& view = leader->view;
+    if (!view.cluster_id.empty()) check_cluster(view.cluster_id);
+    if (cluster_id_.empty()) unavailable("the leader did not tell its cluster id. Add --cluster-id");
+    if (view.high_watermark <= 0) unavailable("the leader has not committed anything yet");
+    search_.servers = options_.search.servers;
+    for (const auto& voter : view.voters)
+      if (!voter.address.empty()) search_.servers += "," + voter.address;
+    auto client = Client::connect(leader->address, search_.timeout_ms + fetch_wait_ms, search_.security);
+    if (!client) unavailable(client.error());
+    leader_epoch_ = view.epoch;
+    check_history(*client);
+    if (!options_.json && !options_.quiet)
+      terminal::print("Cluster {}, leader {}: bring {} from offset {} to {}.\n", cluster_id_, view.leader.value,
+                      directory_.string(), copy_.end.value, view.high_watermark);
+    if (options_.dry_run) return report(false, view.high_watermark);
+    if (!prepared_) prepare_directory();
+    while (copy_.end.value < view.high_watermark) {
+      if (stop_requested) return;
+      if (!step(*client) && overdue()) unavailable("the leader sends no committed records");
+      show_progress("fetching the offsets of", directory_, copy_.end.value, view.high_watermark);
+    }
+    if (!std::exchange(checked_, true)) {
+      const Metadata replayed(read_log(folder_));  // refuses a backup on which no controller could start
+    }
+    report(true, copy_.end.value);
+    current_ = true;
+    while (options_.follow && !stop_requested) step(*client);
+  }
+
+  void report(bool done, std::int64_t end) const {
+    if (options_.quiet) return;
+    Json json;
+    json.begin_object()
+        .key("done")
+        .value(done)
+        .key("cluster_id")
+        .value(cluster_id_)
+        .key("end_offset")
+        .value(end)
+        .end_object();
+    if (options_.json) std::puts(json.text().c_str());
+    else if (done) terminal::print("The backup is complete up to offset {}.\n", end);
+    else terminal::print("This was a dry run. Nothing was changed.\n");
+    std::fflush(stdout);
+  }
+
+  [[noreturn]] void refuse_history() const {
+    refuse(
+        "{}: expected a leader that has the records up to offset {} of epoch {}, found different histories. The quorum "
+        "may have lost "
+        "metadata. Keep this backup, and use another directory for a new one",
+        directory_.string(), copy_.end.value, copy_.epoch.value);
+  }
+
+  // A quorum that began again from nothing uses the same epochs and offsets, so the last batch itself is compared.
+  void check_history(Client& client) {
+    if (leader_epoch_ < copy_.epoch)
+      unavailable(fmt::format(
+          "expected a leader in epoch {} or later, found epoch {}. It was replaced, or the quorum has lost metadata",
+          copy_.epoch.value, leader_epoch_.value));
+    if (!copy_.last_crc) return;
+    const Fetched fetched = fetch(client, Offset{copy_.end.value - 1}, copy_.epoch);
+    if (const auto id = offered_snapshot(fetched)) {
+      if (id->end.value < copy_.end.value - 1) refuse_history();
+      return;
+    }
+    const auto header = check_batch(fetched.records.value_or(Bytes{}));
+    if (!header) unavailable("the leader did not send the last batch of the backup");
+    if (header->crc != copy_.last_crc || log::end_of(*header) != copy_.end) refuse_history();
+  }
+
+  void prepare_directory() {
+    make_directories(directory_);
+    if (!lock_) lock_.emplace(directory_ / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
+    write_whole(directory_ / backup_properties_name,
+                as_bytes("version=1\ncluster.id=" + escape_property_value(cluster_id_) + "\n"));
+    // A crash can leave half a batch, or batches without a sync.
+    if (const auto files = fs::exists(folder_) ? list_segments(folder_) : std::vector<Segment>{}; !files.empty()) {
+      if (copy_.segments.empty() && files.back().base != copy_.end)
+        refuse("{} is damaged: its segments end before its snapshot. Make a new backup in another directory",
+               folder_.string());
+      fs::resize_file(files.back().path, copy_.segments.empty() ? 0 : copy_.segments.back().size);
+      sync_path(files.back().path);
+    }
+    prepared_ = true;
+  }
+
+  Fetched fetch(Client& client, Offset offset, Epoch last_epoch) {
+    Arena arena;
+    auto request = metadata_fetch(leader_epoch_, offset, last_epoch, arena);
+    request.cluster_id = cluster_id_;
+    request.max_wait_ms = fetch_wait_ms;
+    const auto answer = client.call<messages::FetchResponse>(request, fetch_version);
+    if (!answer) unavailable(answer.error());
+    check_code(answer->error_code);
+    Fetched fetched = only_partition(answer->responses);
+    if (fetched.diverging_epoch.end_offset != no_offset) refuse_history();
+    return fetched;
+  }
+
+  // Returns whether the backup has grown.
+  bool step(Client& client) {
+    const Fetched fetched = fetch(client, copy_.end, copy_.epoch);
+    if (const auto id = offered_snapshot(fetched)) {
+      if (id->end <= copy_.end || id->epoch < copy_.epoch) refuse_history();
+      download(client, *id, begin_stage(directory_));
+      if (copy_.end > Offset{0})
+        report_error(0, "the leader's log begins after the backup. The old backup is kept in " +
+                            place_for_old_log(directory_).string());
+      finish_stage(directory_, backup_properties_name);
+      copy_ = read_log(folder_);
+    } else if (!append_committed(fetched)) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(5));  // Java's leaders send uncommitted batches at once
+      return false;
+    } else if (copy_.segments.back().size >= options_.segment_bytes) {
+      trim(client);
+    }
+    progress_at_ = Clock::now();
+    return true;
+  }
+
+  bool append_committed(const Fetched& fetched) {
+    const Bytes bytes = fetched.records.value_or(Bytes{});
+    log::FlushMark mark;
+    mark.end = copy_.end;
+    mark.epoch = copy_.epoch;
+    std::size_t size = 0;
+    while (true) {
+      const auto header = check_batch(bytes.subspan(size));
+      if (!header && header.error() == BatchError::truncated) break;
+      if (!header || header->base_offset != mark.end || header->epoch < mark.epoch || header->epoch > leader_epoch_)
+        unavailable(
+            fmt::format("expected an intact batch at offset {} from the leader, found other bytes", mark.end.value));
+      if (header->last_offset() >= fetched.high_watermark) break;
+      size += header->size();
+      mark.end = log::end_of(*header);
+      mark.epoch = header->epoch;
+      mark.batch_crc = header->crc;
+    }
+    if (size == 0) return false;
+    make_directories(folder_);
+    if (copy_.segments.empty() || copy_.segments.back().size >= options_.segment_bytes)
+      copy_.segments.push_back({folder_ / log::segment_file_name(copy_.end, log::log_suffix), copy_.end, 0});
+    Segment& segment = copy_.segments.back();
+    File file(segment.path, O_WRONLY | O_CREAT | O_APPEND);
+    file.write(bytes.first(size));
+    file.sync();
+    if (segment.size == 0) sync_path(folder_);
+    segment.size += static_cast<std::int64_t>(size);
+    // The mark shows later whether the backup has lost its end, for example on its way to another machine.
+    mark.segment_base = segment.base;
+    mark.position = segment.size;
+    Buffer slots(log::flush_mark_file_bytes);
+    std::ranges::copy(log::encode_flush_mark(mark), slots.begin());
+    write_whole(folder_ / log::flush_mark_name, slots);
+    copy_.end = mark.end;
+    copy_.epoch = mark.epoch;
+    copy_.last_crc = mark.batch_crc;
+    return true;
+  }
+
+  void download(Client& client, core::SnapshotId id, const fs::path& folder) {
+    const fs::path path = folder / "snapshot.part";
+    File file(path, O_WRONLY | O_CREAT | O_TRUNC);
+    Arena arena;
+    auto request = snapshot_fetch(leader_epoch_, id.end, id.epoch, 0, arena);
+    request.cluster_id = cluster_id_;
+    auto& wanted = request.topics[0].partitions[0];
+    for (std::int64_t size = 1; wanted.position < size;) {
+      const auto answer = client.call<messages::FetchSnapshotResponse>(request, fetch_snapshot_version);
+      if (!answer) unavailable(answer.error());
+      check_code(answer->error_code);
+      const auto part = only_partition(answer->topics);
+      const Bytes bytes = part.unaligned_records.value_or(Bytes{});
+      if (bytes.empty() || part.position != wanted.position)
+        unavailable("the leader sent a wrong part of its snapshot");
+      file.write(bytes);
+      wanted.position += std::ssize(bytes);
+      size = part.size;
+      show_progress("fetching the bytes of", path, wanted.position, size);
+    }
+    file.sync();
+    check_snapshot_file(path);
+    rename_durably(path, folder / log::snapshot_file_name(id));
+  }
+
+  // Replaces old segments by the leader's newest snapshot, which a fetch at offset 0 names.
+  void trim(Client& client) {
+    const auto id = offered_snapshot(fetch(client, Offset{0}, Epoch{0}));
+    if (!id || id->end <= copy_.snapshot_end() || id->end > copy_.end) return;
+    download(client, *id, folder_);
+    copy_.snapshot = id;
+    while (copy_.segments.size() > 1 && copy_.segments[1].base <= id->end) {
+      fs::remove(copy_.segments.front().path);
+      sync_path(folder_);  // or a power failure could leave a gap
+      copy_.segments.erase(copy_.segments.begin());
+    }
+    for (const auto& entry : fs::directory_iterator(folder_))
+      if (const auto other = log::parse_snapshot_file_name(entry.path().filename().string()); other && other < id)
+        fs::remove(entry.path());
+  }
+
+  const BackupOptions& options_;
+  LeaderSearchOptions search_;
+  fs::path directory_, folder_;
+  std::optional<File> lock_;
+  std::string cluster_id_;
+  Copy copy_;
+  Epoch leader_epoch_{0};
+  Clock::time_point progress_at_;
+  bool prepared_ = false;  // a leader was accepted, and the directory is ready for its batches
+  bool checked_ = false;   // the backup was read back once
+  bool current_ = false;   // it has caught up with the present leader
+};
+
+}  // namespace
+
+void back_up(const BackupOptions& options) {
+  ::umask(077);  // the log contains credentials
+  if (options.follow)
+    for (const int number : {SIGTERM, SIGINT}) std::signal(number, [](int) { stop_requested = true; });
+  Backup(options).run();
+}
+
+}  // namespace hayward::tools::recovery

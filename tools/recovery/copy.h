@@ -1,0 +1,76 @@
+// A copy of the metadata log, from a controller, a broker or a backup: reads it, checks it and compares it with others.
+// Nothing here writes. A damaged copy is refused and never cut, because a shorter log can be behind a broker.
+// Owner: tools. Runs on the main thread.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "engine/core/image/image.h"
+#include "engine/core/types.h"
+#include "log/formats/epoch_checkpoint.h"
+#include "schemas/batch/format.h"
+#include "tools/recovery/disk.h"
+
+namespace hayward::tools::recovery {
+
+// A backup has this file in place of meta.properties, so that no controller starts on it by mistake.
+inline constexpr const char* backup_properties_name = "backup.properties";
+std::optional<std::string> cluster_of_backup(const fs::path& directory);
+
+struct Segment {
+  fs::path path;
+  Offset base;
+  std::int64_t size = 0;    // of its intact batches
+  Offset until{INT64_MAX};  // batches from this offset on do not belong to the copy
+};
+
+struct Copy {
+  fs::path folder;         // the partition folder
+  std::string cluster_id;  // empty: unknown
+  NodeId node = no_node;
+  std::optional<core::SnapshotId> snapshot;  // the newest
+  std::vector<Segment> segments;
+  std::vector<core::EpochStart> epochs;
+  Offset end{0};
+  Epoch epoch{0};                         // of the last record
+  std::int64_t time_ms = 0;               // of the last record
+  std::optional<std::uint32_t> last_crc;  // of the last batch in a segment
+  bool torn = false;  // it ends with an incomplete batch, and no flush mark shows that this is harmless
+  std::map<core::SnapshotId, fs::path> renamed_snapshots;
+
+  fs::path path_of(core::SnapshotId id) const;
+  Offset snapshot_end() const { return snapshot ? snapshot->end : Offset{0}; }
+};
+
+using BatchVisitor = std::function<void(const BatchHeader&, Bytes)>;
+
+// The segments of any partition folder, in order, with the sizes of their files.
+std::vector<Segment> list_segments(const fs::path& folder);
+// Returns the time of the last record that the snapshot contains.
+std::int64_t check_snapshot_file(const fs::path& path);
+// Checks every batch of the newest snapshot and of all segments. Does not set the ids.
+Copy read_log(const fs::path& folder);
+// `path` is a log directory, a backup, or the partition folder in one of them. A file that was set aside stands for
+// the whole log as it was before that cut.
+Copy read_copy(const fs::path& path);
+
+// What the small files say, as far as they are intact: the highest epoch that the node has heard of, and the offset
+// that it has flushed.
+Epoch heard_epoch(const fs::path& folder);
+Offset flushed_end(const fs::path& folder);
+
+// Refuses unless `newest` continues each of `copies`. Returns those that end too early to be compared.
+std::vector<const Copy*> check_one_history(const Copy& newest, const std::vector<Copy>& copies);
+
+// The result of all records of a copy.
+struct Metadata {
+  // It is called after the snapshot, with an empty record, and after each metadata record of the segments.
+  using Observer = std::function<void(core::Image&, Bytes record, Offset, std::int64_t time_ms)>;
+  explicit Metadata(const Copy& copy, const Observer& observe = {});
+  core::Image image{true};
+  std::vector<core::Voter> voters;  // empty: a static quorum
+};
+
+}  // namespace hayward::tools::recovery

@@ -1,0 +1,64 @@
+// See describe.h.
+#include "tools/recovery/describe.h"
+
+#include <ctime>
+
+#include "engine/base/json.h"
+#include "tools/server/process/terminal.h"
+
+namespace hayward::tools::recovery {
+
+std::string utc_text(std::int64_t time_ms) {
+  const std::time_t seconds = time_ms / 1000;
+  std::tm parts{};
+  char text[64] = "an unknown time";
+  if (::gmtime_r(&seconds, &parts) != nullptr) std::strftime(text, sizeof text, "%F %T UTC", &parts);
+  return text;
+}
+
+void print_plan(const Plan& plan, const config::ServerConfig& config) {
+  terminal::print("Copies of cluster {}:\n", plan.cluster_id);
+  for (const Copy& copy : plan.copies)
+    terminal::print("  {} {}: epoch {}, end offset {}, last record at {}, {}\n", &copy == &plan.newest() ? "*" : " ",
+                    copy.node == no_node ? "backup" : "node " + std::to_string(copy.node.value), copy.epoch.value,
+                    copy.end.value, utc_text(copy.time_ms), copy.folder.string());
+  terminal::print("Plan for node {}:\n  Write the newest copy (*), with {} topics, to {}.\n", config.node.node_id.value,
+                  plan.topics, config.log.metadata_dir.string());
+  if (plan.old_log) terminal::print("  Keep the present log in {}.\n", *plan.old_log);
+  for (const auto& topic : plan.adopted) terminal::print("  Adopt the topic {}, with unlimited retention.\n", topic);
+  terminal::print("  Continue after epoch {}, as a {} quorum of:\n", plan.epoch.value,
+                  plan.dynamic ? "dynamic" : "static");
+  for (const auto& voter : plan.voters)
+    for (const auto& endpoint : voter.endpoints)
+      terminal::print("    {} at {}:{}\n", voter.id.value, endpoint.host, endpoint.port);
+  for (const auto& warning : plan.warnings) terminal::print("Warning: {}\n", warning);
+}
+
+std::string plan_json(const Plan& plan, bool done) {
+  Json json;
+  json.begin_object().key("done").value(done).key("cluster_id").value(plan.cluster_id).key("copies").begin_array();
+  for (const Copy& copy : plan.copies) {
+    json.begin_object().key("path").value(copy.folder.string()).key("node").value(copy.node.value);
+    json.key("epoch").value(copy.epoch.value).key("end_offset").value(copy.end.value);
+    json.key("time_ms").value(copy.time_ms).key("chosen").value(&copy == &plan.newest()).end_object();
+  }
+  json.end_array().key("topics").value(plan.topics).key("dynamic").value(plan.dynamic);
+  json.key("epoch").value(plan.epoch.value).key("old_log").value(plan.old_log).key("voters").begin_array();
+  for (const auto& voter : plan.voters) json.value(voter.id.value);
+  json.end_array().key("adopted").begin_array();
+  for (const auto& topic : plan.adopted) json.value(topic);
+  json.end_array().key("warnings").begin_array();
+  for (const auto& warning : plan.warnings) json.value(warning);
+  return json.end_array().key("next_step").value(next_step(plan)).end_object().take();
+}
+
+std::string next_step(const Plan& plan) {
+  if (plan.copy_to_others)
+    return "Recover every other voter --from a copy of this directory, with --without-brokers all. Then start them "
+           "all.";
+  if (plan.voters.size() > 1) return "Run this command with the same copies on every other voter. Then start them all.";
+  return plan.dynamic ? "Start this controller. Add others with empty directories and `hayward quorum add`."
+                      : "Start this controller.";
+}
+
+}  // namespace hayward::tools::recovery

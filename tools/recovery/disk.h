@@ -1,0 +1,58 @@
+// Durable changes of files, with blocking calls. All functions throw on errors; see stop.h.
+// Owner: tools. Runs on the main thread.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "log/formats/meta_properties.h"
+#include "schemas/runtime/bytes.h"
+
+namespace hayward::tools::recovery {
+
+namespace fs = std::filesystem;
+
+class File {
+ public:
+  // `flags` are those of open().
+  File(fs::path path, int flags);
+  File(File&& other) noexcept : path_(std::move(other.path_)), fd_(std::exchange(other.fd_, -1)) {}
+  File& operator=(File&&) = delete;
+  ~File();
+  void write(Bytes bytes);
+  void sync();
+  // Takes the lock that controllers and brokers hold while they run.
+  void lock();
+
+ private:
+  fs::path path_;
+  int fd_;
+};
+
+// Locks a log directory if it has a lock file. Creates nothing.
+std::optional<File> lock_if_used(const fs::path& directory);
+void sync_path(const fs::path& path);
+void make_directories(const fs::path& path);
+void rename_durably(const fs::path& from, const fs::path& to);
+// After a crash, the file has its old or its new content.
+void write_whole(const fs::path& path, Bytes content);
+// Both return nullopt only if the file does not exist.
+std::optional<std::string> read_whole(const fs::path& path);
+std::optional<log::MetaProperties> read_meta(const fs::path& directory);
+
+// A new log is built in this folder of a log directory, and then takes the place of the old one in a single step. So
+// there is no moment at which a voter could start with an empty log or with half a log.
+inline constexpr const char* stage_name = "unfinished-log";
+// Returns the empty partition folder of the stage.
+fs::path begin_stage(const fs::path& directory);
+// Where finish_stage() will keep the old log.
+fs::path place_for_old_log(const fs::path& directory);
+// `identity` names the file with the cluster id. It is copied beside the old log.
+void finish_stage(const fs::path& directory, std::string_view identity);
+
+// Prints a line on standard error, at most every two seconds.
+void show_progress(std::string_view verb, const fs::path& path, std::int64_t done, std::int64_t total);
+
+}  // namespace hayward::tools::recovery

@@ -1,0 +1,263 @@
+// See plan.h.
+#include "tools/recovery/plan.h"
+
+#include <fmt/ranges.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "engine/base/prng.h"
+#include "engine/core/raft/voters_record.h"
+#include "log/io/names.h"
+#include "schemas/batch/control.h"
+#include "tools/recovery/adopt.h"
+#include "tools/recovery/stop.h"
+#include "tools/server/config/listeners.h"
+#include "tools/server/run/random_seed.h"
+
+namespace hayward::tools::recovery {
+namespace {
+
+// The lost voters may have used epochs that no copy knows. The new epoch leaves at least so many out.
+constexpr std::int32_t epoch_gap = 1000;
+
+std::string address_of(const core::Endpoint& endpoint) {
+  return (endpoint.host.contains(':') ? "[" + endpoint.host + "]" : endpoint.host) + ":" +
+         std::to_string(endpoint.port);
+}
+
+class Planner {
+ public:
+  Planner(const RecoverOptions& options, const config::ServerConfig& config)
+      : options_(options),
+        node_(config.node),
+        log_(config.log),
+        own_folder_(log_.metadata_dir / log::partition_directory_name) {}
+
+  Plan run() {
+    plan_.cluster_id = options_.cluster_id;
+    check_own_directories();
+    read_copies();
+    choose_newest();
+    Metadata metadata(plan_.newest());
+    plan_.topics = metadata.image.topics().all().size();
+    plan_.dynamic = !metadata.voters.empty();
+    plan_.voters = plan_.dynamic ? metadata.voters : node_.static_voters;
+    collect_addresses(metadata.image);
+    std::vector<Listing> listings;
+    for (const std::string& path : options_.listings) {
+      listings.push_back(read_listing(path));
+      check_cluster(path, listings.back().cluster_id);
+    }
+    check_witnesses(metadata.image, listings);
+    if (options_.standalone) become_only_voter();
+    else keep_voters();
+    choose_epoch();
+    if (options_.standalone || !listings.empty()) begin_epoch();
+    if (!listings.empty()) adopt_replicas(listings, metadata.image, options_.unclean_by_default, plan_);
+    if (fs::exists(own_folder_)) plan_.old_log = place_for_old_log(log_.metadata_dir).string();
+    return std::move(plan_);
+  }
+
+ private:
+  void check_cluster(const std::string& path, const std::string& id) {
+    if (plan_.cluster_id.empty()) {
+      plan_.cluster_id = id;
+      cluster_source_ = path;
+    }
+    if (id != plan_.cluster_id)
+      refuse("{}: expected the cluster id {} as in {}, found {}", path, plan_.cluster_id, cluster_source_, id);
+  }
+
+  void check_own_directories() {
+    plan_.directory_id = DirectoryId{Prng(random_seed()).uuid()};
+    for (const fs::path& directory : log_.log_dirs) {
+      fs::path existing = fs::absolute(directory);
+      while (!fs::exists(existing)) existing = existing.parent_path();
+      struct stat status{};
+      if (::geteuid() == 0 && ::stat(existing.c_str(), &status) == 0 && status.st_uid != 0)
+        refuse("{} belongs to user {}, who could not write to files of root. Run the command as that user",
+               existing.string(), status.st_uid);
+      if (cluster_of_backup(directory))
+        refuse("{}: expected a log directory, found a backup. Name it with --from", directory.string());
+      if (directory != log_.metadata_dir && fs::exists(directory / log::partition_directory_name))
+        refuse("expected the metadata log in {}, found one in {}. Correct metadata.log.dir", log_.metadata_dir.string(),
+               directory.string());
+      const auto meta = read_meta(directory);
+      if (!meta) continue;
+      if (meta->node_id != node_.node_id)
+        refuse("{}: expected node.id {} as in the settings, found {}", directory.string(), node_.node_id.value,
+               meta->node_id.value_or(no_node).value);
+      if (meta->cluster_id) check_cluster(directory, *meta->cluster_id);
+      if (directory != log_.metadata_dir) continue;
+      own_cluster_ = meta->cluster_id.value_or("");
+      plan_.directory_id = meta->directory_id.value_or(plan_.directory_id);
+    }
+  }
+
+  void read_copies() {
+    try {
+      Copy own = options_.ignore_own_log ? Copy{} : read_log(own_folder_);
+      own.node = node_.node_id;
+      own.cluster_id = own_cluster_;
+      if (own.end > Offset{0}) plan_.copies.push_back(std::move(own));
+    } catch (const Stop& stop) {
+      refuse("{}. Add --ignore-own-log to set this log aside, and to use only the other copies", stop.what());
+    }
+    for (const std::string& path : options_.copies) {
+      try {
+        plan_.copies.push_back(read_copy(path));
+      } catch (const Stop& stop) {
+        refuse("{}. Copy it again, or leave it out", stop.what());
+      }
+      check_cluster(path, plan_.copies.back().cluster_id);
+    }
+    if (plan_.copies.empty() || plan_.cluster_id.empty())
+      refuse("expected a copy of the metadata log with its cluster id, found none. Name the copies with --from");
+    for (const Copy& copy : plan_.copies) {
+      if (!copy.torn) continue;
+      const std::string text =
+          fmt::format("{} has an incomplete batch at offset {}", copy.folder.string(), copy.end.value);
+      if (!options_.accept_torn_end)
+        refuse("{}. Copy it again. If the original ends in the same way, add --accept-torn-end", text);
+      plan_.warnings.push_back(text + ". This batch is not used.");
+    }
+  }
+
+  void choose_newest() {
+    std::iter_swap(plan_.copies.begin(), std::ranges::max_element(plan_.copies, {}, [](const Copy& copy) {
+                     return std::pair(copy.epoch, copy.end);
+                   }));
+    plan_.end = plan_.newest().end;
+    const auto too_old = check_one_history(plan_.newest(), plan_.copies);
+    if (plan_.newest().cluster_id.empty() && too_old.size() + 1 == plan_.copies.size())
+      refuse(
+          "{} has no meta.properties, and no offset in common with another copy. Restore that file, or add "
+          "--ignore-own-log",
+          log_.metadata_dir.string());
+    for (const Copy* copy : too_old)
+      plan_.warnings.push_back(copy->folder.string() +
+                               " ends before the newest copy begins. Their histories were not compared.");
+    if (!options_.ignore_own_log) return;
+    plan_.warnings.emplace_back("The log of this node is ignored. Changes that only it has do not come back.");
+    if (const Offset flushed = flushed_end(own_folder_); flushed > plan_.end)
+      plan_.warnings.push_back(
+          fmt::format("The ignored log reached offset {}, the newest copy only {}.", flushed.value, plan_.end.value));
+  }
+
+  void collect_addresses(const core::Image& image) {
+    const auto add = [&](const std::vector<core::Endpoint>& endpoints) {
+      for (const auto& endpoint : endpoints)
+        if (!config::is_wildcard(endpoint.host)) plan_.addresses.insert(address_of(endpoint));
+    };
+    add(node_.bootstrap_servers);
+    for (const auto& voter : plan_.voters) add(voter.endpoints);
+    for (const auto& entry : image.cluster().controllers()) add(entry.second.endpoints);
+  }
+
+  // Any node without a copy here may know more than the newest copy.
+  void check_witnesses(const core::Image& image, const std::vector<Listing>& listings) {
+    const auto has_copy = [&](NodeId id) { return std::ranges::count(plan_.copies, id, &Copy::node) > 0; };
+    const auto waived = [&](const std::string& word) { return std::ranges::count(options_.without_brokers, word) > 0; };
+    std::vector<std::int32_t> missing, left_out, voters;
+    for (const auto& entry : image.cluster().brokers()) {
+      const NodeId id = entry.first;
+      if (listings.empty() ? has_copy(id) : std::ranges::count(listings, id, &Listing::broker) > 0) continue;
+      (waived("all") || waived(std::to_string(id.value)) ? left_out : missing).push_back(id.value);
+    }
+    const char* kind = listings.empty() ? "copy" : "listing";
+    if (!missing.empty())
+      refuse(
+          "expected a {0} from every registered broker, found none from {1}. A broker that knows more than the "
+          "recovered log stops or loses data. If these brokers are gone for good, add --without-brokers {1}",
+          kind, fmt::format("{}", fmt::join(missing, ",")));
+    if (!left_out.empty())
+      plan_.warnings.push_back(
+          fmt::format("There is no {} from the brokers {}. If one knows more than this log, it stops or loses data.",
+                      kind, fmt::join(left_out, ",")));
+    if (image.cluster().brokers().empty() && listings.empty())
+      plan_.warnings.emplace_back("The newest copy has no brokers. If the cluster had any, do not continue.");
+    for (const auto& voter : plan_.voters)
+      if (voter.id != node_.node_id && !has_copy(voter.id)) voters.push_back(voter.id.value);
+    if (!voters.empty())
+      plan_.warnings.push_back(fmt::format(
+          "There is no copy from the voters {}. They must never start on their old logs.", fmt::join(voters, ",")));
+  }
+
+  void keep_voters() {
+    const auto self = std::ranges::find(plan_.voters, node_.node_id, &core::Voter::id);
+    if (self == plan_.voters.end())
+      refuse("expected the id of a voter, found node.id {}. {}", node_.node_id.value,
+             plan_.dynamic ? "Use the settings of an old voter, or add --standalone"
+                           : "The quorum is static, so controller.quorum.voters must name this node");
+    if (!plan_.dynamic) return;
+    plan_.directory_id = self->directory;
+    const std::string address = address_of(node_.advertised.at(0));
+    if (std::ranges::count(self->endpoints, address, address_of) == 0)
+      plan_.warnings.push_back("The voters do not know this node as " + address +
+                               ". If its old address is gone, use --standalone.");
+  }
+
+  void become_only_voter() {
+    if (!plan_.dynamic)
+      refuse(
+          "--standalone: expected a dynamic quorum, found a static one. Leave the option out, and name the new voters "
+          "in controller.quorum.voters");
+    core::Voter self;
+    self.id = node_.node_id;
+    // The requests of the old voters name the old directory id, so this node refuses them.
+    plan_.directory_id = DirectoryId{Prng(random_seed()).uuid()};
+    self.directory = plan_.directory_id;
+    self.endpoints = node_.advertised;
+    for (const auto& endpoint : self.endpoints)
+      if (config::is_wildcard(endpoint.host))
+        refuse("expected a host for the listener {}, found none. Set advertised.listeners", endpoint.listener);
+    plan_.voters = {self};
+    plan_.warnings.emplace_back(
+        "Use --standalone on this node only. If a majority of the old voters starts again, it can elect a second "
+        "leader.");
+  }
+
+  // Each voter gets an epoch of its own. Raft takes batches with the same offset and epoch for equal, and those that
+  // two voters append here can differ.
+  void choose_epoch() {
+    Epoch highest = heard_epoch(own_folder_);
+    for (const Copy& copy : plan_.copies) highest = std::max({highest, copy.epoch, heard_epoch(copy.folder)});
+    if (highest.value > INT32_MAX - 4 * epoch_gap)
+      refuse("expected room for a higher epoch, found the epoch {}", highest.value);
+    const auto rank =
+        std::ranges::count_if(plan_.voters, [&](const core::Voter& voter) { return voter.id < node_.node_id; });
+    plan_.epoch = Epoch{(highest.value / epoch_gap + 2) * epoch_gap + static_cast<std::int32_t>(rank)};
+  }
+
+  // Appended batches keep the time of the last record, so the log still shows when a quorum last ran.
+  void begin_epoch() {
+    Arena arena;
+    BatchBuilder batch(plan_.end, plan_.epoch, plan_.newest().time_ms, BatchKind::control);
+    records::LeaderChangeMessage change;
+    change.leader_id = node_.node_id;
+    for (const auto& voter : plan_.voters) change.voters.push_back(arena).voter_id = voter.id;
+    change.granting_voters.push_back(arena).voter_id = node_.node_id;
+    add_control(batch, change);
+    if (options_.standalone) add_control(batch, core::raft::to_record(plan_.voters, arena));
+    plan_.end = batch.next_offset();
+    plan_.batches.push_back(batch.finish());
+  }
+
+  const RecoverOptions& options_;
+  const core::NodeConfig& node_;
+  const config::LogSettings& log_;
+  fs::path own_folder_;
+  std::string own_cluster_;
+  std::string cluster_source_ = "--cluster-id";
+  Plan plan_;
+};
+
+}  // namespace
+
+Plan make_plan(const RecoverOptions& options, const config::ServerConfig& config) {
+  return Planner(options, config).run();
+}
+
+}  // namespace hayward::tools::recovery

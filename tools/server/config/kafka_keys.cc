@@ -1,0 +1,172 @@
+#include "tools/server/config/kafka_keys.h"
+
+#include <algorithm>
+#include <limits>
+#include <numeric>
+#include <vector>
+
+#include "engine/base/parse_double.h"
+#include "tools/server/config/text.h"
+
+namespace hayward::config {
+namespace {
+
+// Translates the type names in the table of keys, broker_config_keys.inc. engine/core also uses this table, but with
+// its own types.
+namespace type_of {
+constexpr Type boolean = Type::boolean, integer = Type::int32, short_integer = Type::int16, long_integer = Type::int64,
+               floating = Type::number, list = Type::list, string = Type::text, class_name = Type::text,
+               password = Type::password;
+}  // namespace type_of
+
+constexpr std::string_view none{};
+
+// Sorted by name.
+#define KEY(name, type, value, kind, valid, use) {name, type_of::type, value, valid, Use::use},
+constexpr Key keys[] = {
+#include "engine/core/control/configs/broker_config_keys.inc"
+};
+
+constexpr Key own_keys[] = {
+    {"hayward.broker.crash.detection", Type::text, "refused", "[off, refused, disconnected]", Use::honoured},
+    {"hayward.http.events", Type::text, "auto", "[auto, all]", Use::honoured},
+    {"hayward.http.listener", Type::text, "", "", Use::honoured},
+    {"hayward.io.backend", Type::text, "auto", "[auto, io_uring, epoll]", Use::honoured},
+    {"hayward.jvm.options.ignore", Type::list, "", "", Use::honoured},
+    {"hayward.leader.election.spread", Type::boolean, "false", "", Use::honoured},
+    {"hayward.log.format", Type::text, "text", "[text, json]", Use::honoured},
+    {"hayward.quorum.fast.failover", Type::boolean, "true", "", Use::honoured},
+    {"hayward.set.aside.bytes", Type::int64, "2147483648", "[0,...]", Use::honoured},
+    {"hayward.shards", Type::int32, "0", "[0,...,64]", Use::honoured},
+    {"hayward.shards.pin", Type::boolean, "false", "", Use::honoured},
+    {"hayward.ssl.crl.location", Type::text, "", "", Use::security},
+};
+
+std::size_t edit_distance(std::string_view a, std::string_view b) {
+  std::vector<std::size_t> row(b.size() + 1);
+  std::iota(row.begin(), row.end(), std::size_t{0});
+  for (std::size_t i = 1; i <= a.size(); ++i) {
+    std::size_t diagonal = row[0]++;
+    for (std::size_t j = 1; j <= b.size(); ++j) {
+      const std::size_t change = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
+      diagonal = row[j];
+      row[j] = std::min({row[j] + 1, row[j - 1] + 1, change});
+    }
+  }
+  return row.back();
+}
+
+std::optional<double> parse_number(Type type, std::string_view value) {
+  const auto within = [&](auto limits) -> std::optional<double> {
+    const auto parsed = parse_integer(value, limits.min(), limits.max());
+    return parsed ? std::optional(static_cast<double>(*parsed)) : std::nullopt;
+  };
+  switch (type) {
+    case Type::int16: return within(std::numeric_limits<std::int16_t>{});
+    case Type::int32: return within(std::numeric_limits<std::int32_t>{});
+    case Type::int64: return within(std::numeric_limits<std::int64_t>{});
+    default: break;
+  }
+  return parse_double(value);
+}
+
+// Java's name of a number type, as Kafka's error texts use it.
+const char* type_name(Type type) {
+  switch (type) {
+    case Type::int16: return "SHORT";
+    case Type::int32: return "INT";
+    case Type::int64: return "LONG";
+    default: return "DOUBLE";
+  }
+}
+
+// Checks a number. `valid` is "[min,...]" or "[min,...,max]". Returns an error text, or "" for a valid number.
+std::string check_range(std::string_view valid, double value) {
+  const auto parse = [](std::string_view text) { return hayward::parse_number<double>(text).value_or(0); };
+  const std::string_view inner = valid.substr(1, valid.size() - 2);
+  const auto dots = inner.find(",...");
+  const std::string_view least = inner.substr(0, dots), rest = inner.substr(dots + 4);
+  if (value < parse(least)) return "Value must be at least " + std::string(least);
+  if (!rest.empty() && value > parse(rest.substr(1)))
+    return "Value must be no more than " + std::string(rest.substr(1));
+  return "";
+}
+
+// Checks a word. `valid` is "[a, b]" or "(case insensitive) [a, b]". Returns an error text, or "" for a valid word.
+std::string check_choice(std::string_view valid, std::string_view value) {
+  const bool any_case = valid.starts_with("(case insensitive)");
+  valid.remove_prefix(valid.find('[') + 1);
+  valid.remove_suffix(1);
+  const bool known = std::ranges::any_of(split_list(valid), [&](const std::string& option) {
+    return option == value || (any_case && lower(option) == lower(value));
+  });
+  if (known) return "";
+  return (any_case ? "String must be one of (case insensitive): " : "String must be one of: ") + std::string(valid);
+}
+
+// Checks each item of a list. Returns an error text, or "" for a valid list. An empty list is valid, but "a,,b" is not.
+std::string check_list(const Key& key, std::string_view list) {
+  for (bool more = !trim(list).empty(); more;) {
+    const auto comma = list.find(',');
+    const std::string_view item = trim(list.substr(0, comma));
+    if (item.empty()) return "values must not be empty.";
+    if (auto reason = key.valid.empty() ? std::string() : check_choice(key.valid, item); !reason.empty()) return reason;
+    more = comma != std::string_view::npos;
+    list.remove_prefix(more ? comma + 1 : 0);
+  }
+  return "";
+}
+
+std::string check_number(const Key& key, std::string_view value) {
+  const auto number = parse_number(key.type, value);
+  if (!number) return std::string("Not a number of type ") + type_name(key.type);
+  return key.valid.empty() ? "" : check_range(key.valid, *number);
+}
+
+}  // namespace
+
+const Key* find_key(std::string_view name) {
+  for (const Key& key : own_keys) {
+    if (key.name == name) return &key;
+  }
+  const auto at = std::ranges::lower_bound(keys, name, {}, &Key::name);
+  return at != std::end(keys) && at->name == name ? &*at : nullptr;
+}
+
+std::string_view nearest_key(std::string_view name) {
+  std::string_view nearest;
+  std::size_t least = name.size() / 3 + 1;
+  for (const Key& key : keys) {
+    const std::size_t distance = edit_distance(name, key.name);
+    if (distance < least) {
+      least = distance;
+      nearest = key.name;
+    }
+  }
+  return nearest;
+}
+
+std::optional<std::string> check_value(const Key& key, std::string_view value, std::string_view shown) {
+  std::string reason;
+  switch (key.type) {
+    case Type::boolean:
+      if (lower(value) != "true" && lower(value) != "false") reason = "Expected value to be either true or false";
+      break;
+    case Type::int16:
+    case Type::int32:
+    case Type::int64:
+    case Type::number: reason = check_number(key, value); break;
+    case Type::list:
+      reason = check_list(key, value);
+      if (reason.starts_with("values")) return "Configuration '" + std::string(key.name) + "' " + reason;
+      break;
+    case Type::text:
+    case Type::password:
+      if (!key.valid.empty()) reason = check_choice(key.valid, value);
+      break;
+  }
+  if (reason.empty()) return std::nullopt;
+  return "Invalid value " + std::string(shown) + " for configuration " + std::string(key.name) + ": " + reason;
+}
+
+}  // namespace hayward::config

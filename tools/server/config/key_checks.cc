@@ -1,0 +1,153 @@
+#include "tools/server/config/key_checks.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "tools/server/config/listeners.h"
+#include "tools/server/config/security/listener_values.h"
+#include "tools/server/config/settings.h"
+#include "tools/server/config/text.h"
+
+namespace hayward::config {
+namespace {
+
+constexpr std::string_view any_listener = "listener.name.";
+
+// Only Kafka's authorizer reads these keys. Kafka's list of configuration keys does not contain them.
+bool is_authorizer_key(std::string_view name) {
+  return name == "super.users" || name == "allow.everyone.if.no.acl.found";
+}
+
+// Finds the key of a setting. `name` is without the listener's prefix, but may begin with a SASL mechanism. Returns
+// nullptr when Kafka has no such key.
+const Key* find_listener_key(std::string_view name) {
+  const Key* key = find_key(name);
+  return key != nullptr ? key : find_key(name.substr(name.find('.') + 1));
+}
+
+// True for keys that Kafka reads only with the prefix of a listener and a SASL mechanism.
+bool needs_mechanism(const Key& key) {
+  constexpr std::array<std::string_view, 4> keys = {"sasl.jaas.config", "sasl.login.class",
+                                                    "sasl.login.callback.handler.class",
+                                                    "sasl.server.callback.handler.class"};
+  return std::ranges::find(keys, key.name) != keys.end();
+}
+
+// Whether Kafka reads the key with the prefix of a listener, or of a listener and a mechanism.
+bool may_have_prefix(const Key& key, bool with_mechanism) {
+  if (with_mechanism) {
+    return needs_mechanism(key) || key.name == "connections.max.reauth.ms" ||
+           (key.use == Use::security && key.name.starts_with("sasl.oauthbearer."));
+  }
+  return key.use == Use::security || key.name == "max.connections" || key.name == "max.connection.creation.rate";
+}
+
+class KeyChecks {
+ public:
+  KeyChecks(const Properties& properties, const Properties& raw, Faults& faults, std::vector<std::string>& notes)
+      : raw_(raw), faults_(faults), notes_(notes) {
+    const auto listeners = properties.find("listeners");
+    const auto endpoints = parse_listeners("listeners", listeners == properties.end() ? "" : listeners->second);
+    if (!endpoints) return;  // read_listeners reports this fault
+    for (const auto& endpoint : *endpoints) prefixes_.push_back(listener_prefix(endpoint.listener));
+  }
+
+  void check(const std::string& name, const std::string& value) {
+    if (const Key* key = find_key(name)) check_known(*key, name, value);
+    else if (name.starts_with(any_listener)) check_prefixed(name, value);
+    else if (!name.starts_with("config.providers.") && !is_authorizer_key(name)) note_unknown(name);
+  }
+
+  void note_keys_without_effect() {
+    if (!unused_.empty()) notes_.push_back("these keys have no effect in Hayward: " + joined(unused_));
+    if (!without_mechanism_.empty()) {
+      notes_.push_back("these keys have no effect without the prefix listener.name.LISTENER.MECHANISM: " +
+                       joined(without_mechanism_));
+    }
+    if (!broker_.empty())
+      notes_.push_back("these keys are for brokers and have no effect on a controller: " + joined(broker_));
+    if (!other_listeners_.empty()) {
+      notes_.push_back("these keys have no effect because `listeners` has no such listener: " +
+                       joined(other_listeners_));
+    }
+  }
+
+ private:
+  // Adds a fault and returns false when the value is invalid.
+  bool check_type(const Key& key, const std::string& name, const std::string& value) {
+    const auto raw = raw_.find(name);
+    const bool from_provider = raw != raw_.end() && raw->second != value;
+    const auto fault = check_value(key, trim(value), from_provider ? raw->second : trim(value));
+    if (fault) faults_.push_back(name == key.name ? *fault : name + ": " + *fault);
+    return !fault;
+  }
+
+  void check_known(const Key& key, const std::string& name, const std::string& value) {
+    if (!check_type(key, name, value)) return;
+    switch (key.use) {
+      case Use::refused:
+        if (trim(value) == key.default_value) break;
+        faults_.push_back(
+            name + ": not supported by Hayward yet; expected it absent or at its default. " +
+            (name.ends_with(".policy.class.name")
+                 ? "Keep this node on Kafka's own controller. If you remove the setting, you lose its protection: this "
+                   "node then accepts the requests that the policy refuses"
+                 : "Remove it, or keep this node on Kafka's own controller"));
+        break;
+      case Use::unused: unused_.push_back(name); break;
+      case Use::broker: broker_.push_back(name); break;
+      case Use::security:
+        if (needs_mechanism(key)) without_mechanism_.push_back(name);
+        break;
+      case Use::honoured: break;
+    }
+  }
+
+  // Checks a setting "listener.name.<listener>.<key>". Kafka ignores this setting if the node has no such listener.
+  void check_prefixed(const std::string& name, const std::string& value) {
+    for (const auto& prefix : prefixes_) {
+      if (!name.starts_with(prefix)) continue;
+      const Key* key = find_listener_key(std::string_view(name).substr(prefix.size()));
+      if (key == nullptr) return note_unknown(name);
+      if (!check_type(*key, name, value)) return;
+      const bool with_mechanism = prefix.size() + key->name.size() < name.size();
+      if (!with_mechanism && needs_mechanism(*key)) without_mechanism_.push_back(name);
+      else if (!may_have_prefix(*key, with_mechanism)) unused_.push_back(name);
+      return;
+    }
+    other_listeners_.push_back(name);
+  }
+
+  void note_unknown(const std::string& name) {
+    std::string note = "unknown key " + name + " in the configuration: it has no effect";
+    if (const auto nearest = nearest_key(name); !nearest.empty())
+      note += "; did you mean " + std::string(nearest) + "?";
+    notes_.push_back(std::move(note));
+  }
+
+  const Properties& raw_;
+  Faults& faults_;
+  std::vector<std::string>& notes_;
+  std::vector<std::string> prefixes_;  // the key prefixes of this node's listeners
+  std::vector<std::string> unused_, without_mechanism_, broker_, other_listeners_;
+};
+
+}  // namespace
+
+void check_keys(const Properties& properties, const Properties& raw, Faults& faults, std::vector<std::string>& notes) {
+  KeyChecks checks(properties, raw, faults, notes);
+  for (const auto& [name, value] : properties) checks.check(name, value);
+  checks.note_keys_without_effect();
+}
+
+std::optional<Type> type_of_setting(std::string_view name) {
+  const Key* key = find_key(name);
+  if (key == nullptr && name.starts_with(any_listener)) {
+    const auto end_of_listener = name.find('.', any_listener.size());
+    if (end_of_listener != std::string_view::npos) key = find_listener_key(name.substr(end_of_listener + 1));
+  }
+  return key == nullptr ? std::nullopt : std::optional(key->type);
+}
+
+}  // namespace hayward::config

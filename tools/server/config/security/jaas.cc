@@ -1,0 +1,102 @@
+#include "tools/server/config/security/jaas.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "tools/server/config/security/java_tokens.h"
+#include "tools/server/config/text.h"
+
+namespace hayward::config {
+namespace {
+
+using Kind = JavaToken::Kind;
+
+// Java login modules that can run code from a remote server. Kafka refuses them.
+constexpr std::array<std::string_view, 2> refused_modules = {"com.sun.security.auth.module.JndiLoginModule",
+                                                             "com.sun.security.auth.module.LdapLoginModule"};
+
+// Returns the name of an option for an error message. Hides unknown names: if a password has no quotes, a part of it
+// can look like the name of an option.
+std::string shown_option(const std::optional<std::string>& name) {
+  constexpr std::array<std::string_view, 11> known = {"username",    "password",       "tokenauth", "useKeyTab",
+                                                      "storeKey",    "keyTab",         "principal", "serviceName",
+                                                      "isInitiator", "useTicketCache", "debug"};
+  if (!name) return "null";
+  const bool shown = std::ranges::find(known, *name) != known.end() || name->starts_with("user_");
+  return shown ? *name : "[hidden]";
+}
+
+std::expected<void, std::string> check_flag(const JavaToken& flag) {
+  if (flag.kind == Kind::end) return std::unexpected("Login module control flag not specified in JAAS config");
+  if (!flag.text) return std::unexpected("Login module control flag is not available in the JAAS config");
+  const std::string name = lower(*flag.text);
+  if (name != "required" && name != "requisite" && name != "sufficient" && name != "optional")
+    return std::unexpected("Invalid login module control flag '[hidden]' in JAAS config");
+  return {};
+}
+
+// Reads one module, up to its semicolon. `first` is the token that the module begins with.
+std::expected<JaasLogin, std::string> read_module(JavaTokens& tokens, const JavaToken& first) {
+  JaasLogin login;
+  login.module = first.text.value_or("");
+  if (const auto flag = check_flag(tokens.next()); !flag) return std::unexpected(flag.error());
+  JavaToken token = tokens.next();
+  for (; token.kind != Kind::end && !token.is(U';'); token = tokens.next()) {
+    const auto name = std::move(token.text);
+    const bool has_equals = tokens.next().is(U'=');
+    auto value = has_equals ? tokens.next().text : std::nullopt;
+    if (!value) return std::unexpected("Value not specified for key '" + shown_option(name) + "' in JAAS config");
+    if (name) login.options[*name] = Secret(std::move(*value));
+  }
+  if (token.kind == Kind::end) return std::unexpected("JAAS config entry not terminated by semi-colon");
+  if (login.module.empty()) return std::unexpected("Login module not specified in JAAS config");
+  return login;
+}
+
+std::expected<void, std::string> check_module(const JaasLogin& login) {
+  const std::string name(trim(login.module));
+  if (std::ranges::find(refused_modules, name) == refused_modules.end()) return {};
+  return std::unexpected(name + " is not allowed");
+}
+
+}  // namespace
+
+std::expected<JaasLogin, std::string> parse_jaas_line(std::string_view line) {
+  JavaTokens tokens(line);
+  std::vector<JaasLogin> modules;
+  for (JavaToken token = tokens.next(); token.kind != Kind::end; token = tokens.next()) {
+    auto login = read_module(tokens, token);
+    if (!login) return login;
+    modules.push_back(std::move(*login));
+  }
+  if (modules.empty()) return std::unexpected("Login module not specified in JAAS config");
+  if (modules.size() != 1) {
+    return std::unexpected("JAAS config property contains " + std::to_string(modules.size()) +
+                           " login modules, should be 1 module");
+  }
+  if (const auto allowed = check_module(modules[0]); !allowed) return std::unexpected(allowed.error());
+  return std::move(modules[0]);
+}
+
+std::expected<JaasSections, std::string> parse_jaas_file(std::string_view text) {
+  JavaTokens tokens(text);
+  JaasSections sections;
+  for (JavaToken name = tokens.next(); name.kind != Kind::end; name = tokens.next()) {
+    if (!name.text || !tokens.next().is(U'{')) return std::unexpected("expected sections of the form NAME { ... };");
+    std::vector<JaasLogin>& modules = sections[*name.text];
+    for (JavaToken token = tokens.next(); !token.is(U'}'); token = tokens.next()) {
+      if (token.kind == Kind::end) return std::unexpected("expected a } at the end of section " + *name.text);
+      auto login = read_module(tokens, token);
+      if (!login) return std::unexpected(login.error());
+      if (const auto allowed = check_module(*login); !allowed) return std::unexpected(allowed.error());
+      modules.push_back(std::move(*login));
+    }
+    if (!tokens.next().is(U';')) return std::unexpected("expected a ; after section " + *name.text);
+  }
+  return sections;
+}
+
+}  // namespace hayward::config

@@ -1,0 +1,210 @@
+#include "tools/server/config/security/jvm_checks.h"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+#include <span>
+
+#include "tools/server/config/security/jvm_security.h"
+#include "tools/server/config/settings.h"
+
+namespace hayward::config {
+namespace {
+
+// Says when the protection of an option is lost.
+enum class LostWith {
+  obeyed,    // never
+  harmless,  // never: the option only tunes or weakens Java, or protects what Hayward does not have
+  https,     // Hayward obeys the option, except in requests to an identity provider or to Kubernetes
+  no_revocation_lists,
+  tls,
+  kerberos,
+  any_security,
+  everything,
+};
+
+struct JvmRule {
+  std::string_view names;  // patterns, separated by spaces
+  LostWith lost;
+  std::string_view harmless_values{};  // patterns, too
+};
+
+// The first rule that matches counts. A name without a rule has nothing to do with security.
+constexpr JvmRule rules_for_options[] = {
+    {"java.security.properties java.security.auth.login.config java.security.krb5.conf sun.security.krb5.principal "
+     "javax.net.ssl.trustStore javax.net.ssl.trustStorePassword jdk.tls.ephemeralDHKeySize jdk.tls.server.protocols "
+     "jdk.tls.server.cipherSuites jdk.tls.*CertificateChainLength",
+     LostWith::obeyed},
+    {"jdk.tls.client.protocols https.protocols", LostWith::https, "*TLSv1.2*"},
+    {"jdk.tls.namedGroups jdk.tls.client.cipherSuites https.cipherSuites", LostWith::https},
+    {"com.sun.net.ssl.checkRevocation", LostWith::no_revocation_lists, "false"},
+    // These only say how Java checks revocation.
+    {"com.sun.security.enableCRLDP com.sun.security.crl.* com.sun.security.ocsp.* jdk.security.certpath.ocspNonce "
+     "jdk.tls.stapling.* jdk.tls.*.enableStatusRequestExtension",
+     LostWith::harmless},
+    // Java ignores these after -D, because they are security properties.
+    {"jdk.*.disabledAlgorithms jdk.tls.legacyAlgorithms ocsp.*", LostWith::harmless},
+    {"java*.debug sun.security.*debug java.security.egd java.security.disableSystemPropertiesFile java.security.policy "
+     "javax.net.ssl.keyStore* javax.net.ssl.sessionCacheSize javax.security.auth.useSubjectCredsOnly "
+     "jdk.tls.rejectClientInitiatedRenegotiation jdk.tls.acknowledgeCloseNotify jdk.tls.maxHandshakeMessageSize "
+     "jdk.tls.*.enableSessionTicketExtension jdk.tls.server.newSessionTicketCount jdk.tls.client.enableCAExtension "
+     "jdk.tls.client.useCompatibilityMode jdk.tls.useExtendedMasterSecret jdk.tls.trustNameService "
+     "jdk.tls.allowUnsafeServerCertChange jdk.security.allowNonCaAnchor sun.security.ssl.allowUnsafeRenegotiation "
+     "com.sun.security.enableAIAcaIssuers jsse.enable* sun.security.jgss.native sun.security.jgss.lib "
+     "sun.security.krb5.rcache sun.security.krb5.*Referrals com.redhat.fips*",
+     LostWith::harmless},
+    {"jdk.net.hosts.file java.net.useSystemProxies socksNonProxyHosts java.net.socks.*", LostWith::harmless},
+    {"javax.net.ssl.trustStoreType", LostWith::tls, "JKS PKCS12"},
+    {"javax.net.ssl.trustStoreProvider", LostWith::tls, "SUN SunJSSE"},
+    {"jdk.tls.allowLegacy* sun.security.ssl.allowLegacyHelloMessages", LostWith::tls, "true"},
+    {"java.security.manager", LostWith::everything, "allow disallow"},
+    {"org.bouncycastle.fips.approved_only semeru.fips", LostWith::any_security, "false"},
+    {"*.security.krb5.* *.security.jgss.* jdk.krb5.*", LostWith::kerberos},
+    {"jdk.tls.* jdk.certpath.* javax.net.ssl.* jsse.* com.sun.net.ssl.* sun.security.ssl.* com.ibm.jsse2.*",
+     LostWith::tls},
+    {"java.security.* javax.security.* jdk.security.* sun.security.* com.sun.security.* jdk.crypto.*",
+     LostWith::any_security},
+};
+
+// Operators often change one line in a copy of Java's own file, so all of its other lines must be accepted.
+constexpr JvmRule rules_for_security_file[] = {
+    {"jdk.sasl.disabledMechanisms policy.expandProperties", LostWith::obeyed},
+    {"jdk.tls.disabledAlgorithms jdk.certpath.disabledAlgorithms jdk.disabled.namedCurves", LostWith::https},
+    {"security.provider.*", LostWith::any_security,
+     "SUN SunRsaSign SunEC SunJSSE SunJCE SunJGSS SunSASL XMLDSig SunPCSC JdkLDAP JdkSASL SunPKCS11"},
+    {"login.configuration.provider", LostWith::any_security, "sun.security.provider.ConfigFile"},
+    {"ssl.*ManagerFactory.algorithm", LostWith::tls, "SunX509 NewSunX509 PKIX"},
+    {"networkaddress.* securerandom.* policy.* package.* keystore.* security.*PropertiesFile krb5.kdc.bad.policy "
+     "sun.security.krb5.*Referrals jdk.*.legacyAlgorithms jdk.jar.* jdk.xml.* jdk.io.* jdk.jndi.* *Filter* jceks.* "
+     "jdk.tls.keyLimits jdk.tls.alpnCharset crypto.policy jdk.security.caDistrustPolicies jdk.includeInExceptions "
+     "http.auth.* jdk.epkcs8.* com.sun.security.allowedAIALocations com.sun.security.onlyCheckRevocationOfEECert "
+     "ocsp.* fips.*",
+     LostWith::harmless},
+    {"*.krb5.*", LostWith::kerberos},
+    {"*", LostWith::any_security},
+};
+
+bool matches_any_pattern(std::string_view patterns, const std::string& text) {
+  return std::ranges::any_of(split_list(patterns, ' '), [&](const std::string& pattern) {
+    return fnmatch(pattern.c_str(), text.c_str(), FNM_CASEFOLD) == 0;
+  });
+}
+
+std::string consequence_of(LostWith lost) {
+  if (lost == LostWith::https)
+    return "Hayward cannot obey this option in its HTTPS requests to the identity provider or to Kubernetes";
+  if (lost != LostWith::no_revocation_lists) return "Hayward cannot obey this option of the JVM";
+  return "Hayward downloads no revocation lists and asks no OCSP server, so it would accept revoked certificates. "
+         "Put the lists into a file, and name it in hayward.ssl.crl.location";
+}
+
+class JvmChecks {
+ public:
+  JvmChecks(const Properties& properties, std::vector<std::string>& faults)
+      : faults_(faults), ignored_(ListenerValues(properties, "").list("hayward.jvm.options.ignore")) {
+    faults_.insert(faults_.end(), jvm_.options.faults.begin(), jvm_.options.faults.end());
+    for (const auto& [name, value] : properties)
+      if (name.starts_with("config.providers.") && name.ends_with(".class") && value.contains("Kubernetes"))
+        add_https();
+  }
+
+  void add_connection(const ConnectionSecurity& security, bool is_listener) {
+    if (security.tls) {
+      used_.insert({LostWith::tls, LostWith::any_security});
+      const bool sees_certificates = !is_listener || security.tls->client_authentication != ClientAuthentication::none;
+      if (sees_certificates && !security.tls->revocation_lists) used_.insert(LostWith::no_revocation_lists);
+    }
+    if (!security.sasl) return;
+    used_.insert(LostWith::any_security);
+    for (const std::string& url : {security.sasl->oauth.jwks_url, security.sasl->oauth.token_url})
+      if (lower(url).starts_with("https:")) add_https();
+    for (const SaslMechanism& mechanism : security.sasl->mechanisms) {
+      if (mechanism.name == "GSSAPI") used_.insert(LostWith::kerberos);
+      mechanisms_.insert(mechanism.name);
+      modules_.insert(mechanism.login.module);
+    }
+  }
+
+  void check_options() {
+    for (const auto& [name, option] : jvm_.options.properties) check(rules_for_options, name, option);
+    for (const auto& [name, value] : jvm_.security_properties)
+      if (!trim(value).empty()) check(rules_for_security_file, name, {std::string(trim(value)), jvm_.file});
+    if (jvm_.file_is_unreadable && used_.contains(LostWith::any_security)) {
+      const std::string name = "java.security.properties";
+      refuse(name, jvm_.options.properties.at(name).source,
+             "expected a file of properties, but cannot read " + jvm_.file);
+    }
+  }
+
+  void check_logins() {
+    for (const std::string& name : split_list(jvm_.security_property("jdk.sasl.disabledMechanisms")))
+      if (mechanisms_.contains(name))
+        refuse("jdk.sasl.disabledMechanisms", jvm_.file, "it disables " + name + ", which the settings use");
+    // As in Kafka, the list of allowed modules replaces the other list.
+    const bool lists_allowed = jvm_.options.properties.contains("org.apache.kafka.allowed.login.modules");
+    const std::string name =
+        lists_allowed ? "org.apache.kafka.allowed.login.modules" : "org.apache.kafka.disallowed.login.modules";
+    const auto listed = split_list(jvm_.options.find(name).value_or(""));
+    for (const std::string& login_module : modules_) {
+      if ((std::ranges::count(listed, login_module) > 0) != lists_allowed)
+        refuse(name, jvm_.options.properties.at(name).source, login_module + " is not allowed");
+    }
+  }
+
+  void add_notes(std::vector<std::string>& notes) {
+    for (const JvmOption& word : jvm_.options.others)
+      if (matches_any_pattern("-javaagent:* -agentlib:* -agentpath:*", word.value))
+        without_effect_.push_back(word.value.substr(0, word.value.find('=')));
+    if (!without_effect_.empty())
+      notes.push_back("these options of the JVM have no effect in Hayward: " + joined(without_effect_));
+    if (!given_up_.empty())
+      notes.push_back("hayward.jvm.options.ignore gives up the protection of: " + joined(given_up_));
+    const char* variable = std::getenv("KRB5_CONFIG");
+    const auto option = jvm_.options.find("java.security.krb5.conf");
+    if (used_.contains(LostWith::kerberos) && variable != nullptr && option && *option != variable)
+      notes.emplace_back(
+          "-Djava.security.krb5.conf has no effect, because the variable KRB5_CONFIG names another file");
+  }
+
+ private:
+  void add_https() { used_.insert({LostWith::https, LostWith::tls, LostWith::any_security}); }
+
+  void check(std::span<const JvmRule> rules, const std::string& name, const JvmOption& option) {
+    const auto rule =
+        std::ranges::find_if(rules, [&](const JvmRule& each) { return matches_any_pattern(each.names, name); });
+    if (rule == rules.end() || matches_any_pattern(rule->harmless_values, option.value)) return;
+    LostWith lost = rule->lost;
+    if (lost == LostWith::no_revocation_lists && !used_.contains(lost)) lost = LostWith::https;
+    if (used_.contains(lost)) refuse(name, option.source, consequence_of(lost));
+    else if (lost != LostWith::obeyed && lost != LostWith::https) without_effect_.push_back(name);
+  }
+
+  void refuse(const std::string& name, const std::string& source, const std::string& reason) {
+    if (std::ranges::count(ignored_, name) > 0) return given_up_.push_back(name);
+    faults_.push_back(source + ": " + name + ": " + reason + ". To go on without this protection, add " + name +
+                      " to the setting hayward.jvm.options.ignore");
+  }
+
+  const JvmSecurity jvm_ = JvmSecurity::of_process();
+  std::vector<std::string>& faults_;
+  const std::vector<std::string> ignored_;
+  std::set<LostWith> used_ = {LostWith::everything};
+  std::set<std::string> mechanisms_, modules_;
+  std::vector<std::string> without_effect_, given_up_;
+};
+
+}  // namespace
+
+void check_jvm_options(const Properties& properties, const SecuritySettings& security, std::vector<std::string>& faults,
+                       std::vector<std::string>& notes) {
+  JvmChecks checks(properties, faults);
+  for (const ConnectionSecurity& listener : security.listeners) checks.add_connection(listener, true);
+  checks.add_connection(security.outgoing, false);
+  checks.check_options();
+  checks.check_logins();
+  checks.add_notes(notes);
+}
+
+}  // namespace hayward::config

@@ -1,0 +1,57 @@
+#include "tools/server/config/security/plugins.h"
+
+#include <algorithm>
+
+namespace hayward::config {
+namespace {
+
+struct Plugin {
+  std::string_view key;
+  std::string_view name;  // an accepted value, without the prefix "org.apache.kafka.common.security."
+};
+constexpr std::string_view kafka_package = "org.apache.kafka.common.security.";
+
+constexpr Plugin known_plugins[] = {
+    {"principal.builder.class", "authenticator.DefaultKafkaPrincipalBuilder"},
+    // With this class of Strimzi, users get the same names as with Kafka's own class. Only a login with Strimzi's OAuth
+    // classes would lead to other names, and Hayward does not accept those classes.
+    {"principal.builder.class", "io.strimzi.kafka.oauth.server.OAuthKafkaPrincipalBuilder"},
+    {"sasl.client.callback.handler.class", "authenticator.SaslClientCallbackHandler"},
+    {"sasl.client.callback.handler.class", "kerberos.KerberosClientCallbackHandler"},
+    {"sasl.client.callback.handler.class", "oauthbearer.internals.OAuthBearerSaslClientCallbackHandler"},
+    {"sasl.login.callback.handler.class", "oauthbearer.OAuthBearerLoginCallbackHandler"},
+    {"sasl.login.callback.handler.class", "oauthbearer.internals.unsecured.OAuthBearerUnsecuredLoginCallbackHandler"},
+    {"sasl.login.class", "authenticator.DefaultLogin"},
+    {"sasl.login.class", "kerberos.KerberosLogin"},
+    {"sasl.login.class", "oauthbearer.internals.OAuthBearerRefreshingLogin"},
+    {"sasl.oauthbearer.jwt.retriever.class", "oauthbearer.ClientCredentialsJwtRetriever"},
+    {"sasl.oauthbearer.jwt.retriever.class", "oauthbearer.DefaultJwtRetriever"},
+    {"sasl.oauthbearer.jwt.retriever.class", "oauthbearer.FileJwtRetriever"},
+    {"sasl.oauthbearer.jwt.validator.class", "oauthbearer.BrokerJwtValidator"},
+    {"sasl.oauthbearer.jwt.validator.class", "oauthbearer.ClientJwtValidator"},
+    {"sasl.oauthbearer.jwt.validator.class", "oauthbearer.DefaultJwtValidator"},
+    {"sasl.server.callback.handler.class", "oauthbearer.OAuthBearerValidatorCallbackHandler"},
+    {"sasl.server.callback.handler.class",
+     "oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler"},
+    {"sasl.server.callback.handler.class", "plain.internals.PlainServerCallbackHandler"},
+    {"security.providers", ""},
+    {"ssl.engine.factory.class", "ssl.CommonNameLoggingSslEngineFactory"},
+    {"ssl.engine.factory.class", "ssl.DefaultSslEngineFactory"},
+    {"ssl.trustmanager.algorithm", "PKIX"},
+    {"ssl.trustmanager.algorithm", "SunX509"},
+};
+
+}  // namespace
+
+std::expected<void, std::string> check_plugin(std::string_view key, const std::optional<std::string>& name) {
+  const auto is_known = [&](const Plugin& plugin) {
+    return plugin.key == key && (plugin.name == *name || (name->starts_with(kafka_package) &&
+                                                          plugin.name == name->substr(kafka_package.size())));
+  };
+  if (!name || std::ranges::any_of(known_plugins, is_known)) return {};
+  return std::unexpected("Invalid value " + *name + " for configuration " + std::string(key) +
+                         ": Hayward cannot load Java code, and does not do the work of this class itself. Keep this "
+                         "node on Kafka's own controller");
+}
+
+}  // namespace hayward::config

@@ -1,0 +1,230 @@
+#include "tools/server/config/server_config.h"
+
+#include <algorithm>
+#include <set>
+
+#include "tools/server/config/authorizer_config.h"
+#include "tools/server/config/key_checks.h"
+#include "tools/server/config/listener_config.h"
+#include "tools/server/config/listeners.h"
+#include "tools/server/config/providers/resolve_variables.h"
+#include "tools/server/config/security/jvm_checks.h"
+#include "tools/server/config/settings.h"
+#include "tools/server/config/stricter_in_kafka.h"
+#include "tools/server/config/text.h"
+#include "tools/server/config/vendor_classes.h"
+#include "tools/server/process/read_error.h"
+#include "tools/server/process/read_file.h"
+
+namespace hayward::config {
+namespace {
+
+// Operators write the largest number to say "never". A century has the same effect, and fits into nanoseconds.
+constexpr std::int64_t century_ms = std::int64_t{1000} * 60 * 60 * 24 * 365 * 100;
+
+void read_identity(Settings& s, core::NodeConfig& node) {
+  if (const auto roles = distinct_items(s.text("process.roles")); roles != std::vector<std::string>{"controller"}) {
+    s.faults.push_back("process.roles: expected controller, found \"" + s.text("process.roles") +
+                       "\"; Hayward is a controller only, brokers stay Kafka's. For a node with both roles, see "
+                       "docs/migrate.md#out-of-combined-mode");
+  }
+  if (!s.given("node.id")) s.faults.push_back("node.id: expected a number of 0 or more, found nothing");
+  s.integer("node.id", node.node_id.value);
+  std::int32_t legacy = -1;
+  s.integer("broker.id", legacy);
+  if (legacy != -1 && legacy != node.node_id.value) {
+    s.faults.push_back("broker.id: expected the same as node.id (" + std::to_string(node.node_id.value) + "), found " +
+                       std::to_string(legacy) + "; remove broker.id");
+  }
+}
+
+void read_quorum(Settings& s, core::NodeConfig& node, NetSettings& net, const std::string& controller_listener) {
+  const auto voters = parse_voters("controller.quorum.voters", plain_addresses(s.text("controller.quorum.voters")),
+                                   controller_listener);
+  const auto servers = parse_servers("controller.quorum.bootstrap.servers",
+                                     plain_addresses(s.text("controller.quorum.bootstrap.servers")));
+  if (!voters) s.faults.push_back(voters.error());
+  if (!servers) s.faults.push_back(servers.error());
+  if (!voters || !servers) return;
+  node.static_voters = *voters;
+  node.bootstrap_servers = *servers;
+  if (voters->empty() && servers->empty()) {
+    s.faults.push_back(
+        "controller.quorum.bootstrap.servers: expected host:port of the controllers (or "
+        "controller.quorum.voters), found neither");
+  }
+  if (!voters->empty() && std::ranges::none_of(*voters, [&](const auto& v) { return v.id == node.node_id; })) {
+    s.faults.push_back("controller.quorum.voters: expected node.id " + std::to_string(node.node_id.value) +
+                       " among the voters, found \"" + s.text("controller.quorum.voters") + "\"");
+  }
+  std::set<NodeId> ids;
+  for (const auto& voter : *voters) {
+    if (!ids.insert(voter.id).second)
+      s.faults.push_back("controller.quorum.voters: expected each id once, found " + std::to_string(voter.id.value) +
+                         " twice");
+  }
+  node.auto_join = s.boolean("controller.quorum.auto.join.enable");
+  node.fast_failover = s.boolean("hayward.quorum.fast.failover");
+  s.integer("controller.quorum.election.timeout.ms", node.election_timeout_ms);
+  s.integer("controller.quorum.fetch.timeout.ms", node.fetch_timeout_ms);
+  s.integer("controller.quorum.fetch.max.bytes", node.fetch_max_bytes);
+  s.integer("controller.quorum.fetch.snapshot.max.bytes", node.fetch_snapshot_max_bytes);
+  s.integer("controller.quorum.request.timeout.ms", net.peer_request_timeout_ms);
+}
+
+void read_controller(Settings& s, core::NodeConfig& node) {
+  s.integer("broker.session.timeout.ms", node.broker_session_timeout_ms);
+  if (node.broker_session_timeout_ms < 1)
+    s.faults.push_back("broker.session.timeout.ms: expected a number of 1 or more, found " +
+                       std::to_string(node.broker_session_timeout_ms));
+  s.integer("broker.heartbeat.interval.ms", node.broker_heartbeat_interval_ms);
+  s.integer("metadata.max.idle.interval.ms", node.max_idle_interval_ms);
+  s.integer("internal.metadata.max.batch.size.in.bytes", node.max_batch_bytes);
+  s.integer("metadata.log.max.record.bytes.between.snapshots", node.snapshot_bytes);
+  s.integer("metadata.log.max.snapshot.interval.ms", node.snapshot_interval_ms);
+  s.integer("num.partitions", node.num_partitions);
+  s.integer("default.replication.factor", node.default_replication_factor);
+  s.integer("unclean.leader.election.interval.ms", node.unclean_election_interval_ms);
+  s.integer("controller.quota.window.num", node.mutation_quota_samples);
+  s.integer("controller.quota.window.size.seconds", node.mutation_quota_sample_s);
+  s.integer("leader.imbalance.check.interval.seconds", node.leader_imbalance_check_interval_s);
+  node.leader_imbalance_check_interval_s = std::min(node.leader_imbalance_check_interval_s, century_ms / 1000);
+  node.snapshot_interval_ms = std::min(node.snapshot_interval_ms, century_ms);
+  const std::string detection = s.text("hayward.broker.crash.detection");
+  if (detection == "off") node.crash_detection = core::CrashDetection::off;
+  if (detection == "disconnected") node.crash_detection = core::CrashDetection::disconnected;
+  node.spread_leaders = s.boolean("hayward.leader.election.spread");
+  node.delete_topic_enable = s.boolean("delete.topic.enable");
+  node.auto_leader_rebalance_enable = s.boolean("auto.leader.rebalance.enable");
+  node.unstable_feature_versions = s.boolean("unstable.feature.versions.enable");
+}
+
+// Adds a directory to the list. If the list has it in another spelling, such as "/a/" for "/a", this one replaces it.
+void add_directory(std::vector<std::filesystem::path>& directories, const std::filesystem::path& directory) {
+  const auto same = std::ranges::find_if(directories, [&](const std::filesystem::path& other) {
+    std::error_code ignored;
+    return other / "" == directory / "" || std::filesystem::equivalent(other, directory, ignored);
+  });
+  if (same == directories.end()) directories.push_back(directory);
+  else *same = directory;
+}
+
+// `path` need not exist yet. Returns INT64_MAX if the size of its volume is unknown.
+std::int64_t tenth_of_volume(std::filesystem::path path) {
+  std::error_code error;
+  path = std::filesystem::absolute(path, error);
+  while (!std::filesystem::exists(path, error) && !error && path.has_relative_path()) path = path.parent_path();
+  const std::uintmax_t capacity = std::filesystem::space(path, error).capacity;
+  return error || capacity == 0 ? INT64_MAX : static_cast<std::int64_t>(capacity / 10);
+}
+
+void read_log(Settings& s, LogSettings& log) {
+  const std::string dirs = s.given("log.dirs") ? s.text("log.dirs") : s.text("log.dir");
+  for (const auto& dir : split_list(dirs)) add_directory(log.log_dirs, dir);
+  if (log.log_dirs.empty()) {
+    s.faults.push_back("log.dirs: expected at least one directory, found none");
+    return;
+  }
+  log.metadata_dir = s.given("metadata.log.dir") ? std::filesystem::path(s.text("metadata.log.dir")) : log.log_dirs[0];
+  if (log.metadata_dir.empty())
+    s.faults.push_back("metadata.log.dir: expected a directory, found none; name one, or remove the key");
+  add_directory(log.log_dirs, log.metadata_dir);
+  s.integer("metadata.log.segment.bytes", log.segment_bytes);
+  // Retention removes only whole segments, and a start checks all that remain. With Kafka's default, that can be a
+  // gigabyte of records that nobody needs.
+  constexpr std::int64_t default_segment_bytes = 128 << 20;
+  if (!s.given("metadata.log.segment.bytes")) log.segment_bytes = default_segment_bytes;
+  if (s.given("internal.metadata.log.segment.bytes"))
+    s.integer("internal.metadata.log.segment.bytes", log.segment_bytes);
+  s.integer("metadata.log.segment.ms", log.segment_ms);
+  s.integer("metadata.max.retention.bytes", log.retention_bytes);
+  s.integer("metadata.max.retention.ms", log.retention_ms);
+  s.integer("hayward.set.aside.bytes", log.set_aside_bytes);
+  if (!s.given("hayward.set.aside.bytes"))
+    log.set_aside_bytes = std::min(log.set_aside_bytes, tenth_of_volume(log.metadata_dir / "__cluster_metadata-0"));
+  s.integer("internal.metadata.delete.delay.millis", log.delete_delay_ms);
+  log.delete_delay_ms = std::min(log.delete_delay_ms, century_ms);
+}
+
+ring::Backend read_backend(const Settings& s) {
+  const std::string name = s.text("hayward.io.backend");
+  if (name == "io_uring") return ring::Backend::io_uring;
+  return name == "epoll" ? ring::Backend::epoll : ring::Backend::automatic;
+}
+
+void read_sockets(Settings& s, NetSettings& net) {
+  if (s.given("socket.listen.backlog.size")) s.integer("socket.listen.backlog.size", net.backlog);
+  s.integer("socket.send.buffer.bytes", net.send_buffer_bytes);
+  s.integer("socket.receive.buffer.bytes", net.receive_buffer_bytes);
+  s.integer("socket.request.max.bytes", net.request_max_bytes);
+  s.integer("connections.max.idle.ms", net.idle_ms);
+  if (net.idle_ms < 0 || net.idle_ms > century_ms) net.idle_ms = century_ms;  // in practice, this is no limit
+}
+
+}  // namespace
+
+std::expected<ServerConfig, Faults> read_server_config(const Properties& raw) {
+  auto resolved = resolve_variables(raw, make_config_provider);
+  if (!resolved) return std::unexpected(Faults{resolved.error()});
+  Properties& properties = resolved->values;
+  // Like Kafka, accept broker.id, the old name of node.id.
+  if (const auto id = properties.find("broker.id"); id != properties.end())
+    properties.try_emplace("node.id", id->second);
+  ServerConfig config;
+  config.notes = std::move(resolved->notes);
+  Settings s(properties);
+  check_keys(properties, raw, s.faults, config.notes);
+  if (!s.faults.empty()) return std::unexpected(std::move(s.faults));
+  const std::vector<std::string> names = distinct_items(upper(s.text("controller.listener.names")));
+  if (auto classes = find_vendor_classes(properties, names)) return std::unexpected(Faults{std::move(*classes)});
+  read_identity(s, config.node);
+  read_quorum(s, config.node, config.net, names.empty() ? "" : names[0]);
+  read_listeners(s, config.node, config.net, names);
+  config.security = read_security_settings(properties, names, s.faults);
+  check_jvm_options(properties, config.security, s.faults, config.notes);
+  for (const auto& setting : raw)
+    if (setting.first.starts_with("config.providers")) config.security.providers.insert(setting);
+  for (core::Endpoint& endpoint : config.node.advertised) {
+    const auto at = std::ranges::find(config.security.listeners, endpoint.listener, &ConnectionSecurity::listener);
+    if (at != config.security.listeners.end()) endpoint.security_protocol = static_cast<std::int16_t>(at->protocol);
+  }
+  read_controller(s, config.node);
+  read_authorizer_and_tokens(properties, config.node, s.faults, config.notes);
+  read_log(s, config.log);
+  read_sockets(s, config.net);
+  s.integer("hayward.shards", config.shards.count);
+  config.shards.pin = s.boolean("hayward.shards.pin");
+  config.backend = read_backend(s);
+  // The controller needs the settings to answer DescribeConfigs requests. The values of passwords and of unknown
+  // settings are left out, because the controller must never show them.
+  for (const auto& [name, value] : properties) {
+    const auto type = type_of_setting(name);
+    config.node.static_configs[name] = type && *type != Type::password ? trim(value) : "";
+  }
+  if (s.faults.empty()) s.faults = check_as_strictly_as_kafka(properties, config);
+  if (!s.faults.empty()) return std::unexpected(std::move(s.faults));
+  return config;
+}
+
+std::expected<Properties, Faults> load_properties(const std::string& path, const std::vector<std::string>& overrides) {
+  const auto text = tools::read_file(path);
+  if (!text)
+    return std::unexpected(Faults{
+        tools::read_error(path).value_or(path + ": expected a readable server.properties file, found none there")});
+  if (text->starts_with("\xFF\xFE") || text->starts_with("\xFE\xFF"))
+    return std::unexpected(
+        Faults{path + ": expected text in ISO 8859-1, found UTF-16; save the file in that encoding"});
+  auto properties = parse_properties(*text);
+  if (!properties)
+    return std::unexpected(
+        Faults{path + ", line " + std::to_string(properties.error().line) + ": " + properties.error().what});
+  for (const auto& item : overrides) {
+    const auto equals = item.find('=');
+    if (equals == std::string::npos || equals == 0)
+      return std::unexpected(Faults{"--override: expected key=value, found \"" + item + "\""});
+    (*properties)[item.substr(0, equals)] = item.substr(equals + 1);
+  }
+  return *properties;
+}
+
+}  // namespace hayward::config

@@ -1,0 +1,43 @@
+// Small functions for text that the configuration reader needs.
+// Owner: tools/server/config. Runs at start-up.
+#pragma once
+
+#include <algorithm>
+#include <cctype>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/base/parse_number.h"
+#include "engine/base/text.h"
+
+namespace hayward::config {
+
+using hayward::parse_integer;
+using hayward::trim;
+
+inline std::string lower(std::string_view s) {
+  std::string out(s);
+  std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return out;
+}
+
+inline std::string upper(std::string_view s) {
+  std::string out(s);
+  std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  return out;
+}
+
+// Splits "a, b" into "a" and "b". Drops empty items, and the white space around each item.
+inline std::vector<std::string> split_list(std::string_view s, char separator = ',') {
+  std::vector<std::string> items;
+  while (!s.empty()) {
+    const auto end = s.find(separator);
+    const std::string_view item = trim(s.substr(0, end));
+    if (!item.empty()) items.emplace_back(item);
+    s.remove_prefix(end == std::string_view::npos ? s.size() : end + 1);
+  }
+  return items;
+}
+
+}  // namespace hayward::config

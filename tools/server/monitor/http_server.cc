@@ -1,0 +1,248 @@
+// See http_server.h.
+#include "tools/server/monitor/http_server.h"
+
+#include <fcntl.h>
+#include <microhttpd.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sys/eventfd.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <exception>
+#include <future>
+#include <map>
+#include <system_error>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "tools/server/process/descriptor_limit.h"
+
+namespace hayward::tools {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr std::size_t memory_of_one_connection = 16 * 1024;  // also the limit for the headers of a request
+constexpr unsigned idle_s = 5;
+constexpr auto longest_connection = std::chrono::seconds(20);  // the server closes older connections, even active ones
+constexpr auto longest_work = std::chrono::seconds(10);        // how long HttpResponse::later may take
+constexpr auto tick = std::chrono::seconds(1);
+constexpr int check_pending_ms = 10;
+constexpr int niceness = 10;
+
+struct ResponseCloser {
+  void operator()(MHD_Response* response) const { MHD_destroy_response(response); }
+};
+using ResponsePtr = std::unique_ptr<MHD_Response, ResponseCloser>;
+
+struct Prepared {
+  unsigned status;
+  ResponsePtr response;
+};
+
+Prepared prepare(const HttpResponse& from) {
+  ResponsePtr response(
+      MHD_create_response_from_buffer(from.body.size(), const_cast<char*>(from.body.data()), MHD_RESPMEM_MUST_COPY));
+  const std::pair<const char*, const char*> headers[] = {
+      {"Content-Type", from.type},
+      {"Cache-Control", "no-store"},
+      {"Connection", "close"},
+      {"X-Content-Type-Options", "nosniff"},
+      {"X-Frame-Options", "DENY"},
+      {"Content-Security-Policy",
+       "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; "
+       "connect-src 'self'; img-src data:"}};
+  for (const auto& [name, value] : headers) MHD_add_response_header(response.get(), name, value);
+  return {from.status, std::move(response)};
+}
+
+// A response that is not ready yet, and the connections that wait for it.
+struct Pending {
+  std::future<HttpResponse> response;
+  Clock::time_point deadline;
+  std::vector<MHD_Connection*> waiting{};
+
+  bool is_over() const {
+    return response.wait_for(std::chrono::seconds(0)) == std::future_status::ready || Clock::now() >= deadline;
+  }
+};
+
+// Runs `work` on a new thread. The process can end without waiting for this thread, which may need a long time, for
+// example to resolve a host name.
+Pending begin(std::function<HttpResponse()> work) {
+  std::packaged_task<HttpResponse()> task(std::move(work));
+  Pending pending{task.get_future(), Clock::now() + longest_work};
+  try {
+    std::thread(std::move(task)).detach();
+  } catch (const std::system_error&) {  // too many threads: the future gets an exception, which result_of() reports
+  }
+  return pending;
+}
+
+HttpResponse result_of(Pending& pending) {
+  constexpr const char* text = "text/plain";
+  if (Clock::now() >= pending.deadline) return {503, text, "this takes too long\n"};
+  try {
+    return pending.response.get();
+  } catch (const std::exception& error) {
+    return {503, text, std::string(error.what()) + "\n"};
+  }
+}
+
+}  // namespace
+
+class HttpServer::Daemon {
+ public:
+  explicit Daemon(Handlers handlers) : handlers_(std::move(handlers)) {}
+  Daemon(const Daemon&) = delete;
+  Daemon& operator=(const Daemon&) = delete;
+  ~Daemon() {
+    if (thread_.joinable()) {
+      stopped_.store(true);
+      ::eventfd_write(wake_, 1);
+      thread_.join();
+    }
+    for (const auto& [path, pending] : pending_) resume(pending);
+    if (daemon_ != nullptr) MHD_stop_daemon(daemon_);
+    if (wake_ >= 0) ::close(wake_);
+  }
+
+  bool start(int listener) {
+    ::fcntl(listener, F_SETFL, ::fcntl(listener, F_GETFL) | O_NONBLOCK);
+    wake_ = ::eventfd(0, EFD_CLOEXEC);
+    const auto most_connections = static_cast<unsigned>(max_http_connections(descriptor_limit()));
+    const unsigned most_connections_of_one_address = most_connections / 4;
+    daemon_ = MHD_start_daemon(
+        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, nullptr, nullptr, &Daemon::on_request, this,                    //
+        MHD_OPTION_LISTEN_SOCKET, listener,                                                                          //
+        MHD_OPTION_CONNECTION_LIMIT, most_connections,                                                               //
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT, most_connections_of_one_address, MHD_OPTION_CONNECTION_TIMEOUT, idle_s,  //
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory_of_one_connection,                                                //
+        MHD_OPTION_NOTIFY_CONNECTION, &Daemon::on_connection, this,                                                  //
+        MHD_OPTION_END);
+    if (daemon_ == nullptr) return false;
+    thread_ = std::thread([this] { run(); });
+    return true;
+  }
+
+ private:
+  static MHD_Result on_request(void* self, MHD_Connection* connection, const char* url, const char* method, const char*,
+                               const char*, std::size_t*, void**) {
+    return static_cast<Daemon*>(self)->answer(connection, url, method);
+  }
+
+  static void on_connection(void* self, MHD_Connection* connection, void**, MHD_ConnectionNotificationCode code) {
+    auto& begun = static_cast<Daemon*>(self)->begun_;
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) begun[connection] = Clock::now();
+    else begun.erase(connection);
+  }
+
+  // The library microhttpd calls this function for each request. If the response is not ready yet, the library calls it
+  // again for the same request later, when the response is ready.
+  MHD_Result answer(MHD_Connection* connection, const std::string& path, const std::string& method) {
+    if (method != "GET" && method != "HEAD") {
+      const Prepared refusal = prepare({405, "text/plain", "expected GET\n"});
+      return MHD_queue_response(connection, refusal.status, refusal.response.get());
+    }
+    if (const auto at = pending_.find(path); at != pending_.end()) return wait_for(at->second, connection);
+    auto at = prepared_.find(path);
+    if (at == prepared_.end()) {
+      HttpResponse response = handlers_.get(path);
+      if (response.later) {
+        return wait_for(pending_.emplace(path, begin(std::move(response.later))).first->second, connection);
+      }
+      if (response.status == 404) {  // not kept in memory, because clients can ask for any number of wrong paths
+        const Prepared unknown = prepare(response);
+        return MHD_queue_response(connection, unknown.status, unknown.response.get());
+      }
+      at = prepared_.emplace(path, prepare(response)).first;
+    }
+    return MHD_queue_response(connection, at->second.status, at->second.response.get());
+  }
+
+  static MHD_Result wait_for(Pending& pending, MHD_Connection* connection) {
+    MHD_suspend_connection(connection);
+    pending.waiting.push_back(connection);
+    return MHD_YES;
+  }
+  static void resume(const Pending& pending) {
+    for (MHD_Connection* connection : pending.waiting) MHD_resume_connection(connection);
+  }
+
+  // Sends the pending responses that are ready now.
+  void finish_pending() {
+    for (auto at = pending_.begin(); at != pending_.end();) {
+      auto& [path, pending] = *at;
+      if (!pending.is_over()) {
+        ++at;
+        continue;
+      }
+      prepared_.insert_or_assign(path, prepare(result_of(pending)));
+      resume(pending);
+      at = pending_.erase(at);
+    }
+  }
+
+  void run() {
+    pthread_setname_np(pthread_self(), "http");
+    ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), niceness);
+    const int epoll = MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+    Clock::time_point next_tick = Clock::now();
+    while (!stopped_.load()) {
+      if (Clock::now() >= next_tick) {
+        next_tick = Clock::now() + tick;
+        prepared_.clear();
+        end_old_connections();
+        handlers_.tick();
+      }
+      pollfd ready[] = {{epoll, POLLIN, 0}, {wake_, POLLIN, 0}};
+      ::poll(ready, 2, pending_.empty() ? wait_ms(next_tick) : std::min(wait_ms(next_tick), check_pending_ms));
+      finish_pending();
+      MHD_run(daemon_);
+    }
+  }
+
+  int wait_ms(Clock::time_point next_tick) const {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_tick - Clock::now()).count();
+    MHD_UNSIGNED_LONG_LONG timeout = 0;
+    const bool has_timeout = MHD_get_timeout(daemon_, &timeout) == MHD_YES;
+    return static_cast<int>(std::clamp<std::int64_t>(
+        has_timeout ? std::min<std::int64_t>(left, static_cast<std::int64_t>(timeout)) : left, 0, 1000));
+  }
+
+  // Ends connections that have been open for too long. The library microhttpd itself ends only idle connections.
+  void end_old_connections() {
+    const Clock::time_point oldest = Clock::now() - longest_connection;
+    for (const auto& [connection, begun] : begun_) {
+      if (begun > oldest) continue;
+      ::shutdown(MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd, SHUT_RDWR);
+    }
+  }
+
+  Handlers handlers_;
+  MHD_Daemon* daemon_ = nullptr;
+  int wake_ = -1;
+  std::atomic<bool> stopped_ = false;
+  std::map<std::string, Prepared, std::less<>> prepared_;  // the responses that were made since the last tick
+  std::map<std::string, Pending, std::less<>> pending_;
+  std::map<MHD_Connection*, Clock::time_point> begun_;
+  std::thread thread_;
+};
+
+HttpServer::HttpServer() = default;
+HttpServer::~HttpServer() = default;
+
+std::expected<std::unique_ptr<HttpServer>, std::string> HttpServer::start(int listener, Handlers handlers) {
+  std::unique_ptr<HttpServer> server(new HttpServer);
+  server->daemon_ = std::make_unique<Daemon>(std::move(handlers));
+  if (!server->daemon_->start(listener)) return std::unexpected("hayward.http.listener: cannot start the HTTP server");
+  return server;
+}
+
+}  // namespace hayward::tools

@@ -1,0 +1,85 @@
+// See monitor.h.
+#include "tools/server/monitor/monitor.h"
+
+#include <chrono>
+#include <utility>
+
+#include "engine/host/ring/wall_clock.h"
+#include "net/inbound/listener.h"
+#include "tools/server/monitor/health.h"
+#include "tools/server/monitor/metrics_text.h"
+#include "tools/server/monitor/status_json.h"
+#include "tools/server/monitor/web/pages.h"
+
+namespace hayward::tools {
+namespace {
+
+// Returns the time of the same clock that the ring uses.
+std::int64_t mono_ns() {
+  const auto now = std::chrono::steady_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::nanoseconds>(now).count();
+}
+
+HttpResponse metrics_page(const Status& status) {
+  MetricsText text;
+  add_kafka_metrics(status, text);
+  add_own_metrics(status, text);
+  return {200, "text/plain; version=0.0.4; charset=utf-8", text.take()};
+}
+
+}  // namespace
+
+std::expected<void, std::string> Monitor::start(const HttpSettings& settings, ring::Port& port, net::Resolver& resolver,
+                                                const net::PeersConfig& peers, std::function<core::Report()> report) {
+  const net::ListenerSpec spec{.name = "hayward.http.listener", .host = settings.host, .port = settings.port};
+  const auto listeners = net::open_listeners({&spec, 1});
+  if (!listeners) return std::unexpected(listeners.error());
+  report_ = std::move(report);
+  quorum_watch_ = std::make_unique<QuorumWatch>(port, resolver, peers);
+  wake_ = [&port] { port.wake(); };
+  snapshot_ = make_snapshot();
+  auto server = HttpServer::start(
+      listeners->front().fd, {.get = [this](std::string_view path) { return get(path); }, .tick = [this] { tick(); }});
+  if (!server) return std::unexpected(server.error());
+  server_ = std::move(*server);
+  return {};
+}
+
+void Monitor::update() {
+  if (wanted_.load(std::memory_order_relaxed) && wanted_.exchange(false)) snapshots_.push(make_snapshot());
+}
+
+std::shared_ptr<const Snapshot> Monitor::make_snapshot() {
+  core::Report report = report_();
+  std::optional<QuorumView> quorum = quorum_watch_->update(report);
+  return std::make_shared<const Snapshot>(Snapshot{std::move(report), std::move(quorum)});
+}
+
+void Monitor::tick() {
+  while (snapshots_.pop(snapshot_)) {
+  }
+  history_.update(mono_ns(), ring::system_wall_ms(), snapshot_->report.log_end.value);
+  if (!wanted_.exchange(true)) wake_();
+}
+
+HttpResponse Monitor::get(std::string_view path) const {
+  const Status status{.shards = shard_metrics,
+                      .controller = controller_metrics,
+                      .history = history_,
+                      .report = &snapshot_->report,
+                      .quorum = snapshot_->quorum ? &*snapshot_->quorum : nullptr,
+                      .events = path == "/status.json" ? facts_.last_events() : std::vector<LogEvent>{},
+                      .version = facts_.version,
+                      .session_ms = facts_.session_ms,
+                      .now_ns = mono_ns(),
+                      .now_wall_ms = ring::system_wall_ms()};
+  if (path == "/metrics") return metrics_page(status);
+  if (path == "/livez") return livez(status);
+  if (path == "/readyz") return readyz(status);
+  if (path == "/may-stop") return may_stop_page(status);
+  if (path == "/") return {.type = "text/html; charset=utf-8", .body = std::string(web::status_page())};
+  if (path == "/status.json") return {.type = "application/json", .body = status_json(status)};
+  return {.status = 404, .body = "not found; there are: / /status.json /metrics /livez /readyz /may-stop\n"};
+}
+
+}  // namespace hayward::tools

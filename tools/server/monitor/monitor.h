@@ -1,0 +1,70 @@
+// Monitor: the status page, the health checks and the metrics of a running controller. Once a second, the HTTP thread
+// asks for a copy of the controller's state, and the main loop makes this copy between two events. Neither thread waits
+// for the other.
+// Owner: the server (tools/server). The comments below say which thread may call each function.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/host/metrics/metrics.h"
+#include "engine/host/shard/mailbox.h"
+#include "tools/server/monitor/history.h"
+#include "tools/server/monitor/http_server.h"
+#include "tools/server/monitor/http_settings.h"
+#include "tools/server/monitor/quorum_watch.h"
+#include "tools/server/monitor/status.h"
+
+namespace hayward::tools {
+
+class Monitor {
+ public:
+  struct Facts {
+    std::string version;
+    std::int64_t session_ms = 0;                         // broker.session.timeout.ms
+    std::function<std::vector<LogEvent>()> last_events;  // called on the HTTP thread
+  };
+
+  Monitor(std::size_t shards, Facts facts) : shard_metrics(shards), facts_(std::move(facts)) {}
+  Monitor(const Monitor&) = delete;
+  Monitor& operator=(const Monitor&) = delete;
+
+  // The shards write these metrics, and the HTTP thread reads them.
+  std::vector<metrics::ShardMetrics> shard_metrics;
+  metrics::ControllerMetrics controller_metrics;
+
+  // --- Only shard 0 may call these functions.
+  // Starts the HTTP server. `report` copies the present state of the controller, and `peers` says how to connect to the
+  // leader. The error message is a single line.
+  std::expected<void, std::string> start(const HttpSettings& settings, ring::Port& port, net::Resolver& resolver,
+                                         const net::PeersConfig& peers, std::function<core::Report()> report);
+  // Call this after every loop iteration.
+  void update();
+  // Ends the HTTP server. Call this before the ring::Port is destroyed.
+  void stop() { server_.reset(); }
+
+ private:
+  std::shared_ptr<const Snapshot> make_snapshot();
+
+  // --- Only the HTTP thread may call these functions.
+  void tick();
+  HttpResponse get(std::string_view path) const;
+
+  const Facts facts_;
+  std::atomic<bool> wanted_ = false;
+  shard::Mailbox<std::shared_ptr<const Snapshot>> snapshots_{2};
+  std::function<core::Report()> report_;
+  std::unique_ptr<QuorumWatch> quorum_watch_;
+  std::function<void()> wake_;                // wakes the main loop, which then calls update()
+  std::shared_ptr<const Snapshot> snapshot_;  // never null
+  History history_{{shard_metrics, controller_metrics}};
+  std::unique_ptr<HttpServer> server_;  // destroyed first, because its thread uses the other members
+};
+
+}  // namespace hayward::tools

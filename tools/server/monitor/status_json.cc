@@ -1,0 +1,220 @@
+// See status_json.h.
+#include "tools/server/monitor/status_json.h"
+
+#include <fmt/format.h>
+
+#include "engine/base/json.h"
+#include "engine/core/node/problems.h"
+#include "engine/core/raft/disk_watch.h"
+
+namespace hayward::tools {
+namespace {
+
+class Problems {
+ public:
+  explicit Problems(Json& json) : json_(json) { json_.key("problems").begin_array(); }
+  ~Problems() { json_.end_array(); }
+  Problems(const Problems&) = delete;
+  Problems& operator=(const Problems&) = delete;
+
+  void add(bool condition, bool severe, const std::string& text) {
+    if (!condition) return;
+    json_.begin_object().key("severe").value(severe).key("text").value(text).end_object();
+  }
+
+ private:
+  Json& json_;
+};
+
+// Returns a number with its noun, for example "1,800 partitions".
+std::string of(std::size_t count, std::string_view word) {
+  std::string digits = std::to_string(count);
+  for (std::size_t at = digits.size(); at > 3; at -= 3) digits.insert(at - 3, ",");
+  return fmt::format("{} {}{}", digits, word, count == 1 ? "" : "s");
+}
+
+void add_problems(const Status& status, Json& json) {
+  const core::Report& report = *status.report;
+  const std::int64_t silent_ns = status.now_ns - report.at.mono.ns;
+  const std::size_t fenced = report.fenced_brokers();
+  Problems problems(json);
+  problems.add(silent_ns > stuck_after_ns, true,
+               fmt::format("the controller of this node has not answered for {} s", silent_ns / ms_to_ns(1000)));
+  problems.add(report.open_write_ms >= core::raft::stalled_write_ms, true,
+               fmt::format("a write to the disk of this node has taken {} s so far", report.open_write_ms / 1000));
+  for (const std::string& text : core::quorum_problems(report)) problems.add(true, true, text);
+  problems.add(
+      report.unapplied_records > 0, false,
+      "topics and brokers are not known yet: " + of(static_cast<std::size_t>(report.unapplied_records), "record") +
+          " of the log will be applied when a leader has confirmed them");
+  if (report.unapplied_records > 0) return;
+  problems.add(report.offline > 0, true, of(report.offline, "partition") + " without a leader");
+  problems.add(report.unclean_elections > 0, false,
+               of(report.unclean_elections, "partition") + " may have lost records by an unclean election");
+  problems.add(fenced > 0, false, of(fenced, "broker") + " fenced: stopped or unreachable");
+  problems.add(report.missing_replicas > 0, false, of(report.missing_replicas, "replica") + " not in sync");
+  if (!status.quorum || !report.leader_answers) return;
+  for (const ReplicaView& voter : status.quorum->voters) {
+    problems.add(voter.is_stalled_leader() && voter.id != report.node, false,
+                 fmt::format("the leader {} has waited for its disk for {} s", voter.id.value,
+                             voter.caught_up_ago_ms.value_or(0) / 1000));
+    problems.add(voter.state == ReplicaState::silent, false, fmt::format("voter {} does not fetch", voter.id.value));
+    problems.add(voter.state == ReplicaState::behind, false, fmt::format("voter {} is behind", voter.id.value));
+  }
+}
+
+void add_voters(const Status& status, Json& json) {
+  json.key("voters").begin_array();
+  for (const core::Report::Replica& voter : status.report->voters) {
+    const ReplicaView* view = status.quorum && status.report->leader_answers ? status.quorum->find(voter.id) : nullptr;
+    json.begin_object().key("id").value(voter.id.value).key("address").value(voter.address);
+    if (view == nullptr) json.key("state").null();
+    else json.key("state").value(name(view->state)).key("lag").value(view->lag);
+    json.key("fetched_ago_ms").value(view == nullptr ? std::nullopt : view->fetched_ago_ms).end_object();
+  }
+  json.end_array();
+}
+
+void add_leader_changes(const core::Report& report, Json& json) {
+  json.key("leader_changes").begin_array();
+  for (const core::LeaderChange& change : report.leader_changes) {
+    json.begin_object()
+        .key("epoch")
+        .value(change.epoch.value)
+        .key("leader")
+        .value(change.leader.value)
+        .key("before")
+        .value(change.before.value)
+        .key("reason")
+        .value(core::name(change.reason))
+        .key("at")
+        .value(change.at_wall_ms)
+        .key("without_leader_ms")
+        .value(change.without_leader_ms)
+        .end_object();
+  }
+  json.end_array();
+}
+
+void add_brokers(const core::Report& report, Json& json) {
+  json.key("brokers").begin_array();
+  for (const core::Report::Broker& broker : report.brokers) {
+    json.begin_object()
+        .key("id")
+        .value(broker.id.value)
+        .key("address")
+        .value(broker.address)
+        .key("rack")
+        .value(broker.rack)
+        .key("fenced")
+        .value(broker.fenced)
+        .key("stopping")
+        .value(broker.shutting_down)
+        .key("lease_age_ms")
+        .value(broker.lease_age_ms)
+        .key("leaders")
+        .value(broker.leaders)
+        .key("replicas")
+        .value(broker.replicas)
+        .end_object();
+  }
+  json.end_array();
+}
+
+void add_partitions(const core::Report& report, Json& json) {
+  json.key("partitions")
+      .begin_object()
+      .key("topics")
+      .value(report.topics)
+      .key("total")
+      .value(report.partitions)
+      .key("offline")
+      .value(report.offline)
+      .key("missing_replicas")
+      .value(report.missing_replicas)
+      .key("reassigning")
+      .value(report.reassigning)
+      .key("troubled")
+      .begin_array();
+  for (const core::Report::Partition& partition : report.troubled) {
+    json.begin_object()
+        .key("topic")
+        .value(partition.topic)
+        .key("index")
+        .value(partition.index.value)
+        .key("leader")
+        .value(partition.leader.value)
+        .key("in_sync")
+        .value(partition.in_sync)
+        .key("replicas")
+        .value(partition.replicas)
+        .end_object();
+  }
+  json.end_array().end_object();
+}
+
+void add_latencies(const History& history, Json& json) {
+  json.key("latencies").begin_object().key("times").begin_array();
+  for (const History::Interval& interval : history.all()) json.value(interval.end_wall_ms);
+  json.end_array();
+  for (const auto& [name, series] :
+       {std::pair{"heartbeats", Series::heartbeats}, {"changes", Series::changes}, {"sync", Series::sync}}) {
+    json.key(name).begin_object();
+    for (const auto& [key, quantile] : {std::pair{"p50", 0.5}, {"p99", 0.99}, {"p999", 0.999}}) {
+      json.key(key).begin_array();
+      for (const History::Interval& interval : history.all()) {
+        json.value(interval.series[static_cast<std::size_t>(series)].quantile_ms(quantile));
+      }
+      json.end_array();
+    }
+    json.end_object();
+  }
+  json.end_object();
+}
+
+}  // namespace
+
+std::string status_json(const Status& status) {
+  const core::Report& report = *status.report;
+  Json json;
+  json.begin_object()
+      .key("node")
+      .value(report.node.value)
+      .key("cluster_id")
+      .value(report.cluster_id)
+      .key("version")
+      .value(status.version)
+      .key("state")
+      .value(report.state)
+      .key("leader")
+      .value(report.live_leader().value)
+      .key("metadata_known")
+      .value(report.unapplied_records == 0)
+      .key("epoch")
+      .value(report.epoch.value)
+      .key("uptime_ms")
+      .value((report.at.mono - report.started) / ms_to_ns(1))
+      .key("session_ms")
+      .value(status.session_ms);
+  add_problems(status, json);
+  add_voters(status, json);
+  add_leader_changes(report, json);
+  add_brokers(report, json);
+  add_partitions(report, json);
+  add_latencies(status.history, json);
+  json.key("events").begin_array();
+  for (const LogEvent& event : status.events) {
+    json.begin_object()
+        .key("at")
+        .value(event.wall_ms)
+        .key("level")
+        .value(event.level)
+        .key("text")
+        .value(event.text)
+        .end_object();
+  }
+  json.end_array().end_object();
+  return json.text();
+}
+
+}  // namespace hayward::tools

@@ -1,0 +1,71 @@
+#include "tools/server/run/budgets.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <iterator>
+#include <string>
+
+#include "engine/host/ring/transfer.h"
+#include "log/store/options.h"
+#include "net/inbound/admission.h"
+#include "tools/server/config/security/listener_values.h"
+#include "tools/server/monitor/http_settings.h"
+#include "tools/server/process/descriptor_limit.h"
+#include "tools/server/run/cgroup.h"
+#include "tools/server/run/shard_count.h"
+
+namespace hayward::tools {
+namespace {
+
+// The lock, the flush mark, two segments with their indexes, snapshots, small files and their directory.
+constexpr int descriptors_of_log = 20 + log::max_files_for_replicas;
+// Other controllers, probes of brokers, name servers, identity providers, key stores, systemd, and events for threads.
+constexpr int descriptors_of_services = 76;
+constexpr int descriptors_of_shard = 4;  // with its thread for handshakes
+constexpr int descriptors_of_listener = 1 + ring::max_accepts_at_once;
+constexpr int fewest_clients = 32;
+
+// Includes the descriptors that the process has inherited.
+int open_descriptors() {
+  std::error_code error;
+  return static_cast<int>(std::distance(std::filesystem::directory_iterator("/proc/self/fd", error), {}));
+}
+
+}  // namespace
+
+std::int32_t max_client_connections(const config::ServerConfig& config, const net::LogLine& log_line) {
+  const std::int32_t limit = descriptor_limit();
+  const auto http = read_http_settings(config.node.static_configs);
+  const int reserved = open_descriptors() + descriptors_of_log + descriptors_of_services +
+                       descriptors_of_shard * shard_count(config.shards) +
+                       descriptors_of_listener * static_cast<int>(config.net.listeners.size()) +
+                       static_cast<int>(net::Admission::max_waiting) +
+                       (http && http->has_value() ? max_http_connections(limit) : 0);
+  const std::int32_t clients = std::max(limit - reserved, fewest_clients);
+  const std::string subject = "the limit of " + std::to_string(limit) + " open files ";
+  log_line(core::LogLevel::info, subject + "allows " + std::to_string(clients) + " connections");
+  if (limit - reserved < fewest_clients) {
+    log_line(core::LogLevel::warn,
+             subject + "is too low to keep enough of them for the log; raise it to 1024 or more (ulimit -n)");
+  }
+  return clients;
+}
+
+void limit_request_memory(const config::ServerConfig& config, net::ServerConfig& server, const net::LogLine& log_line) {
+  constexpr std::size_t megabyte = 1 << 20;
+  // A growing buffer is copied, and the allocator keeps freed memory for a while. So the process needs a multiple.
+  std::int64_t allowed = read_cgroup_limits().memory_bytes / 8;
+  const std::int64_t queued =
+      config::ListenerValues(config.node.static_configs, "").integer("queued.max.request.bytes");
+  if (queued > 0) allowed = std::min(allowed, queued);
+  const auto largest = static_cast<std::size_t>(std::min(server.request_max_bytes, server.kept_request_bytes));
+  // One third is left for the two rooms of spare_bytes().
+  server.buffered_bytes_max =
+      std::clamp(static_cast<std::size_t>(allowed / 3 * 2), largest + megabyte, server.buffered_bytes_max);
+  server.buffered_on_all_shards = std::make_shared<std::atomic<std::uint64_t>>(0);
+  const std::size_t all = server.buffered_bytes_max + 2 * server.spare_bytes();
+  log_line(core::LogLevel::info,
+           "unfinished requests may take " + std::to_string((all + megabyte / 2) / megabyte) + " MiB of memory");
+}
+
+}  // namespace hayward::tools

@@ -1,0 +1,106 @@
+#include "tools/server/run/directories.h"
+
+#include <filesystem>
+#include <system_error>
+
+#include "engine/base/prng.h"
+#include "engine/base/text.h"
+#include "log/formats/meta_properties.h"
+#include "log/io/files.h"
+#include "log/io/names.h"
+#include "schemas/batch/batch_reader.h"
+#include "tools/server/process/read_error.h"
+#include "tools/server/process/read_file.h"
+#include "tools/server/run/random_seed.h"
+
+namespace hayward::tools {
+namespace {
+
+std::string node_mismatch(const std::string& path, NodeId expected, NodeId found) {
+  return path + ": expected node.id=" + std::to_string(expected.value) + " as in the configuration, found " +
+         std::to_string(found.value) + "; use the configuration that belongs to this directory";
+}
+
+}  // namespace
+
+std::expected<Identity, std::string> read_identity(const config::LogSettings& log, NodeId node_id) {
+  Identity identity;
+  std::error_code ignored;
+  std::string cluster_file;  // the file that identity.cluster_id comes from
+  for (const auto& dir : log.log_dirs) {
+    if (dir != log.metadata_dir && std::filesystem::exists(dir / log::partition_directory_name, ignored)) {
+      return std::unexpected("Found unexpected metadata location in data directory `" +
+                             (dir / log::partition_directory_name).string() +
+                             "` (the configured metadata directory is " + log.metadata_dir.string() + ").");
+    }
+    const std::string path = dir / "meta.properties";
+    const auto text = read_file(path);
+    if (!text && dir == log.metadata_dir) {
+      if (const auto error = read_error(path)) return std::unexpected(*error);
+      return std::unexpected(
+          path +
+          ": expected a formatted directory, found no such file; mount its disk, or, for a new node, run: "
+          "hayward format -t CLUSTER_ID -c CONFIG");
+    }
+    if (!text) continue;
+    auto meta = log::parse_meta_properties(*text, path);
+    if (!meta) return std::unexpected(meta.error().to_line());
+    if (meta->node_id && *meta->node_id != node_id)
+      return std::unexpected(node_mismatch(path, node_id, *meta->node_id));
+    if (!meta->node_id || !meta->cluster_id) {
+      return std::unexpected(
+          path +
+          ": expected cluster.id and node.id, found no such settings; restore the file, or format the directory again");
+    }
+    const std::string cluster = *meta->cluster_id;
+    if (!cluster_file.empty() && cluster != identity.cluster_id) {
+      return std::unexpected(path + ": expected cluster.id=" + identity.cluster_id + " as in " + cluster_file +
+                             ", found " + cluster + "; all log directories of a node must belong to the same cluster");
+    }
+    identity.cluster_id = cluster;
+    cluster_file = path;
+    if (!meta->directory_id) {
+      meta->directory_id = DirectoryId{Prng(random_seed()).uuid()};
+      identity.without_id.emplace_back(dir, *meta);
+    }
+    if (dir == log.metadata_dir) identity.directory_id = *meta->directory_id;
+  }
+  return identity;
+}
+
+log::Result<void> store_directory_ids(ring::Port& port, const Identity& identity) {
+  for (const auto& [directory, meta] : identity.without_id) {
+    auto written = log::wait(port, log::replace_file(port, directory, std::string(log::meta_properties_name),
+                                                     to_buffer(log::render_meta_properties(meta))));
+    if (!written && meta.directory_id == identity.directory_id) return written;
+  }
+  return {};
+}
+
+std::expected<std::vector<Buffer>, std::string> read_bootstrap_records(const config::LogSettings& log) {
+  const std::string path = log.metadata_dir / "bootstrap.checkpoint";
+  std::vector<Buffer> records;
+  const auto text = read_file(path);
+  if (!text) {
+    // Without this file, an empty log gets the newest metadata.version.
+    if (const auto error = read_error(path)) return std::unexpected(*error);
+    return records;
+  }
+  const auto damaged = [&](const std::string& found) {
+    return std::unexpected(path + ": expected a complete checkpoint, found " + found +
+                           "; restore the file, or format the directory again");
+  };
+  for (Bytes rest = as_bytes(*text); !rest.empty();) {
+    const auto header = check_batch(rest);
+    if (!header) return damaged("a damaged batch");
+    RecordIterator iterator(*header, rest);
+    while (const auto record = iterator.next()) {
+      if (!header->is_control() && record->value) records.emplace_back(record->value->begin(), record->value->end());
+    }
+    if (iterator.error()) return damaged("a damaged record");
+    rest = rest.subspan(header->size());
+  }
+  return records;
+}
+
+}  // namespace hayward::tools

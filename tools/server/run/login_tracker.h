@@ -1,0 +1,46 @@
+// LoginTracker: keeps the credentials in the LoginStore equal to those in the metadata.
+//
+// Controllers that log in to each other with SCRAM need the credentials before they can elect a leader, and only a
+// leader knows which records are committed. So until there is a leader, a controller accepts all credentials in its
+// local files, even if they are not committed: those in the bootstrap records, the newest snapshot and the log.
+// A connection that has used such a credential is closed if the committed records, up to the first one that was written
+// after this node's start, remove the credential or do not have it.
+// Owner: the server. Runs on shard 0.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "engine/core/node/node.h"
+#include "net/sasl/login_store.h"
+#include "schemas/runtime/arena.h"
+
+namespace hayward::tools {
+
+class LoginTracker {
+ public:
+  std::shared_ptr<const net::sasl::LoginStore> store() const { return store_; }
+
+  // At start, call load_record() or load_batch() for all records that the controller loads, in the same order. Then
+  // call loaded() with the end of the log.
+  void load_record(Bytes value);
+  void load_batch(Bytes batch);
+  void loaded(Offset log_end);
+  // Call this after each event of the controller.
+  void follow(const core::Node& node, const core::Effects& effects);
+
+ private:
+  const std::shared_ptr<net::sasl::LoginStore> store_ = std::make_shared<net::sasl::LoginStore>();
+  net::sasl::KnownLogins local_;  // the logins that were found in the local files so far; empty after loaded()
+  // The ends of the batches that have changed logins. The store gets each change when the batch is committed.
+  std::vector<Offset> changes_;
+  bool has_metadata_ = false;           // the image has had a metadata.version
+  bool is_confirmed_ = false;           // see LoginStore::confirm()
+  std::int64_t started_ms_ = 0;         // since 1970
+  std::optional<Offset> caught_up_at_;  // the end of the first batch that was written after the start
+  Arena arena_;
+};
+
+}  // namespace hayward::tools

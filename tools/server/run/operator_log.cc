@@ -1,0 +1,157 @@
+#include "tools/server/run/operator_log.h"
+
+#include <spdlog/async.h>
+#include <spdlog/pattern_formatter.h>
+#include <spdlog/sinks/base_sink.h>
+#include <spdlog/sinks/ringbuffer_sink.h>
+#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/spdlog.h>
+
+#include <chrono>
+
+#include "engine/base/json.h"
+#include "engine/core/node/public_events.h"
+#include "tools/server/process/journal.h"
+#include "tools/server/process/printable.h"
+
+namespace hayward::tools {
+namespace {
+
+constexpr std::size_t waiting_lines = 1024;
+constexpr std::size_t kept_lines = 200;
+
+class JournalPriority : public spdlog::custom_flag_formatter {
+ public:
+  void format(const spdlog::details::log_msg& message, const std::tm&, spdlog::memory_buf_t& to) override {
+    constexpr std::string_view priorities = "7764322";  // from trace to critical and off
+    to.push_back(priorities[static_cast<std::size_t>(message.level)]);
+  }
+  std::unique_ptr<custom_flag_formatter> clone() const override { return std::make_unique<JournalPriority>(); }
+};
+
+class PrintableText : public spdlog::custom_flag_formatter {
+ public:
+  void format(const spdlog::details::log_msg& message, const std::tm&, spdlog::memory_buf_t& to) override {
+    to.append(printable(std::string_view(message.payload.data(), message.payload.size())));
+  }
+  std::unique_ptr<custom_flag_formatter> clone() const override { return std::make_unique<PrintableText>(); }
+};
+
+// The text of a line as a JSON string.
+class JsonText : public spdlog::custom_flag_formatter {
+ public:
+  void format(const spdlog::details::log_msg& message, const std::tm&, spdlog::memory_buf_t& to) override {
+    Json json;
+    json.value(std::string_view(message.payload.data(), message.payload.size()));
+    to.append(printable(json.text()));
+  }
+  std::unique_ptr<custom_flag_formatter> clone() const override { return std::make_unique<JsonText>(); }
+};
+
+std::unique_ptr<spdlog::formatter> make_formatter(LogFormat format, NodeId node) {
+  const std::string pattern = format == LogFormat::text ? "%Y-%m-%dT%H:%M:%S.%e %L %~"
+                                                        : R"({"time":"%Y-%m-%dT%H:%M:%S.%e%z","level":"%l","node":)" +
+                                                              std::to_string(node.value) + R"(,"message":%*})";
+  auto formatter = std::make_unique<spdlog::pattern_formatter>();
+  formatter->add_flag<PrintableText>('~').add_flag<JsonText>('*').add_flag<JournalPriority>('j');
+  formatter->set_pattern(goes_to_journal(fileno(stdout)) ? "<%j>" + pattern : pattern);
+  return formatter;
+}
+
+spdlog::level::level_enum same_level(core::LogLevel level) {
+  static_assert(static_cast<int>(core::LogLevel::fatal) == static_cast<int>(spdlog::level::critical));
+  return static_cast<spdlog::level::level_enum>(level);
+}
+
+// Writes to standard output on the log's thread, and says how many lines were lost while it was blocked.
+class OutputSink : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  explicit OutputSink(spdlog::details::thread_pool& pool) : pool_(pool) {}
+
+ private:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    if (const std::size_t lost = pool_.overrun_counter() - reported_; lost > 0) {
+      reported_ += lost;
+      const std::string text = std::to_string(lost) + " lines were lost, because the output of the log was blocked";
+      output_.log({message.time, {}, message.logger_name, spdlog::level::warn, text});
+    }
+    output_.log(message);
+  }
+  void flush_() override { output_.flush(); }
+  void set_formatter_(std::unique_ptr<spdlog::formatter> formatter) override {
+    output_.set_formatter(std::move(formatter));
+  }
+
+  spdlog::details::thread_pool& pool_;
+  spdlog::sinks::stdout_sink_mt output_;
+  std::size_t reported_ = 0;
+};
+
+// Passes each line to another logger.
+class QueueSink : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  explicit QueueSink(std::shared_ptr<spdlog::logger> queue) : queue_(std::move(queue)) {}
+
+ private:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    queue_->log(message.time, {}, message.level, message.payload);
+  }
+  void flush_() override {}
+
+  std::shared_ptr<spdlog::logger> queue_;
+};
+
+}  // namespace
+
+struct OperatorLog::Recent {
+  std::shared_ptr<spdlog::sinks::ringbuffer_sink_mt> sink =
+      std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(kept_lines);
+};
+
+OperatorLog::OperatorLog(LogFormat format, NodeId node, bool only_public)
+    : only_public_(only_public), recent_(std::make_unique<Recent>()) {
+  spdlog::init_thread_pool(waiting_lines, 1);
+  const auto pool = spdlog::thread_pool();
+  auto queue = std::make_shared<spdlog::async_logger>("output", std::make_shared<OutputSink>(*pool), pool,
+                                                      spdlog::async_overflow_policy::overrun_oldest);
+  queue->set_formatter(make_formatter(format, node));
+  queue->set_level(spdlog::level::trace);
+  queue->flush_on(spdlog::level::info);
+  // The status page gets its lines before the queue, so that it stays current while the output is blocked.
+  auto logger = std::make_shared<spdlog::logger>("hayward", std::make_shared<QueueSink>(queue));
+  if (!only_public) logger->sinks().insert(logger->sinks().begin(), recent_->sink);
+  spdlog::set_default_logger(logger);
+}
+
+OperatorLog::~OperatorLog() { spdlog::shutdown(); }
+
+void OperatorLog::line(core::LogLevel level, const std::string& text) { spdlog::log(same_level(level), text); }
+
+void OperatorLog::event(core::LogLevel level, const std::string& text) {
+  if (only_public_) {
+    if (const auto shown = core::events::public_text(text)) recent_->sink->log({"hayward", same_level(level), *shown});
+  }
+  line(level, text);
+}
+
+void OperatorLog::set_level(core::LogLevel level) { spdlog::set_level(same_level(level)); }
+
+std::vector<LogEvent> OperatorLog::last() const {
+  std::vector<LogEvent> events;
+  for (const auto& line : recent_->sink->last_raw()) {
+    const auto since_1970 = line.time.time_since_epoch();
+    const auto level = spdlog::level::to_string_view(line.level);
+    events.push_back({std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count(),
+                      std::string(level.data(), level.size()), std::string(line.payload.data(), line.payload.size())});
+  }
+  if (only_public_) {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    events.push_back(
+        {std::chrono::duration_cast<std::chrono::milliseconds>(now).count(), "info",
+         "This page has no password, so it shows only events of brokers, controllers, topics and partitions, without "
+         "callers. The log has the rest. To show everything here, set hayward.http.events=all."});
+  }
+  return events;
+}
+
+}  // namespace hayward::tools

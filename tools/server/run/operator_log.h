@@ -1,0 +1,40 @@
+// The log for operators: lines on standard output. A separate thread writes them, so that a slow terminal never delays
+// a shard. If the thread cannot keep up, the oldest waiting lines are lost.
+// Owner: tools. Any thread can write.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/core/log_level.h"
+#include "tools/server/monitor/status.h"
+
+namespace hayward::tools {
+
+enum class LogFormat : std::uint8_t {
+  text,  // a line for people
+  json,  // an object with `time`, `level`, `node` and `message`
+};
+
+class OperatorLog {
+ public:
+  // With `only_public`, last() has only the public part of events, and a note that says so.
+  OperatorLog(LogFormat format, NodeId node, bool only_public);
+  ~OperatorLog();  // writes the waiting lines
+  void line(core::LogLevel level, const std::string& text);
+  void event(core::LogLevel level, const std::string& text);  // a line of the event log
+  // From now on, only lines of this level and above are written.
+  void set_level(core::LogLevel level);
+
+  // The most recent lines, the newest at the end.
+  std::vector<LogEvent> last() const;
+
+ private:
+  struct Recent;
+  bool only_public_;
+  std::unique_ptr<Recent> recent_;
+};
+
+}  // namespace hayward::tools

@@ -1,0 +1,35 @@
+// Prepares the network before the controller opens its log: reads the certificates and the keys of identity providers,
+// and resolves the host names in the settings.
+// Owner: the server. Runs at start-up.
+#pragma once
+
+#include <expected>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/base/properties.h"
+#include "net/inbound/listener.h"
+#include "net/inbound/server.h"
+#include "tools/server/config/server_config.h"
+#include "tools/server/security/key_store/certificates.h"
+#include "tools/server/security/sasl/mechanisms.h"
+
+namespace hayward::tools {
+
+struct PreparedNet {
+  std::vector<net::ListenerSpec> listeners;
+  ListenerSecurities securities;
+  net::ServerConfig server;  // complete except for `metrics`
+  std::unique_ptr<key_store::Certificates> certificates;
+  std::shared_ptr<const net::sasl::ClientMechanism> login;  // for connections to other controllers; null: no SASL
+  Properties file_settings;                                 // for read_connection_limits()
+  std::int32_t most_clients = 0;                            // what the limit of open files allows
+};
+
+// The error is one line.
+std::expected<PreparedNet, std::string> prepare_net(const config::ServerConfig& config,
+                                                    std::shared_ptr<const net::sasl::LoginStore> logins,
+                                                    key_store::Certificates::Log log);
+
+}  // namespace hayward::tools

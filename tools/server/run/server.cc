@@ -1,0 +1,327 @@
+#include "tools/server/run/server.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "engine/base/prng.h"
+#include "engine/core/node/node.h"
+#include "engine/core/node/own_incarnation.h"
+#include "engine/core/node/requests/served_apis.h"
+#include "engine/host/driver/driver.h"
+#include "engine/host/ring/backend.h"
+#include "engine/host/shard/shard_thread.h"
+#include "log/io/file_system.h"
+#include "log/log.h"
+#include "net/inbound/server.h"
+#include "net/outbound/peers.h"
+#include "net/system/resolver.h"
+#include "tools/server/monitor/http_settings.h"
+#include "tools/server/monitor/monitor.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/run/connection_limits.h"
+#include "tools/server/run/directories.h"
+#include "tools/server/run/event_writer.h"
+#include "tools/server/run/login_tracker.h"
+#include "tools/server/run/node_settings.h"
+#include "tools/server/run/operator_log.h"
+#include "tools/server/run/prepared_net.h"
+#include "tools/server/run/random_seed.h"
+#include "tools/server/run/service_manager.h"
+#include "tools/server/run/shard_count.h"
+#include "tools/server/run/shard_threads.h"
+#include "tools/server/run/stop_signal.h"
+
+namespace hayward::tools {
+namespace {
+
+using Level = core::LogLevel;
+
+log::LogOptions log_options(const config::LogSettings& settings, bool accept_data_loss) {
+  log::LogOptions options;
+  options.directory = settings.metadata_dir;
+  options.segment_bytes = settings.segment_bytes;
+  options.segment_ms = settings.segment_ms;
+  options.retention_bytes = settings.retention_bytes;
+  options.retention_ms = settings.retention_ms;
+  options.delete_delay_ms = settings.delete_delay_ms;
+  options.set_aside_bytes = settings.set_aside_bytes;
+  options.accept_data_loss = accept_data_loss;
+  options.separate_sync = log::needs_separate_sync(options.directory);
+  return options;
+}
+
+// All parts of a running controller, in the order in which they are created. The destructor first stops the threads of
+// the other shards and then the ring, because both still use the other parts.
+class Controller {
+ public:
+  Controller(const config::ServerConfig& config, const std::optional<HttpSettings>& http, OperatorLog& out)
+      : config_(config), http_(http), out_(out) {}
+  ~Controller() {
+    threads_.reset();
+    if (monitor_) monitor_->stop();
+    port_.reset();
+  }
+
+  // Opens everything and starts to serve. Returns exit_ok, or another exit code after an error line on standard error.
+  int open(bool accept_data_loss) {
+    prepare_monitor();
+    if (const int code = read_directories()) return code;
+    // open_log() can repair the log and remove damaged records. Find mistakes in the settings before that, so that a
+    // start with wrong settings does not change the log.
+    if (const int code = prepare_net()) return code;
+    if (const int code = open_ring()) return code;
+    if (const int code = open_log(accept_data_loss)) return code;
+    if (const int code = open_listeners()) return code;
+    if (const int code = load_node()) return code;
+    return serve();
+  }
+
+  int run() {
+    systemd_ = std::make_unique<ServiceManager>(*port_);
+    stop_ = std::make_unique<StopSignal>(*port_, [this] {
+      systemd_->stopping();
+      out_.line(Level::info, "received SIGTERM or SIGINT, stopping");
+      driver_->stop();
+    });
+    prepared_.certificates->watch();
+    // A new thread is bound to the same core as the thread that creates it. So bind this thread only now, after it has
+    // created most of the helper threads: they should be free to use any core.
+    if (core_ >= 0 && shard::pin_to_core(core_) != 0) {
+      return report_error(exit_unavailable, "hayward.shards.pin: core " + std::to_string(core_) + " is not available");
+    }
+    events_ = std::make_unique<EventWriter>(*port_, *node_, out_);
+    driver_->start();
+    systemd_->ready();
+    while (driver_->run_once(true)) {
+      follow_settings();
+      follow_log_level();
+      events_->update();
+      if (monitor_) monitor_->update();
+    }
+    events_->flush();
+    if (driver_->outcome() == driver::Driver::Outcome::stopped) {
+      out_.line(Level::info, "stopped");
+      return exit_ok;
+    }
+    return report_error(exit_failed, driver_->failure());
+  }
+
+ private:
+  int read_directories() {
+    const auto identity = read_identity(config_.log, config_.node.node_id);
+    if (!identity) return report_error(exit_refused, identity.error());
+    auto bootstrap = read_bootstrap_records(config_.log);
+    if (!bootstrap) return report_error(exit_refused, bootstrap.error());
+    identity_ = *identity;
+    node_config_ = config_.node;
+    node_config_.cluster_id = identity->cluster_id;
+    node_config_.directory_id = identity->directory_id;
+    Prng prng(random_seed());
+    node_config_.incarnation_id = core::hayward_incarnation(prng.uuid());
+    node_config_.random_seed = prng.next();
+    node_config_.bootstrap_source = bootstrap->empty() ? "the checkpoint 0-0" : "bootstrap.checkpoint";
+    node_config_.bootstrap_records = std::move(*bootstrap);
+    return exit_ok;
+  }
+
+  void prepare_monitor() {
+    if (!http_) return;
+    monitor_ = std::make_unique<Monitor>(shards_, Monitor::Facts{.version = HAYWARD_VERSION,
+                                                                 .session_ms = config_.node.broker_session_timeout_ms,
+                                                                 .last_events = [this] { return out_.last(); }});
+  }
+
+  int open_ring() {
+    auto opened = ring::open_port({}, config_.backend);
+    if (!opened) return report_error(exit_unavailable, opened.error().what);
+    port_ = std::move(opened->port);
+    std::string line = opened->backend == ring::Backend::io_uring ? "Hayward uses io_uring" : "Hayward uses epoll";
+    if (!opened->why_not_uring.empty()) line += ", because " + opened->why_not_uring;
+    else if (config_.backend != ring::Backend::automatic) line += ", as hayward.io.backend says";
+    out_.line(Level::info, line);
+    // If shard 0 uses epoll, the other shards use it too. Otherwise they try io_uring. With hayward.io.backend=auto,
+    // a shard falls back to epoll if io_uring fails.
+    shard_backend_ = opened->backend == ring::Backend::epoll ? ring::Backend::epoll : config_.backend;
+    return exit_ok;
+  }
+
+  int open_log(bool accept_data_loss) {
+    auto log = log::Log::open(*port_, log_options(config_.log, accept_data_loss));
+    if (!log) return report_error(log.error());
+    log_ = std::move(*log);
+    for (const auto& note : log_->notes()) out_.line(Level::warn, note);
+    return exit_ok;
+  }
+
+  int prepare_net() {
+    auto prepared = tools::prepare_net(config_, logins_.store(), write_line());
+    if (!prepared) return report_error(exit_usage, prepared.error());
+    prepared_ = std::move(*prepared);
+    return exit_ok;
+  }
+
+  int open_listeners() {
+    auto listeners = net::open_listeners(prepared_.listeners);
+    if (!listeners) return report_error(exit_unavailable, listeners.error());
+    listeners_ = std::move(*listeners);
+    for (net::OpenListener& listener : listeners_) listener.security = prepared_.securities.at(listener.name);
+    return exit_ok;
+  }
+
+  int load_node() {
+    node_ = std::make_unique<core::Node>(node_config_, log_->state());
+    // If there is a snapshot, ignore the bootstrap records: they can contain users that were deleted later.
+    const bool has_snapshot = std::ranges::any_of(
+        log_->state().snapshots, [](const core::SnapshotInfo& each) { return each.id.end > Offset{0}; });
+    if (!has_snapshot) {
+      for (const Buffer& record : node_config_.bootstrap_records) logins_.load_record(record);
+    }
+    const bool has_logins =
+        std::ranges::any_of(config_.security.listeners, [](const auto& listener) { return listener.sasl.has_value(); });
+    const auto loaded = log_->replay_now(
+        [this, has_logins](Bytes batch) {
+          if (has_logins) logins_.load_batch(batch);
+          return node_->load_snapshot(batch);
+        },
+        [this, has_logins](Bytes batch) {
+          if (has_logins) logins_.load_batch(batch);
+          return node_->load_batch(batch);
+        });
+    logins_.loaded(log_->state().end);
+    if (!loaded) {
+      log::LogError error = loaded.error();
+      if (error.kind == log::LogError::Kind::record)
+        error.advice = "To see the record, run: hayward inspect --records " + config_.log.metadata_dir.string();
+      return report_error(error);
+    }
+    if (const auto reason = node_->why_not_startable()) return report_error(exit_refused, *reason);
+    if (const auto stored = store_directory_ids(*port_, identity_); !stored) return report_error(stored.error());
+    driver::Controller controller{[this](const Time& now, core::Effects& out) { node_->start(now, out); },
+                                  [this, has_logins](const Time& now, const core::Event& event, core::Effects& out) {
+                                    node_->step(now, event, out);
+                                    if (has_logins) logins_.follow(*node_, out);
+                                  }};
+    controller.queue_is_full = [this] { return node_->queue_is_full(); };
+    settings_ = {.session_timeout_ms = node_config_.broker_session_timeout_ms,
+                 .fetch_timeout_ms = node_config_.fetch_timeout_ms,
+                 .shards = shards_,
+                 .shard_metrics = monitor_ ? monitor_->shard_metrics.data() : nullptr,
+                 .controller_metrics = monitor_ ? &monitor_->controller_metrics : nullptr,
+                 .crash_detection = node_config_.crash_detection};
+    driver_ =
+        std::make_unique<driver::Driver>(*port_, settings_, log_->state().end, std::move(controller), write_line());
+    return exit_ok;
+  }
+
+  // Starts the network and the threads of the other shards. After this, clients can connect.
+  int serve() {
+    const auto cores = config_.shards.pin ? cores_to_pin(shards_) : std::vector<int>(shards_, -1);
+    core_ = cores[0];
+    net::ServerConfig net = prepared_.server;
+    net.metrics = settings_.shard_metrics;
+    net_ = std::make_unique<net::Server>(*port_, net, core::served_apis(), driver_->net_events(), write_line());
+    if (shards_ > 1) {
+      auto threads = ShardThreads::start(settings_, cores, shard_backend_, *port_, net, write_line());
+      if (!threads) return report_error(exit_unavailable, threads.error());
+      threads_ = std::move(*threads);
+    }
+    resolver_ = net::make_resolver(*port_);
+    const net::PeersConfig peers_config{.client_id = "raft-client-" + std::to_string(node_config_.node_id.value),
+                                        .request_timeout_ms = config_.net.peer_request_timeout_ms,
+                                        .tls = prepared_.certificates->outgoing(),
+                                        .sasl = prepared_.login,
+                                        .metrics = monitor_ ? &monitor_->controller_metrics.peers : nullptr};
+    peers_ = std::make_unique<net::Peers>(*port_, *resolver_, peers_config, driver_->peer_events(), write_line());
+    log_->start(driver_->log_events());
+    driver_->attach({*log_, *net_, peers_.get(), threads_ ? &threads_->set() : nullptr});
+    net_->listen(std::move(listeners_));
+    out_.line(Level::info, "running on " + std::to_string(shards_) + (shards_ == 1 ? " shard" : " shards"));
+    return monitor_ ? serve_http(peers_config) : exit_ok;
+  }
+
+  int serve_http(const net::PeersConfig& peers_config) {
+    const auto started =
+        monitor_->start(*http_, *port_, *resolver_, peers_config, [this] { return node_->report(now()); });
+    if (!started) return report_error(exit_unavailable, started.error());
+    out_.line(Level::info, "status page and metrics on http://" + http_->host + ":" + std::to_string(http_->port));
+    return exit_ok;
+  }
+
+  // Applies the settings of this node that have changed in the metadata. Call this between two events.
+  void follow_settings() {
+    const NodeSettings* settings = node_settings_.take_changed(*node_, node_config_.node_id);
+    if (settings == nullptr) return;
+    prepared_.certificates->set_node_settings(settings->own);
+    ReadLimits read = read_connection_limits(prepared_.file_settings, *settings, prepared_.most_clients);
+    for (const std::string& fault : read.faults) out_.line(Level::error, "ignored a limit for connections: " + fault);
+    net_->set_limits(std::move(read.limits));
+  }
+
+  // Applies a new log level if a Kafka client has changed it.
+  void follow_log_level() {
+    const core::LogLevel level = node_->view().log_level;
+    if (level == log_level_) return;
+    out_.set_level(std::min({level, log_level_, Level::info}));  // the log says who has changed its level
+    events_->flush();
+    log_level_ = level;
+    out_.line(Level::warn, "the level of the log is now " + std::string(core::name(level)));
+    out_.set_level(level);
+  }
+
+  Time now() const { return {{port_->now_ns()}, port_->wall_ms()}; }
+
+  driver::LogLine write_line() {
+    return [this](Level level, const std::string& text) { out_.line(level, text); };
+  }
+
+  const config::ServerConfig& config_;
+  const std::uint16_t shards_{shard_count(config_.shards)};
+  int core_ = -1;                            // the core to which this thread is bound; -1: none
+  const std::optional<HttpSettings>& http_;  // nullopt: hayward.http.listener is not set
+  OperatorLog& out_;
+  Identity identity_;
+  core::NodeConfig node_config_;
+  driver::Settings settings_;
+  core::LogLevel log_level_ = core::LogLevel::info;
+  std::unique_ptr<Monitor> monitor_;  // null: hayward.http.listener is not set
+  std::unique_ptr<ring::Port> port_;
+  ring::Backend shard_backend_ = ring::Backend::automatic;
+  std::unique_ptr<ShardThreads> threads_;
+  std::unique_ptr<log::Log> log_;
+  LoginTracker logins_;
+  PreparedNet prepared_;
+  CommittedSettings node_settings_;
+  std::vector<net::OpenListener> listeners_;
+  std::unique_ptr<core::Node> node_;
+  std::unique_ptr<driver::Driver> driver_;
+  std::unique_ptr<net::Server> net_;
+  std::unique_ptr<net::Resolver> resolver_;
+  std::unique_ptr<ServiceManager> systemd_;
+  std::unique_ptr<net::Peers> peers_;
+  std::unique_ptr<StopSignal> stop_;
+  std::unique_ptr<EventWriter> events_;
+};
+
+}  // namespace
+
+int run_server(const config::ServerConfig& config, bool accept_data_loss) {
+  prepare_signals();
+  const auto http = read_http_settings(config.node.static_configs);
+  if (!http) return report_error(exit_usage, http.error());
+  const auto format = config.node.static_configs.find("hayward.log.format");
+  const bool json = format != config.node.static_configs.end() && format->second == "json";
+  const auto events = config.node.static_configs.find("hayward.http.events");
+  const bool show_all = events != config.node.static_configs.end() && events->second == "all";
+  OperatorLog out(json ? LogFormat::json : LogFormat::text, config.node.node_id,
+                  config.node.authorizer.enabled && !show_all);
+  out.line(Level::info, "Hayward " HAYWARD_VERSION ", node " + std::to_string(config.node.node_id.value));
+  for (const auto& note : config.notes) out.line(Level::warn, note);
+  Controller controller(config, *http, out);
+  if (const int code = controller.open(accept_data_loss)) return code;
+  for (const auto& listener : config.net.listeners)
+    out.line(Level::info, "ready on " + listener.name + "://" + listener.host + ":" + std::to_string(listener.port));
+  return controller.run();
+}
+
+}  // namespace hayward::tools

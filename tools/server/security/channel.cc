@@ -1,0 +1,155 @@
+#include "tools/server/security/channel.h"
+
+#include <netdb.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include "schemas/runtime/writer.h"
+
+namespace hayward::tools {
+namespace {
+
+using net::tls::TlsStream;
+
+// Connects to the first address that accepts a connection. If every address fails, returns -1 and sets errno.
+int connect_first(const addrinfo* found, const timeval& timeout) {
+  for (const addrinfo* at = found; at; at = at->ai_next) {
+    const int fd = socket(at->ai_family, at->ai_socktype | SOCK_CLOEXEC, at->ai_protocol);
+    if (fd < 0) continue;
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+    if (::connect(fd, at->ai_addr, at->ai_addrlen) == 0) return fd;
+    const int error = errno;
+    close(fd);
+    errno = error;
+  }
+  return -1;
+}
+
+// Returns the number of received bytes, 0 if the peer has closed the connection, or -1 after an error or a timeout.
+ssize_t receive_some(int fd, MutableBytes buffer) {
+  ssize_t received = 0;
+  do received = recv(fd, buffer.data(), buffer.size(), 0);
+  while (received < 0 && errno == EINTR);
+  return received;
+}
+
+}  // namespace
+
+std::expected<Channel, std::string> Channel::connect(const std::string& address, int timeout_ms,
+                                                     std::shared_ptr<const net::tls::TlsContext> tls) {
+  const auto colon = address.rfind(':');
+  std::string host = address.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (const int error = getaddrinfo(host.c_str(), address.c_str() + colon + 1, &hints, &found))
+    return std::unexpected(gai_strerror(error));
+  const timeval timeout{timeout_ms / 1000, (timeout_ms % 1000) * 1000};
+  const int fd = connect_first(found, timeout);
+  const int error = errno;
+  freeaddrinfo(found);
+  if (fd < 0) return std::unexpected(std::strerror(error));
+  Channel channel(fd);
+  if (tls != nullptr) channel.tls_ = std::make_unique<TlsStream>(std::move(tls), host);
+  return channel;
+}
+
+Channel::Channel(Channel&& other) noexcept
+    : fd_(std::exchange(other.fd_, -1)), tls_(std::move(other.tls_)), text_(std::move(other.text_)) {}
+
+Channel::~Channel() {
+  if (fd_ >= 0) close(fd_);
+}
+
+socklen_t Channel::peer_address(sockaddr_storage& out) const {
+  socklen_t length = sizeof out;
+  return getpeername(fd_, reinterpret_cast<sockaddr*>(&out), &length) == 0 ? length : 0;
+}
+
+std::vector<key_store::CertificateInfo> Channel::certificates() const {
+  std::vector<key_store::CertificateInfo> found;
+  if (tls_ == nullptr) return found;
+  for (const auto& certificate : tls_->peer_chain()) found.push_back(key_store::describe(certificate.get()));
+  return found;
+}
+
+bool Channel::send_raw(Bytes bytes) {
+  while (!bytes.empty()) {
+    const ssize_t sent = ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    if (sent < 0 && errno == EINTR) continue;
+    if (sent <= 0) return false;
+    bytes = bytes.subspan(static_cast<std::size_t>(sent));
+  }
+  return true;
+}
+
+bool Channel::send_encrypted() {
+  const bool sent = send_raw(tls_->output());
+  tls_->clear_output();
+  return sent;
+}
+
+bool Channel::receive_more() {
+  std::array<std::byte, 16384> bytes;
+  const ssize_t size = receive_some(fd_, bytes);
+  closed_by_peer_ = size == 0 || (size < 0 && errno == ECONNRESET);
+  if (size <= 0) return false;
+  const Bytes received = Bytes(bytes).first(static_cast<std::size_t>(size));
+  if (tls_ == nullptr) {
+    text_.insert(text_.end(), received.begin(), received.end());
+    return true;
+  }
+  const TlsStream::State state = tls_->receive(received, text_);
+  send_encrypted();
+  return state != TlsStream::State::failed && (state != TlsStream::State::closed || !text_.empty());
+}
+
+bool Channel::handshake() {
+  if (tls_->state() == TlsStream::State::handshake) tls_->begin();
+  if (!send_encrypted()) return false;
+  while (tls_->state() == TlsStream::State::handshake) {
+    if (!receive_more()) return false;
+  }
+  return tls_->state() == TlsStream::State::open;
+}
+
+bool Channel::send(Bytes bytes) {
+  if (tls_ == nullptr) return send_raw(bytes);
+  if (tls_->state() != TlsStream::State::open && !handshake()) return false;
+  tls_->encrypt(bytes);
+  return send_encrypted();
+}
+
+bool Channel::send_frame(Bytes frame) {
+  Buffer out(4);
+  Writer(out).write_i32(static_cast<std::int32_t>(frame.size()));
+  out.insert(out.end(), frame.begin(), frame.end());
+  return send(out);
+}
+
+bool Channel::receive(MutableBytes buffer) {
+  while (text_.size() < buffer.size()) {
+    if (!receive_more()) return false;
+  }
+  std::copy_n(text_.begin(), buffer.size(), buffer.begin());
+  text_.erase(text_.begin(), text_.begin() + static_cast<std::ptrdiff_t>(buffer.size()));
+  return true;
+}
+
+bool Channel::is_answered_in_tls() {
+  constexpr std::byte alert{21}, handshake{22};  // types of TLS records
+  tls_->begin();
+  if (!send_encrypted()) return false;
+  std::byte first{};
+  return receive_some(fd_, MutableBytes(&first, 1)) == 1 && (first == alert || first == handshake);
+}
+
+}  // namespace hayward::tools
