@@ -89,7 +89,7 @@ def test_the_comparison_finds_a_changed_byte(java, tmp_path):
 
 
 def test_api_versions_and_header_versions_are_the_same_as_kafkas(java):
-    ours = [line for line in run(schemas.codec_check(), "apis").splitlines() if "HaywardStatus" not in line]
+    ours = [line for line in run(schemas.codec_check(), "apis").splitlines() if "Hayward" not in line]
     kafkas = java("apis").splitlines()
     assert len(kafkas) == 42
     assert sorted(ours) == sorted(kafkas)

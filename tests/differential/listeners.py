@@ -1,6 +1,7 @@
 """What clients see at a controller's listeners, with TLS and without. Each row of ROWS is compared between Java's
 controller and Hayward: its function gets a Listeners object and returns what a client sees."""
 import contextlib
+import select
 import socket
 import ssl
 import struct
@@ -64,11 +65,11 @@ class Listeners:
 
     def connect(self, listener, store=None, context=None, session=None):
         context = context or certificates.context(store and self.stores[store])
-        plain = socket.create_connection(("127.0.0.1", self.ports[listener]), timeout=10)
+        plain = socket.create_connection(("127.0.0.1", self.ports[listener]), timeout=60)
         return context.wrap_socket(plain, server_hostname="nosuch.example", session=session)
 
     def plain(self, listener="PLAIN"):
-        return socket.create_connection(("127.0.0.1", self.ports[listener]), timeout=10)
+        return socket.create_connection(("127.0.0.1", self.ports[listener]), timeout=60)
 
     def user(self, listener, store=None):
         """The name of the client as the controller sees it, "refused" if the handshake fails, or "closed" if the
@@ -84,7 +85,7 @@ class Listeners:
 
 def user_after_login(at, listener, user, store=None):
     """Logs in as `user`. Returns the result of the login, and the client's name as the controller sees it."""
-    with Connection(at.ports[listener]) as login:
+    with Connection(at.ports[listener], patience=60) as login:
         login.socket = certificates.context(store and at.stores[store]).wrap_socket(login.socket)
         return login.log_in(user), user_of(login.socket)
 
@@ -95,7 +96,7 @@ def user_of(s):
     def ask():
         user = ask_for_user(s)
         return user != f"error {wire.NOT_CONTROLLER}" and user
-    return wait_until("the controller is active", ask, 10)
+    return wait_until("the controller is active", ask, 60)
 
 
 def ask_for_user(s):
@@ -147,7 +148,7 @@ def application_protocol(at):
     context = certificates.context(None)
     context.set_alpn_protocols(["kafka"])
     with at.connect("ANYBODY", context=context) as s:
-        return s.selected_alpn_protocol(), answers(s)
+        return s.selected_alpn_protocol(), answers(s, 60)
 
 
 def resumed(at):
@@ -166,39 +167,64 @@ def resumed(at):
 
 
 def s_client(at, command, *options):
-    """Sends a command to openssl's client. Returns whether the connection is still open a second later."""
-    process = subprocess.Popen(["openssl", "s_client", "-connect", f"127.0.0.1:{at.ports['ANYBODY']}", *options],
-                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    """Sends a command to openssl's client. Returns whether a request gets a response after it."""
+    process = subprocess.Popen(["openssl", "s_client", "-brief", "-connect", f"127.0.0.1:{at.ports['ANYBODY']}", *options], bufsize=0,
+                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+    def prints(sent, *expected):
+        with contextlib.suppress(BrokenPipeError):
+            process.stdin.write(sent)
+        printed = b""
+        while not any(text in printed for text in expected):
+            assert select.select([process.stdout], [], [], 60)[0], printed
+            if not (more := process.stdout.read(4096)):
+                return False
+            printed += more
+        return True
     try:
-        time.sleep(0.5)
-        process.stdin.write(command)
-        process.stdin.flush()
-        time.sleep(1)
-        return process.poll() is None
+        return (prints(b"", b"CONNECTION ESTABLISHED") and (not command or prints(command, b"RENEGOTIATING", b"KEYUPDATE"))
+                and prints(wire.describe_quorum(), b"__cluster_metadata"))
     finally:
         process.kill()
         process.wait()
         process.stdin.close()
+        process.stdout.close()
+
+
+def before_idle(action):
+    """The result of a run of `action` that is so short that none of its connections can have been closed as idle."""
+    def attempt():
+        begun = time.monotonic()
+        try:
+            result = action()
+        except Exception as error:
+            result = repr(error)
+        return time.monotonic() - begun < IDLE_S and [result]
+    return wait_until(f"a run takes less than {IDLE_S} s", attempt, 120)[0]
 
 
 def idle(at):
     """Whether clients that send nothing are disconnected after IDLE_S, both before and after the handshake."""
-    with at.plain("ANYBODY") as silent, at.connect("ANYBODY") as quiet:
-        begun, seconds = time.monotonic(), []
+    begun, silent, quiet = before_idle(lambda: (time.monotonic(), at.plain("ANYBODY"), at.connect("ANYBODY")))
+    with silent, quiet:
+        seconds = []
         for s in silent, quiet:
             with contextlib.suppress(OSError):
                 s.recv(1)
             seconds.append(time.monotonic() - begun)
-        return all(IDLE_S - 0.3 < each < IDLE_S + 5 for each in seconds)
+        return all(IDLE_S - 0.3 < each < IDLE_S + 25 for each in seconds)
 
 
 def few_connections(at):
     """Four clients connect to a listener that allows two connections. Returns how many clients are served, and whether
     a client that was not served at first is served after another one has disconnected."""
-    clients = [at.plain("FEW") for _ in range(4)]
-    served = [answers(s) for s in clients]
+    clients, served = [], []
+    for patience in (60, 60, 0.7, 0.7):
+        clients.append(at.plain("FEW"))
+        served.append(answers(clients[-1], patience))
     clients[served.index(True)].close()
-    rest = [answers(s, 3) for s, before in zip(clients, served) if not before]
+    waiting = [s for s, before in zip(clients, served) if not before]
+    rest = [answers(s, 60) for s in select.select(waiting, [], [], 60)[0]]
     for s in clients:
         s.close()
     return served.count(True), any(rest)

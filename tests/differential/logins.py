@@ -1,5 +1,6 @@
 """Clients do each step of a SASL login right and wrong. The name of each function says what the client does. Each
 function gets a connection to a controller with the settings of test_logins.py, and returns what the client sees."""
+import math
 import struct
 import time
 
@@ -13,6 +14,30 @@ VERSIONS = request(API_VERSIONS, 0, client_id=b"\xff\xff")
 
 class TooSlow(Exception):
     """The machine was too busy for a valid result. The function that raises this must run again."""
+
+
+class Client(Connection):
+    """A patient connection that notices when the machine's speed may have decided a result."""
+
+    def __init__(self, port):
+        super().__init__(port, patience=60)
+        self.slowest, self.session_end = 0, math.inf
+
+    def ask(self, *requests):
+        begun = time.monotonic()
+        answer = super().ask(*requests)
+        self.slowest = max(self.slowest, time.monotonic() - begun)
+        return answer
+
+    def log_in(self, **options):
+        self.session_end = time.monotonic() + SESSION_MS / 1000
+        return super().log_in(**options)
+
+    def may_describe(self):
+        answer = super().may_describe()
+        if answer is not True and time.monotonic() > self.session_end:
+            raise TooSlow
+        return answer
 
 
 def shown(answer):
@@ -199,11 +224,11 @@ def log_in_with_a_token(login):
     port = login.socket.getpeername()[1]
 
     def use():
-        with Connection(port) as other:
+        with Client(port) as other:
             done, *rest = scram(other, "SCRAM-SHA-512", token, password, ",tokenauth=true")
             return done == "complete" and (rest[0], round(rest[1] / 3600_000), other.may_describe(), create_token(other)[0])
     used = wait_until("the token is known", use)
-    with Connection(port) as other:
+    with Client(port) as other:
         return error, used, scram(other, "SCRAM-SHA-256", token, "wrong", ",tokenauth=true")
 
 

@@ -5,8 +5,8 @@ their leaders). They do not depend on ids or offsets, because these differ betwe
 current and stale epochs.
 """
 import random
-import time
 
+from .hosted import HostedController
 from .side import DIRECTORIES, create, heartbeat, register, topic
 from .scenarios import alter, assign
 
@@ -20,9 +20,17 @@ TOPIC_CONFIGS = (("retention.ms", ("1000", "-1", "soon")), ("cleanup.policy", ("
 BROKER_CONFIGS = (("log.cleaner.threads", ("1", "2")), ("min.insync.replicas", ("1", "2")), ("unclean.leader.election.enable", ("true", "false")))
 
 
+class JavaResigned(Exception):
+    """Java's controller resigns when it unregisters a broker whose index of ISRs still has a deleted topic. The argument
+    is the step of the plan."""
+
+
 class Mixed:
-    def __init__(self, side, seed, steps):
-        self.side, self.rng, self.steps = side, random.Random(seed), steps
+    SETTINGS = {}
+
+    def __init__(self, side, cluster, host):
+        self.side, self.cluster, self.host, self.rng, self.step = side, cluster, host, random.Random(), None
+        self.unfenced, self.shutting_down = set(), set()  # brokers, according to the records
         self.epochs, self.incarnations, self.ids = {}, dict.fromkeys(BROKERS, 0), {}
         self.stopped = set()  # brokers whose controlled shutdown was granted
         self.partitions = {}  # (topic, index) -> the partition's state according to its records
@@ -34,13 +42,33 @@ class Mixed:
             (self.alter_configs, 12), (self.assign, 6), (self.producer_ids, 2), (self.unregister, 1), (self.describe_configs, 3),
         )
 
-    def run(self):
-        choices = [operation for operation, weight in self.operations() for _ in range(weight)]
+    @classmethod
+    def weights(cls):
+        return {operation.__name__: weight for operation, weight in cls(None, None, None).operations()}
+
+    @classmethod
+    def plan(cls, seed, steps):
+        """The names of operations, each with a seed of its own, so that it makes the same choices if others are left out."""
+        rng, weights = random.Random(seed), cls.weights()
+        return [(name, rng.randrange(10**6)) for name in rng.choices(list(weights), list(weights.values()), k=steps)]
+
+    def run(self, plan):
+        self.rng.seed(0)
         for broker in BROKERS[:3]:
             self.register(broker)
-            self.beat(broker)
-        for _ in range(self.steps):
-            self.rng.choice(choices)()
+            self.plain_beat(broker)
+        for self.step in plan:
+            name, seed = self.step
+            self.rng.seed(seed)
+            getattr(self, name)()
+        self.describe_all()
+
+    def describe_all(self):
+        """Asks for the state in the controller's memory."""
+        for name in NAMES:
+            self.describe_configs(name)
+        self.side.rpc("reassignments", 46, 0, {"timeoutMs": 60000, "topics": None})
+        self.side.rpc("features", 18, 4, {"clientSoftwareName": "test", "clientSoftwareVersion": "1"})
 
     # --- random choices
 
@@ -86,7 +114,7 @@ class Mixed:
 
     def replace(self, broker):
         """Registers a stopped broker again. This is possible immediately, because the broker is unregistered first."""
-        self.side.rpc("unregister", 64, 0, {"brokerId": broker})
+        self.unregister(broker)
         self.stopped.discard(broker)
         self.register(broker)
 
@@ -114,12 +142,15 @@ class Mixed:
         self.ids.update({n: i for n, i in made.items() if i and i != "AAAAAAAAAAAAAAAAAAAAAA"})
 
     def delete(self):
-        self.side.rpc("delete", 20, 6, {"topics": [{"name": self.name(), "topicId": "AAAAAAAAAAAAAAAAAAAAAA"}], "timeoutMs": 5000})
+        self.side.rpc("delete", 20, 6, {"topics": [{"name": self.name(), "topicId": "AAAAAAAAAAAAAAAAAAAAAA"}], "timeoutMs": 60000})
 
     def add_partitions(self):
         count, added = self.rng.choice((2, 3, 4)), self.rng.choice((1, 1, 2))
         entry = {"name": self.name(), "count": count, "assignments": [{"brokerIds": self.replicas()} for _ in range(added)]}
-        self.side.rpc(f"add partitions {count}", 37, 3, {"topics": [entry], "timeoutMs": 5000, "validateOnly": False})
+        self.follow()
+        if self.partitions.get((entry["name"], 0), {}).get("moving"):
+            return  # only Java counts the replicas that a reassignment removes (docs/differences.md)
+        self.side.rpc(f"add partitions {count}", 37, 3, {"topics": [entry], "timeoutMs": 60000, "validateOnly": False})
 
     def alter_partition(self):
         self.follow()
@@ -142,12 +173,17 @@ class Mixed:
             operation = self.rng.choice((0, 0, 0, 1, 2, 3))
             configs[key] = {"name": key, "configOperation": operation, "value": None if operation == 1 else value}
         resource = {"resourceType": kind, "resourceName": self.name() if name is None else name, "configs": list(configs.values())}
-        self.side.rpc("alter configs", 44, 1, {"resources": [resource], "validateOnly": self.stale()})
+        validate_only = self.stale()
+        if "min.insync.replicas" in configs:
+            # Only Java would clear the ELR of a partition without a leader (docs/differences.md).
+            self.follow()
+            validate_only |= any(not at["isr"] and resource["resourceName"] in ("", owner) for (owner, _), at in self.partitions.items())
+        self.side.rpc("alter configs", 44, 1, {"resources": [resource], "validateOnly": validate_only})
 
-    def describe_configs(self):
+    def describe_configs(self, name=None):
+        name = name or self.name()
         keys = [key for key, _ in TOPIC_CONFIGS]
-        time.sleep(0.1)  # Java answers from an image that is updated a moment after the log
-        self.side.rpc("describe configs", 32, 4, {"resources": [{"resourceType": 2, "resourceName": self.name(), "configurationKeys": keys}],
+        self.side.rpc("describe configs", 32, 4, {"resources": [{"resourceType": 2, "resourceName": name, "configurationKeys": keys}],
                                                   "includeSynonyms": True, "includeDocumentation": False})
 
     def assign(self):
@@ -159,27 +195,39 @@ class Mixed:
         broker = self.some_broker()
         self.side.rpc("producer ids", 67, 0, {"brokerId": broker, "brokerEpoch": self.epoch(broker)})
 
-    def unregister(self):
-        self.side.rpc("unregister", 64, 0, {"brokerId": self.some_broker()})
+    def unregister(self, broker=None):
+        answer = self.side.rpc("unregister", 64, 0, {"brokerId": broker or self.some_broker()})
+        if answer["errorCode"] == -1 and isinstance(self.side.controller, HostedController):
+            raise JavaResigned(self.step)
 
     # --- results
 
     def follow(self):
-        """Updates the known partitions from the records of the log."""
+        """Updates the known partitions and brokers from the records of the log."""
         self.partitions, names = {}, {}
         for record in self.side.controller.records(self.side.jvm):
             data = record["data"] if not record.get("control") else {}
             if record["type"] == "TopicRecord":
                 names[data["topicId"]] = data["name"]
+            elif record["type"] in ("RegisterBrokerRecord", "UnregisterBrokerRecord"):
+                (self.unfenced.discard if data.get("fenced", True) else self.unfenced.add)(data["brokerId"])
+                (self.shutting_down.add if data.get("inControlledShutdown") else self.shutting_down.discard)(data["brokerId"])
+            elif record["type"] == "BrokerRegistrationChangeRecord":
+                if data.get("fenced"):
+                    (self.unfenced.discard if data["fenced"] == 1 else self.unfenced.add)(data["brokerId"])
+                if data.get("inControlledShutdown"):
+                    self.shutting_down.add(data["brokerId"])
             elif record["type"] == "RemoveTopicRecord":
                 gone = names.pop(data["topicId"])
                 self.partitions = {k: v for k, v in self.partitions.items() if k[0] != gone}
             elif record["type"] == "PartitionRecord":
                 self.partitions[names[data["topicId"]], data["partitionId"]] = {
-                    "moving": False, **{k: data[k] for k in ("replicas", "leader", "leaderEpoch", "partitionEpoch")}}
+                    "moving": False, **{k: data[k] for k in ("replicas", "isr", "leader", "leaderEpoch", "partitionEpoch")}}
             elif record["type"] == "PartitionChangeRecord":
                 at = self.partitions[names[data["topicId"]], data["partitionId"]]
                 at["partitionEpoch"] += 1
+                if data.get("isr") is not None:
+                    at["isr"] = data["isr"]
                 if data.get("replicas") is not None:
                     at["replicas"] = data["replicas"]
                 if data.get("addingReplicas") is not None or data.get("removingReplicas") is not None:

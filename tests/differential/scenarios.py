@@ -1,6 +1,4 @@
 """The scenarios. Each sends the same requests to the controller that it is given."""
-import time
-
 from .side import DIRECTORIES, create, heartbeat, register, running, topic
 
 
@@ -109,11 +107,11 @@ def topics(side):
 def delete_topics(side):
     running(side, 1)
     ids = create(side, topic("a", {0: [1]}, configs=[("retention.ms", "5")]), topic("b", {0: [1]}), topic("c", {0: [1]}))
-    side.rpc("by name", 20, 5, {"topicNames": ["a", "nope"], "timeoutMs": 5000})
+    side.rpc("by name", 20, 5, {"topicNames": ["a", "nope"], "timeoutMs": 60000})
     side.rpc("by id", 20, 6, {"topics": [{"name": None, "topicId": ids["b"]}, {"name": None, "topicId": "unknownTopicIdAAAAAAAA"}],
-                              "timeoutMs": 5000})
+                              "timeoutMs": 60000})
     side.rpc("neither, both", 20, 6, {"topics": [{"name": None, "topicId": "AAAAAAAAAAAAAAAAAAAAAA"},
-                                                 {"name": "c", "topicId": ids["c"]}], "timeoutMs": 5000})
+                                                 {"name": "c", "topicId": ids["c"]}], "timeoutMs": 60000})
     side.rpc("due already", 20, 6, {"topics": [{"name": "c", "topicId": "AAAAAAAAAAAAAAAAAAAAAA"}], "timeoutMs": 0})
     create(side, topic("a", {0: [1]}))
 
@@ -125,7 +123,7 @@ def create_partitions(side):
     def add(name, count, assignments=None, version=3, validate_only=False):
         entry = {"name": name, "count": count,
                  "assignments": None if assignments is None else [{"brokerIds": a} for a in assignments]}
-        side.rpc(f"add {name} {count}", 37, version, {"topics": [entry], "timeoutMs": 5000, "validateOnly": validate_only})
+        side.rpc(f"add {name} {count}", 37, version, {"topics": [entry], "timeoutMs": 60000, "validateOnly": validate_only})
 
     add("t", 3, [[1, 2], [2, 1]], validate_only=True)
     add("t", 3, [[1, 2], [2, 1]])
@@ -141,7 +139,7 @@ def create_partitions(side):
     add("t", 10100)
     add("t", 2147483647)
     entry = {"name": "t", "count": 5, "assignments": [{"brokerIds": [1, 2]}]}
-    side.rpc("twice", 37, 3, {"topics": [entry, entry], "timeoutMs": 5000, "validateOnly": False})
+    side.rpc("twice", 37, 3, {"topics": [entry, entry], "timeoutMs": 60000, "validateOnly": False})
 
 
 def alter(side, broker, epoch, topic_id, partition=0, leader_epoch=0, partition_epoch=0, isr=(), state=0, version=3):
@@ -281,7 +279,7 @@ def elr_switched(side):
     epochs = running(side, 1, 2)
 
     def update(level, kind):
-        side.rpc(f"elr={level}", 57, 2, {"timeoutMs": 5000, "validateOnly": False, "featureUpdates": [
+        side.rpc(f"elr={level}", 57, 2, {"timeoutMs": 60000, "validateOnly": False, "featureUpdates": [
             {"feature": "eligible.leader.replicas.version", "maxVersionLevel": level, "upgradeType": kind}]})
 
     def minimum(kind, name, op, value):
@@ -315,7 +313,7 @@ def features(side):
     running(side, 1)
 
     def update(name, level, kind=1, version=2, validate_only=False):
-        side.rpc(f"{name}={level} by {kind}", 57, version, {"timeoutMs": 5000, "validateOnly": validate_only,
+        side.rpc(f"{name}={level} by {kind}", 57, version, {"timeoutMs": 60000, "validateOnly": validate_only,
                  "featureUpdates": [{"feature": name, "maxVersionLevel": level, "upgradeType": kind}]})
 
     update("group.version", 0, 2)
@@ -425,7 +423,6 @@ def controller_registration(side):
             "features": [{"name": "metadata.version", "minSupportedVersion": 7, "maxSupportedVersion": 33}]}
     side.rpc("register", 70, 0, body)
     side.rpc("register again", 70, 0, body)
-    time.sleep(0.5)  # Java answers from an image that is updated a moment after the log
     side.rpc("described", 60, 1, {"includeClusterAuthorizedOperations": False, "endpointType": 2})
     side.rpc("unregister itself", 94, 0, {"controllerId": 3000})
     side.rpc("unregister", 94, 0, {"controllerId": 3005})

@@ -3,7 +3,7 @@ from .scenarios import alter
 from .side import DIRECTORIES, create, heartbeat, register, running, topic
 
 
-def elect(side, kind, partitions, version=2, timeout_ms=5000):
+def elect(side, kind, partitions, version=2, timeout_ms=60000):
     body = {"topicPartitions": None if partitions is None else [{"topic": t, "partitions": p} for t, p in partitions.items()],
             "timeoutMs": timeout_ms}
     if version >= 1:
@@ -52,7 +52,7 @@ def unclean_election(side):
     elect(side, 0, {"t": [0]})
 
 
-def reassign(side, moves, version=1, timeout_ms=5000, **options):
+def reassign(side, moves, version=1, timeout_ms=60000, **options):
     """moves: {topic: {partition: replicas, or None to cancel}}"""
     topics = [{"name": t, "partitions": [{"partitionIndex": p, "replicas": r} for p, r in parts.items()]} for t, parts in moves.items()]
     body = {"timeoutMs": timeout_ms, "topics": topics, **({"allowReplicationFactorChange": True} if version >= 1 else {}), **options}
@@ -61,7 +61,7 @@ def reassign(side, moves, version=1, timeout_ms=5000, **options):
 
 def list_reassignments(side, topics=None):
     asked = None if topics is None else [{"name": t, "partitionIndexes": p} for t, p in topics.items()]
-    return side.rpc(f"list {topics}", 46, 0, {"timeoutMs": 5000, "topics": asked})
+    return side.rpc(f"list {topics}", 46, 0, {"timeoutMs": 60000, "topics": asked})
 
 
 def report_isr(side, epochs, topic_id, leader, isr, partition, leader_epoch, partition_epoch):

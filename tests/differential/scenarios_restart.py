@@ -10,7 +10,7 @@ def place(side, name, partitions=1):
     replica."""
     if partitions == 1:
         return create(side, topic(name, partitions=1, factor=2))
-    return side.rpc(f"grow {name}", 37, 3, {"topics": [{"name": name, "count": partitions, "assignments": None}], "timeoutMs": 5000,
+    return side.rpc(f"grow {name}", 37, 3, {"topics": [{"name": name, "count": partitions, "assignments": None}], "timeoutMs": 60000,
                                             "validateOnly": False})
 
 

@@ -1,6 +1,5 @@
 """Scenarios about quotas, SCRAM credentials, ACLs, delegation tokens, and access rights (see scenarios.py)."""
 import math
-import time
 
 from .side import create, heartbeat, register, running, topic
 
@@ -60,7 +59,7 @@ def client_quotas(side):
 def mutation_quota(side):
     """The first request of the user alice uses up her quota for hours."""
     def ask(what, user, key, version, body):
-        answer = side.rpc(f"{what} by {user}", key, version, {**body, "timeoutMs": 5000}, **as_user(user))
+        answer = side.rpc(f"{what} by {user}", key, version, {**body, "timeoutMs": 60000}, **as_user(user))
         side.steps.append((f"{what} by {user} v{version}: throttled", answer.get("throttleTimeMs", 0) > 0))
 
     def create_as(user, name, version=7, validate_only=False, assignments=None):
@@ -73,7 +72,6 @@ def mutation_quota(side):
     running(side, 1)
     quota(side, [("user", "alice")], ("controller_mutation_rate", 0.0001))
     quota(side, [("user", "bob"), ("client-id", None)], ("controller_mutation_rate", 1e6))
-    side.wait_for_tokens()
     create_as("alice", "first")
     create_as("alice", "second")                                   # the quota is used up
     create_as("alice", "second", validate_only=True)
@@ -91,7 +89,6 @@ def mutation_quota(side):
     ask("delete fourth", "alice", 20, 4, {"topicNames": ["fourth"]})
     ask("delete fifth", "bob", 20, 5, {"topicNames": ["fifth"]})
     quota(side, [("user", "alice")], ("controller_mutation_rate", None))
-    side.wait_for_tokens()
     create_as("alice", "second")
 
 
@@ -121,8 +118,6 @@ def entry(kind=TOPIC, name="t", pattern=LITERAL, principal="User:alice", host="*
 
 def allow(side, *entries, version=3, **options):
     side.rpc("create ACLs", 30, version, {"creations": list(entries)}, **options)
-    if side.name == "java":
-        time.sleep(0.5)  # Java's authorizer gets the ACLs some time after the response
 
 
 def acl_filter(kind=ANY, name=None, pattern=ANY, principal=None, host=None, operation=ANY, permission=ANY):
@@ -213,15 +208,15 @@ def rights_by_envelope(side):
           entry(principal="User:v6", kind=CLUSTER, name="kafka-cluster", operation=ALL, host="0:0:0:0:0:0:0:1"))
     new = [topic(n, {0: [1]}) for n in ("m-seen", "m-blind", "m-denied", "n", "__cluster_metadata", "n")]
     for user in ("maker", "nobody", "admin"):
-        side.rpc(f"create by {user}", 19, 7, {"topics": new, "timeoutMs": 5000, "validateOnly": False}, **as_user(user))
+        side.rpc(f"create by {user}", 19, 7, {"topics": new, "timeoutMs": 60000, "validateOnly": False}, **as_user(user))
     for user in ("nobody", "seer", "dropper"):
-        side.rpc(f"delete by name by {user}", 20, 5, {"topicNames": ["a", "ab", "secret", "absent"], "timeoutMs": 5000}, **as_user(user))
+        side.rpc(f"delete by name by {user}", 20, 5, {"topicNames": ["a", "ab", "secret", "absent"], "timeoutMs": 60000}, **as_user(user))
         for i in (ids["ab"], ids["secret"], "unknownTopicIdAAAAAAAA"):
-            side.rpc(f"delete by id by {user}", 20, 6, {"topics": [{"name": None, "topicId": i}], "timeoutMs": 5000}, **as_user(user))
+            side.rpc(f"delete by id by {user}", 20, 6, {"topics": [{"name": None, "topicId": i}], "timeoutMs": 60000}, **as_user(user))
     create(side, topic("a", {0: [1]}))
     for user in ("nobody", "grower"):
         grow = [{"name": n, "count": 2, "assignments": [{"brokerIds": [1]}]} for n in ("a", "ab", "absent")]
-        side.rpc(f"grow by {user}", 37, 3, {"topics": grow, "timeoutMs": 5000, "validateOnly": False}, **as_user(user))
+        side.rpc(f"grow by {user}", 37, 3, {"topics": grow, "timeoutMs": 60000, "validateOnly": False}, **as_user(user))
     changes = [(2, "a", "retention.ms", "5"), (2, "ab", "retention.ms", "5"), (2, "absent", "retention.ms", "5"),
                (4, "1", "log.cleaner.threads", "2"), (8, "3000", "x", "INFO"), (16, "m", "interval.ms", "1000"),
                (32, "g", "consumer.session.timeout.ms", "50000"), (32, "h", "consumer.session.timeout.ms", "50000"), (99, "x", "y", "z")]
@@ -241,12 +236,12 @@ def cluster_requests(side, user, **more):
     """Sends requests that a broker can forward and that need a right on the cluster. None of them changes anything."""
     for key, version, body in (
             (30, 3, {"creations": []}), (31, 3, {"filters": []}),
-            (43, 2, {"electionType": 0, "topicPartitions": [], "timeoutMs": 5000}),
-            (45, 1, {"timeoutMs": 5000, "topics": [], "allowReplicationFactorChange": True}), (46, 0, {"timeoutMs": 5000, "topics": []}),
+            (43, 2, {"electionType": 0, "topicPartitions": [], "timeoutMs": 60000}),
+            (45, 1, {"timeoutMs": 60000, "topics": [], "allowReplicationFactorChange": True}), (46, 0, {"timeoutMs": 60000, "topics": []}),
             (49, 1, {"entries": [{"entity": [{"entityType": "user", "entityName": "u"}], "ops": []}], "validateOnly": True}),
             (51, 0, {"deletions": [{"name": "u", "mechanism": 1}], "upsertions": []}),
             (55, 2, {"topics": [{"topicName": "x", "partitions": [{"partitionIndex": 0}]}]}),
-            (57, 2, {"timeoutMs": 5000, "featureUpdates": [], "validateOnly": True}), (64, 0, {"brokerId": 77}),
+            (57, 2, {"timeoutMs": 60000, "featureUpdates": [], "validateOnly": True}), (64, 0, {"brokerId": 77}),
             (67, 0, {"brokerId": 77, "brokerEpoch": 1}),
             (80, 0, {"clusterId": "another", "timeoutMs": 100, "voterId": 9, "voterDirectoryId": "dirDirDirDirDirDir091Q", "listeners": []}),
             (81, 0, {"clusterId": "another", "voterId": 9, "voterDirectoryId": "dirDirDirDirDirDir091Q"})):
@@ -313,10 +308,10 @@ def connection_requests(side, epochs):
                                             "listeners": [], "features": []})
     side.rpc("unregister", 64, 0, {"brokerId": 77})
     for version in (1, 2):
-        side.rpc("features", 57, version, {"timeoutMs": 5000, "featureUpdates": [], "validateOnly": True})
+        side.rpc("features", 57, version, {"timeoutMs": 60000, "featureUpdates": [], "validateOnly": True})
     side.rpc("cluster", 60, 1, {"includeClusterAuthorizedOperations": True, "endpointType": 2})
     side.rpc("api versions", 18, 4, {"clientSoftwareName": "test", "clientSoftwareVersion": "1"})
-    side.rpc("reassignments", 46, 0, {"timeoutMs": 5000, "topics": None})
+    side.rpc("reassignments", 46, 0, {"timeoutMs": 60000, "topics": None})
     described(side)
     side.rpc("configs", 32, 4, describe_configs((4, "3000"), (8, "3000"), (16, "m"), (2, "t"), (32, "g")))
 
@@ -354,14 +349,12 @@ def tokens(side):
     expire(side, "alice", "aG1hYw==", 5, by_token=True)
     create_token(side, "alice", renewers=[("Group", "g")])
     create_token(side, "alice", owner=("Group", "g"))
-    side.wait_for_tokens()
     for version in (1, 2, 3):
         create_token(side, "old", version=version)
     mine = create_token(side, "alice", renewers=[("User", "bob"), ("User", "bob")])
     short = create_token(side, "alice", lifetime=1000000)
     longest = create_token(side, "alice", lifetime=2**63 - 1)      # cases.md 44
     lent = create_token(side, "alice", owner=("User", "carol"))
-    side.wait_for_tokens()
     renew(side, "alice", mine)
     renew(side, "bob", mine, 3600000, version=1)
     renew(side, "carol", mine)
@@ -378,7 +371,6 @@ def tokens(side):
     expire(side, "alice", longest, 0)
     expire(side, "alice", longest, -1)                             # cases.md row 44: -1 means now
     expire(side, "alice", mine, -1)
-    side.wait_for_tokens()
     expire(side, "alice", mine, -1)
     renew(side, "alice", mine)
 
@@ -411,7 +403,7 @@ def names_that_are_not_utf8(side):
         for kind, name, key, value in configs:
             resource = {"resourceType": kind, "resourceName": name, "configs": [{"name": key, "configOperation": 0, "value": value}]}
             side.rpc(f"config {key}", 44, 1, {"validateOnly": False, "resources": [resource]}, raw=raw)
-        side.rpc("topic", 19, 7, {"topics": [topic("té", {0: [1]})], "timeoutMs": 5000, "validateOnly": False}, raw=raw)
+        side.rpc("topic", 19, 7, {"topics": [topic("té", {0: [1]})], "timeoutMs": 60000, "validateOnly": False}, raw=raw)
     described(side)
     side.rpc("delete the credential", 51, 0, {"deletions": [{"name": "Zoé", "mechanism": 1}], "upsertions": []}, raw=MALFORMED[0])
     side.rpc("delete the ACL", 31, 3, {"filters": [acl_filter(principal="User:Zoé")]}, raw=MALFORMED[1])

@@ -4,6 +4,8 @@ Where Java writes one batch, Hayward writes several. Each partition must get the
 """
 import time
 
+from tests.harness.processes import wait_until
+
 from .scenarios import assign
 from .scenarios_partitions import reassign
 from .side import DIRECTORIES, create, heartbeat, register, running, topic
@@ -16,8 +18,20 @@ def in_three_orders(*brokers):
     return {p: [*brokers[p % len(brokers):], *brokers[:p % len(brokers)]] for p in range(MANY)}
 
 
+def committed_records(side):
+    last = side.last_offset()
+    return sum(record["offset"] <= last and record["type"].startswith(("Partition", "Broker", "UnregisterBroker"))
+               for record in side.controller.records(side.jvm))
+
+
 def wait_for_remaining_records(side):
-    """The controller can still work on slices after it has sent the response. Waits until it writes no more records."""
+    """Hayward can still work on slices after it has sent the response. Waits until it has as many records as Java had at
+    this point, and then gives it a moment to write too many."""
+    if not side.reference:
+        side.counts.append(committed_records(side))
+        return
+    expected = side.reference.counts.pop(0)
+    wait_until(lambda: f"{expected} records, not {committed_records(side)}", lambda: committed_records(side) >= expected, 60, 0.2)
     last, still = None, 0
     while still < 4:
         now = side.last_offset()
@@ -42,13 +56,14 @@ def fence(side, broker, epochs):
 def shut_down(side, broker, epochs):
     """Sends heartbeats until the broker may shut down. Hayward and Java can need different numbers of heartbeats, so
     these are not compared."""
-    for _ in range(10):
+    def allowed():
         if beat(side, broker, epochs, wantShutDown=True)["shouldShutDown"]:
-            break
-        wait_for_remaining_records(side)
+            return True
         for other in epochs:
             if other != broker:
                 beat(side, other, epochs)
+    wait_until(f"broker {broker} may shut down", allowed, 60, 0.1)
+    wait_for_remaining_records(side)
     heartbeat(side, broker, epochs[broker], want_shut_down=True)
 
 

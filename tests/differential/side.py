@@ -9,6 +9,9 @@ import json
 import re
 import time
 
+from .hosted import HostedController
+from .records import comparable
+
 ERROR_TEXT = "errorMessage"                  # error texts are stored in Side.texts, and texts.py compares them
 VOLATILE = {"throttleTimeMs", "finalizedFeaturesEpoch", "timestamp", "incarnationId",
             # These fields depend on the time or on the end of the log. The two logs can have different ends, because
@@ -27,6 +30,7 @@ DESCRIBE_ACLS, DELETE_ACLS, ALTER_QUOTAS, ALTER_SCRAM = 29, 31, 49, 51
 # The APIs that Hayward offers.
 SERVED = {1, 18, 19, 20, 29, 30, 31, 32, 33, 37, 38, 39, 40, 43, 44, 45, 46, 49,
           51, 52, 53, 54, 55, 56, 57, 58, 59, 60, 62, 63, 64, 67, 70, 73, 80, 81, 82, 94}
+TOKEN_TIMES = {"issueTimestamp", "issueTimestampMs", "maxTimestamp", "maxTimestampMs", "expirationTimestamp", "expiryTimestampMs"}
 UUID = re.compile(r"^[A-Za-z0-9_-]{22}$")
 
 
@@ -34,21 +38,14 @@ def text(value):
     return json.dumps(value, sort_keys=True)
 
 
-def tens_of_seconds(ms):
-    return f"{round(ms / 10000) * 10} s"
-
-
-def with_relative_times(value):
-    """Replaces each expiry time of a token by the number of seconds from its issue to its expiry, because the two sides
-    run one after the other. If the time of issue is not known, the present time is used instead."""
-    issued = {"issueTimestamp", "issueTimestampMs"} & value.keys()
-    times = [k for k in value if k in ("maxTimestamp", "maxTimestampMs", "expirationTimestamp", "expiryTimestampMs")
-             and 0 < value[k] < 1 << 62]
-    if not times:
-        return value
-    since = value[issued.pop()] if issued else time.time() * 1000
-    return {**{k: v for k, v in value.items() if not k.startswith("issueTimestamp")},
-            **{k: tens_of_seconds(value[k] - since) for k in times}}
+def period_until(moment, sent, answered):
+    """The period that a controller has added to its clock to get `moment`. It has read the clock between `sent` and
+    `answered`, and each period in the scenarios is a multiple of one of the units below. All times are in ms."""
+    for unit in (3600_000, 1000_000, 60_000):
+        period = (moment - sent) // unit * unit
+        if moment - period <= answered:
+            return f"<{period} ms after a request>"
+    return moment
 
 
 class Side:
@@ -57,9 +54,18 @@ class Side:
         self.steps = []                      # for each step: its name and the normalised answer
         self.texts = {}                      # step number -> the error texts in its answer
         self.names = {}
+        self.times, self.last_request = {}, (0, 0)  # the names of the times of tokens; when the last request began and ended
+        self.by_java = set()                 # the numbers of the steps that Java answered
+        self.reference = None                # Java's side, if it has already played the scenario
+        self.counts = []                     # the number of records at each point where the scenario waits for slices
 
     def rpc(self, what, key, version, body, **options):
+        if isinstance(self.controller, HostedController):
+            self.by_java.add(len(self.steps))
+            self.controller.wait_until_published()  # Java acknowledges a change before its caches and its authorizer have it
+        sent = time.time_ns() // 10**6
         answer = self.jvm.rpc(self.controller.port, key, version, body, **options)
+        self.last_request = sent - 1000, time.time_ns() // 10**6 + 1000  # a controller may use a time that it has read earlier
         answer.pop("left", None)
         self.steps.append((f"{what} v{version}", self.normalise(self._comparable(key, answer))))
         return answer.get("response", {})
@@ -104,18 +110,21 @@ class Side:
 
     def normalise(self, value, key=""):
         if isinstance(value, dict):
-            value = with_relative_times(value)
             return {k: self.normalise(v, k) for k, v in sorted(value.items()) if k not in VOLATILE}
         if isinstance(value, list):
             normalised = [self.normalise(v, key) for v in value]
             return sorted(normalised, key=text) if key == "entity" else normalised  # the parts of a quota's entity have no order
+        if key in TOKEN_TIMES and 0 < value < 1 << 62:
+            return self.times.setdefault(value, period_until(value, *self.last_request))
         if key == "port" and value == self.controller.port:
             return "<port>"
         if key == ERROR_TEXT and value is not None:
             self.texts.setdefault(len(self.steps), []).append(self.named(value))
             return "text"
         family = COUNTED.get(key)
-        if family and value not in (-1, 0, "AAAAAAAAAAAAAAAAAAAAAA"):
+        if value == "AAAAAAAAAAAAAAAAAAAAAA":
+            return value
+        if family and value not in (-1, 0):
             return self.name_of(family, value)
         if key == "hmac" and value:
             return self.name_of("hmac", value)
@@ -125,7 +134,8 @@ class Side:
 
     def named(self, error_text):
         """The text with the epochs and ids of this side replaced by their names."""
-        names = {str(value): name for known in self.names.values() for value, name in known.items()}
+        names = {str(value): name for family, known in self.names.items() for value, name in known.items()
+                 if family != "epoch" or "epoch" in error_text.lower()}  # another number can be equal to an epoch by chance
         return re.sub(r"[A-Za-z0-9_-]+", lambda word: names.get(word[0], word[0]), error_text)
 
     def name_of(self, family, value):
@@ -150,27 +160,26 @@ class Side:
         topics = self.jvm.rpc(self.controller.port, 55, 0, body)["response"]["topics"]
         return topics[0]["partitions"][0]["leaderEpoch"] if topics else otherwise
 
-    def wait_for_tokens(self):
-        """Java's controller finds a token by its HMAC only after its metadata publisher has run, which takes time."""
-        time.sleep(4.0 if self.name == "java" else 0.05)
-
     def records(self):
-        """The records of the log since the scenario's start, without those that are written periodically, and without those that
-        Hayward writes in another form on purpose (see "Topics and partitions" in docs/decisions/0006)."""
-        kept, all_records = [], self.controller.records(self.jvm)
-        deletions = {record["batch"] for record in all_records if record["type"] == "RemoveTopicRecord"}
-        for record in all_records:
-            if record["type"] in ("NoOpRecord", "RegisterControllerRecord", "ClearElrRecord") or record.get("control"):
-                continue
-            if record["type"] == "ConfigRecord" and record["batch"] in deletions:
-                continue
+        """The records of the log, in the form in which they are compared (see records.py)."""
+        kept = []
+        for record in comparable(self.controller.records(self.jvm), self.controller.node_id):
             data = {"type": record["type"], "version": record["version"], "data": self.normalise(record["data"])}
             kept.append(((record["batch"], record["type"]), data))
         # Java iterates over hash maps, so records of one type can have any order within a batch.
         runs = itertools.groupby(kept, key=lambda r: r[0])
         return [data for _, run in runs for data in sorted((d for _, d in run), key=lambda d: json.dumps(d, sort_keys=True))]
 
+    def state(self, host):
+        """The metadata that Kafka's own code gets from the log, as the sorted records of a snapshot. Call records() before,
+        which names the ids in the order of the log."""
+        records = host.call("state", files=[str(file) for file in self.controller.segments()])["records"]
+        return sorted((self.normalise(r) for r in records if r["data"].get("controllerId") != self.controller.node_id), key=text)
 
+
+FEATURES = [{"name": n, "minSupportedVersion": low, "maxSupportedVersion": high} for n, low, high in (
+    ("metadata.version", 7, 33), ("group.version", 0, 1), ("transaction.version", 0, 2), ("share.version", 0, 2),
+    ("streams.version", 0, 1), ("eligible.leader.replicas.version", 0, 1), ("kraft.version", 0, 1))]
 DIRECTORIES = {b: [f"dirDirDirDirDirDir{b:02d}{i}Q" for i in (1, 2)] for b in range(1, 10)}
 
 
@@ -180,9 +189,7 @@ def register(side, broker, incarnation=None, version=4, **changes):
         "brokerId": broker, "clusterId": "hAywardTestsCluster000",
         "incarnationId": incarnation or f"incarnation{broker:02d}AAAAAAAAA",
         "listeners": [{"name": "PLAINTEXT", "host": "127.0.0.1", "port": 9000 + broker, "securityProtocol": 0}],
-        "features": [{"name": n, "minSupportedVersion": low, "maxSupportedVersion": high} for n, low, high in (
-            ("metadata.version", 7, 33), ("group.version", 0, 1), ("transaction.version", 0, 2), ("share.version", 0, 2),
-            ("streams.version", 0, 1), ("eligible.leader.replicas.version", 0, 1), ("kraft.version", 0, 1))],
+        "features": FEATURES,
         "rack": None, "isMigratingZkBroker": False, "logDirs": [DIRECTORIES[broker][0]], "previousBrokerEpoch": -1, **changes}
     if version < 4:
         body["features"] = [f for f in body["features"] if f["minSupportedVersion"] > 0]
@@ -212,5 +219,5 @@ def topic(name, assignments=None, partitions=-1, factor=-1, configs=()):
 
 
 def create(side, *topics, version=7, validate_only=False, **options):
-    answer = side.rpc("create", 19, version, {"topics": list(topics), "timeoutMs": 5000, "validateOnly": validate_only}, **options)
+    answer = side.rpc("create", 19, version, {"topics": list(topics), "timeoutMs": 60000, "validateOnly": validate_only}, **options)
     return {t["name"]: t.get("topicId") for t in answer.get("topics", [])}

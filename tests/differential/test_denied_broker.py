@@ -15,5 +15,5 @@ def test_a_broker_without_permission_exits_with_java_and_retries_with_hayward(cl
     rules = {"authorizer.class.name": security.SETTINGS["authorizer.class.name"], "super.users": "User:CN=node,O=lab"}
     controller = getattr(cluster, kind)(settings=certificates.node(node, authority.trust, **rules))
     broker = cluster.broker(controller, start=False, settings=certificates.node(stranger, authority.trust)).start()
-    wait_until(lambda: f"the broker is refused: {broker.log()[-1500:]}", lambda: not broker.alive() or broker.log().count(REFUSED) > 2, 60)
+    wait_until(lambda: f"the broker is refused: {broker.log()[-1500:]}", lambda: not broker.alive() or broker.log().count(REFUSED) > 2, 180)
     assert broker.alive() == survives

@@ -2,9 +2,8 @@
 subscription, with sources and synonyms, on Hayward and on Java's controller."""
 import pytest
 
-from tests.differential.side import Side, create, running, topic
-from tests.differential.test_differential import active
-from tests.harness.processes import wait_until
+from tests.differential.side import create, running, topic
+from tests.differential.test_differential import play
 
 # Keys whose values must differ between the two processes: folders and ports.
 OWN = {"log.dirs", "log.dir", "metadata.log.dir", "listeners", "advertised.listeners", "controller.quorum.bootstrap.servers"}
@@ -20,18 +19,19 @@ INTENDED = {
 RESOURCES = [(2, "t"), (2, "plain"), (4, ""), (4, None), (16, "m"), (16, "none"), (32, "g"), (32, "none")]
 
 
-def described(controller, name, jvm):
-    wait_until(f"{name} is active", lambda: active(controller, jvm))
-    side = Side(name, controller, jvm)
+def change_configs(side):
     running(side, 1)
     create(side, topic("t", {0: [1]}), topic("plain", {0: [1]}))
     for kind, resource, key, value in CHANGES:
         answer = side.rpc("change", 44, 1, {"resources": [{"resourceType": kind, "resourceName": resource, "configs": [
             {"name": key, "configOperation": 0, "value": value}]}], "validateOnly": False})
         assert answer["responses"][0]["errorCode"] == 0, (key, answer)
+
+
+def described(side):
     results = {}
     for kind, resource in RESOURCES:
-        resource = str(controller.node_id) if resource is None else resource
+        resource = str(side.controller.node_id) if resource is None else resource
         answer = side.rpc("describe", 32, 4, {"resources": [{"resourceType": kind, "resourceName": resource, "configurationKeys": None}],
                                               "includeSynonyms": True, "includeDocumentation": False})
         configs = answer["results"][0].pop("configs")
@@ -40,9 +40,8 @@ def described(controller, name, jvm):
     return results
 
 
-def test_configs_are_described_as_in_java(cluster, jvm):
-    ours = described(cluster.hayward(settings=SETTINGS), "hayward", jvm)
-    theirs = described(cluster.java(settings=SETTINGS), "java", jvm)
+def test_configs_are_described_as_in_java(cluster, host):
+    ours, theirs = map(described, play(cluster, host, change_configs, **SETTINGS))
     differences = [f"{key}\n  Hayward {ours.get(key)}\n  Java    {theirs.get(key)}" for key in sorted(ours.keys() | theirs.keys())
                    if ours.get(key) != theirs.get(key) and key not in INTENDED]
     assert not differences, f"{len(differences)} differences\n" + "\n".join(differences)

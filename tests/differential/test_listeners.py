@@ -9,7 +9,8 @@ import time
 import pytest
 
 from tests.differential import listeners
-from tests.differential.side import ALTER_QUOTAS
+from tests.differential.side import ALTER_QUOTAS, Side
+from tests.differential.test_differential import wait_until_registered
 from tests.harness import certificates
 from tests.harness.certificates import serial, served
 from tests.harness.jvm import ToolFailed
@@ -43,7 +44,7 @@ def sides(tmp_path_factory, jvm):
             (folder / f"{name}-files").mkdir()
             at = found[name] = listeners.Listeners(folder / f"{name}-files", authority, stores)
             at.process = start(port=at.port, settings=at.settings)
-            wait_until("all listeners are open", lambda: all(map(listening, at.ports.values())), 30)
+            wait_until("all listeners are open", lambda: all(map(listening, at.ports.values())), 90)
         yield found
     finally:
         maker.end()
@@ -63,7 +64,8 @@ def test_listeners_behave_as_in_java(sides):
     def ask(name):
         for row, function in listeners.ROWS.items():
             try:
-                results[name][row] = function(sides[name])
+                at = sides[name]
+                results[name][row] = function(at) if function is listeners.idle else listeners.before_idle(lambda: function(at))
             except Exception as error:
                 results[name][row] = repr(error)
     threads = [threading.Thread(target=ask, args=(name,)) for name in sides]
@@ -72,8 +74,10 @@ def test_listeners_behave_as_in_java(sides):
     for thread in threads:
         thread.join()
     compare(results)
+    assert results["java"]["key update"] is True and results["java"]["idle clients"] is True
+    assert not [result for result in results["java"].values() if "a run takes less" in str(result)]
     # Only Hayward is tested with this group, because some Linux distributions disable finite-field Diffie-Hellman in Java.
-    assert listeners.s_client(sides["hayward"], b"", "-groups", "ffdhe2048", "-tls1_3")
+    assert listeners.before_idle(lambda: listeners.s_client(sides["hayward"], b"", "-groups", "ffdhe2048", "-tls1_3")) is True
 
 
 @pytest.mark.parametrize("listener, settings", [
@@ -99,10 +103,11 @@ def test_kafkas_tool_fails_with_the_wrong_security_settings(sides, jvm, tmp_path
 
     def ask(name, row):
         (listener, settings), file = rows[row], tmp_path / f"{name} {row}"
-        write_properties(file, {"request.timeout.ms": 6000, "default.api.timeout.ms": 6000, **settings})
+        patience = 40000 if name == "java" and row in BETTER else 6000  # this tool needs a response to fail as expected
+        write_properties(file, {"request.timeout.ms": patience, "default.api.timeout.ms": patience, **settings})
         with pytest.raises(ToolFailed) as failed:
             jvm.run("metadata-quorum", "--bootstrap-controller", f"127.0.0.1:{sides[name].ports[listener]}", "--command-config", file,
-                    "describe", "--status")
+                    "describe", "--status", timeout=180)
         return re.findall("OutOfMemoryError|TimeoutException", str(failed.value))[0]
     with ThreadPoolExecutor() as pool:
         found = {name: {row: pool.submit(ask, name, row) for row in rows} for name in sides}
@@ -116,7 +121,8 @@ def test_kcat_connects(sides):
                  f"ssl.ca.location={at.authority.trust}")
         for listener, settings in ("PLAIN", ()), ("SECURE_LOGIN", login):
             options = [part for setting in ("debug=broker", *settings) for part in ("-X", setting)]
-            done = subprocess.run(["kcat", "-L", "-b", f"127.0.0.1:{at.ports[listener]}", *options], capture_output=True, text=True, timeout=60)
+            done = subprocess.run(["kcat", "-L", "-m", "40", "-b", f"127.0.0.1:{at.ports[listener]}", *options],
+                                  capture_output=True, text=True, timeout=60)
             assert "-> UP" in done.stderr and "Required feature not supported by broker" in done.stderr, (name, listener, done.stderr)
 
 
@@ -148,7 +154,7 @@ def test_certificates_can_change_at_run_time(sides, jvm):
         found, old = results[name], served(at.ports["ANYBODY"])
         location = "listener.name.anybody.ssl.keystore.location"
         at.authority.sign("node", into=at.store)
-        found["a replaced file"] = served_after(at, at.store, old, 4)
+        found["a replaced file"] = served_after(at, at.store, old, 4 if name == "java" else 60)
         configure(jvm, at, "--add-config", "max.connections=1000")
         found["a replaced file and a change of another setting"] = served_after(at, at.store, old)
         old = served(at.ports["ANYBODY"])
@@ -162,9 +168,9 @@ def test_certificates_can_change_at_run_time(sides, jvm):
         configure(jvm, at, "--add-config", f"listener.name.requested.ssl.truststore.location={at.stores['stranger']}")
         wait_until(lambda: f"{name} uses the trust store: {at.process.log()[-1500:]}",
                    lambda: always(lambda: at.user("REQUESTED", "alice") == "refused"), 60, 0.2)
-        found["another trust store"] = at.user("REQUESTED", "mallory"), at.user("REQUESTED", "alice")
+        found["another trust store"] = listeners.before_idle(lambda: (at.user("REQUESTED", "mallory"), at.user("REQUESTED", "alice")))
         configure(jvm, at, "--add-config", "listener.name.anybody.ssl.client.auth=required")
-        found["a change of client.auth"] = at.user("ANYBODY")
+        found["a change of client.auth"] = listeners.before_idle(lambda: at.user("ANYBODY"))
     compare(results)
 
 
@@ -176,7 +182,7 @@ def test_an_unusable_dynamic_key_store_setting_is_ignored_at_the_start(sides, jv
         at.process.stop()
         at.process.start()
         wait_until("all listeners are open", lambda: all(map(listening, at.ports.values())), 60)
-        user = at.user("ANYBODY")  # waits until the controller is active
+        user = listeners.before_idle(lambda: at.user("ANYBODY"))  # waits until the controller is active
         time.sleep(1)
         results[name] = {"a key store that does not exist": (code, user, always(lambda: served(at.ports["ANYBODY"]) == serial(at.store)))}
         assert configure(jvm, at, "--delete-config", location) == 0
@@ -192,15 +198,20 @@ def count_served(at, connections, seconds=2):
     return clients, served_now
 
 
-def test_connection_limits_can_change_at_run_time(sides, jvm):
+def test_connection_limits_can_change_at_run_time(cluster, host, jvm, tmp_path):
     """The limits for connections change while the controllers run. Java's controller sometimes has a connection to
     itself. The limit includes this connection, so Java's controller then serves one client less."""
-    for name, at in sides.items():
-        clients, open_before = count_served(at, 11)
+    authority = certificates.Authority(tmp_path / "authority")
+    stores = listeners.make_stores(tmp_path, authority, jvm)
+    for name, start in ("java", lambda **options: host.controller(cluster, **options)), ("hayward", cluster.hayward):
+        at = listeners.Listeners(tmp_path, authority, stores)
+        at.process = start(port=at.port, settings={**at.settings, "connections.max.idle.ms": 600000})  # only the limits close connections
+        wait_until_registered(Side(name, at.process, jvm))
+        clients, open_before = count_served(at, 11, 60)
         assert len(open_before) == 11
         configure(jvm, at, "--add-config", "max.connections=6")
-        wait_until(f"{name} closes connections", lambda: sum(listeners.answers(s, 0.3) for s in open_before) <= 6, 60)
-        assert sum(listeners.answers(s) for s in open_before) >= 4, name
+        wait_until(f"{name} closes connections", lambda: sum(listeners.answers(s, 60) for s in open_before) <= 6, 60)
+        assert sum(listeners.answers(s, 60) for s in open_before) >= 4, name
         for s in clients:
             s.close()
         configure(jvm, at, "--delete-config", "max.connections")

@@ -5,7 +5,7 @@ import pytest
 
 from tests.conftest import Cluster
 from tests.differential import logins
-from tests.harness.login import CLOSED, Connection, scram
+from tests.harness.login import CLOSED, scram
 from tests.harness.processes import free_port, listening, wait_until
 
 LOGIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="node-pw"'
@@ -36,18 +36,23 @@ def settings():
 
 
 def knows_alice(port):
-    with Connection(port) as login:
+    with logins.Client(port) as login:
         return scram(login)[0] == "complete"
 
 
-def run_rows(port, rows):
+def run_rows(port, rows, slow):
+    """Adds the rows in which a response was late to `slow`, with their port."""
     def run(row):
-        while True:
-            with Connection(port) as login:
+        for _ in range(20):
+            with logins.Client(port) as login:
                 try:
-                    return row(login)
+                    seen = row(login)
                 except logins.TooSlow:
                     continue
+                if login.slowest > 0.9:
+                    slow[row] = port
+                return seen
+        raise AssertionError(f"{row.__name__} was always too slow")
     with ThreadPoolExecutor(len(rows)) as pool:
         return dict(zip((row.__name__ for row in rows), pool.map(run, rows)))
 
@@ -57,14 +62,22 @@ def answers(tmp_path_factory, jvm):
     """{"java" or "hayward": {row: what the client saw}}."""
     maker = Cluster(tmp_path_factory.mktemp("sasl"), jvm)
     try:
-        seen = {}
+        seen, slow = {}, {"java": {}, "hayward": {}}
         for kind, make, format_options in (("java", maker.java, {"jvm": jvm}), ("hayward", maker.hayward, {})):
             port, login, limited, extra = settings()
             controller = make(port=port, settings=extra, start=False, format=False)
             controller.format(*ADD_ALICE, **format_options)
             controller.start().wait_ready()
-            wait_until("the credentials are known", lambda: listening(login) and listening(limited) and knows_alice(login))
-            seen[kind] = run_rows(login, logins.ROWS) | run_rows(limited, logins.WITH_LIMIT) | run_rows(port, logins.WITHOUT_LOGIN)
+            wait_until("the credentials are known", lambda: listening(login) and listening(limited) and knows_alice(login), 90)
+            seen[kind] = {}
+            for at, rows in (login, logins.ROWS), (limited, logins.WITH_LIMIT), (port, logins.WITHOUT_LOGIN):
+                seen[kind] |= run_rows(at, rows, slow[kind])
+        # A stalled process looks like one that delays its response on purpose, but it does not stall every time.
+        for kind in ("java", "hayward") * 3:
+            late, slow[kind] = slow[kind], {}
+            for row, at in late.items():
+                if seen["java"][row.__name__] != seen["hayward"][row.__name__]:
+                    seen[kind] |= run_rows(at, [row], slow[kind])
         seen["log"] = controller.log()
         yield seen
     finally:

@@ -6,8 +6,9 @@ import os
 import pytest
 
 from tests.differential import scenarios, scenarios_partitions, scenarios_restart
+from tests.differential.hosted import Host
 from tests.differential.test_differential import PATIENT, assert_same, run
-from tests.harness import kafka_jars, processes
+from tests.harness import kafka_jars
 from tests.harness.jvm import Jvm
 
 OLDER = "4.3.1"
@@ -26,12 +27,14 @@ ALL.remove(scenarios.controller_registration)  # has requests that 4.3.1 cannot 
 
 
 @pytest.fixture(scope="module")
-def older():
+def older(tmp_path_factory):
     try:
         jvm = Jvm(OLDER)
     except kafka_jars.Unavailable as reason:
         pytest.skip(f"LEFT OUT: {reason}")
-    yield jvm
+    host = Host(jvm, tmp_path_factory.mktemp("older"))
+    yield host
+    host.stop()
     jvm.stop()
 
 
@@ -47,15 +50,13 @@ def without_new_keys(value):
 def test_scenarios_have_the_same_results_as_in_an_older_kafka_release(cluster, older, scenario):
     ours = cluster.hayward(format=False, start=False, settings=PATIENT)
     ours.format("--release-version", "4.3")
-    theirs = processes.JavaController(cluster.folder / "java", version=OLDER, settings=PATIENT)
-    theirs.format(jvm=older)
-    cluster.started.append(theirs)
-    hayward = run(scenario, ours.start().wait_ready(), "hayward", older)
-    java = run(scenario, theirs.start().wait_ready(), "java", older)
+    hayward = run(scenario, ours.start().wait_ready(), "hayward", older.jvm)
+    java = run(scenario, older.controller(cluster, settings=PATIENT), "java", older.jvm)
     hayward.steps = [(what, without_new_keys(answer)) for what, answer in hayward.steps]
     for step in [step for name, step in NEW if name == scenario.__name__]:
         if step == "records":
-            hayward.records = java.records
+            allowed = [record for record in java.records() if record["data"].get("partitionId", 0) < 4]  # the others are from step 16
+            java.records = lambda: allowed
         else:
             hayward.steps[step], hayward.texts[step] = java.steps[step], java.texts.get(step, [])
     assert_same(hayward, java, scenario.__name__)

@@ -18,7 +18,7 @@ def exchange(port, *requests):
     """Sends each (key, version, body) over one connection and returns the responses. If the connection is closed, the last
     item is None."""
     answers = []
-    with socket.create_connection(("127.0.0.1", port), timeout=20) as s:
+    with socket.create_connection(("127.0.0.1", port), timeout=60) as s:
         for key, version, body in requests:
             flexible = b"\0" if (key, version) == (AUTHENTICATE, 2) else b""
             payload = struct.pack(">hhih", key, version, 7, 1) + b"x" + flexible + body
@@ -31,8 +31,8 @@ def exchange(port, *requests):
 
 
 @pytest.fixture
-def both(cluster):
-    return cluster.hayward(), cluster.java()
+def both(cluster, host):
+    return cluster.hayward(), host.controller(cluster)
 
 
 def test_the_responses_have_the_same_bytes_as_kafkas(both):

@@ -8,6 +8,6 @@ SCENARIOS = scenarios_security.PLAIN + scenarios_security.SECURED
 
 
 @pytest.mark.parametrize("scenario, settings", SCENARIOS, ids=[scenario.__name__ for scenario, _ in SCENARIOS])
-def test_scenarios_give_the_same_responses_and_records_as_in_java(cluster, jvm, scenario, settings):
+def test_scenarios_give_the_same_responses_and_records_as_in_java(cluster, host, scenario, settings):
     """cases.md row 44."""
-    assert_same(*play(cluster, jvm, scenario, **settings), scenario.__name__)
+    assert_same(*play(cluster, host, scenario, **settings), scenario.__name__)

@@ -12,8 +12,8 @@ def by_partition(records):
 
 
 @pytest.mark.parametrize("scenario", scenarios_slices.SCENARIOS, ids=lambda s: s.__name__)
-def test_each_partition_gets_the_same_records_as_in_java(cluster, jvm, scenario):
-    ours, theirs = play(cluster, jvm, scenario)
+def test_each_partition_gets_the_same_records_as_in_java(cluster, host, scenario):
+    ours, theirs = play(cluster, host, scenario)
     for side in (ours, theirs):
         records = by_partition(side.records())
         assert sum(r["type"] == "PartitionChangeRecord" for r in records) >= scenarios_slices.MANY / 2

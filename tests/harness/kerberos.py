@@ -3,7 +3,7 @@ import ctypes
 import os
 import subprocess
 
-from .processes import Process, free_port
+from .processes import Process, free_port, listening, wait_until
 
 REALM = "LAB"
 CONTINUE_NEEDED, MUTUAL, INTEGRITY = 1, 2, 32  # constants of gssapi.h
@@ -16,6 +16,7 @@ class Realm(Process):
     def __init__(self, folder):
         super().__init__("kdc", folder)
         port, config = free_port(), folder / "krb5.conf"
+        self.port = port
         config.write_text(f"""[libdefaults]
  default_realm = {REALM}
  dns_lookup_kdc = false
@@ -41,6 +42,11 @@ class Realm(Process):
         self.environment = {"KRB5_CONFIG": str(config), "KRB5_KDC_PROFILE": str(folder / "kdc.conf"), "KRB5RCACHEDIR": str(folder)}
         self.java_options = f"-Djava.security.krb5.conf={config}"
         self.run("kdb5_util", "create", "-s", "-r", REALM, "-P", "secret")
+
+    def start(self):
+        super().start()
+        wait_until(lambda: f"the KDC listens: {self.log()}", lambda: listening(self.port))
+        return self
 
     def run(self, program, *arguments):
         subprocess.run([program, *arguments], env=self.path(), check=True, capture_output=True)

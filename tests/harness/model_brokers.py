@@ -13,8 +13,8 @@ FEATURES = (("metadata.version", 7, 40), ("kraft.version", 0, 1), ("transaction.
 RETRY_S = 0.05
 
 
-def registration(node_id, cluster_id):
-    listener = wire.text("PLAINTEXT") + wire.text("127.0.0.1") + struct.pack(">Hh", 1024 + node_id % 60000, 0) + b"\0"
+def registration(node_id, cluster_id, host="127.0.0.1"):
+    listener = wire.text("PLAINTEXT") + wire.text(host) + struct.pack(">Hh", 1024 + node_id % 60000, 0) + b"\0"
     features = b"".join(wire.text(name) + struct.pack(">hh", low, high) + b"\0" for name, low, high in FEATURES)
     body = struct.pack(">i", node_id) + wire.text(cluster_id) + os.urandom(16) + b"\2" + listener
     body += bytes([len(FEATURES) + 1]) + features + b"\0" + b"\0" + b"\2" + os.urandom(16) + struct.pack(">q", -1) + b"\0"
@@ -33,6 +33,7 @@ class ModelBrokers(threading.Thread):
         super().__init__(daemon=True)
         self.addresses, self.ids, self.cluster_id, self.interval_s = list(addresses), list(ids), cluster_id, interval_s
         self.epochs, self.ended, self.unfenced, self.offset, self.problem = {}, threading.Event(), threading.Event(), 0, None
+        self.registrations = {}
 
     def start_and_wait(self, timeout_s=90):
         self.start()
@@ -61,7 +62,8 @@ class ModelBrokers(threading.Thread):
         return None
 
     def register(self, node_id):
-        answer = self.to_leader(registration(node_id, self.cluster_id), 9)
+        # After a late response, a new incarnation id would look like a second process with this id.
+        answer = self.to_leader(self.registrations.setdefault(node_id, registration(node_id, self.cluster_id)), 9)
         if answer is None:
             return
         self.epochs[node_id], = struct.unpack_from(">q", answer, 11)
@@ -72,7 +74,15 @@ class ModelBrokers(threading.Thread):
         broker has read the metadata log. This one names the offset of the newest registration: the record is committed,
         so the log of every later leader contains this offset."""
         answer = self.to_leader(heartbeat(node_id, self.epochs[node_id], self.offset), 9)
+        if answer is not None and not answer[11]:
+            self.catch_up()
         return answer is not None and not answer[12]
+
+    def catch_up(self):
+        """A repeated registration keeps its epoch, but has a later record."""
+        host, port = self.addresses[0]
+        if answer := wire.ask(port, wire.describe_quorum(), 5, host):
+            self.offset = max(self.offset, (wire.described(answer) or {}).get("high_watermark", 0) - 1)
 
     def run(self):
         while not self.ended.is_set():

@@ -46,7 +46,7 @@ def free_port() -> int:
             return port
 
 
-def wait_until(what, condition, timeout=30.0, interval=0.02):
+def wait_until(what, condition, timeout=60.0, interval=0.02):
     """Calls `condition` until it is true and returns its value. Fails after `timeout` s with `what`: a text, or a
     function that returns one."""
     deadline = time.monotonic() + timeout

@@ -15,6 +15,10 @@ from tests.harness.jvm import TOOLS
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 
 FIRST_ID = 3001
+FAST_FAILOVER = "hayward.quorum.fast.failover"
+# With this variable, FAST_FAILOVER is off unless a test sets it. Tests have the variable, and benches do not: most tests
+# expect that the leader stays, also if an overloaded machine stops it for a second.
+KAFKA_TIMERS = "HAYWARD_TEST_KAFKA_TIMERS"
 
 
 def directory_id():
@@ -112,8 +116,9 @@ class Quorum:
         return ",".join(self.address(n) for n in self.ports)
 
     def new(self, node, kind):
+        timers = {FAST_FAILOVER: "false"} if KAFKA_TIMERS in os.environ and not kind.startswith("java") else {}
         process = self.make(kind, self.folder / f"controller-{node}", port=self.ports[node], node_id=node,
-                            settings={**self.quorum_properties, **self.extra, **self.listeners(node)})
+                            settings={**timers, **self.quorum_properties, **self.extra, **self.listeners(node)})
         process.kind = kind
         self.cluster.started.append(process)
         return process
@@ -163,7 +168,7 @@ class Quorum:
         def known():  # the leader lists the node as an observer, or as a voter if it has joined automatically
             told = self.describe()
             return told and (node in told["observers"] or node in told["voters"])
-        wait_until(f"{node} is an observer", known, 30)
+        wait_until(f"{node} is an observer", known, 60)
         return self.nodes[node]
 
     def read_directory(self, node):
@@ -189,7 +194,7 @@ class Quorum:
         found = [d for d in map(wire.described, filter(None, answers)) if d["error"] == 0]
         return max(found, key=lambda d: d["epoch"], default=None)
 
-    def leader(self, timeout=30):
+    def leader(self, timeout=60):
         """The process that leads."""
         def leads():
             told = self.describe()

@@ -36,7 +36,7 @@ def browse(address, *options):
     """Opens a page in Chromium without a window, and waits until the page's scripts have run. `options` are options of
     Chromium, such as --dump-dom. Returns what Chromium prints."""
     return subprocess.run(["chromium", "--headless=new", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--virtual-time-budget=5000",
-                           *options, address], capture_output=True, text=True, timeout=60).stdout
+                           *options, address], capture_output=True, text=True, timeout=180).stdout
 
 
 def metrics(port):

@@ -68,6 +68,15 @@ def classic_frame(api, body, correlation=1, client=b"hayward-tests"):
     return struct.pack(">i", len(payload)) + payload
 
 
+def crc32c(data):
+    crc = 0xFFFFFFFF
+    for byte in data:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
+    return crc ^ 0xFFFFFFFF
+
+
 def varint(value):
     encoded = b""
     while value >= 0x80:

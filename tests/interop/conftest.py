@@ -37,7 +37,7 @@ def shards(request, monkeypatch):
 @pytest.fixture
 def tell(record_property):
     """tell(kills=100, ...) reports figures that the test counted. They are printed and written into pytest's report,
-    from which tests/long_forms.py makes docs/results/long-forms.md."""
+    from which tests/long_forms.py makes build/long-forms.md."""
     def tell(**figures):
         print(", ".join(f"{name.replace('_', ' ')} {value}" for name, value in figures.items()))
         for name, value in figures.items():

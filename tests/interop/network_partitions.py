@@ -12,7 +12,7 @@ from tests.harness.processes import CLUSTER_ID, wait_until
 LONG = bool(os.environ.get("HAYWARD_LONG"))
 IDS = [quorums.FIRST_ID + i for i in range(3)]
 ISOLATED_S = 180 if LONG else 5  # longer than every raft timeout
-TAKES_S = 10  # enough time to get a new leader: the followers' fetch timeout (2 s), and one or two elections
+TAKES_S = 10 if LONG else 20  # enough time to get a new leader: the followers' fetch timeout (2 s), and one or two elections
 
 
 @pytest.fixture

@@ -133,6 +133,13 @@ def restart_ended(quorum, failed):
         quorum.start(*ended)
 
 
+def recovered(quorum, failed):
+    """Whether all controllers have caught up. A JVM can end many seconds after its disk was full."""
+    restart_ended(quorum, failed)
+    with contextlib.suppress(AssertionError):
+        return quorum.wait_caught_up(*IDS, timeout=2)
+
+
 @pytest.mark.parametrize("encrypted", [True, False], ids=["encrypted", "plain"])
 @pytest.mark.parametrize("kinds", [["hayward", "hayward", "java"], ["hayward"] * 3], ids=["with Java", "Hayward alone"])
 def test_the_cluster_recovers_from_random_failures(cluster, jvm, islands, make, tell, kinds, encrypted):
@@ -153,6 +160,7 @@ def test_the_cluster_recovers_from_random_failures(cluster, jvm, islands, make, 
     counts, slowest_s = collections.Counter(), 0
     topics = TopicWriter(quorum, "written", every_s=0.5)
     with Load(trio, topic) as load:
+        since = trio.end_offset()  # a broker can lose its lease while it starts
         until = time.monotonic() + RUN_S
         while time.monotonic() < until:
             chosen = failures.chance.sample(Failures.KINDS, failures.chance.choice((1, 1, 2)))
@@ -168,13 +176,13 @@ def test_the_cluster_recovers_from_random_failures(cluster, jvm, islands, make, 
             time.sleep(1)  # a controller that stops because of the failure may need a moment to exit
             restart_ended(quorum, names)
             trio.revive()
-            quorum.wait_caught_up(*IDS)
+            wait_until(lambda: f"all have caught up: {quorum.describe()} {quorum.logs()}", lambda: recovered(quorum, names), 90)
             load.goes_on(60)
             slowest_s = max(slowest_s, time.monotonic() - begun)
     acknowledged = topics.stop()
-    wait_until("all brokers have caught up", lambda: quorum.wait_caught_up(*IDS, *trio.brokers), 60)
-    compared = quorum.check_logs(acknowledged, observers=trio.brokers.values())
-    fences = quorums.fencings(quorum.records(jvm))
+    told = wait_until("all brokers have caught up", lambda: quorum.wait_caught_up(*IDS, *trio.brokers), 60)
+    compared = quorum.check_logs(acknowledged, up_to=told["high_watermark"], observers=trio.brokers.values())
+    fences = quorums.fencings(quorum.records(jvm), since)
     assert not HEALTHY_BROKERS & set(fences), f"a healthy broker was fenced: {fences}"
     tell(seed=seed, **counts, slowest_recovery_s=round(slowest_s, 1), acknowledged_topics=len(acknowledged),
          acknowledged_records=len(load.acknowledged()), lost=0, offsets_compared=compared, healthy_brokers_fenced=0)

@@ -54,6 +54,8 @@ def stop():
 
 
 command = next(word for word in sys.argv[1:] if not word.startswith("-"))
+if command == "try-restart" and active():
+    command = "restart"
 if command in ("stop", "restart"):
     stop()
 if command in ("start", "restart"):

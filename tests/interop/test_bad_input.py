@@ -9,6 +9,7 @@ import subprocess
 
 import pytest
 
+from tests.harness import wire
 from tests.harness.processes import HAYWARD, Hayward, wait_until
 from tests.interop import hostile_raft
 
@@ -33,14 +34,14 @@ def status(controller):
 def unharmed(target):
     """Checks that the process, the leader and the epoch are the same before and after, and that the controller is
     still active."""
-    before = wait_until("the controller is active", lambda: (s := status(target))["active"] and s, 20)
+    before = wait_until("the controller is active", lambda: (s := status(target))["active"] and s, 60)
     yield target
     assert target.alive(), target.log()[-2000:]
     after = status(target)
     assert (after["node"], after["quorum"]["epoch"], after["active"]) == (before["node"], before["quorum"]["epoch"], True)
 
 
-def exchange(controller, data, read=True, timeout=3.0):
+def exchange(controller, data, read=True, timeout=30.0):
     """Sends raw bytes. Returns what arrives until the controller closes the connection or is silent, and whether it
     closed."""
     with socket.create_connection(("127.0.0.1", controller.port), timeout=timeout) as s:
@@ -95,8 +96,8 @@ def test_an_invalid_frame_closes_the_connection_without_a_response(unharmed, nam
 
 
 def test_unknown_version_of_api_versions_is_answered_in_version_0(unharmed):
-    received, _ = exchange(unharmed, frame(header(18, 99) + b"\0\0\0"), timeout=0.5)
-    assert struct.unpack(">ih", received[4:10]) == (7, 35)
+    received = wire.ask(unharmed.port, frame(header(18, 99) + b"\0\0\0"), 60)
+    assert struct.unpack(">ih", received[:6]) == (7, 35)
 
 
 def test_a_registration_cut_at_any_byte_is_refused(unharmed, jvm):
@@ -213,7 +214,7 @@ def test_a_wrong_key_store_is_found_before_the_log_is_repaired(tmp_path):
     controller = Hayward(tmp_path / "c")
     controller.format()
     controller.start().wait_ready()
-    wait_until("it is active", lambda: status(controller)["active"], 20)
+    wait_until("it is active", lambda: status(controller)["active"], 60)
     controller.stop()
     segment = controller.segments()[-1]
     os.truncate(segment, segment.stat().st_size - 10)
@@ -246,7 +247,7 @@ def test_a_disk_that_becomes_full_loses_no_acknowledged_record(small_disk, tmp_p
     for i in range(2000):
         try:
             answer = jvm.rpc(controller.port, 44, 1, {"validateOnly": False, "resources": [{"resourceType": 4, "resourceName": "", "configs": [
-                {"name": f"key.{i}", "configOperation": 0, "value": "v" * 4000}]}]}, connection="fill", timeout_ms=5000)
+                {"name": f"key.{i}", "configOperation": 0, "value": "v" * 4000}]}]}, connection="fill", timeout_ms=30000)
         except AssertionError:
             break
         if answer.get("closed"):
@@ -267,21 +268,12 @@ def test_a_disk_that_becomes_full_loses_no_acknowledged_record(small_disk, tmp_p
         again.kill()
 
 
-def crc32c(data):
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
-
-
 def batch_of_one(offset, epoch, value):
     """A batch with one record, in Kafka's format."""
     record = b"\0\0\0\1" + bytes([len(value) * 2]) + value + b"\0"
     record = bytes([len(record) * 2]) + record
     body = struct.pack(">hiqqqhii", 0, 0, 0, 0, -1, -1, -1, 1) + record
-    return struct.pack(">qiibI", offset, len(body) + 9, epoch, 2, crc32c(body)) + body
+    return struct.pack(">qiibI", offset, len(body) + 9, epoch, 2, wire.crc32c(body)) + body
 
 
 def test_the_start_error_names_a_record_that_cannot_be_applied(tmp_path, jvm):
@@ -290,7 +282,7 @@ def test_the_start_error_names_a_record_that_cannot_be_applied(tmp_path, jvm):
     controller = Hayward(tmp_path / "c")
     controller.format()
     controller.start().wait_ready()
-    wait_until("it is active", lambda: controller.records(jvm, "RegisterControllerRecord"), 20)
+    wait_until("it is active", lambda: controller.records(jvm, "RegisterControllerRecord"), 60)
     assert controller.stop() in (0, 143)
     last = controller.records(jvm)[-1]
     poison = batch_of_one(last["offset"] + 1, last["epoch"], b"\1\1\0" + struct.pack(">iq", 3, 9) + b"\0")

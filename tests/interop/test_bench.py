@@ -60,7 +60,7 @@ def test_plots_are_svg():
     assert ys == sorted(ys, reverse=True) and len(ys) == 4, "longer is higher; the last percent is not drawn"
 
 
-def test_the_side_by_side_report_has_medians_and_targets(tmp_path):
+def test_the_side_by_side_report_has_medians_and_compares_with_javas_best(tmp_path):
     samples = {"hayward": [{"heartbeats_10k_p99_9_us": 30.0, "heartbeats_10k_limited": 0, "heartbeats_10k_curve": curve(10)},
                            {"heartbeats_10k_p99_9_us": 10.0, "heartbeats_10k_limited": 0, "heartbeats_10k_curve": curve(20)},
                            {"heartbeats_10k_p99_9_us": 20.0, "idle_memory_mb": 9.0}],
@@ -72,12 +72,9 @@ def test_the_side_by_side_report_has_medians_and_targets(tmp_path):
     assert medians["hayward"]["heartbeats_10k_curve"][1] == [50, 30]
     table = "\n".join(side_by_side_report.table(medians))
     assert "| 20 | 25 | 200 | - | 5 (g) | 1/10.0 | 4.00 |" in table
-    targets = "\n".join(side_by_side_report.targets(medians))
-    assert "| p99.9 at 10,000/s <= 2 x floor | 4 | not shown: (g) |" in targets
-    medians["floor"]["heartbeats_10k_limited"] = 0
-    assert "| p99.9 at 10,000/s <= 2 x floor | 4 | **no** |" in "\n".join(side_by_side_report.targets(medians))
-    assert "| idle memory < 15 MB | 9 MB | yes |" in targets
-    assert "restart" not in targets, "rows that were not taken have no target"
+    medians["java_linger_0"]["heartbeats_10k_p99_9_us"] = 100.0
+    assert "| 200 | 100 | 5 (g) | 1/5.0 |" in "\n".join(side_by_side_report.table(medians))
+    assert "restart" not in table
     result = {"medians": medians, "samples": samples, "faults": ["x failed"], "conditions": {
         "date": "d", "minutes": 1, "cores": 2, "cpu": "c", "kernel": "k", "hayward": "h", "build": "b", "settings": [],
         "kafka": "4", "jdk": "17", "java_options": "-x", "threads": 1, "repeats": 3, "quick": False, "long_repeats": 0,

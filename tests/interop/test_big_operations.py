@@ -6,6 +6,7 @@ import shutil
 
 from tests.differential.side import Side, create, running, topic
 from tests.differential.test_differential import active
+from tests.harness import wire
 from tests.harness.processes import wait_until
 
 PARTITIONS = 9998  # a topic with so many partitions needs 9999 records; the limit is 10,000
@@ -46,8 +47,8 @@ def test_a_large_operation_is_atomic_if_the_controller_is_killed(cluster, jvm):
 
 def test_no_snapshot_ends_within_a_large_batch(with_brokers, jvm):
     """cases.md row 55: An atomic operation is written as one batch; if it is too large for a batch, it is refused. This
-    test writes such a large batch that the controller then writes a snapshot. The snapshot must end where the batch
-    ends. A Java voter that has lost all its files loads the snapshot and continues from there."""
+    test writes such a large batch that the controller then writes a snapshot. The snapshot must have the whole
+    batch. A Java voter that has lost all its files loads the snapshot and continues from there."""
     quorum = with_brokers(["hayward", "java", "hayward"], settings={"metadata.log.max.record.bytes.between.snapshots": 4_000_000})
     creator = quorum.creator("made")
     leader = quorum.make_lead(quorum.voters[0], creator)
@@ -62,9 +63,11 @@ def test_no_snapshot_ends_within_a_large_batch(with_brokers, jvm):
         assert {e["errorCode"] for e in answer["response"]["entries"]} == {error}
     ends = [r for r in leader.records(jvm) if r["type"] == "ClientQuotaRecord"]
     assert len(ends) == 250 and len({r["batch"] for r in ends}) == 1
-    name = f"{ends[-1]['offset'] + 1:020}-{ends[-1]['epoch']:010}.checkpoint"
-    made = leader.metadata_log / name
-    wait_until(lambda: f"{name} among {sorted(p.name for p in leader.metadata_log.iterdir())}", made.exists, 20)
+    made, = wait_until("a snapshot", lambda: [p for p in leader.metadata_log.glob("*.checkpoint") if int(p.name[:20]) > 0], 60)
+    name = made.name
+    # The large batch takes many steps, so the periodic NoOpRecord can come before the snapshot begins.
+    assert int(name[:20]) > ends[-1]["offset"]
+    assert {r["type"] for r in leader.records(jvm) if ends[-1]["offset"] < r["offset"] < int(name[:20])} <= {"NoOpRecord"}
     quorum.format(java)
     quorum.start(java.node_id)
     quorum.wait_caught_up(java.node_id)
@@ -77,3 +80,19 @@ def test_no_snapshot_ends_within_a_large_batch(with_brokers, jvm):
     creator.receive_remaining_responses()
     quorum.wait_caught_up()
     assert quorum.check_logs(creator.acknowledged) > 0
+
+
+def test_kafkas_client_deletes_a_topic_that_takes_several_steps(with_brokers, cluster, jvm):
+    """A real broker forwards the request. It starts after the topic was created, so it has none of its replicas."""
+    quorum = with_brokers(["hayward"] * 3, dynamic=True, settings={"broker.session.timeout.ms": 600000})
+    assert wire.created(wire.ask(quorum.leader().port, wire.create_topics("large0", 2500, 2, 60000), 60)) == 0
+    broker = cluster.broker(quorum, node_id=3)
+    config = {"bootstrap.servers": broker.bootstrap}
+
+    def deleted():  # the client may first try the simulated brokers, which accept no connections
+        return jvm.call("admin", config=config, timeout_ms=2000, call="deleteTopics", name="large", count=1)["error"]
+    wait_until("the topic is gone", lambda: deleted() in ("NONE", "UnknownTopicOrPartitionException"), 120)
+    assert len(quorum.records(jvm, "RemoveTopicRecord")) == 1
+    quorum.leader().kill()
+    wait_until("the next leader has replayed the deletion",
+               lambda: (answer := wire.ask(quorum.leader().port, wire.create_topics("large0", validate_only=True))) and wire.created(answer) == 0, 60)

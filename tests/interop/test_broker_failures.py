@@ -2,12 +2,15 @@
 and restart one after the other."""
 import time
 
+import pytest
+
 from tests.harness.processes import wait_until
 from tests.interop.trio import SESSION_MS, Load
 
 EVERYWHERE = [(1, 2, 3), (2, 3, 1), (3, 1, 2)]
 
 
+@pytest.mark.alone
 def test_a_killed_broker_is_fenced_and_returns(trio):
     """cases.md row 17: The broker is fenced after its session and not earlier. The other brokers lead its partitions.
     It returns and is in sync again."""
@@ -15,8 +18,11 @@ def test_a_killed_broker_is_fenced_and_returns(trio):
     with Load(trio, topic) as load:
         since = trio.end_offset()
         killed_ms = time.time() * 1000
-        trio.kill(1)
-        fenced = wait_until("broker 1 is fenced", lambda: trio.fences(since), 20)
+        trio.brokers[1].pause()  # like the death of a machine, this closes no connection
+        try:
+            fenced = wait_until("broker 1 is fenced", lambda: trio.fences(since), 60)
+        finally:
+            trio.kill(1)
         # The session timeout starts with the last heartbeat. On a busy machine, the broker may have sent this heartbeat
         # a second before it was killed, so it may be fenced a second earlier.
         assert list(fenced) == [1] and SESSION_MS - 1000 <= fenced[1] - killed_ms <= SESSION_MS + SESSION_MS / 8 + 1000, fenced
@@ -40,7 +46,7 @@ def test_two_brokers_killed_together_do_not_become_leaders(trio):
     with Load(trio, topic) as load:
         since = trio.end_offset()
         trio.kill(1, 2)
-        wait_until("both are fenced", lambda: set(trio.fences(since)) == {1, 2}, 20)
+        wait_until("both are fenced", lambda: set(trio.fences(since)) == {1, 2}, 60)
         load.goes_on()
         trio.wait_for(topic, lambda parts: all(p["leader"] == 3 and p["isr"] == [3] for p in parts.values()))
         fence_1, fence_2 = sorted(r["offset"] for r in trio.records("BrokerRegistrationChangeRecord", since=since)
@@ -58,7 +64,7 @@ def test_all_brokers_are_killed_and_return(trio):
     with Load(trio, topic) as load:
         since = trio.end_offset()
         trio.kill(1, 2, 3)
-        wait_until("all are fenced", lambda: set(trio.fences(since)) == {1, 2, 3}, 20)
+        wait_until("all are fenced", lambda: set(trio.fences(since)) == {1, 2, 3}, 60)
         trio.start(3, 1, 2)
         trio.wait_in_sync(topic)
         load.goes_on(60)
@@ -70,7 +76,7 @@ def test_other_brokers_lead_the_partitions_of_a_failed_directory(trio):
     topic = trio.create([(3, 1, 2)] * 4)
     broker = trio.brokers[3]
     second = broker.folder / "second"
-    wait_until("all replicas are made", lambda: len(list(broker.folder.glob(f"*/{topic}-*"))) == 4, 20)
+    wait_until("all replicas are made", lambda: len(list(broker.folder.glob(f"*/{topic}-*"))) == 4, 60)
     lost = {int(path.name.rsplit("-", 1)[1]) for path in second.glob(f"{topic}-*")}
     with Load(trio, topic) as load:
         since = trio.end_offset()
@@ -96,6 +102,7 @@ def test_rolling_restart(trio):
     topic = trio.create(EVERYWHERE, "min.insync.replicas=2")
     with Load(trio, topic) as load:
         since = trio.end_offset()
+        logged = len(trio.controller.log())
         for node, broker in trio.brokers.items():
             assert broker.stop() in (0, 143), broker.log()[-2000:]
             load.goes_on()
@@ -107,3 +114,4 @@ def test_rolling_restart(trio):
         shutdowns = [r["data"]["brokerId"] for r in trio.records("BrokerRegistrationChangeRecord", since=since)
                      if r["data"].get("inControlledShutdown") == 1]
         assert shutdowns == [1, 2, 3]
+        assert "seems to have crashed" not in trio.controller.log()[logged:]

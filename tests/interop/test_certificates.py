@@ -30,7 +30,7 @@ def secure(cluster, authority):
 
 def wait_served(controller, store):
     wait_until(lambda: f"the certificate of {store} is served; {controller.log()[-1500:]}",
-               lambda: served(controller.port, controller.admin) == serial(store), 10, 0.2)
+               lambda: served(controller.port, controller.admin) == serial(store), 60, 0.2)
 
 
 def status(controller):
@@ -55,7 +55,7 @@ def test_a_changed_certificate_file_is_loaded(authority, secure):
                           (secure.store.unlink, "cannot be read")):
         before = secure.log().count(KEPT)
         spoil()
-        wait_until(lambda: f"{reason} in {secure.log()[-1500:]}", lambda: secure.log().count(KEPT) > before, 10)
+        wait_until(lambda: f"{reason} in {secure.log()[-1500:]}", lambda: secure.log().count(KEPT) > before, 60)
         assert reason in secure.log().rpartition(KEPT)[2]
         assert served(secure.port, secure.admin) == old
         time.sleep(2.5)
@@ -65,13 +65,13 @@ def test_a_changed_certificate_file_is_loaded(authority, secure):
     authority.sign("node", days=6, into=secure.store)
     wait_served(secure, secure.store)
     assert serial(secure.store) != old
-    secure.wait_for_log("the certificate CN=node,O=lab expires in 5 days", 5)
+    secure.wait_for_log("the certificate CN=node,O=lab expires in 5 days", 60)
     assert (status(secure)["certificates"][0]["expires_s"] - time.time()) / 86400 < 6
 
 
 def ask(controller, store):
     """The response to a request of a client with this certificate, or None."""
-    return wire.ask(controller.port, wire.describe_quorum(), tls=certificates.context(store))
+    return wire.ask(controller.port, wire.describe_quorum(), 30, tls=certificates.context(store))
 
 
 def configure(jvm, controller, *arguments):
@@ -90,7 +90,7 @@ def test_certificate_settings_in_the_metadata_have_priority(jvm, authority, secu
     wait_served(secure, other)
 
     configure(jvm, secure, "--add-config", f"{prefix}.keystore.location=/none.pem")
-    secure.wait_for_log(KEPT + "Failed to load SSL keystore /none.pem", 10)
+    secure.wait_for_log(KEPT + "Failed to load SSL keystore /none.pem", 60)
     assert served(secure.port, secure.admin) == serial(other)
     secure.stop()
     secure.start().wait_ready()
@@ -102,7 +102,7 @@ def test_certificate_settings_in_the_metadata_have_priority(jvm, authority, secu
     stranger = second.sign("stranger")
     assert ask(secure, stranger) is None
     configure(jvm, secure, "--add-config", f"{prefix}.truststore.location={second.trust}")
-    wait_until("the other authority is trusted", lambda: ask(secure, stranger), 10, 0.2)
+    wait_until("the other authority is trusted", lambda: ask(secure, stranger), 60, 0.2)
     assert ask(secure, secure.admin) is None
 
 
@@ -127,6 +127,6 @@ def test_all_certificates_of_a_kubernetes_secret_are_trusted(cluster, authority,
             "ssl.truststore.certificates": "${secrets:kafka/trusted:*.crt}"})
         controller.start().wait_ready()
         for client in authority.sign("first"), second.sign("other"):
-            wait_until(f"{client} is trusted", lambda: ask(controller, client), 10, 0.2)
+            wait_until(f"{client} is trusted", lambda: ask(controller, client), 60, 0.2)
     finally:
         kubernetes.stop()

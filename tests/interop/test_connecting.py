@@ -28,17 +28,18 @@ def test_a_certificate_for_another_host_is_refused(pair, jvm):
     leader, observer = pair
     leader.start().wait_ready()
     observer.start()
-    observer.wait_for_log(f"cannot connect to the controller {leader.bootstrap}: the TLS handshake failed (IP address mismatch)", 20)
-    failures = leader.log().count("(SSL handshake failed)")
+    observer.wait_for_log(f"cannot connect to the controller {leader.bootstrap}: the TLS handshake failed (IP address mismatch)", 60)
+    begun, failures = time.monotonic(), leader.log().count("(SSL handshake failed)")
     time.sleep(3)
-    assert 3 <= leader.log().count("(SSL handshake failed)") - failures <= 20
+    wait_until("three more attempts", lambda: leader.log().count("(SSL handshake failed)") - failures >= 3, 60)
+    assert leader.log().count("(SSL handshake failed)") - failures <= 5 + (time.monotonic() - begun) / 0.2
     assert not observer.records(jvm)
 
     observer.stop()
     write_properties(observer.config, {**observer.settings, **ANY_HOST})
     observer.start()
     wait_until(lambda: f"the observer has registered itself: {observer.log()[-1500:]}", lambda: observer.node_id in [
-        record["data"]["controllerId"] for record in observer.records(jvm, "RegisterControllerRecord")], 30, 0.2)
+        record["data"]["controllerId"] for record in observer.records(jvm, "RegisterControllerRecord")], 60, 0.2)
 
 
 def test_a_connection_to_a_silent_controller_times_out(pair):

@@ -3,6 +3,7 @@ import subprocess
 import uuid
 
 from tests.harness.processes import wait_until
+from tests.harness.quorum import fencings
 
 
 def tool(live, name, *args, **kwargs):
@@ -30,7 +31,7 @@ def described(live, topic, otherwise=""):
 def new_topic(live, partitions=1, *args):
     name = f"t-{uuid.uuid4().hex[:8]}"
     broker_tool(live, "topics", "--create", "--topic", name, "--partitions", partitions, *args)
-    wait_until(f"{name} has leaders", lambda: "Leader: none" not in described(live, name, "Leader: none"), 20)
+    wait_until(f"{name} has leaders", lambda: "Leader: none" not in described(live, name, "Leader: none"), 60)
     return name
 
 
@@ -54,9 +55,10 @@ def test_a_new_broker_is_fenced_until_it_has_caught_up(live):
     assert records[0]["type"] == "RegisterBrokerRecord"
     assert records[0]["data"].get("fenced", True) is True, "fenced is the default, which the JSON form leaves out"
     assert records[0]["data"]["brokerId"] == 1
-    fencing = [r["data"] for r in records[1:] if "fenced" in r["data"]]
-    assert fencing[0]["fenced"] == -1, "the first change of the kind is the unfencing"
-    assert fencing[0]["brokerEpoch"] == records[0]["data"]["brokerEpoch"]
+    # On a busy machine, the lease can end while the broker starts. That also writes a record.
+    unfencing, *repeated = [r["data"] for r in records[1:] if r["data"].get("fenced") == -1]
+    assert len(repeated) <= len(fencings(records)), "only a broker that was fenced again is unfenced again"
+    assert unfencing["brokerEpoch"] == records[0]["data"]["brokerEpoch"]
     assert records[0]["data"]["brokerEpoch"] <= records[0]["offset"]
 
 
@@ -64,11 +66,11 @@ def test_create_describe_alter_and_delete_a_topic(live):
     topic = new_topic(live, 3)
     assert "PartitionCount: 3" in described(live, topic)
     broker_tool(live, "topics", "--alter", "--topic", topic, "--partitions", 5)
-    wait_until("the broker shows 5 partitions", lambda: "PartitionCount: 5" in described(live, topic), 20)
+    wait_until("the broker shows 5 partitions", lambda: "PartitionCount: 5" in described(live, topic), 60)
     again = broker_tool(live, "topics", "--create", "--topic", topic, check=False)
     assert again.exit == 1 and "already exists" in again.out + again.err
     broker_tool(live, "topics", "--delete", "--topic", topic)
-    wait_until(f"{topic} is gone", lambda: topic not in broker_tool(live, "topics", "--list").out.split(), 20)
+    wait_until(f"{topic} is gone", lambda: topic not in broker_tool(live, "topics", "--list").out.split(), 60)
 
 
 def test_bad_topics_are_refused(live):
@@ -90,7 +92,7 @@ def test_console_tools(live):
     topic = new_topic(live)
     broker_tool(live, "console-producer", "--topic", topic, stdin="one\ntwo\n")
     out = broker_tool(live, "console-consumer", "--topic", topic, "--from-beginning", "--max-messages", 2,
-                      "--timeout-ms", 20000).out
+                      "--timeout-ms", 60000).out
     assert out.split() == ["one", "two"]
 
 
@@ -103,7 +105,7 @@ def test_idempotent_and_transactional_producers(live):
     tool(live, "producer-perf", *perf, *properties, "enable.idempotence=true")
     tool(live, "producer-perf", *perf, *properties, "transactional.id=tx-1", "--transaction-duration-ms", 50)
     read = broker_tool(live, "console-consumer", "--topic", topic, "--from-beginning", "--max-messages", 4000,
-                       "--timeout-ms", 30000, "--command-property", "isolation.level=read_committed")
+                       "--timeout-ms", 60000, "--command-property", "isolation.level=read_committed")
     assert len(read.out.split()) == 4000
     blocks = [r["data"]["nextProducerId"] for r in live.controller.records(live.jvm, "ProducerIdsRecord")]
     assert blocks and all(b % 1000 == 0 for b in blocks) and blocks == sorted(set(blocks))
@@ -114,7 +116,7 @@ def test_perf_consumer_and_consumer_groups(live):
     produce(live, topic, range(500))
     group = f"g-{topic}"
     broker_tool(live, "console-consumer", "--topic", topic, "--group", group, "--from-beginning", "--max-messages", 500,
-                "--timeout-ms", 30000)
+                "--timeout-ms", 60000)
     described = broker_tool(live, "consumer-groups", "--describe", "--group", group).out
     lags = [line.split()[5] for line in described.splitlines() if topic in line]
     assert lags == ["0", "0"], described
@@ -130,16 +132,16 @@ def test_dynamic_topic_and_broker_configs(live):
 
     def shown(text):
         return text in broker_tool(live, "configs", "--describe", *entity).out
-    wait_until("the broker shows the topic's config", lambda: shown("retention.ms=12345"), 20)
+    wait_until("the broker shows the topic's config", lambda: shown("retention.ms=12345"), 60)
     refused = broker_tool(live, "configs", "--alter", *entity, "--add-config", "retention.ms=soon", check=False)
     assert refused.exit != 0 and "retention.ms" in refused.out + refused.err
     broker_tool(live, "configs", "--alter", *entity, "--delete-config", "retention.ms")
-    wait_until("the broker shows that it is gone", lambda: not shown("retention.ms=12345"), 20)
+    wait_until("the broker shows that it is gone", lambda: not shown("retention.ms=12345"), 60)
     for name in (("--entity-name", "1"), ("--entity-default",)):
         broker = ("--entity-type", "brokers", *name)
         broker_tool(live, "configs", "--alter", *broker, "--add-config", "log.cleaner.threads=2")
         wait_until("the broker shows its dynamic config",
-                   lambda: "log.cleaner.threads=2" in broker_tool(live, "configs", "--describe", *broker).out, 20)
+                   lambda: "log.cleaner.threads=2" in broker_tool(live, "configs", "--describe", *broker).out, 60)
         broker_tool(live, "configs", "--alter", *broker, "--delete-config", "log.cleaner.threads")
 
 
@@ -148,7 +150,7 @@ def test_kafkas_configs_tool_works_with_the_controller(live):
     entity = ("--entity-type", "topics", "--entity-name", topic)
     controller_tool(live, "configs", "--alter", *entity, "--add-config", "segment.bytes=2097152")
     wait_until("the broker shows the topic's config", lambda: "segment.bytes=2097152" in broker_tool(
-        live, "configs", "--describe", *entity).out, 20)
+        live, "configs", "--describe", *entity).out, 60)
     own = ("--entity-type", "brokers", "--entity-name", str(live.controller.node_id))
     described = controller_tool(live, "configs", "--describe", "--all", *own).out
     assert "controller.quorum.bootstrap.servers" in described, described

@@ -3,6 +3,8 @@ import os
 import statistics
 import time
 
+import pytest
+
 from tests.harness.processes import free_port, wait_until
 from tests.harness.quorum import Quorum
 
@@ -11,6 +13,7 @@ MOVES = 20 if LONG else 5
 MEDIAN_S, MOST_S = 1.0, 5.0
 
 
+@pytest.mark.alone
 def test_a_broker_finds_each_new_leader(cluster, jvm):
     """cases.md row 77: Of three bootstrap servers, two are dead and one is a follower. The leader changes several
     times."""
@@ -26,11 +29,11 @@ def test_a_broker_finds_each_new_leader(cluster, jvm):
         old.stop()
         old.start()
         creator.create()
-        told = quorum.describe()
-        assert told and told["leader"] != old.node_id
+        told = wait_until(quorum.logs, quorum.describe)
+        assert told["leader"] != old.node_id
         begun = time.monotonic()
         wait_until(lambda: f"the broker fetches from {told['leader']}: {quorum.describe()}\n{broker.log()[-2000:]}",
-                   lambda: ((quorum.describe() or told)["observers"].get(broker.node_id) or {"end": -1})["end"] >= told["high_watermark"], 30)
+                   lambda: ((quorum.describe() or told)["observers"].get(broker.node_id) or {"end": -1})["end"] >= told["high_watermark"], 60)
         took_s.append(time.monotonic() - begun)
     print(f"fetches from the new leader after: median {statistics.median(took_s):.2f} s, most {max(took_s):.2f} s of {MOVES}")
     assert statistics.median(took_s) < MEDIAN_S and max(took_s) < MOST_S, took_s

@@ -30,7 +30,7 @@ def snapshot_after(controller, offset):
     """Returns the newest snapshot that contains `offset`. Also stops the controller, because Kafka's metadata shell needs
     the lock of the directory."""
     snapshot = wait_until("a snapshot with it is written", lambda: [
-        p for p in sorted(controller.metadata_log.glob("*.checkpoint")) if int(p.name.split("-")[0]) > offset], 20)[-1]
+        p for p in sorted(controller.metadata_log.glob("*.checkpoint")) if int(p.name.split("-")[0]) > offset], 60)[-1]
     assert controller.stop() in (0, 143)
     return snapshot
 
@@ -44,7 +44,7 @@ def wait_shell_shows(jvm, snapshot, command, path, *expected):
         except subprocess.TimeoutExpired:
             return False
         return all(re.search(e, out) for e in expected)
-    wait_until(f"the shell shows {expected} at {path}", shown, 60)
+    wait_until(f"the shell shows {expected} at {path}", shown, 180)
 
 
 def test_metadata_shell_reads_a_snapshot(cluster, jvm):
@@ -63,7 +63,7 @@ def test_metadata_shell_reads_security_records_of_a_snapshot(cluster, jvm):
     def ask(key, version, body):
         def answered():  # the controller refuses an Envelope until it is active
             return jvm.rpc(controller.port, key, version, body, forward=True, principal="admin").get("response")
-        return wait_until(f"an answer to {key}", answered, 20)
+        return wait_until(f"an answer to {key}", answered, 60)
 
     acl = {"resourceType": 2, "resourceName": "guarded", "resourcePatternType": 4, "principal": "User:alice", "host": "*",
            "operation": 3, "permissionType": 3}
@@ -98,7 +98,7 @@ def test_hayward_and_java_use_the_same_directory_in_turn(cluster, jvm):
     hayward.start().wait_ready()
     jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--create", "--topic", "by-hayward", "--partitions", 2)
     wait_until("the broker shows all topics", lambda: {"made-0", "made-1", "made-2", "by-java", "by-hayward"} <= set(
-        jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--list").out.split()), 20)
+        jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--list").out.split()), 60)
     assert broker.alive()
     records = hayward.records(jvm)
     epochs = [r["epoch"] for r in records if r["type"] == "LEADER_CHANGE"]
@@ -112,7 +112,7 @@ def test_java_starts_on_a_directory_that_hayward_formatted(cluster, jvm):
     cluster.started.append(java)
     java.start().wait_ready()
     wait_until("Java leads", lambda: "LeaderId" in jvm.tool("metadata-quorum", "--bootstrap-controller", java.bootstrap,
-                                                            "describe", "--status", check=False).out, 20)
+                                                            "describe", "--status", check=False).out, 60)
 
 
 def test_hayward_starts_on_a_directory_that_java_formatted(cluster, jvm):

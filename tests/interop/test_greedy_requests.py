@@ -95,6 +95,7 @@ class Heartbeats:
         return report, next(p for p in report["phases"] if p["name"] == "steady")
 
 
+@pytest.mark.alone
 @pytest.mark.parametrize("shards", [1, 2])
 def test_heartbeats_are_answered_during_expensive_requests(tmp_path, shards, tell):
     controller = processes.Hayward(tmp_path / "c", settings={"hayward.shards": shards})

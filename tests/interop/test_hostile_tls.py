@@ -67,9 +67,12 @@ def test_thousands_of_half_open_handshakes_do_not_delay_other_clients(secure):
         with contextlib.suppress(ssl.SSLWantReadError):
             hello.tls.do_handshake()
         begin = hello.output.read()[:100]
-        for _ in range(HALF_OPEN):
+        for i in range(HALF_OPEN):
             s = stack.enter_context(socket.create_connection(("127.0.0.1", secure.port), timeout=10))
             s.sendall(begin)
+            if i % 25 == 0:  # on a busy machine, this loop can take longer than connections.max.idle.ms
+                other.sendall(wire.describe_quorum())
+                wire.receive(other, int.from_bytes(wire.receive(other, 4)))
         slowest = 0.0
         for _ in range(200):
             begun = time.monotonic()
@@ -82,7 +85,7 @@ def test_thousands_of_half_open_handshakes_do_not_delay_other_clients(secure):
             assert wire.receive(newcomer, 4)
         assert watch.resident_mb(secure.process.pid) < MOST_MEMORY_MB
         files = f"/proc/{secure.process.pid}/fd"
-        wait_until("silent clients are disconnected", lambda: len(os.listdir(files)) < 100, 30, 0.5)
+        wait_until("silent clients are disconnected", lambda: len(os.listdir(files)) < 100, 60, 0.5)
 
 
 def test_a_client_may_send_one_byte_at_a_time(secure):
@@ -108,7 +111,7 @@ def test_a_client_that_never_reads_does_not_fill_the_memory(secure):
             sent += len(request)
     assert sent < 100 << 20
     assert watch.resident_mb(secure.process.pid) < MOST_MEMORY_MB
-    assert wire.ask(secure.port, wire.describe_quorum(), tls=certificates.context(secure.admin))
+    assert wire.ask(secure.port, wire.describe_quorum(), 30, tls=certificates.context(secure.admin))
 
 
 def test_damaged_records_end_only_their_own_connection(secure):
@@ -121,7 +124,7 @@ def test_damaged_records_end_only_their_own_connection(secure):
         record[position % len(record)] ^= 0xFF
         with contextlib.suppress(ConnectionError):  # a TimeoutError fails the test: the controller must end the connection
             client.socket.sendall(record)
-            client.socket.settimeout(3)
+            client.socket.settimeout(10)  # less than connections.max.idle.ms
             while client.socket.recv(65536):
                 pass
     good.sendall(wire.describe_quorum())

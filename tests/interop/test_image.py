@@ -2,7 +2,10 @@
 default seccomp profile forbids io_uring, so the controller uses epoll."""
 import contextlib
 import json
+import os
 import pathlib
+import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -14,7 +17,8 @@ import pytest
 from tests.harness import scrape
 from tests.harness.identity_provider import IdentityProvider, SigningKey
 from tests.harness.kerberos import Realm
-from tests.harness.processes import HAYWARD, ROOT, Process, free_port, listening, wait_until, write_properties
+from tests.harness.model_brokers import ModelBrokers
+from tests.harness.processes import HAYWARD, ROOT, Broker, Process, free_port, listening, wait_until, write_properties
 from tests.harness.sasl import Login
 
 # The ulimits are low, because a container engine without CAP_SYS_RESOURCE cannot set higher ones.
@@ -48,7 +52,7 @@ def running(loaded, port, settings, *options):
     environment = [word for variable in variables(port, settings) for word in ("-e", variable)]
     try:
         podman(*RUN[1:], "-d", "--name", name, "-v", f"{name}-data:/var/lib/kafka/data", *options, *environment, loaded)
-        wait_until(lambda: log_of(name), lambda: listening(port), timeout=20)
+        wait_until(lambda: log_of(name), lambda: listening(port), timeout=60)
         yield name
     finally:
         podman("rm", "-f", "-v", "-t", 0, name, check=False)
@@ -63,21 +67,27 @@ def image(tmp_path_factory):
     return archive
 
 
-@pytest.fixture(scope="module")
-def loaded(image):
-    """The image's name. Skips the test if this machine cannot run any container."""
-    reason = None
+def why_no_containers(root):
+    """Runs the system's own `true` in a container, so that a fault of the image cannot look like one of the machine."""
     if not shutil.which("podman") or not shutil.which("runc"):
-        reason = "podman and runc are not installed"
-    else:
-        name = podman("load", "-q", "-i", image).stdout.split()[-1]
-        tried = subprocess.run([*RUN, "--rm", name, "hayward", "--version"], capture_output=True, text=True, timeout=60)
-        if tried.returncode != 0:
-            reason = "podman cannot run a container here: " + tried.stderr.strip()
+        return "podman and runc are not installed"
+    for path in ("/bin/true", *re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", "/bin/true"], text=True))):
+        (root / path[1:]).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(path, root / path[1:])
+    tried = podman(*RUN[1:], "--rm", "--rootfs", root, "/bin/true", check=False)
+    return tried.returncode != 0 and "podman cannot run a container here: " + tried.stderr.strip()
+
+
+@pytest.fixture(scope="module")
+def loaded(image, tmp_path_factory):
+    """The image's name. Skips the test if this machine cannot run any container."""
+    reason = why_no_containers(tmp_path_factory.mktemp("root"))
     if reason:
         message = f"LEFT OUT, THE CONTAINER IMAGE IS NOT TESTED: {reason}"
         warnings.warn(message)
         pytest.skip(message)
+    name = podman("load", "-q", "-i", image).stdout.split()[-1]
+    podman(*RUN[1:], "--rm", name, "hayward", "--version")
     return name
 
 
@@ -100,19 +110,67 @@ def test_the_image_runs_with_the_settings_of_the_image_apache_kafka(loaded, tmp_
     (mounted / "server.properties").write_text("node.id=7\nhayward.shards=2\ncontroller.listener.names=CONTROLLER\n")
     settings = {"offsets.topic.replication.factor": 1, "heap.opts": "-Xmx1g", "hayward.http.listener": f"127.0.0.1:{http}"}
     with running(loaded, port, settings, "-v", f"{mounted}:/mnt/shared/config:ro") as name:
-        text = podman("logs", name).stdout
-        assert "uses epoll, because io_uring cannot be used" in text, text
+        wait_until(lambda: log_of(name), lambda: "uses epoll, because io_uring cannot be used" in podman("logs", name).stdout, 60, 0.5)
+        wait_until(lambda: f"{scrape.get(http, '/readyz')}", lambda: scrape.get(http, "/readyz") == (200, "ready\n"))
         status = subprocess.run([str(HAYWARD), "status", "--controller", f"127.0.0.1:{port}"], capture_output=True, text=True)
         assert status.returncode == 0 and "hAywardTestsCluster000" in status.stdout, status
-        wait_until(lambda: f"{scrape.get(http, '/readyz')}", lambda: scrape.get(http, "/readyz") == (200, "ready\n"))
         process = pathlib.Path("/proc", podman("inspect", "-f", "{{.State.Pid}}", name).stdout.strip(), "status").read_text()
         assert "Uid:\t1000\t1000" in process and "Seccomp:\t2" in process and "CapEff:\t0000000000000000" in process, process
 
         podman("stop", "-t", 30, name)
         assert podman("inspect", "-f", "{{.State.ExitCode}}", name).stdout.strip() == "0"
-        assert podman("logs", name).stdout.rstrip().endswith("stopped")
+        wait_until(lambda: log_of(name), lambda: podman("logs", name).stdout.rstrip().endswith("stopped"), 60, 0.5)
         podman("start", name)  # the directory is formatted already
-        wait_until(lambda: log_of(name), lambda: listening(port), timeout=20)
+        wait_until(lambda: log_of(name), lambda: listening(port), timeout=60)
+
+
+def test_any_user_can_use_the_data_folder(loaded):
+    """podman gives a new volume to the container's user, and other engines do not. So this uses the folder of the image."""
+    environment = [word for variable in variables(9093, {"controller.quorum.voters": "1@127.0.0.1:9093", "log.dirs": "/var/lib/kafka/data"})
+                   for word in ("-e", variable)]
+    name = f"hayward-{uuid.uuid4().hex[:8]}"
+    try:
+        podman(*("none" if word == "host" else word for word in RUN[1:] if word != "--read-only"), "-d", "--name", name,
+               "--image-volume=ignore", "--user", "23456:34567", *environment, loaded)
+        wait_until(lambda: log_of(name), lambda: "active controller" in log_of(name), 60, 0.5)
+    finally:
+        podman("rm", "-f", "-t", 0, name, check=False)
+
+
+class BrokerBesideContainer(Broker):
+    """A broker in the network namespace of a container."""
+
+    def __init__(self, folder, container, properties):
+        super().__init__(folder, "")
+        self.config.write_text(f"{properties}log.dirs={self.data}\n")
+        self.container_pid = podman("inspect", "-f", "{{.State.Pid}}", container).stdout.strip()
+
+    def command(self):
+        return ["nsenter", "-t", self.container_pid, "-n", *(["-U", "--preserve-credentials"] if os.geteuid() else []), *super().command()]
+
+
+def test_the_broker_of_the_readme_joins_the_container_of_the_manual(loaded, cluster, jvm):
+    """Both keep their addresses, in a network of their own. Only the places of their data differ from the documents."""
+    name = f"hayward-{uuid.uuid4().hex[:8]}"
+    command = re.search(r"^podman run (.*)", (ROOT / "docs/operations.md").read_text().replace("\\\n", ""), re.M)[1]
+    properties = re.search(r"^process.roles=broker\n[^`]*", (ROOT / "README.md").read_text(), re.M)[0]
+    assert "-p 9093:9093 " in command
+    words = shlex.split(re.sub(r"-p \S+", "", command).replace("-v hayward:", f"-v {name}:"))
+    try:
+        podman(*("none" if word == "host" else word for word in RUN[1:]), "--pull=never", "-d", "--name", name, *words)
+        wait_until(lambda: log_of(name), lambda: "ready on" in log_of(name), 60, 0.5)
+        broker = BrokerBesideContainer(cluster.folder / "broker", name, properties)
+        cluster.started.append(broker)
+        jvm.tool("storage", "format", "-t", re.search(r"CLUSTER_ID=(\S+)", command)[1], "-c", broker.config)
+        for _ in range(2):  # a broker with the wrong kind of quorum can fail at its second start
+            since = len(broker.log())
+            broker.start().wait_running(since=since)
+            status = json.loads(podman("exec", name, "hayward", "status", "--json").stdout)
+            assert [each["state"] for each in status["brokers"]] == ["unfenced"]
+            broker.stop()
+    finally:
+        podman("rm", "-f", "-v", "-t", 0, name, check=False)
+        podman("volume", "rm", "-f", name, check=False)
 
 
 def sasl(mechanism, jaas):
@@ -157,6 +215,26 @@ def test_kerberos(loaded, tmp_path):
         realm.kill()
 
 
+def test_recover_fills_an_empty_volume(loaded):
+    """The volume of the first container stands for a copy. No step needs a shell."""
+    port, volume = free_port(), f"hayward-{uuid.uuid4().hex[:8]}"
+    settings = {"controller.quorum.voters": f"1@127.0.0.1:{port}", "log.dirs": "/var/lib/kafka/data"}
+    options = ["-v", f"{volume}:/var/lib/kafka/data", *(word for variable in variables(port, settings) for word in ("-e", variable))]
+    try:
+        with running(loaded, port, {}) as old:
+            ModelBrokers([("127.0.0.1", port)], [7], "hAywardTestsCluster000").start_and_wait().stop()
+            podman("stop", "-t", 30, old)
+            podman(*RUN[1:], "--rm", "-v", f"{old}-data:/copy:ro", *options, loaded,
+                   "hayward", "recover", "--container", "--from", "/copy", "--without-brokers", 7, "--yes")
+        podman(*RUN[1:], "-d", "--name", volume, *options, loaded)
+        wait_until(lambda: log_of(volume), lambda: "active controller in epoch 2001" in log_of(volume), 60, 0.5)
+        status = json.loads(podman("exec", volume, "hayward", "status", "--json", "--controller", f"127.0.0.1:{port}").stdout)
+        assert [broker["id"] for broker in status["brokers"]] == [7]
+    finally:
+        podman("rm", "-f", "-v", "-t", 0, volume, check=False)
+        podman("volume", "rm", "-f", volume, check=False)
+
+
 class ContainerCommand(Process):
     """Runs the command of the image without a container."""
 
@@ -185,7 +263,7 @@ def test_a_dynamic_quorum(tmp_path):
     try:
         for node in nodes:
             node.start()
-        wait_until(lambda: f"{voters()} {nodes[1].log()}", lambda: voters() == [1, 2], 30, 0.2)
+        wait_until(lambda: f"{voters()} {nodes[1].log()}", lambda: voters() == [1, 2], 60, 0.2)
     finally:
         for node in nodes:
             node.kill()

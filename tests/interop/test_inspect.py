@@ -52,7 +52,7 @@ def write_most_record_types(cluster, jvm, controller, users):
     at = ("--bootstrap-server", broker.bootstrap)
     for topic in ("kept", "gone"):
         jvm.tool("topics", *at, "--create", "--topic", topic, "--partitions", 3, "--config", "retention.ms=1000")
-    wait_until("the broker has heard of the topic", lambda: "gone" in jvm.tool("topics", *at, "--list").out.split(), 20)
+    wait_until("the broker has heard of the topic", lambda: "gone" in jvm.tool("topics", *at, "--list").out.split(), 60)
     jvm.tool("topics", *at, "--delete", "--topic", "gone")
     for settings in ("request_percentage=12.5", "SCRAM-SHA-256=[iterations=4096,password=secret]") if users else ():
         jvm.tool("configs", *at, "--alter", "--entity-type", "users", "--entity-name", "al\"ice \u20ac", "--add-config", settings)
@@ -110,7 +110,10 @@ def test_inspect_shows_a_log_written_by_java(cluster, jvm):
     # A changed byte in the middle is reported, and the records after it are shown.
     segment = java.segments()[0]
     content = bytearray(segment.read_bytes())
-    content[len(content) // 2] ^= 0x10
+    batch_end = 0
+    while batch_end <= len(content) // 2:
+        batch_end += 12 + int.from_bytes(content[batch_end + 8:batch_end + 12], "big")
+    content[batch_end - 1] ^= 0x10  # the checksum does not cover the first bytes of a batch
     copy = java.folder / segment.name
     copy.write_bytes(content)
     told = inspect_json(copy, exit_code=1)
@@ -143,7 +146,7 @@ def state_of(folder):
 def test_inspect_does_not_delete_the_lock_of_a_running_controller(cluster, jvm):
     """cases.md row 58 (KAFKA-19334): Java's inspection tool deletes the lock file of the running server."""
     for controller in (cluster.hayward(), cluster.java()):
-        wait_until("it leads", lambda: controller.records(jvm, "LEADER_CHANGE"), 20)
+        wait_until("it leads", lambda: controller.records(jvm, "LEADER_CHANGE"), 60)
         inode = os.stat(controller.data / ".lock").st_ino
         for _ in range(2):
             told = inspect_json("--records", controller.data)
@@ -166,11 +169,15 @@ def test_inspect_reports_no_damage_while_records_are_written(cluster):
     command = [HAYWARD, "load", "--controller", hayward.bootstrap, "--phases", "register,unfence,create", "--topics", "200",
                "--partitions", "500", "--quiet"]
     inspections = 0
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as load:
-        while load.poll() is None:
-            assert inspect_json("--records", hayward.data)["faults"] == []
-            inspections += 1
-    assert load.returncode == 0 and inspections > 3
+    for first_id in range(1000, 11000, 1000):  # on a slow machine, one inspection can take as long as the whole load
+        with subprocess.Popen([*command, "--first-id", str(first_id)], stdout=subprocess.DEVNULL) as load:
+            while load.poll() is None:
+                assert inspect_json("--records", hayward.data)["faults"] == []
+                inspections += 1
+        assert load.returncode == 0
+        if inspections > 3:
+            break
+    assert inspections > 3
 
 
 def test_inspect_changes_nothing_and_refuses_wrong_paths(cluster, jvm):

@@ -29,10 +29,10 @@ def test_a_voter_catches_up_if_the_leader_dies_during_its_snapshot_download(with
 
     def newest():
         return max(leader.metadata_log.glob("*.checkpoint"), key=lambda snapshot: snapshot.name)
-    wait_until("the leader has a snapshot", lambda: int(newest().name.split("-")[0]) > TOPICS, 30)
+    wait_until("the leader has a snapshot", lambda: int(newest().name.split("-")[0]) > TOPICS, 60)
     quorum.format(lost)
     lost.start()
-    wait_until("the download has begun", lambda: size_of_part(lost) > 200, 30, 0.001)
+    wait_until("the download has begun", lambda: size_of_part(lost) > 200, 60, 0.001)
     leader.pause()
     had, of = size_of_part(lost), newest().stat().st_size
     assert 200 < had < of, "the download has begun and has not ended"

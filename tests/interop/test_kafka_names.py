@@ -1,5 +1,6 @@
 """The links to `hayward` that have the names of Kafka's commands. They must behave like Kafka's commands, because
 platforms run them."""
+import contextlib
 import os
 import pathlib
 import subprocess
@@ -25,12 +26,19 @@ def controller(tmp_path):
     port = free_port()
     hayward = Hayward(tmp_path / "node", port=port, node_id=port)
     yield hayward
+    for pid in pids_of(hayward):
+        with contextlib.suppress(OSError):
+            os.kill(pid, 9)
+
+
+def pids_of(controller):
+    """The ids of the processes that run with this controller's configuration file."""
+    found = []
     for process in pathlib.Path("/proc").glob("[0-9]*"):
-        try:
-            if str(hayward.config).encode() in (process / "cmdline").read_bytes():
-                os.kill(int(process.name), 9)
-        except OSError:
-            pass
+        with contextlib.suppress(OSError):
+            if str(controller.config).encode() in (process / "cmdline").read_bytes():
+                found.append(int(process.name))
+    return found
 
 
 def run(bin, command, *arguments, **environment):
@@ -109,11 +117,12 @@ def test_the_start_commands_of_container_platforms_work(bin, controller, name, s
         state.unlink(missing_ok=True)
         done = run(bin, "kafka-server-start.sh", "-daemon", controller.config, "--override", "hayward.shards=1", LOG_DIR=str(log.parent))
         assert done.returncode == 0, done
-        wait_until(log.read_text, lambda: "1 shard" in log.read_text())
+        wait_until(log.read_text, lambda: "1 shard" in log.read_text() and "ready on" in log.read_text())
         assert ("has its vote from the copy" in log.read_text()) == (start == 1), epoch
         stopped = run(bin, "kafka-server-stop.sh", f"--node-id={controller.node_id}")
         assert stopped.returncode == 0, stopped
         wait_until("the controller has stopped", lambda: not listening(controller.port))
         wait_until("the last line is written", lambda: "stopped" in log.read_text())
-        time.sleep(0.1)
+        wait_until("the process has ended", lambda: not pids_of(controller))
+        time.sleep(0.1)  # the kernel closes the files of a process after its command line has gone
     assert run(bin, "kafka-server-stop.sh", f"--node-id={controller.node_id}").returncode == 1

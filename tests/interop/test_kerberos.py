@@ -1,14 +1,16 @@
 """Logins by SASL/GSSAPI, with a real KDC. A Java controller and a Java broker log in to Hayward, and Hayward logs in to
 the Java controller."""
 import contextlib
+import subprocess
 
 import pytest
 
 from tests.differential.listeners import user_of
 from tests.harness.kerberos import INTEGRITY_LAYER, Realm, client_tokens
-from tests.harness.processes import wait_until
+from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum
 from tests.harness.sasl import Login
+from tests.interop.test_names import INSIDE, names  # noqa: F401
 
 REFUSED = 58, "Authentication failed during authentication due to invalid credentials with SASL mechanism GSSAPI"
 
@@ -75,3 +77,35 @@ def test_a_start_without_key_tab_is_refused(cluster, realm):
     (realm.folder / "kafka-localhost.keytab").unlink()
     controller.start().process.wait(20)
     assert "kafka/localhost@LAB" in controller.log() and "not found" in controller.log()
+
+
+@pytest.mark.parametrize("host, in_principal", [("alias.test", "alias.test"), ("real", "real.test"), ("alias.test", "real.test")])
+def test_controllers_log_in_when_their_host_has_several_names(cluster, realm, names, host, in_principal):  # noqa: F811
+    """krb5.conf has its defaults for DNS. Java uses the first two principals, and libkrb5 the third."""
+    config = realm.folder / "krb5.conf"
+    config.write_text(config.read_text().replace(" dns_canonicalize_hostname = false\n rdns = false\n", ""))
+    names.resolve({"real.test real alias.test": "127.0.0.2"})
+    common = {**settings(realm, f"kafka/{in_principal}"), "sasl.kerberos.principal.to.local.rules": "DEFAULT"}
+    if in_principal != "real.test":
+        realm.key_tab("kafka/real.test")  # the KDC knows this principal, but the controllers do not have its key
+    ports, inside = {1: free_port(), 2: free_port()}, [*INSIDE, str(names.file)]
+    for node, port in ports.items():
+        controller = cluster.hayward(start=False, format=False, name=str(node), node_id=node, host="127.0.0.2", port=port, inside=inside, settings={
+            **common, "advertised.listeners": f"CONTROLLER://{host}:{port}", "controller.quorum.bootstrap.servers": "",
+            "controller.quorum.voters": ",".join(f"{voter}@{host}:{ports[voter]}" for voter in ports)})
+        subprocess.run([HAYWARD, "format", "-t", CLUSTER_ID, "-c", controller.config], check=True)
+        controller.start().wait_ready()
+    status = [*inside, HAYWARD, "quorum", "status", "--bootstrap-controller", f"{host}:{ports[1]}", "--command-config", controller.config]
+    wait_until("the quorum is healthy", lambda: subprocess.run(status).returncode == 0, 90, 0.3)
+
+
+def test_a_tool_logs_in_with_the_tickets_of_kinit(cluster, realm, monkeypatch, tmp_path):
+    controller = cluster.hayward(settings=settings(realm, "kafka/localhost"))
+    write_properties(tmp_path / "client", {"security.protocol": "SASL_PLAINTEXT", "sasl.kerberos.service.name": "kafka"})
+    (tmp_path / "jaas").write_text("KafkaClient { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true; };")
+    monkeypatch.setenv("KAFKA_OPTS", f"-Djava.security.auth.login.config={tmp_path}/jaas")
+    monkeypatch.setenv("KRB5CCNAME", f"FILE:{tmp_path}/tickets")
+    status = [HAYWARD, "status", "--controller", f"localhost:{controller.port}", "--command-config", tmp_path / "client"]
+    assert "No Kerberos credentials" in subprocess.run(status, capture_output=True, text=True).stderr
+    realm.run("kinit", "-k", "-t", realm.key_tab("broker"), "broker")
+    wait_until("the tool logs in", lambda: subprocess.run(status).returncode == 0, 60, 0.3)

@@ -8,6 +8,7 @@ from tests.harness.processes import wait_until
 pytestmark = pytest.mark.alone  # a broker gives up a heartbeat after 500 ms, which can be too short on a busy machine
 SESSION_MS = 3000  # shorter than Kafka's 9000 to make the tests faster; the broker sends a heartbeat every 500 ms
 SETTINGS = {"broker.session.timeout.ms": SESSION_MS}
+LEASE_ONLY = {**SETTINGS, "hayward.broker.crash.detection": "off"}
 BEAT = {"broker.heartbeat.interval.ms": 500}
 
 
@@ -16,7 +17,11 @@ def changes(controller, jvm, broker_id=1):
 
 
 def fences(controller, jvm, broker_id=1):
-    return [r for r in changes(controller, jvm, broker_id) if r["data"].get("fenced") == 1]
+    """The records that fence the broker after its first unfencing. A lease can also end while the broker starts and is
+    still fenced. The record of that changes nothing."""
+    records = changes(controller, jvm, broker_id)
+    unfenced = [r["data"].get("fenced") for r in records].index(-1)
+    return [r for r in records[unfenced:] if r["data"].get("fenced") == 1]
 
 
 def last_fencing(controller, jvm, broker_id=1):
@@ -29,12 +34,12 @@ def registrations(controller, jvm):
 
 @pytest.mark.usefixtures("shards")
 def test_a_killed_broker_is_fenced_after_its_session_and_not_before(cluster, jvm):
-    controller = cluster.hayward(settings=SETTINGS)
+    controller = cluster.hayward(settings=LEASE_ONLY)
     broker = cluster.broker(controller, settings=BEAT)
     assert not fences(controller, jvm)
     killed_ms = time.time() * 1000
     broker.kill()
-    fence = wait_until("the broker is fenced", lambda: fences(controller, jvm), 20)[0]
+    fence = wait_until("the broker is fenced", lambda: fences(controller, jvm), 60)[0]
     silent_ms = fence["timestamp"] - killed_ms
     # The session timeout starts with the last heartbeat, which the broker sent up to one interval before the kill. Java
     # checks the sessions only periodically, which may add an eighth of the timeout.
@@ -66,7 +71,7 @@ def test_a_second_broker_with_the_same_id_is_refused(cluster, jvm):
     cluster.broker(controller, settings=BEAT)
     twin = cluster.broker(controller, settings={**BEAT, "initial.broker.registration.timeout.ms": 6000}, start=False,
                           name="twin").start()
-    wait_until("the twin gives up", lambda: not twin.alive(), 40)
+    wait_until("the twin gives up", lambda: not twin.alive(), 60)
     assert "DUPLICATE_BROKER_REGISTRATION" in twin.log() or "DuplicateBrokerRegistration" in twin.log()
     assert len(registrations(controller, jvm)) == 1
     assert not fences(controller, jvm)
@@ -76,7 +81,7 @@ def test_a_second_broker_with_the_same_id_is_refused(cluster, jvm):
 def test_quick_restart_with_the_same_id(cluster, jvm):
     """The broker is killed and started again immediately. The controller refuses it until the old session has ended,
     and then accepts it."""
-    controller = cluster.hayward(settings=SETTINGS)
+    controller = cluster.hayward(settings=LEASE_ONLY)
     broker = cluster.broker(controller, settings=BEAT)
     broker.kill()
     broker.start().wait_running(since=len(broker.log()))

@@ -70,7 +70,7 @@ def test_records_that_are_too_large_are_refused(controller, jvm):
     assert quorum(jvm, controller)["leaderEpoch"] == epoch
     written = {r["type"] for r in controller.records(jvm)}
     assert not written & {"UserScramCredentialRecord", "RegisterBrokerRecord", "DelegationTokenRecord"}
-    assert "UserScramCredentialRecord takes 8388" in controller.log()
+    controller.wait_for_log("UserScramCredentialRecord takes 8388")
     restart(controller, jvm)
 
 

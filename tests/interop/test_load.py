@@ -135,12 +135,15 @@ def test_the_report_page_compares_two_runs(cluster, tmp_path):
 
 def test_progress_in_a_terminal_is_one_line(cluster):
     controller = cluster.hayward()
-    ours, terminal = pty.openpty()
-    done = subprocess.run([str(processes.HAYWARD), "load", "--controller", controller.bootstrap, "--brokers", "3", "--duration", "3",
-                           "--rate", "100"], stdout=subprocess.DEVNULL, stderr=terminal, timeout=60)
-    os.close(terminal)
-    shown = os.read(ours, 100_000).decode()
-    os.close(ours)
+    for seconds in (3, 10, 30):  # a busy machine can leave out reports
+        ours, terminal = pty.openpty()
+        done = subprocess.run([str(processes.HAYWARD), "load", "--controller", controller.bootstrap, "--brokers", "3", "--duration", str(seconds),
+                               "--first-id", str(seconds), "--rate", "100"], stdout=subprocess.DEVNULL, stderr=terminal, timeout=90)
+        os.close(terminal)
+        shown = os.read(ours, 100_000).decode()
+        os.close(ours)
+        if done.returncode != 0 or shown.count("steady:") >= 2:
+            break
     assert done.returncode == 0 and shown.count("steady:") >= 2 and "\n" not in shown, shown
 
 

@@ -20,7 +20,7 @@ def test_voters_without_the_acknowledged_records_elect_no_leader(with_brokers):
     for _ in range(10):
         creator.create()
     creator.receive_remaining_responses()
-    wait_until("both have them", lambda: loser.segments()[-1].stat().st_size == keeper.segments()[-1].stat().st_size, 10)
+    wait_until("both have them", lambda: loser.segments()[-1].stat().st_size == keeper.segments()[-1].stat().st_size, 60)
     loser.stop()
     with open(loser.segments()[-1], "r+b") as segment:
         segment.truncate(loser.segments()[-1].stat().st_size - 1500)

@@ -26,7 +26,7 @@ def test_kafkas_tool_adds_and_removes_controllers(with_brokers, jvm, kind):
     leader = quorum.leader()
     jvm.tool("metadata-quorum", *at, "remove-controller", "--controller-id", leader.node_id,
              "--controller-directory-id", quorum.directories[leader.node_id])
-    told = wait_until("another leads", lambda: (d := quorum.describe()) and d["leader"] != leader.node_id and d, 30)
+    told = wait_until("another leads", lambda: (d := quorum.describe()) and d["leader"] != leader.node_id and d, 60)
     assert sorted(told["voters"]) == sorted({*quorum.voters, fourth.node_id} - {leader.node_id})
     # The tool may ask the removed controller. It answers as soon as it knows the new leader.
     again = jvm.tool("metadata-quorum", *at, "remove-controller", "--controller-id", leader.node_id,
@@ -51,12 +51,12 @@ def test_a_controller_with_auto_join_becomes_a_voter(with_brokers):
     def joined():
         voters = (quorum.describe() or {"voters": {}})["voters"]
         return voters.get(fourth.node_id)
-    first = wait_until("it joins", joined, 30)["directory"]
+    first = wait_until("it joins", joined, 60)["directory"]
     fourth.stop()
     shutil.rmtree(fourth.data)
     quorum.format(fourth, "--no-initial-controllers")
     quorum.start(fourth.node_id)
-    wait_until("it joins anew", lambda: (voter := joined()) and voter["directory"] != first, 30)
+    wait_until("it joins anew", lambda: (voter := joined()) and voter["directory"] != first, 60)
     creator.create()
     quorum.wait_caught_up()
     creator.receive_remaining_responses()
@@ -102,12 +102,12 @@ def test_configured_voters_become_dynamic(with_brokers, jvm, kinds):
     quorum.start(silent.node_id)
     quorum.wait_caught_up()
     wait_until(lambda: f"the upgrade passes: {upgrade(quorum, jvm, check=False)}", lambda: upgrade(quorum, jvm, check=False).exit == 0, 60, 1)
-    assert kraft_version(quorum, jvm) == 1
+    wait_until("kraft.version is 1", lambda: kraft_version(quorum, jvm) == 1, 60, 0.2)
     quorum.turn_dynamic()
     for node in quorum.voters:
         quorum.replace(node, quorum.nodes[node].kind)
         creator.create()
-    assert kraft_version(quorum, jvm) == 1
+    wait_until("kraft.version is 1", lambda: kraft_version(quorum, jvm) == 1, 60, 0.2)
     fourth = quorum.join("hayward")
     quorum.wait_caught_up(fourth.node_id)
     jvm.tool("metadata-quorum", "--command-config", fourth.config, "--bootstrap-controller", haywards(quorum), "add-controller")

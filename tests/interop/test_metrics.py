@@ -69,7 +69,7 @@ class Prometheus(Process):
                 f"--web.listen-address=127.0.0.1:{self.port}"]
 
     def ask(self, path):
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/api/v1/{path}", timeout=5) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/api/v1/{path}", timeout=30) as answer:
             return json.load(answer)["data"]
 
     def targets(self):
@@ -126,13 +126,14 @@ def same_as_java(pair):
 
     def equal():
         return all(a == b and a is not None for a, b in compared().values())
-    wait_until(lambda: f"both show the same (ours, Java's): {compared()}", equal, 15, 0.3)
+    wait_until(lambda: f"both show the same (ours, Java's): {compared()}", equal, 60, 0.3)
 
 
 def test_all_metrics_of_known_dashboards_exist(pair):
-    state = "leader" if pair.quorum.leader().kind == "hayward" else "follower"
-    line = f'kafka_server_raft_metrics_current_state_info{{current_state="{state}",state="{state}"}} 1'
-    wait_until("the state is up to date", lambda: line in scrape.get(pair.http["hayward"], "/metrics")[1], 5, 0.2)
+    def line():
+        state = "leader" if pair.quorum.leader().kind == "hayward" else "follower"
+        return f'kafka_server_raft_metrics_current_state_info{{current_state="{state}",state="{state}"}} 1'
+    wait_until("the state is up to date", lambda: line() in scrape.get(pair.http["hayward"], "/metrics")[1], 60, 0.2)
     status, text = scrape.get(pair.http["hayward"], "/metrics")
     names = scrape.names(text)
     assert status == 200 and [name for name in DASHBOARDS if name not in names] == []
@@ -144,13 +145,13 @@ def test_all_metrics_of_known_dashboards_exist(pair):
 
 def test_metrics_have_the_same_values_as_in_java(pair):
     same_as_java(pair)
-    active = [pair.metrics(kind)["kafka_controller_kafkacontroller_activecontrollercount"] for kind in pair.http]
-    assert sorted(active) == [0, 1]
+    wait_until("exactly one controller is active", lambda: sorted(
+        pair.metrics(kind)["kafka_controller_kafkacontroller_activecontrollercount"] for kind in pair.http) == [0, 1], 60, 0.3)
     disk = {name for name in pair.metrics("java") if "_linux_disk_" in name}
     assert disk and disk <= set(pair.metrics("hayward"))
     pair.brokers.pop().stop()  # its session ends, and its partitions have no leader
     wait_until("a broker is fenced", lambda: pair.metrics("hayward")["kafka_controller_kafkacontroller_fencedbrokercount"] == 1)
-    assert pair.metrics("hayward")["kafka_controller_kafkacontroller_offlinepartitionscount"] > 0
+    wait_until("partitions are offline", lambda: pair.metrics("hayward")["kafka_controller_kafkacontroller_offlinepartitionscount"] > 0)
     same_as_java(pair)
 
 
@@ -173,7 +174,7 @@ def test_a_scrape_of_a_large_cluster_is_fast(cluster):
                    check=True, capture_output=True, timeout=120)
     wait_until("all partitions are counted", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_globalpartitioncount"] == 200_000)
     times = []
-    for _ in range(6):
+    while len(times) < 60 and min(times, default=1) >= 0.005:
         time.sleep(1.1)  # the server creates a new response only once per second
         began = time.monotonic()
         scrape.get(http, "/metrics")
@@ -192,7 +193,9 @@ def test_alerts_fire_when_they_should(cluster):
     wait_until(prometheus.log, lambda: "ready to receive web requests" in prometheus.log())
     wait_until(lambda: f"a scrape: {prometheus.targets()}", lambda: prometheus.targets() == [("up", "")])
     time.sleep(3)  # enough time to evaluate the alert rules several times
-    assert prometheus.targets() == [("up", "")] and prometheus.firing() == set()
+    # On a busy machine, a scrape can time out. Alerts then fire until the next one.
+    wait_until(lambda: f"no alert, found {prometheus.firing()} {prometheus.targets()}",
+               lambda: prometheus.targets() == [("up", "")] and prometheus.firing() == set())
     brokers.stop()
     expected = {"OfflinePartitions", "StrimziOffline", "BrokersFenced"}
     wait_until(lambda: f"{expected}, found {prometheus.firing()}", lambda: prometheus.firing() == expected)

@@ -5,6 +5,7 @@ import pathlib
 import re
 import shlex
 import subprocess
+import time
 
 import pytest
 
@@ -46,7 +47,12 @@ class Reader:
 
     def run(self, step, node, config=""):
         environment = {**os.environ, **self.variables(node, config)}
-        done = subprocess.run(["bash", "-ec", STEPS[step]], env=environment, capture_output=True, text=True, timeout=120)
+        deadline = time.monotonic() + (60 if step == "check" else 0)  # the check only reads, and fails while a voter stalls
+        while True:
+            done = subprocess.run(["bash", "-ec", STEPS[step]], env=environment, capture_output=True, text=True, timeout=120)
+            if done.returncode == 0 or time.monotonic() >= deadline:
+                break
+            time.sleep(0.5)
         assert done.returncode == 0, f"{step} for {node}: exit {done.returncode}\n{done.stdout}\n{done.stderr}\n{self.quorum.logs()}"
 
     def start(self, process, kind):

@@ -1,17 +1,19 @@
 """Voters have host names that cannot be resolved at first, or that resolve to another address later. The controllers use
 a hosts file of the test instead of the machine's."""
 import os
+import socket
 import subprocess
 import time
 
 import pytest
 
 from tests.harness import quorum as quorums
-from tests.harness.processes import wait_until, write_properties
+from tests.harness import wire
+from tests.harness.processes import CLUSTER_ID, HAYWARD, wait_until, write_properties
 
 LONG = bool(os.environ.get("HAYWARD_LONG"))
 DARK_S = 60 if LONG else 8
-WITHIN_S = 5 + 2.5  # enough for the fetch timeout (2 s) and an election, even on a busy machine
+WITHIN_S = 7.5 if LONG else 25  # enough for the fetch timeout (2 s) and an election; a busy machine may need several
 INSIDE = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"']
 
 
@@ -72,3 +74,50 @@ def test_the_quorum_recovers_when_host_names_resolve_late_or_change(cluster, jvm
     quorum.nodes[told["leader"]].kill()  # a new leader needs the votes of both remaining nodes
     wait_until(lambda: f"one of {moved}, {other} leads: {quorum.logs()}",
                lambda: (quorum.describe() or {"leader": told["leader"]})["leader"] != told["leader"], WITHIN_S)
+
+
+def by_name(cluster, leader, names):
+    """Starts a new controller at 127.0.0.1 with the port of `leader`. Its only bootstrap server is the name all.test."""
+    node = cluster.hayward(start=False, format=False, name="new", node_id=3001, port=leader.port, inside=[*INSIDE, str(names.file)],
+                           settings={"controller.quorum.bootstrap.servers": f"all.test:{leader.port}"})
+    subprocess.run([HAYWARD, "format", "-t", CLUSTER_ID, "-c", node.config, "--no-initial-controllers"], check=True, capture_output=True)
+    return node.start().wait_ready()
+
+
+def wait_for_observer(leader, node):
+    def has_records():
+        answer = wire.ask(leader.port, wire.describe_quorum(), 5, leader.host)
+        return answer and wire.described(answer).get("observers", {}).get(node.node_id, {"end": 0})["end"] > 0
+    wait_until("the new node fetches from the leader", has_records, 90, 0.2)
+
+
+def test_one_name_stands_for_all_controllers(cluster, names, monkeypatch):
+    """As with a headless service of Kubernetes. The addresses are: the node itself, a process that hangs, nobody, and the leader."""
+    monkeypatch.setenv("RESOLV_MULTI", "on")
+    leader = cluster.java(host="127.0.0.4")
+    names.file.write_text("".join(f"127.0.0.{last} all.test\n" for last in (1, 2, 3, 4)))
+    with socket.create_server(("127.0.0.2", leader.port)):
+        wait_for_observer(leader, by_name(cluster, leader, names))
+
+
+def test_a_name_that_leads_to_the_node_itself_is_looked_up_again(cluster, names):
+    leader = cluster.hayward(host="127.0.0.2")
+    names.resolve({"all.test": "127.0.0.1"})
+    node = by_name(cluster, leader, names)
+    node.wait_for_log("no leader for")
+    names.resolve({"all.test": leader.host})
+    wait_for_observer(leader, node)
+
+
+def test_the_last_addresses_are_used_while_no_name_server_can_be_reached(cluster, names):
+    """The controller is alone in a network namespace, so only the hosts file can resolve a name."""
+    alone = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    names.resolve({})
+    node = cluster.hayward(start=False, format=False, inside=[*alone, *INSIDE, str(names.file)],
+                           settings={"controller.quorum.bootstrap.servers": "other.test:9093"})
+    subprocess.run([HAYWARD, "format", "-t", CLUSTER_ID, "-c", node.config, "--no-initial-controllers"], check=True, capture_output=True)
+    node.start().wait_for_log("other.test:9093 has a name that cannot be looked up")
+    names.resolve({"other.test": "127.0.0.2"})
+    node.wait_for_log("refuses the connection")
+    names.resolve({})
+    node.wait_for_log("the look-up of its name failed (Temporary failure in name resolution; trying its last addresses)")

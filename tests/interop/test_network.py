@@ -16,12 +16,14 @@ mount -t tmpfs none /mnt"""
 
 
 @pytest.mark.parametrize("file", ["network_partitions", "random_failures"])
-def test_the_tests_in_a_network_namespace_pass(jvm, file):
+def test_the_tests_in_a_network_namespace_pass(jvm, file, record_property):
     tried = subprocess.run([*ALONE, "sh", "-c", PROBE], capture_output=True, text=True)
     if tried.returncode != 0:
         pytest.skip(f"LEFT OUT, no network namespaces here: {tried.stderr.strip()}")
+    report = HAYWARD.parent / f"pytest-{file}.xml"
     done = subprocess.run([*ALONE, sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--durations=0",
-                           f"--junitxml={HAYWARD.parent}/pytest-{file}.xml", "-o", "junit_family=xunit1", HERE / f"{file}.py"],
+                           f"--junitxml={report}", "-o", "junit_family=xunit1", HERE / f"{file}.py"],
                           cwd=HERE.parents[1], env=os.environ, capture_output=True, text=True, timeout=9000)
     print(done.stdout)
+    record_property("nested_report", str(report))
     assert done.returncode == 0, done.stdout[-8000:] + done.stderr[-2000:]

@@ -42,6 +42,11 @@ def message(token):
     return f"n,,\1auth=Bearer {token}\1\1".encode()
 
 
+def left_ms(claims):
+    """The time until the token expires, less a second for rounding."""
+    return (claims["exp"] - time.time() - 1) * 1000
+
+
 def test_a_quorum_and_a_broker_get_tokens(cluster, jvm, provider):
     """Each controller is stopped once, so each one must log in to the others again."""
     provider.failures = 1  # the first request for a token fails and must be sent again
@@ -68,21 +73,23 @@ def test_signed_tokens(cluster, provider, kind):
             return lifetime
 
     for key in provider.keys:
-        assert 90_000 < log_in(key.sign(provider.now(100, sub="alice"))) <= 100_000
+        claims = provider.now(100, sub="alice")
+        lifetime = log_in(key.sign(claims))
+        assert left_ms(claims) < lifetime <= 100_000
     for key in provider.keys[:2]:
         assert log_in(key.sign(provider.now(100, sub="alice"), with_id=False))
-    good, key = provider.now(100, sub="alice"), provider.keys[0]
+    good, key = provider.now(sub="alice"), provider.keys[0]
     for name in ("sub", "iat", "exp", "aud", "iss"):
         assert log_in(key.sign({k: v for k, v in good.items() if k != name})) is None, name
     for wrong in ({"aud": "web"}, {"iss": "you"}, {"exp": good["iat"] - 40}):
         assert log_in(key.sign({**good, **wrong})) is None, wrong
-    assert log_in(key.sign({**good, "iat": good["iat"] - 100, "exp": good["iat"] - 20})) == 0, "clocks may differ by 30 s"
+    assert log_in(key.sign({**good, "iat": good["iat"] - 100, "exp": int(time.time()) - 20})) == 0, "clocks may differ by 30 s"
     assert log_in(unsecured(good)) is None
     assert log_in(SigningKey("RS256", "1").sign(good)) is None, "another key with the same id"
 
     provider.keys.append(SigningKey("ES256", "new"))
     assert log_in(provider.keys[-1].sign(good)) is None
-    wait_until("the new key is read", lambda: log_in(provider.keys[-1].sign(good)), 10)
+    wait_until("the new key is read", lambda: log_in(provider.keys[-1].sign(good)), 60)
 
 
 @at_both
@@ -108,7 +115,7 @@ def test_unsecured_tokens(cluster, kind):
     with Login(controller.port, "OAUTHBEARER") as login:
         assert login.send(message(unsecured(expired)))[2] == REFUSED
         *answer, lifetime = login.send(message(unsecured(good)))
-        assert answer == [0, "", b""] and 90_000 < lifetime <= 100_000
+        assert answer == [0, "", b""] and left_ms(good) < lifetime <= 100_000
     with Login(controller.port, "OAUTHBEARER") as login:
         login.send(message(unsecured(expired)))
         assert login.send(b"\1")[:2] == (58, REFUSED.decode())

@@ -24,6 +24,7 @@ cp "$4" "$folder/root/usr/bin/systemctl.new"
 chmod 755 "$folder/root/usr/bin/systemctl.new"
 mv "$folder/root/usr/bin/systemctl.new" "$folder/root/usr/bin/systemctl"
 rm -f "$folder/root/usr/sbin/policy-rc.d"
+rm -f "$folder/root/var/lib/man-db/auto-update"  # indexing all man pages of the machine takes minutes
 mount -t proc none "$folder/root/proc"
 mount -t tmpfs none "$folder/root/run"
 mount --bind /dev "$folder/root/dev"
@@ -47,8 +48,12 @@ grep -c " stopped" /var/log/hayward.log
 test "$(grep cluster.id /var/lib/hayward/meta.properties)" = "$id"
 grep "by the administrator" /etc/hayward/server.properties
 
-# The disk with the metadata is not mounted.
+# The administrator has stopped the service.
 systemctl stop hayward
+dpkg -i /new.deb
+if systemctl is-active hayward; then exit 1; fi
+
+# The disk with the metadata is not mounted.
 mount -t tmpfs none /var/lib/hayward
 if systemctl start hayward; then exit 1; fi
 grep "mount its disk" /var/log/hayward.log
@@ -62,6 +67,10 @@ test ! -e /etc/hayward/server.properties
 mv /kept /etc/hayward/server.properties
 systemctl start hayward
 test "$(grep cluster.id /var/lib/hayward/meta.properties)" = "$id"
+
+dpkg -r hayward
+dpkg -i /new.deb
+hayward status
 
 dpkg -r hayward
 test ! -e /proc/$(cat /run/hayward.pid)
@@ -86,11 +95,16 @@ def package(tmp_path_factory):
 def test_the_package_has_its_files_and_dependencies(package):
     files = subprocess.run(["dpkg-deb", "-c", package], check=True, capture_output=True, text=True).stdout
     for name in ("/usr/bin/hayward", "/usr/bin/kafka-storage.sh -> hayward", "/etc/hayward/server.properties",
-                 "/usr/lib/systemd/system/hayward.service", "/usr/share/doc/hayward/copyright"):
+                 "/usr/lib/systemd/system/hayward.service", "/usr/share/doc/hayward/copyright", "/usr/share/man/man1/hayward.1.gz",
+                 "/usr/share/bash-completion/completions/hayward", "/usr/lib/hayward/libfmt.so", "/usr/share/doc/hayward/licenses/VERSIONS"):
         assert name in files, files
     assert "/usr/bin/kafka-storage -> " not in files, "Confluent's package has this file"
     depends = subprocess.run(["dpkg-deb", "-f", package, "Depends"], check=True, capture_output=True, text=True).stdout
     assert "libc6 (" in depends and "libssl3" in depends and "adduser" in depends, depends
+    in_debian_12_and_13 = {"adduser", "init-system-helpers", "libc6", "libgcc-s1", "libstdc++6", "libssl3", "libmicrohttpd12", "libpcre2-8-0",
+                           "liburing2"}
+    assert {each.split()[0] for each in depends.split(",")} <= in_debian_12_and_13, "see packaging/debian_files.py"
+    assert "libssl" not in files and "libcrypto" not in files
     recommends = subprocess.run(["dpkg-deb", "-f", package, "Recommends"], check=True, capture_output=True, text=True).stdout
     assert "libcurl4" in recommends and "libgssapi-krb5-2" in recommends, recommends
 
@@ -101,7 +115,7 @@ def test_install_upgrade_and_remove(package, tmp_path):
     control = unpacked / "DEBIAN/control"
     version = next(line for line in control.read_text().splitlines() if line.startswith("Version: "))
     control.write_text(control.read_text().replace(version, version + "+next"))
-    subprocess.run(["dpkg-deb", "-b", unpacked, newer], check=True, capture_output=True)
+    subprocess.run(["dpkg-deb", "-Znone", "-b", unpacked, newer], check=True, capture_output=True)
     root = pathlib.Path(tmp_path, "root")
     root.mkdir()
     allowed = os.geteuid() == 0 and subprocess.run(["unshare", "-mnp", "--fork", "true"]).returncode == 0
@@ -110,5 +124,5 @@ def test_install_upgrade_and_remove(package, tmp_path):
         warnings.warn(message)
         pytest.skip(message)
     done = subprocess.run(["unshare", "-mnp", "--fork", "--kill-child", "sh", "-c", SCRIPT, "sh", root, package, newer,
-                           ROOT / "tests/interop/systemctl.py"], capture_output=True, text=True, timeout=120)
+                           ROOT / "tests/interop/systemctl.py"], capture_output=True, text=True, timeout=300)
     assert done.returncode == 0, done.stdout[-6000:] + done.stderr[-6000:]

@@ -3,10 +3,23 @@ import json
 import os
 import re
 
+import pytest
+
+from tests.conftest import Cluster
 from tests.harness.processes import wait_until
-from tests.interop.trio import Load, consume
+from tests.interop.trio import PATIENT_CONTROLLER, Load, Trio, consume
 
 MANY = 1000 if os.environ.get("HAYWARD_LONG") else 100
+
+
+@pytest.fixture(scope="module")
+def trio(tmp_path_factory, jvm):
+    """With long leases, because these tests expect exact leaders and ISRs."""
+    maker = Cluster(tmp_path_factory.mktemp("trio"), jvm)
+    try:
+        yield Trio(maker, jvm, maker.hayward(settings=PATIENT_CONTROLLER))
+    finally:
+        maker.end()
 
 
 def elect(trio, kind, *args, **options):
@@ -64,13 +77,14 @@ def test_unclean_elections(trio):
     assert trio.partitions(by_config)[0]["leader"] is None
     trio.tool("configs", "--alter", "--entity-type", "topics", "--entity-name", by_config, "--add-config",
               "unclean.leader.election.enable=true")
-    trio.wait_for(by_config, lambda parts: parts[0]["leader"] == 1, 20)
+    trio.wait_for(by_config, lambda parts: parts[0]["leader"] == 1, 60)
     trio.start(3)
     for topic in (by_tool, by_config):
         trio.wait_in_sync(topic)
         states = [r["data"]["leaderRecoveryState"] for r in trio.records("PartitionChangeRecord", topic, since)
                   if "leaderRecoveryState" in r["data"]]
         assert states == [1, 0], "recovering, and recovered when the next one joins"
+        trio.controller.wait_for_log(f"partition {topic}-0 got leader 1 by an unclean election")
 
 
 def reassign(trio, plan, *args):
@@ -95,7 +109,7 @@ def test_reassignment_under_load(trio):
 
 def test_a_reassignment_is_listed_and_cancelled(trio):
     topic = trio.create([(1,), (1,)])
-    trio.jvm.tool("producer-perf", "--topic", topic, "--num-records", 6000, "--record-size", 1000, "--throughput", -1,
+    trio.jvm.tool("producer-perf", "--topic", topic, "--num-records", 20000, "--record-size", 1000, "--throughput", -1,
                   "--producer-props", f"bootstrap.servers={trio.bootstrap}", "acks=all")
     plan = [{"topic": topic, "partition": i, "replicas": [2]} for i in range(2)]
     reassign(trio, plan, "--execute", "--throttle", 1000)
@@ -116,10 +130,16 @@ def test_more_partitions_under_load(trio):
 
 def test_log_dirs_tool(trio):
     topic = trio.create([(1, 2)] * 2)
-    told = trio.tool("log-dirs", "--describe", "--topic-list", topic, "--broker-list", "1,2,3").out
-    brokers = {b["broker"]: b["logDirs"] for b in json.loads(told[told.index('{"'):])["brokers"]}
-    held = {node: sorted(p["partition"] for d in dirs for p in d["partitions"]) for node, dirs in brokers.items()}
-    assert held == {1: [f"{topic}-0", f"{topic}-1"], 2: [f"{topic}-0", f"{topic}-1"], 3: []}, told
+
+    def described():
+        told = trio.tool("log-dirs", "--describe", "--topic-list", topic, "--broker-list", "1,2,3").out
+        return {b["broker"]: b["logDirs"] for b in json.loads(told[told.index('{"'):])["brokers"]}
+
+    def held():
+        return {node: sorted(p["partition"] for d in dirs for p in d["partitions"]) for node, dirs in described().items()}
+    wait_until(lambda: f"the brokers have created their replicas: {held()}",
+               lambda: held() == {1: [f"{topic}-0", f"{topic}-1"], 2: [f"{topic}-0", f"{topic}-1"], 3: []}, 60, 0.2)
+    brokers = described()
     # One replica moves to the other directory, and the broker reports that by AssignReplicasToDirs.
     source = next(d["logDir"] for d in brokers[1] if d["partitions"])
     target = str(trio.brokers[1].folder / ("second" if source.endswith("data") else "data"))
@@ -128,7 +148,7 @@ def test_log_dirs_tool(trio):
     since = trio.end_offset()
     reassign(trio, [{"topic": topic, "partition": index, "replicas": [1, 2], "log_dirs": [target, "any"]}], "--execute")
     wait_until("the controller is told of the move", lambda: [r for r in trio.records("PartitionChangeRecord", topic, since)
-                                                              if r["data"]["partitionId"] == index and "directories" in r["data"]], 30)
+                                                              if r["data"]["partitionId"] == index and "directories" in r["data"]], 60)
 
 
 def test_unregister(trio):

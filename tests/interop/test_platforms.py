@@ -11,7 +11,7 @@ import pytest
 from tests.harness import kafka_jars
 from tests.harness.kubernetes_api import KubernetesApi
 from tests.harness.processes import CLUSTER_ID, HAYWARD, Process, free_port, wait_until, write_properties
-from tests.harness.quorum import directory_id
+from tests.harness.quorum import FAST_FAILOVER, directory_id
 
 SETTINGS = pathlib.Path(__file__).parent / "platforms"
 PASSWORD_IN_FILE = "in-a-file"
@@ -139,7 +139,8 @@ class Machine:
             settings = read_settings(platform.files, {"node": node, "port": ports[f"port-{node}"], "folder": folder,
                                                       "metrics-port": free_port(), **ports})
             settings = {key: value for key, value in settings.items() if not value.startswith("io.confluent.")}
-            controller = PlatformController(folder, node, settings, self.kubernetes.environment)
+            patient = {FAST_FAILOVER: "false", "broker.session.timeout.ms": 60000}
+            controller = PlatformController(folder, node, {**settings, **patient}, self.kubernetes.environment)
             self.certificates.write_stores(settings)
             controller.format(platform.format, voters)
             self.started.append(controller.start())
@@ -152,6 +153,7 @@ class Machine:
         protocols = settings.get("listener.security.protocol.map", "CONTROLLER:PLAINTEXT")
         settings.update({
             "process.roles": "broker", "node.id": 100, "log.dirs": folder / "data", "log.cleaner.enable": "false",
+            "initial.broker.registration.timeout.ms": 180000,
             "listeners": f"CLIENTS://127.0.0.1:{free_port()}", "inter.broker.listener.name": "CLIENTS",
             "listener.security.protocol.map": protocols + ",CLIENTS:PLAINTEXT"})
         if "authorizer.class.name" in controller:  # the authorizer needs the clients' certificates, so they use TLS
@@ -198,7 +200,7 @@ def machine(tmp_path_factory, jvm):
 def test_a_broker_joins_and_works(machine, name):
     file = machine.folder / f"{name}-broker/server.properties"
     logs = lambda: "".join(p.log()[-1500:] for p in machine.started if name in str(p.folder)) + machine.brokers.log()[-3000:]
-    wait_until(logs, lambda: f"works: {file}" in machine.brokers.log() or f"fails: {file}" in machine.brokers.log(), 90, 0.2)
+    wait_until(logs, lambda: f"works: {file}" in machine.brokers.log() or f"fails: {file}" in machine.brokers.log(), 300, 0.2)
     assert f"works: {file}" in machine.brokers.log(), logs()
     if name == "strimzi":
         assert "/api/v1/namespaces/myproject/secrets/my-cluster-controller-5" in machine.kubernetes.requests

@@ -1,6 +1,7 @@
 """Quorums of three real processes of Hayward and Java in any combination. The leader is killed again and again, and
 each node leads once. No acknowledged topic is lost, and all logs are the same."""
 import os
+import pathlib
 import statistics
 import time
 
@@ -10,7 +11,7 @@ from tests.harness.processes import wait_until
 from tests.harness.quorum import Quorum, fencings
 from tests.harness.topic_writer import TopicWriter
 from tests.interop import hostile_raft
-from tests.interop.trio import CONTROLLER, Load, Trio
+from tests.interop.trio import CONTROLLER, PATIENT_CONTROLLER, Load, Trio
 
 LONG = bool(os.environ.get("HAYWARD_LONG"))
 KILLS = 100 if LONG else 6
@@ -35,7 +36,7 @@ def kill_the_leader(quorum, creator):
 def test_killed_leaders_lose_no_record_and_fence_no_broker(cluster, jvm, tell):
     """Three Hayward controllers, three real brokers, and a producer with acks=all. No record is lost and no broker is
     fenced."""
-    quorum = Quorum(cluster, jvm, ["hayward"] * 3, settings=CONTROLLER)
+    quorum = Quorum(cluster, jvm, ["hayward"] * 3, settings=CONTROLLER if LONG else PATIENT_CONTROLLER)
     trio = Trio(cluster, jvm, quorum)
     topic = trio.create([(1, 2, 3), (2, 3, 1), (3, 1, 2)])
     creator = quorum.creator("made")
@@ -97,6 +98,8 @@ def test_a_frozen_leader_is_replaced_and_follows(with_brokers, tell):
     for _ in range(5 if LONG else 2):
         frozen = quorum.leader()
         frozen.pause()
+        # Until the signal takes effect, the leader can still commit a topic, which it may acknowledge later.
+        wait_until("the leader is frozen", lambda: "(stopped)" in pathlib.Path(f"/proc/{frozen.process.pid}/status").read_text())
         begun = time.monotonic()
         host, port = creator.create()
         while port == frozen.port:  # ignore responses that the old leader sent before it was paused

@@ -39,7 +39,7 @@ def snapshots(process):
 
 
 def exists(process, topic):
-    answer = wire.ask(process.port, wire.create_topics(topic, validate_only=True))
+    answer = wire.ask(process.port, wire.create_topics(topic, validate_only=True), 30)
     return answer is not None and wire.created(answer) == wire.TOPIC_EXISTS
 
 
@@ -71,6 +71,7 @@ def test_a_snapshot_from_java_is_installed_by_hayward_and_vice_versa(with_broker
     compared = quorum.check_logs(creator.acknowledged)
     quorum.make_lead(lost.node_id, creator)
     creator.receive_remaining_responses()
+    wait_until("the new leader is active and knows the first topic", lambda: exists(lost, creator.acknowledged[0]), 60, 0.2)
     missing = [topic for topic in creator.acknowledged if not exists(lost, topic)]
     assert not missing, f"{lost.name} leads and does not know {missing}"
     tell(snapshots_installed=len(taken), log_then_begins_at=int(first.name.split(".")[0]), acknowledged_topics=len(creator.acknowledged),
@@ -81,10 +82,13 @@ def test_kafkas_tool_describes_the_quorum(with_brokers, jvm):
     """Kafka's `kafka-metadata-quorum describe` shows the right values, with --status and with --replication."""
     quorum = with_brokers(["hayward"] * 3, dynamic=True)
     told = quorum.wait_caught_up()
-    status = jvm.tool("metadata-quorum", "--bootstrap-controller", quorum.bootstrap, "describe", "--status").out
-    fields = dict(re.split(r":\s+", line, maxsplit=1) for line in status.splitlines() if re.search(r":\s+\S", line))
+
+    def described():
+        status = jvm.tool("metadata-quorum", "--bootstrap-controller", quorum.bootstrap, "describe", "--status").out
+        return dict(re.split(r":\s+", line, maxsplit=1) for line in status.splitlines() if re.search(r":\s+\S", line))
+    fields = wait_until(lambda: f"no follower lags: {described()}", lambda: int((found := described())["MaxFollowerLag"]) <= 2 and found, 60, 0.2)
     assert fields["ClusterId"] == CLUSTER_ID and int(fields["LeaderId"]) == told["leader"] and int(fields["LeaderEpoch"]) == told["epoch"]
-    assert int(fields["HighWatermark"]) >= told["high_watermark"] and int(fields["MaxFollowerLag"]) <= 2
+    assert int(fields["HighWatermark"]) >= told["high_watermark"]
     for node in quorum.voters:
         assert f'"id": {node}' in fields["CurrentVoters"] and quorum.directories[node] in fields["CurrentVoters"], fields
         assert str(quorum.ports[node]) in fields["CurrentVoters"], fields

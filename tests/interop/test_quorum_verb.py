@@ -15,7 +15,13 @@ SETTLED_S = 3.5  # `hayward quorum` considers a voter silent if it has not fetch
 
 
 def run(*arguments, exit_code=0):
-    done = subprocess.run([str(HAYWARD), "quorum", *map(str, arguments)], capture_output=True, text=True, timeout=60)
+    """A quorum is not healthy while a voter stalls. So a command that only reads and should succeed is repeated."""
+    deadline = time.monotonic() + (60 if exit_code == 0 and arguments[0] in ("status", "may-stop") else 0)
+    while True:
+        done = subprocess.run([str(HAYWARD), "quorum", *map(str, arguments)], capture_output=True, text=True, timeout=60)
+        if done.returncode == exit_code or time.monotonic() >= deadline:
+            break
+        time.sleep(0.2)
     assert done.returncode == exit_code, f"{arguments}: exit {done.returncode}\n{done.stdout}\n{done.stderr}"
     return done.stdout if exit_code == 0 else done.stdout + done.stderr
 
@@ -27,14 +33,15 @@ def status(where, exit_code=0):
 
 def wait_until_healthy(where):
     return wait_until(lambda: run("status", "--bootstrap-controller", where, exit_code=1), lambda: subprocess.run(
-        [str(HAYWARD), "quorum", "status", "--bootstrap-controller", where], capture_output=True).returncode == 0, 30, 0.2)
+        [str(HAYWARD), "quorum", "status", "--bootstrap-controller", where], capture_output=True).returncode == 0, 60, 0.2)
 
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     """With static voters, `status` needs the address of only one voter, and `remove` is refused. After the leader is
     killed, `status` names it, and `may-stop` answers that no other node may be stopped."""
-    quorum = quorums.Quorum(cluster, jvm, [kind] * 3)
+    patient = {"controller.quorum.fetch.timeout.ms": 10000} if kind == "java" else {}  # the first leader must stay while its JVM stalls
+    quorum = quorums.Quorum(cluster, jvm, [kind] * 3, settings=patient)
     first = quorum.leader()
     others = [n for n in quorum.voters if n != first.node_id]
     one_follower = quorum.nodes[others[0]].bootstrap
@@ -55,9 +62,9 @@ def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     assert "kraft.version 0" in refused and "upgrade first" in refused
 
     first.kill()
-    second = quorum.leader()
+    second = quorum.leader(90)
     third = next(n for n in others if n != second.node_id)
-    wait_until("the third has caught up", lambda: "current" in [v["state"] for v in status(quorum.bootstrap, 1)["voters"]], 20)
+    wait_until("the third has caught up", lambda: "current" in [v["state"] for v in status(quorum.bootstrap, 1)["voters"]], 60)
     told = status(quorum.bootstrap, exit_code=1)
     assert not told["healthy"] and told["leader"] == second.node_id and told["spare"] == 0 and told["up_to_date"] == 2
     states = {v["id"]: v for v in told["voters"]}
@@ -80,7 +87,7 @@ def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     first.kill()
     alone = run("status", "--timeout-ms", 2000, "--bootstrap-controller", quorum.bootstrap, exit_code=1)
     assert "NOTHING CAN BE COMMITTED" in alone or "2 needed" in alone
-    wait_until("it gives up leading", lambda: quorum.describe() is None, 20)
+    wait_until("it gives up leading", lambda: quorum.describe() is None, 60)
     nobody = run("status", "--timeout-ms", 2000, "--bootstrap-controller", quorum.bootstrap, exit_code=4)
     assert "found none" in nobody and "refused" in nobody and "NOT_LEADER_OR_FOLLOWER" in nobody, nobody
 
@@ -99,7 +106,7 @@ def test_quorum_commands_add_and_remove_voters(cluster, jvm, kind):
     fourth = quorum.join(kind)
     quorum.wait_caught_up(fourth.node_id)
     wait_until("it may be added", lambda: subprocess.run(
-        [str(HAYWARD), "quorum", "add", "--dry-run", "-c", str(fourth.config), "--bootstrap-controller", where], capture_output=True).returncode == 0, 20, 0.2)
+        [str(HAYWARD), "quorum", "add", "--dry-run", "-c", str(fourth.config), "--bootstrap-controller", where], capture_output=True).returncode == 0, 60, 0.2)
     assert fourth.node_id in [o["id"] for o in status(where)["observers"]]
     wrong = run("add", "--id", fourth.node_id, "--directory-id", quorums.directory_id(), "--endpoint", f"CONTROLLER://{fourth.bootstrap}",
                 "--bootstrap-controller", where, exit_code=1)
@@ -111,6 +118,9 @@ def test_quorum_commands_add_and_remove_voters(cluster, jvm, kind):
 
     leader = quorum.leader()
     assert "is no longer a voter" in run("remove", leader.node_id, "--bootstrap-controller", where)
+    if kind == "hayward":
+        for event in (f"voter {fourth.node_id} was added; AddRaftVoter by", f"voter {leader.node_id} was removed; RemoveRaftVoter by"):
+            wait_until(event, lambda: any(event in node.log() for node in quorum.nodes.values()), 60)
     wait_until_healthy(where)
     told = status(where)
     assert leader.node_id not in [v["id"] for v in told["voters"]] and told["leader"] != leader.node_id

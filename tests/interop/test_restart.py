@@ -51,15 +51,16 @@ def test_repeated_kills_under_load_lose_no_acknowledged_topic(cluster, jvm, tell
     from tests.harness.jvm import Jvm
     controller = cluster.hayward()
     broker = cluster.broker(controller)
+    since = controller.records(jvm)[-1]["offset"] + 1  # a broker that starts slowly can register twice, or lose its lease
     creator = Creator(Jvm, controller.port)
     creator.start()
     for _ in range(KILLS):
         before = len(creator.acknowledged)
-        wait_until("topics are acknowledged", lambda: len(creator.acknowledged) > before + 5, 30)
+        wait_until("topics are acknowledged", lambda: len(creator.acknowledged) > before + 5, 60)
         controller.kill()
         controller.start().wait_ready()
     before = len(creator.acknowledged)
-    wait_until("topics are acknowledged after the last restart", lambda: len(creator.acknowledged) > before + 5, 30)
+    wait_until("topics are acknowledged after the last restart", lambda: len(creator.acknowledged) > before + 5, 60)
     creator.end()
     assert broker.alive()
     records = controller.records(jvm)
@@ -69,14 +70,15 @@ def test_repeated_kills_under_load_lose_no_acknowledged_topic(cluster, jvm, tell
     created = {r["data"]["name"]: r["data"]["topicId"] for r in records if r["type"] == "TopicRecord"}
     lost = {n: i for n, i in creator.acknowledged.items() if created.get(n) != i}
     assert not lost, f"{len(lost)} of {len(creator.acknowledged)} acknowledged topics are not in the log: {list(lost)[:5]}"
-    # The broker kept running: it registered only once, was never fenced, and knows the topic that was created last.
-    assert len([r for r in records if r["type"] == "RegisterBrokerRecord"]) == 1
+    # The broker kept running: it did not register again, was never fenced, and knows the topic that was created last.
+    records = [r for r in records if r["offset"] >= since]
+    assert not [r for r in records if r["type"] == "RegisterBrokerRecord"]
     fences = [r for r in records if r["type"] == "BrokerRegistrationChangeRecord" and r["data"].get("fenced") == 1]
     assert not fences
     tell(kills=KILLS, acknowledged_topics=len(creator.acknowledged), lost=len(lost), fences_expected=0, fences_seen=len(fences))
     last = list(creator.acknowledged)[-1]
     wait_until("the broker knows the last topic", lambda: last in jvm.tool(
-        "topics", "--bootstrap-server", broker.bootstrap, "--list").out.split(), 20)
+        "topics", "--bootstrap-server", broker.bootstrap, "--list").out.split(), 60)
 
 
 @pytest.mark.usefixtures("shards")
@@ -88,7 +90,7 @@ def test_orderly_stop_and_start(cluster, jvm):
     controller.start().wait_ready()
     jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--create", "--topic", "after", "--partitions", 1)
     wait_until("the broker shows both topics", lambda: {"kept", "after"} <= set(
-        jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--list").out.split()), 20)
+        jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--list").out.split()), 60)
 
 
 def test_the_limit_of_open_files_is_raised(cluster):

@@ -17,7 +17,7 @@ def use_topic(jvm, broker, name):
     address = ("--bootstrap-server", broker.bootstrap)
     broker.create_topic(jvm, name)
     jvm.tool("console-producer", *address, "--topic", name, stdin=f"to {name}\n")
-    read = jvm.tool("console-consumer", *address, "--topic", name, "--from-beginning", "--max-messages", 1, "--timeout-ms", 30000)
+    read = jvm.tool("console-consumer", *address, "--topic", name, "--from-beginning", "--max-messages", 1, "--timeout-ms", 90000)
     assert read.out.strip() == f"to {name}"
 
 
@@ -107,10 +107,11 @@ def test_two_controllers_start_with_scram(cluster, jvm, kind, mechanisms):
 
 def test_failed_logins_are_logged_at_a_limited_rate(cluster):
     controller = cluster.hayward(settings=login_settings("node"))
+    begun = time.monotonic()
     for _ in range(10):
         with Connection(controller.port) as client:
             client.ask(handshake("PLAIN"))
             client.ask(authenticate(plain("node", "wrong")))
-    controller.wait_for_log("closed the connection from 127.0.0.1: SASL login failed (PLAIN: Authentication failed: Invalid username or password)", 10)
-    assert controller.log().count("SASL login failed") <= 2, "at most one line in ten seconds"
+    controller.wait_for_log("closed the connection from 127.0.0.1: SASL login failed (PLAIN: Authentication failed: Invalid username or password)", 60)
+    assert controller.log().count("SASL login failed") <= 1 + (time.monotonic() - begun) / 10, "at most one line in ten seconds"
     assert "wrong" not in controller.log()

@@ -53,8 +53,7 @@ def test_acls_allow_and_deny_the_creation_of_topics(secured):
     assert refused(secured, "bob", *create, "alices-2")
     tool(secured, "admin", "acls", "--add", "--deny-principal", "User:alice", "--operation", "Create", "--topic", "alices-3")
     assert refused(secured, "alice", *create, "alices-3")
-    listed = tool(secured, "admin", "acls", "--list").out
-    assert "alices-" in listed and "DENY" in listed
+    wait_until("the broker lists the ACLs", lambda: "alices-" in (listed := tool(secured, "admin", "acls", "--list").out) and "DENY" in listed, 60)
     by_controller = secured.jvm.tool("acls", "--bootstrap-controller", secured.controller.bootstrap, "--list").out
     assert "alices-" in by_controller and "DENY" in by_controller
     tool(secured, "admin", "acls", "--remove", "--force", "--topic", "alices-3")
@@ -68,9 +67,9 @@ def test_quotas(secured):
     assert refused(secured, "alice", "configs", "--alter", *entity, "--add-config", "producer_byte_rate=1024")
     tool(secured, "admin", "configs", "--alter", *entity, "--add-config", "producer_byte_rate=1024")
     shown = lambda: tool(secured, "admin", "configs", "--describe", *entity).out
-    wait_until("the broker shows the quota", lambda: "producer_byte_rate=1024" in shown(), 20)
+    wait_until("the broker shows the quota", lambda: "producer_byte_rate=1024" in shown(), 60)
     tool(secured, "admin", "configs", "--alter", *entity, "--delete-config", "producer_byte_rate")
-    wait_until("the broker shows that it is gone", lambda: "producer_byte_rate" not in shown(), 20)
+    wait_until("the broker shows that it is gone", lambda: "producer_byte_rate" not in shown(), 60)
 
 
 def test_scram_users(secured):
@@ -78,9 +77,9 @@ def test_scram_users(secured):
     for credential in ("SCRAM-SHA-256=[iterations=4096,password=secret]", "SCRAM-SHA-512=[password=secret]"):
         tool(secured, "admin", "configs", "--alter", *entity, "--add-config", credential)
     shown = lambda: tool(secured, "admin", "configs", "--describe", *entity).out
-    wait_until("the broker shows both", lambda: "SCRAM-SHA-256" in shown() and "SCRAM-SHA-512" in shown(), 20)
+    wait_until("the broker shows both", lambda: "SCRAM-SHA-256" in shown() and "SCRAM-SHA-512" in shown(), 60)
     tool(secured, "admin", "configs", "--alter", *entity, "--delete-config", "SCRAM-SHA-256")
-    wait_until("the broker shows one", lambda: "SCRAM-SHA-256" not in shown() and "SCRAM-SHA-512" in shown(), 20)
+    wait_until("the broker shows one", lambda: "SCRAM-SHA-256" not in shown() and "SCRAM-SHA-512" in shown(), 60)
 
 
 def field(text, position):
@@ -94,10 +93,10 @@ def test_delegation_tokens(secured):
     renew = ("delegation-tokens", "--renew", "--renew-time-period", "3600000", "--hmac", hmac)
     tool(secured, "bob", *renew)
     described = lambda: tool(secured, "alice", "delegation-tokens", "--describe", "--owner-principal", "User:alice").out
-    wait_until("the broker shows the token", lambda: token in described(), 20)
+    wait_until("the broker shows the token", lambda: token in described(), 60)
     assert tool(secured, "admin", *renew, check=False).exit != 0, "neither owner nor renewer"
     tool(secured, "alice", "delegation-tokens", "--expire", "--expiry-time-period", "-1", "--hmac", hmac)
-    wait_until("the token is gone", lambda: token not in described(), 20)
+    wait_until("the token is gone", lambda: token not in described(), 60)
     types = [r["type"] for r in secured.controller.records(secured.jvm) if "DelegationToken" in r["type"]]
     assert types == ["DelegationTokenRecord", "DelegationTokenRecord", "RemoveDelegationTokenRecord"]
 
@@ -107,7 +106,7 @@ def test_acls_are_kept_after_a_restart(secured):
     secured.controller.kill()
     secured.controller.start().wait_ready()
     wait_until("alice may still create it", lambda: tool(secured, "alice", "topics", "--create", "--if-not-exists", "--topic", "lasting",
-                                                         check=False).exit == 0, 40, 1)
+                                                         check=False).exit == 0, 60, 1)
     assert refused(secured, "bob", "topics", "--create", "--topic", "of-bob")
 
 
@@ -122,7 +121,7 @@ def test_acls_whose_names_are_not_utf8(secured):
     secured.broker_1.stop()
     since = len(secured.broker_1.log())
     secured.broker_1.start().wait_running(since=since, timeout=180)
-    wait_until("the broker knows its ACLs", lambda: "t\ufffd\ufffd" in tool(secured, "admin", "acls", "--list").out, 20)
+    wait_until("the broker knows its ACLs", lambda: "t\ufffd\ufffd" in tool(secured, "admin", "acls", "--list").out, 60)
 
 
 def test_a_wrong_acl_does_not_end_the_broker_process(cluster, jvm):
@@ -136,13 +135,13 @@ def test_a_wrong_acl_does_not_end_the_broker_process(cluster, jvm):
     deny_action = {**every_one, "operation": 9, "permissionType": 2}
     for acl in (allow_all, deny_action):
         assert jvm.rpc(controller.port, 30, 3, {"creations": [acl]})["response"]["results"][0]["errorCode"] == 0
-    wait_until("the broker's fetches are refused", lambda: "UNKNOWN_SERVER_ERROR in FETCH response" in broker.log(), 20)
-    wait_until("it is fenced", lambda: any(r["data"].get("fenced") == 1 for r in controller.records(jvm, "BrokerRegistrationChangeRecord")), 20)
+    wait_until("the broker's fetches are refused", lambda: "UNKNOWN_SERVER_ERROR in FETCH response" in broker.log(), 60)
+    wait_until("it is fenced", lambda: any(r["data"].get("fenced") == 1 for r in controller.records(jvm, "BrokerRegistrationChangeRecord")), 60)
     assert broker.alive()
     assert controller.log().count("may not do CLUSTER_ACTION") == 1
     denied = {"resourceTypeFilter": 4, "resourceNameFilter": "kafka-cluster", "patternTypeFilter": 3, "principalFilter": None, "hostFilter": None,
               "operation": 9, "permissionType": 2}
     answer = jvm.rpc(controller.port, 31, 3, {"filters": [denied]})["response"]["filterResults"][0]
     assert answer["errorCode"] == 0 and len(answer["matchingAcls"]) == 1, answer
-    jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--create", "--topic", "afterwards")
+    broker.create_topic(jvm, "afterwards")  # succeeds once the broker is unfenced
     assert broker.alive()

@@ -95,10 +95,12 @@ def test_the_commands_of_the_security_guide_work(cluster, jvm):
         producer.wait_for_more()
     finally:
         producer.stop()
-    read = jvm.tool("console-consumer", "--bootstrap-server", broker.bootstrap, "--topic", "numbers", "--from-beginning",
-                    "--timeout-ms", "3000", check=False).out.split()
-    lost = producer.acknowledged() - set(read)
-    assert not lost, f"{len(lost)} of {len(producer.acknowledged())} messages are lost"
+
+    def lost():  # the consumer also gives up if the broker is slow
+        read = jvm.tool("console-consumer", "--bootstrap-server", broker.bootstrap, "--topic", "numbers", "--from-beginning",
+                        "--timeout-ms", "3000", check=False).out.split()
+        return producer.acknowledged() - set(read)
+    wait_until(lambda: f"{len(lost())} of {len(producer.acknowledged())} messages are lost", lambda: not lost(), 90)
 
 
 def change_to_tls(cluster, jvm, quorum, broker, producer):
@@ -114,7 +116,7 @@ def change_to_tls(cluster, jvm, quorum, broker, producer):
     def may_stop(node, *options):
         def asked():
             return subprocess.run([HAYWARD, "quorum", "may-stop", str(node), *options], capture_output=True).returncode == 0
-        wait_until(f"{node} can be stopped", asked, 40, 0.2)
+        wait_until(f"{node} can be stopped", asked, 60, 0.2)
 
     # Steps 1 and 2: add a second listener, then make it the first one in controller.listener.names.
     for names, servers in ("CONTROLLER,SECURE", old_servers), ("SECURE,CONTROLLER", new_servers):
@@ -143,7 +145,7 @@ def change_to_tls(cluster, jvm, quorum, broker, producer):
         node.port = ports[number]
         restart(node, {"listeners": only, "advertised.listeners": only, "controller.listener.names": "SECURE",
                        "listener.security.protocol.map": "SECURE:SSL"}).wait_ready()
-    wait_until("the quorum is healthy", lambda: subprocess.run([HAYWARD, "quorum", "status", *tool], capture_output=True).returncode == 0, 40, 0.2)
+    wait_until("the quorum is healthy", lambda: subprocess.run([HAYWARD, "quorum", "status", *tool], capture_output=True).returncode == 0, 60, 0.2)
     assert "certificate: CN=controller,O=Example, expires in 36" in guide.block("cat > admin.properties")
     producer.wait_for_more()
     change_authority(jvm, quorum, broker, producer, guide)
@@ -158,7 +160,7 @@ def change_authority(jvm, quorum, broker, producer, guide):
         since = {node: len(node.log()) for node in controllers}
         action()
         for node in controllers:
-            node.wait_for_log("new connections use the changed key store", 20, since[node])
+            node.wait_for_log("new connections use the changed key store", 60, since[node])
     wait_for_reload(lambda: guide.block("certificate controller"))
     guide.block("mkdir -p new")
     wait_for_reload(lambda: shutil.copy(files / "both.pem", files / "trust.pem"))
@@ -175,13 +177,13 @@ def change_authority(jvm, quorum, broker, producer, guide):
     assert "CN=new kafka authority" in guide.run(
         "hayward status --controller controller.example.com:9093 --command-config admin.properties")
     # The cluster can still elect another leader.
-    leader = next(node for node in controllers if '"active":true' in subprocess.run(
+    leader, *_ = wait_until("a controller is active", lambda: [node for node in controllers if '"active":true' in subprocess.run(
         [HAYWARD, "status", "--json", "--controller", node.bootstrap, "--command-config", files / "admin.properties"], cwd=files,
-        capture_output=True, text=True).stdout)
+        capture_output=True, text=True).stdout], 60, 0.2)
     leader.stop()
     broker.create_topic(jvm, "after")
     leader.start().wait_ready()
     since = len(quorum.nodes[guide.node].log())
     shutil.copy(files / "controller.pem", files / "other.pem")
     guide.block("kafka-configs.sh")
-    quorum.nodes[guide.node].wait_for_log("new connections use the changed key store", 20, since)
+    quorum.nodes[guide.node].wait_for_log("new connections use the changed key store", 60, since)

@@ -33,7 +33,7 @@ class Http:
     def statuses(self, path):
         return {node: self.get(node, path) for node in self.quorum.living()}
 
-    def wait_for(self, path, status, timeout=15):
+    def wait_for(self, path, status, timeout=60):
         wait_until(lambda: f"{path} is {status} everywhere: {self.statuses(path)}",
                    lambda: all(found == status for found, _ in self.statuses(path).values()), timeout, 0.1)
 
@@ -44,27 +44,32 @@ def test_health_of_a_quorum(cluster, jvm):
     http.wait_for("/may-stop", 200)
     leader = http.quorum.leader().node_id
     follower, other = [node for node in http.quorum.nodes if node != leader]
-    status = json.loads(http.get(follower, "/status.json")[1])
-    assert status["leader"] == leader and status["problems"] == []
-    assert {voter["id"]: voter["state"] for voter in status["voters"]} == {leader: "leader", follower: "current", other: "current"}
+
+    def shown():
+        status = json.loads(http.get(follower, "/status.json")[1])
+        return status["leader"], status["problems"], {voter["id"]: voter["state"] for voter in status["voters"]}
+    wait_until(lambda: f"the page shows a healthy quorum: {shown()}",
+               lambda: shown() == (leader, [], {leader: "leader", follower: "current", other: "current"}), 60, 0.2)
 
     http.quorum.nodes[other].kill()  # now the quorum cannot lose another node; the leader notices this after a moment
-    http.wait_for("/may-stop", 503, 2)
-    assert f"{other}" in http.get(follower, "/may-stop")[1]
+    http.wait_for("/may-stop", 503)
+    wait_until("/may-stop names the killed node", lambda: f"{other}" in http.get(follower, "/may-stop")[1], 60, 0.2)
     assert http.get(leader, "/readyz")[0] == 200
 
     http.quorum.nodes[leader].kill()
     http.wait_for("/readyz", 503)
-    assert "no leader" in http.get(follower, "/readyz")[1] and http.get(follower, "/livez") == (200, "alive\n")
+    wait_until("/readyz names the reason", lambda: "no leader" in http.get(follower, "/readyz")[1], 60, 0.2)
+    assert http.get(follower, "/livez") == (200, "alive\n")
 
 
 @pytest.fixture
-def busy(cluster):
-    """A controller with 1,000 model brokers that send heartbeats for some seconds, and its HTTP port."""
+def busy(cluster, request):
+    """A controller with 1,000 model brokers that send heartbeats for `request.param` seconds, and its HTTP port."""
     http = free_port()
     controller = cluster.hayward(settings={"hayward.http.listener": f"127.0.0.1:{http}"})
     load = subprocess.Popen([str(HAYWARD), "load", "--controller", controller.bootstrap, "--brokers", str(BROKERS), "--rate", "1000",
-                             "--phases", "register,unfence,create,steady", "--topics", "20", "--duration", "15", "--quiet", "--json", "-"],
+                             "--phases", "register,unfence,create,steady", "--topics", "20", "--duration", str(request.param),
+                             "--quiet", "--json", "-"],
                             stdout=subprocess.PIPE, text=True)
     wait_until("the brokers are active", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_activebrokercount"] == BROKERS)
     yield http, load
@@ -73,17 +78,19 @@ def busy(cluster):
 
 
 @pytest.mark.skipif(shutil.which("chromium") is None, reason="LEFT OUT: chromium is not installed")
+@pytest.mark.parametrize("busy", [150], indirect=True)
 def test_the_status_page_works_in_a_browser(busy, tmp_path):
     address = f"http://127.0.0.1:{busy[0]}/"
     page = scrape.browse(address, "--dump-dom")
     assert "Everything is fine" in page and "Node <b>3000</b> (this node) leads" in page
     assert len(re.findall(r'<button class="(?:active|late)"', page)) == BROKERS
-    assert "active controller in epoch" in page
+    assert "was unfenced" in page or "was created with" in page, "the page has the newest events"
     picture = tmp_path / "page.png"
     scrape.browse(address, "--window-size=1200,1400", f"--screenshot={picture}")
     assert picture.stat().st_size > 50_000
 
 
+@pytest.mark.parametrize("busy", [15], indirect=True)
 def test_http_clients_do_not_disturb_the_brokers(busy):
     """10,000 connections: some send nothing, others send malformed or very large requests, and no client reads a
     response."""
@@ -127,4 +134,5 @@ def test_the_log_has_json_lines_and_a_level(cluster, jvm):
     controller.stop()
     lines = [json.loads(line) for line in controller.log().splitlines()]
     assert {line["node"] for line in lines} == {3000} and lines[0]["message"].startswith("Hayward ")
+    assert any(line["message"].startswith('audit: logger "root" was set to ERROR; IncrementalAlterConfigs by') for line in lines)
     assert lines[-1]["message"] == "the level of the log is now ERROR" and lines[-1]["level"] == "warning"

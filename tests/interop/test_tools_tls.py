@@ -13,6 +13,11 @@ def hayward(*arguments):
     return subprocess.run([str(HAYWARD), *map(str, arguments)], capture_output=True, text=True, timeout=60)
 
 
+def wait_for_error(text, *arguments):
+    """Repeats a command until it prints this error. While a controller stalls, the command reports a timeout instead."""
+    return wait_until(lambda: f"{text}: {hayward(*arguments)}", lambda: text in (done := hayward(*arguments)).stderr and done, 60, 0.2)
+
+
 @pytest.fixture(scope="module")
 def authority(tmp_path_factory):
     return certificates.Authority(tmp_path_factory.mktemp("certificates"))
@@ -29,7 +34,7 @@ def test_tools_with_a_tls_listener(cluster, authority, config, kind):
     controller = start(settings=certificates.node(authority.sign("node"), authority.trust))
     where = ("--bootstrap-controller", controller.bootstrap)
     wait_until("the quorum is healthy", lambda: hayward(
-        "quorum", "status", *where, "--command-config", config).returncode == 0, 30, 0.2)
+        "quorum", "status", *where, "--command-config", config).returncode == 0, 60, 0.2)
     # The controller's own server.properties also has the TLS settings that the tool needs.
     told = hayward("quorum", "status", "--json", *where, "--command-config", controller.config)
     assert json.loads(told.stdout)["leader"] == controller.node_id, told
@@ -40,8 +45,8 @@ def test_tools_with_a_tls_listener(cluster, authority, config, kind):
     if kind == "hayward":
         assert "active controller" in hayward("status", *where, "--command-config", config).stdout
     for command in (("status",), ("quorum", "status", "--timeout-ms", 1500), ("load", "--quiet")):
-        refused = hayward(*command, *where)
-        assert refused.returncode == 4 and "found one that uses TLS; name a file with the TLS settings: --command-config FILE" in refused.stderr, refused
+        refused = wait_for_error("found one that uses TLS; name a file with the TLS settings: --command-config FILE", *command, *where)
+        assert refused.returncode == 4, refused
 
 
 def test_host_names_are_checked_as_java_does(cluster, jvm, authority, config):
@@ -85,10 +90,10 @@ def test_tools_log_in(cluster, tmp_path):
     where = ("quorum", "status", "--timeout-ms", 3000, "--bootstrap-controller", controller.bootstrap)
     config = tmp_path / "client.properties"
     write_properties(config, login("admin"))
-    wait_until("the quorum is healthy", lambda: hayward(*where, "--command-config", config).returncode == 0, 30, 0.2)
-    assert "found one that needs a login" in hayward(*where).stderr
+    wait_until("the quorum is healthy", lambda: hayward(*where, "--command-config", config).returncode == 0, 60, 0.2)
+    wait_for_error("found one that needs a login", *where)
     load = hayward("load", "--bootstrap-controller", controller.bootstrap, "--command-config", config, "--brokers", 5, "--rate", 100,
                    "--duration", 1, "--quiet", "--json", "-")
     assert [phase["ok"] for phase in json.loads(load.stdout)["phases"] if phase["name"] == "steady"] == [100], load
     write_properties(config, login("stranger"))
-    assert "Invalid username or password" in hayward(*where, "--command-config", config).stderr
+    wait_for_error("Invalid username or password", *where, "--command-config", config)

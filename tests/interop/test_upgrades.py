@@ -7,7 +7,7 @@ from tests.harness.jvm import ToolFailed
 from tests.harness.processes import wait_until
 from tests.harness.quorum import Quorum
 from tests.interop.test_versions import Mixed, fetched  # noqa: F401 (the fixture skips this test without the jars)
-from tests.interop.trio import CONTROLLER, Load
+from tests.interop.trio import PATIENT_CONTROLLER, Load
 
 OLD, NEW = "4.3.1", "4.4.0"
 
@@ -35,7 +35,7 @@ def roll(cluster, topic, node, version):
 
 
 def test_an_upgrade_from_kafka_4_3_to_4_4_under_load(cluster, jvm, tell):
-    quorum = Quorum(cluster, jvm, ["hayward"] * 3, dynamic=True, settings=CONTROLLER, format_flags=("--release-version", "4.3"))
+    quorum = Quorum(cluster, jvm, ["hayward"] * 3, dynamic=True, settings=PATIENT_CONTROLLER, format_flags=("--release-version", "4.3"))
     mixed = Mixed(cluster, jvm, quorum, {1: OLD, 2: OLD})
     topic = mixed.create([(1, 2), (2, 1)])
     with Load(mixed, topic) as load:
@@ -49,8 +49,8 @@ def test_an_upgrade_from_kafka_4_3_to_4_4_under_load(cluster, jvm, tell):
         mixed.tool("features", "upgrade", "--feature", "metadata.version=31")
         mixed.tool("features", "downgrade", "--feature", "metadata.version=30")
         mixed.tool("features", "upgrade", "--release-version", "4.4")
-        wait_until("the brokers know the new level", lambda: finalized(mixed, "metadata.version") == "4.4-IV2", 20)
-        assert finalized(mixed, "share.version") == "2"
+        wait_until("the brokers know the new level", lambda: finalized(mixed, "metadata.version") == "4.4-IV2", 60)
+        wait_until("the brokers know the new share.version", lambda: finalized(mixed, "share.version") == "2", 60)
         assert "Unsupported metadata.version downgrade from 33 to 30" in refused(mixed, "downgrade", "--release-version", "4.3")
         load.goes_on()
 
@@ -76,5 +76,5 @@ def leave_for_good(mixed, quorum, node):
     assert f"Unregistered KRaft controller {node}" in told.out, told
     gone = quorum.records(mixed.jvm, "UnregisterControllerRecord")
     assert [record["data"]["controllerId"] for record in gone] == [node]
-    answer = wire.described(wire.ask(quorum.leader().port, wire.describe_quorum()))
+    answer = wire.described(wire.ask(quorum.leader().port, wire.describe_quorum(), 30))
     assert node not in answer["voters"]

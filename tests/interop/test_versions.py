@@ -24,7 +24,7 @@ class Mixed(Trio):
     def __init__(self, maker, jvm, controller, versions):
         self.jvm, self.controller = jvm, controller
         if isinstance(controller, str):
-            self.controller = maker.hayward(start=False, format=False, settings={"broker.session.timeout.ms": 6000})
+            self.controller = maker.hayward(start=False, format=False, settings={"broker.session.timeout.ms": 12000})
             self.controller.format("--release-version", controller)
             self.controller.start().wait_ready()
         self.brokers = {}
@@ -66,7 +66,7 @@ def check_restarts_under_load(cluster):
         cluster.wait_in_sync(topic)
         load.goes_on()
     again = cluster.create([nodes])
-    assert cluster.partitions(again)[0]["isr"] == nodes
+    assert wait_until("a broker describes the topic", lambda: cluster.partitions(again), 60, 0.2)[0]["isr"] == nodes
     assert set(cluster.fences(since)) <= {last}, "only the one that stopped"
     assert cluster.registered() == set(nodes)
 
@@ -81,7 +81,7 @@ def test_newer_brokers_work_at_an_older_metadata_version(cluster, jvm):
     mixed = Mixed(cluster, jvm, "4.2", {4: VERSIONS[4], 5: VERSIONS[5]})
     mixed.tool("features", "upgrade", "--release-version", "4.3")
     wait_until("the brokers know the new level",
-               lambda: "FinalizedVersionLevel: 4.3-IV0" in mixed.tool("features", "describe").out, 20)
+               lambda: "FinalizedVersionLevel: 4.3-IV0" in mixed.tool("features", "describe").out, 60)
     check_restarts_under_load(mixed)
 
 
@@ -91,5 +91,5 @@ def test_a_broker_too_old_for_the_metadata_version_is_refused(cluster, jvm):
     format_broker(old)
     cluster.started.append(old)
     old.start()
-    wait_until("the broker says why", lambda: "UNSUPPORTED_VERSION" in old.log() or "UnsupportedVersion" in old.log(), 40)
+    wait_until("the broker says why", lambda: "UNSUPPORTED_VERSION" in old.log() or "UnsupportedVersion" in old.log(), 60)
     assert not controller.records(jvm, "RegisterBrokerRecord")

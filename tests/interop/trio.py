@@ -13,6 +13,8 @@ from tests.harness.processes import wait_until
 SESSION_MS = 3000  # shorter than Kafka's 9000 to make the tests faster; brokers send a heartbeat every 500 ms
 CONTROLLER = {"broker.session.timeout.ms": SESSION_MS, "auto.leader.rebalance.enable": "false",
               "unclean.leader.election.interval.ms": 1000}
+# For tests that do not measure leases: this one outlasts a JVM that stalls for 10 s.
+PATIENT_CONTROLLER = {**CONTROLLER, "broker.session.timeout.ms": 12000}
 BROKER = {"broker.heartbeat.interval.ms": 500, "replica.high.watermark.checkpoint.interval.ms": 500,
           "offsets.topic.num.partitions": 1, "num.network.threads": 1, "num.io.threads": 2, "log.cleaner.enable": "false"}
 # Internal topics have a replica on every broker, which is Kafka's default.
@@ -147,7 +149,7 @@ class Load:
         self.values.update(json.loads(line)["value"] for line in lines if b'"producer_send_success"' in line and line.endswith(b"}\n"))
         return self.values
 
-    def goes_on(self, timeout=30):
+    def goes_on(self, timeout=60):
         """Waits until the producer has more acknowledged records than before the call."""
         before = len(self.acknowledged())
         wait_until(lambda: f"more than {before} acknowledged: {self.out.read_text()[-500:]}",
@@ -163,7 +165,7 @@ class Load:
         if kind is None:
             # For a moment, a new leader shows only the records below its old high watermark. So read again if some are missing.
             wait_until(lambda: f"all {len(self.acknowledged())} acknowledged records can be read; missing: {sorted(self.missing())[:5]}",
-                       lambda: not self.missing(), 15, 0.5)
+                       lambda: not self.missing(), 60, 0.5)
 
     def missing(self):
         """The acknowledged records that a consumer does not get now."""

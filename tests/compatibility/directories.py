@@ -1,0 +1,125 @@
+"""Makes a small log directory with every record type, and opens stored ones. To store the directory of a release:
+
+    HAYWARD_BUILD=BUILD_OF_THE_RELEASE python3 -m tests.compatibility.directories format-N
+
+`data` is the directory. `state.checkpoint` is a snapshot that the same release wrote after it had opened `data` again."""
+import json
+import pathlib
+import shutil
+import struct
+import sys
+import tempfile
+
+from tests.harness import model_brokers, wire
+from tests.harness.jvm import Jvm
+from tests.harness.processes import CLUSTER_ID, Hayward, wait_until
+
+STORED = pathlib.Path(__file__).parent / "testdata"
+CENTURY_MS = 100 * 365 * 86_400_000
+SETTINGS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS;User:admin",
+            "delegation.token.secret.key": "a test key", "delegation.token.max.lifetime.ms": CENTURY_MS,
+            "delegation.token.expiry.time.ms": CENTURY_MS, "broker.session.timeout.ms": 3_600_000, "auto.leader.rebalance.enable": "false",
+            "metadata.max.retention.ms": CENTURY_MS, "metadata.log.segment.ms": CENTURY_MS}
+MANY_SNAPSHOTS = {**SETTINGS, "metadata.log.max.record.bytes.between.snapshots": 1}
+
+
+def snapshots(controller):
+    return sorted(controller.metadata_log.glob("*.checkpoint"))
+
+
+def run_until_snapshot(controller, jvm):
+    """Runs a controller with MANY_SNAPSHOTS until it has written a snapshot beyond its present log. Returns its path."""
+    end = controller.records(jvm)[-1]["offset"] + 1
+    try:
+        controller.start().wait_ready()
+        wait_until(lambda: f"a new snapshot: {controller.log()[-2000:]}", lambda: int(snapshots(controller)[-1].name[:20]) > end, 120)
+        controller.stop()
+    finally:
+        controller.kill()
+    return snapshots(controller)[-1]
+
+
+def state(jvm, snapshot):
+    """The metadata in a snapshot, as Kafka's code reads it. The registration of the controller itself changes with every start."""
+    records = jvm.records(snapshot)
+    for record in records:
+        record.get("data", {}).get("features", []).sort(key=lambda feature: feature["name"])  # Java writes them in the order of a hash map
+    return sorted(json.dumps([r["type"], r["data"]], sort_keys=True) for r in records
+                  if r["type"].endswith("Record") and r["data"].get("controllerId") != 3000)
+
+
+def change_everything(controller, jvm, name, first_id):
+    """Creates two of each kind of metadata, and removes one of them again. Returns the id and epoch of an idle, fenced broker."""
+    def ask(key, version, forward=True, **body):
+        options = {"forward": True, "principal": "admin"} if forward else {}
+        return jvm.rpc(controller.port, key, version, body, **options)["response"]
+
+    ids = list(range(first_id, first_id + 3))
+    brokers = model_brokers.ModelBrokers([("127.0.0.1", controller.port)], ids, CLUSTER_ID).start_and_wait()
+    brokers.stop()
+    ask(67, 0, False, brokerId=first_id, brokerEpoch=brokers.epochs[first_id])
+    for node, each in enumerate((f"{name}-kept", f"{name}-removed"), 4000 + first_id):
+        ask(19, 7, timeoutMs=30000, validateOnly=False, topics=[{
+            "name": each, "numPartitions": -1, "replicationFactor": -1, "configs": [{"name": "min.insync.replicas", "value": "3"}],
+            "assignments": [{"partitionIndex": 0, "brokerIds": ids}, {"partitionIndex": 1, "brokerIds": ids[::-1]}]}])
+        ask(30, 3, creations=[{"resourceType": 2, "resourceName": each, "resourcePatternType": 3, "principal": "User:alice", "host": "*",
+                               "operation": 3, "permissionType": 3}])
+        ask(49, 1, validateOnly=False, entries=[{"entity": [{"entityType": "user", "entityName": each}],
+                                                 "ops": [{"key": "producer_byte_rate", "value": 1024.0, "remove": False}]}])
+        ask(51, 0, deletions=[], upsertions=[{"name": each, "mechanism": 1, "iterations": 4096, "salt": "c2FsdA==", "saltedPassword": "c2VjcmV0"}])
+        token = ask(38, 3, ownerPrincipalType=None, ownerPrincipalName=None, maxLifetimeMs=-1, renewers=[])
+        ask(70, 0, False, controllerId=node, incarnationId="AAAAAAAAAAAAAAAAAAAAAg", zkMigrationReady=False, features=[],
+            listeners=[{"name": "CONTROLLER", "host": "127.0.0.1", "port": 1, "securityProtocol": 0}])
+    ask(20, 5, topicNames=[each], timeoutMs=30000)
+    ask(31, 3, filters=[{"resourceTypeFilter": 2, "resourceNameFilter": each, "patternTypeFilter": 3, "principalFilter": None,
+                         "hostFilter": None, "operation": 1, "permissionType": 1}])
+    ask(51, 0, deletions=[{"name": each, "mechanism": 1}], upsertions=[])
+    ask(40, 2, hmac=token["hmac"], expiryTimePeriodMs=-1)
+    if any(api["apiKey"] == 94 for api in ask(18, 0, False)["apiKeys"]):
+        ask(94, 0, controllerId=node)
+    ask(63, 0, False, brokerId=ids[1], brokerEpoch=brokers.epochs[ids[1]], currentMetadataOffset=brokers.offset, wantFence=True, wantShutDown=False)
+    ask(64, 0, brokerId=ids[2])
+    ask(44, 1, validateOnly=False, resources=[{"resourceType": 2, "resourceName": "first-kept", "configs": [
+        {"name": "min.insync.replicas", "configOperation": 0, "value": "2"}]}])
+    brokers.register(first_id + 3)
+    return first_id + 3, brokers.epochs[first_id + 3]
+
+
+def append_records_of_java(controller, jvm, broker):
+    """Appends the records that only Java's controller writes, and the beginning of a transaction that the next leader aborts."""
+    unfence, fence, migration, begin, end = (8, struct.pack(">iq", *broker)), (7, struct.pack(">iq", *broker)), (21, b"\0"), (23, b""), (24, b"")
+    values = [bytes([1, key, 0]) + fields + b"\0" for key, fields in (unfence, fence, begin, migration, end, begin)]
+    records = [bytes([0, 0, 2 * index, 1]) + wire.varint(2 * len(value)) + value + b"\0" for index, value in enumerate(values)]
+    last = controller.records(jvm)[-1]
+    body = struct.pack(">hiqqqhii", 0, len(records) - 1, last["timestamp"], last["timestamp"], -1, -1, -1, len(records))
+    body += b"".join(wire.varint(2 * len(record)) + record for record in records)
+    with open(controller.segments()[-1], "ab") as segment:
+        segment.write(struct.pack(">qiibI", last["offset"] + 1, len(body) + 9, last["epoch"], 2, wire.crc32c(body)) + body)
+
+
+def store(folder, scratch, jvm):
+    """The log has each change twice: before the newest snapshot, and after it."""
+    controller = Hayward(scratch, settings=SETTINGS)
+    controller.format()
+    try:
+        broker = change_everything(controller.start().wait_ready(), jvm, "first", 1)
+        controller.stop()
+        append_records_of_java(controller, jvm, broker)
+        run_until_snapshot(Hayward(scratch, port=controller.port, settings=MANY_SNAPSHOTS), jvm)
+        controller = Hayward(scratch, port=controller.port, settings=SETTINGS)
+        change_everything(controller.start().wait_ready(), jvm, "second", 11)
+        wait_until("a NoOpRecord", lambda: controller.records(jvm, "NoOpRecord"), interval=0.5)
+        controller.stop()
+    finally:
+        controller.kill()
+    shutil.copytree(controller.data, folder / "data")
+    shutil.copy(run_until_snapshot(Hayward(scratch, settings=MANY_SNAPSHOTS), jvm), folder / "state.checkpoint")
+
+
+if __name__ == "__main__":
+    java = Jvm()
+    try:
+        with tempfile.TemporaryDirectory() as temporary:
+            store(STORED / sys.argv[1], pathlib.Path(temporary), java)
+    finally:
+        java.stop()

@@ -1,0 +1,149 @@
+// Answers questions about TLS, mapping rules and the settings of tools with Kafka's code. answers.py has the format.
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.FileOutputStream;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.io.StringReader;
+import java.nio.ByteBuffer;
+import java.security.KeyStore;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLPeerUnverifiedException;
+
+import org.apache.kafka.clients.ClientUtils;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.network.ConnectionMode;
+import org.apache.kafka.common.security.JaasContext;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.security.kerberos.KerberosName;
+import org.apache.kafka.common.security.kerberos.KerberosShortNamer;
+import org.apache.kafka.common.security.ssl.SslFactory;
+import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
+
+public class SecurityAnswers {
+    private static final Map<String, SSLEngine> ENGINES = new HashMap<>();
+    private static final ConfigDef SSL = new ConfigDef().withClientSslSupport()
+        .define("ssl.client.auth", ConfigDef.Type.STRING, "none", ConfigDef.Importance.LOW, "");
+
+    private static Properties parse(String file) throws Exception {
+        Properties settings = new Properties();
+        settings.load(new StringReader(file));
+        return settings;
+    }
+
+    private static List<?> open(String role, String file, String host) throws Exception {
+        SslFactory factory = new SslFactory(role.equals("server") ? ConnectionMode.SERVER : ConnectionMode.CLIENT);
+        factory.configure(new AbstractConfig(SSL, parse(file), false).values());
+        ENGINES.put(role, factory.createSslEngine(host, 9093));
+        ENGINES.get(role).beginHandshake();
+        return List.of("ready");
+    }
+
+    private static List<?> feed(SSLEngine engine, byte[] bytes) throws Exception {
+        ByteBuffer in = ByteBuffer.wrap(bytes), out = ByteBuffer.allocate(1 << 17), text = ByteBuffer.allocate(1 << 15);
+        while (true) {
+            HandshakeStatus status = engine.getHandshakeStatus();
+            if (status == HandshakeStatus.NEED_TASK) engine.getDelegatedTask().run();
+            else if (status == HandshakeStatus.NEED_WRAP) engine.wrap(ByteBuffer.allocate(0), out);
+            else if (!in.hasRemaining() || engine.unwrap(in, text).bytesConsumed() == 0) break;
+        }
+        String peer;
+        try {
+            peer = engine.getSession().getPeerPrincipal().getName();
+        } catch (SSLPeerUnverifiedException e) {
+            peer = "";
+        }
+        return List.of(engine.getHandshakeStatus() == HandshakeStatus.NOT_HANDSHAKING ? "open" : "busy",
+            Arrays.copyOf(out.array(), out.position()), peer, engine.getSession().getProtocol());
+    }
+
+    // The fields are the file, its type, the password of the keys, and then an alias and a PEM file for each key.
+    private static List<?> writeStore(String[] q) throws Exception {
+        KeyStore store = KeyStore.getInstance(q[2]);
+        store.load(null, null);
+        for (int i = 4; i < q.length; i += 2) {
+            SslFactory factory = new SslFactory(ConnectionMode.CLIENT);
+            factory.configure(SSL.parse(Map.of("ssl.keystore.type", "PEM", "ssl.keystore.location", q[i + 1])));
+            KeyStore pem = factory.sslEngineFactory().keystore();
+            store.setKeyEntry(q[i], pem.getKey("kafka", null), q[3].toCharArray(), pem.getCertificateChain("kafka"));
+        }
+        try (FileOutputStream file = new FileOutputStream(q[1])) {
+            store.store(file, "secret".toCharArray());
+        }
+        return List.of("written");
+    }
+
+    private static List<?> user(Callable<String> mapping) {
+        try {
+            return List.of("user", mapping.call());
+        } catch (Exception e) {
+            return List.of("none");
+        }
+    }
+
+    private static List<?> readToolSettings(String file) throws Exception {
+        Properties settings = parse(file);
+        settings.put("bootstrap.controllers", "127.0.0.1:9093");  // nothing connects to it
+        AdminClientConfig config = new AdminClientConfig(settings);
+        ClientUtils.createChannelBuilder(config, Time.SYSTEM, new LogContext()).close();
+        String protocol = SecurityProtocol.forName(config.getString("security.protocol")).name;
+        Object user = !protocol.startsWith("SASL") ? null
+            : JaasContext.loadClientContext(config.values()).configurationEntries().get(0).getOptions().get("username");
+        return List.of(protocol, user == null ? "" : user);
+    }
+
+    private static List<?> answer(List<byte[]> fields) throws Exception {
+        String[] q = fields.stream().map(field -> new String(field, UTF_8)).toArray(String[]::new);
+        switch (q[0]) {
+            case "open": return open(q[1], q[2], q[3]);
+            case "feed": return feed(ENGINES.get(q[1]), fields.get(2));
+            case "store": return writeStore(q);
+            case "tool": return readToolSettings(q[1]);
+            case "pattern":
+                Matcher matcher = Pattern.compile(q[1]).matcher(q[2]);
+                return List.of(matcher.matches(), matcher.replaceAll("<$0>"));
+            case "subject":
+                SslPrincipalMapper mapper = SslPrincipalMapper.fromRules(q[1]);
+                return user(() -> mapper.getName(q[2]));
+            case "kerberos":
+                KerberosShortNamer namer = KerberosShortNamer.fromUnparsedRules("LAB", List.of(q[1].trim().split("\\s*,\\s*")));
+                return user(() -> namer.shortName(KerberosName.parse(q[2])));
+            default: return List.of(System.getProperty(q[1], "not set"));
+        }
+    }
+
+    public static void main(String[] args) throws Exception {
+        PrintStream answers = System.out;
+        System.setOut(System.err);  // Kafka's log must not get between the answers
+        BufferedReader questions = new BufferedReader(new InputStreamReader(System.in));
+        for (String line; (line = questions.readLine()) != null;) {
+            List<?> fields;
+            try {
+                fields = answer(Arrays.stream(line.split(",", -1)).map(Base64.getDecoder()::decode).toList());
+            } catch (Exception e) {
+                fields = List.of("refused", e + " " + e.getCause());
+            }
+            StringBuilder text = new StringBuilder();
+            for (Object field : fields) {
+                text.append(Base64.getEncoder().encodeToString(field instanceof byte[] bytes ? bytes : field.toString().getBytes(UTF_8)));
+                text.append(',');
+            }
+            answers.println(text);
+        }
+    }
+}

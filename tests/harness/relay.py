@@ -1,0 +1,97 @@
+"""A TCP relay before each controller of a quorum, with which a test cuts the connections of single brokers."""
+import contextlib
+import random
+import re
+import socket
+import struct
+import threading
+import time
+
+from tests.harness import wire
+from tests.harness.processes import free_port
+from tests.harness.quorum import Quorum
+
+
+def shut(*sockets):
+    for each in sockets:
+        with contextlib.suppress(OSError):
+            each.shutdown(socket.SHUT_RDWR)
+
+
+def copy(source, target, delay=lambda: None):
+    with contextlib.suppress(OSError):
+        while data := source.recv(65536):
+            delay()
+            target.sendall(data)
+    shut(source, target)
+
+
+def sender(request):
+    """The node id with which the client id of a request ends, or None."""
+    length, = struct.unpack_from(">h", request, 8)
+    found = re.search(rb"\d+$", request[10:10 + length])
+    return int(found[0]) if found else None
+
+
+class RelayedQuorum(Quorum):
+    """Nodes in `blocked` cannot connect. `sources` maps a node to the loopback address from which the controllers see
+    it come. Bytes are delayed by up to `jitter_s`. Call close() at the end."""
+
+    def __init__(self, *arguments, **options):
+        self.relays, self.relayed, self.blocked, self.sources = {}, {}, set(), {}
+        self.jitter_s = 0.0
+        super().__init__(*arguments, **options)
+
+    def address(self, node):
+        if node not in self.relays:
+            self.relays[node] = socket.create_server(("127.0.0.1", free_port()))
+            threading.Thread(target=self.accept, args=(node,), daemon=True).start()
+        return f"127.0.0.1:{self.relays[node].getsockname()[1]}"
+
+    def listeners(self, node):
+        return {"advertised.listeners": f"CONTROLLER://{self.address(node)}"}
+
+    def accept(self, node):
+        with self.relays[node] as listener, contextlib.suppress(OSError):
+            while True:
+                threading.Thread(target=self.relay, args=(listener.accept()[0], self.ports[node]), daemon=True).start()
+
+    def relay(self, client, port):
+        with client, socket.socket() as server, contextlib.suppress(OSError):
+            size = wire.receive(client, 4)
+            request = wire.receive(client, int.from_bytes(size, "big"))
+            self.relayed[client] = node = sender(request)
+            if node not in self.blocked:
+                for each in (client, server):
+                    each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                server.bind((self.sources.get(node, "127.0.0.1"), 0))
+                server.connect(("127.0.0.1", port))
+                server.sendall(size + request)
+                back = threading.Thread(target=copy, args=(server, client, self.delay), daemon=True)
+                back.start()
+                copy(client, server, self.delay)
+                back.join()
+        self.relayed.pop(client, None)
+
+    def delay(self):
+        if self.jitter_s:
+            time.sleep(random.uniform(0, self.jitter_s))
+
+    def cut(self, *nodes):
+        """Ends all connections of these nodes, and returns their number."""
+        chosen = [client for client, node in self.relayed.copy().items() if node in nodes]
+        shut(*chosen)
+        return len(chosen)
+
+    @contextlib.contextmanager
+    def without(self, node):
+        """The node has no connection to any controller during the `with` block."""
+        self.blocked.add(node)
+        self.cut(node)
+        try:
+            yield
+        finally:
+            self.blocked.remove(node)
+
+    def close(self):
+        shut(*self.relays.values())

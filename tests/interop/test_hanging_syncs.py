@@ -1,0 +1,41 @@
+"""Syncs that hang in the kernel: those of the leader's log on io_uring, and those of snapshots during an election."""
+import pytest
+
+from tests.harness.hanging_disk import HangingDisks
+from tests.harness.processes import wait_until
+
+
+@pytest.fixture
+def disks(cluster):
+    with HangingDisks(cluster.folder).mount(cluster) as mounted:
+        yield mounted
+
+
+def test_a_leader_whose_disk_hangs_hands_over_on_io_uring(disks, with_brokers):
+    quorum = with_brokers(["hayward"] * 3, make=disks.make, settings={"hayward.io.backend": "io_uring"})
+
+    def hands_over():  # on a busy machine, the leader can also lose its role for another reason
+        disks.hang("")
+        old = quorum.nodes[quorum.wait_caught_up()["leader"]]
+        disks.hang(f"*/node-{old.node_id}/*")
+        wait_until(quorum.logs, lambda: quorum.leader(90) is not old, 90, 0.2)
+        return "other voters write faster" in old.log() and old
+    old = wait_until(quorum.logs, hands_over, 120)
+    quorum.creator().create()
+    old.wait_for_log("ms so far; check the disk")
+    disks.hang("")
+    old.wait_for_log("the slow write has ended")
+    quorum.wait_caught_up()
+
+
+@pytest.mark.parametrize("backend", ["io_uring", "epoll"])
+def test_votes_and_the_first_write_do_not_wait_for_a_snapshot(disks, with_brokers, backend):
+    settings = {"hayward.io.backend": backend, "metadata.log.max.snapshot.interval.ms": 1000}
+    quorum = with_brokers(["hayward"] * 3, make=disks.make, settings=settings)
+    quorum.wait_caught_up()
+    disks.hang("*.checkpoint.part")
+    wait_until("each node waits for its snapshot", lambda: all(map(disks.has_hung, quorum.voters)), 90)
+    old = quorum.leader()
+    old.pause()
+    assert quorum.leader(90) is not old
+    quorum.creator().create(90)

@@ -1,0 +1,37 @@
+"""bench/scale.py measures its rows at tiny sizes. Those with three voters need a quiet machine, and run with HAYWARD_LONG."""
+import json
+import os
+import shutil
+import subprocess
+import sys
+import xml.etree.ElementTree
+
+from bench.scaling import report
+from tests.harness import processes
+
+
+def scale(folder, *arguments):
+    done = subprocess.run([sys.executable, processes.ROOT / "bench/scale.py", "--tiny", "--out", folder / "scale", "--folder", folder, *arguments],
+                          capture_output=True, text=True, timeout=900)
+    assert (folder / "scale.json").exists(), done.stderr
+    return done, json.loads((folder / "scale.json").read_text())
+
+
+def test_each_row_has_its_figures(tmp_path):
+    expected, rows = set(report.TITLES), []
+    if not os.environ.get("HAYWARD_LONG"):
+        expected = {name for name in expected if not any(word in name for word in ("quorum", "failover", "tls", "sixths"))}
+        rows = ["--rows", "writes,partitions,brokers,fetches,downloads,topics,acls"]
+    done, result = scale(tmp_path, "--kinds", "hayward,floor", "--partitions", "200", "--brokers", "5", *rows)
+    assert done.returncode == 0, done.stderr
+    assert {figure["name"] for figure in result["figures"] if figure["kind"] == "hayward"} == expected
+    assert all(report.TITLES[name] in done.stdout for name in expected)
+    for unit in report.PLOTS:
+        assert xml.etree.ElementTree.parse(tmp_path / f"scale-{unit}.svg").findall(".//{*}circle")
+
+
+def test_a_failing_row_does_not_end_the_run(tmp_path):
+    done, result = scale(tmp_path, "--kinds", "hayward,baseline", "--baseline", shutil.which("false"), "--rows", "topics,acls")
+    assert done.returncode == 1
+    assert set(result["incomplete"]) == {"topics 100, baseline", "acls 100, baseline"}
+    assert "ACLs.restart" in {figure["name"] for figure in result["figures"]}

@@ -1,0 +1,65 @@
+"""Who replaces a frozen leader before the fetch timeout, and who does not. The simulator checks the times."""
+import json
+import subprocess
+import time
+
+import pytest
+
+from tests.harness.processes import HAYWARD, ROOT, wait_until
+from tests.harness.quorum import FAST_FAILOVER, FIRST_ID, KAFKA_TIMERS, Quorum, make
+
+
+@pytest.fixture(autouse=True)
+def default_settings(monkeypatch):
+    monkeypatch.delenv(KAFKA_TIMERS)
+
+
+def freeze_the_leader(quorum):
+    """Returns the id of the frozen node, and what the others have logged until one of them has led."""
+    quorum.wait_caught_up()
+    time.sleep(2.2)  # a leader that freezes directly after its election makes the voters more patient
+    old = quorum.leader()
+    others = {node: len(node.log()) for node in quorum.nodes.values() if node is not old}
+    old.pause()
+    quorum.leader(90)
+    logged = "".join(node.log()[since:] for node, since in others.items())
+    old.resume()
+    return old.node_id, logged
+
+
+@pytest.mark.alone
+def test_a_frozen_leader_is_replaced_before_the_fetch_timeout(cluster, jvm):
+    quorum = Quorum(cluster, jvm, ["hayward"] * 3)
+    broker = cluster.broker(quorum, 7, settings=quorum.quorum_properties)
+
+    def replaced_early():  # after long delays on a busy machine, the voters rightly wait longer for a minute
+        old, logged = freeze_the_leader(quorum)
+        return f"controller {old} has been silent for" in logged and "starting an election" not in logged
+    wait_until(quorum.logs, replaced_early, 300)
+    broker.create_topic(jvm, "afterwards")
+    assert quorum.check_logs(["afterwards"]) > 0
+
+
+@pytest.mark.parametrize("kind, own", [("java", {}), ("hayward", {FAST_FAILOVER: "false"}),
+                                       ("hayward", {"controller.quorum.fetch.timeout.ms": 2500})], ids=["java", "off", "patient"])
+def test_other_leaders_get_the_whole_fetch_timeout(cluster, jvm, kind, own):
+    def first_differs(kind, folder, settings, node_id, **options):
+        return make(kind, folder, settings={**settings, **(own if node_id == FIRST_ID else {})}, node_id=node_id, **options)
+    quorum = Quorum(cluster, jvm, [kind, "hayward", "hayward"], make=first_differs)
+
+    def first_was_frozen():
+        quorum.wait_caught_up()
+        subprocess.run([HAYWARD, "quorum", "transfer", str(FIRST_ID), "--bootstrap-controller", quorum.bootstrap], timeout=120)
+        return freeze_the_leader(quorum)[0] == FIRST_ID
+    wait_until(quorum.logs, first_was_frozen, 240)
+    for node in quorum.nodes.values():
+        assert f"controller {FIRST_ID} has been silent" not in node.log()
+
+
+def test_the_soak_bench_reports_elections_and_idle_cpu(tmp_path):
+    done = subprocess.run([ROOT / "bench/steady_leader.py", "--minutes", "0.05", "--idle-seconds", "1", "--out", tmp_path / "soak"],
+                          capture_output=True, text=True, timeout=600)
+    assert (tmp_path / "soak.json").exists(), done.stdout + done.stderr
+    result = json.loads((tmp_path / "soak.json").read_text())
+    assert done.returncode == (1 if result["elections"] else 0)
+    assert result["pauses"] > 0 and result["topics"] > 0 and result["idle_cpu_percent"]["leader"] > 0
