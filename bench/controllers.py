@@ -1,5 +1,6 @@
 """Starts the servers that the benchmarks measure, each with a new folder, and runs the load generator against them."""
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -13,7 +14,7 @@ from tests.harness import certificates, kafka_jars, processes
 # The JVM options that kafka-server-start.sh and kafka-run-class.sh set.
 JAVA_OPTIONS = ["-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
                 "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent", "-Djava.awt.headless=true"]
-LARGE_HEAP = ["-Xmx4G"]  # for 200,000 partitions; overrides -Xmx1G in JAVA_OPTIONS, because Java uses the last -Xmx
+LARGE_HEAP = ["-Xmx4G"]  # for many partitions, and with linger 0; overrides -Xmx1G in JAVA_OPTIONS, because Java uses the last -Xmx
 LINGER = "controller.quorum.append.linger.ms"
 NAMES = {"hayward": "Hayward", "hayward_epoll": "Hayward, epoll", "java": "Java", "java_linger_0": "Java, linger 0", "floor": "floor"}
 BACKENDS = {"hayward": "io_uring", "hayward_epoll": "epoll"}
@@ -62,22 +63,38 @@ class Bench:
 
     def __init__(self, folder, jvm, settings=None, threads=1):
         self.folder, self.jvm, self.settings, self.threads, self.count = folder, jvm, settings or {}, threads, 0
+        self.warm, self.exit_stack = {}, contextlib.ExitStack()
 
     @contextlib.contextmanager
-    def server(self, kind, large=False, tls=False):
+    def warm_server(self, kind, warm_up, **options):
+        """A server that `warm_up(bench, server)` has started and prepared. It lives until exit_stack is closed, and is
+        paused outside of the `with` block, so that it takes no CPU time from the others."""
+        key = kind, warm_up, repr(options)
+        if key not in self.warm:
+            server = self.exit_stack.enter_context(self.server(kind, **options))
+            warm_up(self, server)
+            self.warm[key] = server
+        self.warm[key].resume()
+        try:
+            yield self.warm[key]
+        finally:
+            self.warm[key].pause()
+
+    @contextlib.contextmanager
+    def server(self, kind, large=False, tls=False, settings=None):
         """A new server: formatted, but not started. At the end of the `with` block, it is killed and its folder is
         deleted. With `tls`, its clients need certificates."""
         self.count += 1
         folder = self.folder / f"{kind}-{self.count}"
-        encrypted = self.certificates() if tls else {}
+        common = {**(self.certificates if tls else {}), **(settings or {})}
         if kind == "floor":
             server = Floor(folder)
         elif kind in BACKENDS:
-            server = processes.Hayward(folder, settings={"hayward.io.backend": BACKENDS[kind], **self.settings, **encrypted})
+            server = processes.Hayward(folder, settings={"hayward.io.backend": BACKENDS[kind], **self.settings, **common})
             server.format()
         else:
-            server = BenchJava(folder, settings={**({LINGER: 0} if kind == "java_linger_0" else {}), **encrypted})
-            server.heap = LARGE_HEAP if large else ()
+            server = BenchJava(folder, settings={**({LINGER: 0} if kind == "java_linger_0" else {}), **common})
+            server.heap = LARGE_HEAP if large or kind == "java_linger_0" else ()
             server.format(jvm=self.jvm)
         server.client_file = self.client_file if tls else None
         try:
@@ -86,6 +103,7 @@ class Bench:
             server.kill()
             shutil.rmtree(folder, ignore_errors=True)
 
+    @functools.cached_property
     def certificates(self):
         """Creates certificates. Returns the TLS settings of a server, and writes those of the tools to the file
         `client_file`."""

@@ -4,6 +4,7 @@
     bench/failover.py             50 kills, 20 freezes and 20 orderly stops of each kind of quorum, about 25 minutes
     bench/failover.py --quick     5 kills, 3 freezes and 3 orderly stops
     bench/failover.py --faults unplug --count 8     each node in its own network namespace
+    bench/failover.py --real-brokers 3              also the time until all real brokers fetch from the new leader
 
 The quorum has static voters and default timeouts. Three model brokers send heartbeats, and a client creates topics at a
 steady rate, through any node that accepts them. Each fault hits the leader at a random moment. The result is the time from
@@ -14,7 +15,7 @@ Faults: kill (SIGKILL), freeze (SIGSTOP), stop (SIGTERM), unplug (all packets of
 into its own network namespace). After each fault, the next kind of quorum has its turn. A kind is "hayward", "java", or one kind
 for each node, such as "hayward+hayward+java".
 
-Writes docs/results/failover.{json,md} (or --out). Needs a release build and what the interop tests need.
+Writes build/results/failover.{json,md} (or --out). Needs a release build and what the interop tests need.
 """
 import argparse
 import contextlib
@@ -82,7 +83,7 @@ class Load(threading.Thread):
 class Subject:
     """One quorum of three with its load. With `net`, each node runs in its own network namespace."""
 
-    def __init__(self, kind, folder, jvm, rate, net=None):
+    def __init__(self, kind, folder, jvm, rate, net=None, real_brokers=0):
         self.kind, self.cluster = kind, Cluster(folder, jvm)
         kinds = kind.split("+") if "+" in kind else [kind] * 3
         self.islands = islands.Islands([quorum.FIRST_ID + i for i in range(3)], net) if net else None
@@ -91,6 +92,9 @@ class Subject:
             self.quorum = quorum.Quorum(self.cluster, jvm, kinds, make=self.make, hosts=hosts)
             self.brokers = model_brokers.ModelBrokers(self.quorum.addresses, [1, 2, 3], processes.CLUSTER_ID)
             self.brokers.start_and_wait()
+            # These brokers get no partitions, so that the new topics do not keep them busy.
+            settings = {**self.quorum.quorum_properties, "cordoned.log.dirs": "*"}
+            self.real_brokers = {self.cluster.broker(self.quorum, 11 + i, settings=settings).node_id for i in range(real_brokers)}
         except BaseException:
             self.end_processes()
             raise
@@ -128,6 +132,11 @@ class Subject:
                 lost.process.wait(60)
             self.quorum.start(lost.node_id)
 
+    def wait_for_real_brokers(self):
+        """A leader lists only the observers that have fetched from it in its own epoch."""
+        processes.wait_until("all real brokers fetch from the leader",
+                             lambda: self.real_brokers <= set((self.quorum.describe() or {}).get("observers", ())), TIMEOUT_S)
+
     def measure(self, fault):
         """Returns {"ms": time until the next committed write, "from": kind of the old leader, "to": of the new leader}."""
         self.load.on.set()
@@ -138,10 +147,14 @@ class Subject:
         self.lose(fault, lost)
         took_s = self.load.acknowledged_elsewhere(lost.port, begun)
         assert took_s is not None, f"{self.kind}: no commit within {TIMEOUT_S} s of {fault}: {self.quorum.logs()}"
+        found = {}
+        if self.real_brokers:
+            self.wait_for_real_brokers()
+            found["brokers_ms"] = round((time.monotonic() - begun) * 1000, 1)
         self.bring_back(fault, lost)
         new_leader = self.quorum.leader()
         self.load.on.clear()
-        return {"ms": round(took_s * 1000, 1), "from": lost.kind, "to": new_leader.kind}
+        return {"ms": round(took_s * 1000, 1), "from": lost.kind, "to": new_leader.kind, **found}
 
     def end(self):
         self.load.ended = True
@@ -149,15 +162,19 @@ class Subject:
         self.brokers.stop()
         acknowledged = list(self.load.creator.acknowledged)
         try:
-            return {"acknowledged": len(acknowledged), "offsets_compared": self.quorum.check_logs(acknowledged)}
+            fenced = quorum.fencings(self.quorum.records(self.quorum.jvm)) if self.real_brokers else []
+            return {"acknowledged": len(acknowledged), "offsets_compared": self.quorum.check_logs(acknowledged),
+                    "real_brokers_fenced": sum(broker in self.real_brokers for broker in fenced)}
         finally:
             self.end_processes()
 
 
 def summary(samples):
     ms = sorted(s["ms"] for s in samples)
+    found = [s["brokers_ms"] for s in samples if "brokers_ms" in s]
+    brokers = {"brokers_median_ms": statistics.median(found), "brokers_most_ms": max(found)} if found else {}
     return {"count": len(ms), "median_ms": statistics.median(ms), "p95_ms": ms[math.ceil(0.95 * len(ms)) - 1],
-            "least_ms": ms[0], "most_ms": ms[-1]}
+            "least_ms": ms[0], "most_ms": ms[-1], **brokers}
 
 
 def markdown(result):
@@ -168,13 +185,20 @@ def markdown(result):
         head += " Each node ran in its own network namespace."
     lines = ["# A quorum loses its leader", "",
              results.paragraph(f"{head} {results.conditions_text('bench/failover.py', c)}"), "",
-             "| the leader is | quorum | times | median | p95 | shortest | longest |", "|---|---|--:|--:|--:|--:|--:|"]
+             "| the leader is | quorum | times | median | shortest | longest |", "|---|---|--:|--:|--:|--:|"]
     for fault in FAULTS:
         for kind, by_fault in result["summary"].items():
             if fault in by_fault:
                 s = by_fault[fault]
-                lines.append(f"| {FAULTS[fault]} | {kind} | {s['count']} | {s['median_ms']:.0f} | {s['p95_ms']:.0f} | "
+                lines.append(f"| {FAULTS[fault]} | {kind} | {s['count']} | {s['median_ms']:.0f} | "
                              f"{s['least_ms']:.0f} | {s['most_ms']:.0f} |")
+    if c.get("real_brokers"):
+        lines += ["", f"Milliseconds from the fault until all {c['real_brokers']} real brokers also fetch from the new leader.", "",
+                  "| the leader is | quorum | median | longest |", "|---|---|--:|--:|"]
+        lines += [f"| {FAULTS[fault]} | {kind} | {s['brokers_median_ms']:.0f} | {s['brokers_most_ms']:.0f} |"
+                  for kind, by_fault in result["summary"].items() for fault, s in by_fault.items()]
+        fenced = "; ".join(f"{kind}: {e['real_brokers_fenced']}" for kind, e in result["ends"].items())
+        lines += ["", f"Fencings of real brokers: {fenced}."]
     ends = "; ".join(f"{kind}: {e['acknowledged']} topics, {e['offsets_compared']} offsets compared"
                      for kind, e in result["ends"].items())
     lines += ["", results.paragraph("After each run, the logs of the three nodes were equal and had every acknowledged topic: "
@@ -215,7 +239,7 @@ def run(options, jvm):
         try:
             for number, kind in enumerate(options.kinds.split(","), 1):
                 net = number if "unplug" in counts else None
-                subjects[kind] = Subject(kind, pathlib.Path(folder) / kind, jvm, options.rate, net)
+                subjects[kind] = Subject(kind, pathlib.Path(folder) / kind, jvm, options.rate, net, options.real_brokers)
             samples = measure(subjects, counts, problems, options.java_every)
         finally:
             for kind, subject in subjects.items():
@@ -223,7 +247,8 @@ def run(options, jvm):
                     ends[kind] = subject.end()
                 except AssertionError as problem:
                     problems.append(f"{kind}, at the end: {problem}"[:2000])
-    conditions = results.conditions(load_before, rate=options.rate, namespaces="unplug" in counts, note=options.note)
+    conditions = results.conditions(load_before, rate=options.rate, namespaces="unplug" in counts, note=options.note,
+                                    real_brokers=options.real_brokers)
     figures = {kind: {fault: summary(s) for fault, s in by_fault.items() if s} for kind, by_fault in samples.items()}
     return {"conditions": conditions, "summary": figures, "ends": ends, "faults": problems, "samples": samples}
 
@@ -237,6 +262,7 @@ def main():
     parser.add_argument("--kinds", default="hayward,java", help="kinds of quorums; default: %(default)s")
     parser.add_argument("--faults", default="kill,freeze,stop", help=f"some of {','.join(FAULTS)}; default: %(default)s")
     parser.add_argument("--rate", type=int, default=20, help="CreateTopics per second; default: %(default)s")
+    parser.add_argument("--real-brokers", type=int, default=0, metavar="N", help="run N Kafka brokers for each quorum")
     parser.add_argument("--folder", help="parent of the controllers' directories; default: the temporary directory")
     results.add_options(parser, "failover")
     options = parser.parse_args()

@@ -9,7 +9,7 @@ import textwrap
 from bench import controllers
 from tests.harness import kafka_jars, processes
 
-FOLDER = pathlib.Path(__file__).resolve().parents[1] / "docs/results"
+FOLDER = processes.HAYWARD.parent / "results"
 
 
 def add_options(parser, name):

@@ -8,7 +8,7 @@ broker. Clients create topics, consumer groups and transactions during the whole
 started again as soon as its process has ended. It is back when the metadata log says that it is unfenced. The next broker
 follows when all replicas are in sync. Each rolling restart has a new cluster.
 
-Writes docs/results/rolling-restart.{json,md} (or --out). Needs a release build and what the interop tests need.
+Writes build/results/rolling-restart.{json,md} (or --out). Needs a release build and what the interop tests need.
 """
 import argparse
 import collections

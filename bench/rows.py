@@ -5,9 +5,10 @@ is a list of [percentile, us].
 """
 import time
 
-from bench import controllers, watch
+from bench import controllers, warm_up, watch
+from bench.warm_up import BROKERS
 
-BROKERS = 300
+ENDLESS_LEASES = {"broker.session.timeout.ms": 86_400_000}
 KILLED, KILLED_TOPICS, TOPIC_PARTITIONS = 40, 2000, 100
 LEADERLESS_BROKERS, LEADERLESS_TOPICS = 30, 300
 
@@ -32,20 +33,11 @@ def start_and_idle(bench, kind, durations):
                 "idle_cpu_percent": 100 * cpu.share()}
 
 
-def _start(bench, server, kind):
-    if kind == "floor":
-        server.start()
-        watch.wait_listening(server.port, server.alive)
-    else:
-        bench.start(server)
-
-
 def heartbeats(bench, kind, durations, rate, tls=False):
     """Sends `rate` heartbeats per second, or uses a closed loop if `rate` is 0. The first steady phase is a warm-up,
     the second is measured."""
     name = ("tls_" if tls else "") + (f"heartbeats_{rate // 1000}k" if rate else "heartbeats_closed")
-    with bench.server(kind, tls=tls) as server:
-        _start(bench, server, kind)
+    with bench.warm_server(kind, warm_up.with_heartbeats, tls=tls) as server:
         with bench.loading(server, "--phases", "register,unfence,steady,steady", "--brokers", BROKERS, "--rate", rate,
                            "--duration", durations.steady) as load:
             time.sleep(durations.steady + 1)
@@ -53,6 +45,7 @@ def heartbeats(bench, kind, durations, rate, tls=False):
             time.sleep(durations.steady - 1.5)
             cpu_s, seconds = cpu.used()
             report = controllers.finish(load)
+        warm_up.unregister(bench, server)
         phase = report.phases["steady"]
         latency = phase["latency_us"]
         server_cpu = cpu_s / seconds
@@ -87,12 +80,9 @@ def heartbeats_and_tls(bench, kind, durations):
 
 def create_one(bench, kind, durations):
     """Measures the time of a synced write, for comparison. Then one client creates topics with one partition each."""
-    topics = int({"java": 300}.get(kind, 1500) * durations.create_share)
     sync = watch.measure_sync_time(bench.folder, rounds=300)
-    with bench.server(kind) as server:
-        bench.start(server)
-        report = bench.load(server, "--phases", "register,unfence,create", "--brokers", 3, "--topics", topics,
-                            "--replication-factor", 3)
+    with bench.warm_server(kind, warm_up.with_topics, large=True, settings=ENDLESS_LEASES) as server:
+        report = warm_up.create(bench, server, int(600 * durations.create_share), partitions=1, clients=1)
         latency = report.phases["create"]["latency_us"]
         return {"create_one_p50_us": latency["p50"], "create_one_p99_us": latency["p99"], "sync_us": min(sync.values()),
                 "write_fdatasync_us": sync["fdatasync_us"], "create_one_per_sync": latency["p50"] / sync["fdatasync_us"],
@@ -100,11 +90,8 @@ def create_one(bench, kind, durations):
 
 
 def create_many(bench, kind, durations):
-    topics = int({"java": 2000, "java_linger_0": 4000}.get(kind, 20000) * durations.create_share)
-    with bench.server(kind) as server:
-        bench.start(server)
-        report = bench.load(server, "--phases", "register,unfence,create", "--brokers", 3, "--topics", topics,
-                            "--partitions", 10, "--replication-factor", 3, "--clients", 16)
+    with bench.warm_server(kind, warm_up.with_topics, large=True, settings=ENDLESS_LEASES) as server:
+        report = warm_up.create(bench, server, int(8000 * durations.create_share), partitions=10, clients=16)
         phase = report.phases["create"]
         return {"create_many_partitions_per_s": 10 * phase["rate_per_s"], "create_many_p50_us": phase["latency_us"]["p50"],
                 "create_many_p99_us": phase["latency_us"]["p99"], "create_many_failures": report.failures,
@@ -116,7 +103,7 @@ def death(bench, kind, durations):
     """40 brokers with 200,000 partitions are killed while 300 others send one heartbeat per second each. Then the
     controller restarts."""
     with bench.server(kind, large=True) as server:
-        bench.start(server)
+        warm_up.with_heartbeats(bench, server)
         report = bench.load(server, "--phases", "register,unfence,create,kill", "--brokers", BROKERS + KILLED,
                             "--kill", KILLED, "--survivors", 33, "--topics", KILLED_TOPICS, "--partitions", TOPIC_PARTITIONS,
                             "--replication-factor", 3, "--clients", 4, "--heartbeat-interval", 1, "--give-up", 120)
@@ -138,11 +125,11 @@ def death(bench, kind, durations):
 def unfence(bench, kind, durations):
     """300 brokers register and are unfenced while 30,000 partitions have no leader and no living replica."""
     with bench.server(kind, large=True) as server:
-        bench.start(server)
+        warm_up.with_heartbeats(bench, server)
         bench.load(server, "--phases", "register,unfence,create,kill", "--brokers", LEADERLESS_BROKERS,
                    "--kill", LEADERLESS_BROKERS, "--survivors", 0, "--topics", LEADERLESS_TOPICS,
                    "--partitions", TOPIC_PARTITIONS, "--replication-factor", 3, "--clients", 4, "--give-up", 120)
-        report = bench.load(server, "--phases", "register,unfence", "--brokers", BROKERS, "--first-id", 5000)
+        report = bench.load(server, "--phases", "register,unfence", "--brokers", BROKERS, "--first-id", 5000, "--give-up", 120)
         phase = report.phases["unfence"]
         return {"unfence_300_ms": phase["seconds"] * 1000, "unfence_mean_us": phase["latency_us"]["mean"],
                 "unfence_max_us": phase["latency_us"]["max"], "unfence_failures": report.failures}
@@ -150,8 +137,7 @@ def unfence(bench, kind, durations):
 
 def connect_with_tls(bench, kind, durations):
     """300 brokers connect with client certificates, register and are unfenced, while 300 others send heartbeats."""
-    with bench.server(kind, tls=True) as server:
-        bench.start(server)
+    with bench.warm_server(kind, warm_up.with_heartbeats, tls=True) as server:
         with bench.loading(server, "--phases", "register,unfence,steady", "--brokers", BROKERS, "--rate", BROKERS,
                            "--duration", 2 * durations.steady) as load:
             time.sleep(durations.steady)
@@ -159,6 +145,8 @@ def connect_with_tls(bench, kind, durations):
             newcomers = bench.load(server, "--phases", "register,unfence", "--brokers", BROKERS, "--first-id", 5000)
             seconds = time.monotonic() - begun
             report = controllers.finish(load)
+        warm_up.unregister(bench, server)
+        warm_up.unregister(bench, server, range(5000, 5000 + BROKERS))
         living = report.phases["steady"]
         return {"tls_connect_300_ms": seconds * 1000, "tls_connect_failures": newcomers.failures,
                 "tls_connect_living_errors": sum(living["errors"].values()) + living["unanswered"],
@@ -166,9 +154,8 @@ def connect_with_tls(bench, kind, durations):
                 "tls_connect_living_p99_9_us": living["latency_us"]["p99_9"]}
 
 
-ALL = ("hayward", "hayward_epoll", "java", "floor")
-CONTROLLERS = ("hayward", "hayward_epoll", "java")
-CREATORS = ("hayward", "hayward_epoll", "java", "java_linger_0")
+CONTROLLERS = ("hayward", "hayward_epoll", "java", "java_linger_0")
+ALL = (*CONTROLLERS, "floor")
 # Each entry: the name of the measurement, the kinds of controllers to measure, the function that measures them.
 SHORT = (
     ("start and idle", CONTROLLERS, start_and_idle),
@@ -177,8 +164,8 @@ SHORT = (
     ("heartbeats, 30,000/s", ALL, lambda b, k, d: heartbeats(b, k, d, 30_000)),
     ("heartbeats, 100,000/s", ("hayward", "floor"), lambda b, k, d: heartbeats(b, k, d, 100_000)),
     ("300 brokers connect with TLS", CONTROLLERS, connect_with_tls),
-    ("create, one client", CREATORS, create_one),
-    ("create, 16 clients", CREATORS, create_many),
+    ("create, one client", CONTROLLERS, create_one),
+    ("create, 16 clients", CONTROLLERS, create_many),
 )
 LONG = (
     ("death of 40 brokers", CONTROLLERS, death),

@@ -4,15 +4,16 @@
 Java's controller runs with its default settings, and also with controller.quorum.append.linger.ms=0. `floor` is a minimal
 server with constant responses; it shows the cost of the network and the kernel.
 
-    bench/side_by_side.py              five repeats, about 20 minutes
-    bench/side_by_side.py --quick      one repeat with shorter phases, under 6 minutes
-    bench/side_by_side.py --long       also the two measurements with 200,000 and 30,000 partitions (5 minutes more)
+    bench/side_by_side.py              five repeats, about 35 minutes
+    bench/side_by_side.py --quick      one repeat with shorter phases, about 8 minutes
+    bench/side_by_side.py --long       also the two measurements with 200,000 and 30,000 partitions (8 minutes more)
 
-Writes docs/results/side-by-side.{md,json}, percentile plots, and the table in README.md. With --out, it writes to another
-place and does not change README.md. The table has medians; all kinds of servers take turns. Needs what the interop tests need,
+Writes build/results/side-by-side.{md,json} (or --out) and percentile plots. All servers are warm (warm_up.py).
+The table has medians; all kinds of servers take turns. Needs what the interop tests need,
 and a release build: `cmake --build build --target hayward floor`.
 """
 import argparse
+import contextlib
 import datetime
 import json
 import pathlib
@@ -27,8 +28,7 @@ sys.path.insert(0, str(ROOT))
 from bench import controllers, results, rows, side_by_side_report, svg  # noqa: E402
 from tests.harness import jvm as jvm_module  # noqa: E402
 
-RESULTS = ROOT / "docs/results/side-by-side"
-MARKS = ("<!-- side by side -->", "<!-- end -->")  # the lines of README.md before and after the summary
+RESULTS = results.FOLDER / "side-by-side"
 PLOTS = (("heartbeats_10k_curve", "Heartbeats of 300 brokers, 10,000 per second", "heartbeats-10k"),
          ("heartbeats_30k_curve", "Heartbeats of 300 brokers, 30,000 per second", "heartbeats-30k"),
          ("create_one_curve", "CreateTopics, one client, one partition, RF 3", "create-topics"),
@@ -84,10 +84,6 @@ def write(result, out):
             plots.append((title, path.name))
     table = side_by_side_report.markdown(result, plots)
     out.with_suffix(".md").write_text(table)
-    if out == RESULTS:
-        readme = ROOT / "README.md"
-        before, rest = readme.read_text().split(MARKS[0])
-        readme.write_text(f"{before}{MARKS[0]}\n{side_by_side_report.summary(result)}\n{MARKS[1]}{rest.split(MARKS[1])[1]}")
     return table
 
 
@@ -119,9 +115,10 @@ def main():
     durations = rows.Durations(options.quick)
     jvm = jvm_module.Jvm()
     try:
-        with tempfile.TemporaryDirectory(dir=options.folder) as folder:
+        with tempfile.TemporaryDirectory(dir=options.folder) as folder, contextlib.ExitStack() as stack:
             settings = dict(pair.split("=", 1) for pair in options.set)
             bench = controllers.Bench(pathlib.Path(folder), jvm, settings, options.threads)
+            stack.enter_context(bench.exit_stack)
             for number in range(options.repeats):
                 say(f"repeat {number + 1} of {options.repeats}")
                 for row in chosen:

@@ -38,6 +38,15 @@ class CpuClock:
         return used / seconds
 
 
+def wait_idle(pid: int, timeout_s: int = 30) -> None:
+    """Waits until a process has finished its background work, for example until Java has compiled its code."""
+    for _ in range(2 * timeout_s):
+        clock = CpuClock(pid)
+        time.sleep(0.5)
+        if clock.share() < 0.2:
+            return
+
+
 def _poll(condition, alive, what, timeout_s=60):
     deadline = time.monotonic() + timeout_s
     while not condition():

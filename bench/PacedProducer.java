@@ -1,0 +1,26 @@
+// Sends records at a fixed rate to all partitions of a topic in turn, with the producer's defaults (acks=all), until
+// it is killed. Prints a line for each record: "ack" or "failed", its number, when it was due (ms since 1970), and
+// how long it took from then on (ms). So a blocked producer cannot hide a wait.
+// Arguments: the bootstrap servers, the topic, and the time between two records in ms.
+
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+public class PacedProducer {
+    public static void main(String[] args) throws Exception {
+        var producer = new KafkaProducer<String, String>(Map.<String, Object>of("bootstrap.servers", args[0]),
+            new StringSerializer(), new StringSerializer());
+        int partitions = producer.partitionsFor(args[1]).size();
+        long begun = System.currentTimeMillis(), interval = Long.parseLong(args[2]);
+        for (int number = 0; ; ++number) {
+            long due = begun + number * interval;
+            Thread.sleep(Math.max(0, due - System.currentTimeMillis()));
+            String value = Integer.toString(number);
+            producer.send(new ProducerRecord<>(args[1], number % partitions, null, value), (written, error) ->
+                System.out.println((error == null ? "ack " : "failed ") + value + " " + due + " "
+                    + (System.currentTimeMillis() - due)));
+        }
+    }
+}

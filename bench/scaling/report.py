@@ -1,0 +1,110 @@
+"""The table and the plots. The name of a figure begins with the unit of its size, if it has one."""
+import json
+import math
+import pathlib
+from typing import Any
+
+from bench import results, svg
+
+KINDS = {"hayward": "Hayward", "baseline": "baseline", "java": "Java, linger 0", "floor": "floor"}
+RESTART = {"restart": "restart (ms)", "restart_cpu": "restart (ms of CPU)", "resident": "resident after the restart (MB)"}
+FENCE = {"fence": "fence all brokers (ms)", "fence_cpu": "fence all brokers (ms of CPU)", "peak": "peak while all are fenced (MB)"}
+FILL = {"create": "create them (ms)", **RESTART}
+BY_UNIT = {
+    "partitions": {**FILL, "written": "written to create them (MB)", **FENCE, "heartbeats": "others' heartbeats meanwhile, p99.9 (ms)",
+                   "quorum_p50": "three voters: CreateTopics, p50 (ms)", "quorum_p99_9": "three voters: CreateTopics, p99.9 (ms)",
+                   "failover": "leader killed, median (ms)", "failover_max": "leader killed, longest (ms)",
+                   "failover_snapshot": "leader killed during a snapshot (ms)",
+                   "failover_storm": "leader killed while 10 brokers are removed (ms)", "alter": "one AlterPartition, p50 (ms)"},
+    "brokers": {"create": "CreateTopics of 10 partitions, p50 (ms)", **RESTART, **FENCE,
+                "fetch_heartbeats": "all fetch, 200 topics/s: heartbeats, p50 (ms)",
+                "fetch_heartbeats_p99": "all fetch, 200 topics/s: heartbeats, p99 (ms)",
+                "fetch_create": "all fetch, 200 topics/s: CreateTopics, p50 (ms)", "fetch_cpu": "all fetch, 200 topics/s: CPU (% of a core)",
+                "download_memory": "all download a snapshot: added memory (MB)", "download_rate": "all download a snapshot (MB/s)",
+                "download_size": "size of that snapshot (MB)", "tls_fenced": "failover with mutual TLS: fenced brokers",
+                "tls_connected": "failover with mutual TLS: all connected (ms)", "tls_cpu": "failover with mutual TLS (ms of CPU)",
+                "tls_peak": "failover with mutual TLS: peak (MB)"},
+    "topics": FILL, "ACLs": FILL,
+    "sixths": {"leader": "mixed load: the leader's memory (MB)", "follower": "mixed load: a follower's memory (MB)"}}
+TITLES = {"create_one": "CreateTopics, one client, p50 (ms)", "create_many": "CreateTopics, 16 clients (partitions/s)",
+          **{f"{unit}.{name}": title for unit, titles in BY_UNIT.items() for name, title in titles.items()}}
+PLOTS = {"partitions": ("create", "restart", "fence", "quorum_p99_9", "resident", "peak"), "brokers": ("create", "fence_cpu", "resident", "peak")}
+WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM, LEGEND = 400, 230, 65, 45, 30, 45, 30
+
+Figures = list[dict[str, Any]]
+
+
+def number(value: float) -> str:
+    return f"{value:,.0f}" if abs(value) >= 100 else f"{value:.3g}"
+
+
+def table(figures: Figures) -> list[str]:
+    kinds = [kind for kind in KINDS if any(f["kind"] == kind for f in figures)]
+    cells = {(f["name"], f["size"], f["kind"]): f"{number(f['value'])} ({f['samples']:,})" for f in figures}
+    lines = [f"| what | size | {' | '.join(KINDS[kind] for kind in kinds)} |", "|---|--:|" + "--:|" * len(kinds)]
+    for name, title in TITLES.items():
+        unit = name.rpartition(".")[0]
+        for size in sorted({f["size"] for f in figures if f["name"] == name}):
+            label = {"": "", "sixths": f"part {size} of 6"}.get(unit, f"{size:,} {unit}")
+            lines.append(f"| {title} | {label} | {' | '.join(cells.get((name, size, kind), '-') for kind in kinds)} |")
+    return lines
+
+
+def panel(figures: Figures, unit: str) -> list[str]:
+    """Both axes are logarithmic."""
+    sizes = sorted({f["size"] for f in figures})
+    low = math.floor(math.log10(min(f["value"] for f in figures)))
+    high = max(low + 1, math.ceil(math.log10(max(f["value"] for f in figures))))
+
+    def x(size: int) -> float:
+        return round(LEFT + (WIDTH - LEFT - RIGHT) * math.log(size / sizes[0]) / (math.log(sizes[-1] / sizes[0]) or 1), 1)
+
+    def y(value: float) -> float:
+        return round(HEIGHT - BOTTOM - (HEIGHT - TOP - BOTTOM) * (math.log10(value) - low) / (high - low), 1)
+
+    out = [f'<text x="{LEFT}" y="18" font-size="14">{TITLES[figures[0]["name"]]}</text>',
+           f'<text x="{(LEFT + WIDTH - RIGHT) / 2}" y="{HEIGHT - 12}" text-anchor="middle">{unit}</text>']
+    for tick in (10.0 ** power for power in range(low, high + 1)):
+        out.append(f'<path d="M{LEFT} {y(tick)}H{WIDTH - RIGHT}" stroke="#ddd"/>'
+                   f'<text x="{LEFT - 8}" y="{y(tick)}" dy="4" text-anchor="end">{number(tick)}</text>')
+    out += [f'<text x="{x(size)}" y="{HEIGHT - BOTTOM + 17}" text-anchor="middle">{size:,}</text>' for size in sizes]
+    for kind, colour in zip(KINDS, svg.COLOURS):
+        if points := sorted((x(f["size"]), y(f["value"])) for f in figures if f["kind"] == kind):
+            out.append(f'<polyline points="{" ".join(f"{a},{b}" for a, b in points)}" fill="none" stroke="{colour}" stroke-width="2"/>')
+            out += [f'<circle cx="{a}" cy="{b}" r="3" fill="{colour}"/>' for a, b in points]
+    return out
+
+
+def plot(figures: Figures, unit: str) -> str | None:
+    groups = [group for name in PLOTS[unit] if (group := [f for f in figures if f["name"] == f"{unit}.{name}" and f["value"] > 0])]
+    if not groups:
+        return None
+    height = LEGEND + HEIGHT * math.ceil(len(groups) / 2)
+    out = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {2 * WIDTH} {height}" font-family="sans-serif" font-size="12">',
+           f'<rect width="{2 * WIDTH}" height="{height}" fill="#fff"/>']
+    drawn = {f["kind"] for group in groups for f in group}
+    for place, (kind, colour) in enumerate(pair for pair in zip(KINDS, svg.COLOURS) if pair[0] in drawn):
+        out.append(f'<text x="{LEFT + 130 * place}" y="20" font-size="14" font-weight="bold" fill="{colour}">{KINDS[kind]}</text>')
+    for place, group in enumerate(groups):
+        out += [f'<g transform="translate({place % 2 * WIDTH} {LEGEND + place // 2 * HEIGHT})">', *panel(group, unit), "</g>"]
+    return "\n".join([*out, "</svg>", ""])
+
+
+def write(out: pathlib.Path, result: dict[str, Any]) -> str:
+    """Writes all files, and returns the Markdown text."""
+    out.parent.mkdir(parents=True, exist_ok=True)
+    sizes = result["conditions"]["sizes"]
+    head = (f"{results.conditions_text('bench/scale.py', result['conditions'])} The number of samples is in brackets. The replication "
+            f"factor is 3. While the brokers vary, there are {sizes['fenced_partitions']:,} partitions. Failovers and the mixed load "
+            f"({sizes['minutes']} minutes) have three voters. Java has a heap of up to 4 GB. It is warmed up for topics and AlterPartition, "
+            "but not for ACLs, downloads, TLS, an empty quorum's failover, or the fencing, which follows a restart.")
+    lines = ["# Time and memory as the cluster grows", "", results.paragraph(head), "", *table(result["figures"]), ""]
+    lines += [f"- Incomplete: {step}: {reason}" for step, reason in result["incomplete"].items()]
+    for unit in PLOTS:
+        if drawing := plot(result["figures"], unit):
+            out.with_name(f"{out.name}-{unit}.svg").write_text(drawing)
+            lines += ["", f"![Time and memory by {unit}]({out.name}-{unit}.svg)"]
+    text = "\n".join(lines) + "\n"
+    out.with_suffix(".json").write_text(json.dumps(result, indent=1) + "\n")
+    out.with_suffix(".md").write_text(text)
+    return text
