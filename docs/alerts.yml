@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Except for the last two, they also work for Java's controllers if their metrics have the
+# Alert rules for Prometheus. Those without hayward_ also work for Java's controllers if their metrics have the
 # names of Strimzi's JMX rules.
 groups:
   - name: controllers
@@ -41,12 +41,27 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The controller {{ $labels.instance }} has not applied any new metadata for {{ $value }} ms."
+      - alert: MetadataLost
+        expr: hayward_brokers_ahead > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} brokers have metadata that the controllers have lost. See docs/recovery.md."
+      - alert: TwoMetadataHistories
+        expr: hayward_history_conflict > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The log of {{ $labels.instance }} contradicts that of a leader. See docs/recovery.md."
       - alert: ControllerDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(hayward_log_sync_seconds_bucket[5m]))) > 0.5
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "On {{ $labels.instance }}, one of 100 writes to the metadata log takes more than {{ $value }} s."
+      - alert: ControllerDiskHangs
+        expr: hayward_open_write_age_seconds > 5
+        labels: {severity: critical}
+        annotations:
+          summary: "On {{ $labels.instance }}, a write has taken {{ $value }} s so far. This controller stores nothing."
       - alert: ControllerStuck
         expr: hayward_report_age_seconds > 10
         for: 30s

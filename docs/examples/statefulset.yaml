@@ -1,0 +1,92 @@
+# Three Hayward controllers for Kubernetes 1.28 or newer, without TLS or logins. Set the image and CLUSTER_ID, then:
+#   kubectl apply -f statefulset.yaml
+# Brokers in the same namespace need the same cluster id and voters, and node ids from 3 on.
+apiVersion: v1
+kind: Service
+metadata:
+  name: hayward
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true  # the voters must find each other to become ready
+  selector: {app: hayward}
+  ports:
+    - {name: controller, port: 9093}
+    - {name: http, port: 9404}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: hayward
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: hayward}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: hayward
+spec:
+  replicas: 3  # the voters below are fixed, so do not scale this
+  serviceName: hayward
+  podManagementPolicy: Parallel  # one voter alone never becomes ready
+  selector:
+    matchLabels: {app: hayward}
+  template:
+    metadata:
+      labels: {app: hayward}
+    spec:
+      enableServiceLinks: false  # a service named kafka would add KAFKA_* variables, which are read as settings
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 1000  # remove this line on OpenShift, which chooses the ids
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {app: hayward}
+      containers:
+        - name: hayward
+          image: registry.example/hayward:0.1.0
+          env:
+            - {name: CLUSTER_ID, value: mBgXk1xQQ0y7bLhVZ3c9Aw}  # `hayward random-uuid` makes one
+            - name: KAFKA_NODE_ID
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
+            - {name: KAFKA_PROCESS_ROLES, value: controller}
+            - {name: KAFKA_CONTROLLER_LISTENER_NAMES, value: CONTROLLER}
+            - {name: KAFKA_LISTENERS, value: "CONTROLLER://:9093"}
+            - {name: KAFKA_ADVERTISED_LISTENERS, value: "CONTROLLER://hayward-$(KAFKA_NODE_ID).hayward:9093"}
+            - name: KAFKA_CONTROLLER_QUORUM_VOTERS
+              value: 0@hayward-0.hayward:9093,1@hayward-1.hayward:9093,2@hayward-2.hayward:9093
+            - {name: KAFKA_LOG_DIRS, value: /var/lib/kafka/data/metadata}
+          ports:
+            - {name: controller, containerPort: 9093}
+            - {name: http, containerPort: 9404}
+          startupProbe:
+            httpGet: {path: /livez, port: http}
+            periodSeconds: 2
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: {path: /livez, port: http}
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 2
+          resources:
+            requests: {cpu: 500m, memory: 512Mi}
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/kafka/data}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}
