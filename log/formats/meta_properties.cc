@@ -8,7 +8,7 @@
 namespace hayward::log {
 namespace {
 
-constexpr std::string_view advice = "Restore this file from a backup, or format the directory again";
+constexpr std::string_view advice = "Correct this file, and keep the log (docs/recovery.md#repair-a-single-file)";
 
 std::unexpected<LogError> meta_properties_fault(const std::string& path, std::string expected, std::string found,
                                                 LogError::Kind kind = LogError::Kind::format) {

@@ -199,7 +199,7 @@ Task<Result<void>> Recovery::check_snapshots() {
                      " or later, because the log begins there",
                  "no such file",
                  "If the quorum has no leader without this node, use `hayward recover` (docs/recovery.md). Otherwise "
-                 "restore the .checkpoint files from a backup or from another controller"});
+                 "follow docs/recovery.md#replace-one-voter"});
   co_return Result<void>();
 }
 

@@ -17,8 +17,9 @@ namespace {
 constexpr unsigned read_only = 0400;
 
 std::unexpected<LogError> inconsistent(std::string path, std::string expected, std::string found) {
-  return std::unexpected(LogError{LogError::Kind::inconsistent, std::move(path), std::move(expected), std::move(found),
-                                  "Use other directories, or empty this directory"});
+  return std::unexpected(
+      LogError{LogError::Kind::inconsistent, std::move(path), std::move(expected), std::move(found),
+               "This directory may hold the data of a cluster. Keep it, and use its ids or another directory"});
 }
 
 Result<void> check_request(const FormatRequest& request) {

@@ -72,7 +72,7 @@ class Checker {
                  "this snapshot is damaged at byte " + std::to_string(cursor_.position()) + " (expected " + expected +
                      ", found " + found + ")",
                  "If the quorum has no leader without this node, use `hayward recover` (docs/recovery.md). Otherwise "
-                 "restore this file from a backup or from another controller"});
+                 "follow docs/recovery.md#replace-one-voter"});
   }
 
   BatchCursor cursor_;

@@ -55,6 +55,36 @@ def test_a_log_without_a_metadata_version_is_refused_and_not_changed(cluster, jv
     assert {path: path.read_bytes() for path in before} == before
 
 
+def test_the_advice_for_a_damaged_file_keeps_the_log(cluster):
+    """Follows "Repair a single file" in docs/recovery.md."""
+    def start_and_stop():
+        since = len(node.log())
+        node.start().wait_for_log(ACTIVE, since=since)
+        node.stop()
+
+    def refused(*command):
+        done = hayward(*command, "-c", node.config)
+        assert done.returncode == 3 and not re.search(r"backup|restore|empty|hayward format|format the", done.stdout, re.I), done.stdout
+        return done.stdout
+
+    node = cluster.hayward(start=False, format=False)
+    node.format("--release-version", "4.1")
+    start_and_stop()
+    meta, bootstrap, log = node.data / "meta.properties", node.data / "bootstrap.checkpoint", node.segments()[0].read_bytes()
+    assert CLUSTER_ID in refused("format", "-t", "AAAAAAAAAAAAAAAAAAAAAg", "--standalone")
+    for damage in (lambda: meta.write_text("version=1\nnode.id=x"), lambda: meta.write_text(""), meta.unlink):
+        damage()
+        assert "docs/recovery.md#repair-a-single-file" in refused("run")
+        voters = hayward("inspect", "--records", "--type", "KRAFT_VOTERS", node.data).stdout
+        directory = re.findall(r"voterDirectoryId\W+?([\w-]{22})", voters)[-1]
+    meta.write_text(f"version=1\nnode.id={node.node_id}\ncluster.id={CLUSTER_ID}\ndirectory.id={directory}\n")
+    bootstrap.write_bytes(bootstrap.read_bytes()[:-1])
+    assert "docs/recovery.md#repair-a-single-file" in refused("run")
+    bootstrap.unlink()
+    start_and_stop()
+    assert node.segments()[0].read_bytes().startswith(log)
+
+
 def test_every_command_names_a_missing_permission(cluster):
     node = cluster.hayward(start=False, format=False)
     node.format("--release-version", "4.1")

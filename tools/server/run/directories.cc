@@ -16,6 +16,9 @@
 namespace hayward::tools {
 namespace {
 
+// Advice to format or to restore would bring back older metadata than the brokers have, and they would delete data.
+constexpr const char* repair_advice = "; keep the log, and follow docs/recovery.md#repair-a-single-file";
+
 std::string node_mismatch(const std::string& path, NodeId expected, NodeId found) {
   return path + ": expected node.id=" + std::to_string(expected.value) + " as in the configuration, found " +
          std::to_string(found.value) + "; use the configuration that belongs to this directory";
@@ -37,6 +40,8 @@ std::expected<Identity, std::string> read_identity(const config::LogSettings& lo
     const auto text = read_file(path);
     if (!text && dir == log.metadata_dir) {
       if (const auto error = read_error(path)) return std::unexpected(*error);
+      if (std::filesystem::exists(dir / log::partition_directory_name / log::quorum_state_name, ignored))
+        return std::unexpected(path + ": expected this file beside the metadata log, found none" + repair_advice);
       return std::unexpected(
           path +
           ": expected a formatted directory, found no such file; mount its disk, or, for a new node, run: "
@@ -48,9 +53,7 @@ std::expected<Identity, std::string> read_identity(const config::LogSettings& lo
     if (meta->node_id && *meta->node_id != node_id)
       return std::unexpected(node_mismatch(path, node_id, *meta->node_id));
     if (!meta->node_id || !meta->cluster_id) {
-      return std::unexpected(
-          path +
-          ": expected cluster.id and node.id, found no such settings; restore the file, or format the directory again");
+      return std::unexpected(path + ": expected cluster.id and node.id, found no such settings" + repair_advice);
     }
     const std::string cluster = *meta->cluster_id;
     if (!cluster_file.empty() && cluster != identity.cluster_id) {
@@ -87,8 +90,7 @@ std::expected<std::vector<Buffer>, std::string> read_bootstrap_records(const con
     return records;
   }
   const auto damaged = [&](const std::string& found) {
-    return std::unexpected(path + ": expected a complete checkpoint, found " + found +
-                           "; restore the file, or format the directory again");
+    return std::unexpected(path + ": expected a complete checkpoint, found " + found + repair_advice);
   };
   for (Bytes rest = as_bytes(*text); !rest.empty();) {
     const auto header = check_batch(rest);
