@@ -125,6 +125,8 @@ def test_settings_and_environment(tmp_path):
     expect(check(node, "--override", "node.id=7"), 3, "node.id=7")
     expect(check(node, "--override", "create.topic.policy.class.name=a.B"), 2, "create.topic.policy.class.name")
     expect(check(node, before=["env", "KAFKA_OPTS=-Djava.security.manager"]), 2, "java.security.manager")
+    for setting in ("listeners=CONTROLLER://no..name:9093", "hayward.http.listener=no..name:9404"):  # no name server is asked for it
+        expect(check(node, "--override", setting), 2, "cannot resolve no..name")
     read_only = ["unshare", "-rm", "sh", "-c", 'mount --bind -o ro "$0" "$0" && exec "$@"', node.data]
     expect(check(node, before=read_only), 3, "cannot write")
 
@@ -135,6 +137,8 @@ def test_settings_and_environment(tmp_path):
         expect(subprocess.run(command, capture_output=True, text=True), code, text)
 
     assert json.loads(check(node, "--json").stdout)["next_command"] == f"hayward run -c '{node.config}'"
+    node.config.write_text("broker.id=1\nzookeeper.connect=localhost:2181\n")
+    expect(check(node), 2, "this node uses ZooKeeper")
     node.config.unlink()
     told = json.loads(check(node, "--json").stdout)
     assert told["can_switch"] is False and [(each["result"], each["subject"]) for each in told["findings"]] == [("problem", "settings")]

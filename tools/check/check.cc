@@ -2,6 +2,7 @@
 #include "tools/check/check.h"
 
 #include <fmt/format.h>
+#include <netdb.h>
 #include <unistd.h>
 
 #include <ctime>
@@ -33,6 +34,15 @@ void check_bitnami_variables(bool container, Findings& findings) {
   else findings.note("environment", text);
 }
 
+// That Java has found the host proves nothing, because the archive and the image have a C library of their own.
+void check_host(const char* subject, const std::string& host, Findings& findings) {
+  if (host.empty()) return;
+  addrinfo* found = nullptr;
+  const int error = ::getaddrinfo(host.c_str(), nullptr, nullptr, &found);
+  if (error == 0) ::freeaddrinfo(found);
+  else findings.problem(exit_usage, subject, fmt::format("cannot resolve {}: {}", host, ::gai_strerror(error)));
+}
+
 void check_system(const config::ServerConfig& settings, Findings& findings) {
   const auto opened = ring::open_port({}, settings.backend);
   if (!opened) findings.problem(exit_unavailable, "environment", opened.error().what);
@@ -43,6 +53,8 @@ void check_system(const config::ServerConfig& settings, Findings& findings) {
   if (!http) findings.problem(exit_usage, "metrics", http.error());
   else if (const auto& at = *http) findings.ok("metrics", fmt::format("on http://{}:{}/metrics", at->host, at->port));
   else findings.note("metrics", "Hayward has no JMX. To get Kafka's metrics for Prometheus, set hayward.http.listener");
+  if (http && *http) check_host("metrics", (*http)->host, findings);
+  for (const auto& listener : settings.net.listeners) check_host("listeners", listener.host, findings);
 }
 
 // Returns what this node would use for its connections to other controllers.
@@ -73,6 +85,9 @@ void check_node(const std::expected<Properties, config::Faults>& properties, con
   if (properties && config::Settings(*properties).boolean("zookeeper.metadata.migration.enable"))
     findings.problem(exit_usage, "settings",
                      fmt::format("zookeeper.metadata.migration.enable is true: {}", unfinished_migration));
+  if (properties && properties->contains("zookeeper.connect") && !properties->contains("process.roles"))
+    return findings.problem(exit_usage, "settings",
+                            "this node uses ZooKeeper. Migrate to KRaft with Kafka 3.9, and upgrade to Kafka 4 first");
   const auto settings = properties ? config::read_server_config(*properties) : std::unexpected(properties.error());
   if (!settings) {
     for (const std::string& fault : settings.error()) findings.problem(exit_usage, "settings", fault);
