@@ -77,7 +77,7 @@ bool add_leader_endpoint(const StateView& view, const RequestInfo& call, Respons
   if (endpoint == nullptr) return false;
   typename Response::NodeEndpoint node;
   node.node_id = view.quorum.leader();
-  node.host = endpoint->host;
+  node.host = call.arena.copy(endpoint->host);  // the role that owns the endpoint may end before the response is sent
   node.port = endpoint->port;
   response.node_endpoints.push_back(call.arena, node);
   return true;

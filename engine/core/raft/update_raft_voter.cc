@@ -56,7 +56,7 @@ UpdateRaftVoterResponse check_update_raft_voter(const StateView& view, const Req
   if (!has_endpoint || request.voter_id == view.quorum.self().id || request.voter_id == view.quorum.leader()) {
     response.current_leader.leader_id = no_node;
   } else {
-    response.current_leader.host = endpoint->host;
+    response.current_leader.host = call.arena.copy(endpoint->host);
     response.current_leader.port = endpoint->port;
   }
   return response;
