@@ -57,3 +57,11 @@ def with_brokers(cluster, jvm):
     yield make
     for brokers in started:
         brokers.stop()
+
+
+@pytest.fixture
+def without_java(tmp_path):
+    """Like `cluster`, for tests that start only Hayward."""
+    maker = Cluster(tmp_path, None)
+    yield maker
+    maker.end()
