@@ -82,8 +82,8 @@ def result(answer):
 
 
 class Connection:
-    def __init__(self, port, patience=8.0):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=patience)
+    def __init__(self, port, patience=8.0, source=None):
+        self.socket = socket.create_connection(("127.0.0.1", port), timeout=patience, source_address=source and (source, 0))
 
     def __enter__(self):
         return self
