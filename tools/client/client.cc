@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "engine/base/parse_number.h"
 #include "engine/host/ring/wall_clock.h"
 #include "schemas/messages/sasl_authenticate_request.h"
 #include "schemas/messages/sasl_authenticate_response.h"
@@ -27,8 +28,9 @@ std::string fault(const std::string& address, const std::string& found) {
 
 std::expected<Client, std::string> Client::connect(const std::string& address, int timeout_ms,
                                                    const ClientSecurity& security) {
-  if (!address.contains(':')) {
-    return std::unexpected("--controller: expected host:port, found \"" + address + "\"");
+  // getaddrinfo() would take a number above 65535 for another port.
+  if (!address.contains(':') || parse_number<std::int64_t>(address.substr(address.rfind(':') + 1)) > UINT16_MAX) {
+    return std::unexpected("expected host:port, found \"" + address + "\"");
   }
   auto channel = Channel::connect(address, timeout_ms, security.tls);
   if (!channel) return std::unexpected(fault(address, channel.error()));

@@ -34,6 +34,7 @@ const char* broker_state(const Status::Broker& broker) {
 }
 
 std::string age(std::int64_t ms) { return ms < 0 ? "none" : fmt::format("{:.1f} s", static_cast<double>(ms) / 1000); }
+std::string ago(std::int64_t ms) { return ms < 0 ? "unknown" : age(ms) + " ago"; }
 
 void print_metadata(const Status& s) {
   if (s.unapplied_records > 0) {
@@ -53,8 +54,8 @@ void print_metadata(const Status& s) {
   terminal::print("brokers:   {}\n", s.brokers.size());
   for (const auto& b : s.brokers) {
     terminal::print(
-        "           {:>6} {:<13} {}:{}  epoch {}, last heartbeat {} ago, leads {} of {} replicas, metadata offset {}",
-        b.id.value, broker_state(b), b.host, b.port, b.epoch.value, age(b.lease_age_ms), b.leader_count,
+        "           {:>6} {:<13} {}:{}  epoch {}, last heartbeat {}, leads {} of {} replicas, metadata offset {}",
+        b.id.value, broker_state(b), b.host, b.port, b.epoch.value, ago(b.lease_age_ms), b.leader_count,
         b.replica_count, b.metadata_offset.value);
     if (b.cordoned_count > 0) terminal::print(", {} of {} directories cordoned", b.cordoned_count, b.directory_count);
     terminal::print("\n");
@@ -72,8 +73,8 @@ void print_text(const Status& s, const Certificates& certificates) {
     terminal::print("           voter {} at {}:{}, log end {}, directory {}\n", v.id.value, v.host, v.port,
                     v.log_end_offset.value, v.directory_id.to_string());
   for (const auto& o : s.observers)
-    terminal::print("           observer {}, log end {}, fetched {} ago\n", o.id.value, o.log_end_offset.value,
-                    age(o.last_fetch_age_ms));
+    terminal::print("           observer {}, log end {}, fetched {}\n", o.id.value, o.log_end_offset.value,
+                    ago(o.last_fetch_age_ms));
   terminal::print("log:       {} to {}, flushed {}, committed {}\n", s.log_start_offset.value, s.log_end_offset.value,
                   s.flushed_offset.value, s.high_watermark.value);
   for (const auto& snapshot : s.snapshots)

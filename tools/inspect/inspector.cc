@@ -6,6 +6,7 @@
 #include "log/formats/aside_name.h"
 #include "log/io/error.h"
 #include "log/io/names.h"
+#include "tools/inspect/backup_properties.h"
 
 namespace hayward::tools {
 namespace {
@@ -85,7 +86,8 @@ std::expected<void, std::string> Inspector::file(const std::string& path) {
 void Inspector::log_directory(const std::string& path) {
   const std::string meta = log::join_path(path, log::meta_properties_name);
   if (path_exists(meta)) inspect_meta_properties(printer_, meta);
-  else printer_.fault({meta, 0, "meta.properties", "no such file (the directory is not formatted)"});
+  else if (!path_exists(log::join_path(path, backup_properties_name)))
+    printer_.fault({meta, 0, "meta.properties", "no such file (the directory is not formatted)"});
   const std::string bootstrap = log::join_path(path, log::bootstrap_checkpoint_name);
   const bool live = is_in_use(path);
   if (path_exists(bootstrap)) checkpoint_file(bootstrap, records_, live);

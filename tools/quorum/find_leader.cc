@@ -139,9 +139,10 @@ class Search {
                            ? "expected the right to DESCRIBE the cluster, found CLUSTER_AUTHORIZATION_FAILED"
                            : fmt::format(
                                  "expected a leader of the quorum within {} ms, found none (start more voters, or give "
-                                 "more addresses; if a majority is lost for good, see `hayward recover`):",
+                                 "more addresses; if a majority is lost for good, see `hayward recover`)",
                                  options_.timeout_ms);
-    for (const auto& [address, line] : problems_) text += "\n  " + line;
+    // An error is one line, because report_error() escapes line breaks.
+    for (const auto& [address, line] : problems_) text += ". " + line;
     return text;
   }
 

@@ -117,6 +117,8 @@ std::string why_changed(const QuorumView& view, const std::vector<LeaderChange>&
   const LeaderChange& now = history[0];
   if (history.size() < 2) return now.offset == 0 ? "it is the first leader of this log" : "";
   const LeaderChange& before = history[1];
+  if (now.epoch.value - before.epoch.value > recovery_epoch_gap)
+    return "the quorum was probably rebuilt by `hayward recover`";
   const std::string failed =
       now.epoch.value - before.epoch.value > 1
           ? fmt::format(", after {} without a winner",

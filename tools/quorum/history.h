@@ -14,6 +14,9 @@
 
 namespace hayward::tools {
 
+// Lost voters may have used epochs that no copy of the log knows. So `hayward recover` leaves at least so many out.
+inline constexpr std::int32_t recovery_epoch_gap = 1000;
+
 struct LeaderChange {
   Epoch epoch;
   NodeId leader;

@@ -11,12 +11,11 @@
 #include "engine/core/types.h"
 #include "log/formats/epoch_checkpoint.h"
 #include "schemas/batch/format.h"
+#include "tools/inspect/backup_properties.h"
 #include "tools/recovery/disk.h"
 
 namespace hayward::tools::recovery {
 
-// A backup has this file in place of meta.properties, so that no controller starts on it by mistake.
-inline constexpr const char* backup_properties_name = "backup.properties";
 std::optional<std::string> cluster_of_backup(const fs::path& directory);
 
 struct Segment {

@@ -11,6 +11,7 @@
 #include "engine/core/raft/voters_record.h"
 #include "log/io/names.h"
 #include "schemas/batch/control.h"
+#include "tools/quorum/history.h"
 #include "tools/recovery/adopt.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/config/listeners.h"
@@ -18,9 +19,6 @@
 
 namespace hayward::tools::recovery {
 namespace {
-
-// The lost voters may have used epochs that no copy knows. The new epoch leaves at least so many out.
-constexpr std::int32_t epoch_gap = 1000;
 
 std::string address_of(const core::Endpoint& endpoint) {
   return (endpoint.host.contains(':') ? "[" + endpoint.host + "]" : endpoint.host) + ":" +
@@ -224,11 +222,12 @@ class Planner {
   void choose_epoch() {
     Epoch highest = heard_epoch(own_folder_);
     for (const Copy& copy : plan_.copies) highest = std::max({highest, copy.epoch, heard_epoch(copy.folder)});
-    if (highest.value > INT32_MAX - 4 * epoch_gap)
+    if (highest.value > INT32_MAX - 4 * recovery_epoch_gap)
       refuse("expected room for a higher epoch, found the epoch {}", highest.value);
     const auto rank =
         std::ranges::count_if(plan_.voters, [&](const core::Voter& voter) { return voter.id < node_.node_id; });
-    plan_.epoch = Epoch{(highest.value / epoch_gap + 2) * epoch_gap + static_cast<std::int32_t>(rank)};
+    plan_.epoch =
+        Epoch{(highest.value / recovery_epoch_gap + 2) * recovery_epoch_gap + static_cast<std::int32_t>(rank)};
   }
 
   // Appended batches keep the time of the last record, so the log still shows when a quorum last ran.

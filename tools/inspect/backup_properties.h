@@ -1,0 +1,9 @@
+// A backup has this file in place of meta.properties, so that no controller starts on it by mistake.
+// Owner: tools. Runs on any thread.
+#pragma once
+
+namespace hayward::tools {
+
+inline constexpr const char* backup_properties_name = "backup.properties";
+
+}  // namespace hayward::tools
