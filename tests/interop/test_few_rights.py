@@ -15,6 +15,7 @@ OPEN_UNTIL_ACL = {**PATIENT, "allow.everyone.if.no.acl.found": "true",
                   "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 TOPIC, CLUSTER = 2, 4
 DESCRIBE, CLUSTER_ACTION = 8, 9
+CLUSTER_AUTHORIZATION_FAILED, VOTER_NOT_FOUND = 31, 127
 
 
 def allow_only(node, kind, name, user, *operations):
@@ -71,6 +72,19 @@ def test_may_stop_without_the_right_to_alter(cluster, kind, may_fetch):
             assert done.returncode != 0
             return "cannot check the partitions of this broker" in done.stderr
         wait_until("a broker that cannot be checked is an error", refused, 120)
+
+
+def test_a_transfer_needs_the_right_to_alter_the_cluster(cluster):
+    node = cluster.hayward(settings=OPEN_UNTIL_ACL)
+    register_broker((node.host, node.port))
+    epoch = wire.described(wire.ask(node.port, wire.describe_quorum(), 60))["epoch"]
+
+    def error():
+        answer = wire.ask(node.port, wire.frame((30001, 0), struct.pack(">iib", epoch, 99, 0)), 60)  # HaywardTransfer
+        return struct.unpack_from(">h", answer, 5)[0]
+    assert error() == VOTER_NOT_FOUND
+    allow_only(node, CLUSTER, "kafka-cluster", "User:ANONYMOUS", DESCRIBE, CLUSTER_ACTION)
+    wait_until(lambda: f"the request is denied, not {error()}", lambda: error() == CLUSTER_AUTHORIZATION_FAILED, 60)
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])

@@ -141,6 +141,11 @@ def test_a_broker_that_is_ahead_keeps_its_copy(cluster, jvm):
         wait_for_alarm("lost metadata: broker 1", node.bootstrap)
         wait_until("the page says so", lambda: "lost metadata" in scrape.get(http, "/status.json")[1], 60, 0.2)
         assert broker.alive() and topic.encode() in log_bytes(broker.data)
+        where = ("--bootstrap-controller", node.bootstrap, "--timeout-ms", 60000)
+        verdict = hayward("quorum", "may-stop", 1, *where)
+        assert verdict.returncode == 1 and "must not be stopped now: lost metadata" in verdict.stdout, verdict
+        for command in (("backup", cluster.folder / f"backup-{topic}"), ("explain", topic)):
+            wait_until(f"{command} warns", lambda: "It reports lost metadata" in hayward(*command, *where).stderr, 60, 0.2)
 
     def recover():
         kill(node)

@@ -10,7 +10,7 @@ import pytest
 from tests.conftest import Cluster
 from tests.harness import certificates, model_brokers, wire
 from tests.harness.login import login_settings
-from tests.harness.processes import CLUSTER_ID, wait_until, write_properties
+from tests.harness.processes import CLUSTER_ID, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum, directory_id
 from tests.harness.security import login
 from tests.interop.recovery_guide import (FollowingBackup, contents, flip_bit, follow_guide, hayward, interruptions, kill, log_bytes, lose,
@@ -194,6 +194,51 @@ def test_a_file_system_that_cannot_exchange_folders(node, tmp_path):
     assert create(node.start().wait_ready(), "newer")
 
 
+def test_slow_work_shows_its_progress(node):
+    done = with_fault("fsync", "delay_exit=2100000:when=1", *node.recover)
+    assert done.returncode == 0 and f"copying the bytes of {node.copy}" in done.stderr, done
+
+
+def test_a_static_quorum_gets_new_ids_and_addresses(cluster, tmp_path):
+    old = Quorum(cluster, None, ["hayward"] * 3, settings=QUIET)
+    register_broker(*old.addresses)
+    creator = old.creator("kept")
+    creator.create()
+    survivor = old.leader()
+    kill(*old.nodes.values())
+    ports = {node_id: free_port() for node_id in (7, 8, 9)}
+    voters = {**QUIET, "controller.quorum.bootstrap.servers": "",
+              "controller.quorum.voters": ",".join(f"{node_id}@127.0.0.1:{port}" for node_id, port in ports.items())}
+    new = [cluster.hayward(start=False, format=False, name=f"new-{node_id}", node_id=node_id, port=port, settings=voters)
+           for node_id, port in ports.items()]
+    for voter in new:
+        plan = succeed("recover", "-c", voter.config, "--yes", "--from", survivor.data, "--without-brokers", 1, "--accept-torn-end")
+        assert plan["voters"] == list(ports)
+    for voter in new:
+        voter.start()
+    creator_of_new = wire.Creator([(voter.host, voter.port) for voter in new], "later")
+    creator_of_new.create(120)
+    for topic in (*creator.acknowledged, *creator_of_new.acknowledged):
+        wait_until(f"all have {topic}", lambda: all(topic.encode() in log_bytes(voter.data) for voter in new), 120)
+
+
+def test_status_names_a_recovery_as_the_reason_for_the_leader(node):
+    succeed(*node.recover)
+    create(node.start().wait_ready(), "newer")
+    assert "rebuilt by `hayward recover`" in hayward("quorum", "status", "--bootstrap-controller", node.bootstrap).stdout
+
+
+def test_errors_without_a_leader_are_readable(node, tmp_path):
+    wrong_port = f"{node.host}:{node.port + 65536}"
+    for command in (("quorum", "status"), ("quorum", "transfer"), ("quorum", "may-stop", 1), ("backup", tmp_path / "b"), ("explain", "old")):
+        def complaint():
+            done = hayward(*command, "--bootstrap-controller", f"{node.bootstrap},{wrong_port}", "--timeout-ms", 100)
+            assert done.returncode == 4 and "\\u00" not in done.stderr, done
+            return f". {node.bootstrap}: " in done.stderr and f'expected host:port, found "{wrong_port}"' in done.stderr and done.stderr
+        assert ("--from DIRECTORY" in wait_until(f"{command} names both addresses", complaint, 60)) == (command[0] == "explain")
+    assert len(hayward("quorum", "may-stop", "x").stderr) < 200
+
+
 def listing(folder, broker, **topics):
     disk = folder / f"disk-{broker}"
     for topic, topic_id in topics.items():
@@ -246,7 +291,10 @@ def test_backup_keeps_its_history(cluster, node, tmp_path):
     create(node.start().wait_ready(), "one")
     assert not succeed(*command, "--dry-run")["done"] and not backup.exists()
     refuse(node.copy, "expected a backup or an empty", "backup", node.copy, *command[2:])
+    running = hayward("backup", node.data, *command[2:])
+    assert running.returncode == 3 and "found the log directory of a node" in running.stderr, running
     succeed(*command)
+    assert hayward("inspect", backup).returncode == 0
     with open(backup / SEGMENT, "ab") as segment:
         segment.write(b"half a batch")
     create(node, "two")

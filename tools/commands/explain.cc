@@ -64,6 +64,15 @@ std::string answer_json(const recovery::Copy& copy, const explain::Answer& answe
   return json.end_array().end_object().take();
 }
 
+recovery::Copy fetch_log(const explain::PrivateCopy& temporary, const recovery::BackupOptions& source) {
+  try {
+    return temporary.fetch(source);
+  } catch (const recovery::Stop& stop) {
+    if (stop.exit_code != exit_unavailable) throw;
+    throw recovery::Stop(stop.exit_code, std::string(stop.what()) + ". With --from DIRECTORY, no leader is needed");
+  }
+}
+
 void run_explain(ExplainArguments& arguments) {
   auto& source = arguments.source;
   if (arguments.question.topic.empty() == (arguments.question.broker == no_node))
@@ -75,9 +84,10 @@ void run_explain(ExplainArguments& arguments) {
     auto security = load_client_security(arguments.command_config);
     if (!security) throw recovery::Stop(exit_usage, security.error());
     source.search.security = std::move(*security);
+    source.older_records = arguments.question.most_events > 0;
     temporary = std::make_unique<explain::PrivateCopy>();
   }
-  const auto copy = temporary ? temporary->fetch(source) : recovery::read_copy(source.directory);
+  const auto copy = temporary ? fetch_log(*temporary, source) : recovery::read_copy(source.directory);
   const auto answer = explain::answer(copy, arguments.question);
   temporary.reset();  // a closed pipe can end the process while it prints
   if (arguments.json) std::puts(answer_json(copy, answer).c_str());
@@ -99,6 +109,9 @@ void add_explain(CLI::App& app, Command& chosen) {
   command->add_option("--command-config", arguments->command_config, command_config_help);
   command->add_option("-t,--cluster-id", source.cluster_id, "needed if the controllers do not tell it to this user")
       ->excludes("--from");
+  command->add_option("--timeout-ms", source.search.timeout_ms, "how long to try without progress")
+      ->check(CLI::Range(1, 600000))
+      ->capture_default_str();
   command->add_option("--history", arguments->question.most_events, "how many events to show")
       ->check(CLI::Range(0, INT32_MAX))
       ->capture_default_str();

@@ -56,9 +56,9 @@ void add_inspect(CLI::App& app, Command& chosen) {
   command->add_flag("--records", options->records,
                     "show every batch and record of a directory (a single file always shows them)");
   command->add_option("--from", options->selection.from, "show only records from this offset on")
-      ->check(CLI::NonNegativeNumber);
+      ->check(CLI::Range(std::int64_t{0}, INT64_MAX));
   command->add_option("--to", options->selection.to, "show only records up to this offset, inclusive")
-      ->check(CLI::NonNegativeNumber);
+      ->check(CLI::Range(std::int64_t{0}, INT64_MAX));
   command->add_option("--type", options->selection.type,
                       "show only records of this type, e.g. PartitionChange or LEADER_CHANGE");
   command->add_flag("--json", options->json, "print one JSON object instead of text");

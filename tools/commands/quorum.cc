@@ -101,6 +101,11 @@ int may_stop_command(const QuorumOptions& options) {
     NodeRole role = find_role(options.change.search, *leader, id);
     if (options.broker) role.is_broker = true;
     if (!options.cluster_id.empty()) role.cluster_id = options.cluster_id;
+    // A broker that is ahead does not start again, and the leader's partitions are then not the real ones.
+    if (const auto alarms = find_lost_metadata(options.change.search, &*leader); !alarms.empty()) {
+      terminal::print("{} must not be stopped now: {}\n", id.value, alarms.front());
+      return exit_failed;
+    }
     const recovery::BackupOptions source{
         .directory = {}, .cluster_id = role.cluster_id, .search = options.change.search};
     int code = exit_unavailable;
@@ -248,7 +253,7 @@ void add_quorum(CLI::App& app, Command& chosen) {
   auto* stop_sub =
       add_sub(*quorum, chosen, "may-stop", "check whether this node can be stopped now; exit code 0: yes, 1: no",
               options, may_stop_command);
-  stop_sub->add_option("node", options->node, "id of the node")->required()->check(CLI::NonNegativeNumber);
+  stop_sub->add_option("node", options->node, "id of the node")->required()->check(CLI::Range(0, INT32_MAX));
   stop_sub->add_flag("--broker", options->broker, "this controller is also a broker, so check its partitions too");
   stop_sub
       ->add_flag("--quorum-only", options->quorum_only,
@@ -257,7 +262,7 @@ void add_quorum(CLI::App& app, Command& chosen) {
   stop_sub
       ->add_option("--min-insync-replicas", options->min_insync_replicas,
                    "the value in the brokers' files; only used where the metadata has none")
-      ->check(CLI::PositiveNumber);
+      ->check(CLI::Range(1, INT32_MAX));
   stop_sub->add_option("-t,--cluster-id", options->cluster_id, "needed if the controllers do not tell it to this user");
   auto* add_command =
       add_sub(*quorum, chosen, "add",
@@ -271,7 +276,7 @@ void add_quorum(CLI::App& app, Command& chosen) {
                           "without --config: its controller listeners, NAME://host:port,...");
   add_change_options(add_command, options);
   auto* remove_command = add_sub(*quorum, chosen, "remove", "remove a voter (needs kraft.version 1)", options, remove);
-  remove_command->add_option("node", options->node, "id of the node")->required()->check(CLI::NonNegativeNumber);
+  remove_command->add_option("node", options->node, "id of the node")->required()->check(CLI::Range(0, INT32_MAX));
   remove_command->add_option("--directory-id", options->directory, "only needed if two voters have this id");
   add_change_options(remove_command, options);
   auto* transfer_command = add_sub(
@@ -279,7 +284,7 @@ void add_quorum(CLI::App& app, Command& chosen) {
       "move the leadership from a Hayward controller to another voter; exit code 1 also if a different voter wins",
       options, transfer);
   transfer_command->add_option("node", options->node, "id of the new leader; default: the voter with the longest log")
-      ->check(CLI::NonNegativeNumber);
+      ->check(CLI::Range(0, INT32_MAX));
   add_change_options(transfer_command, options);
 }
 

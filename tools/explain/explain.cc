@@ -89,7 +89,7 @@ Finding examine(const Image& image, const Partition& p) {
 recovery::Copy from_the_start(recovery::Copy copy) {
   if (copy.segments.empty()) return copy;
   const Offset start = copy.segments.front().base;
-  if (start == Offset{0}) copy.snapshot.reset();
+  if (start <= Offset{1}) copy.snapshot.reset();  // the first record of a log is no metadata
   for (const auto& entry : std::filesystem::directory_iterator(copy.folder)) {
     const auto id = log::parse_snapshot_file_name(entry.path().filename().string());
     if (id && id->end >= start && id < copy.snapshot) copy.snapshot = id;

@@ -17,6 +17,7 @@
 #include "schemas/messages/fetch_response.h"
 #include "schemas/messages/fetch_snapshot_response.h"
 #include "tools/client/metadata_fetch.h"
+#include "tools/quorum/lost_metadata.h"
 #include "tools/recovery/copy.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/process/report_error.h"
@@ -27,6 +28,7 @@ namespace {
 
 constexpr std::int16_t fetch_version = 17, fetch_snapshot_version = 1;
 constexpr std::int32_t fetch_wait_ms = 500;
+constexpr std::int64_t max_older_bytes = 256 << 20;
 using Fetched = messages::FetchResponse::PartitionData;
 using Clock = std::chrono::steady_clock;
 
@@ -92,7 +94,7 @@ class Backup {
     for (const auto& entry : fs::directory_iterator(directory_)) {
       const std::string file = entry.path().filename();
       const bool harmless = file == log::lock_name || file == "lost+found" || file.starts_with(backup_properties_name);
-      if (stored ? file == log::meta_properties_name : !harmless)
+      if (!stored && !harmless)
         refuse("{}: expected a backup or an empty directory, found {} in it", directory_.string(), file);
     }
     try {
@@ -121,6 +123,7 @@ class Backup {
     if (!client) unavailable(client.error());
     leader_epoch_ = view.epoch;
     check_history(*client);
+    warn_of_lost_metadata(*leader);
     if (!options_.json && !options_.quiet)
       terminal::print("Cluster {}, leader {}: bring {} from offset {} to {}.\n", cluster_id_, view.leader.value,
                       directory_.string(), copy_.end.value, view.high_watermark);
@@ -134,9 +137,19 @@ class Backup {
     if (!std::exchange(checked_, true)) {
       const Metadata replayed(read_log(folder_));  // refuses a backup on which no controller could start
     }
+    if (options_.older_records) try_older_records(*client);
     report(true, copy_.end.value);
     current_ = true;
     while (options_.follow && !stop_requested) step(*client);
+  }
+
+  // This is no refusal, because the alarm can be false, and because a copy of the wrong history helps to compare.
+  void warn_of_lost_metadata(const Leader& leader) {
+    LeaderSearchOptions only_leader = search_;
+    only_leader.probe = false;
+    for (const std::string& alarm : find_lost_metadata(only_leader, &leader))
+      if (std::exchange(last_alarm_, alarm) != alarm)
+        report_error(0, "warning: the leader's log may be the wrong one. It reports " + alarm);
   }
 
   void report(bool done, std::int64_t end) const {
@@ -312,11 +325,59 @@ class Backup {
         fs::remove(entry.path());
   }
 
+  // The copy is complete without the older records, so a failure only makes its history shorter.
+  void try_older_records(Client& client) {
+    try {
+      add_older_records(client);
+    } catch (const Stop& stop) {
+      report_error(0, std::string("the records before the newest snapshot are left out: ") + stop.what());
+    }
+  }
+
+  // A fetch at offset 0 names the newest snapshot, although the leader may still have older records. A fetch with the
+  // leader's own epoch gets them at any offset except the first. That offset needs the epoch of the oldest snapshot,
+  // which is nearly always the epoch of the next record. Offset 0 is left out; it is a change of the leader.
+  void add_older_records(Client& client) {
+    const Offset start = fetch(client, Offset{0}, Epoch{0}).log_start_offset;
+    const Offset until = copy_.segments.empty() ? copy_.end : copy_.segments.front().base;
+    if (start < Offset{0} || start.value >= until.value - 1) return;
+    const auto batches_at = [&](Offset offset, Epoch epoch) {
+      const Bytes bytes = fetch(client, offset, epoch).records.value_or(Bytes{});
+      if (!check_batch(bytes)) unavailable(fmt::format("the leader did not send offset {}", offset.value));
+      return bytes;
+    };
+    Bytes bytes = batches_at(Offset{start.value + 1}, leader_epoch_);
+    if (start > Offset{0}) {
+      const core::SnapshotId oldest{start, check_batch(bytes)->epoch};
+      download(client, oldest, folder_);
+      bytes = batches_at(start, oldest.epoch);
+    }
+    const Offset base = check_batch(bytes)->base_offset;
+    const fs::path path = folder_ / "older.part";
+    File file(path, O_WRONLY | O_CREAT | O_TRUNC);
+    std::int64_t size = 0;
+    for (Offset next = base;; bytes = batches_at(next, leader_epoch_)) {
+      std::size_t used = 0;
+      while (const auto header = check_batch(bytes.subspan(used))) {
+        if (header->base_offset != next || next >= until) break;
+        used += header->size();
+        next = log::end_of(*header);
+      }
+      if (used == 0) unavailable(fmt::format("the leader did not send offset {}", next.value));
+      size += static_cast<std::int64_t>(used);
+      if (size > max_older_bytes) unavailable("they have more than 256 MiB. Use --from with a controller's directory");
+      file.write(bytes.first(used));
+      if (next >= until) break;
+      show_progress("fetching the older offsets of", directory_, next.value, until.value);
+    }
+    fs::rename(path, folder_ / log::segment_file_name(base, log::log_suffix));
+  }
+
   const BackupOptions& options_;
   LeaderSearchOptions search_;
   fs::path directory_, folder_;
   std::optional<File> lock_;
-  std::string cluster_id_;
+  std::string cluster_id_, last_alarm_;
   Copy copy_;
   Epoch leader_epoch_{0};
   Clock::time_point progress_at_;
@@ -328,6 +389,11 @@ class Backup {
 }  // namespace
 
 void back_up(const BackupOptions& options) {
+  // This comes before the lock, whose refusal would advise to stop the node.
+  if (fs::exists(fs::path(options.directory) / log::meta_properties_name))
+    refuse(
+        "{}: expected a backup or an empty directory, found the log directory of a node. Name the place for the copy",
+        options.directory);
   ::umask(077);  // the log contains credentials
   if (options.follow)
     for (const int number : {SIGTERM, SIGINT}) std::signal(number, [](int) { stop_requested = true; });

@@ -17,7 +17,8 @@ struct BackupOptions {
   bool follow = false;
   bool dry_run = false;
   bool json = false;
-  bool quiet = false;  // print nothing on standard output
+  bool quiet = false;          // print nothing on standard output
+  bool older_records = false;  // also fetch what the leader has before its newest snapshot; only for a temporary copy
 };
 
 // With `follow`, it returns after SIGTERM or SIGINT.
