@@ -18,7 +18,8 @@ from tests.harness.relay import RelayedQuorum
 from tests.interop.trio import Load, Trio, consume
 
 LONG_LEASES = {"broker.session.timeout.ms": 3_600_000}
-CUTS = 1000 if os.environ.get("HAYWARD_LONG") else 100
+LONG = bool(os.environ.get("HAYWARD_LONG"))
+CUTS = 1000 if LONG else 100
 SUSPICION = "seems to have crashed"
 FRONT = "127.0.0.3"
 
@@ -121,7 +122,13 @@ def test_a_killed_broker_is_fenced_and_registers_again_at_once(site):
     assert site.total("hayward_early_fences_total") - site.total("hayward_mistaken_fences_total") == 1
 
 
-def test_cut_connections_and_pauses_fence_nobody(site, tell):
+@pytest.fixture
+def producers_in_long_form(site):
+    with producers(site.trio) if LONG else contextlib.nullcontext():
+        yield
+
+
+def test_cut_connections_and_pauses_fence_nobody(site, producers_in_long_form, tell):
     since, suspicions, cuts = site.wait_watched(), site.logged(SUSPICION), 0
     deadline = time.monotonic() + 60 + CUTS
     while cuts < CUTS:
