@@ -100,9 +100,11 @@ def lose_one_voter(site):
     site.quorum.wait_caught_up()
     guide = {"node": lost, "controllers": site.quorum.bootstrap, "patience": 60}
     follow_guide(site.folder, "Replace one voter", **guide)
-    site.quorum.start(lost.node_id).wait_caught_up(lost.node_id)
+    site.run_as("java", lost.node_id)
+    site.quorum.wait_caught_up(lost.node_id)
     follow_guide(site.folder, "Replace one voter", 1, **guide)
     assert sorted(site.quorum.wait_caught_up()["voters"]) == site.quorum.voters
+    site.quorum.replace(lost.node_id, "hayward")
 
 
 def lose_two_voters(site):
@@ -116,8 +118,10 @@ def lose_two_voters(site):
     assert b"missed" not in log_bytes(survivor.data)
     for node in site.quorum.nodes.values():
         follow_guide(site.folder, "Keep the voters", node=node)
-    site.quorum.start().wait_caught_up()
+    site.run_as("java", lost[0].node_id)
+    site.quorum.start(survivor.node_id, lost[1].node_id).wait_caught_up()
     site.check("after-two")
+    site.quorum.replace(lost[0].node_id, "hayward")
 
 
 def lose_all_voters(site):
