@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "engine/core/control/request/error_text.h"
+#include "engine/core/limits.h"
 
 namespace hayward::core {
 namespace {
@@ -34,6 +35,12 @@ Item item_error(ErrorCode error) {
   item.error_code = error;
   item.error_message = exception_text(error);
   return item;
+}
+
+// Each topic needs at least one new partition, so a request with too many topics also has too many partitions.
+template <class Request>
+bool has_too_many_topics(const Request& request, ErrorCode error) {
+  return error == ErrorCode::policy_violation && request.topics.size() > max_records_per_user_operation;
 }
 
 template <class Response, class Request>
@@ -132,6 +139,7 @@ CreatePartitionsResponse error_response(const CreatePartitionsRequest& request, 
   CreatePartitionsResponse response;
   for (const auto& topic : request.topics) {
     auto result = item_error<CreatePartitionsResponse::CreatePartitionsTopicResult>(error);
+    if (has_too_many_topics(request, error)) result.error_message = too_many_additional_partitions;
     result.name = topic.name;
     response.results.push_back(arena, result);
   }
@@ -142,6 +150,7 @@ CreateTopicsResponse error_response(const CreateTopicsRequest& request, ErrorCod
   CreateTopicsResponse response;
   for (const auto& topic : request.topics) {
     auto result = item_error<CreateTopicsResponse::CreatableTopicResult>(error);
+    if (has_too_many_topics(request, error)) result.error_message = too_many_partitions;
     result.name = topic.name;
     response.topics.push_back(arena, result);
   }

@@ -9,6 +9,11 @@
 
 namespace hayward::core {
 
+// Kafka counts the new partitions of a request before it creates any record, and has these texts for too many.
+inline constexpr std::string_view too_many_partitions = "Excessively large number of partitions per request.";
+inline constexpr std::string_view too_many_additional_partitions =
+    "Excessively large number of additional partitions per request.";
+
 // The text that Kafka defines for an error code.
 std::string_view default_error_text(ErrorCode error);
 

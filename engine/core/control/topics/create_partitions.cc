@@ -16,6 +16,7 @@
 #include "engine/core/control/partitions/replica_placer.h"
 #include "engine/core/control/request/access.h"
 #include "engine/core/control/request/api_error.h"
+#include "engine/core/control/request/error_text.h"
 #include "engine/core/image/image.h"
 #include "engine/core/image/record_list.h"
 
@@ -145,8 +146,7 @@ CreatePartitionsResponse create_partitions(const HandlerContext& context, const 
     if (name_counts[topic.name] == 1 && may_alter(topic.name)) additional += additional_partitions(context, topic);
   }
   if (additional > static_cast<std::int64_t>(max_records_per_user_operation)) {
-    return all_failed(context, request,
-                      {ErrorCode::policy_violation, "Excessively large number of additional partitions per request."});
+    return all_failed(context, request, {ErrorCode::policy_violation, std::string(too_many_additional_partitions)});
   }
 
   CreatePartitionsResponse response;

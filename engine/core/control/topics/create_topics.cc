@@ -15,6 +15,7 @@
 #include "engine/core/control/partitions/partition_changes.h"
 #include "engine/core/control/partitions/replica_placer.h"
 #include "engine/core/control/request/access.h"
+#include "engine/core/control/request/error_text.h"
 #include "engine/core/control/topics/topic_defaults.h"
 #include "engine/core/image/image.h"
 #include "schemas/records/topic_record.h"
@@ -261,8 +262,7 @@ CreateTopicsResponse create_topics(const HandlerContext& context, const CreateTo
     if (is_attempted(topic.name)) partitions += partitions_wanted(context, topic);
   }
   if (partitions > static_cast<std::int64_t>(max_records_per_user_operation)) {
-    return all_failed(context, request,
-                      fault(ErrorCode::policy_violation, "Excessively large number of partitions per request."));
+    return all_failed(context, request, fault(ErrorCode::policy_violation, std::string(too_many_partitions)));
   }
 
   CreateTopicsResponse response;

@@ -11,6 +11,8 @@
 #include "schemas/messages/broker_heartbeat_response.h"
 #include "schemas/messages/broker_registration_request.h"
 #include "schemas/messages/broker_registration_response.h"
+#include "schemas/messages/create_partitions_request.h"
+#include "schemas/messages/create_partitions_response.h"
 #include "schemas/messages/create_topics_request.h"
 #include "schemas/messages/create_topics_response.h"
 #include "schemas/messages/delete_topics_request.h"
@@ -112,6 +114,25 @@ TEST_F(Requests, VeryManyItemsAreRefusedBeforeTheyAreHandled) {
   request.topic_names = Array<std::string_view>(far_more.data(), far_more.size());
   machine.ask(2, request, 5);
   EXPECT_TRUE(machine.answer<DeleteTopicsResponse>(2)->responses.empty()) << "the response does not list the items";
+}
+
+TEST_F(Requests, TooManyTopicsGetKafkasTextForTooManyPartitions) {
+  const std::size_t count = max_records_per_user_operation + 1;
+  const std::vector<CreateTopicsRequest::CreatableTopic> new_topics(count);
+  CreateTopicsRequest create;
+  create.topics = Array<CreateTopicsRequest::CreatableTopic>(new_topics.data(), count);
+  machine.ask(1, create, 7);
+  const auto not_created = machine.answer<CreateTopicsResponse>(1);
+  ASSERT_EQ(not_created->topics.size(), count);
+  EXPECT_EQ(not_created->topics[0].error_message, "Excessively large number of partitions per request.");
+
+  const std::vector<CreatePartitionsRequest::CreatePartitionsTopic> old_topics(count);
+  CreatePartitionsRequest grow;
+  grow.topics = Array<CreatePartitionsRequest::CreatePartitionsTopic>(old_topics.data(), count);
+  machine.ask(2, grow, 3);
+  const auto not_grown = machine.answer<CreatePartitionsResponse>(2);
+  ASSERT_EQ(not_grown->results.size(), count);
+  EXPECT_EQ(not_grown->results[0].error_message, "Excessively large number of additional partitions per request.");
 }
 
 TEST_F(Requests, ADamagedRequestDoesNoHarm) {  // cases.md rows 11 and 97
