@@ -23,6 +23,7 @@ import traceback
 import xml.etree.ElementTree
 
 import skips
+from kafka_suite import results as kafka_results
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 STAGES = ("tidy", "unit", "interop", "sanitize", "threads")
@@ -238,6 +239,26 @@ def pytest(name, folder, preparation, long, *options):
     return Job("interop", name, work, CORES)
 
 
+def kafka_suite(folder, preparation, long):
+    """The job for Apache Kafka's own tests. It waits most of the time, so it runs beside the other tests with Kafka."""
+    def work(job):
+        preparation.ended.wait()
+        if shutil.which("mvn") is None:
+            job.skip("tests.kafka_suite", "mvn is missing")
+            return
+        report = folder / "kafka-suite" / "results.jsonl"
+        report.unlink(missing_ok=True)
+        code = job.run([sys.executable, "-m", "tests.kafka_suite", *(["--all"] if long else [])], 14400 if long else 1800,
+                       HAYWARD_BUILD=str(folder))
+        results = kafka_results.Results(report)
+        job.passed = sum(kafka_results.kind(case) in (kafka_results.PASSED, kafka_results.WITHOUT_PLUGIN) for case in results.cases.values())
+        for case in results.failures():
+            job.fail(f"{kafka_results.title(case)} failed")
+        if code != 0 and job.failed == 0:
+            job.fail(f"ended with {code} though no test failed")
+    return Job("interop", "Kafka's own tests", work, CORES if long else 0)
+
+
 def jobs_of(stages, long):
     """The jobs that can begin immediately."""
     def prepare(job):
@@ -250,7 +271,8 @@ def jobs_of(stages, long):
         hostile = ("--sizes=1,250,33000,1048576,16000000,100000000", "--random-seconds=600",
                    f"--report={folder}/hostile-requests.md") if long else ("--step-ms=60",)
         # Most tests with Kafka wait most of the time, so there are more processes than cores.
-        kafka = [pytest("together", folder, preparation, long, "-m", "not alone", "-n", CORES + 1, "--dist", "loadfile"),
+        kafka = [kafka_suite(folder, preparation, long),
+                 pytest("together", folder, preparation, long, "-m", "not alone", "-n", CORES + 1, "--dist", "loadfile"),
                  pytest("alone", folder, preparation, long, "-m", "alone")]
         clang_tidy = script("unit", "clang-tidy", "tests/tidy/linters.py", "--clang-tidy", folder, patient=True)
         return [*(kafka if "interop" in stages else []),
