@@ -52,6 +52,18 @@ def unclean_election(side):
     elect(side, 0, {"t": [0]})
 
 
+def unclean_election_by_unregistration(side):
+    """The last in-sync replica is gone for good. The operator allows unclean elections, and unregisters its broker."""
+    epochs = running(side, 1, 2)
+    ids = create(side, topic("t", {0: [1, 2]}), topic("clean", {0: [1, 2]}))
+    for topic_id in (ids["t"], ids["clean"]):
+        alter(side, 1, epochs[1], topic_id, isr=[(1, epochs[1])])
+    heartbeat(side, 1, epochs[1], want_fence=True)
+    side.rpc("allow", 44, 1, {"validateOnly": False, "resources": [{"resourceType": 2, "resourceName": "t", "configs": [
+        {"name": "unclean.leader.election.enable", "configOperation": 0, "value": "true"}]}]})
+    side.rpc("unregister", 64, 0, {"brokerId": 1})
+
+
 def reassign(side, moves, version=1, timeout_ms=60000, **options):
     """moves: {topic: {partition: replicas, or None to cancel}}"""
     topics = [{"name": t, "partitions": [{"partitionIndex": p, "replicas": r} for p, r in parts.items()]} for t, parts in moves.items()]
@@ -181,5 +193,5 @@ def replaced_configs(side):
     replace()
 
 
-SCENARIOS = [elect_leaders, unclean_election, reassignment, reassignment_changed,
+SCENARIOS = [elect_leaders, unclean_election, unclean_election_by_unregistration, reassignment, reassignment_changed,
              reassignment_taken_back, reassignment_with_directories, replaced_configs]

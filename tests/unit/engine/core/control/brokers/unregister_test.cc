@@ -46,6 +46,19 @@ TEST(UnregisterBroker, KeepsTheBrokerInElrs) {
   EXPECT_TRUE(controller.partition("t2").isr().empty());
 }
 
+TEST(UnregisterBroker, APartitionThatWaitsForTheBrokerGetsAnUncleanLeaderIfThatIsAllowed) {
+  TestController controller({.elr = true});
+  controller.start_broker(1);
+  controller.start_broker(2);
+  for (const char* name : {"clean", "unclean"}) controller.add_topic(name, {.replicas = {1, 2}, .isr = {1}});
+  controller.fence({1});
+  controller.set_config(2, "unclean", "unclean.leader.election.enable", "true");
+  ASSERT_EQ(controller.partition("unclean").leader, no_node);
+  controller.unregister(1);
+  EXPECT_EQ(controller.partition("unclean").leader, NodeId{2});
+  EXPECT_EQ(controller.partition("clean").leader, no_node);
+}
+
 messages::ControllerRegistrationRequest controller_registration_request(TestController& controller, std::int32_t id,
                                                                         std::string_view listener) {
   messages::ControllerRegistrationRequest request;
