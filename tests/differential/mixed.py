@@ -178,7 +178,14 @@ class Mixed:
             # Only Java would clear the ELR of a partition without a leader (docs/differences.md).
             self.follow()
             validate_only |= any(not at["isr"] and resource["resourceName"] in ("", owner) for (owner, _), at in self.partitions.items())
-        self.side.rpc("alter configs", 44, 1, {"resources": [resource], "validateOnly": validate_only})
+        own_errors = [self.error_of_configs({**resource, "configs": [config]}, True) for config in configs.values() if len(configs) > 1]
+        error = self.error_of_configs(resource, validate_only)
+        if error in own_errors and all(own_errors):  # Java reports the first of two errors in the order of a hash map
+            self.side.texts[len(self.side.steps) - 1] = ["the error of one of the configs"]
+
+    def error_of_configs(self, resource, validate_only):
+        answer = self.side.rpc("alter configs", 44, 1, {"resources": [resource], "validateOnly": validate_only})
+        return answer["responses"][0].get("errorMessage")
 
     def describe_configs(self, name=None):
         name = name or self.name()

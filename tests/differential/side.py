@@ -89,6 +89,8 @@ class Side:
                 result["partitionResult"].sort(key=lambda p: p["partitionId"])
         if key == LIST_REASSIGNMENTS and response:
             response["topics"].sort(key=lambda t: t["name"])
+            for each in response["topics"]:    # Java lists them in the order in which their reassignments began
+                each["partitions"].sort(key=lambda p: p["partitionIndex"])
         if key == DESCRIBE_ACLS and response:
             for resource in response["resources"]:
                 resource["acls"].sort(key=text)

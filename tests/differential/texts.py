@@ -6,8 +6,6 @@ import re
 INTENDED = [
     (r"Cluster authorization failed\.", r"Request Request\(processor=.* needs \w+ permission\.",
      "Java prints its own request object, with its address in memory"),
-    (r"Can't (APPEND|SUBTRACT) to key .*", r"Can't (APPEND|SUBTRACT) to key .*",
-     "of several errors in one resource, Java reports the first one in the order of a hash map"),
 ]
 
 
