@@ -17,9 +17,8 @@
 #include "log/formats/quorum_state.h"
 #include "log/io/names.h"
 #include "log/log.h"
-#include "schemas/batch/crc32c.h"
-#include "schemas/batch/format.h"
 #include "schemas/runtime/assert.h"
+#include "tests/fuzz/checksums.h"
 #include "tests/sim/ring/sim_port.h"
 #include "tools/inspect/walk.h"
 
@@ -28,25 +27,6 @@ namespace {
 using namespace hayward;
 
 constexpr std::string_view partition = "/m/__cluster_metadata-0";
-
-std::uint32_t big_endian(Bytes bytes, std::size_t at) {
-  std::uint32_t value = 0;
-  for (std::size_t i = 0; i < 4; ++i) value = value << 8 | std::to_integer<std::uint32_t>(bytes[at + i]);
-  return value;
-}
-
-// Corrects the checksum of each batch that has a valid length.
-void correct_checksums(Buffer& file) {
-  for (std::size_t at = 0; at + batch_format::records_at <= file.size();) {
-    const std::size_t size = std::size_t{12} + big_endian(file, at + batch_format::length_at);
-    if (size < batch_format::records_at || size > file.size() - at) return;
-    const Bytes covered = Bytes(file).subspan(at + batch_format::attributes_at, size - batch_format::attributes_at);
-    const std::uint32_t crc = crc32c(covered);
-    for (std::size_t i = 0; i < 4; ++i)
-      file[at + batch_format::crc_at + i] = static_cast<std::byte>(crc >> (24 - 8 * i));
-    at += size;
-  }
-}
 
 // Returns nullopt if the log cannot be opened.
 std::optional<core::LogState> open_and_replay(sim::SimClock& clock, sim::SimDisk& disk) {
@@ -136,7 +116,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size == 0) return 0;
   const auto* begin = reinterpret_cast<const std::byte*>(data);
   Buffer content(begin + 1, begin + size);
-  if ((data[0] & 0x80) != 0) correct_checksums(content);
+  if ((data[0] & 0x80) != 0) test::correct_checksums(content);
   switch (data[0] & 0x7f) {
     case 's': recover(log::segment_file_name(Offset{0}, log::log_suffix), content); break;
     case 'c': recover(log::snapshot_file_name({Offset{10}, Epoch{1}}), content); break;
