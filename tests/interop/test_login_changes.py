@@ -3,6 +3,8 @@
 A broker's request moves its connection to the shard of that broker. Other requests are then passed back to the controller.
 """
 import contextlib
+import socket
+import ssl
 import struct
 import subprocess
 
@@ -147,6 +149,9 @@ def test_old_passwords_and_removed_users_do_not_return(secured, without_java, so
     subprocess.run([HAYWARD, "format", "-t", CLUSTER_ID, "-c", new.config, "--no-initial-controllers", *USERS], check=True, capture_output=True)
     new.start().wait_ready()
     wait_until("the new node has caught up", lambda: accepted(new.port) == expected, 60, 0.1)
+    with Connection(new.port, 60) as connection:
+        assert scram(connection, user="node", password="node-pw")[0] == "complete"
+        assert login.create_token(connection)[0] == wire.NOT_CONTROLLER
     admin.set_password(node.admin, "carol", None)
     wait_until("the new node refuses a removed user", lambda: not accepts(new.port, "carol", "carol-pw"), 60, 0.1)
 
@@ -215,3 +220,26 @@ def test_limits_for_connections_count_until_they_are_removed(secured, source):
     expect(3, False)
     node.restart()
     expect(3, False)
+
+
+def test_connections_to_other_controllers_use_a_renewed_certificate(without_java, tmp_path):
+    authority = certificates.Authority(tmp_path / "certificates")
+    store, context = authority.sign("node"), ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=authority.trust)
+    context.load_cert_chain(authority.sign("peer"))
+    context.verify_mode = ssl.CERT_REQUIRED
+    with socket.create_server(("127.0.0.1", 0)) as peer:
+        peer.settimeout(60)
+        node = without_java.hayward(start=False, format=False, settings={
+            **certificates.node(store, authority.trust), "controller.quorum.bootstrap.servers": f"127.0.0.1:{peer.getsockname()[1]}"})
+        subprocess.run([HAYWARD, "format", "-t", CLUSTER_ID, "-c", node.config, "--no-initial-controllers"], check=True, capture_output=True)
+        node.start()
+
+        def shown():  # None if the node has given up this connection
+            with peer.accept()[0] as plain, contextlib.suppress(OSError):
+                plain.settimeout(60)
+                with context.wrap_socket(plain, server_side=True) as secure:
+                    return int(secure.getpeercert()["serialNumber"], 16)
+        for _ in range(2):
+            serial = int(certificates.serial(store), 16)
+            wait_until("the node shows its present certificate", lambda: shown() == serial, 90)
+            authority.sign("node", into=store)

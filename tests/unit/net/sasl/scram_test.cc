@@ -5,6 +5,7 @@
 
 #include "engine/base/base64.h"
 #include "net/sasl/scram_messages.h"
+#include "net/wire/limits.h"
 
 using namespace hayward;
 using namespace hayward::net::sasl;
@@ -38,6 +39,19 @@ Step log_in(const ServerMechanism& server, const ClientMechanism& client) {
     EXPECT_EQ(client_side->handle(step.token, 0).state, Step::State::complete);
   }
   return step;
+}
+
+// With few iterations, a false server could guess the password from the proof. With many, it would stall the client.
+TEST(Scram, TheClientRefusesTooFewAndTooManyIterations) {
+  for (const int iterations : {1, min_scram_iterations - 1, min_scram_iterations, net::max_scram_iterations + 1}) {
+    const auto client = ScramClient(Hash::sha256, "alice", "secret", false).begin("localhost");
+    const Buffer greeting = client->handle({}, 0).token;
+    const std::string answer = "r=" + std::string(parse_client_first(as_text(greeting))->nonce) +
+                               "x,s=c2FsdA==,i=" + std::to_string(iterations);
+    const Step step = client->handle(as_bytes(answer), 0);
+    EXPECT_EQ(step.state, iterations == min_scram_iterations ? Step::State::more : Step::State::failed) << iterations;
+    EXPECT_EQ(step.token.empty(), iterations != min_scram_iterations);
+  }
 }
 
 TEST(Scram, BothSidesProveThatTheyKnowThePassword) {

@@ -18,6 +18,8 @@
 #include "engine/core/node/requests/served_apis.h"
 #include "schemas/messages/create_acls_request.h"
 #include "schemas/messages/create_acls_response.h"
+#include "schemas/messages/incremental_alter_configs_request.h"
+#include "schemas/messages/incremental_alter_configs_response.h"
 #include "tests/node_machine/machine.h"
 #include "tests/unit/engine/core/node/samples.h"
 
@@ -169,6 +171,44 @@ TEST(ApiAccess, AllOtherRightsTogetherDoNotAllowARequest) {
         << sample.name << " v" << sample.version;
     EXPECT_EQ(machine->node().image().hash(), before) << sample.name;
   }
+}
+
+// As in Kafka, the right to change the configs of a node is not enough.
+TEST(ApiAccess, ChangingALogLevelNeedsTheRightToClusterActions) {
+  Arena arena;
+  IncrementalAlterConfigsRequest request;
+  auto& resource = request.resources.push_back(arena);
+  resource.resource_type = 8;
+  resource.resource_name = "1";
+  auto& config = resource.configs.push_back(arena);
+  config.name = "root";
+  config.value = "ERROR";
+  for (const bool allowed : {false, true}) {
+    const Right right{AclOperation::cluster_action};
+    const auto machine = with_acls(allowed ? only(arena, right) : all_but(arena, right), false);
+    EXPECT_EQ(machine->asked<IncrementalAlterConfigsResponse>(request).responses[0].error_code,
+              allowed ? ErrorCode::none : ErrorCode::cluster_authorization_failed);
+    EXPECT_EQ(machine->node().view().log_level, allowed ? LogLevel::error : LogLevel::info);
+  }
+}
+
+// A client that gets NOT_CONTROLLER looks for the active controller. Tokens need a login, so test_login_changes.py has
+// them.
+TEST(ApiAccess, OnlyTheActiveControllerChangesMetadata) {
+  const std::set<std::int16_t> changes = {19, 20, 30, 31, 33, 37, 43, 44, 45, 46, 49,
+                                          51, 56, 57, 62, 63, 64, 67, 70, 73, 94};
+  Machine machine({.voters = 3});
+  machine.config.authorizer = {true, {"User:ANONYMOUS"}, false};
+  machine.boot_and_start();
+  for (const Sample& sample : sample_requests(1, 1)) {
+    if (!changes.contains(sample.api_key)) continue;
+    machine.send_encoded_request(1, sample.api_key, sample.version, sample.body);
+    for (int second = 0; second < 10 && !machine.answered(1); ++second) machine.advance_time_ms(1000);
+    EXPECT_TRUE(holds_code(machine.find_answer(1)->bytes, ErrorCode::not_controller))
+        << sample.name << " v" << sample.version;
+  }
+  EXPECT_TRUE(machine.disk.batches.empty());
+  EXPECT_EQ(machine.failure(), "");
 }
 
 // cases.md row P2: a Java broker or controller exits when it receives CLUSTER_AUTHORIZATION_FAILED. So the response

@@ -1,10 +1,13 @@
 // A follower downloads a snapshot from the leader, and the download is interrupted: the leader fails, or deletes the
 // snapshot, or another leader is elected before the last part is written.
+#include "engine/core/node/snapshot_download.h"
+
 #include <gtest/gtest.h>
 
 #include "engine/core/image/image.h"
 #include "engine/core/raft/rpc_context.h"
 #include "engine/core/snapshots/snapshot_writer.h"
+#include "schemas/batch/batch_reader.h"
 #include "schemas/batch/format.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"
 #include "schemas/messages/fetch_response.h"
@@ -179,6 +182,29 @@ TEST_F(Download, RefusesABatchThatIsLongerThanTheSnapshot) {
   bytes[batch_format::length_at + 1] = std::byte{1};  // now the batch claims to be 64 KiB longer than it is
   redirected_by(2, id);
   EXPECT_EQ(piece_from(2, 0, half), Lines{begins_anew(3, 7)});
+}
+
+TEST_F(Download, RefusesAPartThatWasNotRequested) {
+  redirected_by(2, id);
+  piece_from(2, 0, half);
+  confirm_part_written(false);
+  EXPECT_EQ(piece_from(2, half + 1, size()), Lines{begins_anew(3, 7)});
+}
+
+TEST_F(Download, RefusesABatchAfterTheFooter) {
+  BatchHeader footer;
+  for (std::size_t at = 0; at < bytes.size(); at += footer.size())
+    footer = parse_batch_header(Bytes(bytes).subspan(at)).value();
+  Buffer again(bytes.end() - static_cast<std::ptrdiff_t>(footer.size()), bytes.end());
+  Writer(again).write_i64(footer.last_offset().value + 1);
+  bytes.insert(bytes.end(), again.begin(), again.end());
+  SnapshotDownload download(id, false);
+  download.size = size();
+  download.add(bytes);
+  WalkBudget budget(SIZE_MAX);
+  const auto replayed = download.replay(budget);
+  ASSERT_FALSE(replayed.has_value());
+  EXPECT_EQ(replayed.error(), "a batch after the end of the snapshot");
 }
 
 // cases.md row 56: if the follower accepted a damaged snapshot, it would replace its log with this snapshot, and could

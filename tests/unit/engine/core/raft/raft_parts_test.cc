@@ -150,6 +150,8 @@ TEST(Leader, KnowsTheLastContactWithAMajority) {  // invariant R16
   leader.fetched({NodeId{2}, {}}, Offset{10}, Offset{10}, three, at_ms(700));
   leader.note_contact({NodeId{3}, {}}, three, at_ms(500).mono);
   EXPECT_EQ(leader.last_majority_contact(three), at_ms(700).mono);
+  leader.note_contact({NodeId{3}, {}}, three, at_ms(900).mono);
+  EXPECT_EQ(leader.last_majority_contact(three), at_ms(900).mono);
   EXPECT_EQ(leader_from(Offset{10}, one).last_majority_contact(one), mono_never);
 }
 

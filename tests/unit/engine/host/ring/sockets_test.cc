@@ -1,6 +1,8 @@
 // Socket operations on every implementation of the port.
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "tests/unit/engine/host/ring/machine.h"
 
@@ -122,6 +124,18 @@ TEST_P(Sockets, ReportsTheAddressesOfBothEnds) {
   EXPECT_EQ(port().peer_address(server, b), 0);
   EXPECT_EQ(std::memcmp(&a, &b, sizeof(sockaddr_in)), 0);
   EXPECT_EQ(port().peer_address(listener_, b), -ENOTCONN);
+}
+
+// Otherwise, the end of a request to another controller could wait 40 ms for an acknowledgement.
+TEST(RealSockets, SendWithoutDelay) {
+  for (const Backend backend : {Backend::io_uring, Backend::epoll}) {
+    const Fd fd = RealMachine(backend).port().make_socket(AF_INET);
+    int value = 0;
+    socklen_t length = sizeof value;
+    EXPECT_EQ(::getsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &value, &length), 0);
+    EXPECT_NE(value, 0);
+    ::close(fd);
+  }
 }
 
 TEST_P(Sockets, ReportsARefusedConnection) {
