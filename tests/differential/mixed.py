@@ -125,7 +125,11 @@ class Mixed:
         broker, draw = broker or self.some_broker(), self.rng.random()
         if broker in self.stopped:
             return self.replace(broker)
-        changes = {"offlineLogDirs": [DIRECTORIES[broker][1]]} if draw > 0.97 else {}
+        changes = {}
+        if draw > 0.97:
+            self.follow()
+            if broker in self.unfenced:  # if this heartbeat unfenced it, only Java would elect replicas in the failed directory
+                changes = {"offlineLogDirs": [DIRECTORIES[broker][1]]}
         answer = heartbeat(self.side, broker, self.epoch(broker), want_fence=draw < 0.15, want_shut_down=0.15 <= draw < 0.2,
                            offset=self.side.last_offset(), **changes)
         if draw >= 0.2 and not answer["shouldShutDown"]:

@@ -213,6 +213,21 @@ TEST_F(ShardsTest, AfterAPauseAnExpiredLeaseWaitsUntilNoInputIsLeft) {
   EXPECT_EQ(log_.back(), "expired");
 }
 
+// Invariant L4: nobody accepts the new connections of the brokers while shard 0 stands still.
+TEST_F(ShardsTest, AStallOfShard0AloneExtendsTheLeasesOfOtherShards) {
+  publish_up_to(100);
+  const auto awake = [this] { set_.awake({port_.now}); };
+  run_both(awake);
+  run_shard_1(session_ms + 1000);
+  std::int64_t waited_ms = 0;
+  for (; std::ranges::count(log_, "expired") == 0 && waited_ms < 2 * session_ms; waited_ms += 10) {
+    port_.now += ms_to_ns(10);
+    run_both(awake);
+  }
+  EXPECT_GE(waited_ms, session_ms - 100);
+  EXPECT_LE(waited_ms, session_ms + 100);
+}
+
 // Invariant L1: the heartbeat arrived at shard 0 on a new connection while the report of the expired lease was in the
 // mailbox.
 TEST_F(ShardsTest, AHeartbeatAtShard0RenewsAnExpiredLease) {
