@@ -144,7 +144,7 @@ void StaleElrs::add_records(const Image& image, RecordList& records) const {
   // Kafka writes one record that clears the ELRs of all topics. Controllers and brokers of 4.0 and 4.1 can fail when
   // they replay it, so we write one record per topic.
   if (all) {
-    for (const auto& [id, broker] : image.cluster().brokers()) {
+    for (const auto& [id, slots] : now.indexes().brokers()) {  // an ELR can also have unregistered brokers
       for (const Partition& partition : now.in_elr_of(id)) names.insert(now.topic_of(partition).name);
     }
   }

@@ -291,6 +291,12 @@ TEST_F(AlterConfigsWithElr, ChangingTheClusterWideMinInsyncReplicasClearsAllElrs
   EXPECT_TRUE(cluster_.partition("small").elr().empty());
 }
 
+TEST_F(AlterConfigsWithElr, TheElrOfAnUnregisteredBrokerIsCleared) {
+  cluster_.add_topic("retired", {.replicas = {1, 2, 77}, .isr = {1}, .elr = {77}});
+  EXPECT_EQ(error(resource_type::broker, "", {set, "min.insync.replicas", "1"}), 0);
+  EXPECT_TRUE(cluster_.partition("retired").elr().empty());
+}
+
 // A partition without a leader commits no records, so the members of its ELR still have all committed records.
 TEST_F(AlterConfigsWithElr, APartitionWithoutALeaderKeepsItsElr) {
   const TestCluster::PartitionState offline{.replicas = {1, 2, 3}, .isr = {}, .elr = {3}, .leader = -1};
