@@ -73,7 +73,7 @@ Task<Result<void>> SegmentScanner::scan_segment(std::size_t index) {
       co_await close_file(context_.port, fd);
       co_return std::unexpected(found.error());
     }
-    scan_.first_position = found->first_at < 0 ? size : found->first_at;
+    scan_.first_position = found->exact_at >= 0 ? found->exact_at : found->first_at < 0 ? size : found->first_at;
   }
   if (index > 0 && segment.base != scan_.segments.back().end)
     set_fault(segment, 0, "a segment that begins at offset " + std::to_string(scan_.segments.back().end.value),
@@ -198,6 +198,7 @@ Task<Result<SegmentScanner::ValidBatches>> SegmentScanner::find_valid_batches(ri
                                                                               std::int64_t position, std::int64_t size,
                                                                               Offset from) {
   ValidBatches batches;
+  std::int64_t behind_exact = -1;
   BatchCursor cursor(context_.port, fd, position, size, context_.options.bytes_per_scan);
   while (!cursor.at_end()) {
     const Bytes window = cursor.window();
@@ -216,6 +217,15 @@ Task<Result<SegmentScanner::ValidBatches>> SegmentScanner::find_valid_batches(ri
       const std::int32_t error = co_await cursor.fill(check.needed);
       if (error < 0 && !passes_unreadable_page(cursor, error)) co_return io_error(path, "read", error);
       continue;
+    }
+    // No checksum covers the offset of a batch, so an earlier batch can claim any offset. The batch behind it shows
+    // this.
+    if (check.outcome == BatchCheck::Outcome::valid) {
+      if (cursor.position() == behind_exact && check.header.base_offset <= from) batches.exact_at = -1;
+      if (batches.exact_at < 0 && check.header.base_offset == from) {
+        batches.exact_at = cursor.position();
+        behind_exact = cursor.position() + static_cast<std::int64_t>(check.header.size());
+      }
     }
     // Each record has at least one byte. So if the offset of a batch is above `from` by more than the number of
     // searched bytes, the batch cannot belong to this segment.

@@ -72,6 +72,7 @@ class SegmentScanner {
   Task<std::int32_t> read_more(const Segment& segment, BatchCursor& cursor, std::size_t needed);
   // Searches for valid batches at or above offset `from`, and skips damaged bytes between them.
   struct ValidBatches {
+    std::int64_t exact_at = -1;  // position of the batch that begins exactly at the wanted offset; -1: none
     std::int64_t first_at = -1;  // file position of the first valid batch; -1: none
     Offset end{0};               // end offset of the last valid batch
   };
