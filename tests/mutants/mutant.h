@@ -69,6 +69,18 @@ enum class Mutant : std::uint8_t {
   ignores_open_port,            // a broker counts as crashed although its port accepts
   fences_after_failover,        // a new leader fences brokers that have not sent it a heartbeat yet
   loses_responses,              // if two responses can be sent at the same time, only the second one is sent
+  drops_batches_early,          // a shard forgets committed batches before it has sent them to the waiting brokers
+  confirms_lost_parts,          // a replaced leader reports success for a request that it has handled in parts
+  overlooks_old_tokens,         // a new leader does not find a delegation token that another leader has created
+  refuses_huge_isr_change,      // an AlterPartition request with very many partitions is refused
+  postpones_logins,             // a changed login is not used as long as further changes are uncommitted
+  clears_needed_elr,            // a change of min.insync.replicas clears the ELR of a partition without a leader
+  keeps_outdated_elr,           // disabling ELR keeps the ELRs, which are wrong when it is enabled again
+  keeps_added_replicas,         // cancelling a reassignment with a second target keeps the replicas of the first one
+  counts_removed_replicas,      // new partitions also get as many replicas as a reassignment is removing
+  writes_transactions,          // an atomic operation that does not fit into a batch becomes a transaction
+  trusts_unclean_replica,       // a broker stays in the ELR after an unclean shutdown
+  loses_log_behind_snapshot,    // damage below the end of the newest snapshot also loses the records behind it
   count_,
 };
 

@@ -6,10 +6,13 @@
 
 #include "schemas/batch/batch_reader.h"
 #include "schemas/records/broker_registration_change_record.h"
+#include "schemas/records/clear_elr_record.h"
+#include "schemas/records/config_record.h"
 #include "schemas/records/partition_change_record.h"
 #include "schemas/records/partition_record.h"
 #include "schemas/records/register_broker_record.h"
 #include "schemas/records/remove_topic_record.h"
+#include "schemas/records/topic_record.h"
 #include "schemas/records/unregister_broker_record.h"
 
 namespace hayward::sim {
@@ -34,6 +37,8 @@ void BrokerView::reset() {
   offset_ = no_offset;
   brokers_.clear();
   partitions_.clear();
+  topic_names_.clear();
+  min_isrs_.clear();
   highest_epochs_.clear();
   leaders_.clear();
   transaction_.clear();
@@ -43,6 +48,8 @@ void BrokerView::reset() {
 void BrokerView::load_snapshot(Bytes batches, Offset last_contained) {
   brokers_.clear();
   partitions_.clear();
+  topic_names_.clear();
+  min_isrs_.clear();
   transaction_.clear();
   in_transaction_ = false;
   in_snapshot_ = true;
@@ -98,6 +105,27 @@ void BrokerView::apply_record(Offset offset, Bytes value) {
   ++changes_;
   apply_broker_record(offset, *frame);
   apply_partition_record(*frame);
+  apply_config_record(*frame);
+}
+
+void BrokerView::apply_config_record(const records::Frame& frame) {
+  if (frame.type == RecordType::topic) {
+    const auto record = records::decode_body<records::TopicRecord>(frame, arena_);
+    if (!record) return fail("a TopicRecord that cannot be read");
+    topic_names_[record->topic_id] = record->name;
+  }
+  if (frame.type != RecordType::config) return;
+  const auto record = records::decode_body<records::ConfigRecord>(frame, arena_);
+  if (!record) return fail("a ConfigRecord that cannot be read");
+  if (record->name != "min.insync.replicas") return;
+  if (record->value) min_isrs_[std::string(record->resource_name)] = std::stoul(std::string(*record->value));
+  else min_isrs_.erase(std::string(record->resource_name));
+}
+
+std::size_t BrokerView::min_isr(TopicId topic) const {
+  auto found = min_isrs_.find(topic_names_.at(topic));
+  if (found == min_isrs_.end()) found = min_isrs_.find("");
+  return found == min_isrs_.end() ? 1 : found->second;
 }
 
 void BrokerView::apply_broker_record(Offset offset, const records::Frame& frame) {
@@ -154,19 +182,32 @@ void BrokerView::change_registration(Offset offset, const records::Frame& frame)
 
 void BrokerView::apply_partition_record(const records::Frame& frame) {
   if (frame.type == RecordType::partition_change) change_partition(frame);
+  if (frame.type == RecordType::clear_elr) clear_elrs(frame);
   if (frame.type == RecordType::partition) {
     const auto record = records::decode_body<records::PartitionRecord>(frame, arena_);
     if (!record) return fail("a PartitionRecord that cannot be read");
     const PartitionKey key{record->topic_id, record->partition_id};
     Partition& partition = partitions_[key];
-    partition = {to_vector(record->replicas), to_vector(record->isr), record->leader, record->leader_epoch,
-                 record->partition_epoch};
+    partition = {to_vector(record->replicas),    to_vector(record->isr),  record->leader,
+                 record->leader_epoch,           record->partition_epoch, !record->eligible_leader_replicas.empty(),
+                 !record->last_known_elr.empty()};
     check_leader(key, partition);
   }
   if (frame.type == RecordType::remove_topic) {
     const auto record = records::decode_body<records::RemoveTopicRecord>(frame, arena_);
     if (!record) return fail("a RemoveTopicRecord that cannot be read");
     std::erase_if(partitions_, [&](const auto& item) { return item.first.topic == record->topic_id; });
+    if (const auto topic = topic_names_.extract(record->topic_id)) min_isrs_.erase(topic.mapped());
+  }
+}
+
+void BrokerView::clear_elrs(const records::Frame& frame) {
+  const auto record = records::decode_body<records::ClearElrRecord>(frame, arena_);
+  if (!record) return fail("a ClearElrRecord that cannot be read");
+  for (auto& [key, partition] : partitions_) {
+    if (!record->topic_name.empty() && topic_names_[key.topic] != record->topic_name) continue;
+    if (partition.has_elr || partition.has_last_known_elr) ++partition.partition_epoch.value;
+    partition.has_elr = partition.has_last_known_elr = false;
   }
 }
 
@@ -179,6 +220,8 @@ void BrokerView::change_partition(const records::Frame& frame) {
   Partition& partition = found->second;
   if (!record->replicas.is_null()) partition.replicas = to_vector(record->replicas);
   if (!record->isr.is_null()) partition.isr = to_vector(record->isr);
+  if (!record->eligible_leader_replicas.is_null()) partition.has_elr = !record->eligible_leader_replicas.empty();
+  if (!record->last_known_elr.is_null()) partition.has_last_known_elr = !record->last_known_elr.empty();
   partition.partition_epoch = PartitionEpoch{partition.partition_epoch.value + 1};
   if (record->leader != NodeId{-2}) {
     partition.leader = record->leader;

@@ -41,6 +41,8 @@ class BrokerView {
     NodeId leader{-1};
     LeaderEpoch leader_epoch{0};
     PartitionEpoch partition_epoch{0};
+    bool has_elr = false;
+    bool has_last_known_elr = false;
   };
 
   // Applies one committed batch. Batches must come in order. Control batches only change the offset.
@@ -54,6 +56,8 @@ class BrokerView {
   const std::map<NodeId, Broker>& brokers() const { return brokers_; }
   const Broker* broker(NodeId id) const;
   const std::map<PartitionKey, Partition>& partitions() const { return partitions_; }
+  // The min.insync.replicas of a topic.
+  std::size_t min_isr(TopicId topic) const;
   // The number of applied records that may have changed a broker or a partition.
   std::uint64_t changes() const { return changes_; }
   std::uint64_t fences() const { return fences_; }  // number of records that have fenced a broker
@@ -64,8 +68,10 @@ class BrokerView {
   void apply_record(Offset offset, Bytes value);
   void apply_broker_record(Offset offset, const records::Frame& frame);
   void apply_partition_record(const records::Frame& frame);
+  void apply_config_record(const records::Frame& frame);
   void register_broker(Offset offset, const records::Frame& frame);
   void change_registration(Offset offset, const records::Frame& frame);
+  void clear_elrs(const records::Frame& frame);
   void change_partition(const records::Frame& frame);
   void check_leader(const PartitionKey& key, const Partition& partition);
   void fail(std::string what);
@@ -74,6 +80,8 @@ class BrokerView {
   Offset offset_{-1};
   std::map<NodeId, Broker> brokers_;
   std::map<PartitionKey, Partition> partitions_;
+  std::map<TopicId, std::string> topic_names_;
+  std::map<std::string, std::size_t> min_isrs_;  // by topic name; "" is the default of the cluster
   std::map<NodeId, BrokerEpoch> highest_epochs_;
   std::map<std::pair<PartitionKey, LeaderEpoch>, NodeId> leaders_;  // kept forever to check C5
   std::uint64_t changes_ = 0;

@@ -195,7 +195,8 @@ void ModelBroker::send_fetch_snapshot(std::int64_t now_ms, std::vector<OutFrame>
 // Asks for an ISR change in one partition that this broker leads, if a replica could join the ISR.
 void ModelBroker::send_alter_partition(std::int64_t now_ms, std::vector<OutFrame>& out) {
   line(Channel::alter_partition).next_ms = now_ms + alter_partition_interval_ms;
-  if (state_ != State::running || epoch_ == BrokerEpoch{-1}) return;
+  if (!options_.expands_isrs) line(Channel::alter_partition).next_ms = INT64_MAX;
+  if (!options_.expands_isrs || state_ != State::running || epoch_ == BrokerEpoch{-1}) return;
   bool all_complete = true;
   for (const auto& [key, partition] : view_.partitions()) {
     if (partition.leader != options_.id || partition.isr.size() == partition.replicas.size()) continue;

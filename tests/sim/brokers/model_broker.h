@@ -58,6 +58,7 @@ class ModelBroker {
     std::int64_t recovery_ms = 300;
     Misbehaviour misbehaviour;
     bool disks_may_fail = false;  // if true, a snapshot from the leader may be damaged; the broker fetches it again
+    bool expands_isrs = true;     // false: a model of the data decides on the changes of the ISRs
   };
 
   ModelBroker(Options options, std::uint64_t seed);
@@ -86,6 +87,7 @@ class ModelBroker {
   bool alive() const { return state_ != State::stopped; }
   BrokerEpoch epoch() const { return epoch_; }
   IncarnationId incarnation() const { return incarnation_; }
+  bool was_shut_down_cleanly() const { return previous_epoch_ != BrokerEpoch{-1}; }
   // The state in the last heartbeat response.
   bool reported_unfenced() const { return reported_unfenced_; }
   bool wants_unfenced() const { return state_ == State::running; }

@@ -90,8 +90,11 @@ void ModelBroker::on_heartbeat(Bytes frame, std::int64_t now_ms) {
 void ModelBroker::on_caught_up(std::int64_t now_ms) {
   const auto* own = view_.broker(options_.id);
   if (own == nullptr || own->epoch != epoch_) {
-    // If the broker has sent a wrong offset on purpose, this response is correct.
-    if (honest_) fail("the response says that the broker has caught up, but it has not read its registration");
+    // If the broker has sent a wrong offset on purpose, this response is correct. So it is if the broker was
+    // unregistered since.
+    const bool was_unregistered = view_.offset().value >= epoch_.value && !options_.expands_isrs;
+    if (honest_ && !was_unregistered)
+      fail("the response says that the broker has caught up, but it has not read its registration");
     line(Channel::heartbeat).next_ms = now_ms + starting_interval_ms;
     return;
   }
@@ -132,7 +135,7 @@ void ModelBroker::add_records(Bytes records, Epoch request_epoch) {
     if (!header) return fail("S1: a fetched batch is broken: " + std::string(name(header.error())));
     const Bytes batch = records.first(header->size());
     if (header->last_offset() >= fetch_offset_) {
-      if (header->base_offset != fetch_offset_) return fail("a gap in the fetched log");
+      if (header->base_offset != fetch_offset_) return fail("S1: a gap in the fetched log");
       if (header->epoch > request_epoch) return fail("P9: a batch with a higher epoch than the fetch request");
       if (header->epoch < last_fetched_epoch_) return fail("the epochs in the fetched log decrease");
       pending_.push_back({header->base_offset, header->last_offset(), header->epoch, {batch.begin(), batch.end()}});

@@ -1,9 +1,20 @@
 # Simulates whole clusters with the real code of the controllers. The program hayward-sim runs any seed. If a seed
 # fails, it searches for a simpler simulation that also fails, and prints what happens in it.
-add_library(hayward_sim_cluster STATIC wire.cc connections.cc broker_host.cc topic_client.cc topic_history.cc seen_log.cc
+set(world wire.cc connections.cc broker_host.cc topic_client.cc topic_history.cc seen_log.cc
   stranger.cc judge.cc judge_leases.cc judge_votes.cc producer_ids.cc coverage.cc machine.cc machine_shards.cc
   cluster_world.cc cluster_faults.cc cluster_network.cc cluster_disks.cc cluster_health.cc shrink.cc)
+add_library(hayward_sim_cluster STATIC ${world})
 hayward_group_sources(hayward_sim_cluster)
+# The simulator also runs the two classes of the server that follow the committed metadata.
+set(followers "${PROJECT_SOURCE_DIR}/tools/server/run/login_tracker.cc" "${PROJECT_SOURCE_DIR}/tools/server/run/node_settings.cc")
+if(HAYWARD_MUTANTS)
+  hayward_use_patched_copies(followers)
+endif()
+hayward_sources(work work)
+target_sources(hayward_sim_cluster PRIVATE ${work} ${followers})
+set_source_files_properties(${work} ${followers} PROPERTIES UNITY_GROUP work)
+set_source_files_properties(${world} PROPERTIES UNITY_GROUP world)
+set_target_properties(hayward_sim_cluster PROPERTIES UNITY_BUILD_MODE GROUP)
 target_link_libraries(hayward_sim_cluster PUBLIC hayward_flags hayward_core hayward_driver hayward_log hayward_net hayward_sim
   hayward_sim_core hayward_sim_oracle)
 if(NOT HAYWARD_SANITIZE)
@@ -15,5 +26,9 @@ add_executable(hayward-sim main.cc)
 target_link_libraries(hayward-sim PRIVATE hayward_sim_cluster)
 
 add_executable(test_sim_cluster cluster_test.cc)
+if(HAYWARD_MUTANTS)  # the simulator of the log finds one of the deliberate bugs
+  target_sources(test_sim_cluster PRIVATE ../log/world.cc ../log/damage_pairs.cc ../log/damage_pairs_test.cc)
+  hayward_group_sources(test_sim_cluster)
+endif()
 target_link_libraries(test_sim_cluster PRIVATE hayward_sim_cluster GTest::gtest GTest::gtest_main)
 add_test(NAME test_sim_cluster COMMAND test_sim_cluster)

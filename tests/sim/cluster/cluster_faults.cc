@@ -190,7 +190,7 @@ void ClusterWorld::change_features() {
   request.timeout_ms = 2000;
   auto& update = request.feature_updates.push_back(arena);
   update.feature = "metadata.version";
-  update.max_version_level = static_cast<std::int16_t>(pick(7, 33));
+  update.max_version_level = static_cast<std::int16_t>(pick(7, options_.newest_metadata_version));
   if (prng_.chance(1, 3)) {
     update.feature = "eligible.leader.replicas.version";
     update.max_version_level = static_cast<std::int16_t>(pick(0, 1));
@@ -277,6 +277,7 @@ void ClusterWorld::end_io_uring_faults() {
 void ClusterWorld::heal() {
   if (story_.is_told) story_.tell("all faults end");
   healing_ = true;
+  if (workload_) workload_->heal();
   BrokerHost& dead = *brokers_[prng_.below(brokers_.size())];
   dead_ = &dead;
   if (dead.runs()) dead.kill();

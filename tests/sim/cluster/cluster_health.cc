@@ -31,7 +31,15 @@ void ClusterWorld::expect_health(std::int64_t until_ns) {
   const auto why = why_not_healthy();
   if (why && clock_.now_ns() >= until_ns) return judge_.report(*why);
   if (why) return plan(100, [this, until_ns] { expect_health(until_ns); });
-  for (const std::string_view rule : {"V1", "V3", "V4", "V5"}) story_.count(rule);
+  count_health_checks();
+}
+
+// Counts only the rules that this cluster could have broken.
+void ClusterWorld::count_health_checks() {
+  story_.count("V1");
+  story_.count("V3");
+  if (machines_.size() > 1) story_.count("V4");
+  if (!judge_.committed().partitions().empty()) story_.count("V5");
 }
 
 // Call this when the controller has allowed a broker to stop. The broker must not lead a partition any more, and the
@@ -66,6 +74,7 @@ void ClusterWorld::check_shutdown(const ModelBroker& stopped) {
 std::optional<std::string> ClusterWorld::check_that_cluster_stays_healthy() {
   const std::int64_t begun_ns = clock_.now_ns();
   const std::int64_t end_ns = begun_ns + 3000 * ms;
+  const std::uint64_t acknowledged = client_->acknowledged();
   std::optional<std::string> untidy = find_leaked_resource();
   while (clock_.now_ns() < end_ns) {
     const std::int64_t next_check_ns = clock_.now_ns() + 50 * ms;
@@ -83,8 +92,13 @@ std::optional<std::string> ClusterWorld::check_that_cluster_stays_healthy() {
     if (machine->node().report({{clock_.now_ns()}, clock_.wall_ms()}).voter_change_pending)
       return "V6: a change of the voters does not end";
   }
-  if (client_->last_unanswered_ns() >= begun_ns)
+  if (client_->last_unanswered_ns() >= begun_ns || (workload_ && workload_->last_unanswered_ns() >= begun_ns))
     return "V2: a request got no response, although the cluster was healthy";
+  count_health_checks();
+  if (client_->acknowledged() > acknowledged) story_.count("V2");
+  if (judge_.voters_have_changed()) story_.count("V6");
+  if (network_.late_messages > 0) story_.count("V8");
+  if (setting_.voters > 1) story_.count("V9");
   return std::nullopt;
 }
 

@@ -87,11 +87,13 @@ void ClusterWorld::replace_by_other_cluster(Machine& machine) {
     config.static_voters = {{config.node_id, {}, config.advertised}};
   }
   network_.cut(client_->host(), static_cast<Host>(machine.id()));
+  if (workload_) network_.cut(operator_host, static_cast<Host>(machine.id()));
   other_cluster_ = std::make_unique<OtherCluster>(clock_, network_, std::move(config), prng_.next());
 }
 
 void ClusterWorld::end_other_cluster() {
   network_.heal(client_->host(), static_cast<Host>(other_cluster_->id()));
+  if (workload_) network_.heal(operator_host, static_cast<Host>(other_cluster_->id()));
   other_cluster_.reset();
 }
 

@@ -54,7 +54,7 @@ TEST(Cluster, NoLivingBrokerIsFencedWhenOneShardStandsStill) {
 
 TEST(Cluster, TheSameSeedGivesTheSameTrace) {
   const auto trace_of = [](std::uint64_t seed) {
-    ClusterWorld world({.seed = seed});
+    ClusterWorld world({.seed = seed, .work = Work::everything});
     world.run();
     return world.trace_hash();
   };
@@ -73,7 +73,7 @@ TEST_P(Mutants, TheSimulationDetectsTheMutant) {
   const auto run = [] {
     active_mutant = GetParam().mutant;
     for (std::uint64_t i = 0; i < max_seeds; ++i) {
-      ClusterWorld world({.seed = GetParam().seed + i, .often = GetParam().often});
+      ClusterWorld world(GetParam().options(GetParam().seed + i));
       const auto violation = world.run();
       if (!violation || !violation->contains(std::string(GetParam().found_by) + ":")) continue;
       std::fprintf(stderr, "seed %d: %s", static_cast<int>(GetParam().seed + i), violation->c_str());

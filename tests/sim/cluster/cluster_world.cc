@@ -18,7 +18,6 @@ constexpr std::string_view cluster_id = "kVZkUoYoQ2q1n0xq1m0Pxw";
 constexpr std::int32_t fetch_timeout_ms = 2000;
 constexpr Host first_broker_host = 20;
 constexpr Host client_host = 50;
-constexpr Host operator_host = 51;
 constexpr Host stranger_host = 52;
 
 core::Endpoint endpoint_of(Id id) {
@@ -46,6 +45,9 @@ ClusterWorld::Options ClusterWorld::options_for_seed(std::uint64_t seed) {
   Options options{.seed = seed};
   options.long_lived = seed % 5 == 0;
   if (options.long_lived) options.faults_ms = 7'200'000;
+  constexpr Work works[] = {Work::topics_only,   Work::everything, Work::min_isr, Work::everything,
+                            Work::reassignments, Work::everything, Work::logins};
+  options.work = works[seed % std::size(works)];
   return options;
 }
 
@@ -60,6 +62,7 @@ ClusterWorld::Setting ClusterWorld::choose(Prng& prng, const Options& options) {
   if (options.often == Fault::change_voters) setting.dynamic = setting.changing = true;
   setting.noisy = prng.chance(1, 2);
   setting.snapshot_bytes = setting.changing || prng.chance(1, 2) ? 4000 : 20971520;
+  if (!options.save_to.empty()) setting.snapshot_bytes = 4000;
   setting.session_ms = prng.chance(1, 2) ? 3000 : 9000;
   setting.heartbeat_ms = setting.session_ms / 4;
   setting.cache_bytes = prng.chance(1, 2) ? 4 << 20 : prng.below(4000);
@@ -70,6 +73,9 @@ ClusterWorld::Setting ClusterWorld::choose(Prng& prng, const Options& options) {
     setting.snapshot_interval_ms = 600'000;
   }
   if (prng.chance(1, 2)) setting.metadata_version = static_cast<std::int16_t>(7 + prng.below(27));
+  const bool needs_features = options.work == Work::min_isr || options.work == Work::logins;
+  if (needs_features && setting.metadata_version < 23) setting.metadata_version = 33;
+  setting.metadata_version = std::min(setting.metadata_version, options.newest_metadata_version);
   setting.small_fetches = prng.chance(1, 3);
   if (prng.chance(1, 2) || options.often == Fault::pause_shard)
     setting.shards = static_cast<std::uint16_t>(2 + prng.below(2));
@@ -94,7 +100,7 @@ ClusterWorld::ClusterWorld(const Options& options)
 
 core::NodeConfig ClusterWorld::config_of(Id id) const {
   core::NodeConfig config;
-  choose_limits(options_.seed, config);
+  choose_limits(options_.seed, is_busy() ? 5 : 2, config);
   config.node_id = NodeId{id};
   config.cluster_id = cluster_id;
   config.directory_id = directory_of(id);
@@ -122,6 +128,7 @@ core::NodeConfig ClusterWorld::config_of(Id id) const {
   level.feature_level = setting_.metadata_version;
   records::append_frame(config.bootstrap_records.emplace_back(), level, 0);
   config.bootstrap_source = "bootstrap.checkpoint";
+  if (is_busy()) configure_for_workload(options_.seed, options_.work, setting_.metadata_version, config);
   return config;
 }
 
@@ -131,7 +138,7 @@ void ClusterWorld::build() {
   std::vector<Host> hosts;
   for (const Id id : ids_up_to(setting_.voters + (setting_.changing ? 1 : 0))) {
     log::LogOptions logs;
-    choose_log_limits(options_.seed, logs);
+    choose_log_limits(options_.seed, logs, is_busy() ? 5 : 2);
     logs.cache_bytes = setting_.cache_bytes;
     if (setting_.snapshot_bytes < 10'000) {
       logs.segment_bytes = 6000;
@@ -148,6 +155,8 @@ void ClusterWorld::build() {
     broker.id = NodeId{100 + i};
     broker.cluster_id = cluster_id;
     broker.dirs = {DirectoryId{Uuid{3, 1000 + static_cast<std::uint64_t>(i)}}};
+    if (is_busy()) broker.dirs.push_back(DirectoryId{Uuid{3, 2000 + static_cast<std::uint64_t>(i)}});
+    broker.expands_isrs = !is_busy();
     broker.heartbeat_interval_ms = setting_.heartbeat_ms;
     broker.recovery_ms = pick(50, 1500);
     broker.disks_may_fail = true;
@@ -166,6 +175,11 @@ void ClusterWorld::build() {
                           .ended = [](auto) {}});
   producer_ids_ = std::make_unique<ProducerIds>(*operator_port_, hosts, prng_.next(), judge_, story_);
   stranger_ = std::make_unique<Stranger>(clock_, network_, no_disk_, stranger_host, prng_.next());
+  if (is_busy()) {
+    workload_ = std::make_unique<Workload>(clock_, *operator_port_, brokers_, hosts, machines_.front()->config(),
+                                           options_.work, prng_.next(), judge_, story_);
+    if (!options_.save_to.empty()) workload_->save_to(options_.save_to);
+  }
   list_processes();
 }
 
@@ -237,12 +251,12 @@ void ClusterWorld::run_machine(Machine& machine) {
   end(machine, loss, pick(50, 2000));
 }
 
-// The operator restarts a broker if another broker has registered with the same id.
+// The operator restarts a broker if another broker has registered with the same id, or if it was unregistered.
 void ClusterWorld::restart_if_replaced(BrokerHost& host) {
   const ModelBroker& broker = host.broker();
   if (twin_ || !host.runs() || broker.last_heartbeat_error() != ErrorCode::stale_broker_epoch) return;
   const BrokerView::Broker* known = judge_.committed().broker(broker.id());
-  if (broker.epoch() == BrokerEpoch{-1} || known == nullptr || known->epoch <= broker.epoch()) return;
+  if (broker.epoch() == BrokerEpoch{-1} || (known == nullptr ? !is_busy() : known->epoch <= broker.epoch())) return;
   host.kill();
   plan(pick(0, 3000), [this, &host] { start(host); });
 }
@@ -250,6 +264,13 @@ void ClusterWorld::restart_if_replaced(BrokerHost& host) {
 void ClusterWorld::ask_for_producer_ids() {
   producer_ids_->ask();
   plan(pick(100, 1000) * client_->pause_factor(), [this] { ask_for_producer_ids(); });
+}
+
+// The work becomes calm some seconds before the faults end, because a request can be on its way for this long.
+void ClusterWorld::run_workload() {
+  const std::int64_t pause_factor = healing_ ? 1 : client_->pause_factor();
+  workload_->run_round(pause_factor > 1 || clock_.now_ns() > healing_ns_ - 4000 * ms);
+  plan(pick(50, 150) * pause_factor, [this] { run_workload(); });
 }
 
 // A broker that has shut down starts again a little later.
@@ -291,12 +312,15 @@ std::optional<std::string> ClusterWorld::run() {
   for (const auto& broker : brokers_) plan(pick(0, 2000), [this, &broker] { start(*broker); });
   plan(1000, [this] { ask_for_producer_ids(); });
   plan(pick(2000, 5000), [this] { make_fault(); });
-  const std::int64_t healing_ns = clock_.now_ns() + options_.faults_ms * ms;
-  while (clock_.now_ns() < healing_ns) {
-    step(healing_ns);
+  if (workload_) plan(1000, [this] { run_workload(); });
+  healing_ns_ = clock_.now_ns() + options_.faults_ms * ms;
+  while (clock_.now_ns() < healing_ns_) {
+    step(healing_ns_);
     if (const auto& violation = judge_.violation()) return violation;
   }
   heal();
+  const BrokerView::Broker* dead = judge_.committed().broker(dead_->broker().id());
+  if (dead != nullptr && !dead->fenced) story_.count("L2");
   const std::int64_t end_ns = clock_.now_ns() + max_healing_ms * ms;
   for (std::optional<std::string> why = "it was not checked"; why;) {
     const std::int64_t next_check_ns = clock_.now_ns() + 100 * ms;
@@ -305,10 +329,10 @@ std::optional<std::string> ClusterWorld::run() {
       if (const auto& violation = judge_.violation()) return violation;
     }
     why = why_not_healthy();
+    if (!why && workload_) why = workload_->why_not_healthy();
     if (why && clock_.now_ns() >= end_ns) return why;
   }
   if (const auto why = check_that_cluster_stays_healthy()) return why;
-  for (const std::string_view rule : {"V1", "V2", "V3", "V4", "V5", "V6", "V8", "V9", "L2"}) story_.count(rule);
   client_->check_remaining_requests();
   story_.count("reset within a message", network_.cut_messages);
   story_.count("message of a closed connection", network_.late_messages);

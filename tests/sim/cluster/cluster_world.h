@@ -21,6 +21,7 @@
 #include "tests/sim/cluster/story.h"
 #include "tests/sim/cluster/stranger.h"
 #include "tests/sim/cluster/topic_client.h"
+#include "tests/sim/cluster/work/workload.h"
 
 namespace hayward::sim {
 
@@ -32,9 +33,12 @@ class ClusterWorld {
     bool long_lived = false;          // most of the time there are no faults and only a few requests
     FaultSet without{};               // kinds of faults that do not occur
     Fault often = Fault::count_;      // half of all faults are of this kind; count_: all kinds are equally frequent
-    bool tell = false;                // print the events of the simulation
+    Work work = Work::topics_only;
+    std::int16_t newest_metadata_version = 33;
+    std::string save_to{};  // with a Workload: a folder for the committed log and the snapshots
+    bool tell = false;      // print the events of the simulation
   };
-  // Every fifth seed simulates a long-lived cluster.
+  // Every fifth seed simulates a long-lived cluster. Six of seven have a Workload.
   static Options options_for_seed(std::uint64_t seed);
   explicit ClusterWorld(const Options& options);
 
@@ -65,6 +69,7 @@ class ClusterWorld {
     std::int32_t max_idle_ms = 500;
     std::int64_t snapshot_interval_ms = 3'600'000;
   };
+  static constexpr Host operator_host = 51;
   static constexpr std::int64_t max_healing_ms = 60'000;
   static Setting choose(Prng& prng, const Options& options);
 
@@ -80,6 +85,8 @@ class ClusterWorld {
   void run_broker(BrokerHost& host);
   void restart_if_replaced(BrokerHost& host);
   void ask_for_producer_ids();
+  void run_workload();
+  bool is_busy() const { return options_.work != Work::topics_only; }
 
   // Defined in cluster_faults.cc:
   void plan(std::int64_t after_ms, std::function<void()> action);
@@ -123,6 +130,7 @@ class ClusterWorld {
   // Defined in cluster_health.cc:
   std::int64_t begin_time_without_faults();
   void expect_health(std::int64_t until_ns);
+  void count_health_checks();
   void check_shutdown(const ModelBroker& stopped);
   std::optional<std::string> check_that_cluster_stays_healthy();
   std::optional<std::string> find_leaked_resource() const;
@@ -152,6 +160,7 @@ class ClusterWorld {
   Connections::Number operator_requests_ = 0;
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<Stranger> stranger_;
+  std::unique_ptr<Workload> workload_;           // null with Work::topics_only
   std::unique_ptr<BrokerHost> twin_;             // another broker with the id of one of the brokers; usually null
   std::map<Id, SimDisk> backups_;                // old images of the disks
   std::set<Id> unreadable_;                      // reads fail during the next start of these controllers
@@ -167,6 +176,7 @@ class ClusterWorld {
   // Planned actions by time in ns: repairs, restarts and the next fault.
   std::multimap<std::int64_t, std::function<void()>> plan_;
   std::uint64_t events_ = 0;
+  std::int64_t healing_ns_ = 0;  // when all faults end
   bool healing_ = false;
   const BrokerHost* dead_ = nullptr;  // this broker stays dead while the cluster heals, and must be fenced
 };

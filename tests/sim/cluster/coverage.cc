@@ -1,7 +1,9 @@
 #include "tests/sim/cluster/coverage.h"
 
+#include <algorithm>
 #include <span>
 
+#include "engine/core/node/requests/served_apis.h"
 #include "tests/sim/cluster/faults.h"
 
 namespace hayward::sim {
@@ -30,13 +32,39 @@ constexpr FaultText small_faults[] = {
 };
 // The ids of docs/invariants.md.
 constexpr std::string_view invariants[] = {
-    "R1",  "R2",  "R3",  "R4",  "R5",  "R6",  "R7",  "R8",  "R9",  "R10",      "R11", "R12", "R13",     "R14",
-    "R15", "R16", "R17", "R18", "S1",  "S2",  "S3",  "S4",  "S5",  "S6",       "S7",  "S8",  "C1 - C8", "C9",
-    "C12", "C13", "C14", "C15", "C16", "C17", "C18", "C19", "C22", "P1 - P12", "L1",  "L2",  "L3",      "L4",
-    "L6",  "L7",  "L8",  "L11", "V1",  "V2",  "V3",  "V4",  "V5",  "V6",       "V8",  "V9"};
-constexpr std::string_view situations[] = {
-    "large change in steps", "replay or undo in steps", "snapshot of the leader installed",
-    "snapshot installed while the voters changed", "damaged snapshot that is not sent"};
+    "R1",  "R2",  "R3",  "R4",  "R5",  "R6",  "R7",  "R8",       "R9", "R10", "R11", "R12",     "R13", "R14", "R15",
+    "R16", "R17", "R18", "S1",  "S2",  "S3",  "S4",  "S5",       "S6", "S7",  "S8",  "C1 - C8", "C9",  "C12", "C13",
+    "C14", "C15", "C16", "C17", "C18", "C19", "C22", "P1 - P12", "L1", "L2",  "L3",  "L4",      "L6",  "L7",  "L8",
+    "L11", "V1",  "V2",  "V3",  "V4",  "V5",  "V6",  "V8",       "V9", "V10", "C23", "C24",     "C25", "C26"};
+constexpr std::string_view situations[] = {"large change in steps",
+                                           "replay or undo in steps",
+                                           "snapshot of the leader installed",
+                                           "snapshot installed while the voters changed",
+                                           "damaged snapshot that is not sent",
+                                           "broker that loses records",
+                                           "election from the ELR",
+                                           "unclean election",
+                                           "reassignment with a new target",
+                                           "cancelled reassignment",
+                                           "partition added during a reassignment",
+                                           "huge AlterPartition"};
+
+std::vector<std::string> requests_and_records() {
+  using enum records::RecordType;
+  // Only Java's controller writes the first three. Hayward aborts only its own bootstrap, or a transaction of Java's.
+  constexpr records::RecordType left_out[] = {fence_broker, unfence_broker, zk_migration_state, abort_transaction,
+                                              no_op};
+  std::vector<std::string> names;
+  for (const core::ServedApi& served : core::served_apis()) {
+    names.push_back(name_in_tally(*messages::find_api(served.key), false));
+    if (is_forwarded_by_brokers(served.key)) names.push_back(name_in_tally(*messages::find_api(served.key), true));
+  }
+  for (const records::RecordInfo& info : records::record_types) {
+    const auto type = static_cast<records::RecordType>(info.key);
+    if (std::ranges::count(left_out, type) == 0) names.push_back(name_in_tally(type));
+  }
+  return names;
+}
 
 std::uint64_t times(const Tally& tally, std::string_view what) {
   const auto at = tally.find(what);
@@ -57,6 +85,19 @@ void add_rows(const Tally& tally, std::span<const std::string_view> names, std::
 
 }  // namespace
 
+std::string name_in_tally(const messages::ApiInfo& api, bool in_envelope) {
+  return std::string(api.name) + (in_envelope ? " in an Envelope" : "");
+}
+
+std::string name_in_tally(records::RecordType type) {
+  return std::string(records::find_record_type(static_cast<std::int32_t>(type))->name) + "Record";
+}
+
+bool is_forwarded_by_brokers(std::int16_t api_key) {
+  constexpr std::int16_t keys[] = {19, 20, 30, 31, 33, 37, 38, 39, 40, 43, 44, 45, 46, 49, 51, 55, 57, 64, 94};
+  return std::ranges::count(keys, api_key) > 0;
+}
+
 std::vector<std::string> never_reached(const Tally& tally) {
   std::vector<std::string> missing;
   const auto note = [&](std::string_view name) {
@@ -66,6 +107,7 @@ std::vector<std::string> never_reached(const Tally& tally) {
   for (const FaultText& fault : small_faults) note(fault.name);
   for (const std::string_view name : invariants) note(name);
   for (const std::string_view name : situations) note(name);
+  for (const std::string& name : requests_and_records()) note(name);
   return missing;
 }
 
@@ -82,6 +124,9 @@ std::string coverage_tables(const Tally& tally) {
   out += "\n| invariant | times it could have been violated |\n|---|--:|\n";
   add_rows(tally, invariants, out);
   add_rows(tally, situations, out);
+  out += "\n| request or committed record | times |\n|---|--:|\n";
+  const std::vector<std::string> names = requests_and_records();
+  add_rows(tally, std::vector<std::string_view>(names.begin(), names.end()), out);
   return out;
 }
 

@@ -5,9 +5,11 @@
 #include <utility>
 
 #include "engine/core/image/image.h"
+#include "schemas/messages/broker_registration_request.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_snapshot_request.h"
 #include "schemas/messages/vote_request.h"
+#include "tests/sim/cluster/coverage.h"
 #include "tests/sim/core/sim_shard.h"
 #include "tests/sim/quorum/network.h"
 
@@ -76,6 +78,13 @@ void Judge::note_request(Machine& machine, Seen& seen, const core::Request& requ
   const Id from = controller_in(request.client_id);
   Requester& requester = seen.requesters[request.connection];
   requester = {from, request.api_key, request.api_version, Epoch{-1}};
+  // The garbage of a Stranger has no client id.
+  if (const auto* api = messages::find_api(request.api_key); api != nullptr && !request.client_id.value_or("").empty())
+    story_.count(api->name);
+  if (registers && request.api_key == messages::BrokerRegistrationRequest::api_key) {
+    const Offset log_end{std::max(machine.node().view().log_end.value, oracle_.log().end())};
+    registers(NodeId{Reader(request.body).read_i32()}, log_end);
+  }
   if (from != 0) note_vote_request(machine, request, requester);
   if (from != 0 && request.api_key == messages::FetchRequest::api_key) {
     Arena arena;
@@ -128,7 +137,7 @@ void Judge::before(Machine& machine, const core::Event& event) {
   disks_[machine.id()] = seen.log.view();
 }
 
-void Judge::after(Machine& machine, const core::Event*, const core::Effects& effects) {
+void Judge::after(Machine& machine, const core::Event* event, const core::Effects& effects) {
   Seen& seen = seen_[machine.id()];
   // Update the log first, because the oracle needs it to check the messages.
   for (const core::Effect& effect : effects) {
@@ -150,6 +159,7 @@ void Judge::after(Machine& machine, const core::Event*, const core::Effects& eff
   disks_[machine.id()] = seen.log.view();
   observe(machine, seen);
   for (const core::Effect& effect : effects) check_message(machine, seen, effect);
+  if (stepped) stepped(machine, event == nullptr, effects);
 }
 
 void Judge::observe(Machine& machine, Seen& seen) {
@@ -185,8 +195,10 @@ void Judge::observe(Machine& machine, Seen& seen) {
     if (batch->last.value >= oracle_.log().end()) break;
     if (std::exchange(committed_epoch_, batch->epoch.value) != batch->epoch.value) story_.count("R9");
     committed_.apply(batch->bytes);
+    if (commits) commits(*batch);
     if (batch->control && voters_in(batch->bytes)) {
       story_.count("R14");
+      ++voter_sets_;
       voters_changed_ns_ = clock_.now_ns();
       if (story_.is_told) story_.tell("the voters have changed");
     }
@@ -216,7 +228,7 @@ void Judge::observe_image(Machine& machine, Seen& seen, const core::Image& image
   if (is_new || has_other_past) {
     story_.count("C16");
     for (const auto& [ordinal, topic] : image.topics().all()) {
-      if (topic.slots.size() != partitions_per_topic)
+      if (topic.name.starts_with("topic-") && topic.slots.size() != partitions_per_topic)
         report("C16: " + text(machine.id()) + " has only a part of topic " + topic.name);
     }
   }

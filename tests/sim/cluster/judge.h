@@ -21,7 +21,7 @@ namespace hayward::sim {
 
 class Judge final : public MachineWatch {
  public:
-  static constexpr std::int32_t partitions_per_topic = 2;  // of every topic in the simulation
+  static constexpr std::int32_t partitions_per_topic = 2;  // of every topic of the TopicClient
 
   Judge(const SimClock& clock, Story& story, std::vector<Id> voters, std::int64_t fetch_timeout_ns,
         std::int64_t session_ns)
@@ -58,6 +58,10 @@ class Judge final : public MachineWatch {
 
   // Whether the lease of this broker has ever expired, or it was reported as crashed.
   bool has_expired(const core::BrokerIncarnation& broker) const { return expired_.contains(broker); }
+  // The epoch of the last committed batch.
+  Epoch committed_epoch() const { return Epoch{committed_epoch_}; }
+  // Whether the committed log has changed the voters.
+  bool voters_have_changed() const { return voter_sets_ > 1; }
   // When a controller last became active.
   std::int64_t activated_ns() const { return activated_ns_; }
   // When a controller last asked for a vote or a pre-vote.
@@ -67,6 +71,11 @@ class Judge final : public MachineWatch {
   std::function<void(Machine& machine)> voted;
   // Called when a controller begins to download a snapshot.
   std::function<void()> downloads;
+  // These three may be empty. They are called for each committed batch, after each step of a controller, and when a
+  // controller gets a request to register a broker.
+  std::function<void(const EncodedBatch& batch)> commits;
+  std::function<void(Machine& machine, bool is_start, const core::Effects& effects)> stepped;
+  std::function<void(NodeId broker, Offset log_end)> registers;
   // Whether the port of the broker on this host has been open all the time from `at_ns` on.
   std::function<bool(Host host, std::int64_t at_ns)> has_accepted_since;
 
@@ -154,6 +163,7 @@ class Judge final : public MachineWatch {
   std::map<Id, Seen> seen_;
   std::map<Id, DiskView> disks_;
   std::int64_t voters_changed_ns_ = 0;
+  int voter_sets_ = 0;
   std::int32_t committed_epoch_ = -1;
   std::int64_t vote_requested_ns_ = 0;
   std::int64_t activated_ns_ = 0;

@@ -34,6 +34,8 @@ constexpr std::string_view usage =
     "  --processes N  how many simulations run at the same time (1)\n"
     "  --story      print what happens, even if nothing fails\n"
     "  --report=F   write the numbers of faults and checks to this file, as Markdown tables\n"
+    "  --save=D     save the committed log and the snapshots of one seed in this folder\n"
+    "  --metadata-version N  the highest metadata.version (33)\n"
     "  --mutant M   switch on this deliberate bug (tests/mutants/mutant.h); needs a build with HAYWARD_MUTANTS\n";
 
 constexpr std::string_view report_head =
@@ -47,9 +49,10 @@ struct Arguments {
   double seconds = 0;
   std::uint64_t processes = 1;
   bool tell = false;
-  bool has_mutant = false;
-  Fault often = Fault::count_;
+  const KnownMutant* mutant = nullptr;
   std::string report;
+  std::string save_to;
+  std::int16_t newest_metadata_version = ClusterWorld::Options{}.newest_metadata_version;
 };
 
 // The totals of a group of simulations, for one row of the summary.
@@ -82,18 +85,23 @@ std::string row(std::string_view which, const Figures& figures) {
   return line;
 }
 
-bool activate_mutant([[maybe_unused]] std::string_view name, [[maybe_unused]] Fault& often) {
+const KnownMutant* activate_mutant([[maybe_unused]] std::string_view name) {
 #ifdef HAYWARD_MUTANTS
   for (const KnownMutant& known : known_mutants) {
     if (known.name != name) continue;
     active_mutant = known.mutant;
-    often = known.often;
-    return true;
+    return &known;
   }
-  return false;
-#else
-  return false;
 #endif
+  return nullptr;
+}
+
+ClusterWorld::Options options_of(const Arguments& arguments, std::uint64_t seed) {
+  ClusterWorld::Options options =
+      arguments.mutant != nullptr ? arguments.mutant->options(seed) : ClusterWorld::options_for_seed(seed);
+  options.newest_metadata_version = arguments.newest_metadata_version;
+  options.save_to = arguments.save_to;
+  return options;
 }
 
 bool parse(int count, char** words, Arguments& out) {
@@ -104,14 +112,14 @@ bool parse(int count, char** words, Arguments& out) {
       out.tell = true;
       continue;
     }
-    if (word.starts_with("--report=")) {
-      out.report = word.substr(word.find('=') + 1);
+    if (word.starts_with("--report=") || word.starts_with("--save=")) {
+      (word.starts_with("--save=") ? out.save_to : out.report) = word.substr(word.find('=') + 1);
       continue;
     }
     if (++i == count) return false;
     if (word == "--mutant") {
-      if (!activate_mutant(words[i], out.often)) return false;
-      out.has_mutant = true;
+      out.mutant = activate_mutant(words[i]);
+      if (out.mutant == nullptr) return false;
       continue;
     }
     char* end = nullptr;
@@ -121,6 +129,7 @@ bool parse(int count, char** words, Arguments& out) {
     else if (word == "--seeds") out.seeds = value;
     else if (word == "--seconds") out.seconds = static_cast<double>(value);
     else if (word == "--processes") out.processes = std::max<std::uint64_t>(value, 1);
+    else if (word == "--metadata-version") out.newest_metadata_version = static_cast<std::int16_t>(value);
     else return false;
     has_seed = has_seed || word == "--seed";
   }
@@ -147,7 +156,7 @@ bool report(const Arguments& arguments, std::uint64_t seeds, const std::string& 
   const std::string tables = coverage_tables(all);
   std::printf("%s\n%s\n", tables.c_str(), summary.c_str());
   if (!arguments.report.empty()) std::ofstream(arguments.report) << report_head << summary << "\n\n" << tables;
-  if (seeds < seeds_of_a_long_run || arguments.has_mutant) return true;
+  if (seeds < seeds_of_a_long_run || arguments.mutant != nullptr) return true;
   const std::vector<std::string> missing = never_reached(all);
   for (const std::string& what : missing) std::printf("NEVER REACHED: %s\n", what.c_str());
   return missing.empty();
@@ -178,9 +187,8 @@ Result run_seeds(const Arguments& arguments, std::uint64_t process) {
   const auto elapsed = [&] { return std::chrono::duration<double>(Clock::now() - begun).count(); };
   for (std::uint64_t i = process; i < arguments.seeds; i += arguments.processes) {
     if (arguments.seconds > 0 && elapsed() >= arguments.seconds) break;
-    ClusterWorld::Options options = ClusterWorld::options_for_seed(arguments.first + i);
-    options.often = arguments.often;
-    options.tell = arguments.tell && !arguments.has_mutant;
+    ClusterWorld::Options options = options_of(arguments, arguments.first + i);
+    options.tell = arguments.tell && arguments.mutant == nullptr;
     note_seed(options.seed);
     const std::clock_t cpu_begun = std::clock();
     ClusterWorld world(options);
@@ -277,7 +285,7 @@ std::string violations_of(const Result& result) {
 int run(const Arguments& arguments) {
   const Result result = arguments.processes == 1 ? run_seeds(arguments, 0) : run_processes(arguments);
   const bool good = result.aborted == 0 && result.violations.empty();
-  if (!good && arguments.has_mutant && !arguments.tell) return 1;
+  if (!good && arguments.mutant != nullptr && !arguments.tell) return 1;
   Figures sum = result.short_lived;
   sum.add(result.long_lived);
   const std::string summary =
@@ -288,11 +296,9 @@ int run(const Arguments& arguments) {
       row("short-lived, with faults all the time", result.short_lived) +
       row("long-lived, mostly quiet", result.long_lived) + row("all", sum);
   const bool complete = report(arguments, result.done, summary, result.all);
-  if (!result.violations.empty()) {
+  if (!result.violations.empty() && arguments.seconds == 0 && arguments.save_to.empty()) {
     const auto& [seed, violation] = *result.violations.begin();
-    ClusterWorld::Options options = ClusterWorld::options_for_seed(seed);
-    options.often = arguments.often;
-    explain(options, violation);
+    explain(options_of(arguments, seed), violation);
   }
   return good && complete ? 0 : 1;
 }

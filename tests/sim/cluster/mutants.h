@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "tests/mutants/mutant.h"
-#include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/cluster_world.h"
 
 namespace hayward::sim {
 
@@ -19,20 +19,25 @@ struct KnownMutant {
   // Half of the faults are of this kind, so that the simulation finds the bug sooner. The value count_ means that no
   // kind is preferred.
   Fault often = Fault::count_;
+  Work work = Work::topics_only;
+
+  ClusterWorld::Options options(std::uint64_t for_seed) const {
+    return {.seed = for_seed, .often = often, .work = work};
+  }
 };
 
 inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::sends_before_sync, "sends_before_sync", "R3", 1},
-    KnownMutant{Mutant::forgets_vote, "forgets_vote", "R2", 664, Fault::slow_network},
-    KnownMutant{Mutant::commits_old_epoch, "commits_old_epoch", "R9", 5},
+    KnownMutant{Mutant::forgets_vote, "forgets_vote", "R2", 17, Fault::slow_network},
+    KnownMutant{Mutant::commits_old_epoch, "commits_old_epoch", "R9", 2},
     KnownMutant{Mutant::fetches_before_flush, "fetches_before_flush", "R11", 1},
-    KnownMutant{Mutant::truncates_to_high_watermark, "truncates_to_high_watermark", "R8", 32},
-    KnownMutant{Mutant::changes_two_voters, "changes_two_voters", "R14", 1, Fault::change_voters},
+    KnownMutant{Mutant::truncates_to_high_watermark, "truncates_to_high_watermark", "R8", 2},
+    KnownMutant{Mutant::changes_two_voters, "changes_two_voters", "R14", 2, Fault::change_voters},
     KnownMutant{Mutant::counts_removed_leader, "counts_removed_leader", "R10", 12, Fault::change_voters},
     KnownMutant{Mutant::keeps_uncommitted, "keeps_uncommitted", "C15", 3},
     KnownMutant{Mutant::answers_before_commit, "answers_before_commit", "C12", 2},
     KnownMutant{Mutant::admits_fenced_replica, "admits_fenced_replica", "C3", 1, Fault::broker_kill},
-    KnownMutant{Mutant::grants_no_leases, "grants_no_leases", "L2", 40},
+    KnownMutant{Mutant::grants_no_leases, "grants_no_leases", "L2", 4},
     KnownMutant{Mutant::ignores_failed_write, "ignores_failed_write", "S3", 1, Fault::write_error},
     KnownMutant{Mutant::ignores_short_write, "ignores_short_write", "S3", 10},
     KnownMutant{Mutant::counts_unflushed_leader, "counts_unflushed_leader", "R10", 1},
@@ -41,20 +46,20 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::leads_without_majority, "leads_without_majority", "R16", 1, Fault::partition},
     KnownMutant{Mutant::votes_for_any_log, "votes_for_any_log", "R6", 12},
     KnownMutant{Mutant::forgets_epoch, "forgets_epoch", "R4", 3},
-    KnownMutant{Mutant::names_asker_as_leader, "names_asker_as_leader", "P4", 31},
-    KnownMutant{Mutant::ignores_divergence, "ignores_divergence", "V4", 13},
+    KnownMutant{Mutant::names_asker_as_leader, "names_asker_as_leader", "P4", 6},
+    KnownMutant{Mutant::ignores_divergence, "ignores_divergence", "V4", 1},
     KnownMutant{Mutant::applies_uncommitted, "applies_uncommitted", "C15", 1},
     KnownMutant{Mutant::snapshots_uncommitted, "snapshots_uncommitted", "R13", 1},
     KnownMutant{Mutant::snapshots_fenced_brokers, "snapshots_fenced_brokers", "C4", 1},
-    KnownMutant{Mutant::answers_reads_early, "answers_reads_early", "C22", 1011, Fault::partition},
+    KnownMutant{Mutant::answers_reads_early, "answers_reads_early", "C22", 79, Fault::partition},
     KnownMutant{Mutant::hides_damage, "hides_damage", "S3", 1, Fault::damaged_log},
-    KnownMutant{Mutant::votes_after_loss, "votes_after_loss", "S2", 25, Fault::damaged_log},
+    KnownMutant{Mutant::votes_after_loss, "votes_after_loss", "S2", 8, Fault::damaged_log},
     KnownMutant{Mutant::forgets_directory_sync, "forgets_directory_sync", "S6", 1, Fault::power_loss},
-    KnownMutant{Mutant::sends_damaged_batches, "sends_damaged_batches", "S1", 2, Fault::flipped_bit},
-    KnownMutant{Mutant::elects_fenced_leader, "elects_fenced_leader", "C4", 1},
-    KnownMutant{Mutant::elects_outside_isr, "elects_outside_isr", "C1", 5},
+    KnownMutant{Mutant::sends_damaged_batches, "sends_damaged_batches", "S1", 50, Fault::flipped_bit},
+    KnownMutant{Mutant::elects_fenced_leader, "elects_fenced_leader", "C4", 7},
+    KnownMutant{Mutant::elects_outside_isr, "elects_outside_isr", "C1", 3},
     KnownMutant{Mutant::empties_isr, "empties_isr", "C3", 1},
-    KnownMutant{Mutant::fences_one_by_one, "fences_one_by_one", "C4", 57, Fault::broker_kill},
+    KnownMutant{Mutant::fences_one_by_one, "fences_one_by_one", "C4", 16, Fault::broker_kill},
     KnownMutant{Mutant::elects_no_returned_broker, "elects_no_returned_broker", "V5", 3},
     KnownMutant{Mutant::keeps_leader_epoch, "keeps_leader_epoch", "C5", 2},
     KnownMutant{Mutant::keeps_partition_epoch, "keeps_partition_epoch", "C7", 1},
@@ -65,22 +70,35 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::keeps_connections, "keeps_connections", "L6", 3},
     KnownMutant{Mutant::ignores_pauses, "ignores_pauses", "L4", 10, Fault::pause},
     KnownMutant{Mutant::ignores_stalls, "ignores_stalls", "L4", 1, Fault::pause_shard},
-    KnownMutant{Mutant::grants_any_pre_vote, "grants_any_pre_vote", "R15", 46, Fault::partial_partition},
+    KnownMutant{Mutant::grants_any_pre_vote, "grants_any_pre_vote", "R15", 12, Fault::partial_partition},
     KnownMutant{Mutant::skips_pre_vote, "skips_pre_vote", "R15", 1},
     KnownMutant{Mutant::forgets_leader_contact, "forgets_leader_contact", "V9", 1},
     KnownMutant{Mutant::counts_observers, "counts_observers", "R17", 55, Fault::change_voters},
     KnownMutant{Mutant::observers_start_elections, "observers_start_elections", "R18", 1, Fault::change_voters},
-    KnownMutant{Mutant::replaces_in_place, "replaces_in_place", "S6", 29, Fault::power_loss},
-    KnownMutant{Mutant::trusts_flush_mark, "trusts_flush_mark", "S3", 138, Fault::damaged_file},
+    KnownMutant{Mutant::replaces_in_place, "replaces_in_place", "S6", 31, Fault::power_loss},
+    KnownMutant{Mutant::trusts_flush_mark, "trusts_flush_mark", "S3", 78, Fault::damaged_file},
     KnownMutant{Mutant::snapshots_without_configs, "snapshots_without_configs", "S7", 1},
     KnownMutant{Mutant::splits_atomic_records, "splits_atomic_records", "C16", 8},
     KnownMutant{Mutant::ignores_metadata_version, "ignores_metadata_version", "C17", 1},
     KnownMutant{Mutant::repeats_producer_ids, "repeats_producer_ids", "C18", 1},
-    KnownMutant{Mutant::stops_brokers_early, "stops_brokers_early", "C19", 28, Fault::broker_shutdown},
+    KnownMutant{Mutant::stops_brokers_early, "stops_brokers_early", "C19", 19, Fault::broker_shutdown},
     KnownMutant{Mutant::leaks_input, "leaks_input", "V8", 3, Fault::garbage},
     KnownMutant{Mutant::ignores_open_port, "ignores_open_port", "L11", 1, Fault::accepting_proxy},
     KnownMutant{Mutant::fences_after_failover, "fences_after_failover", "L3", 1},
-    KnownMutant{Mutant::loses_responses, "loses_responses", "V2", 85, Fault::slow_disk},
+    KnownMutant{Mutant::loses_responses, "loses_responses", "V2", 4, Fault::slow_disk},
+    KnownMutant{Mutant::drops_batches_early, "drops_batches_early", "S1", 3, Fault::count_, Work::everything},
+    KnownMutant{Mutant::confirms_lost_parts, "confirms_lost_parts", "C12", 23, Fault::partition, Work::reassignments},
+    KnownMutant{Mutant::overlooks_old_tokens, "overlooks_old_tokens", "C23", 9, Fault::pause, Work::logins},
+    KnownMutant{Mutant::refuses_huge_isr_change, "refuses_huge_isr_change", "V10", 3, Fault::count_, Work::everything},
+    KnownMutant{Mutant::postpones_logins, "postpones_logins", "C23", 1, Fault::slow_disk, Work::logins},
+    KnownMutant{Mutant::clears_needed_elr, "clears_needed_elr", "C24", 1, Fault::broker_kill, Work::min_isr},
+    KnownMutant{Mutant::keeps_outdated_elr, "keeps_outdated_elr", "C2", 2, Fault::broker_kill, Work::min_isr},
+    KnownMutant{Mutant::keeps_added_replicas, "keeps_added_replicas", "C25", 1, Fault::broker_kill,
+                Work::reassignments},
+    KnownMutant{Mutant::counts_removed_replicas, "counts_removed_replicas", "C25", 1, Fault::broker_kill,
+                Work::reassignments},
+    KnownMutant{Mutant::writes_transactions, "writes_transactions", "C16", 1, Fault::count_, Work::everything},
+    KnownMutant{Mutant::trusts_unclean_replica, "trusts_unclean_replica", "C26", 1, Fault::broker_kill, Work::min_isr},
 };
 
 }  // namespace hayward::sim

@@ -1,4 +1,4 @@
-// Simulated clusters are small. With the real limits, nearly all their work would fit into one step. So half of the
+// Simulated clusters are small. With the real limits, nearly all their work would fit into one step. So many
 // seeds choose tiny limits, and faults then hit the jobs in the middle of their work.
 #pragma once
 
@@ -9,9 +9,10 @@
 
 namespace hayward::sim {
 
-inline void choose_limits(std::uint64_t seed, core::WorkLimits& limits) {
+// One of `one_in` seeds keeps the real limits.
+inline void choose_limits(std::uint64_t seed, std::uint64_t one_in, core::WorkLimits& limits) {
   Prng prng(~seed);
-  if (prng.chance(1, 2)) return;
+  if (prng.chance(1, one_in)) return;
   for (std::size_t* limit : {&limits.records_per_step, &limits.partitions_per_slice, &limits.partitions_per_scan,
                              &limits.snapshot_slice_entries, &limits.resources_per_step, &limits.tokens_per_step,
                              &limits.freed_per_step, &limits.max_skipped_steps, &limits.max_uncommitted_slices,
@@ -27,6 +28,7 @@ inline void choose_limits(std::uint64_t seed, core::WorkLimits& limits) {
   for (std::size_t* limit : {&limits.fetch_bytes_per_slice, &limits.catch_up_bytes, &limits.min_catch_up_piece_bytes})
     *limit = 300 + prng.below(2000);
   limits.ns_per_paced_fetch = limits.max_fetch_round_ns = 10'000'000;
+  if (one_in > 2 && prng.chance(1, 3)) limits.job_ns_per_iteration = 0;
 }
 
 }  // namespace hayward::sim

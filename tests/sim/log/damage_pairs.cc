@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "log/io/names.h"
+#include "schemas/batch/format.h"
 #include "tests/sim/log/world.h"
 
 namespace hayward::sim {

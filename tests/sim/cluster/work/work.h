@@ -1,0 +1,17 @@
+// What the clients and the brokers of a simulated cluster do.
+#pragma once
+
+#include <cstdint>
+
+namespace hayward::sim {
+
+enum class Work : std::uint8_t {
+  topics_only,  // users create and delete three small topics; brokers hold no data
+  everything,   // there is also a Workload (workload.h)
+  // The same, but most requests of the administrators are about one subject.
+  min_isr,
+  reassignments,
+  logins,
+};
+
+}  // namespace hayward::sim
