@@ -32,6 +32,7 @@ class Mixed:
         self.side, self.cluster, self.host, self.rng, self.step = side, cluster, host, random.Random(), None
         self.unfenced, self.shutting_down = set(), set()  # brokers, according to the records
         self.epochs, self.incarnations, self.ids = {}, dict.fromkeys(BROKERS, 0), {}
+        self.asked_to_stop = set()  # brokers that have ever asked for a controlled shutdown
         self.stopped = set()  # brokers whose controlled shutdown was granted
         self.partitions = {}  # (topic, index) -> the partition's state according to its records
 
@@ -97,19 +98,18 @@ class Mixed:
     def register(self, broker=None):
         broker = broker or self.some_broker()
         previous = self.epochs.get(broker, -1) if self.rng.random() < 0.5 else -1
+        # After a shutdown, only Hayward accepts a new process at once, and only Java accepts heartbeats of the old one
+        # (docs/differences.md). So the script does neither.
+        if broker in self.stopped:
+            return
         if not self.stale():
-            # After a shutdown, Java refuses a new process of the broker until the old session has ended, but Hayward
-            # accepts it immediately. So the script starts no such process.
-            if broker in self.stopped:
-                return
             self.incarnations[broker] += 1
         epoch = register(self.side, broker, incarnation=f"incarnation{broker:02d}{self.incarnations[broker]:04d}AAAAA",
                          logDirs=DIRECTORIES[broker], previousBrokerEpoch=previous)
         if epoch is None or epoch < 0:
             return
-        self.stopped.discard(broker)
-        if self.epochs.get(broker) == epoch:
-            self.plain_beat(broker)
+        if self.epochs.get(broker) == epoch and self.plain_beat(broker)["shouldShutDown"]:
+            self.stopped.add(broker)
         self.epochs[broker] = epoch
 
     def replace(self, broker):
@@ -118,7 +118,16 @@ class Mixed:
         self.stopped.discard(broker)
         self.register(broker)
 
+    def let_others_report(self, broker):
+        """Before a heartbeat during a controlled shutdown. Only Java forgets the offsets of other brokers (docs/differences.md)."""
+        if broker not in self.asked_to_stop:
+            return
+        self.follow()
+        for other in sorted(self.unfenced - self.shutting_down) if broker in self.shutting_down else ():
+            heartbeat(self.side, other, self.epochs[other], offset=self.side.last_offset())
+
     def plain_beat(self, broker):
+        self.let_others_report(broker)
         return heartbeat(self.side, broker, self.epochs.get(broker, 77), offset=self.side.last_offset())
 
     def beat(self, broker=None):
@@ -130,6 +139,9 @@ class Mixed:
             self.follow()
             if broker in self.unfenced:  # if this heartbeat unfenced it, only Java would elect replicas in the failed directory
                 changes = {"offlineLogDirs": [DIRECTORIES[broker][1]]}
+        self.let_others_report(broker)
+        if 0.15 <= draw < 0.2:
+            self.asked_to_stop.add(broker)
         answer = heartbeat(self.side, broker, self.epoch(broker), want_fence=draw < 0.15, want_shut_down=0.15 <= draw < 0.2,
                            offset=self.side.last_offset(), **changes)
         if draw >= 0.2 and not answer["shouldShutDown"]:
