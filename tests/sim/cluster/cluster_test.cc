@@ -38,9 +38,10 @@ TEST(Cluster, KeepsItsInvariantsWithAllKindsOfFaults) {
   EXPECT_EQ(never_reached(all), std::vector<std::string>{});
 }
 
-// The long form takes new random seeds in each run. Some seeds simulate long-lived clusters.
+// The long form takes new random seeds in each run. Some seeds simulate long-lived clusters. The first of them has no
+// Workload, which would take minutes with the sanitizers.
 TEST(Cluster, KeepsItsInvariantsWithNewSeeds) {
-  const std::uint64_t first = is_long_form() ? std::random_device{}() : 1000, seeds = seed_count(20);
+  const std::uint64_t first = is_long_form() ? std::random_device{}() : 1011, seeds = seed_count(20);
   Tally all;
   for (std::uint64_t seed = first; seed < first + seeds && !HasFatalFailure(); ++seed) run_seed(seed, all);
 }
