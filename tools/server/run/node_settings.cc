@@ -37,11 +37,13 @@ const NodeSettings* CommittedSettings::take_changed(const core::Node& node, Node
       to_properties(configs.of(core::ConfigResourceType::broker, "")),
       connection_rates(node.image().client_quotas()),
   };
+  const Offset image_end{node.image().last_offset().value + 1};
   if (present != settings_) {
     settings_ = std::move(present);
-    committed_from_ = Offset{node.image().last_offset().value + 1};
+    committed_from_ = image_end;
     taken_ = false;
   }
+  committed_from_ = std::min(committed_from_, image_end);  // a former leader may have undone the end of its image
   if (taken_ || view.applied_commit < committed_from_) return nullptr;
   taken_ = true;
   return &settings_;
