@@ -24,16 +24,27 @@
 namespace hayward::tools {
 namespace {
 
-std::uint16_t free_port() {
+// Binds `fd` to a free port, and returns the port. The kernel then gives this port to no other socket, not even to a
+// client of this test. The server can still listen on it, because both sockets have SO_REUSEADDR.
+std::uint16_t reserve_port(int fd) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int on = 1;
+  EXPECT_EQ(::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), 0);
   EXPECT_EQ(::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
   socklen_t length = sizeof address;
   ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &length);
-  ::close(fd);
   return ntohs(address.sin_port);
+}
+
+// A server that has failed does not read its SIGTERM, which would then stop the server of the next test.
+void discard_stop_signal() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGTERM);
+  const timespec no_wait{};
+  ::sigtimedwait(&signals, nullptr, &no_wait);
 }
 
 }  // namespace
@@ -42,7 +53,8 @@ RunningServer::RunningServer(int shards, const Properties& properties) {
   char name[] = "/tmp/hayward-shards-XXXXXX";
   EXPECT_NE(::mkdtemp(name), nullptr);
   directory_ = name;
-  port_ = free_port();
+  reservation_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  port_ = reserve_port(reservation_);
   Properties all{{"process.roles", "controller"},
                  {"node.id", "3000"},
                  {"listeners", "CONTROLLER://127.0.0.1:" + std::to_string(port_)},
@@ -59,7 +71,7 @@ RunningServer::RunningServer(int shards, const Properties& properties) {
   prepare_signals();
   server_ = std::thread([this] { exit_code_ = run_server(config_, false); });
   bool active = false;
-  for (int i = 0; i < 6000 && !active; ++i) {
+  for (int i = 0; i < 6000 && !active && exit_code_ == -1; ++i) {
     active = is_active();
     if (!active) std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
@@ -83,7 +95,9 @@ bool RunningServer::is_active() const {
 RunningServer::~RunningServer() {
   ::kill(::getpid(), SIGTERM);
   server_.join();
-  EXPECT_EQ(exit_code_, exit_ok);
+  discard_stop_signal();
+  ::close(reservation_);
+  EXPECT_EQ(exit_code_.load(), exit_ok);
   std::filesystem::remove_all(directory_);
 }
 

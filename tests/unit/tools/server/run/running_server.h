@@ -37,10 +37,11 @@ class RunningServer {
   bool is_active() const;
 
   std::string directory_;
+  int reservation_ = -1;  // a socket that keeps the port free for the server
   std::uint16_t port_ = 0;
   config::ServerConfig config_;
   std::thread server_;
-  int exit_code_ = -1;
+  std::atomic<int> exit_code_ = -1;
 };
 
 // Sends a request and waits for the response. The response is valid as long as `frame` and `arena` exist. Returns false
