@@ -1,10 +1,14 @@
 """The random script with the remaining requests that change metadata, and with changes of the controller's process."""
+import re
+
 from tests.harness.processes import listening, wait_until
 
 from . import scenarios_security as security
 from .hosted import HostedController
 from .mixed import BROKERS
 from .mixed_partitions import MixedPartitions
+from .scenarios import alter
+from .scenarios_partitions import elect
 from .side import FEATURES, heartbeat
 from .test_differential import PATIENT, wait_until_registered
 
@@ -22,6 +26,7 @@ class MixedEverything(MixedPartitions):
     def operations(self):
         return (*super().operations(), (self.unregister, 1), (self.create_acl, 6), (self.delete_acls, 3), (self.quota, 5),
                 (self.credential, 5), (self.create_token, 4), (self.renew_token, 3), (self.expire_token, 3), (self.feature, 4),
+                (self.metadata_version, 2), (self.elr, 3), (self.change_voters, 2),
                 (self.register_controller, 2), (self.unregister_controller, 2), (self.restart, 1), (self.swap, 2), (self.expire_lease, 1))
 
     def describe_all(self):
@@ -69,10 +74,33 @@ class MixedEverything(MixedPartitions):
     def expire_token(self):
         security.expire(self.side, self.user(), self.token(), self.rng.choice((-1, 3600_000)))
 
+    def update_feature(self, name, levels, validate_only=False):
+        update = {"feature": name, "maxVersionLevel": self.rng.choice(levels), "upgradeType": self.rng.choice((1, 2))}
+        body = {"timeoutMs": 60000, "validateOnly": self.stale() or validate_only, "featureUpdates": [update]}
+        self.side.rpc(f"feature {update}", 57, 2, body, **self.sender())
+
     def feature(self):
-        update = {"feature": self.rng.choice(("group.version", "transaction.version", "share.version", "streams.version")),
-                  "maxVersionLevel": self.rng.choice((0, 1, 2)), "upgradeType": self.rng.choice((1, 2))}
-        self.side.rpc(f"feature {update}", 57, 2, {"timeoutMs": 60000, "validateOnly": self.stale(), "featureUpdates": [update]}, **self.sender())
+        self.update_feature(self.rng.choice(("group.version", "transaction.version", "share.version", "streams.version")), (0, 1, 2))
+
+    def metadata_version(self):
+        self.update_feature("metadata.version", (6, 22, 29, 30, 31, 32, 33, 99))
+
+    def elr(self):
+        """Only Hayward keeps the last in-sync replicas of a partition that has no leader at the switch (docs/differences.md)."""
+        self.follow()
+        self.update_feature("eligible.leader.replicas.version", (0, 1, 1, 2), any(at["leader"] < 0 for at in self.partitions.values()))
+
+    def change_voters(self):
+        """There is no second controller, so each of these requests is refused."""
+        now = self.side.quorum()["currentVoters"][0]
+        voter = {"clusterId": self.rng.choice((None, "another")), "voterId": self.rng.choice((now["replicaId"], 9)),
+                 "voterDirectoryId": "dirDirDirDirDirDir091Q"}
+        listeners = [{"name": "CONTROLLER", "host": "127.0.0.1", "port": self.side.controller.port}]
+        name, key, body = self.rng.choice((
+            ("add voter", 80, {**voter, "voterId": now["replicaId"], "timeoutMs": 60000, "listeners": listeners}), ("remove voter", 81, voter)))
+        self.side.rpc(name, key, 0, body, **self.sender())
+        step = len(self.side.steps) - 1  # the text can name the voter's directory, which each side has drawn at random
+        self.side.texts[step] = [re.sub(r"directoryId=(?!dirDir)[\w-]{22}", "directoryId=<own>", text) for text in self.side.texts.get(step, [])]
 
     def register_controller(self):
         self.side.rpc("register controller", 70, 0, {
@@ -84,7 +112,20 @@ class MixedEverything(MixedPartitions):
 
     # --- the controller's process
 
+    def finish_waiting_changes(self):
+        """A new Hayward makes these changes at once, and Java only at its next scan or request (docs/differences.md)."""
+        self.follow()
+        for (name, index), at in sorted(self.partitions.items()):
+            if at["leader"] < 0 and self.unfenced & set(at["replicas"]):
+                elect(self.side, 1, {name: [index]})
+        self.follow()
+        for (name, index), at in sorted(self.partitions.items()):
+            if at["moving"] and at["leader"] >= 0:
+                alter(self.side, at["leader"], self.epochs[at["leader"]], self.ids[name], index, at["leaderEpoch"], at["partitionEpoch"],
+                      [(broker, self.epochs[broker]) for broker in at["isr"]])
+
     def restart(self, swap=False, settings=None):
+        self.finish_waiting_changes()
         old = self.side.controller
         self.rng.choice((old.stop, old.kill))()
         wait_until("the kernel has closed the port", lambda: not listening(old.port), 60)

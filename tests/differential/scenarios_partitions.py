@@ -130,6 +130,17 @@ def reassignment_changed(side):
     list_reassignments(side)
 
 
+def reassignment_changed_and_cancelled(side):
+    """The second target adds a replica. So the one that the first target has added stays after a cancellation (C25)."""
+    running(side, 1, 2, 3, 4)
+    create(side, topic("t", {0: [1, 2]}))
+    reassign(side, {"t": {0: [1, 3]}})
+    reassign(side, {"t": {0: [1, 4]}})
+    reassign(side, {"t": {0: None}})
+    list_reassignments(side)
+    assert sorted(side.controller.records(side.jvm, "PartitionChangeRecord")[-1]["data"]["replicas"]) == [1, 2, 3]
+
+
 def reassignment_taken_back(side):
     """A reassignment gets the old replicas as its new target. Hayward completes it. Java never completes it, because it
     waits for a replica that it removes."""
@@ -194,4 +205,4 @@ def replaced_configs(side):
 
 
 SCENARIOS = [elect_leaders, unclean_election, unclean_election_by_unregistration, reassignment, reassignment_changed,
-             reassignment_taken_back, reassignment_with_directories, replaced_configs]
+             reassignment_changed_and_cancelled, reassignment_taken_back, reassignment_with_directories, replaced_configs]
