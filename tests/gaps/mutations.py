@@ -8,6 +8,7 @@ import collections
 import concurrent.futures
 import dataclasses
 import hashlib
+import pathlib
 import re
 
 from tests.gaps import coverage
@@ -62,9 +63,21 @@ def possible(path, text):
         previous = code or previous
 
 
+def all_in(folders):
+    return [each for path in tracked(*folders) if path.endswith(".cc") for each in possible(path, (ROOT / path).read_text())]
+
+
+def unnoticed(folders, report):
+    """The mutations that the report of an earlier run lists as survived or unreached. Their lines may have moved since then."""
+    everything = all_in(folders)
+    for path, line, kind, code in re.findall(r"^(?:survived|unreached) \d+ (\S+):(\d+): (\w+) `(.*)`", report.read_text(), re.M):
+        same = [each for each in everything if (each.path, each.kind, each.code) == (path, kind, code)]
+        yield from sorted(same, key=lambda each: abs(each.line - int(line)))[:1]
+
+
 def sample(folders, seed, count):
     """The choice depends on the text of each mutation, so a seed chooses mostly the same ones after the code has changed."""
-    everything = [each for path in tracked(*folders) if path.endswith(".cc") for each in possible(path, (ROOT / path).read_text())]
+    everything = all_in(folders)
     print(f"{min(count, len(everything))} of {len(everything)} possible mutations", flush=True)
     return sorted(everything, key=lambda each: hashlib.sha256(f"{seed} {each.path} {each.code}".encode()).digest())[:count]
 
@@ -95,8 +108,10 @@ def main():
     parser.add_argument("--count", type=int, default=200, help="the size of the sample (default: 200)")
     parser.add_argument("--folders", nargs="+", default=FOLDERS, help="where to mutate")
     parser.add_argument("--cpu-seconds-each", type=float, default=300, help="CPU time for the tests of one mutation (default: 300)")
+    parser.add_argument("--again", type=pathlib.Path, metavar="FILE", help="take the unnoticed mutations of this report instead of a sample")
     arguments = parser.parse_args()
-    mutations = sample(arguments.folders, arguments.seed, arguments.count)
+    folders = arguments.folders
+    mutations = list(unnoticed(folders, arguments.again)) if arguments.again else sample(folders, arguments.seed, arguments.count)
     programs = build(arguments, mutated_files(mutations))
     tests = measure_all(arguments, programs)
     coverage.report(programs)
