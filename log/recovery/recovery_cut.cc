@@ -21,7 +21,10 @@ Task<Result<void>> Recovery::scan_after_snapshot() {
   const Offset file = *std::prev(behind);  // the segment that contains the end of the snapshot
   bases.erase(bases.begin(), behind);
   bases.insert(bases.begin(), start);
-  SegmentScanner scanner(context_, std::move(bases), mark_, epochs_in_file_, file);
+  // The damaged batch is below the end of the snapshot, whatever offset it claims.
+  const bool is_damaged = scan_.segments.back().base == file;
+  SegmentScanner scanner(context_, std::move(bases), mark_, epochs_in_file_,
+                         SegmentScanner::FirstFile{file, is_damaged ? scan_.fault->position + 1 : 0});
   auto scanned = co_await scanner.run();
   if (!scanned) co_return std::unexpected(scanned.error());
   if (scanned->end <= start) co_return Result<void>();

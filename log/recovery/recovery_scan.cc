@@ -54,7 +54,7 @@ Task<Result<Scan>> SegmentScanner::run() {
 Task<Result<void>> SegmentScanner::scan_segment(std::size_t index) {
   Segment segment;
   segment.base = segment.end = bases_[index];
-  const Offset file_base = index == 0 ? first_file_.value_or(segment.base) : segment.base;
+  const Offset file_base = index == 0 && first_file_ ? first_file_->base : segment.base;
   const std::string path = context_.path(segment_file_name(file_base, log_suffix));
   const std::int64_t size = context_.port.file_size(path.c_str());
   if (size < 0) co_return io_error(path, "get the size", size);
@@ -68,12 +68,13 @@ Task<Result<void>> SegmentScanner::scan_segment(std::size_t index) {
     context_.port.drop_cache(fd, static_cast<std::uint64_t>(from), static_cast<std::uint64_t>(size - from));
   }
   if (file_base != segment.base) {
-    const auto found = co_await find_valid_batches(fd, path, 0, size, segment.base);
+    const auto found =
+        co_await find_valid_batches(fd, file_base, std::min(first_file_->position, size), size, segment.base);
     if (!found) {
       co_await close_file(context_.port, fd);
       co_return std::unexpected(found.error());
     }
-    scan_.first_position = found->exact_at >= 0 ? found->exact_at : found->first_at < 0 ? size : found->first_at;
+    scan_.first_position = found->exact_at >= 0 ? found->exact_at : size;
   }
   if (index > 0 && segment.base != scan_.segments.back().end)
     set_fault(segment, 0, "a segment that begins at offset " + std::to_string(scan_.segments.back().end.value),
@@ -96,7 +97,7 @@ Task<Result<void>> SegmentScanner::scan_segment(std::size_t index) {
     scan_.end = segment.end;
     const std::int64_t intact =
         scan_.fault->valid_again_at < 0 ? 0 : static_cast<std::int64_t>(cursor.peek().header.size());
-    const auto found = co_await find_valid_batches(fd, path, cursor.position() + intact, size, segment.end);
+    const auto found = co_await find_valid_batches(fd, file_base, cursor.position() + intact, size, segment.end);
     if (!found) result = std::unexpected(found.error());
     else if (found->first_at >= 0) {
       if (scan_.fault->valid_again_at < 0) scan_.fault->valid_again_at = found->first_at;
@@ -180,11 +181,24 @@ Task<Result<void>> SegmentScanner::find_end_of_loss(Offset base) {
   if (size < 0) co_return io_error(path, "get the size", size);
   const std::int32_t fd = co_await open_file(context_.port, path, O_RDONLY);
   if (fd < 0) co_return io_error(path, "open", fd);
-  const auto found = co_await find_valid_batches(fd, path, 0, size, base);
+  const auto found = co_await find_valid_batches(fd, base, 0, size, base);
   co_await close_file(context_.port, fd);
   if (!found) co_return std::unexpected(found.error());
   scan_.fault->valid_until = std::max(scan_.fault->valid_until, found->end);
   co_return Result<void>();
+}
+
+// The flush mark is a limit only if it describes this log. Java's controller can have replaced the end of the log, and
+// does not update the mark.
+Offset SegmentScanner::highest_end(Offset file, std::int64_t position, const BatchHeader& header) const {
+  const auto next = std::upper_bound(bases_.begin() + 1, bases_.end(), file);
+  if (next != bases_.end()) return *next;
+  const bool is_before_mark =
+      mark_ && mark_->segment_base == file && position < mark_->position && header.epoch <= mark_->epoch;
+  const auto has_epoch_of_mark = [this](const core::EpochStart& entry) { return entry.epoch == mark_->epoch; };
+  if (is_before_mark && std::ranges::any_of(recorded_, has_epoch_of_mark) && !history_contradicts_mark())
+    return mark_->end;
+  return Offset{INT64_MAX};
 }
 
 // After a read error with --accept-data-loss, lets the cursor continue behind the unreadable page.
@@ -194,11 +208,14 @@ bool SegmentScanner::passes_unreadable_page(BatchCursor& cursor, std::int32_t er
   return true;
 }
 
-Task<Result<SegmentScanner::ValidBatches>> SegmentScanner::find_valid_batches(ring::Fd fd, std::string path,
+Task<Result<SegmentScanner::ValidBatches>> SegmentScanner::find_valid_batches(ring::Fd fd, Offset file,
                                                                               std::int64_t position, std::int64_t size,
                                                                               Offset from) {
+  const std::string path = context_.path(segment_file_name(file, log_suffix));
   ValidBatches batches;
   std::int64_t behind_exact = -1;
+  bool is_confirmed = false;  // the batch behind the exact one continues its offsets
+  Offset end_of_exact{0};
   BatchCursor cursor(context_.port, fd, position, size, context_.options.bytes_per_scan);
   while (!cursor.at_end()) {
     const Bytes window = cursor.window();
@@ -220,10 +237,12 @@ Task<Result<SegmentScanner::ValidBatches>> SegmentScanner::find_valid_batches(ri
     }
     // No checksum covers the offset of a batch, so an earlier batch can claim any offset. The batch behind it shows
     // this.
-    if (check.outcome == BatchCheck::Outcome::valid) {
-      if (cursor.position() == behind_exact && check.header.base_offset <= from) batches.exact_at = -1;
-      if (batches.exact_at < 0 && check.header.base_offset == from) {
+    if (check.outcome == BatchCheck::Outcome::valid && !is_confirmed) {
+      is_confirmed = cursor.position() == behind_exact && check.header.base_offset == end_of_exact;
+      if (check.header.base_offset <= from) batches.exact_at = -1;
+      if (check.header.base_offset == from && from < highest_end(file, cursor.position(), check.header)) {
         batches.exact_at = cursor.position();
+        end_of_exact = end_of(check.header);
         behind_exact = cursor.position() + static_cast<std::int64_t>(check.header.size());
       }
     }
@@ -234,7 +253,8 @@ Task<Result<SegmentScanner::ValidBatches>> SegmentScanner::find_valid_batches(ri
     if (later) {
       if (scan_.fault) scan_.lost_topics.add(check.header, cursor.bytes(check));
       if (batches.first_at < 0) batches.first_at = cursor.position();
-      batches.end = std::max(batches.end, end_of(check.header));
+      batches.end =
+          std::max(batches.end, std::min(end_of(check.header), highest_end(file, cursor.position(), check.header)));
     }
     cursor.advance(later ? check.header.size() : 1);
   }

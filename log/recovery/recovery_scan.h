@@ -53,10 +53,15 @@ struct Scan {
 
 class SegmentScanner {
  public:
-  // `bases` must be ascending. `recorded` is the content of leader-epoch-checkpoint. The first segment may begin inside
-  // the file of an older segment. `first_file` is then the base offset of that file.
+  // The first segment may begin inside the file of an older segment, but not before the given position.
+  struct FirstFile {
+    Offset base{0};
+    std::int64_t position = 0;
+  };
+
+  // `bases` must be ascending. `recorded` is the content of leader-epoch-checkpoint.
   SegmentScanner(Context& context, std::vector<Offset> bases, std::optional<FlushMark> mark,
-                 std::vector<core::EpochStart> recorded, std::optional<Offset> first_file = std::nullopt)
+                 std::vector<core::EpochStart> recorded, std::optional<FirstFile> first_file = std::nullopt)
       : context_(context),
         bases_(std::move(bases)),
         mark_(mark),
@@ -76,8 +81,10 @@ class SegmentScanner {
     std::int64_t first_at = -1;  // file position of the first valid batch; -1: none
     Offset end{0};               // end offset of the last valid batch
   };
-  Task<Result<ValidBatches>> find_valid_batches(ring::Fd fd, std::string path, std::int64_t position, std::int64_t size,
+  Task<Result<ValidBatches>> find_valid_batches(ring::Fd fd, Offset file, std::int64_t position, std::int64_t size,
                                                 Offset from);
+  // The highest offset at which the batch at this position of this segment file can end.
+  Offset highest_end(Offset file, std::int64_t position, const BatchHeader& header) const;
   bool passes_unreadable_page(BatchCursor& cursor, std::int32_t error) const;
   // Extends the lost range to the end of a segment after the damaged one.
   Task<Result<void>> find_end_of_loss(Offset base);
@@ -91,7 +98,7 @@ class SegmentScanner {
   std::vector<Offset> bases_;
   std::optional<FlushMark> mark_;
   std::vector<core::EpochStart> recorded_;
-  std::optional<Offset> first_file_;
+  std::optional<FirstFile> first_file_;
   Scan scan_;
 };
 

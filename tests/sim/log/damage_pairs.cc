@@ -11,8 +11,6 @@
 namespace hayward::sim {
 namespace {
 
-constexpr std::int64_t batches_in_log = 24;  // each has one record, and all have the same size
-
 enum class Harm : std::uint8_t {
   wrong_bit_in_batch,
   wrong_bit_in_early_batch,
@@ -30,11 +28,17 @@ enum class Harm : std::uint8_t {
   count_,
 };
 
-// The files of the log, and what the harms have left of them.
+// The files of the log, and what the harms have left of them. Each batch has one record, and all have the same size.
 class DamagedLog {
  public:
-  DamagedLog(SimDisk& disk, Prng& prng, const std::set<core::SnapshotId>& snapshots, std::int64_t batch_bytes)
-      : disk_(disk), prng_(prng), snapshots_(snapshots), intact_snapshots_(snapshots), batch_bytes_(batch_bytes) {
+  DamagedLog(SimDisk& disk, Prng& prng, const std::set<core::SnapshotId>& snapshots, std::int64_t batches,
+             std::int64_t batch_bytes)
+      : disk_(disk),
+        prng_(prng),
+        snapshots_(snapshots),
+        intact_snapshots_(snapshots),
+        batches_(batches),
+        batch_bytes_(batch_bytes) {
     std::vector<std::string> names;
     disk.list(path(""), names);
     for (const std::string& name : names) {
@@ -45,9 +49,12 @@ class DamagedLog {
   void inflict(Harm harm) {
     const core::SnapshotId newest = *snapshots_.rbegin(), older = *snapshots_.begin();
     const bool is_early = harm == Harm::wrong_bit_in_early_batch || harm == Harm::wrong_offset_below_snapshot;
-    const auto batch = static_cast<std::int64_t>(prng_.below(is_early ? newest.end.value : batches_in_log));
+    // The last few batches of the snapshot are the hardest to tell from those behind it.
+    const std::int64_t below = is_early ? newest.end.value : batches_;
+    const std::int64_t choices = is_early && prng_.chance(1, 2) ? std::min<std::int64_t>(below, 3) : below;
+    const std::int64_t batch = below - 1 - static_cast<std::int64_t>(prng_.below(choices));
     const auto next = bases_.upper_bound(batch);
-    const std::int64_t base = *std::prev(next), end = next == bases_.end() ? batches_in_log : *next;
+    const std::int64_t base = *std::prev(next), end = next == bases_.end() ? batches_ : *next;
     const std::string segment = log::segment_file_name(Offset{base}, log::log_suffix);
     const auto position = static_cast<std::size_t>((batch - base) * batch_bytes_) + prng_.below(batch_bytes_);
     switch (harm) {
@@ -83,20 +90,15 @@ class DamagedLog {
     return lost_end_ <= covered && (has_state_ || has_copy_);
   }
   // Without the flush mark, a lost end of the log looks like an incomplete write.
-  bool may_hide_loss() const { return !has_mark_ && lost_end_ == batches_in_log; }
-  // A batch with a wrong offset, next to other damage of the segments, can look like the rest of lost records.
-  bool may_fake_loss() const { return has_wrong_offset_ && harmed_segments_ > 1; }
+  bool may_hide_loss() const { return !has_mark_ && lost_end_ == batches_; }
+  Offset end() const { return Offset{batches_}; }
   const std::string& story() const { return story_; }
 
  private:
   static std::string path(std::string_view name) { return "/m/__cluster_metadata-0/" + std::string(name); }
-  void lose(std::int64_t end) {
-    lost_end_ = std::max(lost_end_, end);
-    ++harmed_segments_;
-  }
+  void lose(std::int64_t end) { lost_end_ = std::max(lost_end_, end); }
   void flip(const std::string& name, std::size_t position) {
     story_ += " [a wrong bit in byte " + std::to_string(position) + " of " + name + "]";
-    if (name.ends_with(log::log_suffix) && position % batch_bytes_ < sizeof(Offset)) has_wrong_offset_ = true;
     SimFile* file = disk_.file(path(name));
     if (file != nullptr && position < file->size()) file->flip_bit(position, flips_++ + 3 * prng_.chance(1, 2));
   }
@@ -119,12 +121,10 @@ class DamagedLog {
   Prng& prng_;
   const std::set<core::SnapshotId> snapshots_;
   std::set<core::SnapshotId> intact_snapshots_;
-  const std::int64_t batch_bytes_;
+  const std::int64_t batches_, batch_bytes_;
   std::set<std::int64_t> bases_;
   std::int64_t lost_end_ = 0;  // the end of the last damaged batch
   unsigned flips_ = 0;         // a second flip must not repair the first one
-  int harmed_segments_ = 0;
-  bool has_wrong_offset_ = false;
   bool has_mark_ = true, has_state_ = true, has_copy_ = true;
   std::string story_;
 };
@@ -133,11 +133,14 @@ bool write_intact_log(LogWorld& world, Prng& prng) {
   world.options.segment_bytes = 1200 + static_cast<std::int64_t>(prng.below(3000));
   world.start_process();
   if (!world.boot()) return false;
-  world.persist(1, 2);
+  constexpr std::int32_t last_epoch = 3;
+  world.persist(last_epoch, 2);
+  const auto batches = static_cast<std::int64_t>(22 + prng.below(4));
   const auto older = static_cast<std::int64_t>(2 + prng.below(10));
-  const auto newest = older + static_cast<std::int64_t>(1 + prng.below(batches_in_log - older));
-  while (world.alive() && world.end < batches_in_log) {
-    world.append(1, 1, 300);
+  const auto newest = prng.chance(1, 3) ? batches : older + static_cast<std::int64_t>(1 + prng.below(batches - older));
+  for (std::int32_t epoch = 1; world.alive() && world.end < batches;) {
+    if (epoch < last_epoch && prng.chance(1, 12)) ++epoch;
+    world.append(epoch, 1, 300);
     world.finish_writes();
     if (world.end == older || world.end == newest) world.snapshot(world.end, 300);
     world.finish_writes();
@@ -161,9 +164,8 @@ std::optional<std::string> start_damaged_log(LogWorld& world, const DamagedLog& 
       if (booted && !damaged.may_hide_loss()) return "S2: the log starts, although it has lost acknowledged data";
       return std::nullopt;
     }
-    if (!booted && damaged.may_fake_loss()) return std::nullopt;
     if (!booted) return "S10: the log does not start, although nothing is lost: " + world.refusal;
-    if (state.end.value != batches_in_log || !state.quorum_state) return "S10: the log starts without intact data";
+    if (state.end != damaged.end() || !state.quorum_state) return "S10: the log starts without intact data";
   }
   ++totals.recovered;
   return std::nullopt;
@@ -177,16 +179,17 @@ DamagePairs try_damage_pairs(std::uint64_t seed) {
   LogWorld world(seed);
   if (!write_intact_log(world, prng)) return {.violation = "the log cannot be written"};
   const SimDisk intact = world.disk;
-  const std::int64_t batch_bytes = std::ssize(world.stored_bytes()) / batches_in_log;
+  const std::int64_t batches = world.end, batch_bytes = std::ssize(world.stored_bytes()) / batches;
   for (int first = 0; first < static_cast<int>(Harm::count_); ++first) {
     for (int second = first; second < static_cast<int>(Harm::count_); ++second) {
       world.disk = intact;
-      DamagedLog damaged(world.disk, prng, world.snapshots, batch_bytes);
+      DamagedLog damaged(world.disk, prng, world.snapshots, batches, batch_bytes);
       damaged.inflict(static_cast<Harm>(first));
       damaged.inflict(static_cast<Harm>(second));
       totals.violation = start_damaged_log(world, damaged, totals);
       if (!totals.violation) continue;
-      *totals.violation += ". The snapshots end at " + std::to_string(world.snapshots.begin()->end.value) + " and " +
+      *totals.violation += ". The log ends at " + std::to_string(batches) + ". The snapshots end at " +
+                           std::to_string(world.snapshots.begin()->end.value) + " and " +
                            std::to_string(world.snapshots.rbegin()->end.value) + ". The damage:" + damaged.story();
       return totals;
     }
