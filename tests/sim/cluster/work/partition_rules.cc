@@ -70,6 +70,9 @@ void PartitionRules::committed() {
     const PartitionKey key{topics.topic_of(partition).id, partition.index};
     NodeSet& electable = electable_[key] = set_of(partition.isr());
     electable.insert(partition.elr().begin(), partition.elr().end());
+    // Without ELR, fenced brokers leave the ISR, except the last one. A request between two slices of their fencing can
+    // take the leader away before that.
+    if (!fresh_.image().features().elr_enabled() && !partition.isr().empty()) continue;
     for (const NodeId node : earlier[key]) {
       story_.count("C24");
       if (electable.contains(node) || !partition.is_replica(node) || may_have_restarted(node)) continue;
