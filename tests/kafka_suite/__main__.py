@@ -18,6 +18,7 @@ from tests.harness.processes import HAYWARD
 from . import classpath, results
 from .launcher import Launcher
 
+TRIES = 3
 HERE = pathlib.Path(__file__).parent
 OUTPUT = HAYWARD.parent.resolve() / "kafka-suite"
 # One case of each of Kafka's two test kits. They must fail if the controller does not run.
@@ -75,6 +76,16 @@ def run_class(launcher, name, methods, record, with_hayward):
         launcher.stop()  # a failed case can leave threads behind, at which the next class would fail
 
 
+def run_with_repeats(launcher, name, methods, record, with_hayward):
+    """Some of Kafka's tests have races. For example, they ask any broker for a new leader directly after its election. So a
+    failed case runs again, unless a process of Hayward has failed in it."""
+    for _ in range(TRIES):
+        run_class(launcher, name, methods, record, with_hayward)
+        failed = [case for case in record.of(name) if case["status"] == "failed"]
+        if not failed or any(case.get("crashed") for case in failed):
+            return
+
+
 def run_control(launcher, record):
     """Shows that the tests need Hayward: they get a program that ends immediately in its place."""
     cases = [case for name, methods in select(CONTROL).items() for case in launcher.run(shutil.which("true"), name, methods)]
@@ -94,7 +105,7 @@ def run_classes(launchers, selected, record, with_hayward):
     def run_one(name):
         launcher = free.get()
         try:
-            run_class(launcher, name, selected[name], record, with_hayward)
+            run_with_repeats(launcher, name, selected[name], record, with_hayward)
         finally:
             free.put(launcher)
 

@@ -94,6 +94,7 @@ public final class Launcher implements TestExecutionListener {
         String status = !faults.isEmpty() ? "failed" : outcome.getStatus() == TestExecutionResult.Status.ABORTED ? "disabled" : "passed";
         RESULTS.println(result(test, status, faults.isEmpty() ? thrown : String.join("; ", faults))
             .put("active", ended.haywardWasActive()).put("plugins", String.join(",", ended.omittedPlugins))
+            .put("crashed", !ended.faults.isEmpty())
             .put("ms", (System.nanoTime() - begun) / 1_000_000).put("cpu_ms", (cpuNanos() - cpuAtBeginning) / 1_000_000));
         ended.deleteFiles();
     }
