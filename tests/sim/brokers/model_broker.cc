@@ -33,6 +33,7 @@ void ModelBroker::start(IncarnationId incarnation, bool clean, std::int64_t now_
   shutdown_requests_ = 0;
   reported_ = no_offset;
   old_heartbeat_.clear();
+  lost_directory_.reset();
   for (Line& line : lines_) {
     ++line.connection;
     line.in_flight = false;
@@ -138,6 +139,8 @@ void ModelBroker::send_heartbeat(std::int64_t now_ms, std::vector<OutFrame>& out
   request.want_fence = state_ == State::starting || state_ == State::recovering;
   request.want_shut_down = state_ == State::shutting_down;
   if (state_ != State::starting) request.cordoned_log_dirs = {};
+  if (lost_directory_)
+    request.offline_log_dirs = Array<DirectoryId>(std::span<const DirectoryId>(&*lost_directory_, 1));
   const Misbehaviour& chances = options_.misbehaviour;
   if (prng_.chance(chances.wrong_epoch, 1000)) request.broker_epoch = BrokerEpoch{epoch_.value - 1};
   if (prng_.chance(chances.lower_offset, 1000)) request.current_metadata_offset = Offset{reported_.value - 1};

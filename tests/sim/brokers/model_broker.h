@@ -70,6 +70,9 @@ class ModelBroker {
   void kill();
   // Sends nothing until this time, as during a pause of the process or a network failure.
   void be_silent(std::int64_t until_ms) { silent_until_ms_ = until_ms; }
+  // The last log directory fails. It works again after the next start.
+  void lose_directory() { lost_directory_ = options_.dirs.back(); }
+  std::optional<DirectoryId> lost_directory() const { return lost_directory_; }
   void behave() { options_.misbehaviour = {}; }
 
   // Appends the requests that are due at `now_ms`. Gives up requests without a response after request_timeout_ms.
@@ -147,6 +150,7 @@ class ModelBroker {
   bool reported_unfenced_ = false;
   ErrorCode registration_error_ = ErrorCode::none;
   ErrorCode heartbeat_error_ = ErrorCode::none;
+  std::optional<DirectoryId> lost_directory_;
   std::int64_t silent_until_ms_ = 0;
   std::int64_t recovered_ms_ = 0;
   std::uint32_t shutdown_requests_ = 0;

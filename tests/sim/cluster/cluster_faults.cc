@@ -105,6 +105,7 @@ void ClusterWorld::make_fault(Fault kind) {
     case Fault::broker_kill:
     case Fault::broker_silence:
     case Fault::broker_cut:
+    case Fault::broker_directory:
     case Fault::refusing_firewall:
     case Fault::accepting_proxy:
     case Fault::broker_shutdown: return disturb_broker(kind);
@@ -224,6 +225,7 @@ void ClusterWorld::change_voters() {
 void ClusterWorld::disturb_broker(Fault kind) {
   BrokerHost& host = *brokers_[prng_.below(brokers_.size())];
   if (!host.broker().alive()) return;
+  if (kind == Fault::broker_directory && host.broker().options().dirs.size() < 2) return;
   story_.count(name(kind));
   if (story_.is_told)
     story_.tell("FAULT: " + std::string(name(kind)) + ": " + std::to_string(host.broker().id().value));
@@ -238,6 +240,14 @@ void ClusterWorld::disturb_broker(Fault kind) {
     for (const auto& machine : machines_) network_.reset(static_cast<Host>(machine->id()), host.host());
     host.broker().be_silent(clock_.now_ns() / ms + length_ms);
     return plan(length_ms, [&host] { host.set_front(BrokerHost::Front::nothing); });
+  }
+  if (kind == Fault::broker_directory) {
+    host.broker().lose_directory();
+    return plan(pick(1000, 12'000), [this, &host] {
+      if (!host.broker().alive() || !host.broker().lost_directory()) return;
+      host.kill();
+      start(host);
+    });
   }
   if (kind == Fault::accepting_proxy) host.set_front(BrokerHost::Front::proxy);
   host.kill();

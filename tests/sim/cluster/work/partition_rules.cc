@@ -63,7 +63,22 @@ bool PartitionRules::may_have_restarted(NodeId broker) const {
   return asked != registering_.end() && (known == nullptr || known->unfenced_at < asked->second);
 }
 
+void PartitionRules::check_directories() {
+  const core::Topics& topics = fresh_.image().topics();
+  for (const auto& [id, broker] : fresh_.image().cluster().brokers()) {
+    if (broker.log_dirs.size() != 1) continue;  // the brokers of the workload have two, until one fails
+    story_.count("C27");
+    for (const core::Partition& partition : topics.led_by(id)) {
+      const PartitionKey key{topics.topic_of(partition).id, partition.index};
+      if (broker.has_online_dir(*partition.directory_of(id))) continue;
+      judge_.report("C27: broker " + std::to_string(id.value) + " leads " + name_of(fresh_, key) +
+                    " in a failed directory");
+    }
+  }
+}
+
 void PartitionRules::committed() {
+  check_directories();
   const core::Topics& topics = fresh_.image().topics();
   std::map<PartitionKey, NodeSet> earlier = std::exchange(electable_, {});
   for (const core::Partition& partition : topics.leaderless()) {

@@ -1,5 +1,6 @@
 // Rules about the successive committed states of a partition: a partition without a leader keeps the replicas that can
-// be elected (invariant C24), and a reassignment ends with the replicas that its user expects (C25).
+// be elected (invariant C24), a reassignment ends with the replicas that its user expects (C25), and no leader is in a
+// failed directory (C27).
 // Owner: Workload.
 #pragma once
 
@@ -39,6 +40,7 @@ class PartitionRules {
 
  private:
   void check_new_partition(const PartitionKey& key, const core::Partition& partition);
+  void check_directories();
   void check_reassignment(const PartitionKey& key, const core::Partition& before, const core::Partition& after);
 
   const FreshReplay& fresh_;

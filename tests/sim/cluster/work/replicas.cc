@@ -60,7 +60,10 @@ void Replicas::serve(Broker& broker) {
   for (const auto& [key, seen] : process.view().partitions()) {
     const auto data = data_.find(key);
     if (data == data_.end()) continue;
+    const DirectoryId* directory = fresh_.partition(key)->directory_of(process.id());
+    const bool is_offline = directory != nullptr && *directory == process.lost_directory();
     if (!core::Partition::contains(seen.replicas, process.id())) data->second.replicas.erase(process.id());
+    else if (is_offline) data->second.replicas[process.id()].epoch = LeaderEpoch{-1};
     else if (seen.leader == process.id()) lead(process, key, seen, data->second);
     else if (seen.leader != no_node && !lags) follow(process, seen, data->second);
   }

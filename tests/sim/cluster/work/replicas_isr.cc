@@ -54,7 +54,7 @@ void Replicas::ask_for_isr_changes(Broker& broker) {
   request.broker_epoch = leader.epoch();
   for (const auto& [key, seen] : leader.view().partitions()) {
     const auto data = seen.leader == leader.id() ? data_.find(key) : data_.end();
-    if (data == data_.end()) continue;
+    if (data == data_.end() || data->second.replicas[leader.id()].epoch != seen.leader_epoch) continue;
     const std::vector<NodeId> isr = wanted_isr(leader, seen, data->second.replicas[leader.id()]);
     if (isr == seen.isr) continue;
     data->second.proposed[seen.partition_epoch].insert(isr.begin(), isr.end());
