@@ -231,7 +231,7 @@ void ClusterWorld::disturb_broker(Fault kind) {
     story_.tell("FAULT: " + std::string(name(kind)) + ": " + std::to_string(host.broker().id().value));
   if (kind == Fault::broker_silence) return host.broker().be_silent(clock_.now_ns() / ms + pick(500, 12'000));
   if (kind == Fault::broker_shutdown) {
-    shutdowns_[host.broker().id()] = clock_.now_ns();
+    if (host.broker().state() == ModelBroker::State::running) shutdowns_[host.broker().id()] = clock_.now_ns();
     return host.broker().begin_shutdown(clock_.now_ns() / ms);
   }
   if (kind == Fault::broker_cut || kind == Fault::refusing_firewall) {
