@@ -136,8 +136,8 @@ void SnapshotWriter::Encoder::partition(TopicId topic, const Partition& partitio
   for (const SharedDirectory& directory : partition.shared_directories())
     record.directories.push_back(arena_, directory.id());
   // If the ISR is empty, write the ELR even while the ELR feature is disabled, because the next leader must come from
-  // the ELR.
-  if (elr_enabled_ || partition.isr().empty()) {
+  // the ELR. Any partition without a leader can also still have its last known leader.
+  if (elr_enabled_ || !partition.has_leader()) {
     if (!partition.elr().empty()) record.eligible_leader_replicas = partition.elr();
     if (!partition.last_known_elr().empty()) record.last_known_elr = partition.last_known_elr();
   }

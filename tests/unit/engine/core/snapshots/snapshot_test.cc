@@ -187,6 +187,19 @@ TEST_F(SnapshotTest, IfElrIsDisabledSnapshotsHaveNoElrForPartitionsWithAnIsr) {
   EXPECT_TRUE(loaded.topics().partition(topic_id(1), PartitionIndex{1})->in_elr(NodeId{2}));
 }
 
+TEST_F(SnapshotTest, IfElrIsDisabledAPartitionWithoutALeaderKeepsItsLastKnownLeader) {
+  set_metadata_version(30);
+  apply(topic("a", 1));
+  records::PartitionRecord record = partition(1, 0, {1, 2}, 1);
+  record.isr = record.last_known_elr = ids({1});
+  record.leader = no_node;
+  apply(record);
+  Image loaded;
+  Content content;
+  load(write_snapshot(image_, snapshot_meta), snapshot_meta.epoch, loaded, content);
+  EXPECT_EQ(loaded.hash(), image_.hash());
+}
+
 // A snapshot contains only the fields and records that the finalized metadata.version knows.
 TEST_F(SnapshotTest, RecordVersionsMatchTheFinalizedMetadataVersion) {
   for (std::int16_t level = minimum_metadata_version.level; level <= latest_metadata_version(false).level; ++level) {
