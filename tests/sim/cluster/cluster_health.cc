@@ -143,6 +143,10 @@ std::optional<std::string> ClusterWorld::why_controllers_differ(const Machine*& 
       return "V1: " + text(machine->id()) + " does not follow " + text(leader->id());
     if (view.image_has_work || machine->node().image().last_offset() != leader->node().image().last_offset())
       return "V4: " + text(machine->id()) + " lags behind the leader";
+    // A slow sync can outlast its fault, and can then still make a leader hand over.
+    constexpr std::int64_t slow_write_ms = 90;
+    if (machine->node().report({{clock_.now_ns()}, clock_.wall_ms()}).open_write_ms > slow_write_ms)
+      return "V4: a write of " + text(machine->id()) + " does not end";
   }
   return std::nullopt;
 }
