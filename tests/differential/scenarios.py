@@ -269,6 +269,8 @@ def config_edges(side):
         change(32, "g", key, 0, value)
     change(32, "", "share.isolation.level", 0, "read_committed")
     change(8, "3000", "kafka", 2, "INFO")
+    for op, value in ((3, "INFO"), (0, "LOUD")):
+        change(8, "3000", "root", op, value)
     change(8, "1", "kafka", 0, "INFO")
     change(8, "x", "kafka", 0, "INFO")
     change(8, "3000", "no.such.logger", 0, "INFO")

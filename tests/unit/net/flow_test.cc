@@ -148,6 +148,21 @@ TEST_F(NetTest, TheNumberOfConnectionsFromOneAddressIsLimited) {
   EXPECT_EQ(wait_frame(four), "re:in");
 }
 
+// Otherwise the other shards would take too much memory, or refuse requests although there is room.
+TEST_F(NetTest, TheOtherShardsSeeHowManyBytesAreStored) {
+  ServerConfig config;
+  const auto shared = config.buffered_on_all_shards = std::make_shared<std::atomic<std::uint64_t>>(0);
+  start(config);
+  Client client(listen_port_);
+  const Buffer frame = request_frame(19, 2, 1, std::string(5000, 's'));
+  client.send_all(Bytes(frame).first(4000));
+  ASSERT_TRUE(until([&] { return server_->stats().buffered_bytes == 4000; }));
+  EXPECT_EQ(shared->load(), 4000u);
+  client.send_all(Bytes(frame).subspan(4000));
+  ASSERT_TRUE(until([&] { return server_->stats().buffered_bytes == 0; }));
+  EXPECT_EQ(shared->load(), 0u);
+}
+
 TEST_F(NetTest, TheStoredBytesOfAllConnectionsAreLimited) {
   ServerConfig config;
   config.request_max_bytes = 200'000;

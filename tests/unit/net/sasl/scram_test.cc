@@ -82,6 +82,25 @@ TEST(Scram, TheClientNoticesAServerThatDoesNotKnowThePassword) {
   EXPECT_EQ(second->handle(as_bytes(std::string_view("v=AAAA")), 0).state, Step::State::failed);
 }
 
+TEST(Scram, TheServerRefusesAMalformedGreetingAndAnotherAuthorizationId) {
+  const ScramServer server(Hash::sha256, make_store(), std::nullopt);
+  const auto state_after = [&](std::string_view first) { return server.begin()->handle(as_bytes(first), 0).state; };
+  EXPECT_EQ(state_after("n,a=a=2Cl=3Dice,n=a=2Cl=3Dice,r=abc"), Step::State::more);
+  EXPECT_EQ(state_after("n,a=admin,n=a=2Cl=3Dice,r=abc"), Step::State::failed);
+  EXPECT_EQ(state_after("hello"), Step::State::failed);
+}
+
+TEST(Scram, TheProofOfAnEarlierLoginIsRefused) {
+  const ScramServer server(Hash::sha256, make_store(), std::nullopt);
+  const auto client = ScramClient(Hash::sha256, "a,l=ice", "secret", false).begin("localhost");
+  const auto earlier = server.begin(), later = server.begin();
+  const Buffer greeting = client->handle({}, 0).token;
+  const Buffer proof = client->handle(earlier->handle(greeting, 0).token, 0).token;
+  EXPECT_EQ(earlier->handle(proof, 0).state, Step::State::complete);
+  EXPECT_EQ(later->handle(greeting, 0).state, Step::State::more);
+  EXPECT_EQ(later->handle(proof, 0).state, Step::State::failed);
+}
+
 TEST(Scram, TheOwnerOfADelegationTokenCanLogInWithIt) {
   const std::string hmac =
       to_base64(hmac_of(Hash::sha512, as_bytes(std::string_view("key")), as_bytes(std::string_view("token-1"))));

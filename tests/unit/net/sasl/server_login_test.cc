@@ -76,6 +76,21 @@ TEST(ServerLogin, AClientCannotBecomeAnotherUser) {
   }
 }
 
+TEST(ServerLogin, RefusesRequestsInAnotherOrderAndOtherMechanisms) {
+  const Buffer password = token("\0alice\0secret"sv);
+  const Session by_scram{.client = {.name = "alice"}, .mechanism = "SCRAM-SHA-256"};
+  const std::pair<Buffer, const Session*> logins[] = {{password, nullptr},
+                                                      {handshake() + handshake() + password, nullptr},
+                                                      {handshake("GSSAPI") + password, nullptr},
+                                                      {handshake() + password, &by_scram}};
+  for (auto [received, present] : logins) {
+    ServerLogin server(rules(9000), present);
+    Buffer answers;
+    const ServerLogin::State state = server.receive(received, answers, 0);
+    EXPECT_TRUE(state == ServerLogin::State::refused || state == ServerLogin::State::closed) << server.reason();
+  }
+}
+
 TEST(ServerLogin, RefusesAnInvalidSizeBeforeTheRequestArrives) {
   for (const std::int32_t size : {-1, 524289}) {
     ServerLogin server(rules());

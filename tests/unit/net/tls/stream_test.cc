@@ -101,6 +101,20 @@ TEST_F(TlsStreamTest, ACertificateOfAnotherAuthorityIsRefused) {
   }
 }
 
+// The key store has only the client's own certificates. The authorities between them and the server's come from the
+// client's trust store.
+TEST_F(TlsStreamTest, AClientChoosesTheKeyWhoseChainLeadsToTheServersAuthority) {
+  const Certificate upper = make_certificate({.subject = {{"CN", "upper"}}, .is_authority = true}, &authority_);
+  const Certificate lower = make_certificate({.subject = {{"CN", "lower"}}, .is_authority = true}, &upper);
+  const Certificate bob = make_certificate({.subject = {{"CN", "bob"}}}, &lower);
+  const Certificate other = make_authority("other");
+  Identity identity = make_identity(make_certificate({}, &other), {&authority_, &upper, &lower, &other});
+  identity.add(make_identity(bob, {}).copy());
+  const Pair pair(server_context(), make_context(identity, {.role = Role::client}));
+  ASSERT_TRUE(pair.is_open()) << pair.server.error() << pair.client.error();
+  EXPECT_EQ(subject_name(pair.server.peer_certificate().get()), "CN=bob");
+}
+
 TEST_F(TlsStreamTest, TrustedAuthoritiesCanHaveTheSameName) {
   const Certificate replaced = make_authority();
   ASSERT_EQ(subject_name(replaced.certificate.get()), subject_name(authority_.certificate.get()));

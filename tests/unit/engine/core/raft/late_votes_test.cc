@@ -97,6 +97,23 @@ TEST_F(LateVotes, ACandidateWithoutAnswersStaysInItsEpochForTheNextPreVote) {
   EXPECT_EQ(machine_.node().view().epoch, epoch);
 }
 
+TEST_F(LateVotes, WithoutARefusalASlowVoteStillCounts) {
+  run_until({2, 3}, [&] { return is_asked_for_a_vote(2) && is_asked_for_a_vote(3); });
+  const std::int64_t timeout_ms = machine_.config.election_timeout_ms;
+  machine_.advance_time_ms(timeout_ms * 3 / 4);
+  answer(2, true);
+  ASSERT_TRUE(leads());
+}
+
+// Two candidates have split the votes, and the third voter is dead.
+TEST_F(LateVotes, AfterARefusalTheNextPreVoteBeginsEarly) {
+  run_until({2, 3}, [&] { return is_asked_for_a_vote(2) && is_asked_for_a_vote(3); });
+  answer(2, false);
+  machine_.advance_time_ms(machine_.config.election_timeout_ms * 3 / 4);
+  ASSERT_TRUE(open_.contains(2));
+  EXPECT_TRUE(open_.at(2).pre_vote);
+}
+
 // The followers ignore a resignation in another name, and would wait for their timeouts.
 TEST_F(LateVotes, TheWinnerResignsInItsOwnName) {
   run_until({2, 3}, [&] { return is_asked_for_a_vote(2) && is_asked_for_a_vote(3); });

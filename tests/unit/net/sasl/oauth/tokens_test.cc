@@ -130,6 +130,10 @@ TEST(UnsecuredTokens, UnsecuredTokensAreCheckedForTimeAndScope) {
   EXPECT_EQ(check_unsecured(rules, claims), "alice");
   EXPECT_EQ(check_unsecured(rules, R"({"sub":"alice","exp":1000000})"), "it has expired 0 s ago");
   EXPECT_EQ(check_unsecured(rules, R"({"sub":"alice","exp":1000100,"iat":1000001})"), "it was issued in the future");
+  UnsecuredTokenRules lenient;
+  lenient.clock_skew_ms = 60'000;
+  EXPECT_EQ(check_unsecured(lenient, R"({"sub":"alice","exp":1000010,"iat":1000020})"),
+            "it expires before it becomes valid");
   const std::string is_signed = "it is signed, but this listener accepts unsecured tokens only";
   EXPECT_EQ(check_unsecured(rules, claims, R"({"alg":"RS256"})"), is_signed);
   EXPECT_EQ(check_unsecured(rules, claims, R"({"alg":"none"})", "AAAA"), is_signed);
