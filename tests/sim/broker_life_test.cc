@@ -87,7 +87,7 @@ TEST(BrokerLife, InvariantsHoldWhenAllWorkIsDoneInSlices) {
     options.partitions_per_slice = 1 + seed % 3;
     ASSERT_NO_FATAL_FAILURE(simulate(options, all));
   }
-  if (seeds.size() == 1) return;
+  if (seeds.size() == 1 || has_chosen_seeds()) return;
   EXPECT_GT(all.fenced_in_slices, 20u);
   EXPECT_GT(all.granted_shutdowns, 0u);
   EXPECT_GT(all.crashes, 0u);

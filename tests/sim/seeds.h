@@ -14,6 +14,9 @@ inline std::uint64_t from_environment(const char* name, std::uint64_t default_va
 
 inline bool is_long_form() { return from_environment("HAYWARD_LONG", 0) != 0; }
 
+// With HAYWARD_SEEDS, there can be too few seeds for every kind of fault to occur.
+inline bool has_chosen_seeds() { return from_environment("HAYWARD_SEEDS", 0) != 0; }
+
 // Returns HAYWARD_SEEDS if it is set, otherwise `default_value`. With the address sanitizer, the default is divided by
 // four, because simulations are then ten times slower, and the first seeds find most errors. The release build runs all
 // seeds. The long form runs five times as many.

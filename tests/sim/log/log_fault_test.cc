@@ -103,6 +103,7 @@ TEST(LogFaults, NoAcknowledgedRecordIsLostIfTheDiskReportsItsErrors) {
     }
     totals.torn += world.disk.crash_counts().torn_files;
   }
+  if (has_chosen_seeds()) return;
   EXPECT_GT(totals.failures, 20u);
   EXPECT_GT(totals.short_writes, 100u);
   EXPECT_GT(totals.sync_errors, 10u);
@@ -147,6 +148,7 @@ TEST(LogFaults, WrongBytesFromTheDiskAreNeverReturned) {
     ASSERT_EQ(world.check_only_written_batches(), "") << "seed " << seed;
     ++totals.reboots;
   }
+  if (has_chosen_seeds()) return;
   EXPECT_GT(totals.refused, 20u);
   EXPECT_GT(totals.reboots, 20u);
 }

@@ -36,7 +36,7 @@ TEST(QuorumSim, InvariantsHoldOverManySeeds) {  // cases.md rows 65, P1, P3, P4,
     ASSERT_FALSE(violation.has_value()) << "seed " << seed << ": " << *violation;
     all.add(world.counters());
   }
-  if (only != 0) return;
+  if (only != 0 || has_chosen_seeds()) return;
   for (const std::uint64_t count :
        {all.crashes,        all.pauses,       all.partitions,     all.one_way,       all.bad_networks,
         all.slow_disks,     all.stops,        all.elections,      all.truncations,   all.refused_dials,
