@@ -21,8 +21,8 @@ BROKER_CONFIGS = (("log.cleaner.threads", ("1", "2")), ("min.insync.replicas", (
 
 
 class JavaResigned(Exception):
-    """Java's controller resigns when it unregisters a broker whose index of ISRs still has a deleted topic. The argument
-    is the step of the plan."""
+    """Java's controller resigns when it unregisters a broker whose index of ISRs still has a deleted topic, and at a
+    registration if a partition's last known leader is no longer a replica. The argument is the step of the plan."""
 
 
 class Mixed:
@@ -104,8 +104,12 @@ class Mixed:
             return
         if not self.stale():
             self.incarnations[broker] += 1
+        elif broker in self.asked_to_stop:
+            return  # at a repeated registration, only Java would forget the controlled shutdown
         epoch = register(self.side, broker, incarnation=f"incarnation{broker:02d}{self.incarnations[broker]:04d}AAAAA",
                          logDirs=DIRECTORIES[broker], previousBrokerEpoch=previous)
+        if self.side.steps[-1][1]["response"]["errorCode"] == -1 and isinstance(self.side.controller, HostedController):
+            raise JavaResigned(self.step)
         if epoch is None or epoch < 0:
             return
         if self.epochs.get(broker) == epoch and self.plain_beat(broker)["shouldShutDown"]:

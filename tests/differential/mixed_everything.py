@@ -12,6 +12,7 @@ from .scenarios_partitions import elect
 from .side import FEATURES, heartbeat
 from .test_differential import PATIENT, wait_until_registered
 
+ELR = "eligible.leader.replicas.version"
 USERS = ("alice", "bob")
 SHORT_LEASES = {"broker.session.timeout.ms": 300, "broker.heartbeat.interval.ms": 100}
 
@@ -88,7 +89,7 @@ class MixedEverything(MixedPartitions):
     def elr(self):
         """Only Hayward keeps the last in-sync replicas of a partition that has no leader at the switch (docs/differences.md)."""
         self.follow()
-        self.update_feature("eligible.leader.replicas.version", (0, 1, 1, 2), any(at["leader"] < 0 for at in self.partitions.values()))
+        self.update_feature(ELR, (0, 1, 1, 2), any(at["leader"] < 0 for at in self.partitions.values()))
 
     def change_voters(self):
         """There is no second controller, so each of these requests is refused."""
@@ -124,7 +125,16 @@ class MixedEverything(MixedPartitions):
                 alter(self.side, at["leader"], self.epochs[at["leader"]], self.ids[name], index, at["leaderEpoch"], at["partitionEpoch"],
                       [(broker, self.epochs[broker]) for broker in at["isr"]])
 
+    def has_fenced_isr_member(self):
+        """With ELR, this is possible after the cancellation of a reassignment. Only a new Hayward would remove this member."""
+        self.follow()
+        levels = [record["data"] for record in self.side.controller.records(self.side.jvm, "FeatureLevelRecord")]
+        has_elr = [level["featureLevel"] for level in levels if level["name"] == ELR][-1]
+        return has_elr and any(set(at["isr"]) - self.unfenced for at in self.partitions.values())
+
     def restart(self, swap=False, settings=None):
+        if self.has_fenced_isr_member():
+            return
         self.finish_waiting_changes()
         old = self.side.controller
         self.rng.choice((old.stop, old.kill))()
@@ -141,8 +151,7 @@ class MixedEverything(MixedPartitions):
     def expire_lease(self):
         """The lease of one broker ends. No request may race with the clock, so the controller runs with short leases only
         until then. The other brokers are fenced before, because leases that end together have no order."""
-        self.follow()
-        if not self.unfenced:
+        if self.has_fenced_isr_member() or not self.unfenced:
             return
         last = self.rng.choice(sorted(self.unfenced))
         for broker in sorted(self.unfenced - {last}):
@@ -156,7 +165,7 @@ class MixedEverything(MixedPartitions):
             self.follow()
             now = self.side.quorum()
             committed = now["highWatermark"] == now["currentVoters"][0]["logEndOffset"]
-            return committed and not self.unfenced and not any(last in at["isr"] for at in self.partitions.values())
+            return committed and not self.unfenced and all(at["leader"] < 0 for at in self.partitions.values())
         self.restart(settings=SHORT_LEASES)
         wait_until(f"the lease of broker {last} ends", fenced, 90, 0.1)
         self.restart()
