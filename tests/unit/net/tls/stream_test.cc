@@ -115,6 +115,26 @@ TEST_F(TlsStreamTest, AClientChoosesTheKeyWhoseChainLeadsToTheServersAuthority) 
   EXPECT_EQ(subject_name(pair.server.peer_certificate().get()), "CN=bob");
 }
 
+TEST_F(TlsStreamTest, RulesThatCannotBeObeyedGiveNoContext) {
+  const std::pair<ContextOptions, std::string_view> refused[] = {
+      {{.disabled_algorithms = "RSA keySize <"}, "jdk.tls.disabledAlgorithms: expected a name and conditions"},
+      {{.disabled_in_certificates = "RSA keySize <"}, "jdk.certpath.disabledAlgorithms: expected"},
+      {{.disabled_algorithms = "secp384r1", .groups = {"secp384r1"}}, "leave no supported group"}};
+  for (const auto& [options, reason] : refused) {
+    const auto context = TlsContext::make(make_identity(node_, {&authority_}), options);
+    ASSERT_FALSE(context.has_value()) << reason;
+    EXPECT_TRUE(context.error().contains(reason)) << context.error();
+  }
+}
+
+TEST_F(TlsStreamTest, TheKeyOfAnotherCertificateGivesNoContext) {
+  Identity identity = make_identity(node_, {&authority_});
+  identity.key = make_identity(alice_, {}).key;
+  const auto context = TlsContext::make(identity, {});
+  ASSERT_FALSE(context.has_value());
+  EXPECT_TRUE(context.error().contains("do not belong together")) << context.error();
+}
+
 TEST_F(TlsStreamTest, TrustedAuthoritiesCanHaveTheSameName) {
   const Certificate replaced = make_authority();
   ASSERT_EQ(subject_name(replaced.certificate.get()), subject_name(authority_.certificate.get()));

@@ -32,6 +32,17 @@ TEST(RegisterBroker, ABrokerOfAnotherClusterIsRefused) {  // cases.md row 13; KA
   expect_refused(controller, request, ErrorCode::inconsistent_cluster_id);
 }
 
+TEST(RegisterBroker, ABrokerCanHaveAtMostAThousandDirectories) {
+  TestController controller;
+  std::vector<DirectoryId> dirs;
+  while (dirs.size() <= 1000) dirs.push_back(DirectoryId{Uuid{9, 1000 + dirs.size()}});
+  auto request = controller.registration(1, 1);
+  request.log_dirs = Array<DirectoryId>(std::span<const DirectoryId>(dirs));
+  expect_refused(controller, request, ErrorCode::invalid_registration);
+  request.log_dirs = Array<DirectoryId>(std::span<const DirectoryId>(dirs).first(1000));
+  EXPECT_EQ(controller.handle(request).error_code, ErrorCode::none);
+}
+
 TEST(RegisterBroker, ANewIncarnationIsRefusedWhileTheOldLeaseIsValid) {
   TestController controller;
   controller.start_broker(1);
