@@ -56,6 +56,7 @@ class IdentityProvider:
     signs these tokens. The next `failures` requests for a token get an error."""
 
     def __init__(self, keys, clients, claims):
+        self.tokens_given = 0
         self.keys, self.clients, self.claims, self.failures, provider = keys, clients, claims, 0, self
         self.requests = []
 
@@ -74,6 +75,7 @@ class IdentityProvider:
                 elif provider.clients.get(name) != secret or not body.startswith("grant_type=client_credentials"):
                     self.answer(401, {"error": "invalid_client"})
                 else:
+                    provider.tokens_given += 1
                     self.answer(200, {"access_token": provider.keys[0].sign(provider.now(sub=name)), "token_type": "Bearer"})
 
             def answer(self, status, body):

@@ -59,6 +59,15 @@ def test_a_quorum_and_a_broker_get_tokens(cluster, jvm, provider):
     assert "/token grant_type=client_credentials&scope=a b" in provider.requests
 
 
+def test_the_secret_and_the_scope_are_encoded_on_request(cluster, jvm, provider):
+    """Java's controller does not start with this setting."""
+    provider.clients["kafka"] = "a+b%2Fc"
+    own = {key: value.replace('"secret"', '"a b/c"') for key, value in settings(provider).items()}
+    Quorum(cluster, jvm, ["hayward"] * 3, dynamic=True, settings={**own, "sasl.oauthbearer.header.urlencode": "true"})
+    wait_until("a controller asks for a token", lambda: provider.tokens_given)
+    assert "/token grant_type=client_credentials&scope=a+b" in provider.requests
+
+
 @at_both
 def test_signed_tokens(cluster, provider, kind):
     controller = getattr(cluster, kind)(settings=settings(provider))

@@ -50,6 +50,20 @@ TEST(ServerConfig, SegmentsAreSmallerThanKafkasUnlessTheirSizeIsSet) {
   EXPECT_EQ(read_server_config(with("metadata.log.segment.bytes", "1073741824"))->log.segment_bytes, 1 << 30);
 }
 
+TEST(ServerConfig, ClosedConnectionsAloneFenceABrokerOnlyOnRequest) {
+  using enum core::CrashDetection;
+  EXPECT_EQ(read_server_config(minimal())->node.crash_detection, refused);
+  for (const auto& [value, mode] : {std::pair("off", off), std::pair("disconnected", disconnected)})
+    EXPECT_EQ(read_server_config(with("hayward.broker.crash.detection", value))->node.crash_detection, mode);
+}
+
+TEST(ServerConfig, ANoteSaysThatKafkaRefusesAListenerThatIsAdvertisedTwice) {
+  const auto config = read_server_config(with("advertised.listeners", "CONTROLLER://a:9093,CONTROLLER://b:9093"));
+  ASSERT_TRUE(config.has_value()) << config.error()[0];
+  EXPECT_TRUE(
+      std::ranges::any_of(config->notes, [](const std::string& note) { return note.contains("each name once"); }));
+}
+
 TEST(ServerConfig, MostConfigsAreOptional) {
   const auto config = read_server_config(minimal());
   ASSERT_TRUE(config.has_value()) << config.error()[0];
