@@ -50,11 +50,14 @@ def test_health_of_a_quorum(cluster, jvm):
         return status["leader"], status["problems"], {voter["id"]: voter["state"] for voter in status["voters"]}
     wait_until(lambda: f"the page shows a healthy quorum: {shown()}",
                lambda: shown() == (leader, [], {leader: "leader", follower: "current", other: "current"}), 60, 0.2)
+    assert re.search(r"^kafka_server_raftchannelmetrics_request_total [1-9]", http.get(follower, "/metrics")[1], re.M)
 
     http.quorum.nodes[other].kill()  # now the quorum cannot lose another node; the leader notices this after a moment
     http.wait_for("/may-stop", 503)
     wait_until("/may-stop names the killed node", lambda: f"{other}" in http.get(follower, "/may-stop")[1], 60, 0.2)
     assert http.get(leader, "/readyz")[0] == 200
+    wait_until("the leader's page shows that only the killed node lags", lambda: [other] == [
+        voter["id"] for voter in json.loads(http.get(leader, "/status.json")[1])["voters"] if voter["lag"] > 0], 30, 0.2)
 
     http.quorum.nodes[leader].kill()
     http.wait_for("/readyz", 503)
