@@ -97,7 +97,8 @@ def judge(number, tests, cpu_seconds):
         cpu_seconds -= test.cpu_seconds
         if cpu_seconds < 0:
             return "survived", f"{count} of the {len(reaching)} tests that reach it"
-        if not run(test, 2 + int(3 * test.cpu_seconds), 15 + 4 * test.seconds, HAYWARD_MUTATION=str(number))[0]:
+        # On a busy machine, a test can also fail by chance. So it must fail twice.
+        if not any(run(test, 2 + int(3 * test.cpu_seconds), 15 + 4 * test.seconds, HAYWARD_MUTATION=str(number))[0] for _ in range(2)):
             return "noticed", test.name
     return ("survived", f"all {len(reaching)} tests that reach it") if reaching else ("unreached", "no test")
 

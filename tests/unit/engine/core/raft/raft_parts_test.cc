@@ -4,6 +4,7 @@
 #include "engine/core/raft/epochs.h"
 #include "engine/core/raft/leader.h"
 #include "engine/core/raft/log_view.h"
+#include "engine/core/raft/peer_requests.h"
 #include "engine/core/raft/voters.h"
 
 namespace hayward::core::raft {
@@ -162,6 +163,14 @@ TEST(Leader, TheVoterWithTheLongestLogIsTheFirstSuccessor) {
   const std::vector<ReplicaKey> successors = leader.successors(three);
   ASSERT_EQ(successors.size(), 2u);
   EXPECT_EQ(successors[0].id, NodeId{3});
+}
+
+TEST(PeerRequests, EachPeerGetsOneWarningAMinute) {
+  PeerRequests requests;
+  EXPECT_TRUE(requests.may_warn(NodeId{2}, 1, at_ms(0).mono));
+  EXPECT_FALSE(requests.may_warn(NodeId{2}, 1, at_ms(59'999).mono));
+  EXPECT_TRUE(requests.may_warn(NodeId{3}, 1, at_ms(59'999).mono));
+  EXPECT_TRUE(requests.may_warn(NodeId{2}, 1, at_ms(60'000).mono));
 }
 
 TEST(Leader, RemembersALimitedNumberOfObservers) {

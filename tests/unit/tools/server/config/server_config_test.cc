@@ -57,6 +57,13 @@ TEST(ServerConfig, ClosedConnectionsAloneFenceABrokerOnlyOnRequest) {
     EXPECT_EQ(read_server_config(with("hayward.broker.crash.detection", value))->node.crash_detection, mode);
 }
 
+TEST(ServerConfig, ANoteSaysThatKafkaRefusesAListenerWithASignedPort) {
+  const auto config = read_server_config(with("listeners", "CONTROLLER://localhost:+9093"));
+  ASSERT_TRUE(config.has_value()) << config.error()[0];
+  EXPECT_TRUE(std::ranges::any_of(config->notes,
+                                  [](const std::string& note) { return note.starts_with("listeners: Kafka's own"); }));
+}
+
 TEST(ServerConfig, ANoteSaysThatKafkaRefusesAListenerThatIsAdvertisedTwice) {
   const auto config = read_server_config(with("advertised.listeners", "CONTROLLER://a:9093,CONTROLLER://b:9093"));
   ASSERT_TRUE(config.has_value()) << config.error()[0];
