@@ -30,7 +30,7 @@ from tests.harness import kafka_jars  # noqa: E402
 from tests.harness.jvm import Jvm  # noqa: E402
 from tests.harness.processes import wait_until  # noqa: E402
 from tests.harness.quorum import Quorum  # noqa: E402
-from tests.interop.trio import Trio, consume  # noqa: E402
+from tests.harness.trio import Trio, consume  # noqa: E402
 
 # Trio changes these to make tests faster.
 KAFKA_DEFAULTS = {"broker.heartbeat.interval.ms": 2000, "replica.high.watermark.checkpoint.interval.ms": 5000,

@@ -25,7 +25,7 @@ from bench import controllers, results  # noqa: E402
 from tests.conftest import Cluster  # noqa: E402
 from tests.harness import jvm as jvm_module  # noqa: E402
 from tests.harness.client_work import ClientWork  # noqa: E402
-from tests.interop.trio import REPLICAS_EVERYWHERE, Trio  # noqa: E402
+from tests.harness.trio import REPLICAS_EVERYWHERE, Trio  # noqa: E402
 
 DEFAULT_HEARTBEATS = {"broker.heartbeat.interval.ms": 2000}
 MEASURED = {"ended_s": "the process has ended", "registered_s": "the new process is registered",

@@ -2,7 +2,7 @@
 """Writes build/long-forms.md from pytest's reports (--junitxml) of the long variants: what each test did, and how long it
 took.
 
-    HAYWARD_LONG=1 python3 -m pytest --junitxml=build/pytest-long.xml -o junit_family=xunit1 tests/interop/test_quorum.py ...
+    HAYWARD_LONG=1 python3 -m pytest --junitxml=build/pytest-long.xml -o junit_family=xunit1 tests/interop/kafka/quorum/test_quorum.py ...
     tests/long_forms.py build/pytest-*.xml
 
 The table has a row for each test that reports figures with `tell` (tests/interop/conftest.py), and for each test that failed. If

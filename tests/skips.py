@@ -3,12 +3,12 @@ import re
 
 # A pattern for the name of the test, and the reason that the test must give.
 ALLOWED = (
-    (r"tests\.interop\.test_move\..*_while_real_brokers_run", "in the long form only"),
-    (r"tests\.interop\.test_quorum\.test_each_controller_of_a_mixed_quorum_leads\[.*", "in the long form only"),
-    (r"tests\.interop\.random_failures\..*", "in the long form only"),
-    (r"tests\.interop\.test_(archive|examples|other_builds)\..*", "only with HAYWARD_OTHER_SYSTEMS=1"),
-    (r"tests\.interop\.test_syncs\.test_no_page_.*", "cachestat cannot show it here"),
-    (r"tests\.interop\.test_syncs\.test_.*_survives_a_power_failure.*", "cannot mount a loop device"),
+    (r"tests\.interop\.kafka\.quorum\.test_move\..*_while_real_brokers_run", "in the long form only"),
+    (r"tests\.interop\.kafka\.quorum\.test_quorum\.test_each_controller_of_a_mixed_quorum_leads\[.*", "in the long form only"),
+    (r"tests\.interop\.systems\.random_failures\..*", "in the long form only"),
+    (r"tests\.interop\.systems\.test_(archive|examples|other_builds)\..*", "only with HAYWARD_OTHER_SYSTEMS=1"),
+    (r"tests\.interop\.standalone\.test_syncs\.test_no_page_.*", "cachestat cannot show it here"),
+    (r"tests\.interop\.standalone\.test_syncs\.test_.*_survives_a_power_failure.*", "cannot mount a loop device"),
     (r"Listener\.AllWildcardsAcceptIpv6", "no IPv6 here"),
     (r"Listener\.AnIpv4AndAnIpv6ListenerCanUseTheSamePort", "no IPv6 here"),
     (r"PortProber\.FindsOutWhetherAnIpv6PortListens", "no IPv6 here"),

@@ -4,13 +4,13 @@ import re
 from tests.harness.processes import listening, wait_until
 
 from . import scenarios_security as security
+from .comparison import PATIENT, wait_until_registered
 from .hosted import HostedController
 from .mixed import BROKERS
 from .mixed_partitions import MixedPartitions
 from .scenarios import alter
 from .scenarios_partitions import elect
 from .side import FEATURES, heartbeat
-from .test_differential import PATIENT, wait_until_registered
 
 ELR = "eligible.leader.replicas.version"
 USERS = ("alice", "bob")

@@ -2,8 +2,8 @@
 subscription, with sources and synonyms, on Hayward and on Java's controller."""
 import pytest
 
+from tests.differential.comparison import play
 from tests.differential.side import create, running, topic
-from tests.differential.test_differential import play
 
 # Keys whose values must differ between the two processes: folders and ports.
 OWN = {"log.dirs", "log.dir", "metadata.log.dir", "listeners", "advertised.listeners", "controller.quorum.bootstrap.servers"}

@@ -1,16 +1,16 @@
 """The same clients connect to Java's controller and to Hayward, with TLS and with limits for connections. They must get
 the same results from both."""
-from concurrent.futures import ThreadPoolExecutor
 import re
 import subprocess
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from tests.differential import listeners
+from tests.differential.comparison import wait_until_registered
 from tests.differential.side import ALTER_QUOTAS, Side
-from tests.differential.test_differential import wait_until_registered
 from tests.harness import certificates
 from tests.harness.certificates import serial, served
 from tests.harness.jvm import ToolFailed

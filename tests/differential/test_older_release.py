@@ -6,8 +6,8 @@ import os
 import pytest
 
 from tests.differential import scenarios, scenarios_partitions, scenarios_restart
+from tests.differential.comparison import PATIENT, assert_same, run
 from tests.differential.hosted import Host
-from tests.differential.test_differential import PATIENT, assert_same, run
 from tests.harness import kafka_jars
 from tests.harness.jvm import Jvm
 

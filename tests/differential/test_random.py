@@ -11,13 +11,13 @@ import tempfile
 import pytest
 
 from tests.conftest import Cluster
+from tests.differential.comparison import compare, play, state_differences
 from tests.differential.mixed import JavaResigned, Mixed
 from tests.differential.mixed_everything import MixedEverything
 from tests.differential.mixed_partitions import MixedPartitions
 from tests.differential.shrink import shrink
-from tests.differential.test_differential import compare, play, state_differences
+from tests.harness.processes import LONG
 
-LONG = bool(os.environ.get("HAYWARD_LONG"))
 ATTEMPTS = int(os.environ.get("HAYWARD_SHRINK", 60 if LONG else 8))
 STEPS = 200
 FIXED = {Mixed: (1, 2, 3), MixedPartitions: (0, 1), MixedEverything: (0, 1)}

@@ -2,7 +2,7 @@
 import pytest
 
 from tests.differential import scenarios_security
-from tests.differential.test_differential import assert_same, play
+from tests.differential.comparison import assert_same, play
 
 SCENARIOS = scenarios_security.PLAIN + scenarios_security.SECURED
 

@@ -3,7 +3,7 @@ same records from both."""
 import pytest
 
 from tests.differential import scenarios_slices
-from tests.differential.test_differential import assert_same, play
+from tests.differential.comparison import assert_same, play
 
 
 def by_partition(records):

@@ -1,6 +1,6 @@
 """Hayward and Java's controller accept the same settings for topics with tiered storage."""
+from tests.differential.comparison import assert_same, has_error, play
 from tests.differential.scenarios_tiered import TIERED, tiered_topics
-from tests.differential.test_differential import assert_same, has_error, play
 
 
 def test_tiered_topics_are_checked_as_in_java(cluster, host):

@@ -22,7 +22,7 @@ FLAGS = f"-O0 -w -fprofile-instr-generate -fcoverage-mapping -mllvm -runtime-cou
 COUNTED = "[clang]\n" + "".join(f"source:{folder}/*=skip\n" for folder in ("/usr", SOURCE / "tests", BUILD / "generated")) + "default:allow\n"
 ON_BOTH_BACKENDS = ("test_log", "test_net", "test_shards")
 # These tests of the whole program need no Java.
-WITHOUT_JAVA = ("tests/interop/test_syncs.py", "tests/interop/test_login_changes.py")
+WITHOUT_JAVA = ("tests/interop/standalone/test_syncs.py", "tests/interop/standalone/test_login_changes.py")
 
 
 @dataclasses.dataclass

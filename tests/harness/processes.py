@@ -14,6 +14,7 @@ from . import kafka_jars
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HAYWARD = pathlib.Path(os.environ.get("HAYWARD_BUILD", ROOT / "build")) / "hayward"
 CLUSTER_ID = "hAywardTestsCluster000"  # 22 characters of base64url
+LONG = bool(os.environ.get("HAYWARD_LONG"))
 
 LOG4J = """rootLogger.level=INFO
 rootLogger.appenderRef.c.ref=C
@@ -268,3 +269,10 @@ def java_command(folder, version, config, heap="512m", plugins=()):
     log4j.write_text(LOG4J)
     return kafka_jars.java("kafka.Kafka", config, version=version, heap=heap,
                            options=[f"-Dlog4j2.configurationFile={log4j}"], plugins=plugins)
+
+
+def active(controller, jvm):
+    """Whether the controller is active. The active controller answers STALE_BROKER_EPOCH. A standby answers
+    NOT_CONTROLLER (41). A controller whose authorizer is not ready yet answers -1."""
+    body = {"brokerId": 999, "brokerEpoch": 1, "currentMetadataOffset": 0, "wantFence": False, "wantShutDown": False}
+    return jvm.rpc(controller.port, 63, 0, body)["response"]["errorCode"] not in (41, -1)

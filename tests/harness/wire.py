@@ -251,3 +251,11 @@ class Creator:
         for port in self.ports:
             port.close(self.selector)
         self.selector.close()
+
+
+def batch_of_one(offset, epoch, value):
+    """A batch with one record, in Kafka's format."""
+    record = b"\0\0\0\1" + bytes([len(value) * 2]) + value + b"\0"
+    record = bytes([len(record) * 2]) + record
+    body = struct.pack(">hiqqqhii", 0, 0, 0, 0, -1, -1, -1, 1) + record
+    return struct.pack(">qiibI", offset, len(body) + 9, epoch, 2, crc32c(body)) + body

@@ -1,11 +1,15 @@
 """Fixtures: three real brokers on one controller for all tests of a module, and quorums with simulated brokers."""
+import subprocess
+
 import pytest
 
 from tests.conftest import Cluster
-from tests.harness import model_brokers
+from tests.harness import kafka_jars, model_brokers
+from tests.harness.hosts_file import INSIDE, Names
+from tests.harness.mixed_releases import VERSIONS
 from tests.harness.processes import CLUSTER_ID
 from tests.harness.quorum import Quorum
-from tests.interop.trio import Trio
+from tests.harness.trio import Trio
 
 
 @pytest.fixture(scope="module")
@@ -60,8 +64,18 @@ def with_brokers(cluster, jvm):
 
 
 @pytest.fixture
-def without_java(tmp_path):
-    """Like `cluster`, for tests that start only Hayward."""
-    maker = Cluster(tmp_path, None)
-    yield maker
-    maker.end()
+def names(tmp_path):
+    names = Names(tmp_path)
+    tried = subprocess.run([*INSIDE, str(names.file), "getent", "hosts", "localhost"], capture_output=True, text=True)
+    if tried.returncode != 0:
+        pytest.skip(f"LEFT OUT: no hosts file of one's own here: {tried.stderr.strip()}")
+    return names
+
+
+@pytest.fixture(scope="module")
+def fetched():
+    for version in VERSIONS.values():
+        try:
+            kafka_jars.lib(version)
+        except kafka_jars.Unavailable as reason:
+            pytest.skip(f"LEFT OUT: {reason}")

@@ -56,6 +56,7 @@ HASH_TABLE = re.compile(r"std::unordered_\w+<[^;]*>&? (\w+)[;{= ]")
 RANDOM_TOKENS = re.compile(r"[(){},\n]|\bpick\b|\bprng_?\.")
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX)\b")
 OPTIONAL_ATTRIBUTE = re.compile(r"getattr\([^()]*, \"\w+\", ")  # a getattr() that has a default value
+IMPORT_OF_A_TEST = re.compile(r"^\s*(from|import) .*\btest_\w+")
 
 CONFIG_KEYS = "engine/core/control/configs/broker_config_keys.inc"
 # The code contains the names of these settings, but they have no effect on a controller.
@@ -201,6 +202,8 @@ def check(path, findings):
             findings.append(f"{path}:{number}: unfinished: {line.strip()}")
         if path.endswith(".py") and OPTIONAL_ATTRIBUTE.search(line):
             findings.append(f"{path}:{number}: this getattr() hides that the attribute was renamed: {line.strip()}")
+        if path.endswith(".py") and IMPORT_OF_A_TEST.search(line):
+            findings.append(f"{path}:{number}: move what this line imports from a test file to tests/harness: {line.strip()}")
         if line != line.rstrip() and "/testdata/" not in path:
             findings.append(f"{path}:{number}: spaces at the end of the line")
     check_includes(path, text, findings)

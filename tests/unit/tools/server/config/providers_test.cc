@@ -118,7 +118,7 @@ TEST_F(Providers, AnUnknownClassStopsTheStartIfAValueUsesIt) {
             "provider class or one of its dependencies");
 }
 
-// tests/interop/test_platforms.py tests this provider with a fake Kubernetes API.
+// tests/interop/kafka/files/test_platforms.py tests this provider with a fake Kubernetes API.
 TEST_F(Providers, KubernetesSecretsCanOnlyBeReadInAPod) {
   unsetenv("KUBERNETES_SERVICE_HOST");
   properties_["config.providers.env.class"] = "io.strimzi.kafka.KubernetesSecretConfigProvider";

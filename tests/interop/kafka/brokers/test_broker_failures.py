@@ -1,0 +1,117 @@
+"""Three brokers with replication factor 3 and a producer with acks=all. Brokers are killed, return, lose a directory,
+and restart one after the other."""
+import time
+
+import pytest
+
+from tests.harness.processes import wait_until
+from tests.harness.trio import SESSION_MS, Load
+
+EVERYWHERE = [(1, 2, 3), (2, 3, 1), (3, 1, 2)]
+
+
+@pytest.mark.alone
+def test_a_killed_broker_is_fenced_and_returns(trio):
+    """cases.md row 17: The broker is fenced after its session and not earlier. The other brokers lead its partitions.
+    It returns and is in sync again."""
+    topic = trio.create(EVERYWHERE)
+    with Load(trio, topic) as load:
+        since = trio.end_offset()
+        killed_ms = time.time() * 1000
+        trio.brokers[1].pause()  # like the death of a machine, this closes no connection
+        try:
+            fenced = wait_until("broker 1 is fenced", lambda: trio.fences(since), 60)
+        finally:
+            trio.kill(1)
+        # The session timeout starts with the last heartbeat. On a busy machine, the broker may have sent this heartbeat
+        # a second before it was killed, so it may be fenced a second earlier.
+        assert list(fenced) == [1] and SESSION_MS - 1000 <= fenced[1] - killed_ms <= SESSION_MS + SESSION_MS / 8 + 1000, fenced
+        load.goes_on()
+        changes = [r["data"] for r in trio.records("PartitionChangeRecord", topic, since)]
+        assert {c["partitionId"] for c in changes} == {0, 1, 2}, "the killed broker was in the ISR of every partition"
+        assert [c["leader"] for c in changes if "leader" in c and c["partitionId"] == 0] == [2], "the next replica leads"
+        assert not [c for c in changes if "leader" in c and c["partitionId"] != 0], \
+            "the leader epoch stays the same where the killed broker was a follower (KAFKA-15021)"
+        assert all(1 not in c["isr"] for c in changes), changes
+        trio.start(1)
+        trio.wait_in_sync(topic)
+        load.goes_on()
+    assert list(trio.fences(since)) == [1], "no other broker was fenced"
+
+
+def test_two_brokers_killed_together_do_not_become_leaders(trio):
+    """cases.md row 8: When the controller fences one of the two brokers, it must not elect the other one, which is dead
+    too (KAFKA-13173)."""
+    topic = trio.create(EVERYWHERE)
+    with Load(trio, topic) as load:
+        since = trio.end_offset()
+        trio.kill(1, 2)
+        wait_until("both are fenced", lambda: set(trio.fences(since)) == {1, 2}, 60)
+        load.goes_on()
+        trio.wait_for(topic, lambda parts: all(p["leader"] == 3 and p["isr"] == [3] for p in parts.values()))
+        fence_1, fence_2 = sorted(r["offset"] for r in trio.records("BrokerRegistrationChangeRecord", since=since)
+                                  if r["data"].get("fenced") == 1)
+        leaders = {r["offset"]: r["data"]["leader"] for r in trio.records("PartitionChangeRecord", topic, since) if "leader" in r["data"]}
+        assert not [o for o, leader in leaders.items() if fence_1 < o and leader in (1, 2)], (fence_1, fence_2, leaders)
+        trio.start(1, 2)
+        trio.wait_in_sync(topic)
+        load.goes_on()
+
+
+def test_all_brokers_are_killed_and_return(trio):
+    """Every partition has a leader again, and that leader has all acknowledged records."""
+    topic = trio.create(EVERYWHERE, "min.insync.replicas=2")
+    with Load(trio, topic) as load:
+        since = trio.end_offset()
+        trio.kill(1, 2, 3)
+        wait_until("all are fenced", lambda: set(trio.fences(since)) == {1, 2, 3}, 60)
+        trio.start(3, 1, 2)
+        trio.wait_in_sync(topic)
+        load.goes_on(60)
+
+
+def test_other_brokers_lead_the_partitions_of_a_failed_directory(trio):
+    """cases.md row 22: Other brokers lead the partitions of the failed directory immediately. The broker itself keeps
+    running."""
+    topic = trio.create([(3, 1, 2)] * 4)
+    broker = trio.brokers[3]
+    second = broker.folder / "second"
+    wait_until("all replicas are made", lambda: len(list(broker.folder.glob(f"*/{topic}-*"))) == 4, 60)
+    lost = {int(path.name.rsplit("-", 1)[1]) for path in second.glob(f"{topic}-*")}
+    with Load(trio, topic) as load:
+        since = trio.end_offset()
+        second.rename(broker.folder / "gone")  # the broker notices this when it next writes its high watermarks
+        try:
+            trio.wait_for(topic, lambda parts: all(p["leader"] == 1 and 3 not in p["isr"] for i, p in parts.items() if i in lost))
+            kept = {i: p for i, p in trio.partitions(topic).items() if i not in lost}
+            assert all(p["leader"] == 3 and 3 in p["isr"] for p in kept.values()), f"the other directory serves on: {lost} {kept}"
+            load.goes_on()
+            changes = [r["data"] for r in trio.records("BrokerRegistrationChangeRecord", since=since)]
+            assert [len(c["logDirs"]) for c in changes if c.get("logDirs")] == [1], changes
+            assert not trio.fences(since)
+        finally:
+            broker.kill()
+            (broker.folder / "gone").rename(second)
+        trio.start(3)
+        trio.wait_in_sync(topic)
+
+
+def test_rolling_restart(trio):
+    """One by one, each broker does a controlled shutdown and starts again. No partition is ever without a leader, and
+    there is no unclean election."""
+    topic = trio.create(EVERYWHERE, "min.insync.replicas=2")
+    with Load(trio, topic) as load:
+        since = trio.end_offset()
+        logged = len(trio.controller.log())
+        for node, broker in trio.brokers.items():
+            assert broker.stop() in (0, 143), broker.log()[-2000:]
+            load.goes_on()
+            trio.start(node)
+            trio.wait_in_sync(topic)
+        changes = [r["data"] for r in trio.records("PartitionChangeRecord", topic, since)]
+        assert all(c.get("leader", 0) != -1 for c in changes), changes
+        assert not [c for c in changes if c.get("leaderRecoveryState") == 1], changes
+        shutdowns = [r["data"]["brokerId"] for r in trio.records("BrokerRegistrationChangeRecord", since=since)
+                     if r["data"].get("inControlledShutdown") == 1]
+        assert shutdowns == [1, 2, 3]
+        assert "seems to have crashed" not in trio.controller.log()[logged:]

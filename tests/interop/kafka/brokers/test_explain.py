@@ -1,0 +1,72 @@
+"""`hayward explain` shows as much history of a running quorum as of its directory, also what lies before a snapshot."""
+import itertools
+import os
+
+import pytest
+
+from tests.harness.processes import wait_until
+from tests.harness.quorum import Quorum
+from tests.harness.recovery_guide import flip_bit, hayward, kill, log_bytes, lose
+from tests.harness.single_voter import QUIET, SNAPSHOTS, create, end_of, grow_until_next_snapshot, register_broker, single_voter, succeed
+
+KINDS = ["hayward", "java"] if os.environ.get("HAYWARD_LONG") else ["hayward"]
+
+
+def histories(node, topic):
+    """The history from the running node, and from its directory."""
+    sources = (("--bootstrap-controller", node.bootstrap), ("--from", node.data))
+    return [{key: told[key] for key in ("history_start", "history")} for told in (succeed("explain", topic, *each) for each in sources)]
+
+
+@pytest.mark.parametrize("dynamic", [False, True], ids=["static", "dynamic"])
+@pytest.mark.parametrize("kind", KINDS)
+def test_the_history_begins_with_the_log(cluster, jvm, kind, dynamic):
+    quorum = Quorum(cluster, jvm, [kind], dynamic=dynamic, settings={**QUIET, **SNAPSHOTS})
+    node = quorum.leader()
+    register_broker(*quorum.addresses)
+    create(node, "early")
+    grow_until_next_snapshot(node, "first")
+    node.stop()  # so the log has two epochs
+    node.start().wait_ready()
+    grow_until_next_snapshot(node, "second")
+    running, stored = histories(node, "early")
+    assert running == stored and running["history_start"] == 0 and running["history"]
+    wait_until("without a history, the newest snapshot is enough", lambda: succeed(
+        "explain", "early", "--bootstrap-controller", node.bootstrap, "--history", 0)["history_start"] > 0, 60)
+
+
+def test_the_history_begins_with_the_oldest_snapshot(cluster, tmp_path):
+    """The log of a recovered node begins at a snapshot, as it does after retention."""
+    node = single_voter(cluster, SNAPSHOTS)
+    create(node, "early")
+    grow_until_next_snapshot(node, "first")
+    numbers = itertools.count()
+
+    def backup_with_a_topic_after_its_snapshot():
+        topic = f"more-{next(numbers)}"
+        create(node, topic)
+        succeed("backup", tmp_path / topic, "--bootstrap-controller", node.bootstrap)
+        return log_bytes(tmp_path / topic) and list((tmp_path / topic).glob("*/*.checkpoint"))
+    oldest, = wait_until(node.log, backup_with_a_topic_after_its_snapshot, 60)
+    lose(node)
+    succeed("recover", "-c", node.config, "--yes", "--from", oldest.parent, "--without-brokers", "all")
+    node.start().wait_ready()
+    grow_until_next_snapshot(node, "second")
+    running, stored = histories(node, "early")
+    assert running == stored and running["history_start"] == end_of(oldest)
+
+
+def test_damage_before_the_snapshot_only_shortens_the_history(cluster):
+    """A node stops when it reads a damaged batch. Its next start continues from the snapshot."""
+    node = single_voter(cluster, SNAPSHOTS)
+    create(node, "early")
+    for turn in ("first", "second"):  # the first snapshot may have begun before the topic
+        grow_until_next_snapshot(node, turn)
+    node.stop()  # so the old batches are not in memory
+    create(node.start().wait_ready(), "late")
+    flip_bit(node.segments()[0], log_bytes(node.data).index(b"early"))
+    done = hayward("explain", "early", "--bootstrap-controller", node.bootstrap)
+    assert done.returncode == 0 and "from the snapshot" in done.stdout and "are left out" in done.stderr, done
+    assert node.process.wait(60) != 0
+    kill(node)
+    assert create(node.start().wait_ready(), "early") and create(node, "late")

@@ -1,0 +1,107 @@
+"""Who leads when a real broker leaves, returns, and is retired. The steps share one cluster, because brokers start slowly."""
+import collections
+import json
+import shlex
+import subprocess
+import time
+
+from tests.harness.processes import wait_until, write_properties
+from tests.harness.recovery_guide import commands_of, hayward
+from tests.harness.trio import Trio, consume
+
+CHECK_S, STEP = 1, 100
+SETTINGS = {"broker.session.timeout.ms": 600000, "auto.leader.rebalance.enable": "false",
+            "leader.imbalance.check.interval.seconds": CHECK_S}
+PLACED = [f"placed-{number}" for number in range(12)]
+
+
+def kcat(trio, *arguments, **options):
+    return subprocess.run(["kcat", "-b", trio.brokers[2].bootstrap, *arguments], capture_output=True, text=True, check=True,
+                          timeout=120, **options).stdout
+
+
+def partitions(trio, topics):
+    return [p for t in json.loads(kcat(trio, "-L", "-J", "-m", "60"))["topics"] if t["topic"] in topics for p in t["partitions"]]
+
+
+def leaders(trio, topics):
+    return collections.Counter(partition["leader"] for partition in partitions(trio, topics))
+
+
+def wait_for_leaders(trio, topics, expected):
+    wait_until(lambda: f"{expected}, not {leaders(trio, topics)}", lambda: leaders(trio, topics) == expected, 120, 0.3)
+
+
+def leave_and_return_without_rebalancing(trio, crowded):
+    trio.stop(1)
+    wait_for_leaders(trio, PLACED, {2: 18, 3: 18})
+    wait_for_leaders(trio, [crowded], {2: STEP})
+    trio.start(1)
+    trio.wait_all_in_sync()
+    time.sleep(3 * CHECK_S)
+    assert 1 not in leaders(trio, [*PLACED, crowded])
+
+
+def leave_and_return_in_steps(trio, crowded):
+    controller = trio.controller
+    controller.stop()
+    write_properties(controller.config, {**controller.settings, "auto.leader.rebalance.enable": "true",
+                                         "hayward.leader.election.spread": "true"})
+    controller.start().wait_ready()
+    topics, balanced = [*PLACED, crowded], {1: STEP + 12, 2: 12, 3: 12}
+    wait_for_leaders(trio, topics, balanced)
+    trio.wait_all_in_sync()
+    trio.stop(1)
+    wait_until("broker 1 leads nothing", lambda: 1 not in leaders(trio, topics), 60, 0.3)
+    counts = leaders(trio, topics)
+    assert abs(counts[2] - counts[3]) <= 12, counts  # 12 partitions have only one other replica
+    since = trio.end_offset()
+    trio.start(1)
+    wait_for_leaders(trio, topics, balanced)
+    trio.wait_all_in_sync()
+    changes = trio.records("PartitionChangeRecord", since=since)
+    returned = [r for r in changes if r["data"].get("leader") == 1]
+    assert returned[STEP]["timestamp"] - returned[0]["timestamp"] >= 900
+    # On a slow machine, three checks can pass without progress. Only then may a broker lead before it has caught up.
+    joined = [r for r in changes if 1 in (r["data"].get("isr") or ()) and r["offset"] < returned[0]["offset"]]
+    assert len(joined) >= STEP + 24 or returned[0]["timestamp"] - joined[0]["timestamp"] >= 2000 * CHECK_S
+
+
+def retire_broker_3(trio, folder):
+    def follow(block):
+        script = commands_of("Retire a broker", block, BROKERS=trio.brokers[2].bootstrap, NODE=3, REMAINING="1,2",
+                             **{name: folder / name for name in ("topics.json", "plan.json")})
+        return [trio.jvm.tool(tool.removeprefix("kafka-").removesuffix(".sh"), *arguments).out
+                for tool, *arguments in map(shlex.split, script.splitlines())][-1]
+
+    def holders(topics):
+        return {replica["id"] for partition in partitions(trio, topics) for replica in partition["replicas"]}
+
+    for partition in "012":
+        kcat(trio, "-P", "-t", PLACED[0], "-p", partition, "-X", "enable.idempotence=true", input=partition)
+    (folder / "topics.json").write_text(json.dumps({"version": 1, "topics": [{"topic": topic} for topic in PLACED]}))
+    (folder / "plan.json").write_text(follow(0).strip().splitlines()[-1])
+    wait_until("the broker has reported its cordon", lambda: any(
+        r["data"].get("cordonedLogDirs") for r in trio.records("BrokerRegistrationChangeRecord")), 60, 0.5)
+    trio.tool("topics", "--create", "--topic", "new", "--partitions", 3, "--replication-factor", 2)
+    assert wait_until("the new topic is known", lambda: holders(["new"]), 60) == {1, 2}
+    follow(1)
+    wait_until(lambda: follow(2), lambda: holders(PLACED) == {1, 2} and follow(2).count("is completed") == 36, 120, 1)
+    trio.stop(3)
+    follow(3)
+    status = json.loads(hayward("status", "--json", "--controller", trio.controller.bootstrap).stdout)
+    assert [broker["id"] for broker in status["brokers"]] == [1, 2]
+    del trio.brokers[3]
+    wait_until("all messages can be read", lambda: sorted(consume(trio, PLACED[0])) == list("012"), 60, 0.5)
+
+
+def test_a_broker_leaves_returns_and_is_retired(cluster, jvm):
+    trio = Trio(cluster, jvm, cluster.hayward(settings=SETTINGS), settings={"replica.lag.time.max.ms": 600000})
+    for topic in PLACED:
+        trio.tool("topics", "--create", "--topic", topic, "--partitions", 3, "--replication-factor", 2)
+    wait_for_leaders(trio, PLACED, {1: 12, 2: 12, 3: 12})
+    crowded = trio.create([(1, 2, 3)] * STEP)  # one neighbour is the next replica of all of them
+    leave_and_return_without_rebalancing(trio, crowded)
+    leave_and_return_in_steps(trio, crowded)
+    trio.tool("topics", "--delete", "--topic", crowded)
+    retire_broker_3(trio, cluster.folder)

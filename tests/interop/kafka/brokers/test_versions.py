@@ -1,0 +1,55 @@
+"""Brokers of five Kafka versions in one cluster, at a metadata.version that all of them support."""
+import pytest
+
+from tests.harness import processes
+from tests.harness.mixed_releases import VERSIONS, Mixed, format_broker
+from tests.harness.processes import wait_until
+from tests.harness.trio import BROKER, Load
+
+pytestmark = pytest.mark.usefixtures("fetched")
+
+
+def check_restarts_under_load(cluster):
+    """Each broker leads a partition that the others follow, and the controller restarts under load."""
+    nodes = list(cluster.brokers)
+    topic = cluster.create([nodes[i:] + nodes[:i] for i in range(len(nodes))])
+    with Load(cluster, topic) as load:
+        cluster.wait_in_sync(topic)
+        since = cluster.end_offset()
+        cluster.controller.kill()
+        load.goes_on()  # producing needs no controller
+        cluster.controller.start().wait_ready()
+        last = nodes[-1]
+        assert cluster.brokers[last].stop() in (0, 143), cluster.brokers[last].log()[-2000:]
+        cluster.wait_for(topic, lambda parts: all(last not in p["isr"] for p in parts.values()))
+        cluster.start(last)
+        cluster.wait_in_sync(topic)
+        load.goes_on()
+    again = cluster.create([nodes])
+    assert wait_until("a broker describes the topic", lambda: cluster.partitions(again), 60, 0.2)[0]["isr"] == nodes
+    assert set(cluster.fences(since)) <= {last}, "only the one that stopped"
+    assert cluster.registered() == set(nodes)
+
+
+def test_brokers_of_several_releases_work_in_one_cluster(cluster, jvm):
+    check_restarts_under_load(Mixed(cluster, jvm, "4.0", VERSIONS))
+
+
+def test_newer_brokers_work_at_an_older_metadata_version(cluster, jvm):
+    """Brokers of Kafka 4.3.1 and 4.4 work at the metadata.version of 4.3. kafka-features raises the metadata.version
+    from 4.2 to 4.3 while the brokers run."""
+    mixed = Mixed(cluster, jvm, "4.2", {4: VERSIONS[4], 5: VERSIONS[5]})
+    mixed.tool("features", "upgrade", "--release-version", "4.3")
+    wait_until("the brokers know the new level",
+               lambda: "FinalizedVersionLevel: 4.3-IV0" in mixed.tool("features", "describe").out, 60)
+    check_restarts_under_load(mixed)
+
+
+def test_a_broker_too_old_for_the_metadata_version_is_refused(cluster, jvm):
+    controller = cluster.hayward()
+    old = processes.Broker(cluster.folder / "old", controller.bootstrap, 1, version=VERSIONS[1], settings=BROKER)
+    format_broker(old)
+    cluster.started.append(old)
+    old.start()
+    wait_until("the broker says why", lambda: "UNSUPPORTED_VERSION" in old.log() or "UnsupportedVersion" in old.log(), 60)
+    assert not controller.records(jvm, "RegisterBrokerRecord")

@@ -1,0 +1,109 @@
+"""What the page and the tools give to people with few rights, and what the tools leave behind."""
+import json
+import signal
+import struct
+import subprocess
+
+import pytest
+
+from tests.harness import wire
+from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
+from tests.harness.reports import PATIENT, eventually, hayward, logged, page
+from tests.harness.single_voter import create, register_broker
+
+OPEN_UNTIL_ACL = {**PATIENT, "allow.everyone.if.no.acl.found": "true",
+                  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
+TOPIC, CLUSTER = 2, 4
+DESCRIBE, CLUSTER_ACTION = 8, 9
+CLUSTER_AUTHORIZATION_FAILED, VOTER_NOT_FOUND = 31, 127
+
+
+def allow_only(node, kind, name, user, *operations):
+    acls = [bytes([kind]) + wire.text(name) + b"\3" + wire.text(user) + wire.text("*") + bytes([each, 3, 0]) for each in operations]
+    answer = wire.ask(node.port, wire.frame((30, 3), wire.varint(len(acls) + 1) + b"".join(acls) + b"\0"), 60)
+    assert answer[10:12] == b"\0\0"
+
+
+@pytest.mark.parametrize("everything", [False, True])
+def test_the_page_hides_callers_and_security_events(cluster, everything):
+    http = free_port()
+    node = cluster.hayward(settings={**OPEN_UNTIL_ACL, "hayward.http.listener": f"127.0.0.1:{http}",
+                                     **({"hayward.http.events": "all"} if everything else {})})
+    register_broker((node.host, node.port))
+    allow_only(node, TOPIC, "topic x was created", "User:carol", DESCRIBE)
+    create(node, "last")
+    logged(node, "audit: ", "User:carol")
+    shown = wait_until("the page has the topic", lambda: "topic last " in (text := json.dumps(page(http)["events"])) and text, 60)
+    for private in ("carol", "ANONYMOUS", "hayward-tests", "from 127.0.0.1"):
+        assert (private in shown) == everything, shown
+    assert ("The log has the rest" in shown) != everything
+
+
+def test_status_names_only_topics_that_the_caller_may_describe(cluster):
+    node = cluster.hayward(settings=OPEN_UNTIL_ACL)
+    register_broker((node.host, node.port))
+    create(node, "top")
+    create(node, "top-secret")
+    allow_only(node, TOPIC, "top-secret", "User:carol", DESCRIBE)
+    assert wire.ask(node.port, wire.frame((64, 0), struct.pack(">ib", 1, 0)), 60)  # UnregisterBroker
+    eventually(node, ("status", "--json"), 0, '"offline":2,"offline_partitions":["top-0"]')
+
+
+@pytest.mark.parametrize("kind, may_fetch", [("hayward", False), ("hayward", True), ("java", False)])
+def test_may_stop_without_the_right_to_alter(cluster, kind, may_fetch):
+    node = getattr(cluster, kind)(settings=OPEN_UNTIL_ACL)
+    register_broker((node.host, node.port))
+    observer = cluster.hayward(start=False, format=False, name="observer", node_id=3001, settings=node.quorum_properties)
+    subprocess.run([HAYWARD, "format", "-t", CLUSTER_ID, "-c", observer.config, "--no-initial-controllers"], check=True)
+    observer.start()
+    status = json.loads(eventually(node, ("quorum", "status", "--json", "--no-probe"), 0, '"id":3001'))
+    verdict = status["observers"][0]["may_stop"]
+    assert (verdict["allowed"], verdict["partitions_checked"], status["alarms"]) == (True, False, [])
+    allow_only(node, CLUSTER, "kafka-cluster", "User:ANONYMOUS", DESCRIBE, *[CLUSTER_ACTION] * may_fetch)
+    eventually(node, ("quorum", "replication", "--json"), 0, '"cluster":""')  # the ACLs apply
+    done = hayward(node, "quorum", "may-stop", 3001)
+    assert done.returncode == 0 and ("partitions were not checked" in done.stderr) == (kind == "java"), done
+    if may_fetch:
+        eventually(node, ("quorum", "may-stop", 1), 0, "no partition that is online")
+    elif kind == "hayward":
+        def refused():
+            done = subprocess.run([HAYWARD, "quorum", "may-stop", "1", "--bootstrap-controller", node.bootstrap, "--timeout-ms", "2000"],
+                                  capture_output=True, text=True, timeout=120)
+            assert done.returncode != 0
+            return "cannot check the partitions of this broker" in done.stderr
+        wait_until("a broker that cannot be checked is an error", refused, 120)
+
+
+def test_a_transfer_needs_the_right_to_alter_the_cluster(cluster):
+    node = cluster.hayward(settings=OPEN_UNTIL_ACL)
+    register_broker((node.host, node.port))
+    epoch = wire.described(wire.ask(node.port, wire.describe_quorum(), 60))["epoch"]
+
+    def error():
+        answer = wire.ask(node.port, wire.frame((30001, 0), struct.pack(">iib", epoch, 99, 0)), 60)  # HaywardTransfer
+        return struct.unpack_from(">h", answer, 5)[0]
+    assert error() == VOTER_NOT_FOUND
+    allow_only(node, CLUSTER, "kafka-cluster", "User:ANONYMOUS", DESCRIBE, CLUSTER_ACTION)
+    wait_until(lambda: f"the request is denied, not {error()}", lambda: error() == CLUSTER_AUTHORIZATION_FAILED, 60)
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
+def test_a_signal_removes_the_copy_of_the_log(cluster, tmp_path, number):
+    """The leader refuses each fetch, so the command is still trying when the signal comes."""
+    node = cluster.hayward(settings=OPEN_UNTIL_ACL)
+    register_broker((node.host, node.port))
+    allow_only(node, CLUSTER, "kafka-cluster", "User:ANONYMOUS", DESCRIBE)
+    eventually(node, ("quorum", "replication", "--json"), 0, '"cluster":""')
+    command = subprocess.Popen(["env", "--default-signal", f"TMPDIR={tmp_path}", HAYWARD, "quorum", "may-stop", "1",
+                                "--timeout-ms", "600000", "--bootstrap-controller", node.bootstrap])
+    try:
+        copy = wait_until("the copy has begun", lambda: list(tmp_path.glob("hayward-*/backup.properties")), 120)[0].parent
+        (copy / "folder").mkdir()
+        for i in range(300):
+            (copy / f"folder/{i}.log").touch()
+        command.send_signal(number)
+        assert command.wait(60) == -number
+    finally:
+        command.kill()
+        command.wait()
+    assert not copy.exists()

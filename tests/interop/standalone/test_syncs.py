@@ -1,0 +1,121 @@
+"""Nothing is acknowledged before it is on the disk. The kernel is the witness, so the tests do not depend on system calls.
+
+On ext4 and XFS, Hayward writes and syncs in one operation. test_fuse.py covers the file systems on which it calls fsync.
+"""
+import concurrent.futures
+import contextlib
+import ctypes
+import fcntl
+import itertools
+import os
+import struct
+import subprocess
+
+import pytest
+
+from tests.harness import wire
+from tests.harness.hanging_disk import HangingDisks
+from tests.harness.model_brokers import ModelBrokers
+from tests.harness.processes import CLUSTER_ID, listening, wait_until
+from tests.harness.quorum import Quorum
+
+pytestmark = pytest.mark.parametrize("backend", ["io_uring", "epoll"])
+QUIET = {"broker.session.timeout.ms": 600000, "metadata.max.idle.interval.ms": 0}
+CACHESTAT = 451
+SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2  # an ioctl of ext4 and XFS: all writes that have not reached the device are lost
+
+
+def unwritten_pages(path):
+    """The pages of a file that are dirty or on their way to the disk. Needs Linux 6.5, and returns None otherwise."""
+    counts = (ctypes.c_uint64 * 5)()
+    with open(path, "rb") as file:
+        failed = ctypes.CDLL(None).syscall(CACHESTAT, file.fileno(), (ctypes.c_uint64 * 2)(), counts, 0)
+    return None if failed else counts[1] + counts[2]
+
+
+def create(port, name, **options):
+    answer = wire.ask(port, wire.create_topics(name, timeout_ms=60000, **options), 90)
+    return answer and wire.created(answer)
+
+
+def test_no_page_of_the_log_is_unwritten_after_an_acknowledgement(cluster, tmp_path, backend):
+    (tmp_path / "probe").write_text("not synced")
+    if not unwritten_pages(tmp_path / "probe"):
+        pytest.skip("cachestat cannot show it here")
+    controller = cluster.hayward(settings={**QUIET, "hayward.io.backend": backend})
+    wait_until("the controller has registered itself", lambda: any(b"kraft.version" in file.read_bytes() for file in controller.segments()))
+    ModelBrokers([(controller.host, controller.port)], [1], CLUSTER_ID).start_and_wait().stop()
+    for name in (f"topic-{i:02}" for i in range(50)):
+        assert create(controller.port, name) == wire.NONE
+        assert unwritten_pages(controller.segments()[0]) == 0 and name.encode() in controller.segments()[0].read_bytes()
+
+
+@contextlib.contextmanager
+def mounted(image, folder, cluster):
+    if subprocess.run(["mount", "-o", "loop,commit=600", image, folder], capture_output=True).returncode != 0:
+        pytest.skip("cannot mount a loop device")
+    try:
+        yield
+    finally:
+        cluster.end()
+        # io_uring closes the files of an ended process a moment later.
+        wait_until("the file system is unmounted", lambda: subprocess.run(["umount", folder], capture_output=True).returncode == 0, 60, 0.1)
+
+
+def cut_power(folder):
+    descriptor = os.open(folder, os.O_RDONLY)
+    fcntl.ioctl(descriptor, SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
+    os.close(descriptor)
+
+
+def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, backend):
+    image, disk, acknowledged, numbers = tmp_path / "image", tmp_path / "disk", [], itertools.count()
+    disk.mkdir()
+    subprocess.run(["/usr/sbin/mkfs.ext4", "-q", image, "64M"], check=True, capture_output=True)
+    controller = cluster.hayward(start=False, format=False, settings={
+        **QUIET, "hayward.io.backend": backend, "log.dirs": disk / "log", "internal.metadata.log.segment.bytes": 4096,
+        "metadata.log.max.record.bytes.between.snapshots": 10000})
+
+    def create_until_the_end():
+        while create(controller.port, name := f"topic-{next(numbers)}") == wire.NONE:
+            acknowledged.append(name)
+
+    for life in range(4):
+        with mounted(image, disk, cluster), concurrent.futures.ThreadPoolExecutor(4) as clients:
+            try:
+                assert not any(file.stat().st_size for file in disk.glob("not-synced")), "the failure must lose data"
+                if life == 0:
+                    controller.format()
+                controller.start().wait_ready()
+                ModelBrokers([(controller.host, controller.port)], [1 + life], CLUSTER_ID).start_and_wait().stop()
+                assert [name for name in acknowledged if create(controller.port, name, validate_only=True) != wire.TOPIC_EXISTS] == []
+                wanted = len(acknowledged) + 60
+                for _ in range(4):
+                    clients.submit(create_until_the_end)
+                wait_until("topics are created", lambda: len(acknowledged) >= wanted, 120, 0.005)
+                (disk / "not-synced").unlink(missing_ok=True)
+                (disk / "not-synced").write_text("some data")
+                cut_power(disk)
+            finally:
+                controller.kill()
+        wait_until("the kernel has closed the port", lambda: not listening(controller.port))
+
+
+@pytest.mark.parametrize("waiting", ["both followers", "the leader and a follower"])
+def test_a_quorum_waits_for_the_syncs_of_a_majority(cluster, backend, waiting):
+    with HangingDisks(cluster.folder).mount(cluster) as disks, concurrent.futures.ThreadPoolExecutor() as client:
+        quorum = Quorum(cluster, None, ["hayward"] * 3, make=disks.make,
+                        settings={**QUIET, "hayward.io.backend": backend, "controller.quorum.fetch.timeout.ms": 60000})
+        ModelBrokers(quorum.addresses, [1], CLUSTER_ID).start_and_wait().stop()
+        leader = quorum.nodes[quorum.wait_caught_up()["leader"]]
+        followers = [node for node in quorum.voters if node != leader.node_id]
+        slow = followers if waiting == "both followers" else [leader.node_id, followers[0]]
+        disks.hang(f"*/node-300[{slow[0] % 10}{slow[1] % 10}]/*.log")
+        try:
+            answer = client.submit(create, leader.port, "topic")
+            wait_until(quorum.logs, lambda: all(map(disks.has_hung, slow)))
+            assert not concurrent.futures.wait([answer], 0.5).done or answer.result() != wire.NONE
+        finally:
+            disks.hang("")
+        answer.result()
+        quorum.creator().create()

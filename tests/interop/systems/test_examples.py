@@ -1,0 +1,154 @@
+"""Starts real processes with the variables of docs/examples. Only addresses and folders are replaced, as an engine would map them."""
+import copy
+import http.client
+import json
+import re
+import ssl
+
+import pytest
+import yaml
+
+from tests.harness import certificates, scrape
+from tests.harness.other_systems import cluster_tools, on_request, run
+from tests.harness.processes import HAYWARD, ROOT, Broker, Process, free_port, listening, wait_until, write_properties
+
+EXAMPLES = ROOT / "docs/examples"
+SERVICE, BUDGET, STATEFUL_SET = yaml.safe_load_all((EXAMPLES / "statefulset.yaml").read_text())
+
+
+def start(cluster, name, *command):
+    process = Process(name, cluster.folder)
+    process.command = lambda: [str(word) for word in command]
+    cluster.started.append(process)
+    return process.start()
+
+
+class Engine:
+    """Gives each port of each container a port of this machine. An address that no container has is an error."""
+
+    def __init__(self, cluster, hosts):
+        self.cluster = cluster
+        self.ports = {f"{host}:{port}": free_port() for host in hosts for port in (9091, 9092, 9093, 9404)}
+
+    def mapped(self, host, variables, volume):
+        assert variables["KAFKA_LOG_DIRS"].startswith(volume), "the data must outlive the container"
+        return {name: re.sub(r"([\w.-]*)(:\d+)", lambda found: f"127.0.0.1:{self.ports[(found[1] or host) + found[2]]}", str(value))
+                .replace(volume, f"{self.cluster.folder}/{host}/data") for name, value in variables.items()}
+
+    def controller(self, host, variables, volume):
+        variables = self.mapped(host, {"KAFKA_HAYWARD_HTTP_LISTENER": ":9404", **variables}, volume)
+        return start(self.cluster, host, "env", "-i", *(f"{name}={value}" for name, value in variables.items()), HAYWARD, "container")
+
+    def broker(self, host, variables, volume):
+        broker = Broker(self.cluster.folder / host, "", variables["KAFKA_NODE_ID"], self.ports[f"{host}:9092"])
+        write_properties(broker.config, {name.removeprefix("KAFKA_").lower().replace("_", "."): value
+                                         for name, value in self.mapped(host, variables, volume).items() if name.startswith("KAFKA_")})
+        self.cluster.jvm.tool("storage", "format", "-t", variables["CLUSTER_ID"], "-c", broker.config)
+        self.cluster.started.append(broker)
+        return broker.start()
+
+    def wait_for_page(self, address, path):
+        wait_until(f"{address}{path} succeeds", lambda: scrape.get(self.ports[address], path)[0] == 200, 120, 0.1)
+
+
+def test_the_compose_file_makes_a_working_cluster(cluster, jvm):
+    services = yaml.safe_load((EXAMPLES / "compose.yaml").read_text())["services"]
+    engine, brokers = Engine(cluster, services), []
+    for host, service in services.items():
+        outside, _, inside = service["ports"][0].rpartition(":")
+        engine.ports[outside] = engine.ports[f"{host}:{inside}"]
+        arguments = host, service["environment"], service["volumes"][0].removeprefix(f"{host}:")
+        if service["image"].startswith("hayward:"):
+            engine.controller(*arguments)
+        else:
+            brokers.append(engine.broker(*arguments))
+    for port in (19404, 19405, 19406):
+        engine.wait_for_page(f"127.0.0.1:{port}", "/readyz")
+    for broker in brokers:
+        broker.wait_running()
+    brokers[0].create_topic(jvm, "orders")
+    kcat = ["kcat", "-b", f"127.0.0.1:{engine.ports['127.0.0.1:19092']}", "-m", 60, "-t", "orders"]
+    for broker in brokers:
+        wait_until("the broker has a replica", (broker.data / "orders-0").exists, 90)
+    run(*kcat, "-P", "-X", "acks=all", input="a record\n", timeout=120)
+    assert run(*kcat, "-C", "-o", "beginning", "-c", 1, timeout=120) == "a record\n"
+
+
+def test_the_pods_of_the_stateful_set_pass_their_probes_through_a_rolling_restart(cluster):
+    spec = STATEFUL_SET["spec"]
+    assert SERVICE["spec"]["selector"] == BUDGET["spec"]["selector"]["matchLabels"] == spec["template"]["metadata"]["labels"]
+    assert SERVICE["metadata"]["name"] == spec["serviceName"]
+    container, = spec["template"]["spec"]["containers"]
+    ports = {port["name"]: port["containerPort"] for port in container["ports"]}
+    hosts = [f"{STATEFUL_SET['metadata']['name']}-{index}.{spec['serviceName']}" for index in range(spec["replicas"])]
+    engine, pods = Engine(cluster, hosts), {}
+    for index, host in enumerate(hosts):
+        variables, fields = {}, {"metadata.labels['apps.kubernetes.io/pod-index']": str(index)}
+        for each in container["env"]:
+            value = each.get("value") or fields[each["valueFrom"]["fieldRef"]["fieldPath"]]
+            variables[each["name"]] = re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], value)
+        pods[host] = engine.controller(host, variables, container["volumeMounts"][0]["mountPath"])
+
+    def probe_running_pods(away=None):
+        for host in (host for host in hosts if pods[host] is not away):
+            for probe in (container[f"{kind}Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")):
+                engine.wait_for_page(f"{host}:{ports[probe['port']]}", probe["path"])
+
+    probe_running_pods()
+    for pod in pods.values():
+        assert pod.stop() == 0
+        probe_running_pods(away=pod)
+        pod.start()
+        probe_running_pods()
+
+
+@on_request
+def test_compose_accepts_the_file(tmp_path):
+    services = run(cluster_tools() / "docker-compose", "-f", EXAMPLES / "compose.yaml", "config", "--services",
+                   env={"HOME": str(tmp_path), "DOCKER_HOST": f"unix://{tmp_path}/no-engine"})
+    assert len(services.split()) == 6
+
+
+@pytest.fixture
+def create(cluster, tmp_path):
+    """Sends an object to a real API server. Returns the status, the warnings and the answer."""
+    tools, authority = cluster_tools(), certificates.Authority(tmp_path / "keys")
+    store, port = authority.sign("admin", subject="/O=system:masters/CN=admin"), free_port()
+    etcd, peer = (f"http://127.0.0.1:{free_port()}" for _ in range(2))
+    start(cluster, "etcd", tools / "etcd", f"--data-dir={tmp_path}/etcd/data", f"--listen-client-urls={etcd}", f"--advertise-client-urls={etcd}",
+          f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}")
+    start(cluster, "api", tools / "kube-apiserver", f"--etcd-servers={etcd}", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
+          f"--secure-port={port}", "--endpoint-reconciler-type=none", "--feature-gates=WatchList=false,ImageVolume=true",
+          "--disable-admission-plugins=ServiceAccount", f"--client-ca-file={authority.trust}", "--service-account-issuer=test",
+          *(f"--{name}-file={store}" for name in ("tls-cert", "tls-private-key", "service-account-key", "service-account-signing-key")))
+    context = ssl.create_default_context(cafile=authority.trust)
+    context.load_cert_chain(store)
+
+    def ask(method, path, body=None):
+        connection = http.client.HTTPSConnection("127.0.0.1", port, context=context, timeout=120)
+        connection.request(method, path, body, {"Content-Type": "application/json"})
+        with connection.getresponse() as answer:
+            return answer.status, answer.getheader("Warning"), answer.read().decode()
+
+    def create(thing, scope="/namespaces/kafka"):
+        group = "api" if thing["apiVersion"] == "v1" else "apis"
+        return ask("POST", f"/{group}/{thing['apiVersion']}{scope}/{thing['kind'].lower()}s?fieldValidation=Strict", json.dumps(thing))
+
+    wait_until("the API server is ready", lambda: listening(port) and ask("GET", "/readyz")[0] == 200, 300, 1)
+    return create
+
+
+@on_request
+def test_kubernetes_accepts_the_manifests(create):
+    labels = {"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/warn": "restricted"}
+    assert create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "kafka", "labels": labels}}, "")[0] == 201
+    # A pod of the set, with the lines that Strimzi would add to its own pods.
+    lines = yaml.safe_load(re.search(r"```yaml\n(.*?)```", (ROOT / "docs/kubernetes.md").read_text(), re.S)[1])["template"]
+    spec = copy.deepcopy(STATEFUL_SET["spec"]["template"]["spec"])
+    spec["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-hayward-0"}}, *lines["pod"]["volumes"]]
+    for key, added in lines["kafkaContainer"].items():
+        spec["containers"][0][key] += added
+    for thing in (SERVICE, BUDGET, STATEFUL_SET, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "hayward-0"}, "spec": spec}):
+        status, warning, answer = create(thing)
+        assert (status, warning) == (201, None), answer
+    assert create({**BUDGET, "spec": {"maxUnavailabel": 1}})[0] == 400, "the server finds mistakes"

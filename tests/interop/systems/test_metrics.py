@@ -1,0 +1,165 @@
+"""The HTTP pages of a controller. A Java controller votes in the same quorum and shows the same cluster through the JMX
+exporter; Prometheus scrapes Hayward and evaluates the rules of docs/alerts.yml, and those of Strimzi."""
+import subprocess
+import time
+
+import pytest
+
+from tests.conftest import Cluster
+from tests.harness import quorum, scrape
+from tests.harness.model_brokers import ModelBrokers
+from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
+from tests.harness.prometheus import Prometheus
+
+SESSION_MS = 3000
+# Gauges that describe the cluster. Every controller must show the same values.
+SAME = ["kafka_controller_kafkacontroller_" + name for name in (
+    "activebrokercount", "fencedbrokercount", "globaltopiccount", "globalpartitioncount", "offlinepartitionscount",
+    "preferredreplicaimbalancecount", "metadataerrorcount", "ignoredstaticvoters")] + [
+    "kafka_server_metadataloader_currentmetadataversion", "kafka_server_metadataloader_currentcontrollerid"] + [
+    "kafka_server_raft_metrics_" + name for name in ("current_leader", "current_epoch", "log_end_epoch", "number_of_voters")]
+# Controller metrics that appear in the dashboards of Strimzi and Confluent, and in the examples of the JMX exporter.
+DASHBOARDS = """process_open_fds process_cpu_seconds_total
+kafka_server_raftmetrics_append_records_rate kafka_server_raftmetrics_fetch_records_rate
+kafka_server_raftmetrics_commit_latency_avg kafka_server_raftmetrics_current_state kafka_server_raftmetrics_current_leader
+kafka_server_raftmetrics_current_vote kafka_server_raftmetrics_current_epoch kafka_server_raftmetrics_high_watermark
+kafka_server_raftmetrics_log_end_offset kafka_server_raftchannelmetrics_incoming_byte_total
+kafka_server_raftchannelmetrics_outgoing_byte_total kafka_server_raftchannelmetrics_request_total
+kafka_server_raftchannelmetrics_response_total kafka_controller_kafkacontroller_activecontrollercount
+kafka_controller_kafkacontroller_offlinepartitionscount kafka_controller_controllerstats_uncleanleaderelections_total
+kafka_server_raft_metrics_high_watermark kafka_server_raft_metrics_current_leader kafka_server_raft_metrics_current_epoch
+kafka_server_raft_metrics_election_latency_max kafka_server_raft_metrics_append_records_rate
+kafka_server_raft_metrics_commit_latency_avg kafka_server_raft_metrics_commit_latency_max
+kafka_server_raft_metrics_fetch_records_rate kafka_server_raft_metrics_current_state_info
+kafka_controller_kafkacontroller_activebrokercount kafka_controller_kafkacontroller_fencedbrokercount
+kafka_controller_kafkacontroller_metadataerrorcount kafka_controller_kafkacontroller_lastappliedrecordlagms
+kafka_controller_kafkacontroller_preferredreplicaimbalancecount kafka_controller_controllereventmanager_eventqueuetimems
+kafka_controller_controllereventmanager_eventqueueprocessingtimems
+kafka_controller_controllerstats_uncleanleaderelectionspersec kafka_controller_kafkacontroller_activecontrollercount_value
+kafka_controller_kafkacontroller_offlinepartitionscount_value
+kafka_controller_kafkacontroller_preferredreplicaimbalancecount_value""".split()
+
+
+class Pair:
+    """A quorum of Hayward and a Java controller, with 3 brokers and some topics. `http` has the port at which each of the
+    two controllers serves its metrics."""
+
+    def __init__(self, cluster, jvm):
+        self.http = {kind: free_port() for kind in ("hayward", "java")}
+        self.quorum = quorum.Quorum(cluster, jvm, ["hayward", "java"], dynamic=True, make=self.make,
+                                    settings={"broker.session.timeout.ms": SESSION_MS})
+        self.brokers = [ModelBrokers(self.quorum.addresses, [n], CLUSTER_ID, 0.5).start_and_wait() for n in (1, 2, 3)]
+        creator = self.quorum.creator()
+        for _ in range(20):
+            creator.create()
+
+    def make(self, kind, folder, settings, **options):
+        if kind == "hayward":
+            return quorum.make(kind, folder, settings={**settings, "hayward.http.listener": f"127.0.0.1:{self.http[kind]}"}, **options)
+        folder.mkdir(parents=True, exist_ok=True)
+        return quorum.make(kind, folder, settings=settings, inside=["env", scrape.exporter(folder, self.http[kind])], **options)
+
+    def metrics(self, kind):
+        return scrape.metrics(self.http[kind])
+
+    def end(self):
+        for broker in self.brokers:
+            broker.stop()
+
+
+@pytest.fixture(scope="module")
+def pair(tmp_path_factory, jvm):
+    maker = Cluster(tmp_path_factory.mktemp("pair"), jvm)
+    pair = None
+    try:
+        pair = Pair(maker, jvm)
+        yield pair
+    finally:
+        if pair:
+            pair.end()
+        maker.end()
+
+
+def same_as_java(pair):
+    def compared():
+        ours, theirs = pair.metrics("hayward"), pair.metrics("java")
+        return {name: (ours.get(name), theirs.get(name)) for name in SAME}
+
+    def equal():
+        return all(a == b and a is not None for a, b in compared().values())
+    wait_until(lambda: f"both show the same (ours, Java's): {compared()}", equal, 60, 0.3)
+
+
+def test_all_metrics_of_known_dashboards_exist(pair):
+    def line():
+        state = "leader" if pair.quorum.leader().kind == "hayward" else "follower"
+        return f'kafka_server_raft_metrics_current_state_info{{current_state="{state}",state="{state}"}} 1'
+    wait_until("the state is up to date", lambda: line() in scrape.get(pair.http["hayward"], "/metrics")[1], 60, 0.2)
+    status, text = scrape.get(pair.http["hayward"], "/metrics")
+    names = scrape.names(text)
+    assert status == 200 and [name for name in DASHBOARDS if name not in names] == []
+    checked = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True)
+    # promtool returns 3 if a name breaks its conventions. Some names of Kafka do that, and Hayward uses the same names.
+    assert checked.returncode in (0, 3), checked.stderr
+    assert not [line for line in checked.stderr.splitlines() if line.startswith(("hayward_", "process_"))], checked.stderr
+
+
+def test_metrics_have_the_same_values_as_in_java(pair):
+    same_as_java(pair)
+    wait_until("exactly one controller is active", lambda: sorted(
+        pair.metrics(kind)["kafka_controller_kafkacontroller_activecontrollercount"] for kind in pair.http) == [0, 1], 60, 0.3)
+    disk = {name for name in pair.metrics("java") if "_linux_disk_" in name}
+    assert disk and disk <= set(pair.metrics("hayward"))
+    pair.brokers.pop().stop()  # its session ends, and its partitions have no leader
+    wait_until("a broker is fenced", lambda: pair.metrics("hayward")["kafka_controller_kafkacontroller_fencedbrokercount"] == 1)
+    wait_until("partitions are offline", lambda: pair.metrics("hayward")["kafka_controller_kafkacontroller_offlinepartitionscount"] > 0)
+    same_as_java(pair)
+
+
+def test_alerts_fire_without_a_quorum(pair, cluster):
+    """The Java controller is killed. Hayward still runs, but one of two voters alone cannot be the active controller."""
+    prometheus = Prometheus(cluster.folder, pair.http["hayward"]).start()
+    cluster.started.append(prometheus)
+    wait_until(prometheus.log, lambda: "ready to receive web requests" in prometheus.log())
+    next(node for node in pair.quorum.nodes.values() if node.kind == "java").kill()
+    expected = {"NoActiveController", "StrimziActive"}
+    wait_until(lambda: f"{expected}, found {prometheus.firing()}", lambda: expected <= prometheus.firing())
+
+
+def test_a_scrape_of_a_large_cluster_is_fast(cluster):
+    """300 brokers and 200,000 partitions. A busy machine delays some scrapes, so the fastest one counts."""
+    http = free_port()
+    controller = cluster.hayward(settings={"hayward.http.listener": f"127.0.0.1:{http}"})
+    subprocess.run([str(HAYWARD), "load", "--controller", controller.bootstrap, "--brokers", "300", "--phases", "register,unfence,create",
+                    "--topics", "2000", "--partitions", "100", "--replication-factor", "3", "--clients", "4", "--quiet"],
+                   check=True, capture_output=True, timeout=120)
+    wait_until("all partitions are counted", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_globalpartitioncount"] == 200_000)
+    times = []
+    while len(times) < 60 and min(times, default=1) >= 0.005:
+        time.sleep(1.1)  # the server creates a new response only once per second
+        began = time.monotonic()
+        scrape.get(http, "/metrics")
+        times.append(time.monotonic() - began)
+    assert min(times) < 0.005, times
+
+
+def test_alerts_fire_when_they_should(cluster):
+    http = free_port()
+    controller = cluster.hayward(settings={"hayward.http.listener": f"127.0.0.1:{http}", "broker.session.timeout.ms": SESSION_MS})
+    addresses = [(controller.host, controller.port)]
+    brokers = ModelBrokers(addresses, [1, 2], CLUSTER_ID, 0.5).start_and_wait()
+    quorum.wire.Creator(addresses).create()
+    prometheus = Prometheus(cluster.folder / "prometheus", http).start()
+    cluster.started.append(prometheus)
+    wait_until(prometheus.log, lambda: "ready to receive web requests" in prometheus.log())
+    wait_until(lambda: f"a scrape: {prometheus.targets()}", lambda: prometheus.targets() == [("up", "")])
+    time.sleep(3)  # enough time to evaluate the alert rules several times
+    # On a busy machine, a scrape can time out. Alerts then fire until the next one.
+    wait_until(lambda: f"no alert, found {prometheus.firing()} {prometheus.targets()}",
+               lambda: prometheus.targets() == [("up", "")] and prometheus.firing() == set())
+    brokers.stop()
+    expected = {"OfflinePartitions", "StrimziOffline", "BrokersFenced"}
+    wait_until(lambda: f"{expected}, found {prometheus.firing()}", lambda: prometheus.firing() == expected)
+    controller.kill()
+    wait_until(lambda: f"ControllerDown and NoActiveController, found {prometheus.firing()}",
+               lambda: prometheus.firing() == {"ControllerDown", "NoActiveController"})

@@ -1,0 +1,29 @@
+"""Runs the tests that need a network of their own in separate namespaces, if the machine allows that."""
+import os
+import pathlib
+import subprocess
+import sys
+
+import pytest
+
+from tests.harness.processes import HAYWARD, ROOT
+
+HERE = pathlib.Path(__file__).parent
+ALONE = ["unshare", "--map-root-user", "--net", "--mount"]
+PROBE = """ip link add br9 type bridge && ip link add veth9 type veth peer name peer9 && unshare -n true &&
+iptables -A INPUT -m statistic --mode random --probability 0.5 -j DROP && tc qdisc add dev veth9 root tbf rate 1mbit burst 5000 latency 9ms &&
+mount -t tmpfs none /mnt"""
+
+
+@pytest.mark.parametrize("file", ["network_partitions", "random_failures"])
+def test_the_tests_in_a_network_namespace_pass(jvm, file, record_property):
+    tried = subprocess.run([*ALONE, "sh", "-c", PROBE], capture_output=True, text=True)
+    if tried.returncode != 0:
+        pytest.skip(f"LEFT OUT, no network namespaces here: {tried.stderr.strip()}")
+    report = HAYWARD.parent / f"pytest-{file}.xml"
+    done = subprocess.run([*ALONE, sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--durations=0",
+                           f"--junitxml={report}", "-o", "junit_family=xunit1", HERE / f"{file}.py"],
+                          cwd=ROOT, env=os.environ, capture_output=True, text=True, timeout=9000)
+    print(done.stdout)
+    record_property("nested_report", str(report))
+    assert done.returncode == 0, done.stdout[-8000:] + done.stderr[-2000:]
