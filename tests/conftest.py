@@ -1,6 +1,7 @@
 """Fixtures for every test that needs real Kafka. If Java or Maven is missing, the tests are skipped with a message."""
 import os
 import pathlib
+import random
 import shutil
 import sys
 
@@ -10,13 +11,22 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
 from tests.harness import jvm as jvm_module  # noqa: E402
 from tests.harness import kafka_jars, processes  # noqa: E402
-from tests.harness.quorum import KAFKA_TIMERS  # noqa: E402
 
 _left_out = []
 
 
+def pytest_addoption(parser):
+    parser.addoption("--shuffle", metavar="SEED", help="run the tests of each file in a random order")
+
+
+def pytest_collection_modifyitems(config, items):
+    """Tests that pass only in one order fail when they are selected by name. --shuffle finds them."""
+    if seed := config.getoption("--shuffle"):
+        random.Random(seed).shuffle(items)
+        items.sort(key=lambda item: item.path)
+
+
 def pytest_configure(config):
-    os.environ[KAFKA_TIMERS] = "1"
     config.addinivalue_line("markers", "alone: a busy machine disturbs this test, so it must not run at the same time as others")
 
 
@@ -31,6 +41,12 @@ def pytest_runtest_makereport(item, call):
         for process in cluster.started:
             state = "is running" if process.alive() else "does not run"
             report.sections.append((f"{process.name}, which {state}", process.log()[-3000:]))
+
+
+@pytest.fixture(scope="module", autouse=True)
+def reserved_ports():
+    yield
+    processes.release_ports()
 
 
 @pytest.fixture(scope="session")

@@ -26,25 +26,39 @@ appender.c.layout.pattern=%d{HH:mm:ss.SSS} %p %c{1} %m%n
 
 
 def ports():
-    """The ports of this process, in an endless circle. pytest-xdist runs several processes, each with ports of its own.
+    """The ports for tests, in an endless circle with a random start.
     All ports are below the range from which the kernel takes ports for outgoing connections. Otherwise, a client that
     tries again and again to connect to a stopped server could get the server's port as its own port. The client would
     then be connected to itself, and the server could not use its port."""
-    worker, workers = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:]), int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", 1))
-    own = range(15000, 30000)[worker::workers]
+    own = range(15000, 30000)
     start = random.randrange(len(own))
     return itertools.cycle([*own[start:], *own[:start]])
 
 
 PORTS = ports()
+RESERVATIONS = []
 
 
 def free_port() -> int:
-    """A port that no process uses. The same port is returned again only after all other ports were tried."""
+    """A port that belongs to this process until release_ports(), also while no server listens on it.
+
+    A socket stays bound to the port, so no other test or program is given it. A server that is told to use the port can still
+    listen on it, because servers set SO_REUSEADDR. The reservation sets it only after its own bind, which is thus exclusive."""
     for port in PORTS:
-        with socket.socket() as s, contextlib.suppress(OSError):
-            s.bind(("127.0.0.1", port))
-            return port
+        reservation = socket.socket()
+        try:
+            reservation.bind(("0.0.0.0", port))
+        except OSError:
+            reservation.close()
+            continue
+        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        RESERVATIONS.append(reservation)
+        return port
+
+
+def release_ports():
+    while RESERVATIONS:
+        RESERVATIONS.pop().close()
 
 
 def wait_until(what, condition, timeout=60.0, interval=0.02):

@@ -16,9 +16,6 @@ from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 
 FIRST_ID = 3001
 FAST_FAILOVER = "hayward.quorum.fast.failover"
-# With this variable, FAST_FAILOVER is off unless a test sets it. Tests have the variable, and benches do not: most tests
-# expect that the leader stays, also if an overloaded machine stops it for a second.
-KAFKA_TIMERS = "HAYWARD_TEST_KAFKA_TIMERS"
 
 
 def directory_id():
@@ -116,9 +113,8 @@ class Quorum:
         return ",".join(self.address(n) for n in self.ports)
 
     def new(self, node, kind):
-        timers = {FAST_FAILOVER: "false"} if KAFKA_TIMERS in os.environ and not kind.startswith("java") else {}
         process = self.make(kind, self.folder / f"controller-{node}", port=self.ports[node], node_id=node,
-                            settings={**timers, **self.quorum_properties, **self.extra, **self.listeners(node)})
+                            settings={**self.quorum_properties, **self.extra, **self.listeners(node)})
         process.kind = kind
         self.cluster.started.append(process)
         return process

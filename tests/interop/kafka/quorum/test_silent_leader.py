@@ -6,12 +6,7 @@ import time
 import pytest
 
 from tests.harness.processes import HAYWARD, ROOT, wait_until
-from tests.harness.quorum import FAST_FAILOVER, FIRST_ID, KAFKA_TIMERS, Quorum, make
-
-
-@pytest.fixture(autouse=True)
-def default_settings(monkeypatch):
-    monkeypatch.delenv(KAFKA_TIMERS)
+from tests.harness.quorum import FAST_FAILOVER, FIRST_ID, Quorum, make
 
 
 def freeze_the_leader(quorum):
