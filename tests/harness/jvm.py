@@ -1,5 +1,6 @@
 """One long-lived JVM for each Kafka version. It runs Kafka's tools, codec and log decoder without a JVM start per
 call."""
+import hashlib
 import json
 import os
 import pathlib
@@ -52,12 +53,15 @@ class Result:
 def compile_classes(version):
     """Compiles the classes in tests/harness/java if they have changed."""
     jar, sources = kafka_jars.harness(version), sorted(SOURCES.glob("*.java"))
-    if jar.exists() and jar.stat().st_mtime > max(source.stat().st_mtime for source in sources):
+    # The content counts, not the time, because a new jar makes the archive of classes useless, and every clone has new times.
+    stamp, digest = jar.with_suffix(".sha256"), hashlib.sha256(b"".join(source.read_bytes() for source in sources)).hexdigest()
+    if jar.exists() and stamp.exists() and stamp.read_text() == digest:
         return
     with tempfile.TemporaryDirectory(dir=jar.parent) as folder:
         subprocess.run(["javac", "-cp", f"{kafka_jars.lib(version)}/*", "-d", f"{folder}/classes", *map(str, sources)], check=True)
         subprocess.run(["jar", "--create", "--file", f"{folder}/harness.jar", "-C", f"{folder}/classes", "."], check=True)
         os.replace(f"{folder}/harness.jar", jar)  # atomic, because several test processes may write the file
+    stamp.write_text(digest)
 
 
 class Jvm:
