@@ -11,6 +11,14 @@ if(HAYWARD_LLD)
   add_link_options(-fuse-ld=lld "-B${folder}")
 endif()
 
+# hayward_register_test(NAME): makes a GoogleTest program known to ctest and to tests/runner. The runner reads the sources, so that
+# it builds only the programs with the selected tests.
+function(hayward_register_test name)
+  add_test(NAME ${name} COMMAND ${name})
+  set_property(GLOBAL APPEND_STRING PROPERTY HAYWARD_PROGRAMS
+    "$<TARGET_FILE:${name}>;${CMAKE_CURRENT_SOURCE_DIR};$<TARGET_PROPERTY:${name},SOURCES>\n")
+endfunction()
+
 # hayward_test(NAME [SEPARATE] [BOTH_BACKENDS] [DIRS dir...] LINKS lib...): builds a test program from the *.cc in DIRS
 # (default: this folder), and registers it with ctest. With BOTH_BACKENDS, ctest runs it once with io_uring and once
 # with epoll.
@@ -25,7 +33,7 @@ function(hayward_test name)
   if(HAYWARD_TEST_HEADERS)
     target_precompile_headers(${name} REUSE_FROM ${HAYWARD_TEST_HEADERS})
   endif()
-  add_test(NAME ${name} COMMAND ${name})
+  hayward_register_test(${name})
   if(arg_BOTH_BACKENDS)
     add_test(NAME ${name}_epoll COMMAND ${name})
     set_tests_properties(${name}_epoll PROPERTIES ENVIRONMENT HAYWARD_TEST_BACKEND=epoll)
@@ -44,3 +52,6 @@ foreach(folder unit sim fuzz hostile conformance)
     add_subdirectory(${folder})
   endif()
 endforeach()
+
+get_property(programs GLOBAL PROPERTY HAYWARD_PROGRAMS)
+file(GENERATE OUTPUT programs.txt CONTENT "${programs}")

@@ -1,4 +1,5 @@
 """Fixtures for every test that needs real Kafka. If Java or Maven is missing, the tests are skipped with a message."""
+import json
 import os
 import pathlib
 import random
@@ -17,10 +18,14 @@ _left_out = []
 
 def pytest_addoption(parser):
     parser.addoption("--shuffle", metavar="SEED", help="run the tests of each file in a random order")
+    parser.addoption("--chosen", metavar="FILE", type=pathlib.Path, help="run only the tests in this JSON list of names")
 
 
 def pytest_collection_modifyitems(config, items):
-    """Tests that pass only in one order fail when they are selected by name. --shuffle finds them."""
+    """tests/run.py selects tests with --chosen. Tests that pass only in one order would then fail, and --shuffle finds them."""
+    if file := config.getoption("--chosen"):
+        chosen = set(json.loads(file.read_text()))
+        items[:] = [item for item in items if item.nodeid in chosen]
     if seed := config.getoption("--shuffle"):
         random.Random(seed).shuffle(items)
         items.sort(key=lambda item: item.path)

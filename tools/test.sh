@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Installs the packages for testing, builds everything and runs every test. The last line of the output is
-# "N passed, N failed, N skipped". Arguments: --only STAGE runs one stage, --long runs the long variants of the tests.
+# Installs the packages for testing, builds, and runs the quick form of the tests. --all runs every test, and --help shows how
+# to select tests. The last line of the output is "N passed, N failed, N skipped".
 set -euo pipefail
 cd "$(dirname "$0")/.."
-tools/install_dependencies.sh test
+tools/install_dependencies.sh quick # tests/run.py installs the other packages if the selected tests need them
 exec /usr/bin/python3 tests/run.py "$@"

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Downloads the releases of Kafka that the tests use, and makes an archive of Kafka's classes. With the archive, a Java
 process starts in half the time. tests/run.py runs this during the first build. Tests also run without it."""
+import argparse
 import pathlib
 import subprocess
 import tempfile
@@ -35,7 +36,9 @@ def make_archive(jvm):
 
 
 def main():
-    for release in kafka_jars.RELEASES:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--newest", action="store_true", help="download only the newest release")
+    for release in [kafka_jars.DEFAULT_VERSION] if parser.parse_args().newest else kafka_jars.RELEASES:
         kafka_jars.lib(release)
     jvm = Jvm()
     if not kafka_jars.has_archive(jvm.version):

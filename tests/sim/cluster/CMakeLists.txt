@@ -31,4 +31,4 @@ if(HAYWARD_MUTANTS)  # the simulator of the log finds one of the deliberate bugs
   hayward_group_sources(test_sim_cluster)
 endif()
 target_link_libraries(test_sim_cluster PRIVATE hayward_sim_cluster GTest::gtest GTest::gtest_main)
-add_test(NAME test_sim_cluster COMMAND test_sim_cluster)
+hayward_register_test(test_sim_cluster)

@@ -10,4 +10,4 @@ hayward_group_sources(test_sim_quorum)
 target_link_libraries(test_sim_quorum PRIVATE hayward_sim_oracle hayward_sim_core hayward_node_machine hayward_core GTest::gtest
   GTest::gtest_main)
 target_sources(test_sim_quorum PRIVATE majority_loss_test.cc)
-add_test(NAME test_sim_quorum COMMAND test_sim_quorum)
+hayward_register_test(test_sim_quorum)

@@ -1,0 +1,110 @@
+"""The jobs for GoogleTest programs."""
+import dataclasses
+import json
+import pathlib
+import re
+import subprocess
+import tempfile
+
+from tests.runner.job import Job, ending
+from tests.runner.selection import contains
+
+# These tests have threads and use the real time, so they must not wait long for a core. Only these tests run with the thread
+# sanitizer.
+THREADED = ("test_ring", "test_net", "test_log", "test_driver", "test_oauth", "test_shards")
+# These tests use a real ring. They run once with io_uring and once with epoll.
+ON_BOTH_BACKENDS = ("test_log", "test_net", "test_shards")
+DEFINITION = re.compile(r"\bTEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\s*\)")
+PASSED_TEST = r"^\[ RUN      \] .*\n(?:(?!\[ RUN      \] ).*\n)*?\[       OK \] .*\n|^\[(?:-{10}|={10})\].*\n\n?"
+
+
+@dataclasses.dataclass
+class Program:
+    path: pathlib.Path
+    sources: list
+
+    @property
+    def name(self):
+        return self.path.name
+
+    def may_have(self, name):
+        """Whether `name` may select a test of this program. The sources tell this, so other programs need not be built."""
+        defined = [f"{suite}.{test}" for source in self.sources for suite, test in DEFINITION.findall(source.read_text())]
+        parts = [part for part in re.split("[:/]", name) if "." in part]  # a test with parameters is called Prefix/Suite.Test/Value
+        return any(contains(f"{self.name}:{test}", text) for test in defined for text in (name, *parts))
+
+    def tests(self):
+        tests, suite = [], ""
+        for line in subprocess.check_output([self.path, "--gtest_list_tests"], text=True).splitlines():
+            word = line.partition("#")[0].strip()
+            if line.startswith("  "):
+                tests.append(f"{self.name}:{suite}{word}")
+            else:
+                suite = word
+        return tests
+
+
+def programs_of(folder):
+    """The programs that a configured build can make (see hayward_register_test). The simulators take the longest, so they come first."""
+    programs = []
+    for line in (folder / "tests/programs.txt").read_text().splitlines():
+        path, source_folder, *sources = line.split(";")
+        programs.append(Program(pathlib.Path(path), [pathlib.Path(source_folder, source) for source in sources if source.endswith(".cc")]))
+    return sorted(programs, key=lambda program: ("sim" not in program.name, program.path))
+
+
+def count_report(job, program, report, fail_fast):
+    for suite in json.loads(report.read_text())["testsuites"]:
+        for test in suite["testsuite"]:
+            short = f"{test['classname']}.{test['name']}"
+            name = f"{program.name}:{short}"
+            if "failures" in test:
+                job.fail(name, message=" ".join(failure["failure"] for failure in test["failures"]))
+                if fail_fast:  # the report calls all later tests skipped
+                    return
+            elif test.get("result") in ("SKIPPED", "SUPPRESSED"):
+                job.skip(name, short)
+            else:
+                job.passed.append(name)
+
+
+def count_crash(job, program, code):
+    """A program that crashes writes no report. Its output tells which test was running."""
+    output = job.output()
+    job.passed += [f"{program.name}:{test}" for test in re.findall(r"^\[       OK \] (\S+)", output, re.M)]
+    for test in re.findall(r"^\[  FAILED  \] ([^\s,]+).* ms\)$", output, re.M):
+        job.fail(f"{program.name}:{test}")
+    _, began, last = output.rpartition("[ RUN      ] ")
+    job.fail(f"{program.name}:{last.split()[0] if began else ''}", ending(code), last)
+
+
+def work_of(program, backend, chosen, fail_fast):
+    """`chosen` is None for all tests."""
+    def work(job):
+        job.noise, job.whole = PASSED_TEST, f"{program.name}:"
+        report = program.path.with_name(f"{program.name}-{backend}.json")
+        report.unlink(missing_ok=True)
+        options = [f"--gtest_output=json:{report}", "--gtest_color=no", *(["--gtest_fail_fast"] if fail_fast else [])]
+        if chosen:
+            options.append("--gtest_filter=" + ":".join(test.partition(":")[2] for test in chosen))
+        with tempfile.TemporaryDirectory() as folder:  # a new folder, because some tests use constant file names
+            code = job.run([program.path, *options], 3600, HAYWARD_TEST_BACKEND=backend, TEST_TMPDIR=folder)
+        if not report.exists():
+            count_crash(job, program, code)
+            return
+        count_report(job, program, report, fail_fast)
+        if code != 0 and not job.failures:
+            job.fail(job.whole, f"{ending(code)}, though no test failed")
+    return work
+
+
+def jobs_of(stage, program, selection, fail_fast):
+    chosen = None if selection.is_whole(stage) else selection.tests(stage, program.tests())
+    if chosen == []:
+        return []
+    if stage == "threads" and program.name == "test_log":
+        backends = ("epoll",)  # with io_uring, the log has no threads that this stage could check
+    else:
+        backends = ("io_uring", "epoll") if program.name in ON_BOTH_BACKENDS else ("io_uring",)
+    return [Job(stage, f"{program.name} with {backend}" if program.name in ON_BOTH_BACKENDS else program.name,
+                work_of(program, backend, chosen, fail_fast), patient=program.name not in THREADED) for backend in backends]

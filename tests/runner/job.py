@@ -1,0 +1,155 @@
+"""A job is a part of a stage: a build, a test program, or a run of pytest. It runs commands and collects results."""
+import contextlib
+import dataclasses
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import threading
+import time
+import traceback
+
+from tests import skips
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+CORES = len(os.sched_getaffinity(0))
+SEED = re.compile(r"\bHAYWARD_SEEDS?=[\d,]*\d")
+PROGRESS = re.compile(r"\[ *(\d+/\d+|\d+%)\]")  # as ninja and pytest print it
+# A patient job gets almost no CPU time while other jobs need it, so its time limit is this many times longer.
+PATIENCE = 4
+
+
+class Stopped(Exception):
+    """The job was stopped from outside, so it has no further results."""
+
+
+@dataclasses.dataclass
+class Failure:
+    name: str  # the name that selects the test
+    reason: str = "failed"
+    seed: str = ""  # the variable that selects its seed, as NAME=VALUE
+
+
+class Job:
+    """`work(job)` runs commands, counts results, and may return jobs that can begin now.
+
+    A job keeps `cores` cores busy. The result of a patient job does not depend on its speed. So it has the lowest
+    priority, and uses the CPU time that other jobs leave, for example while they wait for Kafka."""
+
+    def __init__(self, stage, name, work, cores=1, patient=False):
+        self.stage, self.name, self.work, self.cores, self.patient = stage, name, work, cores, patient
+        self.passed, self.failures, self.skipped = [], [], []
+        self.whole = name  # the name that selects all tests of the job, for a failure that belongs to none of them
+        self.remark = ""  # what the line of the job says besides its counts
+        self.noise = None  # a pattern for the parts of the output that say nothing about a failure
+        self.seconds = self.cpu_seconds = 0
+        self.log = self.process = None
+        self.stopped, self.ended, self.lock = False, threading.Event(), threading.Lock()
+
+    @property
+    def title(self):
+        return f"{self.stage}: {self.name}"
+
+    def __call__(self, logs):
+        begun = time.monotonic()
+        self.log = logs / (re.sub(r"\W+", "-", self.title) + ".log")
+        self.log.write_text("")
+        try:
+            return self.work(self) or []
+        except Stopped:
+            return []
+        except Exception:
+            self.write(traceback.format_exc())
+            self.fail(self.whole, "could not run")
+            return []
+        finally:
+            self.seconds = time.monotonic() - begun
+            self.ended.set()
+
+    # Commands.
+
+    def run(self, command, timeout, **environment):
+        """Returns the exit code, or None if the command did not end within `timeout` s. No process of the command outlives it."""
+        command = [str(word) for word in (*(("nice", "-n", "19") if self.patient else ()), *command)]
+        timeout *= PATIENCE if self.patient else 1
+        self.write(f"+ {' '.join(command)[:1000]}\n")
+        with self.lock, open(self.log, "a") as log:
+            if self.stopped:
+                raise Stopped
+            self.process = subprocess.Popen(command, cwd=ROOT, stdout=log, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
+                                            env={**os.environ, **environment}, process_group=0)
+        late = threading.Event()
+        timer = threading.Timer(timeout, lambda: (late.set(), self.signal(signal.SIGKILL)))
+        timer.start()
+        code = self.wait()
+        timer.cancel()
+        if self.stopped:
+            raise Stopped
+        if late.is_set():
+            self.write(f"did not end within {timeout} s\n")
+            return None
+        return code
+
+    def wait(self):
+        # Until the process is reaped, its number cannot name the group of another process.
+        os.waitid(os.P_PID, self.process.pid, os.WEXITED | os.WNOWAIT)
+        self.signal(signal.SIGKILL)
+        with self.lock:
+            process, self.process = self.process, None
+        _, status, used = os.wait4(process.pid, 0)
+        self.cpu_seconds += used.ru_utime + used.ru_stime
+        process.returncode = os.waitstatus_to_exitcode(status)
+        return process.returncode
+
+    def signal(self, number):
+        with self.lock, contextlib.suppress(ProcessLookupError, PermissionError):
+            if self.process:
+                os.killpg(self.process.pid, number)
+
+    def stop(self):
+        """SIGINT lets pytest clean up, for example its mounts."""
+        self.stopped = True
+        self.signal(signal.SIGINT)
+
+    # Output.
+
+    def write(self, text):
+        with open(self.log, "a") as log:
+            log.write(text)
+
+    def output(self):
+        return self.log.read_text(errors="replace")
+
+    def details(self):
+        return re.sub(self.noise, "", self.output(), flags=re.M) if self.noise else self.output()
+
+    def progress(self):
+        return "".join(PROGRESS.findall(self.output()[-2000:])[-1:]) if self.log and self.log.exists() else ""
+
+    # Results.
+
+    def count(self, code):
+        """Counts a command that writes no test report as one test. `code` is its exit code."""
+        if code == 0:
+            self.passed.append(self.name)
+        else:
+            self.fail(self.name, ending(code))
+
+    def skip(self, name, listed_as, reason=None):
+        if os.environ.get("CI") and not skips.is_allowed(listed_as, reason):
+            self.fail(name, f"was skipped, but tests/skips.py does not allow it: {reason or 'see its output'}")
+        else:
+            self.skipped.append(name)
+
+    def fail(self, name, reason="failed", message=""):
+        """`message` is what the test said. It may name the seed that failed."""
+        seed = SEED.search(message)
+        self.failures.append(Failure(name, reason, seed[0] if seed else ""))
+
+
+def ending(code):
+    """How a command ended, as the end of a sentence. `code` is a result of Job.run()."""
+    if code is None:
+        return "did not end in time"
+    return f"ended with exit code {code}" if code >= 0 else f"ended with signal {-code}"

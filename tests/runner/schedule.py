@@ -1,0 +1,91 @@
+"""Runs jobs in parallel, and shows one line for each of them."""
+import concurrent.futures
+import shutil
+import signal
+import sys
+import time
+
+from tests.runner.job import CORES
+
+CLEAN_UP_SECONDS = 20  # the time that a stopped job has to end by itself
+MOST_DETAILS = 100_000  # characters of a failed job's output; its log has the rest
+
+
+class Schedule:
+    """Starts the jobs in the given order. Patient jobs and other jobs have separate limits: each of the two groups may
+    occupy all cores. Their output goes to files in the folder `logs`."""
+
+    def __init__(self, jobs, logs, fail_fast=False):
+        self.waiting, self.running, self.ended = jobs, {}, []
+        self.logs, self.fail_fast = logs, fail_fast
+        self.begun, self.stopped_at, self.interrupted = time.monotonic(), None, False
+
+    def next(self, patient):
+        """The job that can begin now, or None."""
+        occupied = sum(job.cores for job in self.running.values() if job.patient == patient)
+        job = next((job for job in self.waiting if job.patient == patient), None)
+        return job if job and (occupied == 0 or occupied + job.cores <= CORES) else None
+
+    def interrupt(self, *_):
+        """The handler of signals. Jobs have process groups of their own, so Ctrl+C does not reach them."""
+        self.interrupted = True
+
+    def run(self):
+        self.logs.mkdir(parents=True, exist_ok=True)
+        with concurrent.futures.ThreadPoolExecutor(2 * CORES + 8) as threads:
+            try:
+                while self.running or (self.waiting and not self.stopped_at):
+                    self.step(threads)
+            finally:  # after an error of this program, for example because nobody reads its output any more
+                self.kill()
+        show_status("")
+
+    def step(self, threads):
+        while not self.stopped_at and (job := self.next(False) or self.next(True)):
+            self.waiting.remove(job)
+            self.running[threads.submit(job, self.logs)] = job
+        self.show_running()
+        for future in concurrent.futures.wait(self.running, 0.5, concurrent.futures.FIRST_COMPLETED).done:
+            self.ended.append(self.running.pop(future))
+            self.waiting += future.result()
+            show(self.ended[-1])
+        if self.stopped_at:
+            if time.monotonic() > self.stopped_at + CLEAN_UP_SECONDS:
+                self.kill()
+        elif self.interrupted or (self.fail_fast and any(job.failures for job in self.ended)):
+            self.stopped_at = time.monotonic()
+            for job in self.running.values():
+                job.stop()
+
+    def kill(self):
+        for job in self.running.values():
+            job.stopped = True
+            job.signal(signal.SIGKILL)
+
+    def show_running(self):
+        if sys.stdout.isatty():
+            jobs = ", ".join(f"{job.name} {job.progress()}".strip() for job in self.running.values())
+            show_status(f"{duration(time.monotonic() - self.begun)}  {jobs}")
+
+
+def duration(seconds):
+    return "%d:%02d" % divmod(round(seconds), 60)
+
+
+def show_status(text):
+    """On a terminal, the last line says what is running. The next line replaces it."""
+    if sys.stdout.isatty():
+        print(f"\r\033[K{text[:shutil.get_terminal_size().columns - 1]}", end="", flush=True)
+
+
+def show(job):
+    show_status("")
+    verdict = "FAILED" if job.failures else "stopped" if job.stopped else "ok"
+    counts = {"passed": job.passed, "failed": job.failures, "skipped": job.skipped}
+    facts = [*(f"{len(tests)} {what}" for what, tests in counts.items() if tests), job.remark]
+    print(f"{verdict:7} {job.title:42} {job.seconds:4.0f} s {job.cpu_seconds:5.0f} s of CPU   {', '.join(filter(None, facts))}".rstrip(), flush=True)
+    if job.failures:
+        details = job.details().strip()
+        if len(details) > MOST_DETAILS:
+            details = f"{details[:MOST_DETAILS // 2]}\n[...]\n{details[-MOST_DETAILS // 2:]}"
+        print(f"{details}\nThe whole output is in {job.log}\n", flush=True)

@@ -1,0 +1,149 @@
+"""The test command selects the right tests, loses no failure, and says how to repeat each one."""
+import pathlib
+import subprocess
+
+import pytest
+
+from tests.harness.processes import wait_until
+from tests.runner import googletest, python_tests
+from tests.runner.job import Failure, Job
+from tests.runner.schedule import Schedule
+from tests.runner.selection import ALL, LONG, QUICK, FailedTests, Selection, command_that_repeats
+
+EXAMPLE = """
+#include <gtest/gtest.h>
+#include <cstdlib>
+TEST(Lease, Ends) { std::puts("a line of a passing test"); }
+TEST(Lease, EndsLate) {
+  SCOPED_TRACE("HAYWARD_SEED=17");
+  EXPECT_EQ(1 + 1, 3);
+}
+TEST(Lease, IsRenewed) {}
+TEST(Log, Crashes) { std::abort(); }
+class Disk : public testing::TestWithParam<int> {};
+TEST_P(Disk, Syncs) {}
+INSTANTIATE_TEST_SUITE_P(Sizes, Disk, testing::Values(1, 2));
+"""
+
+
+@pytest.fixture(scope="module")
+def example(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("example")
+    (folder / "example.cc").write_text(EXAMPLE)
+    subprocess.run(["g++", "example.cc", "-o", "test_example", "-lgtest", "-lgtest_main"], cwd=folder, check=True)
+    return googletest.Program(folder / "test_example", [folder / "example.cc"])
+
+
+@pytest.fixture(autouse=True)
+def no_variables(monkeypatch):
+    monkeypatch.setattr("os.environ", {"PATH": "/usr/bin:/bin"})
+
+
+def run_example(example, logs, *names, fail_fast=False):
+    job, = googletest.jobs_of("unit", example, Selection(QUICK, {"unit": list(names)}), fail_fast)
+    job.patient = False
+    Schedule([job], logs).run()
+    return job
+
+
+def shell_job(name, script):
+    return Job("unit", name, lambda job: job.count(job.run(["sh", "-c", script], 600)), cores=0)
+
+
+def has_ended(pid_file):
+    try:
+        return pathlib.Path(f"/proc/{int(pid_file.read_text())}/stat").read_text().split()[2] == "Z"
+    except (FileNotFoundError, ProcessLookupError):
+        return True
+
+
+@pytest.mark.parametrize("name, expected", [
+    ("is_renewed", ["Lease.IsRenewed"]),
+    ("test_example:Lease.Ends", ["Lease.Ends"]),
+    ("disk", ["Sizes/Disk.Syncs/0", "Sizes/Disk.Syncs/1"]),
+    ("test_example:Sizes/Disk.Syncs/1", ["Sizes/Disk.Syncs/1"])])
+def test_a_name_selects_its_tests(example, tmp_path, name, expected):
+    assert example.may_have(name)
+    job = run_example(example, tmp_path, name)
+    assert job.passed == [f"test_example:{test}" for test in expected] and not job.failures
+
+
+def test_a_name_that_selects_nothing_is_reported_and_builds_nothing(example):
+    selection = Selection(QUICK, {"unit": ["Lease", "Snapshot"]})
+    assert len(selection.tests("unit", example.tests())) == 3
+    assert selection.not_found() == ["Snapshot"]
+    assert not example.may_have("Snapshot")
+
+
+def test_only_a_failure_has_details_and_its_command_has_the_seed(example, tmp_path, capsys):
+    job = run_example(example, tmp_path, "Lease")
+    shown = capsys.readouterr().out
+    assert "2 passed, 1 failed" in shown and "1 + 1" in shown and "a line of a passing test" not in shown
+    assert command_that_repeats(QUICK, "unit", job.failures[0]) == "HAYWARD_SEED=17 tools/test.sh test_example:Lease.EndsLate"
+    run_example(example, tmp_path, "IsRenewed")
+    assert len(capsys.readouterr().out.splitlines()) == 1
+
+
+def test_a_crash_names_its_test_and_loses_no_earlier_failure(example, tmp_path):
+    job = run_example(example, tmp_path)
+    assert [failure.name for failure in job.failures] == ["test_example:Lease.EndsLate", "test_example:Log.Crashes"]
+    assert job.failures[1].reason == "ended with signal 6" and len(job.passed) == 2
+
+
+def test_a_program_stops_at_its_first_failure(example, tmp_path):
+    job = run_example(example, tmp_path, fail_fast=True)
+    assert (len(job.passed), len(job.failures), job.skipped) == (1, 1, [])
+
+
+def test_the_first_failure_stops_all_jobs_and_their_processes(tmp_path):
+    child = tmp_path / "child"
+    slow = shell_job("slow", f"sleep 600 & echo $! > {child}.new; mv {child}.new {child}; wait")
+    failing = shell_job("failing", f"until [ -e {child} ]; do sleep 0.05; done; exit 3")
+    later = shell_job("later", "true")
+    failing.cores = later.cores = 1000
+    schedule = Schedule([slow, failing, later], tmp_path, fail_fast=True)
+    schedule.run()
+    assert failing.failures == [Failure("failing", "ended with exit code 3")]
+    assert slow.stopped and not slow.failures and not slow.passed
+    assert schedule.waiting == [later]
+    wait_until("the child of the stopped job has ended", lambda: has_ended(child))
+
+
+def test_a_command_that_hangs_fails(tmp_path):
+    job = Job("unit", "hanging", lambda job: job.count(job.run(["sleep", "600"], 0.1)))
+    Schedule([job], tmp_path).run()
+    assert job.failures == [Failure("hanging", "did not end in time")]
+
+
+@pytest.mark.parametrize("in_ci", [False, True])
+def test_the_report_of_pytest_gives_names_that_select_its_tests(tmp_path, monkeypatch, in_ci):
+    (tmp_path / "tests").mkdir()
+    (tmp_path / "tests/test_broken.py").write_text("import no_such_module\n")
+    (tmp_path / "tests/test_values.py").write_text(
+        "import pytest\n"
+        "@pytest.mark.parametrize('value', ['good', 'bad 4.4'])\n"
+        "def test_value(value): assert value == 'good', 'HAYWARD_SEEDS=5 differs'\n"
+        "def test_left_out(): pytest.skip('for no reason')\n")
+    subprocess.run([*python_tests.PYTEST, "--continue-on-collection-errors", "--junitxml=report.xml"], cwd=tmp_path, capture_output=True)
+    monkeypatch.setenv("CI", "true" if in_ci else "")
+    job = Job("interop", "pytest", None)
+    python_tests.count_report(job, tmp_path / "report.xml")
+    assert job.passed == ["tests/test_values.py::test_value[good]"]
+    assert [command_that_repeats(ALL, "interop", failure) for failure in job.failures] == [
+        "tools/test.sh --only interop tests/test_broken.py",
+        "HAYWARD_SEEDS=5 tools/test.sh --only interop 'tests/test_values.py::test_value[bad 4.4]'",
+        *(["tools/test.sh --only interop tests/test_values.py::test_left_out"] if in_ci else [])]
+
+
+def test_a_failed_test_is_remembered_until_it_passes_in_its_form(tmp_path):
+    def after(form, passed=(), failed=()):
+        job = Job("unit", "test_example", None)
+        job.passed, job.failures = list(passed), list(map(Failure, failed))
+        FailedTests(tmp_path / "failed.json").update(form, [job])
+        selection = FailedTests(tmp_path / "failed.json").selection()
+        return selection.form, selection.names
+
+    assert after(ALL, failed=["one", "two"]) == (ALL, {"unit": ["one", "two"]})
+    assert after(QUICK, passed=["one"]) == (ALL, {"unit": ["one", "two"]}), "the quick form may lack the seed that failed"
+    assert after(ALL, passed=["one"]) == (ALL, {"unit": ["two"]})
+    assert after(LONG, passed=["two"]) == (QUICK, {})
