@@ -2,17 +2,19 @@
 
     HAYWARD_BUILD=BUILD_OF_THE_RELEASE python3 -m tests.compatibility.directories format-N
 
-`data` is the directory. `state.checkpoint` is a snapshot that the same release wrote after it had opened `data` again."""
+`data` is the directory. `state.checkpoint` is a snapshot that the same release wrote after it had opened `data` again.
+From format 3 on, `data` has a set-aside file, `backup` is a backup of it, and `listing` is the output of `hayward list-replicas`."""
 import json
 import pathlib
 import shutil
 import struct
+import subprocess
 import sys
 import tempfile
 
 from tests.harness import model_brokers, wire
 from tests.harness.jvm import Jvm
-from tests.harness.processes import CLUSTER_ID, Hayward, wait_until
+from tests.harness.processes import CLUSTER_ID, HAYWARD, Hayward, listening, wait_until, write_properties
 
 STORED = pathlib.Path(__file__).parent / "testdata"
 CENTURY_MS = 100 * 365 * 86_400_000
@@ -21,6 +23,14 @@ SETTINGS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.Stand
             "delegation.token.expiry.time.ms": CENTURY_MS, "broker.session.timeout.ms": 3_600_000, "auto.leader.rebalance.enable": "false",
             "metadata.max.retention.ms": CENTURY_MS, "metadata.log.segment.ms": CENTURY_MS}
 MANY_SNAPSHOTS = {**SETTINGS, "metadata.log.max.record.bytes.between.snapshots": 1}
+# `hayward recover` refuses to run if an address in the log accepts connections. So these ports are below those of all tests.
+VOTER_PORTS = {3000: 14000, 3001: 14001, 3002: 14002}
+LISTED_DIRECTORY_ID, LISTED_TOPIC_ID = "listedDirectoryIdAAAAA", "listedTopicIdAAAAAAAAA"
+
+
+def hayward(*arguments):
+    """Runs a command that must succeed. Returns its output."""
+    return subprocess.check_output([HAYWARD, *map(str, arguments)], text=True, timeout=180)
 
 
 def snapshots(controller):
@@ -45,7 +55,7 @@ def state(jvm, snapshot):
     for record in records:
         record.get("data", {}).get("features", []).sort(key=lambda feature: feature["name"])  # Java writes them in the order of a hash map
     return sorted(json.dumps([r["type"], r["data"]], sort_keys=True) for r in records
-                  if r["type"].endswith("Record") and r["data"].get("controllerId") != 3000)
+                  if r["type"].endswith("Record") and r["data"].get("controllerId") not in VOTER_PORTS)
 
 
 def change_everything(controller, jvm, name, first_id):
@@ -97,10 +107,55 @@ def append_records_of_java(controller, jvm, broker):
         segment.write(struct.pack(">qiibI", last["offset"] + 1, len(body) + 9, last["epoch"], 2, wire.crc32c(body)) + body)
 
 
+def succeeds(*arguments):
+    return subprocess.run([HAYWARD, *map(str, arguments)], stdout=subprocess.DEVNULL, timeout=180).returncode == 0
+
+
+def set_a_topic_aside(controller, scratch):
+    """Two more voters join. While they are down, the leader appends the topic `set-aside`. They elect another leader without it,
+    which truncates the log of `controller`. At the end, `controller` is the only voter again."""
+    others = [Hayward(scratch / str(node), node_id=node, port=port, settings={**SETTINGS, **controller.quorum_properties})
+              for node, port in VOTER_PORTS.items() if node != controller.node_id]
+    quorum = ("--bootstrap-controller", ",".join(node.bootstrap for node in (controller, *others)))
+    try:
+        for other in others:
+            hayward("format", "-t", CLUSTER_ID, "-c", other.config, "--no-initial-controllers")
+            other.start()
+            wait_until("a new voter is added", lambda: succeeds("quorum", "add", "--config", other.config, *quorum))
+        for other in others:
+            other.kill()
+        wire.ask(controller.port, wire.create_topics("set-aside"), 1)
+        controller.kill()
+        wait_until("the ports are closed", lambda: not any(map(listening, VOTER_PORTS.values())))
+        for other in others:
+            other.start()
+        wait_until("there is a new leader", lambda: succeeds("quorum", "may-stop", controller.node_id, *quorum))
+        controller.start()
+        wait_until("the first voter leads again", lambda: succeeds("quorum", "transfer", controller.node_id, *quorum))
+        for other in others:
+            wait_until("a voter is removed", lambda: succeeds("quorum", "remove", other.node_id, *quorum))
+    finally:
+        for other in others:
+            other.kill()
+    aside, = controller.metadata_log.glob("*.aside")
+    assert b"set-aside" in aside.read_bytes()
+
+
+def list_replicas(disk, segment):
+    """The listing of broker 1, whose disk has one replica of a topic that no log knows. `segment` gives the replica its records."""
+    replica = disk / "listed-0"
+    replica.mkdir(parents=True)
+    write_properties(disk / "meta.properties", {"version": 1, "cluster.id": CLUSTER_ID, "node.id": 1, "directory.id": LISTED_DIRECTORY_ID})
+    (replica / "partition.metadata").write_text(f"version: 0\ntopic_id: {LISTED_TOPIC_ID}")
+    shutil.copy(segment, replica)
+    return hayward("list-replicas", disk)
+
+
 def store(folder, scratch, jvm):
     """The log has each change twice: before the newest snapshot, and after it."""
-    controller = Hayward(scratch, settings=SETTINGS)
+    controller = Hayward(scratch, port=VOTER_PORTS[3000], settings=SETTINGS)
     controller.format()
+    folder.mkdir()
     try:
         broker = change_everything(controller.start().wait_ready(), jvm, "first", 1)
         controller.stop()
@@ -109,10 +164,13 @@ def store(folder, scratch, jvm):
         controller = Hayward(scratch, port=controller.port, settings=SETTINGS)
         change_everything(controller.start().wait_ready(), jvm, "second", 11)
         wait_until("a NoOpRecord", lambda: controller.records(jvm, "NoOpRecord"), interval=0.5)
+        set_a_topic_aside(controller, scratch)
+        hayward("backup", folder / "backup", "--bootstrap-controller", controller.bootstrap)
         controller.stop()
     finally:
         controller.kill()
     shutil.copytree(controller.data, folder / "data")
+    (folder / "listing").write_text(list_replicas(scratch / "broker", controller.segments()[0]))
     shutil.copy(run_until_snapshot(Hayward(scratch, settings=MANY_SNAPSHOTS), jvm), folder / "state.checkpoint")
 
 
