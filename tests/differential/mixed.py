@@ -18,6 +18,9 @@ TOPIC_CONFIGS = (("retention.ms", ("1000", "-1", "soon")), ("cleanup.policy", ("
                  ("min.insync.replicas", ("1", "2", "0")), ("unclean.leader.election.enable", ("true", "false", "perhaps")),
                  ("segment.bytes", ("2097152", "1")), ("nonsense", ("1",)))
 BROKER_CONFIGS = (("log.cleaner.threads", ("1", "2")), ("min.insync.replicas", ("1", "2")), ("unclean.leader.election.enable", ("true", "false")))
+# For each fault of JavaResigned: the text of the exception, and a method of its stack trace.
+JAVA_FAULTS = (("existed in isrMembers, but not in the topics map", "ReplicationControlManager.generateLeaderAndIsrUpdates"),
+               ("is not assigned to this partition", "PartitionChangeBuilder.canElectLastKnownLeader"))
 
 
 class JavaResigned(Exception):
@@ -95,6 +98,22 @@ class Mixed:
 
     # --- requests
 
+    def change_registration(self, send):
+        """Calls `send`, which registers or unregisters a broker, and returns its result. Java may answer with the error -1 only if
+        it logs during this request that it resigns because of a known fault."""
+        controller = self.side.controller
+        if not isinstance(controller, HostedController):
+            return send()
+        known_length = len(controller.log())
+        result = send()
+        if self.side.steps[-1][1]["response"]["errorCode"] != -1:
+            return result
+        logged = controller.log()[known_length:]
+        cause = logged.partition("Renouncing leadership")[2]
+        if any(text in cause and method in cause for text, method in JAVA_FAULTS):
+            raise JavaResigned(self.step)
+        raise AssertionError(f"Java has answered {self.side.steps[-1]} in step {self.step}, without a known fault. Its log:\n{logged}")
+
     def register(self, broker=None):
         broker = broker or self.some_broker()
         previous = self.epochs.get(broker, -1) if self.rng.random() < 0.5 else -1
@@ -106,10 +125,9 @@ class Mixed:
             self.incarnations[broker] += 1
         elif broker in self.asked_to_stop:
             return  # at a repeated registration, only Java would forget the controlled shutdown
-        epoch = register(self.side, broker, incarnation=f"incarnation{broker:02d}{self.incarnations[broker]:04d}AAAAA",
-                         logDirs=DIRECTORIES[broker], previousBrokerEpoch=previous)
-        if self.side.steps[-1][1]["response"]["errorCode"] == -1 and isinstance(self.side.controller, HostedController):
-            raise JavaResigned(self.step)
+        incarnation = f"incarnation{broker:02d}{self.incarnations[broker]:04d}AAAAA"
+        epoch = self.change_registration(
+            lambda: register(self.side, broker, incarnation=incarnation, logDirs=DIRECTORIES[broker], previousBrokerEpoch=previous))
         if epoch is None or epoch < 0:
             return
         if self.epochs.get(broker) == epoch and self.plain_beat(broker)["shouldShutDown"]:
@@ -223,9 +241,7 @@ class Mixed:
         self.side.rpc("producer ids", 67, 0, {"brokerId": broker, "brokerEpoch": self.epoch(broker)})
 
     def unregister(self, broker=None):
-        answer = self.side.rpc("unregister", 64, 0, {"brokerId": broker or self.some_broker()})
-        if answer["errorCode"] == -1 and isinstance(self.side.controller, HostedController):
-            raise JavaResigned(self.step)
+        self.change_registration(lambda: self.side.rpc("unregister", 64, 0, {"brokerId": broker or self.some_broker()}))
 
     # --- results
 
