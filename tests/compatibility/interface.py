@@ -2,6 +2,8 @@
 interface.txt has these lines for all releases. To add those of a release:
 
     HAYWARD_BUILD=BUILD_OF_THE_RELEASE python3 -m tests.compatibility.interface SOURCE_OF_THE_RELEASE"""
+import concurrent.futures
+import contextlib
 import json
 import pathlib
 import re
@@ -10,15 +12,15 @@ import struct
 import subprocess
 import sys
 import tempfile
-import time
 
 from tests.compatibility.directories import STORED
 from tests.harness import model_brokers, scrape, wire
-from tests.harness.processes import CLUSTER_ID, HAYWARD, Hayward, free_port
+from tests.harness.processes import CLUSTER_ID, HAYWARD, Hayward, free_port, wait_until
 from tools import reference
 
 LIST = pathlib.Path(__file__).with_name("interface.txt")
 ROUTES = ("/", "/metrics", "/livez", "/readyz", "/may-stop", "/status.json")
+OBSERVATIONS = 5
 
 
 def released():
@@ -38,10 +40,19 @@ def json_keys(value, path):
 def run(case, *arguments):
     """The exit code and the JSON keys of a command. `case` is the command, and after a colon the situation."""
     command = case.partition(":")[0]
-    done = subprocess.run([HAYWARD, *command.split(), *map(str, arguments)], capture_output=True, text=True, timeout=180)
+    done = subprocess.run([HAYWARD, *command.split(), *map(str, arguments)], stdin=subprocess.DEVNULL, capture_output=True,
+                          text=True, timeout=180)
     yield f"exit {case} = {done.returncode}"
     if "--json" in arguments and done.stdout:
         yield from json_keys(json.loads(done.stdout), f"json {command} ")
+
+
+def run_until(exit_code, case, *arguments):
+    """Like run(), for a situation that takes some time to arise. Repeats the command until it has this exit code."""
+    def attempt():
+        lines = list(run(case, *arguments))
+        return f"exit {case} = {exit_code}" in lines and lines
+    return wait_until(f"exit {case} = {exit_code}", attempt, 120, 0.1)
 
 
 def names(source):
@@ -60,16 +71,94 @@ def offline(controller):
     yield from run("run: an unknown flag", "--no-such-flag")
     yield from run("run: an invalid setting", *config, "--override", "node.id=x")
     yield from run("run: not formatted", *config)
+    yield from run("info: not formatted", *config)
     yield from run("format: a new directory", *config, "-t", CLUSTER_ID, "--standalone")
     yield from run("format: already formatted", *config, "-t", CLUSTER_ID, "--standalone")
+    yield from run("info: formatted", *config)
+    yield from run("random-uuid: always")
+    yield from run("check: an invalid setting", *config, "--override", "node.id=x", "--json")
     yield from run("status: no controller", "--controller", controller.bootstrap, "--timeout-ms", 200, "--json")
     yield from run("load: no controller", "--controller", controller.bootstrap)
     yield from run("quorum status: no controller", "--bootstrap-controller", controller.bootstrap, "--timeout-ms", 200, "--json")
+    nobody = ("--bootstrap-controller", controller.bootstrap, "--timeout-ms", 50)
+    yield from run("quorum may-stop: no controller", 3000, *nobody)
+    yield from run("quorum transfer: no controller", *nobody, "--json")
+    yield from run("explain: no controller", "orders", *nobody, "--json")
+    yield from run("backup: no controller", controller.folder / "backup", *nobody, "--json")
     copy = shutil.copytree(STORED / "format-1/data", controller.folder / "stored")
     yield from run("inspect: no damage", copy, "--json", "--records")
     segment = next(copy.glob("*/*.log"))
     segment.write_bytes(segment.read_bytes().replace(b"second-kept", b"second-lost"))
     yield from run("inspect: damage", copy, "--json")
+
+
+def stored_files(folder):
+    """The commands that read a directory, a set-aside file, a backup or a listing."""
+    stored = shutil.copytree(STORED / "format-3", folder)
+    controller = Hayward(stored)
+    config = ("-c", controller.config)
+    aside, = controller.metadata_log.glob("*.aside")
+    yield from run("check: the only voter", *config, "--json")
+    yield from run("inspect: a set-aside file", aside, "--json")
+    yield from run("inspect: a directory with a set-aside file", controller.data, "--json")
+    yield from run("explain: a topic", "second-kept", "--from", controller.data, "--json")
+    yield from run("explain: a broker", "--broker", 1, "--from", stored / "backup", "--json")
+    yield from run("explain: an unknown topic", "unknown", "--from", controller.data, "--json")
+    yield from run("list-replicas: a metadata log is left", controller.data)
+    segment = controller.segments()[0]
+    segment.write_bytes(segment.read_bytes().replace(b"second-kept", b"second-lost"))
+    yield from run("check: a damaged log", *config, "--json")
+    shutil.rmtree(controller.metadata_log)
+    yield from run("list-replicas: no replicas", controller.data)
+    from_backup = (*config, "--from", stored / "backup", "--standalone")
+    yield from run("recover: the copy of a broker is missing", *from_backup, "--yes", "--json")
+    from_backup += ("--replicas", stored / "listing", "--without-brokers", "all")
+    yield from run("recover: not confirmed", *from_backup)
+    yield from run("recover: a dry run", *from_backup, "--dry-run", "--json")
+    yield from run("recover: a backup and a listing", *from_backup, "--yes", "--json")
+
+
+def one_voter(controller):
+    """The commands that ask a controller about its broker and its topic."""
+    quorum = ("--bootstrap-controller", controller.bootstrap)
+    model_brokers.ModelBrokers([("127.0.0.1", controller.port)], [1], CLUSTER_ID).start_and_wait().stop()
+    yield from run_until(0, "quorum may-stop: a broker without partitions", 1, *quorum)
+    with contextlib.closing(wire.Creator([("127.0.0.1", controller.port)])) as creator:
+        creator.create()
+    yield from run_until(1, "quorum may-stop: a broker with the only replica", 1, *quorum)
+    yield from run_until(2, "quorum may-stop: an unknown node", 99, *quorum)
+    yield from run_until(0, "explain: a running controller", creator.acknowledged[0], *quorum, "--json")
+    yield from run_until(1, "quorum transfer: the only voter", *quorum, "--json")
+    backup = controller.folder / "backup"
+    yield from run_until(0, "backup: a new directory", backup, *quorum, "--json")
+    yield from run_until(0, "backup: an earlier backup", backup, *quorum, "--json")
+    yield from run_until(3, "backup: another cluster", controller.folder / "other", *quorum, "--cluster-id", "anotherClusterAAAAAAAA", "--json")
+    yield from run("recover: the controller runs", "-c", controller.config, "--from", backup, "--without-brokers", "all", "--yes", "--json")
+
+
+def two_voters(first, second):
+    quorum = ("--bootstrap-controller", f"{first.bootstrap},{second.bootstrap}", "--json")
+    yield from run("format: a controller that will join", "-c", second.config, "-t", CLUSTER_ID, "--no-initial-controllers")
+    second.start()
+    yield from run_until(0, "quorum add: a new voter", "--config", second.config, *quorum)
+    yield from run_until(0, "quorum transfer: another voter", second.node_id, *quorum)
+    yield from run_until(0, "quorum remove: a dry run", first.node_id, "--dry-run", *quorum)
+    yield from run_until(1, "check: the quorum needs this voter", "-c", first.config, "--json")
+    second.kill()
+    yield from run_until(4, "check: a voter does not answer", "-c", first.config, "--timeout-ms", 200, "--json")
+
+
+def growing_quorum(folder):
+    settings = {"broker.session.timeout.ms": 3_600_000}
+    first = Hayward(folder / "first", settings=settings)
+    second = Hayward(folder / "second", node_id=3001, settings={**settings, **first.quorum_properties})
+    first.format()
+    try:
+        yield from one_voter(first.start().wait_ready())
+        yield from two_voters(first, second)
+    finally:
+        first.kill()
+        second.kill()
 
 
 def changes(controller):
@@ -103,27 +192,41 @@ def reports(controller, http_port):
             yield from (f"label {name} {label}" for label in re.findall(r'(\w+)="', labels))
 
 
-def observe(folder, wanted=frozenset()):
+def observe(folder, wanted):
     """The lines that need a directory or a controller. Reports are renewed slowly, so it asks again while some of `wanted` are missing."""
     http_port = free_port()
     controller = Hayward(folder, settings={"hayward.http.listener": f"127.0.0.1:{http_port}", "hayward.log.format": "json"})
     found = set(offline(controller))
+
+    def has_all_wanted():
+        found.update(reports(controller, http_port))
+        return wanted <= found
+
     try:
         controller.start().wait_ready()
         brokers = model_brokers.ModelBrokers([("127.0.0.1", controller.port)], [1], CLUSTER_ID).start_and_wait()
-        found.update(changes(controller))
-        for _ in range(20):
-            time.sleep(1)
-            found.update(reports(controller, http_port))
-            if wanted <= found:
-                break
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            changed = threads.submit(set, changes(controller))  # `hayward load` waits for leases to end, so the rest runs meanwhile
+            found.update(stored_files(folder / "files"), growing_quorum(folder))
+            found.update(changed.result())
+        wait_until(lambda: f"these lines appear: {sorted(wanted - found)}", has_all_wanted, 90, 0.2)
         brokers.stop()
     finally:
         controller.kill()
     return found
 
 
+def add_release(source):
+    """A line can never leave the list, so only those are added that each of several observations has."""
+    named, observations = set(names(source)), []
+    for _ in range(OBSERVATIONS):
+        with tempfile.TemporaryDirectory() as temporary:
+            observations.append(observe(pathlib.Path(temporary), released() - named))
+    steady = set.intersection(*observations)
+    for line in sorted(set.union(*observations) - steady):
+        print("Left out, because it did not always appear:", line)
+    LIST.write_text("".join(line + "\n" for line in sorted(released() | named | steady)))
+
+
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as temporary:
-        lines = released() | set(names(pathlib.Path(sys.argv[1]))) | observe(pathlib.Path(temporary))
-    LIST.write_text("".join(line + "\n" for line in sorted(lines)))
+    add_release(pathlib.Path(sys.argv[1]))
