@@ -59,7 +59,7 @@ def check_cpp(build, files):
         with tempfile.NamedTemporaryFile("w", suffix=".cc") as unit:
             unit.writelines(f'#include "{path}"\n' for path in group)
             unit.flush()
-            results.append(passes(["clang-tidy-19", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*", f"--line-filter={reported}"],
+            results.append(passes(["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*", f"--line-filter={reported}"],
                                   [unit.name, "--", "-std=c++23", "-w", *options]))
     return all(results)
 
