@@ -81,6 +81,7 @@ enum class Mutant : std::uint8_t {
   writes_transactions,          // an atomic operation that does not fit into a batch becomes a transaction
   trusts_unclean_replica,       // a broker stays in the ELR after an unclean shutdown
   loses_log_behind_snapshot,    // damage below the end of the newest snapshot also loses the records behind it
+  leads_in_failed_directory,    // a broker keeps leading its partitions in a log directory that has failed
   count_,
 };
 

@@ -99,6 +99,8 @@ inline constexpr std::array known_mutants = {
                 Work::reassignments},
     KnownMutant{Mutant::writes_transactions, "writes_transactions", "C16", 1, Fault::count_, Work::everything},
     KnownMutant{Mutant::trusts_unclean_replica, "trusts_unclean_replica", "C26", 1, Fault::broker_kill, Work::min_isr},
+    KnownMutant{Mutant::leads_in_failed_directory, "leads_in_failed_directory", "C27", 2, Fault::broker_directory,
+                Work::everything},
 };
 
 }  // namespace hayward::sim
