@@ -5,9 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include <numeric>
-#include <vector>
-
 #include "tests/sim/seeds.h"
 
 namespace hayward::sim {
@@ -26,31 +23,23 @@ BrokerLife::Options options_of(std::uint64_t seed, std::uint16_t shards = 1) {
   return options;
 }
 
-// Returns only HAYWARD_SEED if it is set; otherwise the seeds from 1 to seed_count().
-std::vector<std::uint64_t> seeds_to_run(std::uint64_t default_value) {
-  if (const std::uint64_t only = from_environment("HAYWARD_SEED", 0); only != 0) return {only};
-  std::vector<std::uint64_t> seeds(seed_count(default_value));
-  std::iota(seeds.begin(), seeds.end(), 1);
-  return seeds;
-}
-
 // Runs one simulation and adds its counts to `all`.
 void simulate(const BrokerLife::Options& options, EventCounts& all) {
   BrokerLife life(options);
   const auto violation = life.run();
-  ASSERT_FALSE(violation.has_value()) << "seed " << options.seed << ": " << *violation;
+  ASSERT_FALSE(violation.has_value()) << *violation;
   all.add(life.counts());
 }
 
 class BrokerLifeTest : public ::testing::TestWithParam<std::uint16_t> {};
 
 TEST_P(BrokerLifeTest, InvariantsHoldOverManySeeds) {  // cases.md rows 1, 4, P6, P7, P8, P9, P11 and P12
-  const std::vector<std::uint64_t> seeds = seeds_to_run(60);
+  const Seeds seeds = Seeds::scaled(60);
   EventCounts all;
   for (const std::uint64_t seed : seeds) {
     ASSERT_NO_FATAL_FAILURE(simulate(options_of(seed, GetParam()), all));
   }
-  if (seeds.size() == 1) return;
+  if (!seeds.are_enough()) return;
   EXPECT_GT(all.pauses, 0u);
   EXPECT_GT(all.crashes, 0u);
   EXPECT_GT(all.slow_disks, 0u);
@@ -80,14 +69,14 @@ INSTANTIATE_TEST_SUITE_P(Shards, BrokerLifeTest, ::testing::Values(1, 2, 4),
 
 // Here a slice has only one to three partitions, so it takes several events to fence, drain or unfence most brokers.
 TEST(BrokerLife, InvariantsHoldWhenAllWorkIsDoneInSlices) {
-  const std::vector<std::uint64_t> seeds = seeds_to_run(20);
+  const Seeds seeds = Seeds::scaled(20);
   EventCounts all;
   for (const std::uint64_t seed : seeds) {
     BrokerLife::Options options = options_of(seed);
     options.partitions_per_slice = 1 + seed % 3;
     ASSERT_NO_FATAL_FAILURE(simulate(options, all));
   }
-  if (seeds.size() == 1 || has_chosen_seeds()) return;
+  if (!seeds.are_enough()) return;
   EXPECT_GT(all.fenced_in_slices, 20u);
   EXPECT_GT(all.granted_shutdowns, 0u);
   EXPECT_GT(all.crashes, 0u);
@@ -96,8 +85,9 @@ TEST(BrokerLife, InvariantsHoldWhenAllWorkIsDoneInSlices) {
 // Brokers that lead thousands of partitions crash, shut down and come back.
 // cases.md row 19.
 TEST(BrokerLife, InvariantsHoldWithThousandsOfPartitionsPerBroker) {
+  const Seeds seeds = Seeds::scaled(2);
   EventCounts all;
-  for (std::uint64_t seed = 1; seed <= seed_count(2); ++seed) {
+  for (const std::uint64_t seed : seeds) {
     BrokerLife::Options options = options_of(seed);
     options.brokers = 4;
     options.topic_partitions = 3000;
@@ -105,17 +95,18 @@ TEST(BrokerLife, InvariantsHoldWithThousandsOfPartitionsPerBroker) {
     options.events_between_checks = 97;
     ASSERT_NO_FATAL_FAILURE(simulate(options, all));
   }
+  if (!seeds.are_enough()) return;
   EXPECT_GT(all.fenced_in_slices, 0u);
   EXPECT_GT(all.partitions, 3000u);
 }
 
 TEST(BrokerLife, SeedsThatFailedInThePastSucceed) {
   EventCounts all;
-  for (const std::uint64_t seed : {
+  for (const std::uint64_t seed : Seeds::of({
            25ull,    // a heartbeat renewed a lease that was already reported as expired
            1309ull,  // after heartbeats with an old broker epoch, newer heartbeats did not renew the next lease
            385ull,   // C4: a broker was unfenced during its controlled shutdown
-       }) {
+       })) {
     EXPECT_NO_FATAL_FAILURE(simulate(options_of(seed), all));
   }
 }
@@ -124,12 +115,12 @@ TEST(BrokerLife, SeedsThatFailedInThePastSucceedOnSeveralShards) {
   EventCounts all;
   // L1: several heartbeats of a broker arrived before the controller was active. Only the heartbeat that was handled
   // first renewed the lease, although a newer heartbeat had arrived.
-  EXPECT_NO_FATAL_FAILURE(simulate(options_of(2943, 2), all));
-  for (const std::uint64_t seed : {
+  for (const std::uint64_t seed : Seeds::of({2943})) EXPECT_NO_FATAL_FAILURE(simulate(options_of(seed, 2), all));
+  for (const std::uint64_t seed : Seeds::of({
            286ull,  // L1: a heartbeat waited while its owner shard was paused, but the pause did not extend its lease
            570ull,  // a bug of the oracle: it did not know that a heartbeat is ignored if a later one was handled first
            60ull,   // a bug of the oracle: it assumed that an older heartbeat cancels a later request for shutdown
-       }) {
+       })) {
     EXPECT_NO_FATAL_FAILURE(simulate(options_of(seed, 4), all));
   }
 }

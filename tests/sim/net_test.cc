@@ -12,6 +12,7 @@
 #include "net/inbound/server.h"
 #include "schemas/runtime/writer.h"
 #include "tests/sim/ring/run_ports.h"
+#include "tests/sim/seeds.h"
 
 namespace hayward::sim {
 namespace {
@@ -200,11 +201,10 @@ Outcome all_are_answered(std::uint64_t seed, const SimFaults& faults) {
   for (int i = 0; i < clients; ++i) {
     all.push_back(std::make_unique<SimClient>(world.client_port, 1 + i * requests_each, requests_each));
   }
-  EXPECT_TRUE(world.run_until([&] { return std::ranges::all_of(all, [](const auto& c) { return c->answered(); }); }))
-      << "seed " << seed;
+  EXPECT_TRUE(world.run_until([&] { return std::ranges::all_of(all, [](const auto& c) { return c->answered(); }); }));
   EXPECT_EQ(world.arrived.size(), static_cast<std::size_t>(clients * requests_each));
   EXPECT_EQ(world.server->stats().buffered_bytes, 0u);
-  EXPECT_TRUE(world.stop()) << "seed " << seed;
+  EXPECT_TRUE(world.stop());
   EXPECT_EQ(world.closed, clients);
   EXPECT_EQ(world.server->stats().connections, 0u);
   EXPECT_TRUE(world.run_until([&] { return std::ranges::all_of(all, [](const auto& c) { return c->ended(); }); }));
@@ -212,12 +212,13 @@ Outcome all_are_answered(std::uint64_t seed, const SimFaults& faults) {
 }
 
 TEST(SimNet, EachResponseArrivesCompletelyAndInOrder) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) all_are_answered(seed, {});
+  for (const std::uint64_t seed : Seeds::up_to(20)) all_are_answered(seed, {});
 }
 
 TEST(SimNet, EachResponseArrivesDespiteAllFaults) {
   FaultCounts sum;
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+  const Seeds seeds = Seeds::up_to(40);
+  for (const std::uint64_t seed : seeds) {
     const FaultCounts faults = all_are_answered(seed, all_faults()).faults;
     sum.partial_sends += faults.partial_sends;
     sum.small_receives += faults.small_receives;
@@ -227,6 +228,7 @@ TEST(SimNet, EachResponseArrivesDespiteAllFaults) {
     sum.late_cancels += faults.late_cancels;
     sum.cancelled_first += faults.cancelled_first;
   }
+  if (!seeds.are_enough()) return;
   for (const std::uint64_t count : {sum.partial_sends, sum.small_receives, sum.no_buffers, sum.multishot_ends,
                                     sum.accept_errors, sum.late_cancels, sum.cancelled_first}) {
     EXPECT_GT(count, 10u) << "each fault must have happened";
@@ -240,7 +242,7 @@ TEST(SimNet, TheSameSeedGivesTheSameTrace) {
 }
 
 TEST(SimNet, BrokenConnectionsReleaseTheirResources) {
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+  for (const std::uint64_t seed : Seeds::up_to(60)) {
     World world(seed, all_faults());
     SimClient client(world.client_port, 1, 40);
     SimClient other(world.client_port, 100, 40);
@@ -249,23 +251,23 @@ TEST(SimNet, BrokenConnectionsReleaseTheirResources) {
     if (seed % 3 == 0) world.network.reset(1, 2);
     else client.shut_down();
     world.run_until([&] { return other.answered() || other.ended(); });
-    EXPECT_TRUE(world.stop()) << "seed " << seed;
+    EXPECT_TRUE(world.stop());
     EXPECT_EQ(world.server->stats().connections, 0u);
-    EXPECT_EQ(world.server->stats().buffered_bytes, 0u) << "seed " << seed;
+    EXPECT_EQ(world.server->stats().buffered_bytes, 0u);
     EXPECT_EQ(world.closed, static_cast<int>(world.server->stats().accepted));
     world.run_until([&] { return client.ended() && other.ended(); });
   }
 }
 
 TEST(SimNet, TheServerCanStopQuicklyAtAnyMoment) {
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+  for (const std::uint64_t seed : Seeds::up_to(60)) {
     World world(seed, all_faults());
     // The client has so many requests that it is still sending them when the server stops.
     SimClient client(world.client_port, 1, 200);
     const std::int64_t stop_ns = world.clock.now_ns() + static_cast<std::int64_t>(seed) * 1'500'000;
     world.run_until([&] { return world.clock.now_ns() >= stop_ns; });
-    EXPECT_TRUE(world.stop()) << "seed " << seed;
-    EXPECT_LE(world.clock.now_ns() - stop_ns, 3 * second / 2) << "seed " << seed;
+    EXPECT_TRUE(world.stop());
+    EXPECT_LE(world.clock.now_ns() - stop_ns, 3 * second / 2);
     EXPECT_EQ(world.server->stats().connections, 0u);
     EXPECT_EQ(world.server->stats().buffered_bytes, 0u);
   }

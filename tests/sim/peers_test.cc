@@ -19,6 +19,7 @@
 #include "schemas/messages/vote_response.h"
 #include "schemas/runtime/writer.h"
 #include "tests/sim/ring/run_ports.h"
+#include "tests/sim/seeds.h"
 
 namespace hayward::sim {
 namespace {
@@ -362,7 +363,7 @@ TEST(Peers, EachRequestGetsOneResultDespiteAllFaults) {
   faults.multishot_end_ppm = 100'000;
   faults.late_cancel_ppm = 300'000;
   faults.batch_limit = 3;
-  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+  for (const std::uint64_t seed : Seeds::up_to(30)) {
     World world(seed, faults);
     world.near.listen();
     world.names.hosts["near"] = {1};
@@ -370,11 +371,11 @@ TEST(Peers, EachRequestGetsOneResultDespiteAllFaults) {
       world.near.silent = i == 4;
       const std::string text = std::to_string(i) + std::string(3000, 'y');
       const Reply reply = world.ask("near", text);
-      EXPECT_EQ(reply.failed, i == 4) << "seed " << seed;
-      EXPECT_EQ(reply.body, reply.failed ? "" : "\1" + text) << "seed " << seed;
+      EXPECT_EQ(reply.failed, i == 4);
+      EXPECT_EQ(reply.body, reply.failed ? "" : "\1" + text);
     }
     world.peers->stop();
-    EXPECT_TRUE(world.run_until([&] { return world.peers->quiet(); })) << "seed " << seed;
+    EXPECT_TRUE(world.run_until([&] { return world.peers->quiet(); }));
   }
 }
 

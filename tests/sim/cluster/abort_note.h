@@ -1,5 +1,5 @@
 // Prints the seed when a failed assertion aborts the process, so that the simulation can be repeated.
-// Owner: the program hayward-sim and cluster_test.cc.
+// Owner: the program hayward-sim and the tests of the simulators.
 #pragma once
 
 #include <unistd.h>
@@ -12,13 +12,17 @@ namespace hayward::sim {
 
 inline std::string abort_note;
 
-// Call this before each simulation.
-inline void note_seed(std::uint64_t seed) {
-  abort_note = "This was seed " + std::to_string(seed) + ". To see the story, run: hayward-sim --seed " +
-               std::to_string(seed) + " --story\n";
+inline void note_on_abort(const std::string& text) {
+  abort_note = text;
   std::signal(SIGABRT, [](int) {
     if (write(STDERR_FILENO, abort_note.data(), abort_note.size()) < 0) return;
   });
+}
+
+// Call this before each simulation.
+inline void note_seed(std::uint64_t seed) {
+  note_on_abort("This was HAYWARD_SEED=" + std::to_string(seed) + ". To see the story, run: hayward-sim --seed " +
+                std::to_string(seed) + " --story\n");
 }
 
 }  // namespace hayward::sim

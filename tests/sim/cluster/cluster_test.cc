@@ -24,13 +24,14 @@ void run_seed(std::uint64_t seed, Tally& all) {
 
 TEST(Cluster, KeepsItsInvariantsWithAllKindsOfFaults) {
   Tally all;
-  const std::uint64_t seeds = seed_count(seeds_of_a_long_run);
+  const std::uint64_t seeds = Seeds::scaled(seeds_of_a_long_run).size();
   std::uint64_t done = 0;
   const auto must_continue = [&] {  // a long run tries more seeds if a rare fault has not occurred yet
     return done < seeds || (seeds >= seeds_of_a_long_run && done < 4 * seeds && !never_reached(all).empty());
   };
-  for (std::uint64_t seed = 1; must_continue() && !HasFatalFailure(); ++seed) {
-    if (ClusterWorld::options_for_seed(seed).long_lived) continue;
+  for (std::uint64_t seed = only_seed().value_or(1); must_continue() && !HasFatalFailure(); ++seed) {
+    if (ClusterWorld::options_for_seed(seed).long_lived && !only_seed()) continue;
+    const SeedTrace trace(seed);
     run_seed(seed, all);
     ++done;
   }
@@ -41,15 +42,15 @@ TEST(Cluster, KeepsItsInvariantsWithAllKindsOfFaults) {
 // The long form takes new random seeds in each run. Some seeds simulate long-lived clusters. The first of them has no
 // Workload, which would take minutes with the sanitizers.
 TEST(Cluster, KeepsItsInvariantsWithNewSeeds) {
-  const std::uint64_t first = is_long_form() ? std::random_device{}() : 1011, seeds = seed_count(20);
+  const std::uint64_t first = is_long_form() ? std::random_device{}() : 1011;
   Tally all;
-  for (std::uint64_t seed = first; seed < first + seeds && !HasFatalFailure(); ++seed) run_seed(seed, all);
+  for (const std::uint64_t seed : Seeds::scaled(20, first)) ASSERT_NO_FATAL_FAILURE(run_seed(seed, all));
 }
 
 TEST(Cluster, NoLivingBrokerIsFencedWhenOneShardStandsStill) {
-  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+  for (const std::uint64_t seed : Seeds::up_to(4)) {
     ClusterWorld world({.seed = seed, .often = Fault::pause_shard});
-    EXPECT_EQ(world.run(), std::nullopt) << "seed " << seed;
+    EXPECT_EQ(world.run(), std::nullopt);
   }
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tests/sim/log/world.h"
+#include "tests/sim/seeds.h"
 
 namespace hayward::sim {
 namespace {
@@ -57,10 +58,9 @@ const std::vector<Damage>& all_damage() {
   return all;
 }
 
-class AcceptedLoss : public testing::TestWithParam<std::uint64_t> {};
+class AcceptedLoss : public TestWithSeed {};
 
 TEST_P(AcceptedLoss, AnAcceptedLossIsRememberedIfTheRecoveryCrashes) {
-  const std::uint64_t seed = GetParam();
   for (const Damage& damage : all_damage()) {
     LogWorld world(seed);
     world.options.segment_bytes = 2500;
@@ -117,7 +117,6 @@ TEST_P(AcceptedLoss, AnAcceptedLossIsRememberedIfTheRecoveryCrashes) {
 // A truncation lowers the flush mark, and a recovery raises it again. At every moment, the mark must be high enough
 // that a start notices damage to the remaining batches.
 TEST_P(AcceptedLoss, TheFlushMarkAlwaysProtectsTheRemainingBatches) {
-  const std::uint64_t seed = GetParam();
   bool whole = false;
   for (std::uint64_t place = 0; !whole; ++place) {
     for (const End how : {End::killed, End::power_cut}) {
@@ -147,7 +146,7 @@ TEST_P(AcceptedLoss, TheFlushMarkAlwaysProtectsTheRemainingBatches) {
       world.end_process(how);
       damage_first_record(world.disk, segments(world.disk).front());
       world.start_process();
-      ASSERT_FALSE(world.boot()) << "seed " << seed << " place " << place << " how " << static_cast<int>(how);
+      ASSERT_FALSE(world.boot()) << "place " << place << " how " << static_cast<int>(how);
       ASSERT_NE(world.refusal.find("has lost offsets"), std::string::npos) << world.refusal;
     }
   }

@@ -13,9 +13,9 @@ namespace {
 
 TEST(DamagePairs, WhatCanBeRecoveredIsRecovered) {
   std::uint64_t recovered = 0, refused = 0;
-  for (std::uint64_t seed = 1; seed <= seed_count(24); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(24)) {
     const DamagePairs pairs = try_damage_pairs(seed);
-    EXPECT_EQ(pairs.violation, std::nullopt) << "seed " << seed;
+    EXPECT_EQ(pairs.violation, std::nullopt);
     recovered += pairs.recovered;
     refused += pairs.refused;
   }

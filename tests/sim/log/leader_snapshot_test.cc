@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/sim/log/world.h"
+#include "tests/sim/seeds.h"
 
 namespace hayward::sim {
 namespace {
@@ -45,10 +46,9 @@ void live_with_snapshots(LogWorld& world) {
   world.close();
 }
 
-class LeaderSnapshot : public testing::TestWithParam<std::uint64_t> {};
+class LeaderSnapshot : public TestWithSeed {};
 
 TEST_P(LeaderSnapshot, TheLogStartsAgainAfterACrashAtAnyPoint) {
-  const std::uint64_t seed = GetParam();
   std::uint64_t whole = 0;
   {
     LogWorld world(seed);
@@ -68,8 +68,7 @@ TEST_P(LeaderSnapshot, TheLogStartsAgainAfterACrashAtAnyPoint) {
       world.start_process({}, place);
       live_with_snapshots(world);
       const bool during = world.installing;
-      const std::string where = "seed " + std::to_string(seed) + " place " + std::to_string(place) +
-                                (how == End::killed ? " killed" : " power cut");
+      const std::string where = "place " + std::to_string(place) + (how == End::killed ? " killed" : " power cut");
       world.end_process(how);
       world.start_process({}, prng.below(60));  // a second crash, during the recovery
       world.boot();
@@ -93,8 +92,8 @@ TEST_P(LeaderSnapshot, TheLogStartsAgainAfterACrashAtAnyPoint) {
 
 TEST_P(LeaderSnapshot, TheLogCanCloseAtAnyMomentWhileASnapshotReplacesIt) {
   for (std::int64_t wait_us = 0; wait_us < 30'000; wait_us += 200) {
-    LogWorld world(GetParam());
-    configure_small(world, GetParam());
+    LogWorld world(seed);
+    configure_small(world, seed);
     world.start_process();
     ASSERT_TRUE(world.boot());
     for (std::int32_t i = 0; i < 12; ++i) world.append(1, 1, 900);

@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "tests/sim/log/world.h"
+#include "tests/sim/seeds.h"
 
 namespace hayward::sim {
 namespace {
@@ -72,11 +73,10 @@ std::uint64_t completions_of_the_script(std::uint64_t seed) {
   return world.port->completions();
 }
 
-class LogCrash : public testing::TestWithParam<std::uint64_t> {};
+class LogCrash : public TestWithSeed {};
 
 // cases.md row 53: power fails between two steps of a change.
 TEST_P(LogCrash, NothingAcknowledgedIsLostByACrashAtAnyPoint) {
-  const std::uint64_t seed = GetParam();
   const std::uint64_t whole = completions_of_the_script(seed);
   ASSERT_GT(whole, 200u);
   Prng prng(seed);
@@ -90,20 +90,18 @@ TEST_P(LogCrash, NothingAcknowledgedIsLostByACrashAtAnyPoint) {
       // A second crash, during the recovery.
       world.start_process({}, prng.below(60));
       world.boot();
-      ASSERT_EQ(world.refusal, "") << "seed " << seed << " place " << place << " how " << static_cast<int>(how);
+      ASSERT_EQ(world.refusal, "") << "place " << place << " how " << static_cast<int>(how);
       world.end_process(prng.chance(1, 2) ? End::power_cut : End::killed);
       world.start_process();
-      ASSERT_TRUE(world.boot()) << "seed " << seed << " place " << place << " how " << static_cast<int>(how) << ": "
-                                << world.refusal;
-      ASSERT_EQ(world.check_all(), "") << "seed " << seed << " place " << place << " how " << static_cast<int>(how);
+      ASSERT_TRUE(world.boot()) << "place " << place << " how " << static_cast<int>(how) << ": " << world.refusal;
+      ASSERT_EQ(world.check_all(), "") << "place " << place << " how " << static_cast<int>(how);
       // The log must still accept appends.
       world.append(world.last_epoch + 1, 1, 20);
       ASSERT_TRUE(world.finish_writes()) << world.failures[0];
       world.end_process(End::power_cut);
       world.start_process();
-      ASSERT_TRUE(world.boot()) << "seed " << seed << " place " << place << " how " << static_cast<int>(how) << ": "
-                                << world.refusal;
-      ASSERT_EQ(world.check_all(), "") << "seed " << seed << " place " << place << " how " << static_cast<int>(how)
+      ASSERT_TRUE(world.boot()) << "place " << place << " how " << static_cast<int>(how) << ": " << world.refusal;
+      ASSERT_EQ(world.check_all(), "") << "place " << place << " how " << static_cast<int>(how)
                                        << ", after another restart";
     }
   }
@@ -112,8 +110,8 @@ TEST_P(LogCrash, NothingAcknowledgedIsLostByACrashAtAnyPoint) {
 TEST_P(LogCrash, TheSameSeedGivesTheSameTrace) {
   std::uint64_t traces[2];
   for (std::uint64_t& trace : traces) {
-    LogWorld world(GetParam());
-    configure(world, GetParam());
+    LogWorld world(seed);
+    configure(world, seed);
     world.start_process({}, 150);
     run_script(world);
     world.end_process(End::power_cut);
@@ -124,7 +122,7 @@ TEST_P(LogCrash, TheSameSeedGivesTheSameTrace) {
     ASSERT_TRUE(world.finish_writes());
     trace = world.trace();
   }
-  std::printf("seed %" PRIu64 " trace %016" PRIx64 "\n", GetParam(), traces[0]);
+  std::printf("seed %" PRIu64 " trace %016" PRIx64 "\n", seed, traces[0]);
   EXPECT_EQ(traces[0], traces[1]);
 }
 

@@ -80,19 +80,20 @@ struct Totals {
 
 TEST(LogFaults, NoAcknowledgedRecordIsLostIfTheDiskReportsItsErrors) {
   Totals totals;
-  for (std::uint64_t seed = 1; seed <= from_environment("HAYWARD_SEEDS", 150); ++seed) {
+  const Seeds seeds = Seeds::up_to(150);
+  for (const std::uint64_t seed : seeds) {
     Prng prng(seed);
     LogWorld world(seed);
     configure(world, prng);
     for (int life = 0; life < 4; ++life) {
       world.start_process();
-      ASSERT_TRUE(world.boot()) << "seed " << seed << " life " << life << ": " << world.refusal;
-      ASSERT_EQ(world.check_all(), "") << "seed " << seed << " life " << life;
+      ASSERT_TRUE(world.boot()) << "life " << life << ": " << world.refusal;
+      ASSERT_EQ(world.check_all(), "") << "life " << life;
       world.port->faults() = honest_faults(prng);
       if (prng.chance(1, 2)) world.port->crash_at(world.port->completions() + prng.below(400));
       if (prng.chance(1, 4)) world.disk.capacity_bytes = world.disk.used_bytes() + prng.below(20'000);
       work_until_failure(world, prng);
-      if (HasFatalFailure() || HasNonfatalFailure()) FAIL() << "seed " << seed << " life " << life;
+      if (HasFatalFailure() || HasNonfatalFailure()) FAIL() << "life " << life;
       totals.failures += world.failures.size();
       totals.short_writes += world.port->counts().short_writes;
       totals.sync_errors += world.port->counts().sync_errors;
@@ -103,7 +104,7 @@ TEST(LogFaults, NoAcknowledgedRecordIsLostIfTheDiskReportsItsErrors) {
     }
     totals.torn += world.disk.crash_counts().torn_files;
   }
-  if (has_chosen_seeds()) return;
+  if (!seeds.are_enough()) return;
   EXPECT_GT(totals.failures, 20u);
   EXPECT_GT(totals.short_writes, 100u);
   EXPECT_GT(totals.sync_errors, 10u);
@@ -125,7 +126,8 @@ void damage(LogWorld& world, Prng& prng) {
 
 TEST(LogFaults, WrongBytesFromTheDiskAreNeverReturned) {
   Totals totals;
-  for (std::uint64_t seed = 1; seed <= from_environment("HAYWARD_SEEDS", 150); ++seed) {
+  const Seeds seeds = Seeds::up_to(150);
+  for (const std::uint64_t seed : seeds) {
     Prng prng(seed * 7919);
     LogWorld world(seed);
     configure(world, prng);
@@ -140,15 +142,15 @@ TEST(LogFaults, WrongBytesFromTheDiskAreNeverReturned) {
     if (prng.chance(1, 3)) faults.read_flip_ppm = 50'000;
     world.start_process(faults);
     if (!world.boot()) {
-      EXPECT_NE(world.refusal, "") << "seed " << seed;
+      EXPECT_NE(world.refusal, "");
       ++totals.refused;
       continue;
     }
     world.port->faults() = {};
-    ASSERT_EQ(world.check_only_written_batches(), "") << "seed " << seed;
+    ASSERT_EQ(world.check_only_written_batches(), "");
     ++totals.reboots;
   }
-  if (has_chosen_seeds()) return;
+  if (!seeds.are_enough()) return;
   EXPECT_GT(totals.refused, 20u);
   EXPECT_GT(totals.reboots, 20u);
 }

@@ -165,8 +165,7 @@ class MajorityLoss {
 namespace {
 
 void run_loss_drill(void (MajorityLoss::*drill)(), bool only_dynamic = false) {
-  for (std::uint64_t seed = 1; seed <= seed_count(24); ++seed) {
-    SCOPED_TRACE("seed " + std::to_string(seed));
+  for (const std::uint64_t seed : Seeds::scaled(24)) {
     MajorityLoss loss(seed, only_dynamic || seed % 2 == 0);
     (loss.*drill)();
   }

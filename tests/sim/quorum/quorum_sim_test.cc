@@ -26,17 +26,15 @@ QuorumWorld::Options options_of(std::uint64_t seed) {
 }
 
 TEST(QuorumSim, InvariantsHoldOverManySeeds) {  // cases.md rows 65, P1, P3, P4, P5, P11 and P12
-  const std::uint64_t only = from_environment("HAYWARD_SEED", 0);
-  const std::uint64_t first = only != 0 ? only : 1;
-  const std::uint64_t last = only != 0 ? only : seed_count(440);
+  const Seeds seeds = Seeds::scaled(440);
   QuorumCounters all;
-  for (std::uint64_t seed = first; seed <= last; ++seed) {
+  for (const std::uint64_t seed : seeds) {
     QuorumWorld world(options_of(seed));
     const auto violation = world.run();
-    ASSERT_FALSE(violation.has_value()) << "seed " << seed << ": " << *violation;
+    ASSERT_FALSE(violation.has_value()) << *violation;
     all.add(world.counters());
   }
-  if (only != 0 || has_chosen_seeds()) return;
+  if (!seeds.are_enough()) return;
   for (const std::uint64_t count :
        {all.crashes,        all.pauses,       all.partitions,     all.one_way,       all.bad_networks,
         all.slow_disks,     all.stops,        all.elections,      all.truncations,   all.refused_dials,
@@ -60,7 +58,7 @@ std::int64_t percentile_99(std::vector<std::int64_t> values) {
 void lose(std::uint64_t seed, int times, QuorumWorld::Loss loss, std::vector<std::int64_t>& took_ms) {
   QuorumWorld world({.seed = seed, .voters = seed % 2 == 0 ? 3 : 5, .dynamic = seed % 4 < 2});
   const auto of_this = world.measure_failovers(times, loss);
-  ASSERT_TRUE(of_this.has_value()) << "seed " << seed << ": " << of_this.error();
+  ASSERT_TRUE(of_this.has_value()) << of_this.error();
   took_ms.insert(took_ms.end(), of_this->begin(), of_this->end());
 }
 
@@ -68,63 +66,67 @@ void lose(std::uint64_t seed, int times, QuorumWorld::Loss loss, std::vector<std
 // be above the limit. The election timeout is 1 s, the fetch timeout 2 s.
 TEST(QuorumDrill, FiveHundredKilledLeadersAreReplacedInTime) {
   std::vector<std::int64_t> took_ms;
-  for (std::uint64_t seed = 1; seed <= 25; ++seed) lose(seed, 20, QuorumWorld::Loss::kill, took_ms);
-  ASSERT_EQ(took_ms.size(), 500u);
+  const Seeds seeds = Seeds::up_to(25);
+  for (const std::uint64_t seed : seeds) lose(seed, 20, QuorumWorld::Loss::kill, took_ms);
+  ASSERT_EQ(took_ms.size(), 20 * seeds.size());
+  if (!seeds.are_enough()) return;
   EXPECT_LT(percentile_99(took_ms), 2 * 1000);
   RecordProperty("p99_ms", static_cast<int>(percentile_99(took_ms)));
 }
 
 TEST(QuorumDrill, PausedLeadersAreReplacedInTime) {  // cases.md row 73
   std::vector<std::int64_t> took_ms;
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) lose(seed, 10, QuorumWorld::Loss::pause, took_ms);
+  const Seeds seeds = Seeds::up_to(10);
+  for (const std::uint64_t seed : seeds) lose(seed, 10, QuorumWorld::Loss::pause, took_ms);
+  ASSERT_EQ(took_ms.size(), 10 * seeds.size());
   EXPECT_GT(std::ranges::min(took_ms), 1000) << "only a timeout can detect a paused leader";
+  if (!seeds.are_enough()) return;
   EXPECT_LT(percentile_99(took_ms), 2000 + 2 * 1000);
 }
 
 // cases.md row 73: a follower that was isolated for five minutes has only asked for pre-votes, so its return does not
 // disturb the quorum.
 TEST(QuorumDrill, AFollowerThatReturnsDoesNotChangeTheEpoch) {
-  for (std::uint64_t seed = 1; seed <= seed_count(10); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(10)) {
     QuorumWorld world({.seed = seed, .voters = seed % 2 == 0 ? 3 : 5, .dynamic = seed % 4 < 2});
     const auto failure = world.isolate_a_follower(300'000);
-    EXPECT_FALSE(failure.has_value()) << "seed " << seed << ": " << *failure;
+    EXPECT_FALSE(failure.has_value()) << *failure;
   }
 }
 
 TEST(QuorumDrill, ALeaderWhoseDiskHangsHandsOverIfTheOthersAreAMajority) {
-  for (std::uint64_t seed = 1; seed <= seed_count(12); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(12)) {
     for (const auto& [voters, lost] : {std::pair{1, 0}, {2, 0}, {3, 0}, {3, 1}, {5, 1}, {5, 2}}) {
       QuorumWorld world({.seed = seed, .voters = voters, .dynamic = seed % 4 < 2});
-      EXPECT_EQ(world.hang_the_leaders_disk(lost), std::nullopt) << "seed " << seed << ", " << lost << " of " << voters;
+      EXPECT_EQ(world.hang_the_leaders_disk(lost), std::nullopt) << lost << " of " << voters;
     }
   }
 }
 
 TEST(QuorumDrill, AQuorumWithSlowDisksGetsALeaderAndKeepsIt) {
-  for (std::uint64_t seed = 1; seed <= seed_count(12); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(12)) {
     for (const auto& [voters, slow] : {std::pair{3, 3}, {3, 2}, {5, 5}, {5, 3}}) {
       QuorumWorld world({.seed = seed, .voters = voters, .dynamic = seed % 4 < 2});
-      EXPECT_EQ(world.run_with_slow_disks(slow, seed % 3 == 0 ? 500 : 1000), std::nullopt)
-          << "seed " << seed << ", " << slow << " of " << voters;
+      EXPECT_EQ(world.run_with_slow_disks(slow, seed % 3 == 0 ? 500 : 1000), std::nullopt) << slow << " of " << voters;
     }
   }
 }
 
 TEST(QuorumDrill, ATransferElectsTheChosenVoterOrKeepsTheLeader) {
-  for (std::uint64_t seed = 1; seed <= seed_count(12); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(12)) {
     QuorumWorld world({.seed = seed, .voters = seed % 2 == 0 ? 3 : 5, .dynamic = seed % 4 < 2});
-    EXPECT_EQ(world.transfer_leadership(), std::nullopt) << "seed " << seed;
+    EXPECT_EQ(world.transfer_leadership(), std::nullopt);
   }
 }
 
 // Seeds that have found bugs in the past.
 TEST(QuorumSim, SeedsThatFailedInThePastSucceed) {
-  for (const std::uint64_t seed : {
+  for (const std::uint64_t seed : Seeds::of({
            54ull,  // R14: a removed leader was elected again before the removal was committed, and added itself again
-       }) {
+       })) {
     QuorumWorld world(options_of(seed));
     const auto violation = world.run();
-    EXPECT_FALSE(violation.has_value()) << "seed " << seed << ": " << *violation;
+    EXPECT_FALSE(violation.has_value()) << *violation;
   }
 }
 

@@ -20,25 +20,25 @@ std::int64_t ms_of(const std::expected<std::int64_t, std::string>& took) {
 }
 
 TEST(SilentLeader, IsReplacedInHalfASecond) {
-  for (std::uint64_t seed = 1; seed <= seed_count(30); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(30)) {
     QuorumWorld world(all_watch(seed));
     for (const Silence silence : {Silence::frozen, Silence::cut_off, Silence::cannot_send, Silence::frozen}) {
-      EXPECT_LE(ms_of(world.silence_the_leader(silence)), 500) << "seed " << seed;
+      EXPECT_LE(ms_of(world.silence_the_leader(silence)), 500);
     }
   }
 }
 
 TEST(SilentLeader, HalfAnHourOfDisturbancesCausesNoElection) {
-  for (std::uint64_t seed = 1; seed <= seed_count(10); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(10)) {
     QuorumWorld world(all_watch(seed));
-    EXPECT_EQ(world.disturb(180'000), std::nullopt) << "seed " << seed;
+    EXPECT_EQ(world.disturb(180'000), std::nullopt);
   }
 }
 
 TEST(SilentLeader, SuddenDisturbancesCauseNoElection) {
-  for (std::uint64_t seed = 1; seed <= seed_count(20); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(20)) {
     QuorumWorld world(all_watch(seed));
-    EXPECT_EQ(world.disturb(1000), std::nullopt) << "seed " << seed;
+    EXPECT_EQ(world.disturb(1000), std::nullopt);
   }
 }
 
@@ -60,20 +60,20 @@ TEST(SilentLeader, TheLimitGrowsWithTheDelaysAndShrinksAgain) {
 }
 
 TEST(SilentLeader, LeadersThatAreSlowAtFirstAreNotReplacedForEver) {
-  for (std::uint64_t seed = 1; seed <= seed_count(6); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(6)) {
     QuorumWorld world(all_watch(seed));
-    EXPECT_EQ(world.stall_each_new_leader(800), std::nullopt) << "seed " << seed;
+    EXPECT_EQ(world.stall_each_new_leader(800), std::nullopt);
   }
 }
 
 // The third voter is either the leader, which has not agreed to be watched, or a follower that is needed for a
 // majority.
 TEST(SilentLeader, AVoterWithoutProbesKeepsItsTimeout) {
-  for (std::uint64_t seed = 1; seed <= seed_count(12); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(12)) {
     QuorumWorld world({.seed = seed, .fast_failover_up_to = 2});
     const std::int64_t took_ms = ms_of(world.silence_the_leader(Silence::frozen));
-    EXPECT_GT(took_ms, 1500) << "seed " << seed;
-    EXPECT_LT(took_ms, 3000) << "seed " << seed;
+    EXPECT_GT(took_ms, 1500);
+    EXPECT_LT(took_ms, 3000);
   }
 }
 
@@ -83,7 +83,7 @@ TEST(SilentLeader, ALargerFetchTimeoutIsObeyed) {
 }
 
 TEST(SilentLeader, AMinorityOrADiskCannotMakeALeaderSilent) {
-  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+  for (const std::uint64_t seed : Seeds::up_to(3)) {
     EXPECT_EQ(QuorumWorld(all_watch(seed)).isolate_a_follower(static_cast<std::int64_t>(seed) * 900), std::nullopt);
     EXPECT_EQ(QuorumWorld(all_watch(seed)).hang_the_leaders_disk(0), std::nullopt);
     EXPECT_EQ(QuorumWorld(all_watch(seed)).run_with_slow_disks(3, 1000), std::nullopt);
@@ -93,9 +93,9 @@ TEST(SilentLeader, AMinorityOrADiskCannotMakeALeaderSilent) {
 
 // The follower that writes misses the leader later, and refuses the first pre-vote of the only node that can win.
 TEST(KilledLeader, AFollowerThatWritesDoesNotCostAnElectionTimeout) {
-  for (std::uint64_t seed = 1; seed <= seed_count(12); ++seed) {
+  for (const std::uint64_t seed : Seeds::scaled(12)) {
     QuorumWorld world({.seed = seed, .fast_failover_up_to = seed % 2 == 0 ? 3 : 0});
-    EXPECT_LT(ms_of(world.kill_the_leader_while_a_follower_writes()), 300) << "seed " << seed;
+    EXPECT_LT(ms_of(world.kill_the_leader_while_a_follower_writes()), 300);
   }
 }
 
