@@ -9,6 +9,7 @@
 #include <fstream>
 
 #include "tests/hostile/plan.h"
+#include "tests/hostile/slowness.h"
 #include "tests/hostile/trial.h"
 
 namespace hayward::hostile {
@@ -84,6 +85,14 @@ class Run {
  private:
   static double seconds() { return static_cast<double>(std::time(nullptr)); }
 
+  Limits limits_for_this_machine() const {
+    Limits limits = options_.limits;
+    const double slowness = measure_slowness();
+    limits.step_ms *= slowness;
+    limits.reload_ms_per_mb *= slowness;
+    return limits;
+  }
+
   // Returns true if no error was found.
   bool send(const std::vector<Case>& sequence, const std::string& text) {
     std::vector<Message> messages;
@@ -94,7 +103,7 @@ class Run {
     Result result = run(subject_, messages, options_.limits);
     // The machine may be busy, so a slow request is sent again. It is an error only if every attempt is too slow.
     for (int i = 1; i < tries && result.slow; ++i) {
-      const Result again = run(subject_, messages, options_.limits);
+      const Result again = run(subject_, messages, limits_for_this_machine());
       if (!again.slow || again.cost.longest_ms < result.cost.longest_ms) result = again;
     }
     add(sequence.size() == 1 ? sequence[0].request->name : "sequences", result);
