@@ -49,6 +49,7 @@ LogState Disk::state() const {
 
 Machine::Machine(const MachineOptions& options) {
   config.node_id = NodeId{1};
+  config.fast_failover = true;  // the default of the server
   config.cluster_id = test_cluster;
   config.directory_id = DirectoryId{Uuid{0xd1, 0xd1}};
   config.incarnation_id = IncarnationId{Uuid{0x1c, 1}};

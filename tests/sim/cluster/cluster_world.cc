@@ -43,6 +43,7 @@ std::vector<core::Voter> voters_up_to(int count, bool with_directories) {
 
 ClusterWorld::Options ClusterWorld::options_for_seed(std::uint64_t seed) {
   Options options{.seed = seed};
+  options.fast_failover = seed % 11 >= 2;  // operators can turn it off
   options.long_lived = seed % 5 == 0;
   if (options.long_lived) options.faults_ms = 7'200'000;
   constexpr Work works[] = {Work::topics_only,   Work::everything, Work::min_isr, Work::everything,
@@ -110,7 +111,7 @@ core::NodeConfig ClusterWorld::config_of(Id id) const {
     for (const Id server : ids_up_to(setting_.voters + 1)) config.bootstrap_servers.push_back(endpoint_of(server));
   }
   config.fetch_timeout_ms = fetch_timeout_ms;
-  config.fast_failover = options_.seed % 5 == 4;
+  config.fast_failover = options_.fast_failover;
   config.broker_session_timeout_ms = setting_.session_ms;
   config.broker_heartbeat_interval_ms = setting_.heartbeat_ms;
   if (options_.seed % 4 == 0) config.crash_detection = core::CrashDetection::off;

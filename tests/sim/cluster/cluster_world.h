@@ -34,6 +34,7 @@ class ClusterWorld {
     FaultSet without{};               // kinds of faults that do not occur
     Fault often = Fault::count_;      // half of all faults are of this kind; count_: all kinds are equally frequent
     Work work = Work::topics_only;
+    bool fast_failover = true;
     std::int16_t newest_metadata_version = 33;
     std::string save_to{};  // with a Workload: a folder for the committed log and the snapshots
     bool tell = false;      // print the events of the simulation

@@ -22,7 +22,8 @@ struct KnownMutant {
   Work work = Work::topics_only;
 
   ClusterWorld::Options options(std::uint64_t for_seed) const {
-    return {.seed = for_seed, .often = often, .work = work};
+    // None of the bugs is in the probes of fast failover, and a simulation without them is faster.
+    return {.seed = for_seed, .often = often, .work = work, .fast_failover = for_seed % 5 == 4};
   }
 };
 

@@ -21,7 +21,16 @@ QuorumWorld::Options options_of(std::uint64_t seed) {
   options.dynamic = seed / 10 % 2 == 1;
   options.changing = options.dynamic && seed % 2 == 0;
   if (seed % 3 == 0) options.snapshot_bytes = 5000;
-  if (seed % 7 < 3) options.fast_failover_up_to = seed % 7 == 0 ? 3 : 6;
+  // Java's controllers have no fast failover, and operators can turn it off.
+  if (seed % 7 == 0) options.fast_failover_up_to = 3;
+  if (seed % 7 >= 5) options.fast_failover_up_to = 0;
+  return options;
+}
+
+// The drills must also succeed without fast failover, so every fifth seed turns it off.
+QuorumWorld::Options options_of_drill(std::uint64_t seed, int voters) {
+  QuorumWorld::Options options{.seed = seed, .voters = voters, .dynamic = seed % 4 < 2};
+  if (seed % 5 == 0) options.fast_failover_up_to = 0;
   return options;
 }
 
@@ -56,7 +65,10 @@ std::int64_t percentile_99(std::vector<std::int64_t> values) {
 // Makes the leader fail `times` times. Measures how long it takes each time until there is a new leader, and adds the
 // results to `took_ms`.
 void lose(std::uint64_t seed, int times, QuorumWorld::Loss loss, std::vector<std::int64_t>& took_ms) {
-  QuorumWorld world({.seed = seed, .voters = seed % 2 == 0 ? 3 : 5, .dynamic = seed % 4 < 2});
+  QuorumWorld::Options options = options_of_drill(seed, seed % 2 == 0 ? 3 : 5);
+  // These pauses test the fetch timeout. silence_test.cc has the pauses with fast failover.
+  if (loss == QuorumWorld::Loss::pause) options.fast_failover_up_to = 0;
+  QuorumWorld world(options);
   const auto of_this = world.measure_failovers(times, loss);
   ASSERT_TRUE(of_this.has_value()) << of_this.error();
   took_ms.insert(took_ms.end(), of_this->begin(), of_this->end());
@@ -88,7 +100,7 @@ TEST(QuorumDrill, PausedLeadersAreReplacedInTime) {  // cases.md row 73
 // disturb the quorum.
 TEST(QuorumDrill, AFollowerThatReturnsDoesNotChangeTheEpoch) {
   for (const std::uint64_t seed : Seeds::scaled(10)) {
-    QuorumWorld world({.seed = seed, .voters = seed % 2 == 0 ? 3 : 5, .dynamic = seed % 4 < 2});
+    QuorumWorld world(options_of_drill(seed, seed % 2 == 0 ? 3 : 5));
     const auto failure = world.isolate_a_follower(300'000);
     EXPECT_FALSE(failure.has_value()) << *failure;
   }
@@ -97,7 +109,7 @@ TEST(QuorumDrill, AFollowerThatReturnsDoesNotChangeTheEpoch) {
 TEST(QuorumDrill, ALeaderWhoseDiskHangsHandsOverIfTheOthersAreAMajority) {
   for (const std::uint64_t seed : Seeds::scaled(12)) {
     for (const auto& [voters, lost] : {std::pair{1, 0}, {2, 0}, {3, 0}, {3, 1}, {5, 1}, {5, 2}}) {
-      QuorumWorld world({.seed = seed, .voters = voters, .dynamic = seed % 4 < 2});
+      QuorumWorld world(options_of_drill(seed, voters));
       EXPECT_EQ(world.hang_the_leaders_disk(lost), std::nullopt) << lost << " of " << voters;
     }
   }
@@ -106,7 +118,7 @@ TEST(QuorumDrill, ALeaderWhoseDiskHangsHandsOverIfTheOthersAreAMajority) {
 TEST(QuorumDrill, AQuorumWithSlowDisksGetsALeaderAndKeepsIt) {
   for (const std::uint64_t seed : Seeds::scaled(12)) {
     for (const auto& [voters, slow] : {std::pair{3, 3}, {3, 2}, {5, 5}, {5, 3}}) {
-      QuorumWorld world({.seed = seed, .voters = voters, .dynamic = seed % 4 < 2});
+      QuorumWorld world(options_of_drill(seed, voters));
       EXPECT_EQ(world.run_with_slow_disks(slow, seed % 3 == 0 ? 500 : 1000), std::nullopt) << slow << " of " << voters;
     }
   }
@@ -114,7 +126,7 @@ TEST(QuorumDrill, AQuorumWithSlowDisksGetsALeaderAndKeepsIt) {
 
 TEST(QuorumDrill, ATransferElectsTheChosenVoterOrKeepsTheLeader) {
   for (const std::uint64_t seed : Seeds::scaled(12)) {
-    QuorumWorld world({.seed = seed, .voters = seed % 2 == 0 ? 3 : 5, .dynamic = seed % 4 < 2});
+    QuorumWorld world(options_of_drill(seed, seed % 2 == 0 ? 3 : 5));
     EXPECT_EQ(world.transfer_leadership(), std::nullopt);
   }
 }

@@ -35,6 +35,7 @@ struct QuorumCounters {
 
 class QuorumWorld {
  public:
+  static constexpr int all_controllers = 6;
   struct Options {
     std::uint64_t seed = 1;
     int voters = 3;
@@ -42,7 +43,7 @@ class QuorumWorld {
     bool changing = false;  // voters are added and removed; one more controller starts as an observer
     std::int64_t faults_ms = 40'000;
     std::int64_t snapshot_bytes = 20971520;
-    int fast_failover_up_to = 0;  // the controllers up to this id use probes
+    int fast_failover_up_to = all_controllers;  // the controllers up to this id use probes
     std::int32_t fetch_timeout_ms = 2000;
   };
   explicit QuorumWorld(const Options& options);

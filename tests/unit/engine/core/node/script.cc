@@ -78,6 +78,7 @@ void Script::boot(const Words& words) {
   options.metadata_version = static_cast<std::int16_t>(number(words, "metadata-version", 33));
   options.snapshot_bytes = number(words, "snapshot-bytes", options.snapshot_bytes);
   machine_ = std::make_unique<Machine>(options);
+  machine_->config.fast_failover = false;  // the transcripts show the messages of Kafka's protocol, without probes
   machine_->disk.refetch_to = Offset{number(words, "refetch-to", 0)};
   HAYWARD_ASSERT(machine_->boot().has_value(), "it loads");
 }

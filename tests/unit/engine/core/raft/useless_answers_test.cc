@@ -13,6 +13,7 @@
 
 #include "engine/core/raft/rpc_context.h"
 #include "schemas/messages/add_raft_voter_response.h"
+#include "schemas/messages/api_versions_response.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"
 #include "schemas/messages/begin_quorum_epoch_response.h"
 #include "schemas/messages/controller_registration_response.h"
@@ -121,6 +122,7 @@ class Peers {
       case VoteResponse::api_key: return election<VoteResponse>(send);
       case BeginQuorumEpochResponse::api_key: return election<BeginQuorumEpochResponse>(send);
       case EndQuorumEpochResponse::api_key: return election<EndQuorumEpochResponse>(send);
+      case ApiVersionsResponse::api_key: return plain<ApiVersionsResponse>(send);  // a probe of the leader
       case AddRaftVoterResponse::api_key: return plain<AddRaftVoterResponse>(send);
       case RemoveRaftVoterResponse::api_key: return plain<RemoveRaftVoterResponse>(send);
       case UpdateRaftVoterResponse::api_key: return plain<UpdateRaftVoterResponse>(send);
