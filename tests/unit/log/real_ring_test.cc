@@ -1,6 +1,5 @@
 // Tests the log with a real ring and a real file system instead of the simulator: append, new segments, snapshot,
 // quorum-state, an orderly end, an abrupt end, and a restart after each.
-#include <stdlib.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -9,22 +8,17 @@
 
 #include "tests/unit/log/log_fixture.h"
 #include "tests/unit/real_port.h"
+#include "tests/unit/temporary_folder.h"
 
 namespace hayward::log {
 namespace {
 
 class RealLog : public testing::Test {
  protected:
-  void SetUp() override {
-    port = open_real_port();
-    std::string pattern = (std::filesystem::temp_directory_path() / "hayward-log-XXXXXX").string();
-    ASSERT_NE(mkdtemp(pattern.data()), nullptr);
-    directory = pattern;
-  }
+  void SetUp() override { port = open_real_port(); }
   void TearDown() override {
     log.reset();
     port.reset();
-    if (!directory.empty()) std::filesystem::remove_all(directory);
   }
 
   void open() {
@@ -85,7 +79,8 @@ class RealLog : public testing::Test {
     return count;
   }
 
-  std::filesystem::path directory;
+  const TemporaryFolder temporary;
+  const std::filesystem::path directory = temporary.path();
   std::unique_ptr<ring::Port> port;
   std::unique_ptr<Log> log;
   std::int64_t flushed = 0;

@@ -88,14 +88,19 @@ TEST_F(NetTest, OnlyIdleConnectionsAreClosed) {
   start(config);
   const std::int64_t begun_ns = port_->now_ns();
   Client idle(listen_port_);
-  Client busy(listen_port_);
-  busy.send_all(request_frame(19, 2, 1, ""));
-  ASSERT_TRUE(until([&] { return requests_.size() == 1; }));
+  // If the process stands still before the server has read the request, this connection is idle, too. It is replaced.
+  std::deque<Client> attempts;
+  while (requests_.empty()) {
+    ASSERT_LT(attempts.size(), 10u);
+    attempts.emplace_back(listen_port_).send_all(request_frame(19, 2, 1, ""));
+    ASSERT_TRUE(until([&] { return !requests_.empty() || attempts.back().ended(); }));
+  }
+  Client& busy = attempts.back();
   EXPECT_TRUE(until([&] { return idle.ended(); }));
   EXPECT_GE(port_->now_ns() - begun_ns, ms_to_ns(config.idle_ms));
   run_for(config.idle_ms);
   EXPECT_FALSE(busy.ended()) << "a connection that waits for its response is not idle";
-  EXPECT_EQ(closed_for(CloseReason::idle), 1u);
+  EXPECT_EQ(closed_for(CloseReason::idle), attempts.size());
   server_->reply(requests_.front().connection, to_buffer("late"));
   EXPECT_EQ(wait_frame(busy), "late");
   EXPECT_TRUE(until([&] { return busy.ended(); }));
@@ -242,8 +247,10 @@ TEST_F(NetTest, NewRequestsDoNotOvertakePostponedOnes) {
   Client first(listen_port_), second(listen_port_), newer(listen_port_);
   ASSERT_TRUE(until([&] { return server_->stats().connections == 3; }));
   first.send_all(request_frame(19, 2, 1, "first"));
+  ASSERT_TRUE(until([&] { return arrived_.size() == 1; }));
   run_for();
   second.send_all(request_frame(19, 2, 1, "second"));
+  ASSERT_TRUE(until([&] { return arrived_.size() == 2; }));
   run_for();
   on_request_ = [&](const KeptRequest& r) {
     if (r.body == "first") {

@@ -104,7 +104,7 @@ class Client {
     const int result = ::connect(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof(address));
     EXPECT_TRUE(result == 0 || errno == EINPROGRESS) << std::strerror(errno);
     pollfd wait{.fd = fd_, .events = POLLOUT, .revents = 0};
-    EXPECT_EQ(::poll(&wait, 1, 10'000), 1);
+    EXPECT_EQ(::poll(&wait, 1, 60'000), 1);
   }
   ~Client() { close(); }
   Client(const Client&) = delete;

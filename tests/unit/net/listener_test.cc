@@ -9,6 +9,8 @@
 
 #include <thread>
 
+#include "tests/unit/reserved_port.h"
+
 namespace hayward::net {
 namespace {
 
@@ -19,7 +21,8 @@ void close_all(const Opened& opened) {
 }
 
 TEST(Listener, APortInUseIsReportedInOneLine) {
-  const ListenerSpec first{.name = "CONTROLLER", .host = "127.0.0.1"};
+  const ReservedPort reserved;
+  const ListenerSpec first{.name = "CONTROLLER", .host = "127.0.0.1", .port = reserved.number()};
   const Opened opened = open_listeners({&first, 1});
   ASSERT_TRUE(opened) << opened.error();
   const std::uint16_t port = opened->front().port;
@@ -35,18 +38,24 @@ TEST(Listener, APortInUseIsReportedInOneLine) {
   close_all(again);
 }
 
+// Opens a listener on a port whose first listener closes a moment later.
+Opened open_during_close(std::uint16_t port) {
+  const ListenerSpec spec{.name = "CONTROLLER", .host = "127.0.0.1", .port = port};
+  const Opened first = open_listeners({&spec, 1});
+  if (!first) return first;
+  const std::jthread closes_late([&] {
+    ::usleep(100'000);
+    close_all(first);
+  });
+  return open_listeners({&spec, 1});
+}
+
 // After a process was killed, the kernel keeps its listener open until it has destroyed the ring of the process.
 TEST(Listener, OpeningWaitsForAPortThatBecomesFreeSoon) {
-  const ListenerSpec first{.name = "CONTROLLER", .host = "127.0.0.1"};
-  const Opened opened = open_listeners({&first, 1});
-  ASSERT_TRUE(opened) << opened.error();
-  const ListenerSpec second{.name = "CONTROLLER", .host = "127.0.0.1", .port = opened->front().port};
-  std::thread closes_late([&] {
-    ::usleep(100'000);
-    close_all(opened);
-  });
-  const Opened again = open_listeners({&second, 1});
-  closes_late.join();
+  const ReservedPort port;
+  Opened again = open_during_close(port.number());
+  // Opening waits only for a second. On a busy machine, the other thread can be later than that.
+  for (int round = 0; round < 10 && !again; ++round) again = open_during_close(port.number());
   ASSERT_TRUE(again) << again.error();
   close_all(again);
 }
@@ -68,11 +77,9 @@ TEST(Listener, APortIsNotSharedWithAListenerThatUsesReusePort) {
 }
 
 TEST(Listener, OpensAllListenersOrNone) {
-  const ListenerSpec good{.name = "A", .host = "127.0.0.1"};
-  const Opened first = open_listeners({&good, 1});
-  ASSERT_TRUE(first);
-  const std::uint16_t port = first->front().port;
-  close_all(first);
+  const ReservedPort reserved;
+  const std::uint16_t port = reserved.number();
+  ASSERT_NE(port, 0);
   const ListenerSpec specs[] = {{.name = "A", .host = "127.0.0.1", .port = port}, {.name = "B", .host = "203.0.113.1"}};
   const Opened refused = open_listeners(specs);
   ASSERT_FALSE(refused);
@@ -131,14 +138,9 @@ TEST(Listener, AnUnknownHostNameIsReportedInOneLine) {
 }
 
 TEST(Listener, AnIpv4AndAnIpv6ListenerCanUseTheSamePort) {
-  const int probe = ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (probe < 0) GTEST_SKIP() << "no IPv6 here";
-  ::close(probe);
-  const ListenerSpec any{.name = "A", .host = "0.0.0.0"};
-  const Opened found = open_listeners({&any, 1});
-  ASSERT_TRUE(found);
-  const std::uint16_t port = found->front().port;
-  close_all(found);
+  const ReservedPort reserved("::");  // this wildcard also reserves the port for IPv4
+  const std::uint16_t port = reserved.number();
+  if (port == 0) GTEST_SKIP() << "no IPv6 here";
   const ListenerSpec pair[] = {{.name = "A", .host = "0.0.0.0", .port = port},
                                {.name = "B", .host = "::", .port = port}};
   const Opened opened = open_listeners(pair);

@@ -138,7 +138,8 @@ class HandshakeTest : public NetTest {
     threads_.clear();
     NetTest::TearDown();
     server_.reset();
-    EXPECT_EQ(count_open_files(), open_files_) << "the server must close every descriptor";
+    // A thread of an earlier test may have closed its descriptors meanwhile.
+    EXPECT_LE(count_open_files(), open_files_) << "the server must close every descriptor";
   }
   static std::ptrdiff_t count_open_files() {
     return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});

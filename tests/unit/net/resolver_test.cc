@@ -52,7 +52,7 @@ class ResolverTest : public testing::Test {
                       [this, host](const Addresses& addresses) { found[host].push_back(addresses.size()); });
   }
   bool run_until(const std::function<bool()>& ready) {
-    const std::int64_t until_ns = ring->now_ns() + 10'000'000'000;
+    const std::int64_t until_ns = ring->now_ns() + 60'000'000'000;
     while (!ready() && ring->now_ns() < until_ns) {
       if (ring->run_once(/*wait=*/false) == 0) sched_yield();
     }

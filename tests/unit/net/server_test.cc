@@ -4,6 +4,8 @@
 namespace hayward::net {
 namespace {
 
+constexpr std::int64_t ns_between_log_lines = ms_to_ns(10'000);
+
 TEST_F(NetTest, ARequestGetsItsResponse) {
   start();
   Client client(listen_port_);
@@ -125,6 +127,7 @@ TEST_F(NetTest, ALargeLogSliceIsSentInPartsAndThenReleased) {
 }
 
 TEST_F(NetTest, AnInvalidFrameSizeClosesOnlyItsConnection) {
+  const std::int64_t begun_ns = port_->now_ns();
   start();
   echo();
   Client good(listen_port_);
@@ -137,12 +140,15 @@ TEST_F(NetTest, AnInvalidFrameSizeClosesOnlyItsConnection) {
   EXPECT_EQ(closed_.size(), 5u);
   good.send_all(request_frame(19, 2, 1, "still here"));
   EXPECT_EQ(wait_frame(good), "re:still here");
-  ASSERT_EQ(lines_.size(), 1u) << "at most one line in ten seconds";
+  ASSERT_FALSE(lines_.empty());
+  EXPECT_LE(std::ssize(lines_), 1 + (port_->now_ns() - begun_ns) / ns_between_log_lines)
+      << "at most one line in ten seconds";
   EXPECT_EQ(lines_[0], "closed the connection from 127.0.0.1: invalid frame size (size 0)");
 }
 
 // KAFKA-20302: a connection that sends garbage must not leave anything behind. cases.md row 52.
 TEST_F(NetTest, GarbageOnManyConnectionsLeavesNoMemoryBehind) {
+  const std::int64_t begun_ns = port_->now_ns();
   start();
   echo();
   const std::string half(5000, 'h');
@@ -158,7 +164,7 @@ TEST_F(NetTest, GarbageOnManyConnectionsLeavesNoMemoryBehind) {
   EXPECT_EQ(server_->stats().buffered_bytes, 0u);
   EXPECT_EQ(closed_.size(), 1500u);
   for (const core::ConnectionId& id : closed_) ASSERT_LT(id.slot, 20u) << "free slots must be reused";
-  EXPECT_LE(lines_.size(), 3u);
+  EXPECT_LE(std::ssize(lines_), 3 * (1 + (port_->now_ns() - begun_ns) / ns_between_log_lines));
 }
 
 // The server must not reserve memory for a frame before the bytes of the frame arrive (cases.md row 97: requests

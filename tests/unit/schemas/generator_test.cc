@@ -1,12 +1,11 @@
 // The code generator: version ranges, names, conditions, and invalid tables.
 #include <gtest/gtest.h>
-#include <unistd.h>
 
-#include <cstdio>
 #include <fstream>
 
 #include "schemas/generator/cpp.h"
 #include "schemas/generator/naming.h"
+#include "tests/unit/temporary_folder.h"
 
 namespace hayward::generator {
 namespace {
@@ -52,9 +51,9 @@ class TableFile : public testing::Test {
         << "]}";
     return load_table(path_, {});
   }
-  ~TableFile() override { std::remove(path_.c_str()); }
 
-  const std::string path_ = testing::TempDir() + "/hayward_table_" + std::to_string(::getpid()) + ".json";
+  const TemporaryFolder folder_;
+  const std::string path_ = folder_.path_of("hayward_table_1.json");
 };
 
 TEST_F(TableFile, TheSmallestSizeDependsOnTheVersion) {

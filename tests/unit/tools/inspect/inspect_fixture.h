@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 #include <simdjson.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -13,18 +12,13 @@
 
 #include "schemas/batch/control.h"
 #include "schemas/records/topic_record.h"
+#include "tests/unit/temporary_folder.h"
 #include "tools/inspect/inspector.h"
 
 namespace hayward::tools {
 
 class InspectTest : public testing::Test {
  protected:
-  InspectTest() {
-    std::string name = (std::filesystem::temp_directory_path() / "inspect-XXXXXX").string();
-    folder = ::mkdtemp(name.data());
-  }
-  ~InspectTest() override { std::filesystem::remove_all(folder); }
-
   // A batch with `count` TopicRecords, named "t<offset>".
   static Buffer topics(std::int64_t base, std::int32_t count = 1, std::int32_t epoch = 1) {
     BatchBuilder batch(Offset{base}, Epoch{epoch}, 1'750'000'000'000);
@@ -90,7 +84,8 @@ class InspectTest : public testing::Test {
            ", found " + std::string(std::string_view(f["found"]));
   }
 
-  std::filesystem::path folder;
+  const TemporaryFolder temporary;
+  std::filesystem::path folder = temporary.path();
   std::size_t faults = 0;
   std::string text;
   simdjson::dom::parser parser;

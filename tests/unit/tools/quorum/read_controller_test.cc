@@ -4,14 +4,15 @@
 #include <filesystem>
 #include <fstream>
 
+#include "tests/unit/temporary_folder.h"
 #include "tools/quorum/change_voters.h"
 
 namespace hayward::tools {
 namespace {
 
 TEST(ReadController, AdvertisedListenersReplaceListenersWithTheSameName) {
-  const std::filesystem::path folder = testing::TempDir() + "/read_controller";
-  std::filesystem::create_directories(folder);
+  const TemporaryFolder temporary;
+  const std::filesystem::path folder = temporary.path();
   std::ofstream(folder / "meta.properties")
       << "version=1\ncluster.id=c\nnode.id=3\ndirectory.id=dirDirDirDirDirDir011Q\n";
   std::ofstream(folder / "server.properties") << "node.id=3\nlog.dirs=" << folder.string()

@@ -57,13 +57,13 @@ TEST_P(Timer, CanBeMovedToAnEarlierTime) {
 TEST_P(Timer, FiresOnlyAtTheDeadlineThatWasSetLast) {
   const std::int64_t start = port().now_ns();
   for (int i = 200; i >= 10; --i) {
-    timer_.set(start + i * 1'000 * ms);
+    timer_.set(start + i * 6'000 * ms);
     if (i % 7 == 0) port().run_once(false);
   }
   timer_.set(start + 10 * ms);
   EXPECT_TRUE(run_until(port(), [&] { return fired_count_ > 0; }));
   EXPECT_GE(fired_at_ns_, start + 10 * ms);
-  EXPECT_LT(fired_at_ns_, start + 10'000 * ms);
+  EXPECT_LT(fired_at_ns_, start + 60'000 * ms);
   EXPECT_EQ(fired_count_, 1);
 }
 

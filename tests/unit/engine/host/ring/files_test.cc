@@ -131,7 +131,7 @@ TEST_P(Files, OnlyAFileThatNobodyElseCanReadIsShrunk) {
   }
   EXPECT_EQ(port().file_size(file.c_str()), 10);
   // The kernel can keep a closed file open for a moment.
-  for (int tries = 0; tries < 10'000 && shrink_by_four(port(), file) == 0; ++tries) ::usleep(1000);
+  for (int tries = 0; tries < 60'000 && shrink_by_four(port(), file) == 0; ++tries) ::usleep(1000);
   EXPECT_EQ(shrink_by_four(port(), file), 1);
   EXPECT_EQ(shrink_by_four(port(), file), 0);
   EXPECT_EQ(read_all(port(), file, O_RDONLY), "01");

@@ -1,7 +1,5 @@
 #include "tests/unit/engine/host/ring/machine.h"
 
-#include <cstdlib>
-#include <filesystem>
 #include <stdexcept>
 
 namespace hayward::ring {
@@ -10,14 +8,6 @@ RealMachine::RealMachine(Backend backend, const RingOptions& options) {
   auto made = open_port(options, backend);
   if (!made) throw std::runtime_error(made.error().what);
   port_ = std::move(made->port);
-  std::string pattern = (std::filesystem::temp_directory_path() / "hayward-ring-XXXXXX").string();
-  if (mkdtemp(pattern.data()) == nullptr) throw std::runtime_error("mkdtemp");
-  directory_ = pattern;
-}
-
-RealMachine::~RealMachine() {
-  port_.reset();
-  std::filesystem::remove_all(directory_);
 }
 
 SimMachine::SimMachine(const RingOptions& options) {

@@ -12,6 +12,7 @@
 #include "engine/host/ring/backend.h"
 #include "tests/sim/ring/sim_port.h"
 #include "tests/sim/ring/wait.h"
+#include "tests/unit/temporary_folder.h"
 
 namespace hayward::ring {
 
@@ -24,13 +25,12 @@ struct Machine {
 class RealMachine final : public Machine {
  public:
   explicit RealMachine(Backend backend = Backend::io_uring, const RingOptions& options = {});
-  ~RealMachine() override;
   Port& port() override { return *port_; }
-  std::string directory() const override { return directory_; }
+  std::string directory() const override { return directory_.path(); }
 
  private:
+  TemporaryFolder directory_;
   std::unique_ptr<Port> port_;
-  std::string directory_;
 };
 
 class SimMachine final : public Machine {

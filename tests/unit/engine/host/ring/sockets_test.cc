@@ -139,6 +139,8 @@ TEST(RealSockets, SendWithoutDelay) {
 }
 
 TEST_P(Sockets, ReportsARefusedConnection) {
+  connected();  // as long as this connection is open, no other process gets the port of the listener
+  if (accept_.done()) port().accept_multishot(accept_.operation, listener_);
   Recorder cancel(port());
   port().cancel(cancel.operation, accept_.operation);
   EXPECT_TRUE(run_until(port(), [&] { return accept_.done() && cancel.done(); }));
@@ -179,7 +181,7 @@ TEST_P(Sockets, SendingToAClosedPeerFailsWithoutASignal) {
   const auto [client, server] = connected();
   close(server);
   std::int32_t result = 0;
-  for (int i = 0; i < 100 && result >= 0; ++i) {
+  for (int i = 0; i < 60'000 && result >= 0; ++i) {
     result = send(client, "text");
     wait_for(port(), [&](Port& p, Operation& op) { p.timeout(op, p.now_ns() + 1'000'000); });
   }

@@ -18,13 +18,18 @@ TEST_P(Timing, TimeoutsFireInOrderAndNotEarly) {
   late.handler = [](Operation&, const Completion& c) { order.push_back(c.result == -ETIME ? 3 : -1); };
   early.handler = [](Operation&, const Completion& c) { order.push_back(c.result == -ETIME ? 2 : -1); };
   past.handler = [](Operation&, const Completion& c) { order.push_back(c.result == -ETIME ? 1 : -1); };
-  const std::int64_t start = port().now_ns();
-  port().timeout(late, start + 20 * ms);
-  port().timeout(early, start + 10 * ms);
-  port().timeout(past, start - 10 * ms);
-  EXPECT_TRUE(run_until(port(), [&] { return !late.in_flight; }));
-  EXPECT_EQ(order, (std::vector<int>{1, 2, 3}));
-  EXPECT_GE(port().now_ns(), start + 20 * ms);
+  const std::vector<int> expected{1, 2, 3};
+  // Timeouts that expire while the process does not run have no order. So a busy machine can need longer steps.
+  for (std::int64_t step = 10 * ms; step < 10'000 * ms && order != expected; step *= 4) {
+    order.clear();
+    const std::int64_t start = port().now_ns();
+    port().timeout(late, start + 2 * step);
+    port().timeout(early, start + step);
+    port().timeout(past, start - step);
+    ASSERT_TRUE(run_until(port(), [&] { return order.size() == expected.size(); }));
+    EXPECT_GE(port().now_ns(), start + 2 * step);
+  }
+  EXPECT_EQ(order, expected);
 }
 
 TEST_P(Timing, ReportsACancelledTimeout) {

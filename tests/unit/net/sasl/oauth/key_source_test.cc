@@ -7,6 +7,7 @@
 #include <functional>
 
 #include "tests/unit/net/sasl/oauth/signer.h"
+#include "tests/unit/temporary_folder.h"
 
 namespace hayward::net::sasl {
 namespace {
@@ -17,7 +18,8 @@ bool wait_until(const std::function<bool()>& condition, int ms = 60'000) {
 }
 
 TEST(KeySource, ReadsTheKeysAgainWhenATokenNamesAnUnknownKey) {
-  const std::string path = testing::TempDir() + "keys.json";
+  const TemporaryFolder folder;
+  const std::string path = folder.path_of("keys.json");
   const std::string first = test::Signer("ES256", "1").key(), second = test::Signer("ES256", "2").key();
   std::ofstream(path) << R"({"keys":[)" << first << "]}";
   std::vector<std::string> warnings;
@@ -42,7 +44,8 @@ TEST(KeySource, ReadsTheKeysAgainWhenATokenNamesAnUnknownKey) {
 
 // Whether keys that return after more than one refresh interval are read before the next interval has passed.
 bool reads_returned_keys_soon() {
-  const std::string path = testing::TempDir() + "later_keys.json";
+  const TemporaryFolder folder;
+  const std::string path = folder.path_of("later_keys.json");
   const std::string key = test::Signer("ES256", "1").key();
   std::ofstream(path) << R"({"keys":[)" << key << "]}";
   const std::chrono::milliseconds refresh(1000), pause(1);

@@ -8,6 +8,7 @@
 #include "net/sasl/oauth/own_token.h"
 #include "net/sasl/oauth/token_rules.h"
 #include "tests/unit/net/sasl/oauth/signer.h"
+#include "tests/unit/temporary_folder.h"
 
 namespace hayward::net::sasl {
 namespace {
@@ -163,7 +164,8 @@ TEST(UnsecuredTokens, UnsecuredTokensAreCreatedFromTheJaasLine) {
 }
 
 TEST(EndpointTokens, TheOldTokenIsUsedUntilItExpires) {
-  const std::string file = testing::TempDir() + "/token";
+  const TemporaryFolder folder;
+  const std::string file = folder.path_of("token");
   const auto write = [&](std::int64_t from_ms) {
     const auto token = write_unsecured_token({{"unsecuredLoginLifetimeSeconds", "100"}}, from_ms);
     std::ofstream(file) << *token;

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "tests/unit/temporary_folder.h"
 #include "tools/server/config/security/jaas_of_process.h"
 
 namespace hayward::config {
@@ -92,7 +93,8 @@ TEST(JaasFile, ThePathOfTheJaasFileIsReadFromKafkaOpts) {
   EXPECT_EQ(read_jaas_file_logins("X").error(),
             "Could not find a 'KafkaServer' or 'x.KafkaServer' entry in the JAAS configuration. System property "
             "'java.security.auth.login.config' is not set");
-  const std::string path = testing::TempDir() + "jaas.conf";
+  const TemporaryFolder folder;
+  const std::string path = folder.path_of("jaas.conf");
   std::ofstream(path) << "KafkaServer { Other required; " << plain << " required username=common; };\n"
                       << "x.KafkaServer { " << plain << " required username=own; };";
   setenv("KAFKA_OPTS", ("-Xmx1g -Djava.security.auth.login.config=" + path + " -Da=b").c_str(), 1);

@@ -10,6 +10,7 @@
 #include <set>
 
 #include "engine/core/control/configs/broker_configs.h"
+#include "tests/unit/temporary_folder.h"
 #include "tools/server/config/kafka_keys.h"
 #include "tools/server/config/server_config.h"
 
@@ -107,7 +108,8 @@ TEST(Plugins, CustomClassesHaveNoEffectOnAPlaintextListener) {
 }
 
 TEST(Plugins, CustomLoginModulesInAJaasFileStopTheStart) {
-  const std::string path = testing::TempDir() + "plugins.conf";
+  const TemporaryFolder folder;
+  const std::string path = folder.path_of("plugins.conf");
   std::ofstream(path) << "KafkaServer { " << kafka << "OAuthBearerLoginModule required; com.acme.Own required; };";
   setenv("KAFKA_OPTS", ("-Djava.security.auth.login.config=" + path).c_str(), 1);
   Properties properties = secure();

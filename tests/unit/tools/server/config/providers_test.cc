@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "tests/unit/temporary_folder.h"
 #include "tools/server/config/providers/resolve_variables.h"
 
 namespace hayward::config {
@@ -15,8 +16,6 @@ constexpr const char* kafka_providers = "org.apache.kafka.common.config.provider
 class Providers : public testing::Test {
  protected:
   void SetUp() override {
-    folder_ = testing::TempDir() + "providers/";
-    std::filesystem::remove_all(folder_);
     std::filesystem::create_directories(folder_ + "inner");
     write("secrets.properties", "password=p\\u00e4ss\nlong=a\\\n  b\nname=J\xC3\xBCrgen\nnested=${env:HOME}\n");
     write("token", "line\n");
@@ -37,7 +36,8 @@ class Providers : public testing::Test {
     return resolved->values.at("key");
   }
 
-  std::string folder_;
+  const TemporaryFolder temporary_;
+  const std::string folder_ = temporary_.path_of("providers/");
   Properties properties_;
   std::vector<std::string> notes_;
 };

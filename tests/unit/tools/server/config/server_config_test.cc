@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "engine/base/time.h"
+#include "tests/unit/temporary_folder.h"
 #include "tools/server/config/kafka_keys.h"
 
 namespace hayward::config {
@@ -138,7 +139,8 @@ TEST(ServerConfig, SecretsDoNotReachTheController) {
 }
 
 TEST(ServerConfig, ValuesFromProvidersAreNotShownInFaults) {
-  const std::string path = testing::TempDir() + "hidden.properties";
+  const TemporaryFolder folder;
+  const std::string path = folder.path_of("hidden.properties");
   std::ofstream(path) << "port=s3cret\nid=3000\n";
   Properties p = with("config.providers", "file");
   p["config.providers.file.class"] = "org.apache.kafka.common.config.provider.FileConfigProvider";
@@ -299,7 +301,8 @@ TEST(KafkaKeys, TheTableOfKeysIsSortedAndItsDefaultsAreValid) {
 }
 
 TEST(LoadProperties, OverridesReplaceValuesOfTheFile) {
-  const std::string path = testing::TempDir() + "server.properties";
+  const TemporaryFolder folder;
+  const std::string path = folder.path_of("server.properties");
   FILE* file = fopen(path.c_str(), "w");
   fputs("node.id=1\na=b\n", file);
   fclose(file);

@@ -17,10 +17,10 @@ namespace {
 
 using std::chrono::seconds;
 
-// Returns everything that the server sends within 5 s.
-std::string get(std::uint16_t port, const std::string& path) {
+// Returns the socket of the new connection.
+int send_request(std::uint16_t port, const std::string& path) {
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const timeval timeout{5, 0};
+  const timeval timeout{60, 0};
   ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -29,6 +29,11 @@ std::string get(std::uint16_t port, const std::string& path) {
   EXPECT_EQ(::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
   const std::string request = "GET " + path + " HTTP/1.1\r\nHost: x\r\n\r\n";
   EXPECT_EQ(::send(fd, request.data(), request.size(), 0), static_cast<ssize_t>(request.size()));
+  return fd;
+}
+
+// Returns everything that the server sends before it closes the connection.
+std::string receive_all(int fd) {
   std::string answer;
   std::array<char, 4096> part{};
   for (ssize_t size = 0; (size = ::recv(fd, part.data(), part.size(), 0)) > 0;)
@@ -36,6 +41,8 @@ std::string get(std::uint16_t port, const std::string& path) {
   ::close(fd);
   return answer;
 }
+
+std::string get(std::uint16_t port, const std::string& path) { return receive_all(send_request(port, path)); }
 
 // The response to /slow waits until the test sets `finish_`. All other responses are ready immediately.
 class HttpServerTest : public ::testing::Test {
@@ -66,12 +73,12 @@ class HttpServerTest : public ::testing::Test {
 TEST_F(HttpServerTest, ASlowResponseDoesNotDelayOtherResponses) {
   auto first = std::async(std::launch::async, get, port_, "/slow");
   asked_.get_future().wait();
-  auto second = std::async(std::launch::async, get, port_, "/slow");
+  const int second = send_request(port_, "/slow");
   EXPECT_TRUE(get(port_, "/fast").ends_with("fast"));
   EXPECT_EQ(first.wait_for(seconds(0)), std::future_status::timeout);
   finish_.set_value();
   EXPECT_TRUE(first.get().ends_with("slow"));
-  EXPECT_TRUE(second.get().ends_with("slow"));
+  EXPECT_TRUE(receive_all(second).ends_with("slow"));
 }
 
 TEST_F(HttpServerTest, TheServerStopsWithoutWaitingForASlowResponse) {

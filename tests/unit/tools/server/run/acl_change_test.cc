@@ -127,6 +127,7 @@ bool response_becomes(HeartbeatingBroker& broker, ErrorCode code) {
 }
 
 TEST(AclChange, EveryResponseMatchesACommittedState) {  // cases.md row 95
+  // Refused heartbeats renew no lease, so the leases are long.
   RunningServer server(4, {{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
                            {"super.users", "User:admin"},
                            {"allow.everyone.if.no.acl.found", "true"},

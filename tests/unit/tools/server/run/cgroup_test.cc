@@ -2,18 +2,19 @@
 #include "tools/server/run/cgroup.h"
 
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
 
 #include "engine/base/prng.h"
+#include "tests/unit/temporary_folder.h"
 
 namespace hayward::tools {
 namespace {
 
 TEST(Cgroup, TheSmallestLimitOfAllLevelsCounts) {
-  const std::string root = testing::TempDir() + "cgroups-" + std::to_string(::getpid());
+  const TemporaryFolder temporary;
+  const std::string root = temporary.path_of("root");
   const auto put = [&](const std::string& folder, const char* name) {
     std::filesystem::create_directories(root + folder);
     return std::ofstream(root + folder + "/" + name);

@@ -13,6 +13,7 @@ namespace hayward::tools {
 namespace {
 
 TEST(LoadTool, AllPhasesWorkOnSeveralThreads) {
+  // The phase `kill` waits for the end of the leases, so they are short.
   RunningServer server(2, {{"broker.session.timeout.ms", "1500"}});
   RunOptions options;
   options.backend = tested_backend();

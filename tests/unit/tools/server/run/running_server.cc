@@ -1,14 +1,10 @@
 // See running_server.h.
 #include "tests/unit/tools/server/run/running_server.h"
 
-#include <netinet/in.h>
 #include <signal.h>
-#include <stdlib.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <chrono>
-#include <filesystem>
 
 #include "engine/core/metadata_version.h"
 #include "log/store/format_directory.h"
@@ -24,20 +20,6 @@
 namespace hayward::tools {
 namespace {
 
-// Binds `fd` to a free port, and returns the port. The kernel then gives this port to no other socket, not even to a
-// client of this test. The server can still listen on it, because both sockets have SO_REUSEADDR.
-std::uint16_t reserve_port(int fd) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const int on = 1;
-  EXPECT_EQ(::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), 0);
-  EXPECT_EQ(::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
-  socklen_t length = sizeof address;
-  ::getsockname(fd, reinterpret_cast<sockaddr*>(&address), &length);
-  return ntohs(address.sin_port);
-}
-
 // A server that has failed does not read its SIGTERM, which would then stop the server of the next test.
 void discard_stop_signal() {
   sigset_t signals;
@@ -50,17 +32,12 @@ void discard_stop_signal() {
 }  // namespace
 
 RunningServer::RunningServer(int shards, const Properties& properties) {
-  char name[] = "/tmp/hayward-shards-XXXXXX";
-  EXPECT_NE(::mkdtemp(name), nullptr);
-  directory_ = name;
-  reservation_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  port_ = reserve_port(reservation_);
   Properties all{{"process.roles", "controller"},
                  {"node.id", "3000"},
-                 {"listeners", "CONTROLLER://127.0.0.1:" + std::to_string(port_)},
+                 {"listeners", "CONTROLLER://127.0.0.1:" + std::to_string(port())},
                  {"controller.listener.names", "CONTROLLER"},
-                 {"controller.quorum.voters", "3000@127.0.0.1:" + std::to_string(port_)},
-                 {"log.dirs", directory_},
+                 {"controller.quorum.voters", "3000@127.0.0.1:" + std::to_string(port())},
+                 {"log.dirs", directory_.path()},
                  {"hayward.shards", std::to_string(shards)},
                  {"hayward.io.backend", tested_backend() == ring::Backend::epoll ? "epoll" : "io_uring"}};
   for (const auto& [key, value] : properties) all[key] = value;
@@ -80,7 +57,7 @@ RunningServer::RunningServer(int shards, const Properties& properties) {
 
 // Only an active controller answers the heartbeat of an unknown broker with STALE_BROKER_EPOCH.
 bool RunningServer::is_active() const {
-  FrameSocket socket(port_);
+  FrameSocket socket(port());
   if (socket.ended()) return false;
   messages::BrokerHeartbeatRequest request;
   request.broker_id = NodeId{1};
@@ -96,17 +73,15 @@ RunningServer::~RunningServer() {
   ::kill(::getpid(), SIGTERM);
   server_.join();
   discard_stop_signal();
-  ::close(reservation_);
   EXPECT_EQ(exit_code_.load(), exit_ok);
-  std::filesystem::remove_all(directory_);
 }
 
 void RunningServer::format() {
   log::FormatRequest request;
   request.cluster_id = cluster_id;
   request.node_id = config_.node.node_id;
-  request.directories = {directory_};
-  request.metadata_directory = directory_;
+  request.directories = {directory_.path()};
+  request.metadata_directory = directory_.path();
   request.metadata_directory_id = DirectoryId{Uuid{1, 1}};
   request.random_seed = 1;
   records::FeatureLevelRecord level;

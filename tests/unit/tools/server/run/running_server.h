@@ -14,6 +14,8 @@
 
 #include "engine/base/properties.h"
 #include "tests/sim/brokers/frames.h"
+#include "tests/unit/reserved_port.h"
+#include "tests/unit/temporary_folder.h"
 #include "tests/unit/tools/server/run/real_brokers.h"
 #include "tools/server/config/server_config.h"
 
@@ -30,15 +32,14 @@ class RunningServer {
   RunningServer(const RunningServer&) = delete;
   RunningServer& operator=(const RunningServer&) = delete;
 
-  std::uint16_t port() const { return port_; }
+  std::uint16_t port() const { return port_.number(); }
 
  private:
   void format();
   bool is_active() const;
 
-  std::string directory_;
-  int reservation_ = -1;  // a socket that keeps the port free for the server
-  std::uint16_t port_ = 0;
+  TemporaryFolder directory_;
+  ReservedPort port_;
   config::ServerConfig config_;
   std::thread server_;
   std::atomic<int> exit_code_ = -1;
