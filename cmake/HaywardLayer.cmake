@@ -74,15 +74,13 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   target_compile_options(hayward_headers_rare PRIVATE ${HAYWARD_RUNS_RARELY})
 endif()
 
-# hayward_library(NAME [PURE] [RUNS_RARELY] [SEPARATE] [DIRS dir...] [LINKS lib...]): a static library of all *.cc files
-# in DIRS. PURE: without exceptions and RTTI. RUNS_RARELY: with less optimization. SEPARATE: compile each file alone.
+# hayward_library(NAME [PURE] [RUNS_RARELY] [DIRS dir...] [LINKS lib...]): a static library of all *.cc files
+# in DIRS. PURE: without exceptions and RTTI. RUNS_RARELY: with less optimization.
 function(hayward_library name)
-  cmake_parse_arguments(arg "PURE;RUNS_RARELY;SEPARATE" "" "LINKS;DIRS" ${ARGN})
+  cmake_parse_arguments(arg "PURE;RUNS_RARELY" "" "LINKS;DIRS" ${ARGN})
   hayward_sources(sources ${arg_DIRS})
   add_library(${name} STATIC ${sources})
-  if(NOT arg_SEPARATE)
-    hayward_group_sources(${name} ${sources})
-  endif()
+  hayward_group_sources(${name} ${sources})
   set_target_properties(${name} PROPERTIES LINKER_LANGUAGE CXX)
   target_link_libraries(${name} PUBLIC hayward_flags ${arg_LINKS})
   set(kind any)

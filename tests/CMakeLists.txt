@@ -19,16 +19,14 @@ function(hayward_register_test name)
     "$<TARGET_FILE:${name}>;${CMAKE_CURRENT_SOURCE_DIR};$<TARGET_PROPERTY:${name},SOURCES>\n")
 endfunction()
 
-# hayward_test(NAME [SEPARATE] [BOTH_BACKENDS] [DIRS dir...] LINKS lib...): builds a test program from the *.cc in DIRS
+# hayward_test(NAME [BOTH_BACKENDS] [DIRS dir...] LINKS lib...): builds a test program from the *.cc in DIRS
 # (default: this folder), and registers it with ctest. With BOTH_BACKENDS, ctest runs it once with io_uring and once
 # with epoll.
 function(hayward_test name)
-  cmake_parse_arguments(arg "SEPARATE;BOTH_BACKENDS" "" "DIRS;LINKS" ${ARGN})
+  cmake_parse_arguments(arg "BOTH_BACKENDS" "" "DIRS;LINKS" ${ARGN})
   hayward_sources(sources ${arg_DIRS})
   add_executable(${name} ${sources})
-  if(NOT arg_SEPARATE)
-    hayward_group_sources(${name} ${sources})
-  endif()
+  hayward_group_sources(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${arg_LINKS} GTest::gtest GTest::gtest_main)
   if(HAYWARD_TEST_HEADERS)
     target_precompile_headers(${name} REUSE_FROM ${HAYWARD_TEST_HEADERS})

@@ -12,6 +12,7 @@ from tests.runner.selection import contains
 # These tests have threads and use the real time, so they must not wait long for a core. Only these tests run with the thread
 # sanitizer.
 THREADED = ("test_ring", "test_net", "test_log", "test_driver", "test_oauth", "test_shards")
+IN_REAL_TIME = (*THREADED, "test_http")
 # These tests use a real ring. They run once with io_uring and once with epoll.
 ON_BOTH_BACKENDS = ("test_log", "test_net", "test_shards")
 DEFINITION = re.compile(r"\bTEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\s*\)")
@@ -87,7 +88,7 @@ def work_of(program, backend, chosen, fail_fast):
         options = [f"--gtest_output=json:{report}", "--gtest_color=no", *(["--gtest_fail_fast"] if fail_fast else [])]
         if chosen:
             options.append("--gtest_filter=" + ":".join(test.partition(":")[2] for test in chosen))
-        with tempfile.TemporaryDirectory() as folder:  # a new folder, because some tests use constant file names
+        with tempfile.TemporaryDirectory() as folder:  # a test that crashes does not remove its files
             code = job.run([program.path, *options], 3600, HAYWARD_TEST_BACKEND=backend, TEST_TMPDIR=folder)
         if not report.exists():
             count_crash(job, program, code)
@@ -107,4 +108,4 @@ def jobs_of(stage, program, selection, fail_fast):
     else:
         backends = ("io_uring", "epoll") if program.name in ON_BOTH_BACKENDS else ("io_uring",)
     return [Job(stage, f"{program.name} with {backend}" if program.name in ON_BOTH_BACKENDS else program.name,
-                work_of(program, backend, chosen, fail_fast), patient=program.name not in THREADED) for backend in backends]
+                work_of(program, backend, chosen, fail_fast), patient=program.name not in IN_REAL_TIME) for backend in backends]

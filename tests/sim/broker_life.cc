@@ -12,9 +12,7 @@
 namespace hayward::sim {
 namespace {
 
-constexpr std::int64_t ms = 1'000'000;
 constexpr std::int32_t controller_id = 100;
-constexpr std::string_view cluster_id = "kVZkUoYoQ2q1n0xq1m0Pxw";
 
 std::vector<LeaseOracle::Incarnation> incarnations(const core::LeasesExpired& mail) {
   std::vector<LeaseOracle::Incarnation> brokers;

@@ -71,6 +71,9 @@ class BrokerLife {
   const EventCounts& counts() const { return counts_; }
 
  private:
+  static constexpr std::int64_t ms = 1'000'000;
+  static constexpr std::string_view cluster_id = "kVZkUoYoQ2q1n0xq1m0Pxw";
+
   struct Delivery {
     std::int64_t at_ns;
     std::uint64_t order;  // deliveries with the same time are sorted by this number

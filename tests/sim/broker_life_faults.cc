@@ -6,12 +6,6 @@
 #include "tests/sim/brokers/frames.h"
 
 namespace hayward::sim {
-namespace {
-
-constexpr std::int64_t ms = 1'000'000;
-constexpr std::string_view cluster_id = "kVZkUoYoQ2q1n0xq1m0Pxw";
-
-}  // namespace
 
 ModelBroker& BrokerLife::add_process(std::int32_t id) {
   ModelBroker::Options options;

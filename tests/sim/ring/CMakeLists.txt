@@ -1,1 +1,1 @@
-hayward_library(hayward_sim SEPARATE LINKS hayward_ring)
+hayward_library(hayward_sim LINKS hayward_ring)

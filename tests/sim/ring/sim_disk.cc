@@ -10,8 +10,6 @@
 
 namespace hayward::sim {
 
-constexpr InodeId root = 1;
-
 SimDisk::SimDisk(std::uint64_t seed) : prng_(seed) { wipe(); }
 
 const SimDisk::Inode& SimDisk::inode(InodeId id) const {

@@ -67,6 +67,8 @@ class SimDisk {
   std::uint64_t next_holder() { return ++last_holder_; }
 
  private:
+  static constexpr InodeId root = 1;
+
   using Entries = std::map<std::string, InodeId, std::less<>>;
   struct Inode {
     bool directory = false;

@@ -10,8 +10,6 @@
 
 namespace hayward::sim {
 
-constexpr InodeId root = 1;
-
 // Ignores "."; ".." is not supported and counts as a missing name.
 SimDisk::Place SimDisk::find(std::string_view path) const {
   Place place{.directory = root, .name = {}, .target = root};

@@ -1,1 +1,1 @@
-hayward_test(test_load SEPARATE LINKS hayward_load hayward_sim)
+hayward_test(test_load LINKS hayward_load hayward_sim)

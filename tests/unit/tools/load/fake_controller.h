@@ -30,6 +30,8 @@
 
 namespace hayward::tools {
 
+inline constexpr std::int64_t ms = 1'000'000;
+
 class FakeController {
  public:
   FakeController(ring::Port& port, const sockaddr_in& address);

@@ -11,7 +11,6 @@
 namespace hayward::tools {
 namespace {
 
-constexpr std::int64_t ms = 1'000'000;
 constexpr TopicId topic{Uuid{7, 7}};
 
 records::PartitionRecord partition(Arena& arena, std::int32_t index, std::initializer_list<std::int32_t> replicas) {

@@ -7,8 +7,6 @@
 namespace hayward::tools {
 namespace {
 
-constexpr std::int64_t ms = 1'000'000;
-
 LoadOptions small(double rate_per_s, double duration_s) {
   LoadOptions options;
   options.brokers = 10;

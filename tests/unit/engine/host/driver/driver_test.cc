@@ -5,9 +5,6 @@
 namespace hayward::driver {
 namespace {
 
-constexpr std::int64_t session_ms = 9000;
-constexpr core::BrokerIncarnation broker{NodeId{7}, BrokerEpoch{40}};
-
 class DriverTest : public ::testing::Test {
  protected:
   DriverTest() : log_(calls_), net_(calls_) {

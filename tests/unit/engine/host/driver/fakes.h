@@ -17,6 +17,9 @@
 
 namespace hayward::driver {
 
+inline constexpr std::int64_t session_ms = 9000;
+inline constexpr core::BrokerIncarnation broker{NodeId{7}, BrokerEpoch{40}};
+
 class FakePort final : public sim::TimerPort {
  public:
   // Completes the timers that are due, and then runs the function that the test has queued for this iteration.

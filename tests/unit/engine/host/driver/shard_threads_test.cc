@@ -11,7 +11,6 @@
 namespace hayward::driver {
 namespace {
 
-constexpr core::BrokerIncarnation broker{NodeId{7}, BrokerEpoch{40}};
 constexpr std::int64_t first_offset = 100;
 constexpr std::int64_t commits = 20'000;
 

@@ -13,9 +13,6 @@
 namespace hayward::driver {
 namespace {
 
-constexpr core::BrokerIncarnation broker{NodeId{7}, BrokerEpoch{40}};
-constexpr std::int64_t session_ms = 9000;
-
 core::ConnectionId connection(std::uint16_t shard, std::uint32_t slot) {
   return {.slot = slot, .generation = 1, .shard = shard};
 }

@@ -6,8 +6,6 @@
 namespace hayward::ring {
 namespace {
 
-constexpr std::int64_t ms = 1'000'000;
-
 class Timer : public OnEveryPort {
  protected:
   static void fired(void* self) {

@@ -16,6 +16,8 @@
 
 namespace hayward::ring {
 
+inline constexpr std::int64_t ms = 1'000'000;
+
 struct Machine {
   virtual ~Machine() = default;
   virtual Port& port() = 0;

@@ -9,8 +9,6 @@ namespace {
 using Timing = OnEveryPort;
 HAYWARD_ON_EVERY_PORT(Timing);
 
-constexpr std::int64_t ms = 1'000'000;
-
 TEST_P(Timing, TimeoutsFireInOrderAndNotEarly) {
   static std::vector<int> order;
   order.clear();
