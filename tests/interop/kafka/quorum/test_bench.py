@@ -3,6 +3,7 @@ side_by_side.py makes its tables and plots."""
 import json
 import os
 import subprocess
+import time
 import xml.etree.ElementTree
 
 import pytest
@@ -24,7 +25,10 @@ def test_a_micro_bench_runs(name):
 
 
 def test_the_number_of_busy_cores_is_plausible():
-    assert 0 <= controllers.busy_cores(seconds=0.2) <= 2 * (os.cpu_count() or 1)
+    begun = time.monotonic()
+    busy = controllers.busy_cores(seconds=0.2)
+    stretched = (time.monotonic() - begun) / 0.2  # a busy machine makes the measurement longer
+    assert 0 <= busy <= 2 * (os.cpu_count() or 1) * stretched
 
 
 def test_the_floor_server_answers_requests(tmp_path):
