@@ -2,6 +2,8 @@
 import json
 import os
 import pathlib
+import subprocess
+import zipfile
 
 import pytest
 
@@ -16,6 +18,17 @@ def kafka_lib():
         return kafka_jars.lib()
     except kafka_jars.Unavailable as reason:
         pytest.skip(f"LEFT OUT: {reason}, so nothing is compared with Kafka's own schemas and codec")
+
+
+def compile_java(folder, *sources):
+    """Compiles programs of tests/conformance into a jar in `folder`, and returns the folder. Pass it to kafka_jars.java() as a plug-in."""
+    quick = ["-J-XX:+UseSerialGC", "-J-XX:TieredStopAtLevel=1", "-proc:none"]
+    paths = [ROOT / "tests" / "conformance" / source for source in sources]
+    subprocess.run(["javac", *quick, "-cp", f"{kafka_lib()}/*", "-d", folder, *paths], check=True, timeout=600)
+    with zipfile.ZipFile(folder / "programs.jar", "w") as jar:
+        for compiled in folder.rglob("*.class"):
+            jar.write(compiled, compiled.relative_to(folder))
+    return folder
 
 
 def codec_check():

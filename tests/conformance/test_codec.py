@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from tests.conformance import kafka_schemas as schemas
+from tests.harness import kafka_jars
 
 ROUNDS = 2000 if os.environ.get("HAYWARD_LONG") else 40
 SEED = 1
@@ -20,12 +21,10 @@ def run(*command):
 @pytest.fixture(scope="module")
 def java(tmp_path_factory):
     """Runs tests/conformance/Codec.java (or another program beside it) with the given arguments."""
-    lib = schemas.kafka_lib()
-    classes = tmp_path_factory.mktemp("classes")
-    run("javac", "-cp", f"{lib}/*", "-d", classes, *(schemas.ROOT / "tests" / "conformance").glob("*.java"))
+    jars = schemas.compile_java(tmp_path_factory.mktemp("jars"), "Codec.java", "Batches.java", "Texts.java")
 
     def command(program):
-        return ["java", "-XX:+UseSerialGC", "-cp", f"{classes}:{lib}/*", program]
+        return kafka_jars.java(program, heap="2g", plugins=[jars])
 
     def java(*arguments, program="Codec"):
         return run(*command(program), *arguments)

@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from tests.harness import certificates
-from tests.harness.processes import HAYWARD, write_properties
+from tests.harness.processes import HAYWARD, free_port, write_properties
 
 # Hayward always accepts these keys, which openssl writes. Kafka refuses the first one, and old versions of Java refuse
 # the second.
@@ -110,7 +110,8 @@ def results(tmp_path_factory, jvm):
         write_properties(paths[-1], {"security.protocol": "SSL", **settings})
     kafka = jvm.call("tool", main="KeyStores", args=[str(path) for path in paths])["out"].splitlines()
     assert len(kafka) == len(cases), kafka
-    hayward = [subprocess.run([HAYWARD, "status", "--controller", "127.0.0.1:1", "--command-config", path], capture_output=True, text=True)
+    nobody = f"127.0.0.1:{free_port()}"
+    hayward = [subprocess.run([HAYWARD, "status", "--controller", nobody, "--command-config", path], capture_output=True, text=True)
                for path in paths]
     return {name: (said, done.returncode, done.stderr) for name, said, done in zip(cases, kafka, hayward)}
 

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from tests.conformance import kafka_schemas as schemas
+from tests.harness import kafka_jars
 
 ROUNDS = 100_000 if os.environ.get("HAYWARD_LONG") else 3000
 
@@ -13,11 +14,8 @@ ROUNDS = 100_000 if os.environ.get("HAYWARD_LONG") else 3000
 @pytest.fixture(scope="module")
 def kafkas_results(tmp_path_factory):
     """The command of a program that prints random settings, and how Kafka reads them."""
-    lib = schemas.kafka_lib()
-    classes = tmp_path_factory.mktemp("classes")
-    source = schemas.ROOT / "tests" / "conformance" / "Settings.java"
-    subprocess.run(["javac", "-cp", f"{lib}/*", "-d", classes, source], check=True, timeout=600)
-    return ["java", "-XX:+UseSerialGC", "-cp", f"{classes}:{lib}/*", "Settings"]
+    jars = schemas.compile_java(tmp_path_factory.mktemp("jars"), "Settings.java")
+    return kafka_jars.java("Settings", plugins=[jars])
 
 
 @pytest.mark.parametrize("seed", [1, 2])

@@ -4,7 +4,6 @@ the client or the server of the other one."""
 import base64
 import contextlib
 import os
-import pathlib
 import subprocess
 
 from tests.conformance import kafka_schemas
@@ -34,10 +33,7 @@ class Program:
 
 def compile_java(folder):
     """Returns the folder with the jar of SecurityAnswers.java."""
-    source = pathlib.Path(__file__).with_name("SecurityAnswers.java")
-    subprocess.run(["javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", f"{kafka_schemas.kafka_lib()}/*", "-d", folder, source], check=True)
-    subprocess.run(["jar", "--create", "--file", "answers.jar", "SecurityAnswers.class"], cwd=folder, check=True)
-    return folder
+    return kafka_schemas.compile_java(folder, "security/SecurityAnswers.java")
 
 
 @contextlib.contextmanager
