@@ -4,7 +4,7 @@ import pytest
 from tests.differential.hosted import Host
 
 
-@pytest.fixture(scope="package")
+@pytest.fixture(scope="session")
 def host(jvm, tmp_path_factory):
     started = Host(jvm, tmp_path_factory.mktemp("host"))
     yield started

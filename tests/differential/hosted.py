@@ -21,13 +21,13 @@ class Host(Jvm):
                                        options=[f"-Dlog4j2.configurationFile={log4j}"])
         self.start()
 
-    def controller(self, cluster, name="java", format=True, **options):
+    def controller(self, cluster, name="java", format=True, start=True, **options):
         """Starts a controller that ends with `cluster`."""
         controller = HostedController(self, cluster.folder / name, **options)
         if format:
             controller.format(jvm=self.jvm)
         cluster.started.append(controller)
-        return controller.start().wait_ready()
+        return controller.start().wait_ready() if start else controller
 
 
 class HostedController(processes.JavaController):

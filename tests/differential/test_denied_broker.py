@@ -9,11 +9,12 @@ REFUSED = "UNKNOWN_SERVER_ERROR in FETCH response"
 
 
 @pytest.mark.parametrize("kind, survives", [("java", False), ("hayward", True)])
-def test_a_broker_without_permission_exits_with_java_and_retries_with_hayward(cluster, tmp_path, kind, survives):
+def test_a_broker_without_permission_exits_with_java_and_retries_with_hayward(cluster, host, tmp_path, kind, survives):
     authority = certificates.Authority(tmp_path / "certificates")
     node, stranger = authority.sign("node"), authority.sign("stranger")
     rules = {"authorizer.class.name": security.SETTINGS["authorizer.class.name"], "super.users": "User:CN=node,O=lab"}
-    controller = getattr(cluster, kind)(settings=certificates.node(node, authority.trust, **rules))
+    settings = certificates.node(node, authority.trust, **rules)
+    controller = host.controller(cluster, settings=settings) if kind == "java" else cluster.hayward(settings=settings)
     broker = cluster.broker(controller, start=False, settings=certificates.node(stranger, authority.trust)).start()
-    wait_until(lambda: f"the broker is refused: {broker.log()[-1500:]}", lambda: not broker.alive() or broker.log().count(REFUSED) > 2, 180)
+    wait_until(lambda: f"the broker is refused: {broker.log()[-1500:]}", lambda: not broker.alive() or broker.log().count(REFUSED) > 2, 180, 0.2)
     assert broker.alive() == survives

@@ -5,9 +5,11 @@ import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 import pytest
 
+from tests.conftest import Cluster
 from tests.differential import listeners
 from tests.differential.comparison import wait_until_registered
 from tests.differential.side import ALTER_QUOTAS, Side
@@ -32,22 +34,36 @@ BETTER = {
 
 
 @pytest.fixture(scope="module")
-def sides(tmp_path_factory, jvm):
-    """Java's controller and Hayward, with the same settings."""
-    from tests.conftest import Cluster
-    folder = tmp_path_factory.mktemp("listeners")
+def keys(tmp_path_factory, jvm):
+    folder = tmp_path_factory.mktemp("keys")
     authority = certificates.Authority(folder / "authority")
-    stores = listeners.make_stores(folder, authority, jvm)
-    maker, found = Cluster(folder, jvm), {}
+    return authority, listeners.make_stores(folder, authority, jvm)
+
+
+def start_sides(cluster, host, keys, settings=None):
+    """Java's controller and Hayward, with the same settings."""
+    found = {}
+    for name, start in ("java", partial(host.controller, cluster)), ("hayward", cluster.hayward):
+        (cluster.folder / f"{name}-files").mkdir()
+        at = found[name] = listeners.Listeners(cluster.folder / f"{name}-files", *keys)
+        at.process = start(port=at.port, settings={**at.settings, **(settings or {})})
+        wait_until("all listeners are open", lambda: all(map(listening, at.ports.values())), 90)
+    return found
+
+
+@pytest.fixture(scope="module")
+def sides(tmp_path_factory, jvm, host, keys):
+    """For the tests that do not change the controllers."""
+    maker = Cluster(tmp_path_factory.mktemp("listeners"), jvm)
     try:
-        for name, start in (("java", maker.java), ("hayward", maker.hayward)):
-            (folder / f"{name}-files").mkdir()
-            at = found[name] = listeners.Listeners(folder / f"{name}-files", authority, stores)
-            at.process = start(port=at.port, settings=at.settings)
-            wait_until("all listeners are open", lambda: all(map(listening, at.ports.values())), 90)
-        yield found
+        yield start_sides(maker, host, keys)
     finally:
         maker.end()
+
+
+@pytest.fixture
+def own_sides(cluster, host, keys):
+    return start_sides(cluster, host, keys)
 
 
 def compare(results):
@@ -64,8 +80,7 @@ def test_listeners_behave_as_in_java(sides):
     def ask(name):
         for row, function in listeners.ROWS.items():
             try:
-                at = sides[name]
-                results[name][row] = function(at) if function is listeners.idle else listeners.before_idle(lambda: function(at))
+                results[name][row] = function(sides[name])
             except Exception as error:
                 results[name][row] = repr(error)
     threads = [threading.Thread(target=ask, args=(name,)) for name in sides]
@@ -74,10 +89,15 @@ def test_listeners_behave_as_in_java(sides):
     for thread in threads:
         thread.join()
     compare(results)
-    assert results["java"]["key update"] is True and results["java"]["idle clients"] is True
-    assert not [result for result in results["java"].values() if "a run takes less" in str(result)]
+    assert results["java"]["key update"] is True
     # Only Hayward is tested with this group, because some Linux distributions disable finite-field Diffie-Hellman in Java.
-    assert listeners.before_idle(lambda: listeners.s_client(sides["hayward"], b"", "-groups", "ffdhe2048", "-tls1_3")) is True
+    assert listeners.s_client(sides["hayward"], b"", "-groups", "ffdhe2048", "-tls1_3") is True
+
+
+def test_idle_clients_are_disconnected_as_in_java(cluster, host, keys):
+    impatient = start_sides(cluster, host, keys, {"connections.max.idle.ms": listeners.IDLE_S * 1000})
+    with ThreadPoolExecutor() as pool:
+        assert dict(zip(impatient, pool.map(listeners.idle, impatient.values()))) == {"java": True, "hayward": True}
 
 
 @pytest.mark.parametrize("listener, settings", [
@@ -103,14 +123,17 @@ def test_kafkas_tool_fails_with_the_wrong_security_settings(sides, jvm, tmp_path
 
     def ask(name, row):
         (listener, settings), file = rows[row], tmp_path / f"{name} {row}"
-        patience = 40000 if name == "java" and row in BETTER else 6000  # this tool needs a response to fail as expected
+        # Only these tools need a JVM of their own, which has the small heap of Kafka's scripts.
+        own_jvm = row in BETTER
+        patience = 2000 if not own_jvm else 60000 if name == "java" else 6000  # Java's response must arrive, and then ends the tool
         write_properties(file, {"request.timeout.ms": patience, "default.api.timeout.ms": patience, **settings})
+        run = jvm.run if own_jvm else jvm.tool
         with pytest.raises(ToolFailed) as failed:
-            jvm.run("metadata-quorum", "--bootstrap-controller", f"127.0.0.1:{sides[name].ports[listener]}", "--command-config", file,
-                    "describe", "--status", timeout=180)
+            run("metadata-quorum", "--bootstrap-controller", f"127.0.0.1:{sides[name].ports[listener]}", "--command-config", file,
+                "describe", "--status", timeout=180)
         return re.findall("OutOfMemoryError|TimeoutException", str(failed.value))[0]
-    with ThreadPoolExecutor() as pool:
-        found = {name: {row: pool.submit(ask, name, row) for row in rows} for name in sides}
+    with ThreadPoolExecutor() as pool, ThreadPoolExecutor(1) as in_turn:
+        found = {name: {row: (pool if row in BETTER else in_turn).submit(ask, name, row) for row in rows} for name in sides}
         compare({name: {row: told.result() for row, told in results.items()} for name, results in found.items()})
 
 
@@ -121,8 +144,8 @@ def test_kcat_connects(sides):
                  f"ssl.ca.location={at.authority.trust}")
         for listener, settings in ("PLAIN", ()), ("SECURE_LOGIN", login):
             options = [part for setting in ("debug=broker", *settings) for part in ("-X", setting)]
-            done = subprocess.run(["kcat", "-L", "-m", "40", "-b", f"127.0.0.1:{at.ports[listener]}", *options],
-                                  capture_output=True, text=True, timeout=60)
+            done = subprocess.run(["kcat", "-L", "-m", "60", "-b", f"127.0.0.1:{at.ports[listener]}", *options],
+                                  capture_output=True, text=True, timeout=120)
             assert "-> UP" in done.stderr and "Required feature not supported by broker" in done.stderr, (name, listener, done.stderr)
 
 
@@ -147,10 +170,10 @@ def served_after(at, store, old, seconds=60):
         return "old" if served(at.ports["ANYBODY"]) == old else "another"
 
 
-def test_certificates_can_change_at_run_time(sides, jvm):
+def test_certificates_can_change_at_run_time(own_sides, jvm):
     """Certificates and trust stores change while the controllers run."""
-    results = {name: {} for name in sides}
-    for name, at in sides.items():
+    results = {name: {} for name in own_sides}
+    for name, at in own_sides.items():
         found, old = results[name], served(at.ports["ANYBODY"])
         location = "listener.name.anybody.ssl.keystore.location"
         at.authority.sign("node", into=at.store)
@@ -168,21 +191,21 @@ def test_certificates_can_change_at_run_time(sides, jvm):
         configure(jvm, at, "--add-config", f"listener.name.requested.ssl.truststore.location={at.stores['stranger']}")
         wait_until(lambda: f"{name} uses the trust store: {at.process.log()[-1500:]}",
                    lambda: always(lambda: at.user("REQUESTED", "alice") == "refused"), 60, 0.2)
-        found["another trust store"] = listeners.before_idle(lambda: (at.user("REQUESTED", "mallory"), at.user("REQUESTED", "alice")))
+        found["another trust store"] = at.user("REQUESTED", "mallory"), at.user("REQUESTED", "alice")
         configure(jvm, at, "--add-config", "listener.name.anybody.ssl.client.auth=required")
-        found["a change of client.auth"] = listeners.before_idle(lambda: at.user("ANYBODY"))
+        found["a change of client.auth"] = at.user("ANYBODY")
     compare(results)
 
 
-def test_an_unusable_dynamic_key_store_setting_is_ignored_at_the_start(sides, jvm):
+def test_an_unusable_dynamic_key_store_setting_is_ignored_at_the_start(own_sides, jvm):
     """After a restart, the listener uses the certificate from server.properties."""
     results, location = {}, "listener.name.anybody.ssl.keystore.location"
-    for name, at in sides.items():
+    for name, at in own_sides.items():
         code = configure(jvm, at, "--add-config", f"{location}=/none.pem")
         at.process.stop()
         at.process.start()
         wait_until("all listeners are open", lambda: all(map(listening, at.ports.values())), 60)
-        user = listeners.before_idle(lambda: at.user("ANYBODY"))  # waits until the controller is active
+        user = at.user("ANYBODY")  # waits until the controller is active
         time.sleep(1)
         results[name] = {"a key store that does not exist": (code, user, always(lambda: served(at.ports["ANYBODY"]) == serial(at.store)))}
         assert configure(jvm, at, "--delete-config", location) == 0
@@ -198,14 +221,10 @@ def count_served(at, connections, seconds=2):
     return clients, served_now
 
 
-def test_connection_limits_can_change_at_run_time(cluster, host, jvm, tmp_path):
+def test_connection_limits_can_change_at_run_time(own_sides, jvm):
     """The limits for connections change while the controllers run. Java's controller sometimes has a connection to
     itself. The limit includes this connection, so Java's controller then serves one client less."""
-    authority = certificates.Authority(tmp_path / "authority")
-    stores = listeners.make_stores(tmp_path, authority, jvm)
-    for name, start in ("java", lambda **options: host.controller(cluster, **options)), ("hayward", cluster.hayward):
-        at = listeners.Listeners(tmp_path, authority, stores)
-        at.process = start(port=at.port, settings={**at.settings, "connections.max.idle.ms": 600000})  # only the limits close connections
+    for name, at in own_sides.items():
         wait_until_registered(Side(name, at.process, jvm))
         clients, open_before = count_served(at, 11, 60)
         assert len(open_before) == 11

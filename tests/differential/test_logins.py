@@ -1,5 +1,6 @@
 """Clients do each step of a SASL login right and wrong, at Java's controller and at Hayward. Both must answer the same."""
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 import pytest
 
@@ -58,17 +59,17 @@ def run_rows(port, rows, slow):
 
 
 @pytest.fixture(scope="module")
-def answers(tmp_path_factory, jvm):
+def answers(tmp_path_factory, jvm, host):
     """{"java" or "hayward": {row: what the client saw}}."""
     maker = Cluster(tmp_path_factory.mktemp("sasl"), jvm)
     try:
         seen, slow = {}, {"java": {}, "hayward": {}}
-        for kind, make, format_options in (("java", maker.java, {"jvm": jvm}), ("hayward", maker.hayward, {})):
+        for kind, make, format_options in (("java", partial(host.controller, maker), {"jvm": jvm}), ("hayward", maker.hayward, {})):
             port, login, limited, extra = settings()
             controller = make(port=port, settings=extra, start=False, format=False)
             controller.format(*ADD_ALICE, **format_options)
             controller.start().wait_ready()
-            wait_until("the credentials are known", lambda: listening(login) and listening(limited) and knows_alice(login), 90)
+            wait_until("the credentials are known", lambda: listening(login) and listening(limited) and knows_alice(login), 90, 0.1)
             seen[kind] = {}
             for at, rows in (login, logins.ROWS), (limited, logins.WITH_LIMIT), (port, logins.WITHOUT_LOGIN):
                 seen[kind] |= run_rows(at, rows, slow[kind])
