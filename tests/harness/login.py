@@ -82,7 +82,7 @@ def result(answer):
 
 
 class Connection:
-    def __init__(self, port, patience=8.0, source=None):
+    def __init__(self, port, patience=60, source=None):
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=patience, source_address=source and (source, 0))
 
     def __enter__(self):
@@ -111,6 +111,7 @@ class Connection:
 
     def is_open(self, seconds=0.7):
         """Whether the connection stays open for this time. Returns "sent something" if the server sends data."""
+        patience = self.socket.gettimeout()
         self.socket.settimeout(seconds)
         try:
             return self.socket.recv(1) != b"" and "sent something"
@@ -119,7 +120,7 @@ class Connection:
         except ConnectionError:
             return False
         finally:
-            self.socket.settimeout(8)
+            self.socket.settimeout(patience)
 
     def log_in(self, user="alice", version=1, mechanism="PLAIN"):
         self.ask(handshake(mechanism))

@@ -34,7 +34,7 @@ class Prometheus(Process):
                 f"--web.listen-address=127.0.0.1:{self.port}"]
 
     def ask(self, path):
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/api/v1/{path}", timeout=30) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/api/v1/{path}", timeout=60) as answer:
             return json.load(answer)["data"]
 
     def targets(self):

@@ -21,7 +21,7 @@ rules:
 """
 
 
-def get(port, path="/", timeout=5):
+def get(port, path="/", timeout=60):
     """The status and the text of a page. The status is 0 if there was no answer."""
     try:
         with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=timeout) as answer:

@@ -22,6 +22,7 @@ def ask(connection, request):
 
 def test_the_log_gets_new_segments_while_clients_want_all_descriptors(cluster, shards):
     http = free_port()
+    # The broker sends no further heartbeats, and the backlog must hold all clients while the controller is paused.
     controller = cluster.hayward(inside=["prlimit", f"--nofile={OPEN_FILES}"], settings={
         "hayward.http.listener": f"127.0.0.1:{http}", "metadata.log.segment.ms": 1, "broker.session.timeout.ms": 600000,
         "socket.listen.backlog.size": 1000})

@@ -14,12 +14,13 @@ from tests.harness.processes import CLUSTER_ID, HAYWARD, wait_until
 from tests.harness.sasl import Login
 
 CONTROLS = [chr(code) for code in (*range(0x20), *range(0x7F, 0xA0), *range(0x2028, 0x202F), *range(0x2066, 0x206A))]
+PATIENT = ("--timeout-ms", 60000)
 FORGED = "x\nFORGED\x1b[2J"
 PIECES = [*(c.encode() for c in CONTROLS + ["é", "語", "😀", "\\", '"', "{}", "%s"]), b"\x9b", b"\xc2", b"\xe2\x80", b"\xc0\x8a", b"\xff"]
 
 
 def hayward(*arguments):
-    done = subprocess.run([HAYWARD, *map(str, arguments)], capture_output=True, timeout=60)
+    done = subprocess.run([HAYWARD, *map(str, arguments)], capture_output=True, timeout=120)
     return (done.stdout + done.stderr).decode()
 
 
@@ -34,7 +35,7 @@ def test_the_hosts_of_brokers_and_voters(cluster):
     for node, host in enumerate(hosts):
         request = registration(node, CLUSTER_ID, host)
         wait_until("the broker is registered", lambda: wire.ask(controller.port, request, 60)[9:11] == b"\0\0")
-    status = ("status", "--controller", controller.bootstrap)
+    status = ("status", "--controller", controller.bootstrap, *PATIENT)
     for command in (status, ("inspect", "--records", controller.data)):
         assert_harmless(hayward(*command))
         assert_harmless(hayward(*command, "--json"))
@@ -52,7 +53,7 @@ def test_the_id_of_a_cluster(cluster):
     assert_harmless(hayward("info", "-c", controller.config))
     controller.start().wait_for_log("active controller")
     for command in (("status",), ("quorum", "status"), ("quorum", "status", "--json"), ("quorum", "replication", "--json")):
-        assert_harmless(hayward(*command, "--bootstrap-controller", controller.bootstrap))
+        assert_harmless(hayward(*command, "--bootstrap-controller", controller.bootstrap, *PATIENT))
 
 
 def test_error_messages():
@@ -71,7 +72,7 @@ def test_the_subject_of_a_certificate(cluster, tmp_path, form):
     controller.wait_for_log("CN=client")
     assert_harmless(controller.log())
     config = certificates.client_file(tmp_path / "client.properties", node, authority.trust)
-    assert_harmless(hayward("status", "--controller", controller.bootstrap, "--command-config", config))
+    assert_harmless(hayward("status", "--controller", controller.bootstrap, "--command-config", config, *PATIENT))
 
 
 def test_the_authorization_id_of_a_login(cluster):

@@ -26,6 +26,7 @@ def disk(tmp_path):
 @pytest.mark.parametrize("backend", ["io_uring", "epoll"])
 def test_a_topic_is_synced_before_it_is_acknowledged(disk, cluster, backend):
     mounted, synced = disk
+    # The long lease keeps the broker unfenced after its last heartbeat.
     controller = cluster.hayward(settings={"log.dirs": mounted, "hayward.io.backend": backend, "broker.session.timeout.ms": 600000})
     ModelBrokers([(controller.host, controller.port)], [1], CLUSTER_ID).start_and_wait().stop()
     for name in (f"topic-{i:02}" for i in range(20)):

@@ -11,27 +11,26 @@ import pytest
 from bench import watch
 from tests.harness import certificates, wire
 from tests.harness.processes import wait_until
+from tests.harness.stalls import Stalls
 
 HALF_OPEN = 3000
 MOST_MEMORY_MB = 30 + 0.1 * HALF_OPEN  # OpenSSL needs about 80 KB for a handshake
 
 
-@pytest.fixture(scope="module")
-def secure(tmp_path_factory, jvm):
-    from tests.conftest import Cluster
-    maker = Cluster(tmp_path_factory.mktemp("tls"), jvm)
-    authority = certificates.Authority(maker.folder / "certificates")
-    try:
-        controller = maker.hayward(settings=certificates.node(
-            authority.sign("node"), authority.trust, **{"connections.max.idle.ms": 15000}))
-        controller.admin = authority.sign("admin")
-        yield controller
-    finally:
-        maker.end()
+def start(cluster, **settings):
+    authority = certificates.Authority(cluster.folder / "certificates")
+    controller = cluster.hayward(settings=certificates.node(authority.sign("node"), authority.trust, **settings))
+    controller.admin = authority.sign("admin")
+    return controller
+
+
+@pytest.fixture
+def secure(cluster):
+    return start(cluster)
 
 
 def connect(controller):
-    plain = socket.create_connection(("127.0.0.1", controller.port), timeout=10)
+    plain = socket.create_connection(("127.0.0.1", controller.port), timeout=60)
     return certificates.context(controller.admin).wrap_socket(plain)
 
 
@@ -39,7 +38,7 @@ class Handshake:
     """A TLS client that gives its encrypted bytes to the test, so that the test can change them before it sends them."""
 
     def __init__(self, controller):
-        self.socket = socket.create_connection(("127.0.0.1", controller.port), timeout=10)
+        self.socket = socket.create_connection(("127.0.0.1", controller.port), timeout=60)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input, self.output = ssl.MemoryBIO(), ssl.MemoryBIO()
         self.tls = certificates.context(controller.admin).wrap_bio(self.input, self.output)
@@ -58,7 +57,8 @@ class Handshake:
                 self.input.write(more)
 
 
-def test_thousands_of_half_open_handshakes_do_not_delay_other_clients(secure):
+def test_thousands_of_half_open_handshakes_do_not_delay_other_clients(cluster):
+    secure = start(cluster, **{"connections.max.idle.ms": 15000})  # the test waits until the silent clients are disconnected
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     with contextlib.ExitStack() as stack, connect(secure) as other:
         stack.callback(resource.setrlimit, resource.RLIMIT_NOFILE, limit)
@@ -68,18 +68,19 @@ def test_thousands_of_half_open_handshakes_do_not_delay_other_clients(secure):
             hello.tls.do_handshake()
         begin = hello.output.read()[:100]
         for i in range(HALF_OPEN):
-            s = stack.enter_context(socket.create_connection(("127.0.0.1", secure.port), timeout=10))
+            s = stack.enter_context(socket.create_connection(("127.0.0.1", secure.port), timeout=60))
             s.sendall(begin)
             if i % 25 == 0:  # on a busy machine, this loop can take longer than connections.max.idle.ms
                 other.sendall(wire.describe_quorum())
                 wire.receive(other, int.from_bytes(wire.receive(other, 4)))
         slowest = 0.0
-        for _ in range(200):
-            begun = time.monotonic()
-            other.sendall(wire.describe_quorum())
-            assert wire.receive(other, int.from_bytes(wire.receive(other, 4)))
-            slowest = max(slowest, time.monotonic() - begun)
-        assert slowest < 1, "open connections are not delayed"
+        with Stalls(secure.process.pid) as stalls:
+            for _ in range(200):
+                begun = time.monotonic()
+                other.sendall(wire.describe_quorum())
+                assert wire.receive(other, int.from_bytes(wire.receive(other, 4)))
+                slowest = max(slowest, time.monotonic() - begun)
+        assert slowest < 1 + 2 * stalls.longest_s, "open connections are not delayed"
         with connect(secure) as newcomer:
             newcomer.sendall(wire.describe_quorum())
             assert wire.receive(newcomer, 4)
@@ -111,7 +112,7 @@ def test_a_client_that_never_reads_does_not_fill_the_memory(secure):
             sent += len(request)
     assert sent < 100 << 20
     assert watch.resident_mb(secure.process.pid) < MOST_MEMORY_MB
-    assert wire.ask(secure.port, wire.describe_quorum(), 30, tls=certificates.context(secure.admin))
+    assert wire.ask(secure.port, wire.describe_quorum(), 60, tls=certificates.context(secure.admin))
 
 
 def test_damaged_records_end_only_their_own_connection(secure):
@@ -124,7 +125,6 @@ def test_damaged_records_end_only_their_own_connection(secure):
         record[position % len(record)] ^= 0xFF
         with contextlib.suppress(ConnectionError):  # a TimeoutError fails the test: the controller must end the connection
             client.socket.sendall(record)
-            client.socket.settimeout(10)  # less than connections.max.idle.ms
             while client.socket.recv(65536):
                 pass
     good.sendall(wire.describe_quorum())

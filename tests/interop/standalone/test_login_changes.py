@@ -15,6 +15,7 @@ from tests.harness.login import CLOSED, Connection, scram
 from tests.harness.processes import CLUSTER_ID, HAYWARD, listening, wait_until
 
 DENIED, STALE_BROKER_EPOCH = 31, 77
+# The tests fail many logins, and send heartbeats only now and then.
 SETTINGS = {**login.login_settings("node", "SCRAM-SHA-256"), "super.users": "User:node", "hayward.shards": 4,
             "connection.failed.authentication.delay.ms": 0, "broker.session.timeout.ms": 600000, "delegation.token.secret.key": "a key"}
 USERS = [flag for name in ("node", "alice", "bob") for flag in ("--add-scram", f'SCRAM-SHA-256=[name={name},password={name}-pw,salt="c2FsdA=="]')]

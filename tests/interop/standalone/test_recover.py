@@ -316,9 +316,9 @@ def test_backup_follows_a_new_leader_over_tls(cluster, tmp_path):
     quorum = Quorum(cluster, None, ["hayward"] * 3, encrypted=True,
                     settings={**QUIET, **certificates.node(authority.sign("node"), authority.trust)})
     register_broker(*quorum.addresses)
-    leader = quorum.leader()
-    backup = FollowingBackup(cluster, quorum.bootstrap, "--command-config", str(leader.config)).start()
+    backup = FollowingBackup(cluster, quorum.bootstrap, "--command-config", str(quorum.nodes[3001].config)).start()
     backup.wait_for_log("is complete")
+    leader = quorum.leader()
     lose(leader)
     creator = quorum.creator("followed")
     creator.create()

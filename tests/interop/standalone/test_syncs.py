@@ -20,6 +20,7 @@ from tests.harness.processes import CLUSTER_ID, listening, wait_until
 from tests.harness.quorum import Quorum
 
 pytestmark = pytest.mark.parametrize("backend", ["io_uring", "epoll"])
+# The brokers stop their heartbeats, and the controller must write nothing but the topics.
 QUIET = {"broker.session.timeout.ms": 600000, "metadata.max.idle.interval.ms": 0}
 CACHESTAT = 451
 SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2  # an ioctl of ext4 and XFS: all writes that have not reached the device are lost
@@ -104,6 +105,7 @@ def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, bac
 @pytest.mark.parametrize("waiting", ["both followers", "the leader and a follower"])
 def test_a_quorum_waits_for_the_syncs_of_a_majority(cluster, backend, waiting):
     with HangingDisks(cluster.folder).mount(cluster) as disks, concurrent.futures.ThreadPoolExecutor() as client:
+        # With this fetch timeout, the leader keeps its role while the syncs hang.
         quorum = Quorum(cluster, None, ["hayward"] * 3, make=disks.make,
                         settings={**QUIET, "hayward.io.backend": backend, "controller.quorum.fetch.timeout.ms": 60000})
         ModelBrokers(quorum.addresses, [1], CLUSTER_ID).start_and_wait().stop()

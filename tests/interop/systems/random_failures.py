@@ -16,7 +16,7 @@ from tests.harness import certificates, quorum as quorums
 from tests.harness.islands import Islands
 from tests.harness.processes import LONG, wait_until
 from tests.harness.topic_writer import TopicWriter
-from tests.harness.trio import CONTROLLER, Load, Trio
+from tests.harness.trio import Load, Trio
 
 RUN_S = 1800 if LONG else 60
 IDS = [quorums.FIRST_ID + i for i in range(3)]
@@ -151,8 +151,7 @@ def test_the_cluster_recovers_from_random_failures(cluster, jvm, islands, make, 
         names = ",".join(f"IP:{host}" for host in islands.hosts.values())
         controllers = {"ssl.client.auth": "required", **certificates.tls(authority.sign("node", names=names), authority.trust)}
         brokers = certificates.node(authority.sign("broker"), authority.trust)
-    quorum = quorums.Quorum(cluster, jvm, kinds, settings={**CONTROLLER, "broker.session.timeout.ms": 9000, **controllers}, make=make,
-                            hosts=islands.hosts, encrypted=encrypted)
+    quorum = quorums.Quorum(cluster, jvm, kinds, settings=controllers, make=make, hosts=islands.hosts, encrypted=encrypted)
     trio = Trio(cluster, jvm, quorum, settings=brokers)
     topic = trio.create([(1, 2, 3), (2, 3, 1), (3, 1, 2)], "min.insync.replicas=2")
     failures = Failures(islands, quorum, trio, random.Random(seed))

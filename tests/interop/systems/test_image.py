@@ -25,10 +25,11 @@ from tests.harness.settings import sasl, variables
 # The ulimits are low, because a container engine without CAP_SYS_RESOURCE cannot set higher ones.
 RUN = ["podman", "run", "--runtime", "runc", "--network", "host", "--read-only", "--ulimit", "nofile=4096:4096", "--ulimit",
        "nproc=4096:4096"]
+PATIENT = ("--timeout-ms", "60000")
 
 
 def podman(*arguments, check=True):
-    done = subprocess.run(["podman", *map(str, arguments)], capture_output=True, text=True, timeout=60)
+    done = subprocess.run(["podman", *map(str, arguments)], capture_output=True, text=True, timeout=180)
     assert not check or done.returncode == 0, done.stdout + done.stderr
     return done
 
@@ -57,7 +58,7 @@ def running(loaded, port, settings, *options):
 def image(tmp_path_factory):
     archive = tmp_path_factory.mktemp("image") / "hayward-image.tar"
     subprocess.run([sys.executable, str(ROOT / "packaging/build_image.py"), "--program", str(HAYWARD), "--output", str(archive)],
-                   check=True, timeout=120)
+                   check=True, timeout=600)
     return archive
 
 
@@ -106,12 +107,12 @@ def test_the_image_runs_with_the_settings_of_the_image_apache_kafka(loaded, tmp_
     with running(loaded, port, settings, "-v", f"{mounted}:/mnt/shared/config:ro") as name:
         wait_until(lambda: log_of(name), lambda: "uses epoll, because io_uring cannot be used" in podman("logs", name).stdout, 60, 0.5)
         wait_until(lambda: f"{scrape.get(http, '/readyz')}", lambda: scrape.get(http, "/readyz") == (200, "ready\n"))
-        status = subprocess.run([str(HAYWARD), "status", "--controller", f"127.0.0.1:{port}"], capture_output=True, text=True)
+        status = subprocess.run([str(HAYWARD), "status", "--controller", f"127.0.0.1:{port}", *PATIENT], capture_output=True, text=True)
         assert status.returncode == 0 and "hAywardTestsCluster000" in status.stdout, status
         process = pathlib.Path("/proc", podman("inspect", "-f", "{{.State.Pid}}", name).stdout.strip(), "status").read_text()
         assert "Uid:\t1000\t1000" in process and "Seccomp:\t2" in process and "CapEff:\t0000000000000000" in process, process
 
-        podman("stop", "-t", 30, name)
+        podman("stop", "-t", 90, name)
         assert podman("inspect", "-f", "{{.State.ExitCode}}", name).stdout.strip() == "0"
         wait_until(lambda: log_of(name), lambda: podman("logs", name).stdout.rstrip().endswith("stopped"), 60, 0.5)
         podman("start", name)  # the directory is formatted already
@@ -159,7 +160,7 @@ def test_the_broker_of_the_readme_joins_the_container_of_the_manual(loaded, clus
         for _ in range(2):  # a broker with the wrong kind of quorum can fail at its second start
             since = len(broker.log())
             broker.start().wait_running(since=since)
-            status = json.loads(podman("exec", name, "hayward", "status", "--json").stdout)
+            status = json.loads(podman("exec", name, "hayward", "status", "--json", *PATIENT).stdout)
             assert [each["state"] for each in status["brokers"]] == ["unfenced"]
             broker.stop()
     finally:
@@ -198,7 +199,7 @@ def test_kerberos(loaded, tmp_path):
     try:
         with running(loaded, port, {**sasl("GSSAPI", jaas), "sasl.kerberos.service.name": "kafka"}, *options):
             status = podman(*RUN[1:], "--rm", *options, loaded, "hayward", "status", "--controller", f"localhost:{port}",
-                            "--command-config", realm.folder / "client.properties")
+                            "--command-config", realm.folder / "client.properties", *PATIENT)
             assert "hAywardTestsCluster000" in status.stdout
     finally:
         realm.kill()
@@ -212,12 +213,12 @@ def test_recover_fills_an_empty_volume(loaded):
     try:
         with running(loaded, port, {}) as old:
             ModelBrokers([("127.0.0.1", port)], [7], "hAywardTestsCluster000").start_and_wait().stop()
-            podman("stop", "-t", 30, old)
+            podman("stop", "-t", 90, old)
             podman(*RUN[1:], "--rm", "-v", f"{old}-data:/copy:ro", *options, loaded,
                    "hayward", "recover", "--container", "--from", "/copy", "--without-brokers", 7, "--yes")
         podman(*RUN[1:], "-d", "--name", volume, *options, loaded)
         wait_until(lambda: log_of(volume), lambda: "active controller in epoch 2001" in log_of(volume), 60, 0.5)
-        status = json.loads(podman("exec", volume, "hayward", "status", "--json", "--controller", f"127.0.0.1:{port}").stdout)
+        status = json.loads(podman("exec", volume, "hayward", "status", "--json", "--controller", f"127.0.0.1:{port}", *PATIENT).stdout)
         assert [broker["id"] for broker in status["brokers"]] == [7]
     finally:
         podman("rm", "-f", "-v", "-t", 0, volume, check=False)
@@ -241,7 +242,7 @@ def test_a_dynamic_quorum(tmp_path):
     first, second = free_port(), free_port()
     bootstrap = f"127.0.0.1:{first}"
     undecided = ContainerCommand(tmp_path, 1, first, bootstrap).start()
-    assert undecided.process.wait(20) == 2 and "--no-initial-controllers" in undecided.log(), undecided.log()
+    assert undecided.process.wait(60) == 2 and "--no-initial-controllers" in undecided.log(), undecided.log()
     nodes = [ContainerCommand(tmp_path, 1, first, bootstrap, "--standalone"),
              ContainerCommand(tmp_path, 2, second, bootstrap, "--no-initial-controllers")]
 

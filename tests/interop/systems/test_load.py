@@ -15,8 +15,8 @@ PERCENTILES = ("p50", "p90", "p99", "p99_9", "p99_99", "max", "mean")
 
 
 def run_load(controller, *args):
-    return subprocess.run([str(processes.HAYWARD), "load", "--controller", controller.bootstrap, *map(str, args)],
-                          capture_output=True, text=True, timeout=120)
+    return subprocess.run([str(processes.HAYWARD), "load", "--controller", controller.bootstrap, "--give-up", "120", *map(str, args)],
+                          capture_output=True, text=True, timeout=300)
 
 
 def report(controller, *args):
@@ -27,7 +27,8 @@ def report(controller, *args):
 
 
 def start(cluster, kind):
-    return cluster.hayward() if kind == "hayward" else cluster.java()
+    # Java refuses a heartbeat that has waited for half of the heartbeat interval, which can happen after its start.
+    return cluster.hayward() if kind == "hayward" else cluster.java(settings={"broker.heartbeat.interval.ms": 8000})
 
 
 @pytest.mark.parametrize("kind", ["hayward", "java"])
@@ -66,12 +67,11 @@ def test_brokers_are_unfenced_and_every_request_is_answered(cluster, jvm, kind):
 def test_the_report_of_killed_brokers_agrees_with_the_log(cluster, jvm, kind):
     """The report of the phase `kill` has the right number of partitions that got a new leader, and shows that the
     killed brokers were fenced only after their sessions had ended. The log shows that no other broker was fenced."""
-    settings = {"broker.session.timeout.ms": 3000}
-    controller = cluster.hayward(settings=settings) if kind == "hayward" else cluster.java(settings=settings)
+    controller = start(cluster, kind)
     found = report(controller, "--phases", "register,unfence,create,kill,return,steady", "--brokers", 10, "--kill", 4,
                    "--survivors", 50, "--topics", 5, "--partitions", 20, "--replication-factor", 3, "--threads", 2,
-                   "--session-timeout", 3, "--heartbeat-interval", 0.2, "--duration", 1, "--rate", 100,
-                   "--fail-if", "kill.errors>0", "--fail-if", "kill/heartbeats.errors>0", "--fail-if", "kill.max>5s",
+                   "--heartbeat-interval", 0.2, "--duration", 1, "--rate", 100,
+                   "--fail-if", "kill.errors>0", "--fail-if", "kill/heartbeats.errors>0", "--fail-if", "kill.max>9s",
                    "--fail-if", "return/unfence.errors>0", "--fail-if", "steady.ok<100")
     assert found["missed"] == [] and found["failures"] == 0
     phases = {p["name"]: p for p in found["phases"]}
@@ -80,7 +80,8 @@ def test_the_report_of_killed_brokers_agrees_with_the_log(cluster, jvm, kind):
     assert details["moved"] == 50 and details["leaderless"] == 50
     # The tool expects a lease to end one session timeout after the last response. The controller counts from the arrival
     # of the last heartbeat, so the first change may come a little before the expected time.
-    assert -100 <= details["first_change_ms"] <= details["last_change_ms"] < 5000
+    slowest_response_ms = max(phases[name]["latency_us"]["max"] for name in ("unfence", "create/heartbeats", "kill/heartbeats")) / 1000
+    assert -100 - slowest_response_ms <= details["first_change_ms"] <= details["last_change_ms"] < 9000
     assert phases["return"]["ok"] == 4 and phases["return/unfence"]["ok"] >= 4
 
     doomed = {1006, 1007, 1008, 1009}
@@ -107,7 +108,10 @@ def test_thresholds_decide_the_exit_code(cluster, tmp_path):
 
 def test_the_default_is_a_closed_loop_with_a_text_report(cluster, jvm):
     controller = cluster.hayward()
-    done = run_load(controller, "--brokers", 3, "--duration", 2)
+    for seconds in (2, 10, 30):  # a busy machine can leave out reports
+        done = run_load(controller, "--brokers", 3, "--duration", seconds, "--first-id", 100 * seconds)
+        if done.returncode != 0 or "steady:" in done.stderr:
+            break
     assert done.returncode == 0, done.stderr
     assert "steady:" in done.stdout and "0 errors, 0 unanswered" in done.stdout and "p99.99" in done.stdout
     assert "steady:" in done.stderr, "a line of progress each second"

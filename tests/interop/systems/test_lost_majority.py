@@ -22,6 +22,7 @@ def create(topic, *nodes):
 
 
 def stopped_quorum(cluster, **options):
+    """The long lease keeps the broker unfenced after its last heartbeat."""
     quorum = Quorum(cluster, None, ["hayward"] * 3, settings={"broker.session.timeout.ms": 600000}, **options)
     ModelBrokers(quorum.addresses, [1], CLUSTER_ID).start_and_wait().stop()
     create("precious", *quorum.nodes.values())
@@ -46,12 +47,12 @@ def wait_for_alarm(text, controllers):
 
 
 @pytest.mark.parametrize("kind", ["hayward", "java"])
-@pytest.mark.alone
 def test_empty_voters_yield_to_the_survivor(cluster, kind):
     quorum = stopped_quorum(cluster)
-    quorum.extra["controller.quorum.election.timeout.ms"] = 2500
+    # The empty voters wait for the survivor's answer only for this time, and a JVM that has just started is slow.
+    quorum.extra["controller.quorum.election.timeout.ms"] = 6000
     empty(quorum, 3002, 3003)
-    quorum.extra["controller.quorum.election.timeout.ms"] = 6000  # so the timeouts of the empty voters come first
+    quorum.extra["controller.quorum.election.timeout.ms"] = 13000  # so the timeouts of the empty voters come first
     survivor = quorum.nodes[3001] = quorum.new(3001, kind)
     quorum.start(3001)
     wait_until("the survivor answers", lambda: wire.ask(survivor.port, wire.describe_quorum()), 120)

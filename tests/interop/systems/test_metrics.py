@@ -1,5 +1,6 @@
 """The HTTP pages of a controller. A Java controller votes in the same quorum and shows the same cluster through the JMX
 exporter; Prometheus scrapes Hayward and evaluates the rules of docs/alerts.yml, and those of Strimzi."""
+import ctypes
 import subprocess
 import time
 
@@ -11,7 +12,7 @@ from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 from tests.harness.prometheus import Prometheus
 
-SESSION_MS = 3000
+SESSION_MS = 3000  # the tests wait until a simulated broker is fenced
 # Gauges that describe the cluster. Every controller must show the same values.
 SAME = ["kafka_controller_kafkacontroller_" + name for name in (
     "activebrokercount", "fencedbrokercount", "globaltopiccount", "globalpartitioncount", "offlinepartitionscount",
@@ -111,35 +112,47 @@ def test_metrics_have_the_same_values_as_in_java(pair):
     disk = {name for name in pair.metrics("java") if "_linux_disk_" in name}
     assert disk and disk <= set(pair.metrics("hayward"))
     pair.brokers.pop().stop()  # its session ends, and its partitions have no leader
-    wait_until("a broker is fenced", lambda: pair.metrics("hayward")["kafka_controller_kafkacontroller_fencedbrokercount"] == 1)
+    wait_until("a broker is fenced", lambda: pair.metrics("hayward")["kafka_controller_kafkacontroller_fencedbrokercount"] == 1, 60, 0.3)
     wait_until("partitions are offline", lambda: pair.metrics("hayward")["kafka_controller_kafkacontroller_offlinepartitionscount"] > 0)
     same_as_java(pair)
 
 
 def test_alerts_fire_without_a_quorum(pair, cluster):
-    """The Java controller is killed. Hayward still runs, but one of two voters alone cannot be the active controller."""
+    """The Java controller is frozen. Hayward still runs, but one of two voters alone cannot be the active controller."""
     prometheus = Prometheus(cluster.folder, pair.http["hayward"]).start()
     cluster.started.append(prometheus)
     wait_until(prometheus.log, lambda: "ready to receive web requests" in prometheus.log())
-    next(node for node in pair.quorum.nodes.values() if node.kind == "java").kill()
+    java = next(node for node in pair.quorum.nodes.values() if node.kind == "java")
     expected = {"NoActiveController", "StrimziActive"}
-    wait_until(lambda: f"{expected}, found {prometheus.firing()}", lambda: expected <= prometheus.firing())
+    java.pause()
+    try:
+        wait_until(lambda: f"{expected}, found {prometheus.firing()}", lambda: expected <= prometheus.firing(), 60, 0.2)
+    finally:
+        java.resume()
+
+
+def cpu_time_s(pid):
+    """The CPU time of all threads of a process. /proc/PID/stat has it only in steps of 10 ms."""
+    clock = ctypes.c_int()
+    assert ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)) == 0
+    return time.clock_gettime(clock.value)
 
 
 def test_a_scrape_of_a_large_cluster_is_fast(cluster):
-    """300 brokers and 200,000 partitions. A busy machine delays some scrapes, so the fastest one counts."""
+    """300 brokers and 200,000 partitions. The controller's CPU time also includes its other work, so the cheapest scrape counts."""
     http = free_port()
-    controller = cluster.hayward(settings={"hayward.http.listener": f"127.0.0.1:{http}"})
+    # The long lease keeps the brokers unfenced after the load has ended.
+    controller = cluster.hayward(settings={"hayward.http.listener": f"127.0.0.1:{http}", "broker.session.timeout.ms": 600000})
     subprocess.run([str(HAYWARD), "load", "--controller", controller.bootstrap, "--brokers", "300", "--phases", "register,unfence,create",
-                    "--topics", "2000", "--partitions", "100", "--replication-factor", "3", "--clients", "4", "--quiet"],
-                   check=True, capture_output=True, timeout=120)
+                    "--topics", "2000", "--partitions", "100", "--replication-factor", "3", "--clients", "4", "--give-up", "120", "--quiet"],
+                   check=True, capture_output=True, timeout=300)
     wait_until("all partitions are counted", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_globalpartitioncount"] == 200_000)
     times = []
     while len(times) < 60 and min(times, default=1) >= 0.005:
         time.sleep(1.1)  # the server creates a new response only once per second
-        began = time.monotonic()
-        scrape.get(http, "/metrics")
-        times.append(time.monotonic() - began)
+        before = cpu_time_s(controller.process.pid)
+        assert scrape.get(http, "/metrics")[0] == 200
+        times.append(cpu_time_s(controller.process.pid) - before)
     assert min(times) < 0.005, times
 
 
@@ -152,14 +165,14 @@ def test_alerts_fire_when_they_should(cluster):
     prometheus = Prometheus(cluster.folder / "prometheus", http).start()
     cluster.started.append(prometheus)
     wait_until(prometheus.log, lambda: "ready to receive web requests" in prometheus.log())
-    wait_until(lambda: f"a scrape: {prometheus.targets()}", lambda: prometheus.targets() == [("up", "")])
+    wait_until(lambda: f"a scrape: {prometheus.targets()}", lambda: prometheus.targets() == [("up", "")], 60, 0.2)
     time.sleep(3)  # enough time to evaluate the alert rules several times
     # On a busy machine, a scrape can time out. Alerts then fire until the next one.
     wait_until(lambda: f"no alert, found {prometheus.firing()} {prometheus.targets()}",
-               lambda: prometheus.targets() == [("up", "")] and prometheus.firing() == set())
+               lambda: prometheus.targets() == [("up", "")] and prometheus.firing() == set(), 60, 0.2)
     brokers.stop()
     expected = {"OfflinePartitions", "StrimziOffline", "BrokersFenced"}
-    wait_until(lambda: f"{expected}, found {prometheus.firing()}", lambda: prometheus.firing() == expected)
+    wait_until(lambda: f"{expected}, found {prometheus.firing()}", lambda: prometheus.firing() == expected, 60, 0.2)
     controller.kill()
     wait_until(lambda: f"ControllerDown and NoActiveController, found {prometheus.firing()}",
-               lambda: prometheus.firing() == {"ControllerDown", "NoActiveController"})
+               lambda: prometheus.firing() == {"ControllerDown", "NoActiveController"}, 60, 0.2)

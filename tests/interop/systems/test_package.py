@@ -33,8 +33,9 @@ chroot "$folder/root" /bin/sh -eux <<'INSIDE'
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 dpkg -i /old.deb
 trap 'cat /var/log/hayward.log' EXIT
-hayward status | grep "Hayward"
-python3 -c "import urllib.request as web; web.urlopen('http://127.0.0.1:9404/livez')"
+hayward status --timeout-ms 60000 | grep "Hayward"
+livez="import urllib.request as web; web.urlopen('http://127.0.0.1:9404/livez')"
+timeout 60 sh -c 'until python3 -c "$0"; do sleep 0.2; done' "$livez"
 first=$(cat /run/hayward.pid)
 test "$(stat -c %U /proc/$first)" = hayward
 test "$(stat -c %U:%a /etc/hayward/server.properties)" = root:640
@@ -42,7 +43,7 @@ id=$(grep cluster.id /var/lib/hayward/meta.properties)
 echo "# changed by the administrator" >> /etc/hayward/server.properties
 
 dpkg -i /new.deb
-hayward status
+hayward status --timeout-ms 60000
 test "$(cat /run/hayward.pid)" != "$first"
 grep -c " stopped" /var/log/hayward.log
 test "$(grep cluster.id /var/lib/hayward/meta.properties)" = "$id"
@@ -70,7 +71,7 @@ test "$(grep cluster.id /var/lib/hayward/meta.properties)" = "$id"
 
 dpkg -r hayward
 dpkg -i /new.deb
-hayward status
+hayward status --timeout-ms 60000
 
 dpkg -r hayward
 test ! -e /proc/$(cat /run/hayward.pid)
@@ -87,7 +88,7 @@ INSIDE
 def package(tmp_path_factory):
     folder = tmp_path_factory.mktemp("package")
     done = subprocess.run(["cpack", "--config", str(HAYWARD.parent / "CPackConfig.cmake"), "-B", str(folder)], capture_output=True,
-                          text=True, timeout=120)
+                          text=True, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
     return next(folder.glob("hayward_*.deb"))
 
@@ -124,5 +125,5 @@ def test_install_upgrade_and_remove(package, tmp_path):
         warnings.warn(message)
         pytest.skip(message)
     done = subprocess.run(["unshare", "-mnp", "--fork", "--kill-child", "sh", "-c", SCRIPT, "sh", root, package, newer,
-                           ROOT / "tests/interop/systems/systemctl.py"], capture_output=True, text=True, timeout=300)
+                           ROOT / "tests/interop/systems/systemctl.py"], capture_output=True, text=True, timeout=600)
     assert done.returncode == 0, done.stdout[-6000:] + done.stderr[-6000:]

@@ -31,15 +31,20 @@ def test_a_leader_whose_disk_hangs_hands_over(cluster, jvm, with_brokers, disks)
     broker = cluster.broker(quorum, 7, settings=quorum.quorum_properties)
     creator = quorum.creator()
     creator.create()
-    quorum.wait_caught_up()
-    old = quorum.leader()
+
+    def hands_over():  # on a busy machine, the leader can also lose its role for another reason
+        for node in quorum.voters:
+            disks.delay(node, 0)
+        leader = quorum.nodes[quorum.wait_caught_up()["leader"]]
+        disks.delay(leader.node_id, FOR_EVER_MS)
+        wait_until(quorum.logs, lambda: quorum.leader() is not leader, 60, 0.2)
+        return "other voters write faster" in leader.log() and leader
+    old = wait_until(quorum.logs, hands_over, 120)
+    assert re.search(r"no longer leader .* a write to the metadata log has taken \d+ ms", old.log())
     http = disks.http[old.node_id]
     prometheus = Prometheus(cluster.folder / "prometheus", http).start()
     cluster.started.append(prometheus)
 
-    disks.delay(old.node_id, FOR_EVER_MS)
-    old.wait_for_log("other voters write faster")
-    assert re.search(r"no longer leader .* a write to the metadata log has taken \d+ ms", old.log())
     new = quorum.leader()
     assert new is not old
     creator.create()
@@ -60,7 +65,7 @@ def test_a_leader_whose_disk_hangs_hands_over(cluster, jvm, with_brokers, disks)
 def test_no_follower_may_stop_while_the_leader_waits_for_its_disk(with_brokers, disks):
     """With a long fetch timeout, the leader does not hand over during the test."""
     quorum = with_brokers(["hayward"] * 3, make=disks.make, settings={"controller.quorum.fetch.timeout.ms": 600_000})
-    leader = quorum.leader().node_id
+    leader = quorum.wait_caught_up()["leader"]
     follower = next(node for node in quorum.voters if node != leader)
     wait_until("the follower may stop", lambda: may_stop(quorum, follower).returncode == 0, 60, 0.2)
     disks.delay(leader, FOR_EVER_MS)
@@ -72,6 +77,7 @@ def test_no_follower_may_stop_while_the_leader_waits_for_its_disk(with_brokers, 
 
 
 def test_a_quorum_with_slow_disks_gets_a_leader_and_keeps_it(with_brokers, disks):
+    """With the long lease, no broker is fenced while the slow election goes on."""
     quorum = with_brokers(["hayward"] * 3, make=disks.make, settings={"broker.session.timeout.ms": 600_000})
     quorum.wait_caught_up()
     for node in quorum.voters:

@@ -12,6 +12,7 @@ import pytest
 from tests.harness import scrape
 from tests.harness.http_quorum import Http
 from tests.harness.processes import HAYWARD, free_port, wait_until
+from tests.harness.stalls import Stalls
 
 BROKERS = 1000
 
@@ -20,23 +21,30 @@ def test_health_of_a_quorum(cluster, jvm):
     http = Http(cluster, jvm, 3)
     http.wait_for("/readyz", 200)
     http.wait_for("/may-stop", 200)
-    leader = http.quorum.leader().node_id
-    follower, other = [node for node in http.quorum.nodes if node != leader]
 
-    def shown():
-        status = json.loads(http.get(follower, "/status.json")[1])
+    def roles():  # on a busy machine, the leader can change at any time
+        leader = http.quorum.leader().node_id
+        return leader, *(node for node in http.quorum.living() if node != leader)
+
+    def shown(node):
+        status = json.loads(http.get(node, "/status.json")[1])
         return status["leader"], status["problems"], {voter["id"]: voter["state"] for voter in status["voters"]}
-    wait_until(lambda: f"the page shows a healthy quorum: {shown()}",
-               lambda: shown() == (leader, [], {leader: "leader", follower: "current", other: "current"}), 60, 0.2)
+
+    def healthy():
+        leader, follower, other = roles()
+        return shown(follower) == (leader, [], {leader: "leader", follower: "current", other: "current"})
+    wait_until(lambda: f"the page shows a healthy quorum: {shown(roles()[1])}", healthy, 90, 0.2)
+    _, follower, other = roles()
     assert re.search(r"^kafka_server_raftchannelmetrics_request_total [1-9]", http.get(follower, "/metrics")[1], re.M)
 
     http.quorum.nodes[other].kill()  # now the quorum cannot lose another node; the leader notices this after a moment
     http.wait_for("/may-stop", 503)
     wait_until("/may-stop names the killed node", lambda: f"{other}" in http.get(follower, "/may-stop")[1], 60, 0.2)
-    assert http.get(leader, "/readyz")[0] == 200
+    wait_until("the leader is ready", lambda: http.get(roles()[0], "/readyz")[0] == 200, 60, 0.2)
     wait_until("the leader's page shows that only the killed node lags", lambda: [other] == [
-        voter["id"] for voter in json.loads(http.get(leader, "/status.json")[1])["voters"] if voter["lag"] > 0], 30, 0.2)
+        voter["id"] for voter in json.loads(http.get(roles()[0], "/status.json")[1])["voters"] if voter["lag"] > 0], 60, 0.2)
 
+    leader, follower = roles()
     http.quorum.nodes[leader].kill()
     http.wait_for("/readyz", 503)
     wait_until("/readyz names the reason", lambda: "no leader" in http.get(follower, "/readyz")[1], 60, 0.2)
@@ -50,16 +58,19 @@ def busy(cluster, request):
     controller = cluster.hayward(settings={"hayward.http.listener": f"127.0.0.1:{http}"})
     load = subprocess.Popen([str(HAYWARD), "load", "--controller", controller.bootstrap, "--brokers", str(BROKERS), "--rate", "1000",
                              "--phases", "register,unfence,create,steady", "--topics", "20", "--duration", str(request.param),
-                             "--quiet", "--json", "-"],
+                             "--give-up", "120", "--quiet", "--json", "-"],
                             stdout=subprocess.PIPE, text=True)
-    wait_until("the brokers are active", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_activebrokercount"] == BROKERS)
-    yield http, load
-    load.kill()
-    load.wait()
+    try:
+        wait_until("the brokers are active", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_activebrokercount"] == BROKERS, 120, 0.2)
+        with Stalls(controller.process.pid, load.pid) as stalls:
+            yield http, load, stalls
+    finally:
+        load.kill()
+        load.wait()
 
 
 @pytest.mark.skipif(shutil.which("chromium") is None, reason="LEFT OUT: chromium is not installed")
-@pytest.mark.parametrize("busy", [150], indirect=True)
+@pytest.mark.parametrize("busy", [600], indirect=True)
 def test_the_status_page_works_in_a_browser(busy, tmp_path):
     address = f"http://127.0.0.1:{busy[0]}/"
     page = scrape.browse(address, "--dump-dom")
@@ -75,7 +86,7 @@ def test_the_status_page_works_in_a_browser(busy, tmp_path):
 def test_http_clients_do_not_disturb_the_brokers(busy):
     """10,000 connections: some send nothing, others send malformed or very large requests, and no client reads a
     response."""
-    port, load = busy
+    port, load, stalls = busy
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 11_000), hard))
     sockets = []
@@ -91,14 +102,14 @@ def test_http_clients_do_not_disturb_the_brokers(busy):
                 s.send(request)
             except OSError:
                 pass
-        report = json.loads(load.communicate(timeout=60)[0])
+        report = json.loads(load.communicate(timeout=180)[0])
     finally:
         for s in sockets:
             s.close()
         resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
     steady = next(phase for phase in report["phases"] if phase["name"] == "steady")
     assert report["failures"] == 0 and steady["ok"] == 15_000, steady
-    assert steady["latency_us"]["p99"] < 500_000, steady  # generous for a busy machine, but still much shorter than a lease
+    assert steady["latency_us"]["p99"] / 1e6 < 0.5 + 2 * stalls.longest_s, steady  # much shorter than a lease
     wait_until("the page answers again", lambda: scrape.get(port, "/livez") == (200, "alive\n"))
     assert scrape.get(port, "/%2e%2e/etc/passwd")[0] == scrape.get(port, "/metrics/x")[0] == 404
 
