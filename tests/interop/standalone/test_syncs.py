@@ -96,9 +96,12 @@ def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, bac
                 wait_until("topics are created", lambda: len(acknowledged) >= wanted, 120, 0.005)
                 (disk / "not-synced").unlink(missing_ok=True)
                 (disk / "not-synced").write_text("some data")
+                before_the_failure = len(acknowledged)
                 cut_power(disk)
             finally:
                 controller.kill()
+        # While ext4 shuts down, it can report the success of a sync that it has dropped. A machine without power reports nothing.
+        del acknowledged[before_the_failure:]
         wait_until("the kernel has closed the port", lambda: not listening(controller.port))
 
 
