@@ -17,8 +17,10 @@ class Host(Jvm):
         self.jvm, self.version = jvm, jvm.version
         log4j = folder / "log4j2.properties"
         log4j.write_text(processes.LOG4J.replace("INFO", "WARN"))
+        # Kafka keeps a PEM key in a PKCS12 store, whose encryption would take most of the time of a controller with TLS.
+        quick = [f"-Dkeystore.pkcs12.{name}IterationCount=1" for name in ("keyPbe", "certPbe", "mac")]
         self.command = kafka_jars.java(str(pathlib.Path(__file__).with_name("Controllers.java")), version=self.version,
-                                       options=[f"-Dlog4j2.configurationFile={log4j}"])
+                                       options=[f"-Dlog4j2.configurationFile={log4j}", *quick])
         self.start()
 
     def controller(self, cluster, name="java", format=True, start=True, **options):

@@ -163,8 +163,9 @@ def always(function):
 
 def served_after(at, store, old, seconds=60):
     """Returns "new" if the listener shows the certificate in `store` in time. If not, returns "old" or "another"."""
+    new = serial(store)
     try:
-        wait_until("the new certificate", lambda: always(lambda: served(at.ports["ANYBODY"]) == serial(store)), seconds, 0.2)
+        wait_until("the new certificate", lambda: always(lambda: served(at.ports["ANYBODY"]) == new), seconds, 0.5)
         return "new"
     except AssertionError:
         return "old" if served(at.ports["ANYBODY"]) == old else "another"
