@@ -59,12 +59,14 @@ public class ServerFiles {
     }
 
     public static void main(String[] args) throws IOException {
+        var answers = System.out;
+        System.setOut(System.err);  // Log4j prints an error if the machine has no network
         BufferedReader questions = new BufferedReader(new InputStreamReader(System.in));
         for (String line; (line = questions.readLine()) != null;) {
             StringBuilder words = new StringBuilder();
             for (String fact : answer(line.charAt(0), HexFormat.of().parseHex(line.substring(1))))
                 words.append(HexFormat.of().formatHex(fact.getBytes(StandardCharsets.UTF_8))).append(' ');
-            System.out.println(words);
+            answers.println(words);
         }
     }
 }
