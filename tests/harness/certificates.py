@@ -91,7 +91,7 @@ def context(store):
 
 def served(port, store=None):
     """The serial number of the certificate that a listener shows."""
-    with socket.create_connection(("127.0.0.1", port), timeout=10) as plain, context(store).wrap_socket(plain) as s:
+    with socket.create_connection(("127.0.0.1", port), timeout=60) as plain, context(store).wrap_socket(plain) as s:
         shown = subprocess.run(["openssl", "x509", "-inform", "DER", "-noout", "-serial"], input=s.getpeercert(True),
                                capture_output=True, check=True).stdout
     return shown.decode().strip().partition("=")[2]

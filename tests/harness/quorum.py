@@ -7,7 +7,9 @@ than Java on purpose.
 """
 import base64
 import os
+import re
 import subprocess
+import time
 import uuid
 
 from tests.harness import kafka_jars, processes, wire
@@ -16,6 +18,7 @@ from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 
 FIRST_ID = 3001
 FAST_FAILOVER = "hayward.quorum.fast.failover"
+STALL = re.compile(r"has been silent for|does not answer; starting an election|no longer leader of epoch \d+: a (?:write|majority)")
 
 
 def directory_id():
@@ -142,7 +145,14 @@ class Quorum:
         if old.alive():
             old.stop()
         self.nodes[node] = self.new(node, kind)
+        started_ms = time.time() * 1000
         self.start(node)
+
+        def has_fetched():  # until then, the leader reports how far the old process has come
+            told = self.describe()
+            replica = told and {**told["observers"], **told["voters"]}.get(node)
+            return replica and replica["fetched_ms"] >= started_ms
+        wait_until(lambda: f"{node} fetches: {self.describe()} {self.logs()}", has_fetched, timeout, 0.05)
         self.wait_caught_up(timeout=timeout)
         return self.nodes[node]
 
@@ -211,6 +221,43 @@ class Quorum:
     def logs(self, size=800):
         return "\n".join(f"--- {p.name} {n}{'' if p.alive() else ' (ended)'}: {p.log()[-size:]}" for n, p in self.nodes.items())
 
+    # On a busy machine, a leader can be stalled and rightly replaced at any moment.
+
+    def stalls(self):
+        """How often Hayward's controllers have logged that a leader did not answer, or could not go on."""
+        return sum(len(STALL.findall(process.log())) for process in self.nodes.values())
+
+    def repeat_after_election(self, action, tries=10):
+        """Calls `action` with the leader's description of the quorum, and returns its result. If an assertion fails in
+        it, it is repeated, but only if there was an election in the meantime."""
+        told = self.wait_caught_up()
+        for _ in range(tries - 1):
+            try:
+                return action(told)
+            except AssertionError as problem:
+                before, told = told, self.wait_caught_up()
+                if told["epoch"] == before["epoch"]:
+                    raise
+                print(f"epoch {before['epoch']} has ended, so this is tried again: {problem}")
+        return action(told)
+
+    def change_voter(self, node, command):
+        """Calls `command`, which adds or removes the voter `node`, and asserts its own success. A leader that is replaced
+        meanwhile answers with an error, whether it has made the change or not."""
+        stalls, failed = self.stalls(), []
+        was_voter = node in self.wait_caught_up()["voters"]
+
+        def change(told):
+            if failed and (node in told["voters"]) != was_voter:
+                assert self.stalls() > stalls, f"the command has failed, although the change was made: {failed[-1]}"
+                return
+            try:
+                command()
+            except AssertionError as problem:
+                failed.append(problem)
+                raise
+        self.repeat_after_election(change)
+
     # Faults.
 
     def creator(self, prefix="t"):
@@ -219,25 +266,23 @@ class Quorum:
     def make_lead(self, node, creator, timeout=60):
         """Makes `node` the leader of a quorum with three voters. Pauses the other follower while topics are committed.
         That follower then lacks the records of these topics, so it cannot win the election after the leader is killed.
-        Finally, starts the old leader again."""
-        leader = self.leader()
-        if leader.node_id == node:
-            return leader
-        self.wait_caught_up()
-        others = [n for n in self.voters if n not in (node, leader.node_id)]
-        assert len(others) == 1, "of three voters"
-        self.nodes[others[0]].pause()
-        # At least one topic must be committed after the pause. The first response may belong to an earlier request,
-        # whose topic was committed before the pause. So create several topics.
-        for _ in range(3):
-            creator.create()
-        leader.kill()
-        self.nodes[others[0]].resume()
-        wait_until(lambda: f"{node} leads: {self.describe()} {self.logs()}",
-                   lambda: (self.describe() or {"leader": -1})["leader"] == node, timeout)
-        self.start(leader.node_id)
-        self.wait_caught_up(timeout=timeout)
-        return self.nodes[node]
+        Finally, starts the old leader again. All this is repeated if an election has come in between."""
+        assert len(self.voters) == 3, "of three voters"
+        for _ in range(10):
+            leader = self.wait_caught_up(timeout=timeout)["leader"]
+            if leader == node:
+                return self.nodes[node]
+            other, = (self.nodes[n] for n in self.voters if n not in (node, leader))
+            other.pause()
+            # At least one topic must be committed after the pause. The first response may belong to an earlier request,
+            # whose topic was committed before the pause. So create several topics.
+            for _ in range(3):
+                creator.create(timeout)
+            self.nodes[leader].kill()
+            other.resume()
+            self.leader(timeout)
+            self.start(leader)
+        raise AssertionError(f"{node} does not become the leader, or does not stay: {self.describe()} {self.logs()}")
 
     # Logs.
 
@@ -245,13 +290,30 @@ class Quorum:
         """The leader's records; see MetadataReplica.records()."""
         return self.leader().records(jvm, type)
 
+    def leaders(self, after_epoch):
+        """The ids of the leaders of all later epochs that are in the log, in their order."""
+        self.wait_caught_up()
+        return [r["data"]["leaderId"] for r in self.records(self.jvm, "LEADER_CHANGE") if r["epoch"] > after_epoch]
+
+    def history(self, process, end):
+        """The records of a process by their offsets. If it runs, waits until its log reaches `end`, because observers
+        and brokers get a record only some time after its commit."""
+        history = {}
+
+        def is_complete():
+            history.clear()
+            history.update((r["offset"], r) for r in process.records(self.jvm))
+            return max(history, default=end) >= end - 1 or not process.alive() or process.frozen
+        wait_until(lambda: f"the log of {process.node_id} reaches {end}, not {max(history)}", is_complete, 60, 0.5)
+        return history
+
     def check_logs(self, acknowledged=(), up_to=None, observers=()):
         """Checks that the logs of all nodes and `observers` (brokers) have the same records up to the high watermark.
         The processes can continue to run during the check. A log that begins with a snapshot is compared from the
         snapshot's end on. If at least one log begins at offset 0, also checks that it has each acknowledged topic.
         Returns the number of compared offsets."""
         high_watermark = up_to if up_to is not None else self.wait_caught_up()["high_watermark"]
-        histories = {p.node_id: {r["offset"]: r for r in p.records(self.jvm)} for p in (*self.nodes.values(), *observers)}
+        histories = {p.node_id: self.history(p, high_watermark) for p in (*self.nodes.values(), *observers)}
         reference = min(histories.values(), key=lambda h: min(h, default=high_watermark))
         compared = 0
         for node, history in histories.items():

@@ -11,7 +11,7 @@ class Login:
     """A connection that has sent SaslHandshake v1 for `mechanism`."""
 
     def __init__(self, port, mechanism):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=20)
+        self.socket = socket.create_connection(("127.0.0.1", port), timeout=60)
         name = mechanism.encode()
         answer = self.ask(HANDSHAKE, 1, struct.pack(">h", len(name)) + name)
         self.error = struct.unpack_from(">h", answer, 4)[0]

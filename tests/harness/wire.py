@@ -52,7 +52,8 @@ class Reader:
     def tags(self):
         for _ in range(self.varint()):
             self.varint()
-            self.at += self.varint()
+            size = self.varint()
+            self.at += size
 
 
 def frame(api, body, correlation=1, client=b"hayward-tests"):

@@ -1,0 +1,102 @@
+"""Tells a slow program from a busy machine: the kernel counts how long each thread was ready to run, but got no CPU."""
+import contextlib
+import datetime
+import os
+import pathlib
+import re
+import threading
+import time
+
+BETWEEN_SAMPLES_S = 0.05
+# Voters replace a leader after 250 ms of silence, and one step of its work may take 60 ms.
+ENOUGH_TO_DEPOSE_S = 0.15
+SILENCE = re.compile(r"^(\S+) \w controller (\d+) has been silent for (\d+) ms", re.M)
+SLOW_DISK = re.compile(r"a write to .* has taken|has not fetched for 1\.5 times")
+
+
+class CpuWaits:
+    """Records during a `with` block how long the threads of the given processes wait for a CPU. All times are those of
+    time.time(), so that they can be compared with the times in logs."""
+
+    def __init__(self, pids):
+        self.pids = list(pids)
+        self.samples = []
+        self.ended = threading.Event()
+        self.sampler = threading.Thread(target=self.run, daemon=True)
+
+    def __enter__(self):
+        self.sample()
+        self.sampler.start()
+        return self
+
+    def __exit__(self, *_):
+        self.ended.set()
+        self.sampler.join()
+        self.sample()
+
+    def run(self):
+        while not self.ended.wait(BETWEEN_SAMPLES_S):
+            self.sample()
+
+    def sample(self):
+        waited_s = dict(self.samples[-1][1]) if self.samples else {}  # a thread that has ended keeps its last value
+        for pid in self.pids:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                for thread in os.listdir(f"/proc/{pid}/task"):
+                    counters = pathlib.Path(f"/proc/{pid}/task/{thread}/schedstat").read_text().split()
+                    waited_s[pid, thread] = int(counters[1]) / 1e9
+        self.samples.append((time.time(), waited_s))
+
+    def waited_s(self, pid, begin, end):
+        """The wait of that thread of the process which has waited longest between these two times."""
+        before = next((sample for at, sample in reversed(self.samples) if at <= begin), self.samples[0][1])
+        after = next((sample for at, sample in self.samples if at >= end), self.samples[-1][1])
+        return max((total - before.get(thread, 0) for thread, total in after.items() if thread[0] == pid), default=0)
+
+    def longest_s(self, duration_s):
+        """The most time that the processes together have lost in any period of this length."""
+        return max(sum(self.waited_s(pid, at, at + duration_s + BETWEEN_SAMPLES_S) for pid in self.pids) for at, _ in self.samples)
+
+
+class Stopwatch(CpuWaits):
+    """Measures a `with` block, in which this test and the given processes work."""
+
+    def __init__(self, processes):
+        super().__init__([os.getpid(), *(each.process.pid for each in processes)])
+
+    @property
+    def elapsed_s(self):
+        return self.samples[-1][0] - self.samples[0][0]
+
+    @property
+    def lost_s(self):
+        return sum(self.waited_s(pid, self.samples[0][0], self.samples[-1][0]) for pid in self.pids)
+
+    @property
+    def own_s(self):
+        """The time without the waits for a CPU. An upper limit for it does not depend on what else the machine does."""
+        return self.elapsed_s - self.lost_s
+
+
+@contextlib.contextmanager
+def no_needless_election(quorum):
+    """Checks that the leader of a quorum of Hayward's controllers stays during the `with` block, and yields its description.
+    An election is accepted only if the leader got no CPU while the voters missed it, or if the machine's disk hung."""
+    since = {node: len(process.log()) for node, process in quorum.nodes.items()}
+    with CpuWaits(process.process.pid for process in quorum.nodes.values()) as waits:
+        before = quorum.wait_caught_up()
+        yield before
+        after = quorum.wait_caught_up()
+    if (after["leader"], after["epoch"]) == (before["leader"], before["epoch"]):
+        return
+    logged = "".join(process.log()[since[node]:] for node, process in quorum.nodes.items())
+    leader = quorum.nodes[before["leader"]]
+    waited_s = []
+    for written_at, node, silent_ms in SILENCE.findall(logged):
+        if int(node) == leader.node_id:
+            end = datetime.datetime.fromisoformat(written_at).timestamp()
+            # The kernel counts a wait only when it ends, which is after the voter has written its line.
+            waited_s.append(waits.waited_s(leader.process.pid, end - int(silent_ms) / 1000, end + 0.25))
+    was_stalled = max(waited_s, default=0) >= ENOUGH_TO_DEPOSE_S or SLOW_DISK.search(logged)
+    assert was_stalled, f"{leader.node_id} was replaced, although it waited only {waited_s} s for a CPU:\n{quorum.logs(3000)}"
+    print(f"the machine has stalled the leader {leader.node_id}; it waited {waited_s} s for a CPU")
