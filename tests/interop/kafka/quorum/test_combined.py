@@ -9,7 +9,6 @@ from tests.harness import kafka_jars
 from tests.harness.jvm import TOOLS
 from tests.harness.migration_guide import STEPS
 from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, ROOT, Broker, free_port, wait_until, write_properties
-from tests.harness.quorum import FAST_FAILOVER
 from tests.harness.trio import BROKER, Load, Trio
 
 GUIDE = (ROOT / "docs/migrate.md").read_text()
@@ -71,7 +70,7 @@ def test_combined_nodes_become_brokers_of_hayward(cluster, jvm, tell):
         follow("make-dynamic", KAFKA=cluster.folder, CONTROLLERS=before)
         for controller in new:
             write_properties(controller.config, changed_as_in_the_guide(
-                {**old.controller.settings, FAST_FAILOVER: "false"}, "new-controller",
+                old.controller.settings, "new-controller",
                 NEW_ID=controller.node_id, NEW_ADDRESS=controller.bootstrap,
                 NEW_DIRECTORY=controller.data, OLD_CONTROLLERS=before, NEW_CONTROLLERS=after))
             follow("format-hayward", CONFIG=controller.config)

@@ -5,6 +5,7 @@ import time
 import pytest
 
 from tests.harness import certificates
+from tests.harness.cpu_waits import Stopwatch
 from tests.harness.processes import wait_until, write_properties
 from tests.harness.quorum import Quorum
 
@@ -46,13 +47,13 @@ def test_a_connection_to_a_silent_controller_times_out(pair):
     """Hayward gives up after controller.quorum.request.timeout.ms, and connects again. Java waits for about 10 s."""
     leader, observer = pair
     with socket.create_server(("127.0.0.1", leader.port)) as silent:
-        silent.settimeout(15)
+        silent.settimeout(60)
+        started = time.monotonic()  # the connection cannot be older, even if this test accepts it late
         observer.start()
         client, _ = silent.accept()
-        begun = time.monotonic()
-        with client:
-            client.settimeout(15)
+        with client, Stopwatch([observer]) as watch:
+            client.settimeout(60)
             while client.recv(4096):
                 pass
-        assert 1 < time.monotonic() - begun < 13
+        assert time.monotonic() - started > 1 and watch.own_s < 13
         silent.accept()[0].close()

@@ -20,19 +20,24 @@ def test_kafkas_tool_adds_and_removes_controllers(with_brokers, jvm, kind):
     # Do not ask the fourth controller: a Java controller that has just started claims for a while that the
     # metadata.version is too low for the tools.
     at = ("--bootstrap-controller", ",".join(quorum.address(node) for node in quorum.voters))
-    jvm.tool("metadata-quorum", "--command-config", fourth.config, *at, "add-controller")
+    quorum.change_voter(fourth.node_id, lambda: jvm.tool("metadata-quorum", "--command-config", fourth.config, *at, "add-controller"))
     told = quorum.wait_caught_up()
     assert sorted(told["voters"]) == [*quorum.voters, fourth.node_id]
     leader = quorum.leader()
-    jvm.tool("metadata-quorum", *at, "remove-controller", "--controller-id", leader.node_id,
-             "--controller-directory-id", quorum.directories[leader.node_id])
+
+    def remove(check=True):
+        return jvm.tool("metadata-quorum", *at, "remove-controller", "--controller-id", leader.node_id,
+                        "--controller-directory-id", quorum.directories[leader.node_id], check=check)
+    quorum.change_voter(leader.node_id, remove)
     told = wait_until("another leads", lambda: (d := quorum.describe()) and d["leader"] != leader.node_id and d, 60)
     assert sorted(told["voters"]) == sorted({*quorum.voters, fourth.node_id} - {leader.node_id})
+
     # The tool may ask the removed controller. It answers as soon as it knows the new leader.
-    again = jvm.tool("metadata-quorum", *at, "remove-controller", "--controller-id", leader.node_id,
-                     "--controller-directory-id", quorum.directories[leader.node_id], check=False)
+    def remove_again(_):
+        again = remove(check=False)
+        assert again.exit != 0 and "VoterNotFound" in again.out + again.err, again
+    quorum.repeat_after_election(remove_again)
     quorum.nodes.pop(leader.node_id).stop()
-    assert again.exit != 0 and "VoterNotFound" in again.out + again.err, again
     creator.create()
     creator.receive_remaining_responses()
     quorum.wait_caught_up()
@@ -87,14 +92,14 @@ def test_configured_voters_become_dynamic(with_brokers, jvm, kinds):
     quorum = with_brokers(kinds, dynamic=False)
     creator = quorum.creator("made")
     creator.create()
-    quorum.make_lead(quorum.voters[0], creator)
     assert kraft_version(quorum, jvm) == 0
     silent = quorum.nodes[quorum.voters[1]]
     silent.stop()
     # The leader restarts, so a new epoch begins. The leader of the new epoch does not know which versions the stopped
     # voter supports, so it must refuse the upgrade.
-    quorum.nodes[quorum.voters[0]].stop()
-    quorum.start(quorum.voters[0])
+    leader = quorum.leader()
+    leader.stop()
+    quorum.start(leader.node_id)
     creator.create()
     refused = upgrade(quorum, jvm, check=False)
     assert refused.exit != 0, refused
@@ -110,7 +115,8 @@ def test_configured_voters_become_dynamic(with_brokers, jvm, kinds):
     wait_until("kraft.version is 1", lambda: kraft_version(quorum, jvm) == 1, 60, 0.2)
     fourth = quorum.join("hayward")
     quorum.wait_caught_up(fourth.node_id)
-    jvm.tool("metadata-quorum", "--command-config", fourth.config, "--bootstrap-controller", haywards(quorum), "add-controller")
+    quorum.change_voter(fourth.node_id, lambda: jvm.tool(
+        "metadata-quorum", "--command-config", fourth.config, "--bootstrap-controller", haywards(quorum), "add-controller"))
     assert sorted(quorum.wait_caught_up()["voters"]) == [*quorum.voters, fourth.node_id]
     creator.receive_remaining_responses()
     quorum.check_logs(creator.acknowledged)

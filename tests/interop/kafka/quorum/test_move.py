@@ -70,10 +70,10 @@ class Reader:
         process = self.quorum.prepare(kind)
         self.run(f"format-{kind}", process.node_id, process.config)
         self.start(process, kind)
-        self.run("add", process.node_id, process.config)
+        self.quorum.change_voter(process.node_id, lambda: self.run("add", process.node_id, process.config))
         for tell in self.told:
             tell((process.host, process.port))
-        self.run("remove", old)
+        self.quorum.change_voter(old, lambda: self.run("remove", old))
         gone = self.quorum.nodes.pop(old)
         assert gone.stop() in (0, 143), gone.log()[-2000:]
         del self.quorum.ports[old]
@@ -88,7 +88,7 @@ def followers_first(quorum):
 def moved_with_model_brokers(quorum, path, way, kinds, tell):
     brokers = model_brokers.ModelBrokers(quorum.addresses, [101, 102], CLUSTER_ID).start_and_wait()
     try:
-        moved(quorum, path, way, kinds, tell, [brokers.addresses.append])
+        moved(quorum, path, way, kinds, tell, [brokers.addresses.append], 0.05 if LONG else 0.2)
     finally:
         brokers.stop()
 

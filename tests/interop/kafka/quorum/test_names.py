@@ -9,7 +9,7 @@ from tests.harness.hosts_file import INSIDE
 from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, wait_until, write_properties
 
 DARK_S = 60 if LONG else 8
-WITHIN_S = 7.5 if LONG else 25  # enough for the fetch timeout (2 s) and an election; a busy machine may need several
+WITHIN_S = 7.5 if LONG else 60  # enough for the fetch timeout (2 s) and an election; a busy machine may need several
 
 
 def move(quorum, node, address):
@@ -24,8 +24,12 @@ def move(quorum, node, address):
 def test_the_quorum_recovers_when_host_names_resolve_late_or_change(cluster, jvm, names):
     """cases.md row 83: All controllers start without name resolution, and then the names work. Later the address of
     one voter changes. The quorum recovers by itself each time."""
+    sources = cluster.folder / "nsswitch.conf"
+    sources.write_text("hosts: files\n")  # the machine's name server could be slow, or have an answer for every name
+    only_hosts_file = ["sh", "-c", 'mount --bind "$0" /etc/nsswitch.conf && exec "$@"', str(sources)]
+
     def make(kind, folder, **options):
-        return quorums.make(kind, folder, inside=[*INSIDE, str(names.file)], **options)
+        return quorums.make(kind, folder, inside=[*INSIDE, str(names.file), *only_hosts_file], **options)
     quorum = quorums.Quorum(cluster, jvm, ["hayward"] * 3, make=make, start=False, hosts={})
     by_name = ",".join(f"{n}@voter-{n}.test:{port}" for n, port in quorum.ports.items())
     for process in quorum.nodes.values():

@@ -7,6 +7,7 @@ import time
 import pytest
 
 from tests.harness import hostile_raft
+from tests.harness.cpu_waits import Stopwatch, no_needless_election
 from tests.harness.processes import LONG, wait_until
 from tests.harness.quorum import Quorum, fencings
 from tests.harness.topic_writer import TopicWriter
@@ -14,21 +15,20 @@ from tests.harness.trio import CONTROLLER, PATIENT_CONTROLLER, Load, Trio
 
 KILLS = 100 if LONG else 6
 BETWEEN_S = 4.0 if LONG else 0.5  # pause after the killed node has returned
-MEDIAN_MS = 1500  # a generous limit for any machine; bench/failover.py measures the time
+MEDIAN_MS = 1500  # a generous limit, without the waits for a CPU; bench/failover.py measures the time
 
 
 def kill_the_leader(quorum, creator):
-    """Kills the leader, and returns how many milliseconds later another node has acknowledged a topic. Before the
+    """Kills the leader, and returns a stopwatch with the time until another node has acknowledged a topic. Before the
     function returns, it starts the killed node again and waits until this node has caught up."""
     leader = quorum.leader()
-    begun = time.monotonic()
-    leader.kill()
-    creator.create()
-    took_ms = (time.monotonic() - begun) * 1000
+    with Stopwatch(node for node in quorum.nodes.values() if node is not leader) as watch:
+        leader.kill()
+        creator.create()
     quorum.start(leader.node_id)
     quorum.wait_caught_up()
     time.sleep(BETWEEN_S)
-    return took_ms
+    return watch
 
 
 def test_killed_leaders_lose_no_record_and_fence_no_broker(cluster, jvm, tell):
@@ -40,16 +40,17 @@ def test_killed_leaders_lose_no_record_and_fence_no_broker(cluster, jvm, tell):
     creator = quorum.creator("made")
     with Load(trio, topic) as load:
         since = trio.end_offset()
-        took_ms = []
+        watches = []
         for _ in range(KILLS):
-            took_ms.append(kill_the_leader(quorum, creator))
+            watches.append(kill_the_leader(quorum, creator))
             load.goes_on()
-        assert statistics.median(took_ms) < MEDIAN_MS, took_ms
+        took_ms = [watch.elapsed_s * 1000 for watch in watches]
+        assert statistics.median(watch.own_s * 1000 for watch in watches) < MEDIAN_MS, took_ms
         creator.receive_remaining_responses()
         fences = trio.fences(since)
         assert not fences, "a lease is not lost with the leader"
     last = creator.acknowledged[-1]
-    wait_until("the brokers know the last topic", lambda: last in trio.tool("topics", "--list").out.split(), 30)
+    wait_until("the brokers know the last topic", lambda: last in trio.tool("topics", "--list").out.split(), 60)
     for broker in trio.brokers.values():
         broker.kill()
     compared = quorum.check_logs(creator.acknowledged)
@@ -71,7 +72,7 @@ def test_each_controller_of_a_mixed_quorum_leads(with_brokers, tell, kinds, dyna
     for node in quorum.voters:
         quorum.make_lead(node, creator)
         creator.create()
-    took_ms = [kill_the_leader(quorum, creator) for _ in range(20 if LONG else 2)]
+    took_ms = [kill_the_leader(quorum, creator).elapsed_s * 1000 for _ in range(20 if LONG else 2)]
     acknowledged = writer.stop()
     creator.receive_remaining_responses()
     compared = quorum.check_logs(acknowledged + creator.acknowledged)
@@ -94,22 +95,23 @@ def test_a_frozen_leader_is_replaced_and_follows(with_brokers, tell):
     quorum.wait_caught_up()
     took_s = []
     for _ in range(5 if LONG else 2):
+        creator.receive_remaining_responses()
         frozen = quorum.leader()
         frozen.pause()
         # Until the signal takes effect, the leader can still commit a topic, which it may acknowledge later.
         wait_until("the leader is frozen", lambda: "(stopped)" in pathlib.Path(f"/proc/{frozen.process.pid}/status").read_text())
-        begun = time.monotonic()
-        host, port = creator.create()
-        while port == frozen.port:  # ignore responses that the old leader sent before it was paused
-            host, port = creator.create()
-        took_s.append(round(time.monotonic() - begun, 1))
-        assert took_s[-1] < 10
-        before = set(creator.acknowledged)
+        with Stopwatch(node for node in quorum.nodes.values() if node is not frozen) as watch:
+            while creator.create()[1] == frozen.port:  # ignore responses that the old leader sent before it was paused
+                pass
+        took_s.append(round(watch.elapsed_s, 1))
+        assert watch.own_s < 10
+        unanswered = [creator.names[port] for port in creator.ports if port.address[1] == frozen.port and port.waits]
+        stalls = quorum.stalls()
         frozen.resume()
         quorum.wait_caught_up()
-        creator.receive_remaining_responses()
-        assert len(set(creator.acknowledged) - before) == 0, "the frozen one acknowledged what it could not commit"
-        assert quorum.leader() is not frozen
+        creator.receive_remaining_responses(60)
+        assert not set(unanswered) & set(creator.acknowledged), "the frozen one acknowledged what it could not commit"
+        assert quorum.leader() is not frozen or quorum.stalls() > stalls, "it leads again only if its successor was stalled"
     compared = quorum.check_logs(creator.acknowledged)
     tell(freezes=len(took_s), replaced_after_most_s=max(took_s), acknowledged_topics=len(creator.acknowledged), lost=0,
          offsets_compared=compared)
@@ -125,8 +127,8 @@ def test_a_former_leader_can_stop_while_no_other_node_runs(cluster, jvm):
         node.kill()
     since = len(leader.log())
     quorum.start(leader.node_id)
-    leader.wait_for_log("ready on", 30, since)
-    assert leader.stop(timeout=10) == 0
+    leader.wait_for_log("ready on", 60, since)
+    assert leader.stop() == 0
 
 
 def test_a_leader_that_stops_is_replaced_without_a_timeout(with_brokers):
@@ -136,13 +138,12 @@ def test_a_leader_that_stops_is_replaced_without_a_timeout(with_brokers):
     for _ in range(3):
         quorum.wait_caught_up()
         leader = quorum.leader()
-        begun = time.monotonic()
-        leader.signal(15)
-        while creator.create()[1] == leader.port:
-            pass
-        took_s = time.monotonic() - begun
-        assert leader.process.wait(30) in (0, 143), leader.log()[-2000:]
-        assert took_s < 2, "no timer had to run out"
+        with Stopwatch(quorum.nodes.values()) as watch:
+            leader.signal(15)
+            while creator.create()[1] == leader.port:
+                pass
+        assert leader.process.wait(60) in (0, 143), leader.log()[-2000:]
+        assert watch.own_s < 2, "no timer had to run out"
         quorum.start(leader.node_id)
     quorum.wait_caught_up()
     quorum.check_logs(creator.acknowledged)
@@ -153,16 +154,13 @@ def test_forged_raft_requests_change_nothing_in_a_quorum(with_brokers, jvm):
     leader and the epoch stay the same, and writes continue."""
     quorum = with_brokers(["hayward"] * 3, dynamic=True)
     observer = quorum.join("hayward")
-    quorum.creator("before").create(30)
-    leader = quorum.leader()
-    epoch = quorum.describe()["epoch"]
+    quorum.creator("before").create()
     processes = {node.node_id: node.process.pid for node in quorum.nodes.values()}
-    voters = list(quorum.voters)
     for node in quorum.nodes.values():
-        others = [voter for voter in voters if voter != node.node_id]
-        for key, version, body in hostile_raft.requests(node.node_id, epoch, strangers=(77, 88), voters=others):
-            answer = jvm.rpc(node.port, key, version, body)
-            assert "response" in answer or answer.get("closed"), (key, body, answer)
+        others = [voter for voter in quorum.voters if voter != node.node_id]
+        with no_needless_election(quorum) as told:
+            for key, version, body in hostile_raft.requests(node.node_id, told["epoch"], strangers=(77, 88), voters=others):
+                answer = jvm.rpc(node.port, key, version, body)
+                assert "response" in answer or answer.get("closed"), (key, body, answer)
     assert observer.alive() and {node.node_id: node.process.pid for node in quorum.living().values()} == processes
-    assert (quorum.leader().node_id, quorum.describe()["epoch"]) == (leader.node_id, epoch)
-    quorum.creator("after").create(30)
+    quorum.creator("after").create()

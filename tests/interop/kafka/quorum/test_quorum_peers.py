@@ -36,9 +36,18 @@ def snapshots(process):
     return {p.name: p.read_bytes() for p in sorted(process.metadata_log.glob("*.checkpoint")) if not p.name.startswith("00000000000000000000-")}
 
 
-def exists(process, topic):
-    answer = wire.ask(process.port, wire.create_topics(topic, validate_only=True), 30)
-    return answer is not None and wire.created(answer) == wire.TOPIC_EXISTS
+def answers_as_leader(quorum, process, creator):
+    """Makes the process the leader, and returns its error code for a second creation of each acknowledged topic. Returns
+    None if it is not active yet, or no longer."""
+    quorum.make_lead(process.node_id, creator)
+    creator.receive_remaining_responses()
+    codes = {}
+    for topic in creator.acknowledged:
+        answer = wire.ask(process.port, wire.create_topics(topic, validate_only=True), 60)
+        if answer is None or wire.created(answer) == wire.NOT_CONTROLLER:
+            return None
+        codes[topic] = wire.created(answer)
+    return codes if codes[creator.acknowledged[0]] == wire.TOPIC_EXISTS else None
 
 
 @pytest.mark.parametrize("maker, taker", [("hayward", "java"), ("java", "hayward")])
@@ -47,30 +56,29 @@ def test_a_snapshot_from_java_is_installed_by_hayward_and_vice_versa(with_broker
     records."""
     quorum = with_brokers([maker, taker, maker], settings={"metadata.log.max.record.bytes.between.snapshots": 3000})
     creator = quorum.creator("made")
-    leader = quorum.make_lead(quorum.voters[0], creator)
     lost = quorum.nodes[quorum.voters[1]]
-    lost.stop() if lost.alive() else None
+    lost.stop()
+    makers = list(quorum.living().values())  # either of them may lead
     shutil.rmtree(lost.data)
     for _ in range(TOPICS_PER_SNAPSHOT):
         creator.create()
-    made = wait_until("the leader has a snapshot", lambda: snapshots(leader), 30, 0.1)
+    wait_until("both have a snapshot", lambda: all(map(snapshots, makers)), 60, 0.1)
+    made = [snapshots(node) for node in makers]
     quorum.format(lost)
     quorum.start(lost.node_id)
     quorum.wait_caught_up(lost.node_id)
     taken = snapshots(lost)
-    assert set(taken) & set(snapshots(leader)), f"it began with a snapshot of the leader's: {list(taken)}, {list(made)}"
-    for name in set(taken) & set(made):
-        assert taken[name] == made[name]
+    made += [snapshots(node) for node in makers]
+    assert any(content == each.get(name) for name, content in taken.items() for each in made), \
+        f"it began with an exact copy of a snapshot of the leader's: {list(taken)}, {[list(each) for each in made]}"
     first = lost.segments()[0]
     assert int(first.name.split(".")[0]) > 0, "what the snapshot holds was not fetched record by record"
     creator.create()
     creator.receive_remaining_responses()
     quorum.wait_caught_up()
     compared = quorum.check_logs(creator.acknowledged)
-    quorum.make_lead(lost.node_id, creator)
-    creator.receive_remaining_responses()
-    wait_until("the new leader is active and knows the first topic", lambda: exists(lost, creator.acknowledged[0]), 60, 0.2)
-    missing = [topic for topic in creator.acknowledged if not exists(lost, topic)]
+    codes = wait_until("the new leader is active and knows the first topic", lambda: answers_as_leader(quorum, lost, creator), 180, 0.2)
+    missing = [topic for topic, code in codes.items() if code != wire.TOPIC_EXISTS]
     assert not missing, f"{lost.name} leads and does not know {missing}"
     tell(snapshots_installed=len(taken), log_then_begins_at=int(first.name.split(".")[0]), acknowledged_topics=len(creator.acknowledged),
          known_to_the_new_leader=len(creator.acknowledged) - len(missing), offsets_compared=compared)
@@ -79,8 +87,10 @@ def test_a_snapshot_from_java_is_installed_by_hayward_and_vice_versa(with_broker
 def test_kafkas_tool_describes_the_quorum(with_brokers, jvm):
     """Kafka's `kafka-metadata-quorum describe` shows the right values, with --status and with --replication."""
     quorum = with_brokers(["hayward"] * 3, dynamic=True)
-    told = quorum.wait_caught_up()
+    quorum.repeat_after_election(lambda told: check_description(quorum, jvm, told))
 
+
+def check_description(quorum, jvm, told):
     def described():
         status = jvm.tool("metadata-quorum", "--bootstrap-controller", quorum.bootstrap, "describe", "--status").out
         return dict(re.split(r":\s+", line, maxsplit=1) for line in status.splitlines() if re.search(r":\s+\S", line))

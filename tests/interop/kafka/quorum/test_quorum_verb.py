@@ -12,6 +12,9 @@ from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 KINDS = ["hayward", "java"]
 VOTERS_CHANGE = KINDS
 SETTLED_S = 3.5  # `hayward quorum` considers a voter silent if it has not fetched for 3 s
+# The tests check the tool's account of who has led and why it no longer does. So a leader must stay while the machine
+# stalls it. This timeout also turns fast failover off.
+PATIENT = {"controller.quorum.fetch.timeout.ms": 10000}
 
 
 def run(*arguments, exit_code=0):
@@ -40,20 +43,21 @@ def wait_until_healthy(where):
 def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     """With static voters, `status` needs the address of only one voter, and `remove` is refused. After the leader is
     killed, `status` names it, and `may-stop` answers that no other node may be stopped."""
-    patient = {"controller.quorum.fetch.timeout.ms": 10000} if kind == "java" else {}  # the first leader must stay while its JVM stalls
-    quorum = quorums.Quorum(cluster, jvm, [kind] * 3, settings=patient)
+    begun_ms = int(time.time() * 1000)
+    quorum = quorums.Quorum(cluster, jvm, [kind] * 3, settings=PATIENT)
     first = quorum.leader()
     others = [n for n in quorum.voters if n != first.node_id]
     one_follower = quorum.nodes[others[0]].bootstrap
     wait_until_healthy(one_follower)
-    told = status(one_follower)
+    # The tool waits only briefly for the cluster's id, and leaves it out if it comes late.
+    told = wait_until("the tool shows the cluster's id", lambda: (shown := status(one_follower))["cluster"] and shown, 60, 0.2)
     assert told["healthy"] and told["leader"] == first.node_id and told["cluster"] == CLUSTER_ID and told["spare"] == 1
     programs = {v["program"].split()[0] for v in json.loads(run("status", "--json", "--programs", "--bootstrap-controller", one_follower))["voters"]}
     assert programs == {"other" if isinstance(first, quorums.processes.JavaController) else "Hayward"}
     assert [v["address"] for v in told["voters"]] == [p.bootstrap for p in quorum.nodes.values()]
     newest = told["changes"][0]
     assert newest["leader"] == first.node_id and newest["epoch"] == told["epoch"] and newest["offset"] == 0
-    assert abs(newest["time_ms"] - time.time() * 1000) < 60_000 and first.node_id in newest["elected_by"]
+    assert begun_ms <= newest["time_ms"] <= time.time() * 1000 and first.node_id in newest["elected_by"]
     assert "first leader" in told["why"]
     assert f"leader     {first.node_id}" in run("status", "--bootstrap-controller", one_follower)
     assert "SIGTERM" in run("may-stop", first.node_id, "--bootstrap-controller", one_follower)
@@ -64,8 +68,8 @@ def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     first.kill()
     second = quorum.leader(90)
     third = next(n for n in others if n != second.node_id)
-    wait_until("the third has caught up", lambda: "current" in [v["state"] for v in status(quorum.bootstrap, 1)["voters"]], 60)
-    told = status(quorum.bootstrap, exit_code=1)
+    told = wait_until("the third has caught up", lambda: (shown := status(quorum.bootstrap, 1))["up_to_date"] > 1 and shown, 60, 0.2)
+    assert "current" in [v["state"] for v in told["voters"]]
     assert not told["healthy"] and told["leader"] == second.node_id and told["spare"] == 0 and told["up_to_date"] == 2
     states = {v["id"]: v for v in told["voters"]}
     assert states[first.node_id]["state"] == "silent" and states[first.node_id]["answers"] is False
@@ -96,7 +100,7 @@ def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
 def test_quorum_commands_add_and_remove_voters(cluster, jvm, kind):
     """Dynamic voters: a fourth voter is added by its configuration file, and the leader is removed. A command that
     would stop the quorum is refused."""
-    quorum = quorums.Quorum(cluster, jvm, [kind] * 3, dynamic=True)
+    quorum = quorums.Quorum(cluster, jvm, [kind] * 3, dynamic=True, settings=PATIENT)
     quorum.wait_caught_up()
     where = quorum.bootstrap
     fourth_id = max(quorum.ports) + 1

@@ -4,10 +4,11 @@ import pathlib
 import re
 import threading
 import time
+import uuid
 
 import pytest
 
-from tests.harness.processes import wait_until
+from tests.harness.processes import wait_until, write_properties
 
 KILLS = 30 if os.environ.get("HAYWARD_LONG") else 10
 
@@ -15,14 +16,15 @@ KILLS = 30 if os.environ.get("HAYWARD_LONG") else 10
 class Creator(threading.Thread):
     """Creates topics through the controller's listener as fast as it answers, and remembers the acknowledged ones."""
 
-    def __init__(self, jvm_factory, port):
+    def __init__(self, jvm, port):
         super().__init__(daemon=True)
-        self.jvm, self.port = jvm_factory(), port
+        self.jvm, self.port = jvm, port
+        self.prefix = f"load-{uuid.uuid4().hex[:8]}"
         self.acknowledged, self.stopping, self.count = {}, False, 0
 
     def run(self):
         while not self.stopping:
-            name = f"load-{self.count}"
+            name = f"{self.prefix}-{self.count}"
             self.count += 1
             body = {"topics": [{"name": name, "numPartitions": 2, "replicationFactor": 1, "assignments": [], "configs": []}],
                     "timeoutMs": 5000, "validateOnly": False}
@@ -37,8 +39,21 @@ class Creator(threading.Thread):
 
     def end(self):
         self.stopping = True
-        self.join(20)
-        self.jvm.stop()
+        self.join()
+        self.jvm.call("close", connection="load")
+
+
+@pytest.fixture
+def restarted(live, shards, jvm):
+    """The shared controller and broker, after a restart of the controller with the shards and the back-end of this test.
+    `.first_offset` is the end of the log before this restart."""
+    controller = live.controller
+    controller.kill()
+    live.first_offset = controller.records(jvm)[-1]["offset"] + 1
+    write_properties(controller.config, {**controller.settings, "hayward.shards": os.environ["HAYWARD_TEST_SHARDS"],
+                                         "hayward.io.backend": os.environ["HAYWARD_TEST_BACKEND"]})
+    controller.start().wait_ready()
+    return live
 
 
 def epochs_never_fall(records):
@@ -46,26 +61,24 @@ def epochs_never_fall(records):
     return epochs == sorted(epochs) and [r["offset"] for r in records] == list(range(records[0]["offset"], records[-1]["offset"] + 1))
 
 
-@pytest.mark.usefixtures("shards")
-def test_repeated_kills_under_load_lose_no_acknowledged_topic(cluster, jvm, tell):
-    from tests.harness.jvm import Jvm
-    controller = cluster.hayward()
-    broker = cluster.broker(controller)
-    since = controller.records(jvm)[-1]["offset"] + 1  # a broker that starts slowly can register twice, or lose its lease
-    creator = Creator(Jvm, controller.port)
+def test_repeated_kills_under_load_lose_no_acknowledged_topic(restarted, jvm, tell):
+    controller, broker, since = restarted.controller, restarted.broker_1, restarted.first_offset
+    creator = Creator(jvm, controller.port)  # nothing else may use the JVM until the creator has ended
     creator.start()
-    for _ in range(KILLS):
+    try:
+        for _ in range(KILLS):
+            before = len(creator.acknowledged)
+            wait_until("topics are acknowledged", lambda: len(creator.acknowledged) > before + 5, 60)
+            controller.kill()
+            controller.start().wait_ready()
         before = len(creator.acknowledged)
-        wait_until("topics are acknowledged", lambda: len(creator.acknowledged) > before + 5, 60)
-        controller.kill()
-        controller.start().wait_ready()
-    before = len(creator.acknowledged)
-    wait_until("topics are acknowledged after the last restart", lambda: len(creator.acknowledged) > before + 5, 60)
-    creator.end()
+        wait_until("topics are acknowledged after the last restart", lambda: len(creator.acknowledged) > before + 5, 60)
+    finally:
+        creator.end()
     assert broker.alive()
     records = controller.records(jvm)
     assert epochs_never_fall(records)
-    epochs = [r["epoch"] for r in records if r["type"] == "LEADER_CHANGE"]
+    epochs = [r["epoch"] for r in records if r["type"] == "LEADER_CHANGE" and r["offset"] >= since]
     assert len(epochs) == len(set(epochs)) == KILLS + 1, "every start leads in an epoch of its own"
     created = {r["data"]["name"]: r["data"]["topicId"] for r in records if r["type"] == "TopicRecord"}
     lost = {n: i for n, i in creator.acknowledged.items() if created.get(n) != i}
@@ -78,19 +91,18 @@ def test_repeated_kills_under_load_lose_no_acknowledged_topic(cluster, jvm, tell
     tell(kills=KILLS, acknowledged_topics=len(creator.acknowledged), lost=len(lost), fences_expected=0, fences_seen=len(fences))
     last = list(creator.acknowledged)[-1]
     wait_until("the broker knows the last topic", lambda: last in jvm.tool(
-        "topics", "--bootstrap-server", broker.bootstrap, "--list").out.split(), 60)
+        "topics", "--bootstrap-server", broker.bootstrap, "--list").out.split(), 60, 0.2)
 
 
-@pytest.mark.usefixtures("shards")
-def test_orderly_stop_and_start(cluster, jvm):
-    controller = cluster.hayward()
-    broker = cluster.broker(controller)
-    jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--create", "--topic", "kept", "--partitions", 3)
+def test_orderly_stop_and_start(restarted, jvm):
+    controller, broker = restarted.controller, restarted.broker_1
+    kept, after = f"kept-{restarted.first_offset}", f"after-{restarted.first_offset}"
+    jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--create", "--topic", kept, "--partitions", 3)
     assert controller.stop() in (0, 143)
     controller.start().wait_ready()
-    jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--create", "--topic", "after", "--partitions", 1)
-    wait_until("the broker shows both topics", lambda: {"kept", "after"} <= set(
-        jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--list").out.split()), 60)
+    jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--create", "--topic", after, "--partitions", 1)
+    wait_until("the broker shows both topics", lambda: {kept, after} <= set(
+        jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--list").out.split()), 60, 0.2)
 
 
 def test_the_limit_of_open_files_is_raised(cluster):

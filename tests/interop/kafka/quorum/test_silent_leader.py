@@ -22,7 +22,6 @@ def freeze_the_leader(quorum):
     return old.node_id, logged
 
 
-@pytest.mark.alone
 def test_a_frozen_leader_is_replaced_before_the_fetch_timeout(cluster, jvm):
     quorum = Quorum(cluster, jvm, ["hayward"] * 3)
     broker = cluster.broker(quorum, 7, settings=quorum.quorum_properties)

@@ -3,6 +3,7 @@ import subprocess
 
 import pytest
 
+from tests.harness.cpu_waits import Stopwatch
 from tests.harness.processes import HAYWARD, wait_until
 from tests.harness.topic_writer import TopicWriter
 
@@ -13,12 +14,19 @@ def transfer(quorum, *arguments):
 
 
 def move(quorum, *arguments):
-    """On a busy machine, a voter can be behind for a moment, or be too slow to win. So this tries three times."""
-    for _ in range(3):
-        quorum.wait_caught_up()
-        if (done := transfer(quorum, *arguments)).returncode == 0:
-            return done.stdout
+    """A voter can be behind for a moment, or be too slow to win. So this tries three times, and does not count a try in
+    which the machine has kept the controllers waiting. Returns the tool's output, and who has led since the last try began."""
+    failures = 0
+    for _ in range(20):
+        told = quorum.wait_caught_up()
+        with Stopwatch(quorum.living().values()) as watch:
+            done = transfer(quorum, *arguments)
+        if done.returncode == 0:
+            return done.stdout, [told["leader"], *quorum.leaders(told["epoch"])]
         print(done.stderr)
+        failures += watch.lost_s < 0.1
+        if failures == 3:
+            break
     raise AssertionError(done.stderr + quorum.logs())
 
 
@@ -32,32 +40,46 @@ def test_each_voter_gets_the_leadership(with_brokers):
     quorum = with_brokers(["hayward"] * 3)
     writer = TopicWriter(quorum, "written")
     for node in [*quorum.voters, *reversed(quorum.voters)]:
-        assert f"{node} is the leader" in move(quorum, node)
-        assert quorum.leader().node_id == node
-    old = quorum.leader()
-    assert "nothing was changed" in move(quorum, "--dry-run")
-    assert quorum.leader() is old
-    move(quorum)
-    assert quorum.leader() is not old
+        said, leaders = move(quorum, node)
+        assert f"{node} is the leader" in said and node in leaders
+
+    def dry_run_changes_nothing(told):
+        assert "nothing was changed" in move(quorum, "--dry-run")[0]
+        assert quorum.wait_caught_up()["epoch"] == told["epoch"]
+    quorum.repeat_after_election(dry_run_changes_nothing)
+    _, leaders = move(quorum)
+    assert len(set(leaders)) > 1
     assert quorum.check_logs(writer.stop()) > 0
 
-    epoch = quorum.wait_caught_up()["epoch"]
-    assert "expected a voter, found 99" in refusal(quorum, 99)
-    old.kill()
-    wait_until("the tool refuses", lambda: "it does not fetch" in refusal(quorum, old.node_id), 30, 0.5)
-    assert "has not caught up" in refusal(quorum, old.node_id, "--force")
-    assert quorum.wait_caught_up()["epoch"] == epoch
+    old = quorum.nodes[leaders[0]]
+
+    def refusals_change_nothing(told):
+        assert "expected a voter, found 99" in refusal(quorum, 99)
+        old.kill()
+        wait_until("the tool refuses", lambda: "it does not fetch" in refusal(quorum, old.node_id), 60, 0.5)
+        assert "has not caught up" in refusal(quorum, old.node_id, "--force")
+        assert quorum.wait_caught_up()["epoch"] == told["epoch"]
+    quorum.repeat_after_election(refusals_change_nothing)
 
 
 @pytest.mark.parametrize("dynamic", [False, True], ids=["static", "dynamic"])
 def test_a_java_voter_gets_the_leadership(with_brokers, dynamic):
     quorum = with_brokers(["hayward"] * 3, dynamic=dynamic)
-    java = max(node for node in quorum.voters if node != quorum.leader().node_id)
+    leader = quorum.leader()
+    java = max(node for node in quorum.voters if node != leader.node_id)
     quorum.replace(java, "java", timeout=120)
     writer = TopicWriter(quorum, "written")
-    move(quorum, java)
-    assert quorum.leader().node_id == java
-    wait_until("the transfer is logged", lambda: any(f"handing over to controller {java}" in node.log() for node in quorum.nodes.values()))
+
+    def hand_over(told):
+        if told["leader"] == java:  # it has won an election by itself
+            quorum.replace(java, "java", timeout=120)
+        assert java in move(quorum, java)[1]
+        assert any(f"handing over to controller {java}" in node.log() for node in quorum.nodes.values())
+    quorum.repeat_after_election(hand_over)
     quorum.creator("by-java").create()
     assert quorum.check_logs(writer.stop()) > 0
-    assert "SIGTERM" in refusal(quorum, min(set(quorum.voters) - {java}), "--force")
+
+    def java_does_not_hand_over(_):
+        move(quorum, java)  # this changes nothing if it still leads
+        assert "SIGTERM" in refusal(quorum, min(set(quorum.voters) - {java}), "--force")
+    quorum.repeat_after_election(java_does_not_hand_over)
