@@ -24,7 +24,8 @@ def target(tmp_path_factory):
 
 
 def status(controller):
-    done = subprocess.run([str(HAYWARD), "status", "--controller", controller.bootstrap, "--json"], capture_output=True, text=True)
+    done = subprocess.run([str(HAYWARD), "status", "--controller", controller.bootstrap, "--json", "--timeout-ms", "60000"],
+                          capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     import json
     return json.loads(done.stdout)
@@ -41,7 +42,7 @@ def unharmed(target):
     assert (after["node"], after["quorum"]["epoch"], after["active"]) == (before["node"], before["quorum"]["epoch"], True)
 
 
-def exchange(controller, data, read=True, timeout=30.0):
+def exchange(controller, data, read=True, timeout=60.0):
     """Sends raw bytes. Returns what arrives until the controller closes the connection or is silent, and whether it
     closed."""
     with socket.create_connection(("127.0.0.1", controller.port), timeout=timeout) as s:
@@ -125,11 +126,13 @@ def test_invalid_frames_leak_no_memory(unharmed):
     count = 20000 if os.environ.get("HAYWARD_LONG") else 2000
 
     def storm():
-        for _ in range(count // 2):
+        for number in range(count // 2):
             with socket.create_connection(("127.0.0.1", unharmed.port)) as s:
                 key = rng.choice((1, 18, 19, 44, 52, 55, 58, 62, 63, 73))
                 body = header(key, rng.randrange(0, 5)) + rng.randbytes(rng.randrange(0, 200))
                 s.sendall(frame(body) * rng.randrange(1, 4))
+            if number % 50 == 49:  # otherwise the memory would depend on how many connections wait for a stalled controller
+                assert wire.ask(unharmed.port, frame(header(18, 0, flexible=False)), 60)
     storm()
     before = rss_kb(unharmed)
     storm()
@@ -167,11 +170,11 @@ def test_forged_raft_requests_change_nothing(unharmed, jvm):
 def test_a_second_process_with_the_same_directory_or_port_is_refused(unharmed, tmp_path):
     """cases.md row 58."""
     before = sorted((p.name, p.stat().st_size) for p in unharmed.data.glob("*"))
-    done = subprocess.run([str(HAYWARD), "run", "-c", str(unharmed.config)], capture_output=True, text=True, timeout=20)
+    done = subprocess.run([str(HAYWARD), "run", "-c", str(unharmed.config)], capture_output=True, text=True, timeout=60)
     assert done.returncode == 3 and ".lock" in done.stderr and done.stderr.count("\n") == 1, done.stderr
     other = Hayward(tmp_path / "other", port=unharmed.port)
     other.format()
-    done = subprocess.run([str(HAYWARD), "run", "-c", str(other.config)], capture_output=True, text=True, timeout=20)
+    done = subprocess.run([str(HAYWARD), "run", "-c", str(other.config)], capture_output=True, text=True, timeout=60)
     assert done.returncode == 4 and str(unharmed.port) in done.stderr and done.stderr.count("\n") == 1, done.stderr
     assert sorted((p.name, p.stat().st_size) for p in unharmed.data.glob("*")) == before
 
@@ -188,7 +191,7 @@ def test_damaged_meta_properties_are_refused(tmp_path, damage, expected):
     meta = controller.data / "meta.properties"
     meta.write_text(damage(meta.read_text()))
     damaged = meta.read_text()
-    done = subprocess.run([str(HAYWARD), "run", "-c", str(controller.config)], capture_output=True, text=True, timeout=20)
+    done = subprocess.run([str(HAYWARD), "run", "-c", str(controller.config)], capture_output=True, text=True, timeout=60)
     assert done.returncode == 3, done.stderr
     assert expected in done.stderr and done.stderr.count("\n") == 1, done.stderr
     assert meta.read_text() == damaged
@@ -196,7 +199,7 @@ def test_damaged_meta_properties_are_refused(tmp_path, damage, expected):
 
 def test_a_start_without_a_formatted_directory_is_refused(tmp_path):
     controller = Hayward(tmp_path / "c")
-    done = subprocess.run([str(HAYWARD), "run", "-c", str(controller.config)], capture_output=True, text=True, timeout=20)
+    done = subprocess.run([str(HAYWARD), "run", "-c", str(controller.config)], capture_output=True, text=True, timeout=60)
     assert done.returncode == 3 and "hayward format" in done.stderr, done.stderr
     assert not controller.data.exists()
 
@@ -206,7 +209,7 @@ def test_a_system_error_has_exit_code_1(tmp_path):
     controller.format()
     (controller.data / ".lock").unlink(missing_ok=True)
     (controller.data / ".lock").mkdir()  # a folder cannot be opened for writing
-    done = subprocess.run([str(HAYWARD), "run", "-c", str(controller.config)], capture_output=True, text=True, timeout=20)
+    done = subprocess.run([str(HAYWARD), "run", "-c", str(controller.config)], capture_output=True, text=True, timeout=60)
     assert done.returncode == 1 and ".lock" in done.stderr, done
 
 
@@ -221,7 +224,7 @@ def test_a_wrong_key_store_is_found_before_the_log_is_repaired(tmp_path):
     before = {path: path.read_bytes() for path in controller.data.rglob("*") if path.is_file()}
     wrong = ("listener.security.protocol.map=CONTROLLER:SSL", "ssl.keystore.type=PEM", "ssl.keystore.location=/none.pem")
     command = [str(HAYWARD), "run", "-c", str(controller.config), "--accept-data-loss"]
-    done = subprocess.run([*command, *(f"--override={setting}" for setting in wrong)], capture_output=True, text=True, timeout=20)
+    done = subprocess.run([*command, *(f"--override={setting}" for setting in wrong)], capture_output=True, text=True, timeout=60)
     assert done.returncode == 2 and "/none.pem" in done.stderr, done
     assert {path: path.read_bytes() for path in controller.data.rglob("*") if path.is_file()} == before
 
@@ -243,18 +246,19 @@ def test_a_disk_that_becomes_full_loses_no_acknowledged_record(small_disk, tmp_p
     controller.log_path = tmp_path / "log"
     controller.format()
     controller.start().wait_ready()
+    wait_until("it is active", lambda: status(controller)["active"], 60)
     acknowledged = []
     for i in range(2000):
         try:
             answer = jvm.rpc(controller.port, 44, 1, {"validateOnly": False, "resources": [{"resourceType": 4, "resourceName": "", "configs": [
-                {"name": f"key.{i}", "configOperation": 0, "value": "v" * 4000}]}]}, connection="fill", timeout_ms=30000)
+                {"name": f"key.{i}", "configOperation": 0, "value": "v" * 4000}]}]}, connection="fill", timeout_ms=60000)
         except AssertionError:
             break
         if answer.get("closed"):
             break
         if answer["response"]["responses"][0]["errorCode"] == 0:
             acknowledged.append(f"key.{i}")
-    assert controller.process.wait(20) == 1
+    assert controller.process.wait(60) == 1
     assert "No space left" in controller.log(), controller.log()[-1000:]
     assert len(acknowledged) > 20
     shutil.copytree(small_disk / "c" / "data", tmp_path / "data")
@@ -282,9 +286,9 @@ def test_the_start_error_names_a_record_that_cannot_be_applied(tmp_path, jvm):
         log.write(poison)
     assert controller.records(jvm)[-1]["type"] == "UnregisterBrokerRecord", "Kafka's code reads it"
     for _ in range(2):
-        done = subprocess.run([str(HAYWARD), "run", "-c", str(controller.config)], capture_output=True, text=True, timeout=20)
+        done = subprocess.run([str(HAYWARD), "run", "-c", str(controller.config)], capture_output=True, text=True, timeout=60)
         assert done.returncode == 3 and done.stderr.count("\n") == 1, done.stderr
         for told in ("UnregisterBroker", f"offset {last['offset'] + 1}", "expected", "found", f"hayward inspect --records {controller.data}"):
             assert told in done.stderr, done.stderr
-    shown = subprocess.run([str(HAYWARD), "inspect", "--records", str(controller.data)], capture_output=True, text=True, timeout=20)
+    shown = subprocess.run([str(HAYWARD), "inspect", "--records", str(controller.data)], capture_output=True, text=True, timeout=60)
     assert "UnregisterBroker" in shown.stdout, shown

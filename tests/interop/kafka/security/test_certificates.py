@@ -35,9 +35,15 @@ def wait_served(controller, store):
 
 def status(controller):
     done = subprocess.run([HAYWARD, "status", "--json", "--controller", controller.bootstrap, "--command-config",
-                           controller.client_file], capture_output=True, text=True, timeout=60)
+                           controller.client_file, "--timeout-ms", "60000"], capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, done.stderr
     return json.loads(done.stdout)
+
+
+def replace(file, text):
+    """Changes the file in one step, so that the controller cannot find it empty."""
+    file.with_suffix(".next").write_text(text)
+    file.with_suffix(".next").replace(file)
 
 
 def test_a_changed_certificate_file_is_loaded(authority, secure):
@@ -49,7 +55,7 @@ def test_a_changed_certificate_file_is_loaded(authority, secure):
 
     # After a bad change of the file, the controller keeps the old certificate. It reports each bad change once.
     old, good = serial(secure.store), secure.store.read_text()
-    for spoil, reason in ((lambda: secure.store.write_text("nonsense"), "No matching"),
+    for spoil, reason in ((lambda: replace(secure.store, "nonsense"), "No matching"),
                           (lambda: authority.sign("other", into=secure.store), "Keystore DistinguishedName does not match"),
                           (lambda: authority.sign("node", names="DNS:localhost", into=secure.store), "Keystore SubjectAltNames do not match"),
                           (secure.store.unlink, "cannot be read")):
@@ -60,7 +66,7 @@ def test_a_changed_certificate_file_is_loaded(authority, secure):
         assert served(secure.port, secure.admin) == old
         time.sleep(2.5)
         assert secure.log().count(KEPT) == before + 1
-    secure.store.write_text(good)
+    replace(secure.store, good)
 
     authority.sign("node", days=6, into=secure.store)
     wait_served(secure, secure.store)
@@ -71,7 +77,7 @@ def test_a_changed_certificate_file_is_loaded(authority, secure):
 
 def ask(controller, store):
     """The response to a request of a client with this certificate, or None."""
-    return wire.ask(controller.port, wire.describe_quorum(), 30, tls=certificates.context(store))
+    return wire.ask(controller.port, wire.describe_quorum(), 60, tls=certificates.context(store))
 
 
 def configure(jvm, controller, *arguments):

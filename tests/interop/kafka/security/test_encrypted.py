@@ -1,4 +1,5 @@
 """Controllers and brokers that encrypt their connections and identify each other by certificates."""
+import functools
 import json
 import os
 import subprocess
@@ -27,9 +28,10 @@ class Authority:
         subprocess.run(["keytool", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", command, "-keystore", store, "-storepass", PASSWORD, *arguments],
                        cwd=self.folder, check=True, capture_output=True)
 
-    def settings(self, name, algorithm="EC"):
-        """The settings of a node with a new certificate for `name`."""
-        store = f"{name}.p12"
+    @functools.cache  # each call of keytool starts a JVM
+    def settings(self, name, algorithm):
+        """The settings of a node with a certificate for `name`."""
+        store = f"{name}-{algorithm}.p12"
         self.keytool("-genkeypair", "-alias", name, "-dname", f"CN={name},O=lab", "-keyalg", algorithm, store=store)
         self.keytool("-certreq", "-alias", name, "-file", "request", store=store)
         self.keytool("-gencert", "-rfc", "-alias", "ca", "-infile", "request", "-outfile", "signed", "-ext",
@@ -44,9 +46,9 @@ class Authority:
                 "super.users": "User:CN=node,O=lab;User:CN=broker,O=lab;User:ANONYMOUS"}
 
 
-@pytest.fixture
-def authority(tmp_path):
-    return Authority(tmp_path / "certificates")
+@pytest.fixture(scope="module")
+def authority(tmp_path_factory):
+    return Authority(tmp_path_factory.mktemp("encrypted") / "certificates")
 
 
 def with_certificates(authority, name):
@@ -55,7 +57,7 @@ def with_certificates(authority, name):
 
 def with_passwords(authority, name):
     """SASL_SSL: the servers have certificates, and the clients log in."""
-    return {**authority.settings(name), **login_settings(name), "listener.security.protocol.map": "CONTROLLER:SASL_SSL,PLAINTEXT:PLAINTEXT"}
+    return {**authority.settings(name, "EC"), **login_settings(name), "listener.security.protocol.map": "CONTROLLER:SASL_SSL,PLAINTEXT:PLAINTEXT"}
 
 
 def leader(quorum):
@@ -90,7 +92,7 @@ def test_an_encrypted_quorum_of_hayward_and_java_serves_a_broker(cluster, jvm, a
 
 
 def test_a_client_without_a_certificate_is_refused(cluster, jvm, authority):
-    controller = cluster.hayward(settings=authority.settings("node"))
+    controller = cluster.hayward(settings=authority.settings("node", "EC"))
     done = subprocess.run(["openssl", "s_client", "-connect", controller.bootstrap, "-brief"], input=b"", capture_output=True)
     controller.wait_for_log("peer did not return a certificate")
     assert b"O = lab, CN = node" in done.stderr

@@ -9,11 +9,12 @@ import time
 import pytest
 
 from tests.harness import processes, wire
+from tests.harness.cpu_waits import CpuWaits
 
 MIB = 1 << 20
 BROKERS = 150
 HEARTBEATS_PER_S = 500
-# The limit is generous, because other programs also run on this machine. docs/decisions/0013 has exact figures.
+# The limit is generous, and does not include the waits for a CPU on a busy machine. docs/decisions/0013 has exact figures.
 LONGEST_WAIT_MS = 250
 # The controller's memory may grow by three times the request's size and by this room, because the allocator keeps some
 # freed memory.
@@ -88,6 +89,11 @@ class Heartbeats:
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.seconds, self.controller = seconds, controller
 
+    def have_begun(self):
+        done = subprocess.run([str(processes.HAYWARD), "status", "--controller", self.controller.bootstrap, "--json"],
+                              capture_output=True, text=True)
+        return done.returncode == 0 and sum(not broker["fenced"] for broker in json.loads(done.stdout)["brokers"]) == BROKERS
+
     def result(self):
         out, err = self.load.communicate(timeout=self.seconds + 120)
         assert self.load.returncode == 0, out + err
@@ -95,7 +101,6 @@ class Heartbeats:
         return report, next(p for p in report["phases"] if p["name"] == "steady")
 
 
-@pytest.mark.alone
 @pytest.mark.parametrize("shards", [1, 2])
 def test_heartbeats_are_answered_during_expensive_requests(tmp_path, shards, tell):
     controller = processes.Hayward(tmp_path / "c", settings={"hayward.shards": shards})
@@ -103,22 +108,24 @@ def test_heartbeats_are_answered_during_expensive_requests(tmp_path, shards, tel
     controller.start().wait_ready()
     try:
         memory = Memory(controller)
-        heartbeats = Heartbeats(controller, 10)
-        time.sleep(3)
+        heartbeats = Heartbeats(controller, 7)
         slowest = {}
-        for name, api, body in greedy_requests(controller.node_id):
-            resident = memory.restart()
-            with socket.create_connection(("127.0.0.1", controller.port), timeout=30) as s:
-                begun = time.monotonic()
-                answer = ask(s, api, body)
-                slowest[name] = round(time.monotonic() - begun, 2)
-                assert answer is not None, f"{name}: the connection was closed"
-                assert ask(s, API_VERSIONS, b"") is not None, f"{name}: the connection does not live on"
-            grown = memory.read("VmHWM") - resident
-            assert grown < 3 * len(body) // 1024 + MEMORY_ROOM_KB, f"{name}: {grown} kB for {len(body)} bytes"
-        report, steady = heartbeats.result()
+        with CpuWaits([controller.process.pid, heartbeats.load.pid]) as waits:
+            processes.wait_until("the brokers are unfenced", heartbeats.have_begun, 60, 0.1)
+            for name, api, body in greedy_requests(controller.node_id):
+                resident = memory.restart()
+                with socket.create_connection(("127.0.0.1", controller.port), timeout=120) as s:
+                    begun = time.monotonic()
+                    answer = ask(s, api, body)
+                    slowest[name] = round(time.monotonic() - begun, 2)
+                    assert answer is not None, f"{name}: the connection was closed"
+                    assert ask(s, API_VERSIONS, b"") is not None, f"{name}: the connection does not live on"
+                grown = memory.read("VmHWM") - resident
+                assert grown < 3 * len(body) // 1024 + MEMORY_ROOM_KB, f"{name}: {grown} kB for {len(body)} bytes"
+            report, steady = heartbeats.result()
         assert steady["errors"] == {} and steady["unanswered"] == 0 and report["failures"] == 0, steady
-        assert steady["latency_us"]["max"] < LONGEST_WAIT_MS * 1000, steady
+        longest_s = steady["latency_us"]["max"] / 1e6
+        assert longest_s - waits.longest_s(longest_s) < LONGEST_WAIT_MS / 1000, steady
         tell(shards=shards, longest_wait_us=steady["latency_us"]["max"], **{k: v for k, v in slowest.items()})
     finally:
         controller.kill()

@@ -4,6 +4,7 @@ requests.
 Another client creates topics and produces records all the time. At the end, every process can be started again.
 """
 import contextlib
+import functools
 import re
 import time
 
@@ -11,6 +12,7 @@ import pytest
 
 from tests.conftest import Cluster
 from tests.harness import rdkafka, security, wire
+from tests.harness.cpu_waits import no_needless_election
 from tests.harness.jvm import Jvm
 from tests.harness.processes import CLUSTER_ID, wait_until
 from tests.harness.quorum import Quorum, fencings
@@ -44,29 +46,28 @@ class Target:
             config = {"bootstrap.servers": f"127.0.0.1:{self.login_ports[1]}", **security.login("admin")}
         return self.jvm.call("admin", config=config, timeout_ms=TIMEOUT_MS, **fields)["error"]
 
-    def state(self):
-        """The leader, its epoch, and the processes of the controllers. No request may change them."""
-        told = wait_until(lambda: f"the quorum has a leader: {self.quorum.logs()}", self.quorum.describe)
-        processes = {node: living.process.pid for node, living in self.quorum.living().items()}
-        return told["leader"], told["epoch"], processes
+    def processes(self):
+        """The processes of the controllers. No request may change them."""
+        return {node: living.process.pid for node, living in self.quorum.living().items()}
 
     @contextlib.contextmanager
     def unharmed(self, largest_request=MB):
         """Checks that the requests inside the `with` block change no leader and fence no broker, and that memory
         stays limited."""
         nodes = self.quorum.nodes
-        before, since = self.state(), self.trio.end_offset()
+        before, since = self.processes(), self.trio.end_offset()
         resident = {node: memory(process, "VmRSS") for node, process in nodes.items()}
         for process in nodes.values():
             reset_peak(process)
-        writer = TopicWriter(self.quorum, "meanwhile", every_s=0.2)
-        try:
-            yield
-        finally:
-            created = writer.stop()
-        self.load.goes_on(60)
+        with no_needless_election(self.quorum):
+            writer = TopicWriter(self.quorum, f"meanwhile-{since}", every_s=0.2)
+            try:
+                yield
+            finally:
+                created = writer.stop()
+            self.load.goes_on(60)
         assert created
-        assert self.state() == before, self.quorum.logs()
+        assert self.processes() == before, self.quorum.logs()
         assert not fencings(self.quorum.records(self.jvm), since)
         grown = {node: memory(process, "VmHWM") - resident[node] for node, process in nodes.items()}
         assert max(grown.values()) < MEMORY + 3 * largest_request, grown
@@ -101,14 +102,18 @@ def target(tmp_path_factory, jvm):
         client.stop()
 
 
-def test_the_admin_client_gets_responses_to_long_names(target):
+# Each kind of request is sent only once. The test of restarts needs all of them, and sends those that are still missing.
+
+@functools.cache
+def send_long_names(target):
     with target.unharmed():
         answers = {what: target.admin(**fields) for what, fields in hostile_clients.admin_calls(target.topic)}
         answers |= {what: target.admin(login=True, **fields) for what, fields in hostile_clients.token_calls()}
     assert "TimeoutException" not in answers.values(), answers
 
 
-def test_old_request_versions_with_long_names_get_a_response(target):
+@functools.cache
+def send_old_versions(target):
     with target.unharmed():
         for what, key, version, body in hostile_clients.old_versions(target.topic):
             port = target.trio.brokers[1 + version % 3].port
@@ -116,7 +121,8 @@ def test_old_request_versions_with_long_names_get_a_response(target):
             assert "response" in answer, (what, version, answer)
 
 
-def test_long_names_from_librdkafka_and_latin_1_names_get_a_response(target):
+@functools.cache
+def send_from_librdkafka(target):
     with target.unharmed(), contextlib.closing(rdkafka.Client(target.trio.bootstrap, TIMEOUT_MS)) as client:
         for what, call, arguments in hostile_clients.rdkafka_calls(target.topic):
             error, text = getattr(client, call)(*arguments)
@@ -125,7 +131,8 @@ def test_long_names_from_librdkafka_and_latin_1_names_get_a_response(target):
             assert wire.ask(target.trio.brokers[1].port, request, TIMEOUT_MS / 1000), "no answer"
 
 
-def test_requests_that_need_too_large_records_are_refused(target):
+@functools.cache
+def send_too_large_records(target):
     """These requests need records that are too large for Hayward and for Kafka, so the client gets an error
     immediately. One request creates a delegation token with a million renewers. With more renewers, the broker itself
     would refuse the request and close the connection."""
@@ -135,7 +142,8 @@ def test_requests_that_need_too_large_records_are_refused(target):
         assert target.admin(login=True, call="createDelegationToken", name="", count=1000000) == "UnknownServerException"
 
 
-def test_big_requests_do_not_harm_the_leader(target):
+@functools.cache
+def send_big_requests(target):
     leader = target.quorum.leader()
     size = 90 * MB
     with target.unharmed(size):
@@ -148,16 +156,37 @@ def test_big_requests_do_not_harm_the_leader(target):
                 ("leaders to elect", big_requests.elect_leaders(size)),
                 ("partitions to describe", big_requests.describe_quorum(size))):
             begun = time.monotonic()
-            answer = wire.ask(leader.port, request, TIMEOUT_MS / 1000)
+            answer = wire.ask(target.quorum.leader().port, request, TIMEOUT_MS / 1000)
             answered = "closed the connection" if answer is None else f"answered with {len(answer)} bytes"
             print(f"{what}, {len(request) / MB:.1f} MB: {answered} after {time.monotonic() - begun:.1f} s")
+
+
+def test_the_admin_client_gets_responses_to_long_names(target):
+    send_long_names(target)
+
+
+def test_old_request_versions_with_long_names_get_a_response(target):
+    send_old_versions(target)
+
+
+def test_long_names_from_librdkafka_and_latin_1_names_get_a_response(target):
+    send_from_librdkafka(target)
+
+
+def test_requests_that_need_too_large_records_are_refused(target):
+    send_too_large_records(target)
+
+
+def test_big_requests_do_not_harm_the_leader(target):
+    send_big_requests(target)
 
 
 def test_controllers_and_brokers_can_restart_after_hostile_requests(target):
     """Every controller and every broker can read all accepted records."""
     quorum, trio = target.quorum, target.trio
-    acls = target.acls(1)
-    assert acls
+    for send in (send_long_names, send_old_versions, send_from_librdkafka, send_too_large_records, send_big_requests):
+        send(target)
+    acls = wait_until("a broker has loaded ACLs", lambda: target.acls(1), 60, 1)
     for node, controller in quorum.nodes.items():
         assert controller.stop() == 0
         quorum.start(node)
@@ -165,6 +194,6 @@ def test_controllers_and_brokers_can_restart_after_hostile_requests(target):
     restarted = trio.brokers[2]
     restarted.stop(timeout=120)
     trio.start(restarted.node_id)
-    wait_until("the broker has loaded all ACLs", lambda: target.acls(restarted.node_id) == acls, 60, 1)
+    wait_until("the broker has loaded all ACLs", lambda: target.acls(restarted.node_id) == target.acls(1) >= acls, 60, 1)
     trio.create([(1, 2, 3)])
     target.load.goes_on(60)

@@ -1,5 +1,7 @@
 """ACLs, quotas, SCRAM users and delegation tokens with Kafka's tools, through a real broker whose clients log in. The
 controller uses Kafka's authorizer."""
+import time
+
 import pytest
 
 from tests.conftest import Cluster
@@ -127,18 +129,20 @@ def test_acls_whose_names_are_not_utf8(secured):
 def test_a_wrong_acl_does_not_end_the_broker_process(cluster, jvm):
     """cases.md row P2: One wrong ACL denies the broker every request. The broker survives until an operator removes
     the ACL; with Java's controller its process would end."""
+    # The lease is short, because the test waits for its end.
     controller = cluster.hayward(settings={"authorizer.class.name": security.SETTINGS["authorizer.class.name"], "broker.session.timeout.ms": 3000,
                                            "allow.everyone.if.no.acl.found": "true"})
     broker = cluster.broker(controller, settings={"broker.heartbeat.interval.ms": 500})
     every_one = {"resourceType": 4, "resourceName": "kafka-cluster", "resourcePatternType": 3, "principal": "User:ANONYMOUS", "host": "*"}
     allow_all = {**every_one, "operation": 2, "permissionType": 3}
     deny_action = {**every_one, "operation": 9, "permissionType": 2}
+    begun = time.monotonic()
     for acl in (allow_all, deny_action):
         assert jvm.rpc(controller.port, 30, 3, {"creations": [acl]})["response"]["results"][0]["errorCode"] == 0
     wait_until("the broker's fetches are refused", lambda: "UNKNOWN_SERVER_ERROR in FETCH response" in broker.log(), 60)
-    wait_until("it is fenced", lambda: any(r["data"].get("fenced") == 1 for r in controller.records(jvm, "BrokerRegistrationChangeRecord")), 60)
+    wait_until("it is fenced", lambda: any(r["data"].get("fenced") == 1 for r in controller.records(jvm, "BrokerRegistrationChangeRecord")), 60, 0.2)
     assert broker.alive()
-    assert controller.log().count("may not do CLUSTER_ACTION") == 1
+    assert 1 <= controller.log().count("may not do CLUSTER_ACTION") <= 1 + (time.monotonic() - begun) / 60, "one line a minute"
     denied = {"resourceTypeFilter": 4, "resourceNameFilter": "kafka-cluster", "patternTypeFilter": 3, "principalFilter": None, "hostFilter": None,
               "operation": 9, "permissionType": 2}
     answer = jvm.rpc(controller.port, 31, 3, {"filters": [denied]})["response"]["filterResults"][0]

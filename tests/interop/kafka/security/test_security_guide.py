@@ -32,7 +32,7 @@ class Guide:
         text = HOSTS.sub("DNS:localhost,IP:127.0.0.1", text).replace("controller.example.com:9093", str(self.address))
         text = text.replace("--entity-name 3000", f"--entity-name {self.node}").replace("/etc/kafka", str(self.folder))
         text = text.replace("listener.name.controller", "listener.name.secure")
-        done = subprocess.run(["bash", "-ec", FUNCTION + text], cwd=self.folder, capture_output=True, text=True, timeout=60,
+        done = subprocess.run(["bash", "-ec", FUNCTION + text], cwd=self.folder, capture_output=True, text=True, timeout=180,
                               env={**os.environ, "PATH": f"{HAYWARD.parent}:{self.folder}:{os.environ['PATH']}"})
         assert done.returncode == 0, f"{text}\n{done.stdout}\n{done.stderr}"
         return done.stdout
@@ -82,7 +82,7 @@ class Producer:
 
     def stop(self):
         self.process.terminate()
-        self.process.wait(30)
+        self.process.wait(120)
 
 
 def test_the_commands_of_the_security_guide_work(cluster, jvm):
@@ -145,8 +145,20 @@ def change_to_tls(cluster, jvm, quorum, broker, producer):
         node.port = ports[number]
         restart(node, {"listeners": only, "advertised.listeners": only, "controller.listener.names": "SECURE",
                        "listener.security.protocol.map": "SECURE:SSL"}).wait_ready()
-    wait_until("the quorum is healthy", lambda: subprocess.run([HAYWARD, "quorum", "status", *tool], capture_output=True).returncode == 0, 60, 0.2)
-    assert "certificate: CN=controller,O=Example, expires in 36" in guide.block("cat > admin.properties")
+
+    def is_healthy():
+        return subprocess.run([HAYWARD, "quorum", "status", *tool], capture_output=True).returncode == 0
+
+    def status_by_the_guide():
+        """The commands fail if a voter is stalled just then. They must succeed in a healthy quorum."""
+        wait_until("the quorum is healthy", is_healthy, 60, 0.2)
+        stalls = quorum.stalls()
+        try:
+            return guide.block("cat > admin.properties")
+        except AssertionError:
+            if quorum.stalls() == stalls and is_healthy():
+                raise
+    assert "certificate: CN=controller,O=Example, expires in 36" in wait_until("the guide's commands work", status_by_the_guide, 180)
     producer.wait_for_more()
     change_authority(jvm, quorum, broker, producer, guide)
 

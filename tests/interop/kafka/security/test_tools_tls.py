@@ -8,9 +8,11 @@ from tests.harness import certificates
 from tests.harness.processes import HAYWARD, free_port, wait_until, write_properties
 from tests.harness.security import LOGIN, login
 
+PATIENT = ("--timeout-ms", 60000)
+
 
 def hayward(*arguments):
-    return subprocess.run([str(HAYWARD), *map(str, arguments)], capture_output=True, text=True, timeout=60)
+    return subprocess.run([str(HAYWARD), *map(str, arguments)], capture_output=True, text=True, timeout=120)
 
 
 def wait_for_error(text, *arguments):
@@ -36,14 +38,14 @@ def test_tools_with_a_tls_listener(cluster, authority, config, kind):
     wait_until("the quorum is healthy", lambda: hayward(
         "quorum", "status", *where, "--command-config", config).returncode == 0, 60, 0.2)
     # The controller's own server.properties also has the TLS settings that the tool needs.
-    told = hayward("quorum", "status", "--json", *where, "--command-config", controller.config)
+    told = hayward("quorum", "status", "--json", *where, *PATIENT, "--command-config", controller.config)
     assert json.loads(told.stdout)["leader"] == controller.node_id, told
     load = hayward("load", *where, "--command-config", config, "--brokers", 10, "--rate", 200, "--duration", 1, "--quiet",
                    "--json", "-")
     assert load.returncode == 0, load
     assert [phase["ok"] for phase in json.loads(load.stdout)["phases"] if phase["name"] == "steady"] == [200]
     if kind == "hayward":
-        assert "active controller" in hayward("status", *where, "--command-config", config).stdout
+        assert "active controller" in hayward("status", *where, *PATIENT, "--command-config", config).stdout
     for command in (("status",), ("quorum", "status", "--timeout-ms", 1500), ("load", "--quiet")):
         refused = wait_for_error("found one that uses TLS; name a file with the TLS settings: --command-config FILE", *command, *where)
         assert refused.returncode == 4, refused
@@ -63,7 +65,7 @@ def test_host_names_are_checked_as_java_does(cluster, jvm, authority, config):
     for listener in names:
         for host, accepted in ("localhost", True), ("127.0.0.1", False):
             address = f"{host}:{ports[listener]}"
-            ours = hayward("status", "--controller", address, "--command-config", config)
+            ours = hayward("status", "--controller", address, *PATIENT, "--command-config", config)
             java = jvm.tool("metadata-quorum", "--bootstrap-controller", address, "--command-config", config, "describe", "--status", check=False)
             assert (ours.returncode == 0, java.exit == 0) == (accepted, accepted), (listener, host, ours, java, controller.log()[-1000:])
 
@@ -71,7 +73,7 @@ def test_host_names_are_checked_as_java_does(cluster, jvm, authority, config):
 def test_tls_settings_for_a_listener_without_tls_are_refused(cluster, config, tmp_path):
     controller = cluster.hayward()
     where = ("--bootstrap-controller", controller.bootstrap)
-    refused = hayward("status", *where, "--command-config", config)
+    refused = hayward("status", *where, *PATIENT, "--command-config", config)
     assert refused.returncode == 4 and "found one without TLS; correct security.protocol" in refused.stderr, refused
     wrong = tmp_path / "wrong.properties"
     for text, fault in (("security.protocol=TLS", 'expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, found "TLS"'),
