@@ -67,7 +67,7 @@ def test_each_controller_of_a_mixed_quorum_leads(with_brokers, tell, kinds, dyna
     if dynamic == (kinds.count("java") == 2) and not LONG:
         pytest.skip("LEFT OUT, in the long form only: the other two of these four are much the same")
     quorum = with_brokers(kinds, dynamic=dynamic)
-    writer = TopicWriter(quorum, "written")
+    writer = TopicWriter(quorum, "written", 0.05 if LONG else 0.2)
     creator = quorum.creator("made")
     for node in quorum.voters:
         quorum.make_lead(node, creator)

@@ -92,7 +92,7 @@ class Heartbeats:
     def have_begun(self):
         done = subprocess.run([str(processes.HAYWARD), "status", "--controller", self.controller.bootstrap, "--json"],
                               capture_output=True, text=True)
-        return done.returncode == 0 and sum(not broker["fenced"] for broker in json.loads(done.stdout)["brokers"]) == BROKERS
+        return done.returncode == 0 and sum(broker["state"] == "unfenced" for broker in json.loads(done.stdout)["brokers"]) == BROKERS
 
     def result(self):
         out, err = self.load.communicate(timeout=self.seconds + 120)
