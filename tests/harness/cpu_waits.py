@@ -1,6 +1,7 @@
 """Tells a slow program from a busy machine: the kernel counts how long each thread was ready to run, but got no CPU."""
 import contextlib
 import datetime
+import itertools
 import os
 import pathlib
 import re
@@ -56,6 +57,15 @@ class CpuWaits:
     def longest_s(self, duration_s):
         """The most time that the processes together have lost in any period of this length."""
         return max(sum(self.waited_s(pid, at, at + duration_s + BETWEEN_SAMPLES_S) for pid in self.pids) for at, _ in self.samples)
+
+    @property
+    def longest_stall_s(self):
+        """The longest time for which the test or one thread of the processes got no CPU. On a quiet machine it is almost 0.
+        A process that computes or blocks for too long does not raise it."""
+        stalls = [0.0]
+        for (begin, before), (end, after) in itertools.pairwise(self.samples):
+            stalls += [end - begin - BETWEEN_SAMPLES_S, *(total - before.get(thread, 0) for thread, total in after.items())]
+        return max(stalls)
 
 
 class Stopwatch(CpuWaits):

@@ -10,8 +10,8 @@ import pytest
 
 from bench import watch
 from tests.harness import certificates, wire
+from tests.harness.cpu_waits import CpuWaits
 from tests.harness.processes import wait_until
-from tests.harness.stalls import Stalls
 
 HALF_OPEN = 3000
 MOST_MEMORY_MB = 30 + 0.1 * HALF_OPEN  # OpenSSL needs about 80 KB for a handshake
@@ -74,13 +74,13 @@ def test_thousands_of_half_open_handshakes_do_not_delay_other_clients(cluster):
                 other.sendall(wire.describe_quorum())
                 wire.receive(other, int.from_bytes(wire.receive(other, 4)))
         slowest = 0.0
-        with Stalls(secure.process.pid) as stalls:
+        with CpuWaits([secure.process.pid]) as stalls:
             for _ in range(200):
                 begun = time.monotonic()
                 other.sendall(wire.describe_quorum())
                 assert wire.receive(other, int.from_bytes(wire.receive(other, 4)))
                 slowest = max(slowest, time.monotonic() - begun)
-        assert slowest < 1 + 2 * stalls.longest_s, "open connections are not delayed"
+        assert slowest < 1 + 2 * stalls.longest_stall_s, "open connections are not delayed"
         with connect(secure) as newcomer:
             newcomer.sendall(wire.describe_quorum())
             assert wire.receive(newcomer, 4)

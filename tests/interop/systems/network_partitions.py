@@ -6,9 +6,9 @@ import time
 import pytest
 
 from tests.harness import model_brokers, quorum as quorums
+from tests.harness.cpu_waits import CpuWaits
 from tests.harness.islands import Islands
 from tests.harness.processes import CLUSTER_ID, LONG, wait_until
-from tests.harness.stalls import Stalls
 
 IDS = [quorums.FIRST_ID + i for i in range(3)]
 ISOLATED_S = 180 if LONG else 5  # longer than every raft timeout
@@ -89,13 +89,13 @@ def unless_stalled(net, story):
     def attempt():
         net.islands.heal()
         net.quorum.wait_caught_up()
-        stalls = Stalls(*(node.process.pid for node in net.quorum.nodes.values()))
+        stalls = CpuWaits(node.process.pid for node in net.quorum.nodes.values())
         try:
             with stalls:
                 return [story()]
         except Unexpected as failure:
-            assert stalls.longest_s >= STALL_S, f"{failure}: {net.quorum.logs()}"
-            print(f"{failure}, after a stall of {stalls.longest_s:.2f} s")
+            assert stalls.longest_stall_s >= STALL_S, f"{failure}: {net.quorum.logs()}"
+            print(f"{failure}, after a stall of {stalls.longest_stall_s:.2f} s")
     return wait_until("a run passes", attempt, 300 + 2 * ISOLATED_S)[0]
 
 

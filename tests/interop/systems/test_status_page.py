@@ -10,9 +10,9 @@ import subprocess
 import pytest
 
 from tests.harness import scrape
+from tests.harness.cpu_waits import CpuWaits
 from tests.harness.http_quorum import Http
 from tests.harness.processes import HAYWARD, free_port, wait_until
-from tests.harness.stalls import Stalls
 
 BROKERS = 1000
 
@@ -62,7 +62,7 @@ def busy(cluster, request):
                             stdout=subprocess.PIPE, text=True)
     try:
         wait_until("the brokers are active", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_activebrokercount"] == BROKERS, 120, 0.2)
-        with Stalls(controller.process.pid, load.pid) as stalls:
+        with CpuWaits([controller.process.pid, load.pid]) as stalls:
             yield http, load, stalls
     finally:
         load.kill()
@@ -109,7 +109,7 @@ def test_http_clients_do_not_disturb_the_brokers(busy):
         resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
     steady = next(phase for phase in report["phases"] if phase["name"] == "steady")
     assert report["failures"] == 0 and steady["ok"] == 15_000, steady
-    assert steady["latency_us"]["p99"] / 1e6 < 0.5 + 2 * stalls.longest_s, steady  # much shorter than a lease
+    assert steady["latency_us"]["p99"] / 1e6 < 0.5 + 2 * stalls.longest_stall_s, steady  # much shorter than a lease
     wait_until("the page answers again", lambda: scrape.get(port, "/livez") == (200, "alive\n"))
     assert scrape.get(port, "/%2e%2e/etc/passwd")[0] == scrape.get(port, "/metrics/x")[0] == 404
 
