@@ -9,14 +9,15 @@ from tests.harness.hosts_file import INSIDE, Names
 from tests.harness.mixed_releases import VERSIONS
 from tests.harness.processes import CLUSTER_ID
 from tests.harness.quorum import Quorum
-from tests.harness.trio import Trio
+from tests.harness.trio import PATIENT_CONTROLLER, Trio
 
 
 @pytest.fixture(scope="module")
 def trio(tmp_path_factory, jvm):
+    """With long leases, because the tests expect exact leaders and ISRs."""
     maker = Cluster(tmp_path_factory.mktemp("trio"), jvm)
     try:
-        yield Trio(maker, jvm)
+        yield Trio(maker, jvm, maker.hayward(settings=PATIENT_CONTROLLER))
     finally:
         maker.end()
 

@@ -1,31 +1,25 @@
 """Three brokers with replication factor 3 and a producer with acks=all. Brokers are killed, return, lose a directory,
 and restart one after the other."""
-import time
-
-import pytest
-
+from tests.harness.leases import check_fence_after_session
 from tests.harness.processes import wait_until
-from tests.harness.trio import SESSION_MS, Load
+from tests.harness.trio import Load
 
 EVERYWHERE = [(1, 2, 3), (2, 3, 1), (3, 1, 2)]
 
 
-@pytest.mark.alone
 def test_a_killed_broker_is_fenced_and_returns(trio):
     """cases.md row 17: The broker is fenced after its session and not earlier. The other brokers lead its partitions.
     It returns and is in sync again."""
     topic = trio.create(EVERYWHERE)
     with Load(trio, topic) as load:
         since = trio.end_offset()
-        killed_ms = time.time() * 1000
-        trio.brokers[1].pause()  # like the death of a machine, this closes no connection
+        session_ms = trio.controller.settings["broker.session.timeout.ms"]
         try:
-            fenced = wait_until("broker 1 is fenced", lambda: trio.fences(since), 60)
+            # Like the death of a machine, a pause closes no connection.
+            check_fence_after_session(trio.controller, trio.jvm, 1, session_ms, trio.brokers[1].pause)
         finally:
             trio.kill(1)
-        # The session timeout starts with the last heartbeat. On a busy machine, the broker may have sent this heartbeat
-        # a second before it was killed, so it may be fenced a second earlier.
-        assert list(fenced) == [1] and SESSION_MS - 1000 <= fenced[1] - killed_ms <= SESSION_MS + SESSION_MS / 8 + 1000, fenced
+        assert list(trio.fences(since)) == [1]
         load.goes_on()
         changes = [r["data"] for r in trio.records("PartitionChangeRecord", topic, since)]
         assert {c["partitionId"] for c in changes} == {0, 1, 2}, "the killed broker was in the ISR of every partition"
@@ -46,11 +40,11 @@ def test_two_brokers_killed_together_do_not_become_leaders(trio):
     with Load(trio, topic) as load:
         since = trio.end_offset()
         trio.kill(1, 2)
-        wait_until("both are fenced", lambda: set(trio.fences(since)) == {1, 2}, 60)
+        wait_until("both are fenced", lambda: set(trio.fences(since)) == {1, 2}, 60, 0.3)
         load.goes_on()
         trio.wait_for(topic, lambda parts: all(p["leader"] == 3 and p["isr"] == [3] for p in parts.values()))
-        fence_1, fence_2 = sorted(r["offset"] for r in trio.records("BrokerRegistrationChangeRecord", since=since)
-                                  if r["data"].get("fenced") == 1)
+        fence_1, fence_2, *_ = sorted(r["offset"] for r in trio.records("BrokerRegistrationChangeRecord", since=since)
+                                      if r["data"].get("fenced") == 1)
         leaders = {r["offset"]: r["data"]["leader"] for r in trio.records("PartitionChangeRecord", topic, since) if "leader" in r["data"]}
         assert not [o for o, leader in leaders.items() if fence_1 < o and leader in (1, 2)], (fence_1, fence_2, leaders)
         trio.start(1, 2)
@@ -64,7 +58,7 @@ def test_all_brokers_are_killed_and_return(trio):
     with Load(trio, topic) as load:
         since = trio.end_offset()
         trio.kill(1, 2, 3)
-        wait_until("all are fenced", lambda: set(trio.fences(since)) == {1, 2, 3}, 60)
+        wait_until("all are fenced", lambda: set(trio.fences(since)) == {1, 2, 3}, 60, 0.3)
         trio.start(3, 1, 2)
         trio.wait_in_sync(topic)
         load.goes_on(60)

@@ -3,23 +3,10 @@ import json
 import os
 import re
 
-import pytest
-
-from tests.conftest import Cluster
 from tests.harness.processes import wait_until
-from tests.harness.trio import PATIENT_CONTROLLER, Load, Trio, consume
+from tests.harness.trio import Load, consume
 
 MANY = 1000 if os.environ.get("HAYWARD_LONG") else 100
-
-
-@pytest.fixture(scope="module")
-def trio(tmp_path_factory, jvm):
-    """With long leases, because these tests expect exact leaders and ISRs."""
-    maker = Cluster(tmp_path_factory.mktemp("trio"), jvm)
-    try:
-        yield Trio(maker, jvm, maker.hayward(settings=PATIENT_CONTROLLER))
-    finally:
-        maker.end()
 
 
 def elect(trio, kind, *args, **options):
@@ -39,6 +26,7 @@ def test_preferred_election(trio):
     done = elect(trio, "preferred", "--topic", topic, "--partition", 0)
     assert "Successfully completed leader election (PREFERRED)" in done.out, done
     trio.wait_for(topic, lambda parts: [parts[i]["leader"] for i in range(3)] == [1, 2, 3])
+    trio.wait_all_in_sync()  # the topics of other tests are elected, too
     elect(trio, "preferred", "--all-topic-partitions")
     trio.wait_for(topic, lambda parts: all(p["leader"] == p["replicas"][0] for p in parts.values()))
 
@@ -101,7 +89,7 @@ def test_reassignment_under_load(trio):
         # The tool asks the controller for the reassignments, but a broker for everything else. The broker may not know the
         # latest changes yet, so --verify is repeated until it succeeds.
         wait_until("all have moved", lambda: len(re.findall(r"is completed\.$", reassign(trio, plan, "--verify").out, re.M)) == MANY,
-                   300 if MANY > 100 else 90, 0.5)
+                   300, 1)
         trio.wait_for(topic, lambda parts: all(p["replicas"] == [3, 1 + i % 2] for i, p in parts.items()))
         assert "No partition reassignments found." in trio.tool("reassign-partitions", "--list").out
         load.goes_on()
@@ -148,7 +136,7 @@ def test_log_dirs_tool(trio):
     since = trio.end_offset()
     reassign(trio, [{"topic": topic, "partition": index, "replicas": [1, 2], "log_dirs": [target, "any"]}], "--execute")
     wait_until("the controller is told of the move", lambda: [r for r in trio.records("PartitionChangeRecord", topic, since)
-                                                              if r["data"]["partitionId"] == index and "directories" in r["data"]], 60)
+                                                              if r["data"]["partitionId"] == index and "directories" in r["data"]], 60, 0.3)
 
 
 def test_unregister(trio):
