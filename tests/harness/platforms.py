@@ -7,7 +7,7 @@ import typing
 from tests.harness import kafka_jars
 from tests.harness.kubernetes_api import KubernetesApi
 from tests.harness.processes import CLUSTER_ID, HAYWARD, Process, free_port, write_properties
-from tests.harness.quorum import FAST_FAILOVER, directory_id
+from tests.harness.quorum import directory_id
 
 SETTINGS = pathlib.Path(__file__).parent / "platform_settings"
 PASSWORD_IN_FILE = "in-a-file"
@@ -136,7 +136,7 @@ class Machine:
             settings = read_settings(platform.files, {"node": node, "port": ports[f"port-{node}"], "folder": folder,
                                                       "metrics-port": free_port(), **ports})
             settings = {key: value for key, value in settings.items() if not value.startswith("io.confluent.")}
-            patient = {FAST_FAILOVER: "false", "broker.session.timeout.ms": 60000}
+            patient = {"broker.session.timeout.ms": 600000}  # all brokers start at once in one JVM, which can stall them
             controller = PlatformController(folder, node, {**settings, **patient}, self.kubernetes.environment)
             self.certificates.write_stores(settings)
             controller.format(platform.format, voters)
