@@ -28,7 +28,10 @@ class Mixed(Trio):
         self.brokers = {}
         for node, version in versions.items():
             broker = processes.Broker(maker.folder / f"broker-{node}", self.controller.bootstrap, node, version=version, settings=BROKER)
-            format_broker(broker)
+            if version == jvm.version:
+                broker.format(jvm)  # this saves the start of a JVM
+            else:
+                format_broker(broker)
             maker.started.append(broker)
             self.brokers[node] = broker.start()
         for broker in self.brokers.values():

@@ -1,8 +1,12 @@
 """Hayward's files are Kafka's files: Kafka's tools read them, Java's controller starts on them, and Hayward starts on
 Java's."""
+import itertools
 import re
 import subprocess
 
+import pytest
+
+from tests.conftest import Cluster
 from tests.harness.processes import JavaController, wait_until
 
 
@@ -14,9 +18,22 @@ def start_broker_and_create_topics(cluster, jvm, controller):
     return broker
 
 
-def test_dump_log_reads_the_log(cluster, jvm):
-    controller = cluster.hayward()
-    start_broker_and_create_topics(cluster, jvm, controller)
+@pytest.fixture(scope="module")
+def written(tmp_path_factory, jvm):
+    """A stopped controller whose log has a broker and its topics, and a snapshot with them."""
+    maker = Cluster(tmp_path_factory.mktemp("written"), jvm)
+    try:
+        controller = maker.hayward(settings={"metadata.log.max.record.bytes.between.snapshots": 500})
+        broker = start_broker_and_create_topics(maker, jvm, controller)
+        snapshot = snapshot_after(controller, max(r["offset"] for r in controller.records(jvm, "TopicRecord")))
+        broker.kill()
+        yield controller, snapshot
+    finally:
+        maker.end()
+
+
+def test_dump_log_reads_the_log(written, jvm):
+    controller, _ = written
     out = jvm.tool("dump-log", "--cluster-metadata-decoder", "--files", ",".join(map(str, controller.segments()))).out
     for expected in ("LeaderChange", "REGISTER_BROKER_RECORD", "TOPIC_RECORD", "PARTITION_RECORD", "CONFIG_RECORD"):
         assert expected in out, f"{expected} is not in what the tool printed: {out[:1500]}"
@@ -35,24 +52,26 @@ def snapshot_after(controller, offset):
     return snapshot
 
 
-def wait_shell_shows(jvm, snapshot, command, path, *expected):
-    """Runs the command in Kafka's metadata shell until the output is as expected. This can need several attempts: the
-    shell sometimes runs the command before it has read the whole snapshot, and in rare cases the shell does not end."""
+def wait_shell_shows(jvm, snapshot, expected):
+    """Runs `tree` in Kafka's metadata shell until each path in `expected` shows its patterns. This can need several
+    attempts: the shell sometimes runs the command before it has read the whole snapshot, and in rare cases the shell does
+    not end. Each attempt gets more time, because the machine may only be slow."""
+    timeouts, outputs = itertools.count(20, 20), []
+
     def shown():
         try:
-            out = jvm.run("metadata-shell", "--snapshot", snapshot, command, path, timeout=20)
+            outputs.append(jvm.run("metadata-shell", "--snapshot", snapshot, "tree", *expected, timeout=next(timeouts)))
         except subprocess.TimeoutExpired:
             return False
-        return all(re.search(e, out) for e in expected)
-    wait_until(f"the shell shows {expected} at {path}", shown, 180)
+        trees = dict(re.findall(r"^(\w+):\n((?: .*\n)*)", outputs[-1], re.M))
+        return all(re.search(pattern, trees.get(path.rpartition("/")[2], ""), re.M)
+                   for path, patterns in expected.items() for pattern in patterns)
+    wait_until(lambda: f"the shell shows {expected}: {outputs[-1:]}", shown, 180)
 
 
-def test_metadata_shell_reads_a_snapshot(cluster, jvm):
-    controller = cluster.hayward(settings={"metadata.log.max.record.bytes.between.snapshots": 500})
-    start_broker_and_create_topics(cluster, jvm, controller)
-    snapshot = snapshot_after(controller, max(r["offset"] for r in controller.records(jvm, "TopicRecord")))
-    wait_shell_shows(jvm, snapshot, "ls", "/image/topics/byName", "made-2")
-    wait_shell_shows(jvm, snapshot, "ls", "/image/cluster/brokers", r"\b1\b")
+def test_metadata_shell_reads_a_snapshot(written, jvm):
+    _, snapshot = written
+    wait_shell_shows(jvm, snapshot, {"/image/topics/byName": ["made-2"], "/image/cluster/brokers": [r"^  1\b"]})
 
 
 def test_metadata_shell_reads_security_records_of_a_snapshot(cluster, jvm):
@@ -78,16 +97,18 @@ def test_metadata_shell_reads_security_records_of_a_snapshot(cluster, jvm):
                         "renewers": [{"principalType": "User", "principalName": "bob"}]})
     assert token["errorCode"] == 0
     snapshot = snapshot_after(controller, max(r["offset"] for r in controller.records(jvm, "DelegationTokenRecord")))
-    wait_shell_shows(jvm, snapshot, "tree", "/image/acls", "guarded", "User:alice", "PREFIXED", "READ", "ALLOW")
-    wait_shell_shows(jvm, snapshot, "tree", "/image/clientQuotas", r"clientId\(c\)_user\(alice\)", "producer_byte_rate", "1024")
-    wait_shell_shows(jvm, snapshot, "tree", "/image/scram", "SCRAM-SHA-256", "alice", "SCRAM-SHA-512", "bob", "iterations=4096")
-    wait_shell_shows(jvm, snapshot, "ls", "/image/delegationToken", re.escape(token["tokenId"]))
+    wait_shell_shows(jvm, snapshot, {
+        "/image/acls": ["guarded", "User:alice", "PREFIXED", "READ", "ALLOW"],
+        "/image/clientQuotas": [r"clientId\(c\)_user\(alice\)", "producer_byte_rate", "1024"],
+        "/image/scram": ["SCRAM-SHA-256", "alice", "SCRAM-SHA-512", "bob", "iterations=4096"],
+        "/image/delegationToken": [re.escape(token["tokenId"])]})
 
 
 def test_hayward_and_java_use_the_same_directory_in_turn(cluster, jvm):
     hayward = cluster.hayward()
     broker = start_broker_and_create_topics(cluster, jvm, hayward)
     assert hayward.stop() in (0, 143)
+    registered = hayward.records(jvm, "RegisterBrokerRecord")  # a broker registers again if the response was late
 
     java = JavaController(hayward.folder, port=hayward.port)
     cluster.started.append(java)
@@ -103,7 +124,7 @@ def test_hayward_and_java_use_the_same_directory_in_turn(cluster, jvm):
     records = hayward.records(jvm)
     epochs = [r["epoch"] for r in records if r["type"] == "LEADER_CHANGE"]
     assert epochs == sorted(set(epochs)) and len(epochs) == 3
-    assert len([r for r in records if r["type"] == "RegisterBrokerRecord"]) == 1, "the broker went on throughout"
+    assert [r for r in records if r["type"] == "RegisterBrokerRecord"] == registered, "the broker went on throughout"
 
 
 def test_java_starts_on_a_directory_that_hayward_formatted(cluster, jvm):
@@ -112,7 +133,7 @@ def test_java_starts_on_a_directory_that_hayward_formatted(cluster, jvm):
     cluster.started.append(java)
     java.start().wait_ready()
     wait_until("Java leads", lambda: "LeaderId" in jvm.tool("metadata-quorum", "--bootstrap-controller", java.bootstrap,
-                                                            "describe", "--status", check=False).out, 60)
+                                                            "describe", "--status", check=False).out, 60, 0.2)
 
 
 def test_hayward_starts_on_a_directory_that_java_formatted(cluster, jvm):
