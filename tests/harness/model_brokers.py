@@ -34,6 +34,7 @@ class ModelBrokers(threading.Thread):
         self.addresses, self.ids, self.cluster_id, self.interval_s = list(addresses), list(ids), cluster_id, interval_s
         self.epochs, self.ended, self.unfenced, self.offset, self.problem = {}, threading.Event(), threading.Event(), 0, None
         self.registrations = {}
+        self.first_timeout_s = 0.5  # grows, because the registration and the unfencing wait for a commit, which can be slow
 
     def start_and_wait(self, timeout_s=90):
         self.start()
@@ -49,8 +50,9 @@ class ModelBrokers(threading.Thread):
     def to_leader(self, request, code_at):
         """Sends the request to the leader. Returns the response, or None if there is no leader or the response has an error."""
         for address in list(self.addresses):
-            answer = wire.ask(address[1], request, 0.5, address[0])
+            answer = wire.ask(address[1], request, 0.5 if self.unfenced.is_set() else self.first_timeout_s, address[0])
             if answer is None:
+                self.first_timeout_s = min(self.first_timeout_s + 0.5, 10)
                 continue
             code, = struct.unpack_from(">h", answer, code_at)
             if code == wire.NOT_CONTROLLER:

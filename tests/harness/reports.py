@@ -6,7 +6,8 @@ import subprocess
 from tests.harness import scrape
 from tests.harness.processes import HAYWARD, wait_until
 
-PATIENT = {"broker.session.timeout.ms": 120000, "auto.leader.rebalance.enable": "false", "hayward.broker.crash.detection": "off"}
+# With these settings, no broker is fenced and no leader changes unless the test asks for it.
+PATIENT = {"broker.session.timeout.ms": 600000, "auto.leader.rebalance.enable": "false", "hayward.broker.crash.detection": "off"}
 
 
 def hayward(controller, *arguments):

@@ -3,10 +3,11 @@ import json
 import pathlib
 import re
 import signal
+import struct
 import subprocess
 import uuid
 
-from tests.harness import kafka_jars
+from tests.harness import kafka_jars, wire
 from tests.harness.jvm import TOOLS
 from tests.harness.processes import wait_until
 
@@ -76,6 +77,8 @@ class Trio:
         options = [o for config in configs for o in ("--config", config)]
         self.tool("topics", "--create", "--topic", name, "--replica-assignment", assignment, *options)
         self.wait_for(name, lambda parts: len(parts) == len(assignments) and all(p["leader"] for p in parts.values()))
+        for broker in self.brokers.values():  # the next tool may ask any of them
+            wait_until(f"{broker.name} knows {name}", lambda: not broker.alive() or broker.frozen or knows(broker, name), 60, 0.1)
         return name
 
     def partitions(self, topic):
@@ -121,6 +124,14 @@ class Trio:
                 if r["data"].get("fenced") == 1}
 
 
+def knows(broker, topic):
+    """Whether this broker's response to a Metadata request has the topic without an error."""
+    name = struct.pack(">h", len(topic)) + topic.encode()
+    request = wire.classic_frame((3, 4), struct.pack(">i", 1) + name + b"\0")
+    host, port = broker.bootstrap.rsplit(":", 1)
+    return struct.pack(">h", wire.NONE) + name in (wire.ask(int(port), request, 60, host) or b"")
+
+
 class Load:
     """Produces records to a topic with acks=all during a `with` block. At the end of the block, it checks that the topic
     has every acknowledged record."""
@@ -135,7 +146,12 @@ class Load:
             self.process = subprocess.Popen(command, stdout=out, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
 
     def __enter__(self):
-        self.goes_on(60)
+        try:
+            self.goes_on(180)  # this includes the start of a JVM
+        except BaseException:
+            self.process.kill()
+            self.process.wait()
+            raise
         return self
 
     def acknowledged(self):

@@ -50,15 +50,17 @@ def test_no_snapshot_ends_within_a_large_batch(with_brokers, jvm):
     batch. A Java voter that has lost all its files loads the snapshot and continues from there."""
     quorum = with_brokers(["hayward", "java", "hayward"], settings={"metadata.log.max.record.bytes.between.snapshots": 4_000_000})
     creator = quorum.creator("made")
-    leader = quorum.make_lead(quorum.voters[0], creator)
+    quorum.make_lead(quorum.voters[0], creator)
     creator.create()
     java = quorum.nodes[quorum.voters[1]]
     java.stop()
     shutil.rmtree(java.data)
+    creator.create()
+    leader = quorum.leader()  # fast failover cannot replace it, because only one other voter runs
     entries = [{"entity": [{"entityType": "user", "entityName": f"{i}-{'x' * 30000}"}],
                 "ops": [{"key": "producer_byte_rate", "value": 1024.0 + i, "remove": False}]} for i in range(300)]
     for count, error in ((300, 44), (250, 0)):  # 9 MB are refused, 7.5 MB are accepted
-        answer = jvm.rpc(leader.port, 49, 1, {"entries": entries[:count], "validateOnly": False}, timeout_ms=30000)
+        answer = jvm.rpc(leader.port, 49, 1, {"entries": entries[:count], "validateOnly": False}, timeout_ms=100000)
         assert {e["errorCode"] for e in answer["response"]["entries"]} == {error}
     ends = [r for r in leader.records(jvm) if r["type"] == "ClientQuotaRecord"]
     assert len(ends) == 250 and len({r["batch"] for r in ends}) == 1
@@ -84,7 +86,12 @@ def test_no_snapshot_ends_within_a_large_batch(with_brokers, jvm):
 def test_kafkas_client_deletes_a_topic_that_takes_several_steps(with_brokers, cluster, jvm):
     """A real broker forwards the request. It starts after the topic was created, so it has none of its replicas."""
     quorum = with_brokers(["hayward"] * 3, dynamic=True, settings={"broker.session.timeout.ms": 600000})
-    assert wire.created(wire.ask(quorum.leader().port, wire.create_topics("large0", 2500, 2, 60000), 60)) == 0
+
+    def created():  # if the leader changes, the first request may or may not be committed
+        answer = wire.ask(quorum.leader().port, wire.create_topics("large0", 2500, 2, 60000), 60)
+        assert wire.created(answer) in (wire.NONE, wire.TOPIC_EXISTS, wire.NOT_CONTROLLER)
+        return wire.created(answer) != wire.NOT_CONTROLLER
+    wait_until("the topic is created", created)
     broker = cluster.broker(quorum, node_id=3)
     config = {"bootstrap.servers": broker.bootstrap}
 

@@ -41,11 +41,17 @@ class Site:
         self.front = socket.create_server((FRONT, broker.port), backlog=4096)
 
     def start_controllers(self, settings):
+        self.changed_settings = settings
         for node in self.quorum.nodes.values():
             node.kill()
             node.settings["hayward.http.listener"] = f"127.0.0.1:{free_port()}"
             write_properties(node.config, {**node.settings, **settings})
         self.quorum.start()
+
+    def restore(self):
+        if self.changed_settings:
+            self.start_controllers({})
+        self.trio.revive()
 
     def wait_watched(self):
         """Returns the end of the metadata log, when the active controller is ready to notice a crash."""
@@ -66,9 +72,12 @@ class Site:
     def total(self, name):
         return sum(metric(node, name) for node in self.quorum.nodes.values())
 
+    def rightly_fenced(self):
+        return self.total("hayward_early_fences_total") - self.total("hayward_mistaken_fences_total")
+
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory, jvm):
+def shared_site(tmp_path_factory, jvm):
     maker = Cluster(tmp_path_factory.mktemp("site"), jvm)
     with contextlib.ExitStack() as stack:
         stack.callback(maker.end)
@@ -79,6 +88,12 @@ def site(tmp_path_factory, jvm):
         made = Site(maker, jvm, quorum)
         yield made
         made.front.close()
+
+
+@pytest.fixture
+def site(shared_site):
+    shared_site.restore()
+    return shared_site
 
 
 @contextlib.contextmanager
@@ -109,7 +124,7 @@ def producers(trio):
 
 def test_a_killed_broker_is_fenced_and_registers_again_at_once(site):
     with producers(site.trio) as load:
-        since = site.wait_watched()
+        since, fences = site.wait_watched(), site.rightly_fenced()
         site.trio.kill(1)
         site.wait_fenced(1, since)
         load.goes_on(60)
@@ -117,7 +132,7 @@ def test_a_killed_broker_is_fenced_and_registers_again_at_once(site):
         site.trio.wait_all_in_sync()
     assert site.logged(f"its port {site.trio.brokers[1].port} has refused twice; fencing it now") == 1
     assert "DUPLICATE_BROKER_REGISTRATION" not in site.trio.brokers[1].log()
-    assert site.total("hayward_early_fences_total") - site.total("hayward_mistaken_fences_total") == 1
+    wait_until("the fence is counted", lambda: site.rightly_fenced() == fences + 1, 60, 0.2)
 
 
 @pytest.fixture

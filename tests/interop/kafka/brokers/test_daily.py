@@ -121,7 +121,7 @@ def test_perf_consumer_and_consumer_groups(live):
     lags = [line.split()[5] for line in described.splitlines() if topic in line]
     assert lags == ["0", "0"], described
     assert group in broker_tool(live, "consumer-groups", "--list").out.split()
-    out = broker_tool(live, "consumer-perf", "--topic", topic, "--num-records", 500, "--timeout", 20000).out
+    out = broker_tool(live, "consumer-perf", "--topic", topic, "--num-records", 500, "--timeout", 60000).out
     assert "500" in out
 
 

@@ -27,7 +27,7 @@ def test_leadership_returns_to_the_preferred_replica(side):
     heartbeat(side, 1, epochs[1])
     assert changes(side, ids["t"])[-1]["leader"] == 2
     alter(side, 2, epochs[2], ids["t"], leader_epoch=1, partition_epoch=1, isr=[(2, epochs[2]), (1, epochs[1])])
-    wait_until("1 leads again", lambda: changes(side, ids["t"])[-1].get("leader") == 1, 60)
+    wait_until("1 leads again", lambda: changes(side, ids["t"])[-1].get("leader") == 1, 60, 0.2)
 
 
 def test_unclean_elections_follow_the_config(side):
@@ -46,14 +46,14 @@ def test_unclean_elections_follow_the_config(side):
         return {name for name, topic_id in ids.items() if changes(side, topic_id)[-1].get("leader") == 2}
     assert led_by_2() == set()
     allow(2, "by-topic")
-    wait_until("the one topic is led", lambda: led_by_2() == {"by-topic"}, 60)
+    wait_until("the one topic is led", lambda: led_by_2() == {"by-topic"}, 60, 0.2)
     allow(2, "by-cluster", "false")
     allow(4, str(side.controller.node_id))
-    wait_until("what this node allows is led", lambda: led_by_2() == {"by-topic", "by-node"}, 60)
+    wait_until("what this node allows is led", lambda: led_by_2() == {"by-topic", "by-node"}, 60, 0.2)
     side.rpc("no more", 44, 1, {"resources": [{"resourceType": 4, "resourceName": str(side.controller.node_id), "configs": [
         {"name": "unclean.leader.election.enable", "configOperation": 1, "value": None}]}], "validateOnly": False})
     side.rpc("no more", 44, 1, {"resources": [{"resourceType": 2, "resourceName": "by-cluster", "configs": [
         {"name": "unclean.leader.election.enable", "configOperation": 1, "value": None}]}], "validateOnly": False})
     assert led_by_2() == {"by-topic", "by-node"}
     allow(4, "")
-    wait_until("what the cluster allows is led", lambda: led_by_2() == set(ids), 60)
+    wait_until("what the cluster allows is led", lambda: led_by_2() == set(ids), 60, 0.2)

@@ -37,7 +37,8 @@ def test_a_day_with_two_brokers(cluster, jvm, tmp_path):
         eventually(controller, ("quorum", "may-stop", node, *options), exit_code, text)
 
     line = change("topics --create --topic orders --replica-assignment 2:1", "topic orders ", "created with 1 partition; CreateTopics")
-    assert re.sub("; CreateTopics by .*;", ";", line) in [event["text"] for event in page(http)["events"]]
+    shown = re.sub("; CreateTopics by .*;", ";", line)
+    wait_until(f"the page has {shown}", lambda: shown in [event["text"] for event in page(http)["events"]], 60, 0.1)
     change("topics --alter --topic orders --partitions 3", "topic orders ", "grown to 3 partitions")
     may_stop(2, 0, "each of its 3 partitions keeps min.insync.replicas")
     change("configs --alter --topic orders --add-config min.insync.replicas=2", '"min.insync.replicas" of topic "orders" was set to "2"')

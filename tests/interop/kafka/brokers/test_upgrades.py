@@ -2,7 +2,6 @@
 then the finalized features. A Java controller replaces one of the Hayward controllers."""
 import re
 
-from tests.harness import wire
 from tests.harness.jvm import ToolFailed
 from tests.harness.mixed_releases import Mixed
 from tests.harness.processes import wait_until
@@ -42,15 +41,16 @@ def test_an_upgrade_from_kafka_4_3_to_4_4_under_load(fetched, cluster, jvm, tell
         roll(mixed, topic, 1, NEW)
         assert "Broker 2 only supports versions 7-30" in refused(mixed, "upgrade", "--release-version", "4.4")
         roll(mixed, topic, 2, NEW)
-        java = next(n for n in quorum.voters if n != quorum.leader().node_id)
+        leader = quorum.leader()
+        java = next(n for n in quorum.voters if n != leader.node_id)
         quorum.replace(java, "java")
 
         # Level 31 of metadata.version has the same record formats as level 30, so a downgrade is possible.
         mixed.tool("features", "upgrade", "--feature", "metadata.version=31")
         mixed.tool("features", "downgrade", "--feature", "metadata.version=30")
         mixed.tool("features", "upgrade", "--release-version", "4.4")
-        wait_until("the brokers know the new level", lambda: finalized(mixed, "metadata.version") == "4.4-IV2", 60)
-        wait_until("the brokers know the new share.version", lambda: finalized(mixed, "share.version") == "2", 60)
+        wait_until("the brokers know the new level", lambda: finalized(mixed, "metadata.version") == "4.4-IV2", 60, 0.2)
+        wait_until("the brokers know the new share.version", lambda: finalized(mixed, "share.version") == "2", 60, 0.2)
         assert "Unsupported metadata.version downgrade from 33 to 30" in refused(mixed, "downgrade", "--release-version", "4.3")
         load.goes_on()
 
@@ -76,5 +76,4 @@ def leave_for_good(mixed, quorum, node):
     assert f"Unregistered KRaft controller {node}" in told.out, told
     gone = quorum.records(mixed.jvm, "UnregisterControllerRecord")
     assert [record["data"]["controllerId"] for record in gone] == [node]
-    answer = wire.described(wire.ask(quorum.leader().port, wire.describe_quorum(), 30))
-    assert node not in answer["voters"]
+    assert node not in wait_until(quorum.logs, quorum.describe)["voters"]

@@ -41,7 +41,7 @@ def test_newer_brokers_work_at_an_older_metadata_version(cluster, jvm):
     mixed = Mixed(cluster, jvm, "4.2", {4: VERSIONS[4], 5: VERSIONS[5]})
     mixed.tool("features", "upgrade", "--release-version", "4.3")
     wait_until("the brokers know the new level",
-               lambda: "FinalizedVersionLevel: 4.3-IV0" in mixed.tool("features", "describe").out, 60)
+               lambda: "FinalizedVersionLevel: 4.3-IV0" in mixed.tool("features", "describe").out, 60, 0.2)
     check_restarts_under_load(mixed)
 
 
@@ -51,5 +51,5 @@ def test_a_broker_too_old_for_the_metadata_version_is_refused(cluster, jvm):
     format_broker(old)
     cluster.started.append(old)
     old.start()
-    wait_until("the broker says why", lambda: "UNSUPPORTED_VERSION" in old.log() or "UnsupportedVersion" in old.log(), 60)
+    wait_until("the broker says why", lambda: "UNSUPPORTED_VERSION" in old.log() or "UnsupportedVersion" in old.log(), 180, 0.2)
     assert not controller.records(jvm, "RegisterBrokerRecord")

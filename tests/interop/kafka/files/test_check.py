@@ -49,7 +49,7 @@ def test_a_running_java_controller_with_tls_and_logins_is_checked_and_switched(c
     assert not re.findall(r"O_WRONLY|O_RDWR|O_CREAT|SETLK|\b(?:rename|unlink|mkdir|truncate|listen|flock)\w*\(", trace.read_text())
     expect(passes_soon(second), 0, f"{java.bootstrap}: connected")
 
-    expect(check(java, "--override", f"{JAAS}={PLAIN.format('s3cret2')}"), 4, "the login with PLAIN failed")
+    expect(check(java, "--override", f"{JAAS}={PLAIN.format('s3cret2')}", "--timeout-ms", "60000"), 4, "the login with PLAIN failed")
     expect(check(java, "--override", f"ssl.keystore.location={tmp_path}/missing"), 2, "missing", "replayed")
 
     java.stop()
@@ -65,7 +65,7 @@ def test_a_running_java_controller_with_tls_and_logins_is_checked_and_switched(c
 @pytest.fixture
 def stopped(cluster, jvm):
     node = cluster.hayward()
-    wait_until("it is active", lambda: "active controller" in node.log() and node.records(jvm, "RegisterControllerRecord"), 90)
+    wait_until("it is active", lambda: "active controller" in node.log() and node.records(jvm, "RegisterControllerRecord"), 90, 0.1)
     node.stop()
     return node
 

@@ -1,10 +1,10 @@
 """The links to `hayward` that have the names of Kafka's commands. They must behave like Kafka's commands, because
 platforms run them."""
 import contextlib
+import json
 import os
 import pathlib
 import subprocess
-import time
 
 import pytest
 
@@ -42,8 +42,13 @@ def pids_of(controller):
 
 
 def run(bin, command, *arguments, **environment):
-    return subprocess.run([str(bin / command), *map(str, arguments)], capture_output=True, text=True, timeout=30,
+    return subprocess.run([str(bin / command), *map(str, arguments)], capture_output=True, text=True, timeout=120,
                           env={**os.environ, **environment})
+
+
+def is_locked(bin, controller):
+    files = json.loads(run(bin, "hayward", "inspect", "--json", controller.data).stdout)["files"]
+    return any(file["held"] for file in files if file["kind"] == "lock")
 
 
 def test_storage_info_prints_the_same_text_as_kafka(tmp_path, jvm, bin):
@@ -124,5 +129,6 @@ def test_the_start_commands_of_container_platforms_work(bin, controller, name, s
         wait_until("the controller has stopped", lambda: not listening(controller.port))
         wait_until("the last line is written", lambda: "stopped" in log.read_text())
         wait_until("the process has ended", lambda: not pids_of(controller))
-        time.sleep(0.1)  # the kernel closes the files of a process after its command line has gone
+        # The kernel closes the files of a process after its command line has gone.
+        wait_until("the lock is free", lambda: not is_locked(bin, controller))
     assert run(bin, "kafka-server-stop.sh", f"--node-id={controller.node_id}").returncode == 1

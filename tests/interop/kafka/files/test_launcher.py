@@ -130,7 +130,7 @@ def test_the_metrics_port_opens_where_java_had_it(java, cluster, tmp_path, setti
     option = f"-javaagent:/opt/jmx_prometheus_javaagent-1.0.1.jar={agent.replace('PORT', port)}:{tmp_path}/rules"
     node.command = lambda: [java, *OPTIONS, *([option] if agent else []), SERVER, node.config]
     node.start().wait_for_log("ready on")
-    assert logged.replace("PORT", port) in node.log()
+    node.wait_for_log(logged.replace("PORT", port))
     if "metrics on" in logged:
         assert "kafka_controller_kafkacontroller_activecontrollercount" in scrape.metrics(port)
     else:
