@@ -3,6 +3,7 @@ Java's."""
 import itertools
 import re
 import subprocess
+import textwrap
 
 import pytest
 
@@ -52,6 +53,14 @@ def snapshot_after(controller, offset):
     return snapshot
 
 
+def below(tree, path):
+    """The part of the output of `tree /image` that is below the path."""
+    for name in path.removeprefix("/image/").split("/"):
+        found = re.search(rf"^{name}:\n((?:  .*\n)*)", tree, re.M)
+        tree = textwrap.dedent(found[1]) if found else ""
+    return tree
+
+
 def wait_shell_shows(jvm, snapshot, expected):
     """Runs `tree` in Kafka's metadata shell until each path in `expected` shows its patterns. This can need several
     attempts: the shell sometimes runs the command before it has read the whole snapshot, and in rare cases the shell does
@@ -60,18 +69,16 @@ def wait_shell_shows(jvm, snapshot, expected):
 
     def shown():
         try:
-            outputs.append(jvm.run("metadata-shell", "--snapshot", snapshot, "tree", *expected, timeout=next(timeouts)))
+            outputs.append(jvm.run("metadata-shell", "--snapshot", snapshot, "tree", "/image", timeout=next(timeouts)))
         except subprocess.TimeoutExpired:
             return False
-        trees = dict(re.findall(r"^(\w+):\n((?: .*\n)*)", outputs[-1], re.M))
-        return all(re.search(pattern, trees.get(path.rpartition("/")[2], ""), re.M)
-                   for path, patterns in expected.items() for pattern in patterns)
+        return all(re.search(pattern, below(outputs[-1], path), re.M) for path, patterns in expected.items() for pattern in patterns)
     wait_until(lambda: f"the shell shows {expected}: {outputs[-1:]}", shown, 180)
 
 
 def test_metadata_shell_reads_a_snapshot(written, jvm):
     _, snapshot = written
-    wait_shell_shows(jvm, snapshot, {"/image/topics/byName": ["made-2"], "/image/cluster/brokers": [r"^  1\b"]})
+    wait_shell_shows(jvm, snapshot, {"/image/topics/byName": ["made-2"], "/image/cluster/brokers": ["^1:"]})
 
 
 def test_metadata_shell_reads_security_records_of_a_snapshot(cluster, jvm):
