@@ -32,7 +32,7 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "alone: a busy machine disturbs this test, so it must not run at the same time as others")
+    config.addinivalue_line("markers", "alone: a busy machine disturbs this test, so the long form does not run it at the same time as others")
 
 
 @pytest.hookimpl(hookwrapper=True)

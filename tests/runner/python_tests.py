@@ -7,7 +7,7 @@ import xml.etree.ElementTree
 
 from tests.kafka_suite import results as kafka_results
 from tests.runner.job import CORES, ROOT, Job, ending
-from tests.runner.selection import LONG, QUICK
+from tests.runner.selection import ALL, LONG, QUICK
 
 STAGE = "interop"
 FOLDERS = ("tests/compatibility", "tests/conformance", "tests/interop", "tests/differential", "tests/runner")
@@ -79,7 +79,9 @@ class PythonTests:
             jobs.append(self.pytest("chosen", folder, f"--chosen={file}", *dict.fromkeys(test.partition("::")[0] for test in self.chosen)))
         elif self.is_whole and self.form == QUICK:
             jobs.append(self.pytest("quick", folder, *parallel, *IN_QUICK_FORM))
-        elif self.is_whole:
+        elif self.is_whole and self.form == ALL:
+            jobs.append(self.pytest("all", folder, *parallel, *FOLDERS))
+        elif self.is_whole:  # only the long form measures times
             jobs.append(self.pytest("together", folder, "-m", "not alone", *parallel, *FOLDERS))
             jobs.append(self.pytest("alone", folder, "-m", "alone", *FOLDERS))
         return jobs
