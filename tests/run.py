@@ -24,10 +24,22 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
+from tests.runner import googletest  # noqa: E402
 from tests.runner.job import CORES, ROOT  # noqa: E402
 from tests.runner.plan import Plan  # noqa: E402
+from tests.runner.repeats import FailedTests, Repeat, selection_of, variables_of_this_run  # noqa: E402
 from tests.runner.schedule import Schedule, duration  # noqa: E402
-from tests.runner.selection import LONG, QUICK, STAGES, FailedTests, Selection, command_that_repeats  # noqa: E402
+from tests.runner.selection import LONG, QUICK, STAGES, Selection, simplified  # noqa: E402
+
+
+def names_for(argument):
+    """A path is accepted as the shell completes it. A C++ file stands for its tests."""
+    file, separator, function = argument.partition("::")
+    if "/" not in file or not os.path.exists(file) or not (path := pathlib.Path(file).resolve()).is_relative_to(ROOT):
+        return [argument]
+    if path.suffix == ".cc":
+        return googletest.tests_in(path) or [argument]
+    return [f"{path.relative_to(ROOT)}{'/' if path.is_dir() else ''}{separator}{function}"]
 
 
 def parse_arguments():
@@ -41,10 +53,13 @@ def parse_arguments():
     arguments = parser.parse_intermixed_args()
     if arguments.failed and (arguments.names or arguments.all or arguments.only or arguments.long):
         parser.error("--failed chooses the tests itself, so it cannot be combined with names, --all, --only or --long")
+    if not all(map(simplified, arguments.names)):
+        parser.error("an empty name would select every test")
+    arguments.names = [name for argument in arguments.names for name in names_for(argument)]
     return arguments
 
 
-def run(selection, fail_fast):
+def run_jobs(selection, fail_fast):
     """Returns the schedule, after its end."""
     os.environ["HAYWARD_LONG"] = "1" if selection.form == LONG else ""
     os.environ["HAYWARD_QUICK"] = "1" if selection.form == QUICK else ""
@@ -54,38 +69,69 @@ def run(selection, fail_fast):
     if shutil.which("java") is None or shutil.which("mvn") is None:
         print("LEFT OUT: java or mvn is missing, so the tests with real Kafka cannot run")
     schedule = Schedule(plan.first_jobs(), ROOT / "build/test-logs", fail_fast)
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+    for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, schedule.interrupt)
     schedule.run()
-    seconds, used = time.monotonic() - schedule.begun, resource.getrusage(resource.RUSAGE_CHILDREN)
-    print(f"It took {duration(seconds)} minutes; {CORES} cores were busy for {(used.ru_utime + used.ru_stime) / CORES / seconds:.0%} of this time.")
     return schedule
+
+
+class Runs:
+    """The runs of one command. There are several if --failed must repeat different seeds."""
+
+    def __init__(self, fail_fast):
+        self.fail_fast, self.failed_tests = fail_fast, FailedTests(ROOT / "build/failed-tests.json")
+        self.jobs, self.problems, self.stopped, self.begun = [], [], False, time.monotonic()
+
+    def run(self, selection, repeated=()):
+        schedule = run_jobs(selection, self.fail_fast)
+        self.jobs += schedule.ended
+        self.stopped = schedule.stopped_at is not None
+        failures = [(job, failure) for job in schedule.ended for failure in job.failures]
+        for job, failure in failures:
+            what = " ".join(filter(None, (failure.name, *failure.reason.split())))
+            self.problems += [f"FAILED {job.title}: {what}", f"       {Repeat.of(selection.form, job, failure).command()}"]
+        if self.stopped:
+            self.problems.append("The run was interrupted." if schedule.interrupted else "The run was stopped at the first failure.")
+        is_complete = not self.stopped and not any(job.stage == "build" for job, _ in failures)
+        if is_complete and not failures:
+            self.problems += [f"No test has {name!r} in its name." for name in selection.not_found()]
+        self.failed_tests.update(selection.form, schedule.ended, repeated if is_complete else ())
+
+    def repeat_failures(self):
+        own = variables_of_this_run()
+        for repeats in self.failed_tests.groups():
+            for name in variables_of_this_run():
+                del os.environ[name]
+            os.environ.update(own | repeats[0].environment())
+            self.run(selection_of(repeats), repeats)
+            if self.stopped:
+                break
+
+    def report(self):
+        """Returns the exit code."""
+        seconds, used = time.monotonic() - self.begun, resource.getrusage(resource.RUSAGE_CHILDREN)
+        busy = (used.ru_utime + used.ru_stime) / CORES / seconds
+        passed, failed, skipped = (sum(len(getattr(job, what)) for job in self.jobs) for what in ("passed", "failures", "skipped"))
+        print(f"It took {duration(seconds)} minutes; {CORES} cores were busy for {busy:.0%} of this time.")
+        print(*self.problems, f"{passed} passed, {failed} failed, {skipped} skipped", sep="\n")
+        return 1 if self.problems or not passed else 0
 
 
 def main():
     arguments = parse_arguments()
-    failed_tests = FailedTests(ROOT / "build/failed-tests.json")
-    selection = failed_tests.selection() if arguments.failed else Selection.of(arguments)
-    if not selection.names:
+    runs = Runs(arguments.fail_fast)
+    if not arguments.failed:
+        runs.run(Selection.of(arguments))
+    elif runs.failed_tests.repeats:
+        runs.repeat_failures()
+    else:
         print("No test has failed.\n0 passed, 0 failed, 0 skipped")
         return 0
-    schedule = run(selection, arguments.fail_fast)
-    jobs = schedule.ended
-    has_seen_all_tests = not schedule.stopped_at and not any(job.failures for job in jobs if job.name == "build")
-    not_found = selection.not_found() if has_seen_all_tests else []
-    failed_tests.update(selection.form, jobs, not_found)
-    for job in jobs:
-        for failure in job.failures:
-            print(f"FAILED {job.title}: {failure.name} {' '.join(failure.reason.split())}")
-            print(f"       {command_that_repeats(selection.form, job.stage, failure)}")
-    for name in not_found:
-        print(f"No test has {name!r} in its name.")
-    if schedule.stopped_at:
-        print("The run was interrupted." if schedule.interrupted else "The run was stopped at the first failure.")
-    passed, failed, skipped = (sum(len(getattr(job, what)) for job in jobs) for what in ("passed", "failures", "skipped"))
-    print(f"{passed} passed, {failed} failed, {skipped} skipped")
-    return 1 if failed or not_found or schedule.interrupted or not (passed or selection.found) else 0
+    return runs.report()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except BrokenPipeError:  # nobody reads the output any more, and the jobs have been ended
+        os._exit(1)

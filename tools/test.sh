@@ -2,6 +2,6 @@
 # Installs the packages for testing, builds, and runs the quick form of the tests. --all runs every test, and --help shows how
 # to select tests. The last line of the output is "N passed, N failed, N skipped".
 set -euo pipefail
-cd "$(dirname "$0")/.."
-tools/install_dependencies.sh quick # tests/run.py installs the other packages if the selected tests need them
-exec /usr/bin/python3 tests/run.py "$@"
+repository=$(dirname "$0")/..
+"$repository/tools/install_dependencies.sh" quick # tests/run.py installs the other packages if the selected tests need them
+exec /usr/bin/python3 "$repository/tests/run.py" "$@"

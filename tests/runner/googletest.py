@@ -19,6 +19,10 @@ DEFINITION = re.compile(r"\bTEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\s*\)")
 PASSED_TEST = r"^\[ RUN      \] .*\n(?:(?!\[ RUN      \] ).*\n)*?\[       OK \] .*\n|^\[(?:-{10}|={10})\].*\n\n?"
 
 
+def tests_in(source):
+    return [f"{suite}.{test}" for suite, test in DEFINITION.findall(source.read_text())]
+
+
 @dataclasses.dataclass
 class Program:
     path: pathlib.Path
@@ -30,13 +34,18 @@ class Program:
 
     def may_have(self, name):
         """Whether `name` may select a test of this program. The sources tell this, so other programs need not be built."""
-        defined = [f"{suite}.{test}" for source in self.sources for suite, test in DEFINITION.findall(source.read_text())]
-        parts = [part for part in re.split("[:/]", name) if "." in part]  # a test with parameters is called Prefix/Suite.Test/Value
-        return any(contains(f"{self.name}:{test}", text) for test in defined for text in (name, *parts))
+        defined = [test for source in self.sources for test in tests_in(source)]
+        parts = re.split("[:/]", name)  # a test with parameters is called Prefix/Suite.Test/Value
+        texts = [name, *(part for part in parts if re.fullmatch(r"\w+\.\w*", part)), *(parts[1:] if re.fullmatch(r"[A-Z]\w*/\w+", name) else ())]
+        return any(contains(f"{self.name}:{test}", text) for test in defined for text in texts)
 
     def tests(self):
+        """None if the program fails before its first test."""
+        listed = subprocess.run([self.path, "--gtest_list_tests"], capture_output=True, text=True, errors="replace")
+        if listed.returncode != 0:
+            return None
         tests, suite = [], ""
-        for line in subprocess.check_output([self.path, "--gtest_list_tests"], text=True).splitlines():
+        for line in listed.stdout.splitlines():
             word = line.partition("#")[0].strip()
             if line.startswith("  "):
                 tests.append(f"{self.name}:{suite}{word}")
@@ -76,13 +85,13 @@ def count_crash(job, program, code):
     for test in re.findall(r"^\[  FAILED  \] ([^\s,]+).* ms\)$", output, re.M):
         job.fail(f"{program.name}:{test}")
     _, began, last = output.rpartition("[ RUN      ] ")
-    job.fail(f"{program.name}:{last.split()[0] if began else ''}", ending(code), last)
+    job.fail(f"{program.name}:{last.split()[0]}" if began else None, ending(code), last)
 
 
 def work_of(program, backend, chosen, fail_fast):
     """`chosen` is None for all tests."""
     def work(job):
-        job.noise, job.whole = PASSED_TEST, f"{program.name}:"
+        job.noise = PASSED_TEST
         report = program.path.with_name(f"{program.name}-{backend}.json")
         report.unlink(missing_ok=True)
         options = [f"--gtest_output=json:{report}", "--gtest_color=no", *(["--gtest_fail_fast"] if fail_fast else [])]
@@ -95,17 +104,22 @@ def work_of(program, backend, chosen, fail_fast):
             return
         count_report(job, program, report, fail_fast)
         if code != 0 and not job.failures:
-            job.fail(job.whole, f"{ending(code)}, though no test failed")
+            job.fail(None, f"{ending(code)}, though no test failed")
     return work
 
 
 def jobs_of(stage, program, selection, fail_fast):
-    chosen = None if selection.is_whole(stage) else selection.tests(stage, program.tests())
+    tests = None if selection.is_whole(stage) else program.tests()
+    chosen = tests and selection.tests(stage, tests)
     if chosen == []:
         return []
+    if chosen == tests:
+        chosen = None
+    whole = {stage: chosen or [f"{program.name}:"]}
     if stage == "threads" and program.name == "test_log":
         backends = ("epoll",)  # with io_uring, the log has no threads that this stage could check
     else:
         backends = ("io_uring", "epoll") if program.name in ON_BOTH_BACKENDS else ("io_uring",)
     return [Job(stage, f"{program.name} with {backend}" if program.name in ON_BOTH_BACKENDS else program.name,
-                work_of(program, backend, chosen, fail_fast), patient=program.name not in IN_REAL_TIME) for backend in backends]
+                work_of(program, backend, chosen, fail_fast), patient=program.name not in IN_REAL_TIME, whole=whole)
+            for backend in backends]

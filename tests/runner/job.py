@@ -26,7 +26,7 @@ class Stopped(Exception):
 
 @dataclasses.dataclass
 class Failure:
-    name: str  # the name that selects the test
+    name: str | None  # the name that selects the test; None if the job has failed as a whole
     reason: str = "failed"
     seed: str = ""  # the variable that selects its seed, as NAME=VALUE
 
@@ -35,12 +35,14 @@ class Job:
     """`work(job)` runs commands, counts results, and may return jobs that can begin now.
 
     A job keeps `cores` cores busy. The result of a patient job does not depend on its speed. So it has the lowest
-    priority, and uses the CPU time that other jobs leave, for example while they wait for Kafka."""
+    priority, and uses the CPU time that other jobs leave, for example while they wait for Kafka.
 
-    def __init__(self, stage, name, work, cores=1, patient=False):
+    `whole` selects everything that the job stands for, as {stage: names}. By default, this is the name of the job."""
+
+    def __init__(self, stage, name, work, cores=1, patient=False, whole=None):
         self.stage, self.name, self.work, self.cores, self.patient = stage, name, work, cores, patient
         self.passed, self.failures, self.skipped = [], [], []
-        self.whole = name  # the name that selects all tests of the job, for a failure that belongs to none of them
+        self.whole = whole or {stage: [name]}
         self.remark = ""  # what the line of the job says besides its counts
         self.noise = None  # a pattern for the parts of the output that say nothing about a failure
         self.seconds = self.cpu_seconds = 0
@@ -61,7 +63,7 @@ class Job:
             return []
         except Exception:
             self.write(traceback.format_exc())
-            self.fail(self.whole, "could not run")
+            self.fail(None, "could not run")
             return []
         finally:
             self.seconds = time.monotonic() - begun

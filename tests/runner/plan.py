@@ -8,9 +8,8 @@ from tests.runner.selection import LONG, QUICK
 
 FUZZ_BYTES = 100_000  # maximum size of a fuzzer's input: room for three of the longest strings in Kafka's protocol (32,767 bytes)
 HOSTILE = "hostile_requests"
-# ccache preprocesses each file once, not twice, and accepts precompiled headers. It also reuses what tools/run.sh has compiled
-# without -Werror.
-CCACHE = {"CCACHE_DEPEND": "1", "CCACHE_SLOPPINESS": "pch_defines,time_macros", "CCACHE_IGNOREOPTIONS": "-Werror"}
+# For ccache: preprocess each file once, not twice, and accept precompiled headers.
+CCACHE = {"CCACHE_DEPEND": "1", "CCACHE_SLOPPINESS": "pch_defines,time_macros"}
 NINJA_PROGRESS = r"^(\[\d+/\d+\]|--) .*\n"
 
 
@@ -50,12 +49,10 @@ class Plan:
         stages = self.selection.names
         tidy = [script("tidy", "house_rules", "tests/tidy/tidy.py", cores=0), script("tidy", "linters", "tests/tidy/linters.py", cores=0)]
         jobs = [*(job for job in tidy if self.selection.has_job("tidy", job.name)), *self.python.first_jobs()]
-        if "unit" in stages or "interop" in stages:
-            jobs.append(Job("unit" if "unit" in stages else "interop", "build", self.release, CORES))
-        if "sanitize" in stages:
-            jobs.append(Job("sanitize", "build", self.asan, CORES, patient=True))
-        if "threads" in stages:
-            jobs.append(Job("threads", "build", self.tsan, CORES, patient=True))
+        for preset, work, served in (("release", self.release, ("unit", "interop")), ("asan", self.asan, ("sanitize",)),
+                                     ("tsan", self.tsan, ("threads",))):
+            if waiting := {stage: names for stage, names in stages.items() if stage in served}:
+                jobs.append(Job("build", preset, work, CORES, patient=preset != "release", whole=waiting))
         return jobs
 
     # The work of the build jobs. Each returns the jobs that need its build.
@@ -69,7 +66,7 @@ class Plan:
         targets = [*(["hayward"] if self.python.has_tests() else []), *(program.name for program in programs), *([HOSTILE] if has_hostile else [])]
         if self.python.needs_everything():
             targets += ["bench/all", "tests/conformance/all", "hayward-sim"]
-        if self.selection.has_job(job.stage, "build") or has_clang_tidy:
+        if has_clang_tidy:  # it reads the generated headers, and the stage checks all code for warnings
             targets = ["all"]
         if not build(job, folder, targets):
             return []
@@ -93,9 +90,8 @@ class Plan:
         # hostile_requests forks a child for each trial. This is slow with the address sanitizer, so there are fewer trials.
         others = [hostile_requests("sanitize", folder, "--only-random", "--random=300", "--sizes=1,33000"),
                   *(fuzz(name, folder, 600 if self.selection.form == LONG else 5) for name in fuzzers)]
-        all_built = self.selection.has_job("sanitize", "build")
         chosen = [other for other in others if self.selection.has_job("sanitize", other.name)]
-        if not build(job, folder, [part.name for part in (*programs, *(others if all_built else chosen))]):
+        if not build(job, folder, [part.name for part in (*programs, *chosen)]):
             return []
         return chosen + self.jobs_of("sanitize", programs)
 
@@ -108,9 +104,9 @@ class Plan:
 
     def programs(self, stage, folder, is_in_stage=lambda path: True):
         """The GoogleTest programs that must be built for this stage."""
-        is_whole = self.selection.is_whole(stage) or self.selection.has_job(stage, "build")
+        names = self.selection.names_of_tests(stage)
         return [program for program in googletest.programs_of(folder)
-                if is_in_stage(program.path) and (is_whole or any(map(program.may_have, self.selection.names.get(stage, ()))))]
+                if is_in_stage(program.path) and (self.selection.is_whole(stage) or any(map(program.may_have, names)))]
 
     def jobs_of(self, stage, programs):
         return [job for program in programs for job in googletest.jobs_of(stage, program, self.selection, self.fail_fast)]
@@ -127,5 +123,5 @@ def build(job, folder, targets):
 def runs_cmake(job, *arguments):
     job.noise = NINJA_PROGRESS
     if job.run(["cmake", *arguments], 7200, **CCACHE) != 0:
-        job.fail(job.name)
+        job.fail(None, "does not build")
     return not job.failures

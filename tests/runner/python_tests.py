@@ -1,5 +1,6 @@
 """The jobs of the stage interop: the tests in Python, and Apache Kafka's own tests."""
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -7,24 +8,36 @@ import xml.etree.ElementTree
 
 from tests.kafka_suite import results as kafka_results
 from tests.runner.job import CORES, ROOT, Job, ending
-from tests.runner.selection import ALL, LONG, QUICK
+from tests.runner.selection import ALL, LONG, QUICK, contains
 
 STAGE = "interop"
 FOLDERS = ("tests/compatibility", "tests/conformance", "tests/interop", "tests/differential", "tests/runner")
 # These tests need only the program `hayward`, the newest release of Kafka, and the packages of the quick form.
 IN_QUICK_FORM = ("tests/interop/kafka/test_first_cluster.py", "tests/compatibility", "tests/runner")
 KAFKA_SUITE = "kafka_suite"
-PYTEST = (sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--color=no")
+PYTEST = (sys.executable, "-m", "pytest", "-q", "-rs", "-p", "no:cacheprovider", "--color=no")
 
 
 def collect():
-    """The names of all tests. A file that cannot be imported counts as one test, so its error is shown when it is selected."""
-    listed = subprocess.run([*PYTEST, "--collect-only", *FOLDERS], cwd=ROOT, capture_output=True, text=True)
+    """Returns the names of all tests, and the files that cannot be imported."""
+    listed = subprocess.run([*PYTEST, "-rE", "--collect-only", *FOLDERS], cwd=ROOT, capture_output=True, text=True)
     lines = listed.stdout.splitlines()
     tests = [line for line in lines if line.startswith("tests/") and "::" in line.split()[0]]
     if not tests:
         sys.exit(f"pytest cannot list the tests:\n{listed.stdout}{listed.stderr}")
-    return tests + [line.split()[1] for line in lines if line.startswith("ERROR tests/")]
+    return tests, [line.split()[1] for line in lines if line.startswith("ERROR tests/")]
+
+
+def choose(selection):
+    """Nobody knows the tests of a file that cannot be imported. So it is chosen, and fails, if a name may mean any Python test."""
+    names = selection.names_of_tests(STAGE)
+    if not names:
+        return []
+    tests, broken = collect()
+    chosen = selection.tests(STAGE, tests)
+    if chosen or any(contains(file, name.partition("::")[0]) for file in broken for name in names):
+        return chosen + broken
+    return []
 
 
 def count_report(job, report, outer=None):
@@ -32,9 +45,14 @@ def count_report(job, report, outer=None):
     `outer` test can repeat their tests."""
     for case in xml.etree.ElementTree.parse(report).iter("testcase"):
         module, function = case.get("classname"), case.get("name")
+        if function is None:  # the test was interrupted
+            continue
         name = outer or (f"{module.replace('.', '/')}.py::{function}" if module else f"{function.replace('.', '/')}.py")
         if problems := [*case.iter("failure"), *case.iter("error")]:
-            job.fail(name, f"failed in {function}" if outer else "failed", problems[0].get("message", ""))
+            message = problems[0].get("message", "")
+            if seed := re.search(r"HAYWARD_SEEDS=(\d+)", message):  # with this variable, a test with a new seed gets that seed's name
+                name = re.sub(r"new\d*\]$", f"{seed[1]}]", name)
+            job.fail(name, f"failed in {function}" if outer else "failed", message)
         elif (skipped := case.find("skipped")) is not None:
             job.skip(name, f"{module}.{function}", skipped.get("message", ""))
         else:
@@ -47,11 +65,11 @@ class PythonTests:
     def __init__(self, selection, fail_fast):
         self.form, self.fail_fast = selection.form, fail_fast
         self.is_whole = selection.is_whole(STAGE)
-        self.chosen = selection.tests(STAGE, collect()) if selection.names.get(STAGE) else []
+        self.chosen = choose(selection)
+        self.whole = {STAGE: selection.names.get(STAGE)}
         self.kafka_cases = selection.with_prefix(STAGE, f"{KAFKA_SUITE}:")
         self.has_kafka_suite = selection.has_job(STAGE, KAFKA_SUITE) or bool(self.kafka_cases)
-        self.preparation = Job(STAGE, "kafka_releases", self.prepare, cores=0)  # it mostly waits for downloads
-        self.only_prepares = selection.has_job(STAGE, self.preparation.name)
+        self.preparation = Job(STAGE, "kafka_releases", self.prepare, cores=0, whole=self.whole)  # it mostly waits for downloads
 
     def has_tests(self):
         return self.is_whole or bool(self.chosen) or self.has_kafka_suite
@@ -61,12 +79,12 @@ class PythonTests:
         return self.has_kafka_suite or any(not test.startswith(IN_QUICK_FORM) for test in self.chosen)
 
     def first_jobs(self):
-        return [self.preparation] if self.has_tests() or self.only_prepares else []
+        return [self.preparation] if self.has_tests() else []
 
     def prepare(self, job):
         options = [] if self.needs_everything() else ["--newest"]
         if job.run([sys.executable, "-m", "tests.harness.prepare", *options], 1800) != 0 and shutil.which("mvn"):
-            job.fail(job.name, "cannot be downloaded or started, so the tests with real Kafka cannot run")
+            job.fail(None, "cannot be downloaded or started, so the tests with real Kafka cannot run")
 
     def jobs(self, folder):
         """The jobs that need the release build in `folder`."""
@@ -76,7 +94,8 @@ class PythonTests:
         if self.chosen:
             file = folder / "chosen-tests.json"
             file.write_text(json.dumps(self.chosen))
-            jobs.append(self.pytest("chosen", folder, f"--chosen={file}", *dict.fromkeys(test.partition("::")[0] for test in self.chosen)))
+            files = dict.fromkeys(test.partition("::")[0] for test in self.chosen)
+            jobs.append(self.pytest("chosen", folder, f"--chosen={file}", "--continue-on-collection-errors", *files))
         elif self.is_whole and self.form == QUICK:
             jobs.append(self.pytest("quick", folder, *parallel, *IN_QUICK_FORM))
         elif self.is_whole and self.form == ALL:
@@ -88,20 +107,23 @@ class PythonTests:
 
     def pytest(self, name, folder, *options):
         def work(job):
-            job.whole = self.chosen[0] if self.chosen else "tests/"
             self.preparation.ended.wait()
             report = folder / f"pytest-{name}.xml"
             report.unlink(missing_ok=True)
             # If a test runs for more than ten minutes, pytest prints its stack, which shows where it hangs.
-            code = job.run([*PYTEST, f"--junitxml={report}", "-o", "junit_family=xunit1", "-o", "faulthandler_timeout=600",
-                            *(["-x"] if self.fail_fast else []), *options], 43200 if self.form == LONG else 7200, HAYWARD_BUILD=str(folder))
-            if report.exists():
-                count_report(job, report)
+            command = [*PYTEST, f"--junitxml={report}", "-o", "junit_family=xunit1", "-o", "faulthandler_timeout=600", *options]
+            try:
+                code = job.run(command + (["-x"] if self.fail_fast else []), 43200 if self.form == LONG else 7200, HAYWARD_BUILD=str(folder))
+            finally:  # pytest also reports when it is interrupted
+                if report.exists():
+                    count_report(job, report)
             if code != 0 and not job.failures:
-                job.fail(job.whole, f"cannot be judged, because pytest {ending(code)}")
+                job.fail(None, f"cannot be judged, because pytest {ending(code)}")
+            if job.skipped and not job.passed:
+                job.remark = "; ".join(re.findall(r"^SKIPPED \[\d+\] \S+ (.*)$", job.output(), re.M))
             if self.form == LONG and self.is_whole and report.exists():
                 job.run([sys.executable, "tests/long_forms.py", *folder.glob("pytest-*.xml")], 60)
-        return Job(STAGE, f"pytest, {name}", work, CORES)
+        return Job(STAGE, f"pytest, {name}", work, CORES, whole=self.whole)
 
     def kafka_suite(self, folder):
         """The job for Apache Kafka's own tests. It waits most of the time, so it runs beside the other tests with Kafka."""
@@ -121,10 +143,10 @@ class PythonTests:
             for case in results.failures():
                 job.fail(name_of(case), f"failed in {kafka_results.title(case)}")
             if code != 0 and not job.failures:
-                job.fail(KAFKA_SUITE, f"{ending(code)}, though no test failed")
+                job.fail(None, f"{ending(code)}, though no test failed")
             if repeated := results.repeated():
                 job.remark = "passed only when repeated: " + ", ".join(map(kafka_results.title, repeated))
-        return Job(STAGE, KAFKA_SUITE, work, CORES if self.form == LONG else 0)
+        return Job(STAGE, KAFKA_SUITE, work, CORES if self.form == LONG else 0, whole=self.whole if self.kafka_cases else None)
 
 
 def name_of(case):

@@ -1,11 +1,10 @@
-"""Which tests a run has, which of them have failed, and the commands that repeat those."""
-import json
-import os
-import shlex
+"""Which tests a run has."""
+import re
 
 STAGES = ("tidy", "unit", "interop", "sanitize", "threads")
 QUICK_STAGES = ("tidy", "unit", "interop")  # the jobs of tidy run only if they are named
 QUICK, ALL, LONG = FORMS = ("quick", "all", "long")
+NAME_OF_A_JOB = re.compile(r"house_rules|linters|clang-tidy|hostile_requests|fuzz_\w+|kafka_suite(:.*)?")
 
 
 def simplified(text):
@@ -34,12 +33,15 @@ class Selection:
     def is_whole(self, stage):
         return self.names.get(stage) == []
 
+    def names_of_tests(self, stage):
+        return [name for name in self.names.get(stage, ()) if not NAME_OF_A_JOB.fullmatch(name)]
+
     def tests(self, stage, tests):
         """The tests that run. A name that is a test's complete name selects only this test."""
         if self.is_whole(stage):
             return list(tests)
         chosen = set()
-        for name in self.names.get(stage, ()):
+        for name in self.names_of_tests(stage):
             if matching := [name] if name in tests else [test for test in tests if contains(test, name)]:
                 self.found.add(name)
                 chosen.update(matching)
@@ -61,41 +63,3 @@ class Selection:
 
     def not_found(self):
         return sorted({name for names in self.names.values() for name in names} - self.found)
-
-
-def command_that_repeats(form, stage, failure):
-    variables = {name: value for name, value in os.environ.items() if name.startswith(("HAYWARD_SEED", "HAYWARD_TEST_"))}
-    variables.update([failure.seed.split("=")] if failure.seed else [])
-    flags = {QUICK: [], ALL: ["--only", stage], LONG: ["--long", "--only", stage]}[form]
-    words = [*(f"{name}={shlex.quote(value)}" for name, value in variables.items()), "tools/test.sh", *flags, shlex.quote(failure.name)]
-    return " ".join(words)
-
-
-class FailedTests:
-    """The tests that have failed, and have not passed since. `file` keeps them from run to run."""
-
-    def __init__(self, file):
-        self.file = file
-        try:
-            self.forms = {(stage, name): form for stage, name, form in json.loads(file.read_text())}
-        except (FileNotFoundError, ValueError):
-            self.forms = {}
-
-    def selection(self):
-        """All run in the largest form in which one of them failed, because a larger form has the seeds of a smaller one."""
-        names = {}
-        for stage, name in self.forms:
-            names.setdefault(stage, []).append(name)
-        return Selection(max(self.forms.values(), key=FORMS.index, default=QUICK), names)
-
-    def update(self, form, jobs, gone=()):
-        """`gone` has the names that no longer select a test."""
-        settled = {(job.stage, name) for job in jobs for name in (*job.passed, *job.skipped)}
-        settled |= {(job.stage, name) for job in jobs if not job.failures and not job.stopped for name in (job.name, job.whole)}
-        self.forms = {(stage, name): failed_in for (stage, name), failed_in in self.forms.items()
-                      if name not in gone and ((stage, name) not in settled or FORMS.index(failed_in) > FORMS.index(form))}
-        for job in jobs:
-            for failure in job.failures:
-                self.forms[job.stage, failure.name] = max(form, self.forms.get((job.stage, failure.name), form), key=FORMS.index)
-        self.file.parent.mkdir(parents=True, exist_ok=True)
-        self.file.write_text(json.dumps([[stage, name, failed_in] for (stage, name), failed_in in self.forms.items()]))

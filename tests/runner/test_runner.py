@@ -7,8 +7,9 @@ import pytest
 from tests.harness.processes import wait_until
 from tests.runner import googletest, python_tests
 from tests.runner.job import Failure, Job
+from tests.runner.repeats import FailedTests, Repeat, selection_of
 from tests.runner.schedule import Schedule
-from tests.runner.selection import ALL, LONG, QUICK, FailedTests, Selection, command_that_repeats
+from tests.runner.selection import ALL, LONG, QUICK, Selection
 
 EXAMPLE = """
 #include <gtest/gtest.h>
@@ -60,6 +61,7 @@ def has_ended(pid_file):
 @pytest.mark.parametrize("name, expected", [
     ("is_renewed", ["Lease.IsRenewed"]),
     ("test_example:Lease.Ends", ["Lease.Ends"]),
+    ("Sizes/Disk", ["Sizes/Disk.Syncs/0", "Sizes/Disk.Syncs/1"]),
     ("disk", ["Sizes/Disk.Syncs/0", "Sizes/Disk.Syncs/1"]),
     ("test_example:Sizes/Disk.Syncs/1", ["Sizes/Disk.Syncs/1"])])
 def test_a_name_selects_its_tests(example, tmp_path, name, expected):
@@ -79,7 +81,7 @@ def test_only_a_failure_has_details_and_its_command_has_the_seed(example, tmp_pa
     job = run_example(example, tmp_path, "Lease")
     shown = capsys.readouterr().out
     assert "2 passed, 1 failed" in shown and "1 + 1" in shown and "a line of a passing test" not in shown
-    assert command_that_repeats(QUICK, "unit", job.failures[0]) == "HAYWARD_SEED=17 tools/test.sh test_example:Lease.EndsLate"
+    assert Repeat.of(QUICK, job, job.failures[0]).command() == "HAYWARD_SEED=17 tools/test.sh test_example:Lease.EndsLate"
     run_example(example, tmp_path, "IsRenewed")
     assert len(capsys.readouterr().out.splitlines()) == 1
 
@@ -121,7 +123,7 @@ def test_the_report_of_pytest_gives_names_that_select_its_tests(tmp_path, monkey
     (tmp_path / "tests/test_broken.py").write_text("import no_such_module\n")
     (tmp_path / "tests/test_values.py").write_text(
         "import pytest\n"
-        "@pytest.mark.parametrize('value', ['good', 'bad 4.4'])\n"
+        "@pytest.mark.parametrize('value', ['good', 'bad 4.4', 'new'])\n"
         "def test_value(value): assert value == 'good', 'HAYWARD_SEEDS=5 differs'\n"
         "def test_left_out(): pytest.skip('for no reason')\n")
     subprocess.run([*python_tests.PYTEST, "--continue-on-collection-errors", "--junitxml=report.xml"], cwd=tmp_path, capture_output=True)
@@ -129,21 +131,40 @@ def test_the_report_of_pytest_gives_names_that_select_its_tests(tmp_path, monkey
     job = Job("interop", "pytest", None)
     python_tests.count_report(job, tmp_path / "report.xml")
     assert job.passed == ["tests/test_values.py::test_value[good]"]
-    assert [command_that_repeats(ALL, "interop", failure) for failure in job.failures] == [
+    assert [Repeat.of(ALL, job, failure).command() for failure in job.failures] == [
         "tools/test.sh --only interop tests/test_broken.py",
         "HAYWARD_SEEDS=5 tools/test.sh --only interop 'tests/test_values.py::test_value[bad 4.4]'",
+        "HAYWARD_SEEDS=5 tools/test.sh --only interop 'tests/test_values.py::test_value[5]'",
         *(["tools/test.sh --only interop tests/test_values.py::test_left_out"] if in_ci else [])]
 
 
-def test_a_failed_test_is_remembered_until_it_passes_in_its_form(tmp_path):
-    def after(form, passed=(), failed=()):
-        job = Job("unit", "test_example", None)
-        job.passed, job.failures = list(passed), list(map(Failure, failed))
-        FailedTests(tmp_path / "failed.json").update(form, [job])
-        selection = FailedTests(tmp_path / "failed.json").selection()
-        return selection.form, selection.names
+def commands_after(folder, form, passed=(), failures=(), whole=("test_example:",)):
+    """The commands that --failed stands for after a run with one job."""
+    job = Job("unit", "test_example", None, whole={"unit": list(whole)})
+    job.passed, job.failures = list(passed), list(failures)
+    FailedTests(folder / "failed.json").update(form, [job])
+    return [repeat.command() for repeat in FailedTests(folder / "failed.json").repeats]
 
-    assert after(ALL, failed=["one", "two"]) == (ALL, {"unit": ["one", "two"]})
-    assert after(QUICK, passed=["one"]) == (ALL, {"unit": ["one", "two"]}), "the quick form may lack the seed that failed"
-    assert after(ALL, passed=["one"]) == (ALL, {"unit": ["two"]})
-    assert after(LONG, passed=["two"]) == (QUICK, {})
+
+def test_a_failed_test_is_remembered_until_it_passes_in_its_form(tmp_path):
+    both = ["tools/test.sh --only unit one", "tools/test.sh --only unit two"]
+    assert commands_after(tmp_path, ALL, failures=[Failure("one"), Failure("two")]) == both
+    assert selection_of(*FailedTests(tmp_path / "failed.json").groups()).names == {"unit": ["one", "two"]}
+    assert commands_after(tmp_path, QUICK, passed=["one"]) == both, "the quick form may lack the seed that failed"
+    assert commands_after(tmp_path, ALL, passed=["one"]) == both[1:]
+    assert commands_after(tmp_path, LONG, passed=["two"]) == []
+
+
+def test_another_seed_does_not_settle_a_failure(tmp_path, monkeypatch):
+    remembered = commands_after(tmp_path, QUICK, failures=[Failure("one", seed="HAYWARD_SEED=9")])
+    assert remembered == ["HAYWARD_SEED=9 tools/test.sh one"]
+    monkeypatch.setenv("HAYWARD_SEED", "1")
+    assert commands_after(tmp_path, QUICK, passed=["one"]) == remembered
+    monkeypatch.setenv("HAYWARD_SEED", "9")
+    assert commands_after(tmp_path, QUICK, passed=["one"]) == []
+
+
+def test_one_test_does_not_settle_the_failure_of_a_whole_program(tmp_path):
+    assert commands_after(tmp_path, QUICK, failures=[Failure(None, "has a leak")]) == ["tools/test.sh test_example:"]
+    assert commands_after(tmp_path, QUICK, passed=["test_example:A.B"], whole=["test_example:A.B"]) == ["tools/test.sh test_example:"]
+    assert commands_after(tmp_path, QUICK, passed=["test_example:A.B", "test_example:A.C"]) == []
