@@ -18,6 +18,7 @@ MonoTime poll_candidate(Context& context) {
   }
   if (!candidate.contested && candidate.election.refused_by_any()) {
     candidate.contested = true;
+    candidate.backoff_ns = context.quorum.disk().draw_backoff_ns(context);
     const std::int64_t timeout_ms = context.config.election_timeout_ms;
     candidate.timeout_at = std::min(candidate.timeout_at, context.after_ms(timeout_ms / 4, timeout_ms / 2));
   }
@@ -25,7 +26,8 @@ MonoTime poll_candidate(Context& context) {
     candidate.lost = true;
     candidate.timeout_at = std::min(candidate.timeout_at, context.after_ms(50, 150));
   }
-  const MonoTime timeout_at = candidate.timeout_at + context.quorum.disk().election_patience_ns(context);
+  const MonoTime timeout_at =
+      candidate.timeout_at + candidate.backoff_ns + context.quorum.disk().election_patience_ns(context);
   if (context.now.mono >= timeout_at) {
     if (may_start_election(context)) {
       context.quorum.become_prospective(context.election_timeout());

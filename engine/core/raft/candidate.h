@@ -17,6 +17,7 @@ struct Candidate {
   bool contested = false;
   bool lost = false;
   Election election;
+  std::int64_t backoff_ns = 0;  // see DiskWatch::draw_backoff_ns
 };
 
 // Asks for votes and counts them. Returns when to call it again.

@@ -114,6 +114,12 @@ std::int64_t DiskWatch::election_patience_ns(const Context& context) const {
          added * ms_to_ns(context.config.election_timeout_ms);
 }
 
+std::int64_t DiskWatch::draw_backoff_ns(Context& context) const {
+  if (last_state_ns_ == 0) return 0;
+  const std::int64_t write_ms = std::min<std::int64_t>(last_state_ns_ / ms_to_ns(1), context.config.fetch_timeout_ms);
+  return context.after_ms(0, 3 * write_ms) - context.now.mono;
+}
+
 MonoTime DiskWatch::resign_if_hanging(Context& context) {
   const MonoTime now = context.now.mono;
   const Leader& leader = *context.quorum.leading();

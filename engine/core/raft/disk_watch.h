@@ -42,6 +42,9 @@ class DiskWatch {
   bool holds_timeouts(MonoTime now) const;
   // How much longer than the election timeout this node waits for the result of an election.
   std::int64_t election_patience_ns(const Context& context) const;
+  // A random time that a candidate also waits after a split vote; 0 on a fast disk. A candidate is silent while it
+  // writes its vote, so rivals that begin within one write of each other would split the vote again and again.
+  std::int64_t draw_backoff_ns(Context& context) const;
 
  private:
   void state_written(Context& context);

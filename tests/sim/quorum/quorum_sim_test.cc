@@ -124,6 +124,14 @@ TEST(QuorumDrill, AQuorumWithSlowDisksGetsALeaderAndKeepsIt) {
   }
 }
 
+// With these seeds, the voters begin their elections within one write of each other, which splits the vote.
+TEST(QuorumDrill, VotersWithEquallySlowDisksDoNotSplitTheVoteForEver) {
+  for (const std::uint64_t seed : Seeds::of({22, 26, 28})) {
+    QuorumWorld world(options_of_drill(seed, 3));
+    EXPECT_EQ(world.run_with_slow_disks(3, 1000), std::nullopt);
+  }
+}
+
 TEST(QuorumDrill, ATransferElectsTheChosenVoterOrKeepsTheLeader) {
   for (const std::uint64_t seed : Seeds::scaled(12)) {
     QuorumWorld world(options_of_drill(seed, seed % 2 == 0 ? 3 : 5));
