@@ -75,12 +75,18 @@ def run_jobs(selection, fail_fast):
     return schedule
 
 
+def cpu_seconds_of_children():
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
+
+
 class Runs:
     """The runs of one command. There are several if --failed must repeat different seeds."""
 
     def __init__(self, fail_fast):
         self.fail_fast, self.failed_tests = fail_fast, FailedTests(ROOT / "build/failed-tests.json")
         self.jobs, self.problems, self.stopped, self.begun = [], [], False, time.monotonic()
+        self.cpu_seconds_before = cpu_seconds_of_children()  # tools/test.sh may have installed packages
 
     def run(self, selection, repeated=()):
         schedule = run_jobs(selection, self.fail_fast)
@@ -109,8 +115,8 @@ class Runs:
 
     def report(self):
         """Returns the exit code."""
-        seconds, used = time.monotonic() - self.begun, resource.getrusage(resource.RUSAGE_CHILDREN)
-        busy = (used.ru_utime + used.ru_stime) / CORES / seconds
+        seconds = time.monotonic() - self.begun
+        busy = (cpu_seconds_of_children() - self.cpu_seconds_before) / CORES / seconds
         passed, failed, skipped = (sum(len(getattr(job, what)) for job in self.jobs) for what in ("passed", "failures", "skipped"))
         print(f"It took {duration(seconds)} minutes; {CORES} cores were busy for {busy:.0%} of this time.")
         print(*self.problems, f"{passed} passed, {failed} failed, {skipped} skipped", sep="\n")
