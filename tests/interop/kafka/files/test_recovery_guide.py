@@ -51,9 +51,9 @@ class Site:
         self.sent[topic] = []
         self.produce(topic)
 
-    def produce(self, topic):
+    def produce(self, topic, idempotent=True):
         messages = [f"{topic}-{len(self.sent[topic]) + i}" for i in range(20)]
-        self.kcat("-P", "-t", topic, "-X", "enable.idempotence=true", text="\n".join(messages) + "\n")
+        self.kcat("-P", "-t", topic, "-X", f"enable.idempotence={str(idempotent).lower()}", text="\n".join(messages) + "\n")
         self.sent[topic] += messages
 
     def check(self, new_topic):
@@ -68,7 +68,8 @@ class Site:
         assert all(broker.alive() and not list(broker.data.glob("*-stray")) for broker in self.brokers)
 
     def collect(self, *survivors):
-        self.produce("first")  # this works without a quorum
+        # A new idempotent producer asks any broker for an id, and a broker that has no ids yet needs the quorum to get some.
+        self.produce("first", idempotent=False)  # this works without a quorum
         shutil.rmtree(self.folder / "copies", ignore_errors=True)
         for node in (*self.brokers, *survivors):
             follow_guide(self.folder, "Collect the copies", node=node, patience=60)  # a running node renames files
