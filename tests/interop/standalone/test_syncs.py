@@ -8,6 +8,7 @@ import ctypes
 import fcntl
 import itertools
 import os
+import shutil
 import struct
 import subprocess
 
@@ -53,6 +54,9 @@ def test_no_page_of_the_log_is_unwritten_after_an_acknowledgement(cluster, tmp_p
 
 @contextlib.contextmanager
 def mounted(image, folder, cluster):
+    # If another test creates a mount namespace, its copy of this mount keeps the file system and its cache alive. The next
+    # mount of the same file would get that file system again, so each mount has a new file.
+    os.replace(shutil.copyfile(image, image.with_suffix(".copy")), image)
     if subprocess.run(["mount", "-o", "loop,commit=600", image, folder], capture_output=True).returncode != 0:
         pytest.skip("cannot mount a loop device")
     try:
@@ -81,15 +85,20 @@ def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, bac
         while create(controller.port, name := f"topic-{next(numbers)}") == wire.NONE:
             acknowledged.append(name)
 
-    for life in range(4):
+    # The kernel may write data before anyone asks for it. So a failure counts only if it has lost the data that was not synced.
+    failures_with_loss = 0
+    for life in range(20):
         with mounted(image, disk, cluster), concurrent.futures.ThreadPoolExecutor(4) as clients:
             try:
-                assert not any(file.stat().st_size for file in disk.glob("not-synced")), "the failure must lose data"
                 if life == 0:
                     controller.format()
+                elif not any(file.stat().st_size for file in disk.glob("not-synced")):
+                    failures_with_loss += 1
                 controller.start().wait_ready()
                 ModelBrokers([(controller.host, controller.port)], [1 + life], CLUSTER_ID).start_and_wait().stop()
                 assert [name for name in acknowledged if create(controller.port, name, validate_only=True) != wire.TOPIC_EXISTS] == []
+                if failures_with_loss == 3:
+                    return
                 wanted = len(acknowledged) + 60
                 for _ in range(4):
                     clients.submit(create_until_the_end)
@@ -103,6 +112,7 @@ def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, bac
         # While ext4 shuts down, it can report the success of a sync that it has dropped. A machine without power reports nothing.
         del acknowledged[before_the_failure:]
         wait_until("the kernel has closed the port", lambda: not listening(controller.port))
+    pytest.fail(f"only {failures_with_loss} of the power failures lost data")
 
 
 @pytest.mark.parametrize("waiting", ["both followers", "the leader and a follower"])
