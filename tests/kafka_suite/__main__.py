@@ -72,8 +72,6 @@ def run_class(launcher, name, methods, record, with_hayward):
         record.add({"class": name, "method": "", "id": f"{name} selection", "name": "the class", "status": "failed", "text": "; ".join(faults)})
     record.add({"finished": name})
     print(f"{name}: {results.counts(record.of(name))}", flush=True)
-    if any(case["status"] == "failed" for case in cases):
-        launcher.stop()  # a failed case can leave threads behind, at which the next class would fail
 
 
 def run_with_repeats(launcher, name, methods, record, with_hayward):
@@ -93,7 +91,9 @@ def run_control(launcher, record):
     print(f"control: with a program that ends immediately, {len(refused)} of {len(CONTROL)} cases fail for this reason")
     record.add({"begun": "control"})
     if len(refused) != len(CONTROL):
-        record.add({"class": "control", "method": "", "id": "control", "name": "without Hayward", "status": "failed", "text": str(cases)})
+        others = [f"{results.title(case)} {case['status']}: {case['text']}" for case in cases if case not in refused]
+        record.add({"class": "control", "method": "", "id": "control", "name": "without Hayward", "status": "failed",
+                    "text": "; ".join(others) or "a case did not run"})
 
 
 def run_classes(launchers, selected, record, with_hayward):

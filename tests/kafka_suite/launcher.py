@@ -44,8 +44,10 @@ class Launcher:
             self.start()
         order = {"program": str(program), "class": name, "methods": list(methods), "excluded": excluded or {}, "done": list(done)}
         self.process.stdin.write(json.dumps(order) + "\n")
+        has_failed = False
         try:
             while result := self.lines.get(timeout=SILENCE_SECONDS):
+                has_failed |= result["status"] == "failed"
                 yield result
             fault = "the JVM has ended" if result is None else None
         except queue.Empty:
@@ -53,6 +55,8 @@ class Launcher:
         if fault:
             self.stop(patience=0)
             yield {"class": name, "method": "", "id": name, "name": "the class", "status": "failed", "text": fault}
+        elif has_failed:
+            self.stop()  # a failed case can leave threads behind, at which the next class would fail
 
     def stop(self, patience=30):
         if self.process is None:

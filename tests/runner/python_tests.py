@@ -141,7 +141,7 @@ class PythonTests:
                 if kafka_results.kind(case) in (kafka_results.PASSED, kafka_results.WITHOUT_PLUGIN):
                     job.passed.append(name_of(case))
             for case in results.failures():
-                job.fail(name_of(case), f"failed in {kafka_results.title(case)}")
+                job.fail(name_of(case), f"failed in {kafka_results.title(case)}: {case['text'][:300]}")
             if code != 0 and not job.failures:
                 job.fail(None, f"{ending(code)}, though no test failed")
             if repeated := results.repeated():
