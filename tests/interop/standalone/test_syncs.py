@@ -53,12 +53,14 @@ def test_no_page_of_the_log_is_unwritten_after_an_acknowledgement(cluster, tmp_p
 
 
 @contextlib.contextmanager
-def mounted(image, folder, cluster):
+def mounted(image, folder, cluster, may_skip):
     # If another test creates a mount namespace, its copy of this mount keeps the file system and its cache alive. The next
     # mount of the same file would get that file system again, so each mount has a new file.
     os.replace(shutil.copyfile(image, image.with_suffix(".copy")), image)
-    if subprocess.run(["mount", "-o", "loop,commit=600", image, folder], capture_output=True).returncode != 0:
+    done = subprocess.run(["mount", "-o", "loop,commit=600", image, folder], capture_output=True, text=True)
+    if done.returncode != 0 and may_skip:
         pytest.skip("cannot mount a loop device")
+    assert done.returncode == 0, done.stderr
     try:
         yield
     finally:
@@ -88,11 +90,11 @@ def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, bac
     # The kernel may write data before anyone asks for it. So a failure counts only if it has lost the data that was not synced.
     failures_with_loss = 0
     for life in range(20):
-        with mounted(image, disk, cluster), concurrent.futures.ThreadPoolExecutor(4) as clients:
+        with mounted(image, disk, cluster, may_skip=life == 0), concurrent.futures.ThreadPoolExecutor(4) as clients:
             try:
                 if life == 0:
                     controller.format()
-                elif not any(file.stat().st_size for file in disk.glob("not-synced")):
+                elif not any(file.stat().st_size for file in disk.glob(f"not-synced-{life - 1}")):
                     failures_with_loss += 1
                 controller.start().wait_ready()
                 ModelBrokers([(controller.host, controller.port)], [1 + life], CLUSTER_ID).start_and_wait().stop()
@@ -103,8 +105,7 @@ def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, bac
                 for _ in range(4):
                     clients.submit(create_until_the_end)
                 wait_until("topics are created", lambda: len(acknowledged) >= wanted, 120, 0.005)
-                (disk / "not-synced").unlink(missing_ok=True)
-                (disk / "not-synced").write_text("some data")
+                (disk / f"not-synced-{life}").write_text("some data")
                 before_the_failure = len(acknowledged)
                 cut_power(disk)
             finally:
