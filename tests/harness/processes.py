@@ -115,6 +115,10 @@ class Process:
         self.frozen = True
         self.signal(signal.SIGSTOP)
 
+    def wait_paused(self):
+        """A process can still run for a moment after pause()."""
+        wait_until(f"{self.name} is paused", lambda: "(stopped)" in pathlib.Path(f"/proc/{self.process.pid}/status").read_text())
+
     def resume(self):
         self.frozen = False
         self.signal(signal.SIGCONT)

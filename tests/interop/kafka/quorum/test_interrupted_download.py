@@ -1,7 +1,6 @@
 """A follower loads its Java leader's snapshot in pieces, and the leader is killed in the middle. (The leader can
 also delete the snapshot during the download. A unit test covers this, because Java looks only once a minute for snapshots
 to delete: tests/unit/engine/core/node/snapshot_download_test.cc.)"""
-import pathlib
 import shutil
 
 from tests.harness.processes import wait_until
@@ -30,7 +29,7 @@ def pause_during_download(quorum, node):
     node.start()
     wait_until("the download has begun", lambda: size_of_part(node) > 200 or has_snapshot(node), 60, 0.001)
     node.pause()
-    wait_until("the node is paused", lambda: "(stopped)" in pathlib.Path(f"/proc/{node.process.pid}/status").read_text())
+    node.wait_paused()
     return 200 < size_of_part(node) < newest(quorum.leader()).stat().st_size - 100 and not has_snapshot(node)
 
 

@@ -1,6 +1,5 @@
 """Quorums of three real processes of Hayward and Java in any combination. The leader is killed again and again, and
 each node leads once. No acknowledged topic is lost, and all logs are the same."""
-import pathlib
 import statistics
 import time
 
@@ -99,7 +98,7 @@ def test_a_frozen_leader_is_replaced_and_follows(with_brokers, tell):
         frozen = quorum.leader()
         frozen.pause()
         # Until the signal takes effect, the leader can still commit a topic, which it may acknowledge later.
-        wait_until("the leader is frozen", lambda: "(stopped)" in pathlib.Path(f"/proc/{frozen.process.pid}/status").read_text())
+        frozen.wait_paused()
         with Stopwatch(node for node in quorum.nodes.values() if node is not frozen) as watch:
             while creator.create()[1] == frozen.port:  # ignore responses that the old leader sent before it was paused
                 pass

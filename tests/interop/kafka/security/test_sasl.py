@@ -109,7 +109,7 @@ def test_failed_logins_are_logged_at_a_limited_rate(cluster):
     controller = cluster.hayward(settings=login_settings("node"))
     begun = time.monotonic()
     for _ in range(10):
-        with Connection(controller.port, patience=60) as client:
+        with Connection(controller.port) as client:
             client.ask(handshake("PLAIN"))
             client.ask(authenticate(plain("node", "wrong")))
     controller.wait_for_log("closed the connection from 127.0.0.1: SASL login failed (PLAIN: Authentication failed: Invalid username or password)", 60)
