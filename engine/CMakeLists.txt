@@ -10,13 +10,15 @@ target_link_libraries(hayward_base PRIVATE OpenSSL::Crypto)
 hayward_library(hayward_events PURE DIRS core LINKS hayward_base)
 hayward_library(hayward_image PURE DIRS core/image LINKS hayward_events hayward_messages hayward_records hayward_batch)
 hayward_library(hayward_authorizer PURE DIRS core/authorizer LINKS hayward_image)
-hayward_library(hayward_raft PURE DIRS core/raft LINKS hayward_image)
+hayward_library(hayward_raft PURE DIRS core/raft core/raft/state core/raft/roles core/raft/requests core/raft/voters
+  core/raft/guards LINKS hayward_image)
 hayward_library(hayward_shards PURE DIRS core/shards LINKS hayward_authorizer hayward_raft)
 hayward_library(hayward_control PURE DIRS core/control/request core/control/configs core/control/partitions core/control/topics
   core/control/brokers core/control/security core/control/quorum LINKS hayward_authorizer hayward_raft)
 # Only one call goes to a higher layer: when the image replays a config, it asks control/ whether the key exists.
 target_link_libraries(hayward_image INTERFACE hayward_control)
-hayward_library(hayward_core PURE DIRS core/snapshots core/node core/node/requests LINKS hayward_control hayward_shards)
+hayward_library(hayward_core PURE DIRS core/snapshots core/node core/node/requests core/node/events core/node/download
+  LINKS hayward_control hayward_shards)
 
 hayward_library(hayward_ring PURE DIRS host/ring host/shard LINKS hayward_base)
 target_link_libraries(hayward_ring PRIVATE PkgConfig::LIBURING)

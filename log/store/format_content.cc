@@ -2,7 +2,7 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/core/raft/voters_record.h"
+#include "engine/core/raft/voters/voters_record.h"
 #include "log/store/format_directory.h"
 #include "schemas/batch/batch_writer.h"
 #include "schemas/batch/control.h"

@@ -1,7 +1,7 @@
 // See bootstrap_checkpoint.h.
 #include "tests/node_machine/bootstrap_checkpoint.h"
 
-#include "engine/core/raft/control_records.h"
+#include "engine/core/raft/state/control_records.h"
 #include "schemas/batch/control.h"
 
 namespace hayward::core {

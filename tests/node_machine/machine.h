@@ -12,7 +12,7 @@
 
 #include "engine/base/content_hash.h"
 #include "engine/core/node/node.h"
-#include "engine/core/raft/log_view.h"
+#include "engine/core/raft/state/log_view.h"
 #include "schemas/runtime/reader.h"
 #include "schemas/runtime/writer.h"
 

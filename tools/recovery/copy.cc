@@ -5,7 +5,7 @@
 #include <cstring>
 
 #include "engine/base/properties.h"
-#include "engine/core/raft/control_records.h"
+#include "engine/core/raft/state/control_records.h"
 #include "log/formats/aside_name.h"
 #include "log/formats/flush_mark.h"
 #include "log/formats/quorum_state.h"

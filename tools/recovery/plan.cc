@@ -8,7 +8,7 @@
 #include <algorithm>
 
 #include "engine/base/prng.h"
-#include "engine/core/raft/voters_record.h"
+#include "engine/core/raft/voters/voters_record.h"
 #include "log/io/names.h"
 #include "schemas/batch/control.h"
 #include "tools/quorum/history.h"

@@ -10,7 +10,7 @@
 #include "engine/core/node/bootstrap.h"
 #include "engine/core/node/periodic_work.h"
 #include "engine/core/node/unversioned_log.h"
-#include "engine/core/raft/control_records.h"
+#include "engine/core/raft/state/control_records.h"
 #include "schemas/records/abort_transaction_record.h"
 
 namespace hayward::core {

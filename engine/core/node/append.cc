@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "engine/core/image/invariants.h"
-#include "engine/core/node/event_notes.h"
+#include "engine/core/node/events/event_notes.h"
 #include "engine/core/node/replay.h"
 #include "schemas/records/frame.h"
 

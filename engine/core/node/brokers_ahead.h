@@ -19,7 +19,7 @@
 
 #include "engine/base/time.h"
 #include "engine/core/effect.h"
-#include "engine/core/raft/fetch.h"
+#include "engine/core/raft/requests/fetch.h"
 
 namespace hayward::core {
 

@@ -3,11 +3,11 @@
 
 #include "engine/core/node/append.h"
 #include "engine/core/node/broker_slices.h"
+#include "engine/core/node/download/snapshot_download.h"
 #include "engine/core/node/periodic_work.h"
 #include "engine/core/node/replay.h"
 #include "engine/core/node/requests/long_requests.h"
 #include "engine/core/node/requests/queued_requests.h"
-#include "engine/core/node/snapshot_download.h"
 #include "engine/core/node/snapshot_repair.h"
 
 namespace hayward::core {

@@ -1,7 +1,7 @@
 // See leader_history.h.
 #include "engine/core/node/leader_history.h"
 
-#include "engine/core/raft/quorum.h"
+#include "engine/core/raft/state/quorum.h"
 
 namespace hayward::core {
 namespace {

@@ -7,7 +7,7 @@
 #include "engine/core/image/features.h"
 #include "engine/core/node/bootstrap.h"
 #include "engine/core/node/unversioned_log.h"
-#include "engine/core/raft/control_records.h"
+#include "engine/core/raft/state/control_records.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/control.h"
 #include "schemas/records/feature_level_record.h"

@@ -12,6 +12,7 @@
 #include "engine/core/node/append.h"
 #include "engine/core/node/broker_slices.h"
 #include "engine/core/node/commit.h"
+#include "engine/core/node/download/snapshot_download.h"
 #include "engine/core/node/fence_crashed.h"
 #include "engine/core/node/jobs.h"
 #include "engine/core/node/leadership.h"
@@ -23,8 +24,8 @@
 #include "engine/core/node/requests/fetch.h"
 #include "engine/core/node/requests/queued_requests.h"
 #include "engine/core/node/requests/waiting_for_leader.h"
-#include "engine/core/node/snapshot_download.h"
 #include "engine/core/node/snapshot_repair.h"
+#include "engine/core/raft/dispatch.h"
 #include "schemas/messages/fetch_snapshot_request.h"
 #include "schemas/runtime/assert.h"
 

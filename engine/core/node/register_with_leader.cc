@@ -3,7 +3,7 @@
 
 #include "engine/core/control/quorum/self_registration.h"
 #include "engine/core/image/image.h"
-#include "engine/core/raft/context.h"
+#include "engine/core/raft/state/context.h"
 #include "schemas/messages/controller_registration_request.h"
 
 namespace hayward::core {

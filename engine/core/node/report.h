@@ -70,7 +70,7 @@ struct Report {
   std::int64_t last_applied_wall_ms = 0;  // when the last applied record was appended
   bool voter_change_pending = false;
   bool static_voters_ignored = false;
-  std::string history_conflict;   // why this node stays apart (raft/history_guard.h); empty: it does not
+  std::string history_conflict;   // why this node stays apart (raft/guards/history_guard.h); empty: it does not
   std::string lost_metadata;      // describes brokers_ahead
   std::size_t brokers_ahead = 0;  // only on the active controller
   std::vector<Replica> voters;

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "engine/core/encode_response.h"
-#include "engine/core/raft/fetch.h"
+#include "engine/core/raft/requests/fetch.h"
 #include "schemas/messages/fetch_response.h"
 #include "schemas/runtime/assert.h"
 #include "schemas/runtime/reader.h"

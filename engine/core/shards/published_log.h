@@ -9,7 +9,7 @@
 #include <set>
 
 #include "engine/core/effect.h"
-#include "engine/core/raft/voters.h"
+#include "engine/core/raft/voters/voters.h"
 #include "engine/core/start.h"
 #include "schemas/runtime/ids.h"
 

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "engine/core/raft/voters_record.h"
+#include "engine/core/raft/voters/voters_record.h"
 #include "schemas/batch/control.h"
 
 namespace hayward::core {

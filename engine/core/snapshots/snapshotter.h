@@ -15,8 +15,8 @@
 #include "engine/base/time.h"
 #include "engine/core/effect.h"
 #include "engine/core/image/image.h"
-#include "engine/core/raft/log_view.h"
-#include "engine/core/raft/voters.h"
+#include "engine/core/raft/state/log_view.h"
+#include "engine/core/raft/voters/voters.h"
 #include "engine/core/snapshots/snapshot_writer.h"
 #include "engine/core/start.h"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "engine/core/raft/voters_record.h"
+#include "engine/core/raft/voters/voters_record.h"
 #include "schemas/batch/control.h"
 #include "tests/sim/quorum/quorum_world.h"
 #include "tests/sim/seeds.h"

@@ -11,6 +11,7 @@
 #include "engine/core/node/append.h"
 #include "engine/core/node/commit.h"
 #include "engine/core/node/leadership.h"
+#include "engine/core/raft/dispatch.h"
 #include "engine/core/snapshots/snapshot_writer.h"
 #include "log/io/batch_check.h"
 #include "schemas/records/partition_change_record.h"

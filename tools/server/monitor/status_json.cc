@@ -5,7 +5,7 @@
 
 #include "engine/base/json.h"
 #include "engine/core/node/problems.h"
-#include "engine/core/raft/disk_watch.h"
+#include "engine/core/raft/guards/disk_watch.h"
 
 namespace hayward::tools {
 namespace {

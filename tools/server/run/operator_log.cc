@@ -10,7 +10,7 @@
 #include <chrono>
 
 #include "engine/base/json.h"
-#include "engine/core/node/public_events.h"
+#include "engine/core/node/events/public_events.h"
 #include "tools/server/process/journal.h"
 #include "tools/server/process/printable.h"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "engine/base/time.h"
-#include "engine/core/raft/rpc_context.h"
+#include "engine/core/raft/state/rpc_context.h"
 #include "schemas/messages/describe_quorum_request.h"
 #include "schemas/messages/describe_quorum_response.h"
 

@@ -5,7 +5,7 @@
 
 #include "engine/core/control/request/access.h"
 #include "engine/core/encode_response.h"
-#include "engine/core/raft/fetch.h"
+#include "engine/core/raft/requests/fetch.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_response.h"
 

@@ -1,5 +1,5 @@
-// Fetch: decodes the request, lets it wait for new records, and encodes the response. raft/fetch.h decides on its
-// content. With several shards, shards/observer_fetches.h answers most fetches of brokers. The other fetches of
+// Fetch: decodes the request, lets it wait for new records, and encodes the response. raft/requests/fetch.h decides on
+// its content. With several shards, shards/observer_fetches.h answers most fetches of brokers. The other fetches of
 // brokers, and all fetches of voters, are handled here.
 // Owner: the node. Runs on shard 0.
 #pragma once

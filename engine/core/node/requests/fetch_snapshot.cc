@@ -5,7 +5,7 @@
 
 #include "engine/core/control/request/access.h"
 #include "engine/core/encode_response.h"
-#include "engine/core/raft/fetch_snapshot.h"
+#include "engine/core/raft/requests/fetch_snapshot.h"
 
 namespace hayward::core {
 namespace {

@@ -1,4 +1,4 @@
-// FetchSnapshot: decodes the request and encodes the response. raft/fetch_snapshot.h decides on its content.
+// FetchSnapshot: decodes the request and encodes the response. raft/requests/fetch_snapshot.h decides on its content.
 // Owner: the node. Runs on shard 0.
 #pragma once
 

@@ -3,7 +3,7 @@
 #include "engine/core/control/brokers/describe_cluster.h"
 #include "engine/core/control/brokers/register_broker.h"
 #include "engine/core/control/brokers/unregister_broker.h"
-#include "engine/core/node/event_notes.h"
+#include "engine/core/node/events/event_notes.h"
 #include "engine/core/node/requests/handlers.h"
 #include "engine/core/node/requests/waiting_for_leader.h"
 

@@ -4,15 +4,15 @@
 #include "engine/core/control/quorum/unregister_controller.h"
 #include "engine/core/control/quorum/update_features.h"
 #include "engine/core/control/request/access.h"
-#include "engine/core/node/event_notes.h"
+#include "engine/core/node/events/event_notes.h"
 #include "engine/core/node/requests/api_versions.h"
 #include "engine/core/node/requests/handlers.h"
 #include "engine/core/node/requests/kraft_version.h"
 #include "engine/core/node/requests/status.h"
-#include "engine/core/raft/begin_quorum_epoch.h"
-#include "engine/core/raft/end_quorum_epoch.h"
-#include "engine/core/raft/leader_probe.h"
-#include "engine/core/raft/vote.h"
+#include "engine/core/raft/guards/leader_probe.h"
+#include "engine/core/raft/requests/begin_quorum_epoch.h"
+#include "engine/core/raft/requests/end_quorum_epoch.h"
+#include "engine/core/raft/requests/vote.h"
 
 namespace hayward::core {
 namespace {

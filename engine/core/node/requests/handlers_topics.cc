@@ -20,7 +20,7 @@
 #include "engine/core/control/topics/delete_topics.h"
 #include "engine/core/control/topics/elect_leaders.h"
 #include "engine/core/control/topics/list_partition_reassignments.h"
-#include "engine/core/node/event_notes.h"
+#include "engine/core/node/events/event_notes.h"
 #include "engine/core/node/requests/answer_in_parts.h"
 #include "engine/core/node/requests/handlers.h"
 

@@ -5,15 +5,15 @@
 #include <string>
 #include <utility>
 
-#include "engine/core/node/event_notes.h"
+#include "engine/core/node/events/event_notes.h"
 #include "engine/core/node/requests/handlers.h"
 #include "engine/core/node/requests/voter_probe.h"
-#include "engine/core/raft/add_raft_voter.h"
-#include "engine/core/raft/control_records.h"
-#include "engine/core/raft/remove_raft_voter.h"
-#include "engine/core/raft/transfer.h"
-#include "engine/core/raft/update_raft_voter.h"
-#include "engine/core/raft/voter_change.h"
+#include "engine/core/raft/guards/transfer.h"
+#include "engine/core/raft/state/control_records.h"
+#include "engine/core/raft/voters/add_raft_voter.h"
+#include "engine/core/raft/voters/remove_raft_voter.h"
+#include "engine/core/raft/voters/update_raft_voter.h"
+#include "engine/core/raft/voters/voter_change.h"
 #include "schemas/records/no_op_record.h"
 
 namespace hayward::core {

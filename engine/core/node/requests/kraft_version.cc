@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "engine/core/node/append.h"
-#include "engine/core/raft/control_records.h"
+#include "engine/core/raft/state/control_records.h"
 
 namespace hayward::core {
 

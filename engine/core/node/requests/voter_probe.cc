@@ -7,8 +7,8 @@
 #include "engine/core/metadata_version.h"
 #include "engine/core/node/node_state.h"
 #include "engine/core/node/requests/handle_request.h"
-#include "engine/core/raft/context.h"
-#include "engine/core/raft/peer_answer.h"
+#include "engine/core/raft/requests/peer_answer.h"
+#include "engine/core/raft/state/context.h"
 #include "schemas/messages/api_versions_request.h"
 #include "schemas/messages/api_versions_response.h"
 

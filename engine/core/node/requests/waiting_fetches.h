@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "engine/base/time.h"
-#include "engine/core/raft/fetch.h"
+#include "engine/core/raft/requests/fetch.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/ids.h"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "engine/core/raft/disk_watch.h"
+#include "engine/core/raft/guards/disk_watch.h"
 
 namespace hayward::tools {
 namespace {

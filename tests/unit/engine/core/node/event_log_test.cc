@@ -1,6 +1,6 @@
 // The event log says only what was committed, and counts every event of a storm. tests/hostile checks that each request
 // that changes metadata has an event.
-#include "engine/core/node/event_log.h"
+#include "engine/core/node/events/event_log.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "engine/core/raft/rpc_context.h"
+#include "engine/core/raft/state/rpc_context.h"
 #include "schemas/batch/batch_writer.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"
 #include "schemas/messages/fetch_response.h"

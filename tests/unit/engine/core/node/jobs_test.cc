@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/core/node/job_queue.h"
-#include "engine/core/raft/rpc_context.h"
+#include "engine/core/raft/state/rpc_context.h"
 #include "schemas/messages/alter_client_quotas_request.h"
 #include "schemas/messages/alter_client_quotas_response.h"
 #include "schemas/messages/delete_topics_request.h"

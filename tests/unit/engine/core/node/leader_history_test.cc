@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/core/raft/quorum.h"
+#include "engine/core/raft/state/quorum.h"
 
 namespace hayward::core {
 namespace {

@@ -1,7 +1,7 @@
 // See peer_script.h.
 #include "tests/unit/engine/core/node/peer_script.h"
 
-#include "engine/core/raft/rpc_context.h"
+#include "engine/core/raft/state/rpc_context.h"
 #include "schemas/batch/batch_writer.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"
 #include "schemas/messages/begin_quorum_epoch_response.h"

@@ -1,11 +1,11 @@
 // A follower downloads a snapshot from the leader, and the download is interrupted: the leader fails, or deletes the
 // snapshot, or another leader is elected before the last part is written.
-#include "engine/core/node/snapshot_download.h"
+#include "engine/core/node/download/snapshot_download.h"
 
 #include <gtest/gtest.h>
 
 #include "engine/core/image/image.h"
-#include "engine/core/raft/rpc_context.h"
+#include "engine/core/raft/state/rpc_context.h"
 #include "engine/core/snapshots/snapshot_writer.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/format.h"

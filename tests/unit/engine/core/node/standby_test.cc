@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "engine/core/image/image.h"
-#include "engine/core/raft/control_records.h"
-#include "engine/core/raft/rpc_context.h"
+#include "engine/core/raft/state/control_records.h"
+#include "engine/core/raft/state/rpc_context.h"
 #include "schemas/batch/batch_writer.h"
 #include "schemas/batch/control.h"
 #include "schemas/messages/add_raft_voter_request.h"

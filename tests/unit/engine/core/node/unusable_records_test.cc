@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/core/node/snapshot_download.h"
+#include "engine/core/node/download/snapshot_download.h"
 #include "schemas/batch/batch_writer.h"
 #include "schemas/batch/control.h"
 #include "schemas/records/unregister_broker_record.h"

@@ -1,11 +1,11 @@
 // Tests of single parts of raft: epochs, positions in the log, the voter history, and the leader's state.
 #include <gtest/gtest.h>
 
-#include "engine/core/raft/epochs.h"
-#include "engine/core/raft/leader.h"
-#include "engine/core/raft/log_view.h"
-#include "engine/core/raft/peer_requests.h"
-#include "engine/core/raft/voters.h"
+#include "engine/core/raft/roles/leader.h"
+#include "engine/core/raft/state/epochs.h"
+#include "engine/core/raft/state/log_view.h"
+#include "engine/core/raft/state/peer_requests.h"
+#include "engine/core/raft/voters/voters.h"
 
 namespace hayward::core::raft {
 namespace {

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/core/raft/rpc_context.h"
+#include "engine/core/raft/state/rpc_context.h"
 #include "schemas/messages/add_raft_voter_response.h"
 #include "schemas/messages/api_versions_response.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"

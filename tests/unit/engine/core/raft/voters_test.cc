@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "engine/core/node/requests/voter_probe.h"
-#include "engine/core/raft/rpc_context.h"
+#include "engine/core/raft/state/rpc_context.h"
 #include "schemas/messages/add_raft_voter_response.h"
 #include "schemas/messages/api_versions_response.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"

@@ -1,0 +1,216 @@
+// See event_log.h.
+#include "engine/core/node/events/event_log.h"
+
+#include <algorithm>
+
+#include "engine/base/content_hash.h"
+#include "engine/core/authorizer/access_rules.h"
+#include "engine/core/node/events/public_events.h"
+#include "schemas/messages/api_keys.h"
+
+namespace hayward::core::events {
+namespace {
+
+struct KindRow {
+  Kind kind;
+  LogLevel level;
+  const char* summary;
+};
+constexpr std::array<KindRow, static_cast<std::size_t>(Kind::count_)> kind_rows = {{
+    {Kind::registered, LogLevel::info, "brokers registered"},
+    {Kind::refused, LogLevel::warn, "registrations were refused"},
+    {Kind::unfenced, LogLevel::info, "brokers were unfenced"},
+    {Kind::fenced, LogLevel::warn, "brokers were fenced"},
+    {Kind::shutdown, LogLevel::info, "shutdowns of brokers began or ended"},
+    {Kind::failed_directory, LogLevel::warn, "brokers lost log directories"},
+    {Kind::cordon, LogLevel::info, "cordons were changed"},
+    {Kind::unregistered, LogLevel::info, "brokers were unregistered"},
+    {Kind::topic_created, LogLevel::info, "topics were created"},
+    {Kind::topic_deleted, LogLevel::info, "topics were deleted"},
+    {Kind::topic_grown, LogLevel::info, "topics got new partitions"},
+    {Kind::offline, LogLevel::warn, "partitions went offline"},
+    {Kind::online, LogLevel::info, "partitions came online"},
+    {Kind::unclean, LogLevel::warn, "partitions had an unclean election"},
+    {Kind::elected, LogLevel::info, "leaders were elected on request"},
+    {Kind::reassignment, LogLevel::info, "reassignments began or ended"},
+    {Kind::config, LogLevel::info, "configs were changed"},
+    {Kind::quota, LogLevel::info, "quotas were changed"},
+    {Kind::acl, LogLevel::info, "ACLs were created or deleted"},
+    {Kind::credential, LogLevel::info, "SCRAM credentials were changed"},
+    {Kind::token, LogLevel::info, "delegation tokens were changed"},
+    {Kind::feature, LogLevel::info, "features were changed"},
+    {Kind::quorum, LogLevel::info, "changes of controllers were made"},
+    {Kind::logger, LogLevel::info, "loggers were changed"},
+}};
+static_assert(std::ranges::is_sorted(kind_rows, {}, &KindRow::kind));
+
+const KindRow& row_of(Kind kind) { return kind_rows[static_cast<std::size_t>(kind)]; }
+
+// Begins each line whose kind is not public. No line begins with other people's text.
+constexpr std::string_view audit_label = "audit: ";
+
+std::string label_of(Kind kind) {
+  using enum Kind;
+  constexpr std::array public_kinds = {registered,       refused, unfenced,     fenced,        shutdown,
+                                       failed_directory, cordon,  unregistered, topic_created, topic_deleted,
+                                       topic_grown,      offline, online,       unclean,       elected,
+                                       reassignment,     quorum};
+  return std::ranges::count(public_kinds, kind) > 0 ? std::string() : std::string(audit_label);
+}
+
+std::string caller_text(const Caller& by) {
+  if (by.api_key < 0) return {};
+  return "; " + std::string(messages::find_api(by.api_key)->name) + " by " + quote(by.principal) + ", client " +
+         quote(by.client_id) + ", from " + to_host_text(by.address) + (by.forwarded ? ", forwarded by a broker" : "");
+}
+
+}  // namespace
+
+std::optional<std::string> public_text(std::string_view line) {
+  if (line.starts_with(audit_label)) return std::nullopt;
+  // The first match counts, so a text that imitates caller_text() can only make its own line shorter.
+  const std::size_t by = line.find(" by \"", line.find("; "));
+  if (by == std::string_view::npos) return std::string(line);
+  std::string text(line.substr(0, line.rfind("; ", by)));
+  const std::size_t offset = line.find("; offset ", line.rfind('"'));
+  if (offset != std::string_view::npos) text += line.substr(offset);
+  return text;
+}
+
+std::string quote(std::string_view text) {
+  std::size_t size = std::min(text.size(), max_quoted_bytes);
+  while (size > 0 && size < text.size() && (text[size] & 0xC0) == 0x80) --size;  // do not cut a character
+  std::string result(1, '"');
+  for (const char c : text.substr(0, size)) {
+    if (c == '"' || c == '\\') result += '\\';
+    result += c;
+  }
+  return result + (size < text.size() ? "\"..." : "\"");
+}
+
+void Caller::set(const RequestContext& request) {
+  constexpr std::size_t most = max_quoted_bytes + 1;  // quote() must see that the text is too long
+  api_key = request.api_key;
+  forwarded = request.forwarded;
+  address = request.client_address;
+  principal.clear();
+  principal.append(request.principal.type, 0, most).append(":").append(request.principal.name, 0, most);
+  client_id = request.client_id.value_or("").substr(0, most);
+}
+
+void EventLog::begin(Epoch epoch) {
+  epoch_ = epoch;
+  staged_.clear();
+  staged_counts_.clear();
+  open_topic_ = SIZE_MAX;
+  last_seen = no_offset;
+  growing = {};
+}
+
+bool EventLog::take_line(Period& period, const Caller& by) {
+  if (now_ >= period.end) {
+    period.end = now_ + ms_to_ns(period_ms);
+    period.lines = 0;
+  }
+  if (period.lines >= lines_per_period) {
+    const std::size_t known = period.lines - lines_per_period;
+    if (by.api_key < 0 || known == callers_per_period) return false;
+    ContentHash hash;
+    hash.add(std::string_view(by.principal)).add(std::string_view(by.client_id));
+    hash.add(std::as_bytes(std::span(by.address.bytes).first(by.address.length)));
+    if (std::ranges::count(std::span(period.callers).first(known), hash.value()) > 0) return false;
+    period.callers[known] = hash.value();
+  }
+  ++period.lines;
+  return staged_.size() + uncommitted_.size() + ready_.size() < max_kept_events;
+}
+
+bool EventLog::admit(Kind kind, Offset offset, const Caller& by) {
+  if (row_of(kind).level < level_ && kind != Kind::logger) return false;
+  const bool has_line = take_line(periods_[static_cast<std::size_t>(kind)], by);
+  if (kind == Kind::topic_created || kind == Kind::topic_grown) open_topic_ = has_line ? staged_.size() : SIZE_MAX;
+  if (has_line) return true;
+  const Count one{kind, epoch_, offset, offset, 1};
+  if (offset == no_offset) {
+    add_to_summary(one);
+  } else if (const auto at = std::ranges::find(staged_counts_, kind, &Count::kind); at != staged_counts_.end()) {
+    at->offset = offset;
+    ++at->events;
+  } else {
+    staged_counts_.push_back(one);
+  }
+  return false;
+}
+
+void EventLog::keep(Entry entry) {
+  if (entry.offset == no_offset) ready_.push_back(std::move(entry));
+  else staged_.push_back(std::move(entry));
+}
+
+void EventLog::appended() {
+  for (Entry& entry : staged_) uncommitted_.push_back(std::move(entry));
+  for (const Count& count : staged_counts_) uncommitted_counts_.push_back(count);
+  staged_.clear();
+  staged_counts_.clear();
+}
+
+void EventLog::add_to_summary(const Count& count) {
+  Period& period = periods_[static_cast<std::size_t>(count.kind)];
+  Count& sum = period.left_out;
+  if (sum.first == no_offset) sum.first = count.first;
+  sum.offset = std::max(sum.offset, count.offset);
+  sum.events += count.events;
+  period.summary_at = std::min(period.summary_at, period.end);
+  next_summary_ = std::min(next_summary_, period.summary_at);
+}
+
+void EventLog::settle(Offset committed, const raft::LogView& log) {
+  if (std::exchange(settled_, committed) == committed) return;
+  const auto is_decided = [&](const auto& event) { return event.offset < committed; };
+  // Only one leader writes in an epoch, so an offset and an epoch identify a record.
+  const auto has_happened = [&](const auto& event) {
+    return is_decided(event) && (log.last_epoch() == event.epoch || log.epochs().at(event.offset) == event.epoch);
+  };
+  for (Entry& entry : uncommitted_) {
+    if (has_happened(entry)) ready_.push_back(std::move(entry));
+  }
+  for (const Count& count : uncommitted_counts_) {
+    if (has_happened(count)) add_to_summary(count);
+  }
+  std::erase_if(uncommitted_, is_decided);
+  std::erase_if(uncommitted_counts_, is_decided);
+}
+
+bool EventLog::is_new_refusal(NodeId broker, ErrorCode error) {
+  Refusal& last = refusals_[static_cast<std::uint32_t>(broker.value) % refusals_.size()];
+  if (last.broker == broker && last.error == error && now_ < last.quiet_until) return false;
+  last = {broker, error, now_ + ms_to_ns(60'000)};
+  return true;
+}
+
+std::vector<LogLine> EventLog::take(MonoTime now, std::size_t most) {
+  std::vector<LogLine> lines;
+  for (; !ready_.empty() && lines.size() < most; ready_.pop_front()) {
+    const Entry& entry = ready_.front();
+    std::string text = label_of(entry.kind) + entry.text(entry.partitions) + caller_text(entry.by);
+    if (entry.offset != no_offset) text += "; offset " + std::to_string(entry.offset.value);
+    lines.push_back({row_of(entry.kind).level, std::move(text)});
+  }
+  if (!ready_.empty()) return lines;
+  next_summary_ = mono_never;
+  for (const KindRow& row : kind_rows) {
+    Period& period = periods_[static_cast<std::size_t>(row.kind)];
+    if (period.left_out.events > 0 && period.summary_at <= now) {
+      const Count sum = std::exchange(period.left_out, {});
+      std::string text = label_of(row.kind) + std::to_string(sum.events) + " more " + row.summary;
+      if (sum.first != no_offset)
+        text += "; offsets " + std::to_string(sum.first.value) + " to " + std::to_string(sum.offset.value);
+      lines.push_back({row.level, std::move(text)});
+      period.summary_at = mono_never;
+    }
+    next_summary_ = std::min(next_summary_, period.summary_at);
+  }
+  return lines;
+}
+
+}  // namespace hayward::core::events

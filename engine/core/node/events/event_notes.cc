@@ -1,0 +1,163 @@
+// See event_notes.h.
+#include "engine/core/node/events/event_notes.h"
+
+#include "engine/core/node/events/event_text.h"
+#include "schemas/messages/api_keys.h"
+#include "schemas/records/broker_registration_change_record.h"
+#include "schemas/records/unregister_broker_record.h"
+
+namespace hayward::core::events {
+namespace {
+
+bool is_caused_by(const NodeState& node, messages::ApiKey key) {
+  return node.events.caller.api_key == static_cast<std::int16_t>(key);
+}
+
+void note_broker_state(NodeState& node, const records::Frame& frame, Offset offset) {
+  Arena arena;
+  const auto change = decoded<records::BrokerRegistrationChangeRecord>(frame, arena);
+  const BrokerRegistration* broker = node.image.cluster().broker(change.broker_id);
+  if (broker == nullptr) return;
+  const auto add = [&](Kind kind, const char* what) {
+    node.events.add(kind, offset, {}, [&] { return broker_text(*broker, what); });
+  };
+  if (change.fenced > 0 && !broker->fenced) {
+    // The record can come many slices after its cause, but the lease still shows this cause.
+    const BrokerState state = node.brokers.states.of({broker->id, broker->epoch});
+    if (state.fenced_early()) add(Kind::fenced, "was fenced: its connections were closed, as after a crash");
+    else if (!state.leased) add(Kind::fenced, "was fenced: no heartbeat came within broker.session.timeout.ms");
+    else if (broker->in_controlled_shutdown) add(Kind::shutdown, "was fenced: its controlled shutdown has ended");
+    else add(Kind::shutdown, "was fenced: it asked to shut down or to be fenced");
+  }
+  if (change.fenced < 0 && broker->fenced) add(Kind::unfenced, "was unfenced: it sends heartbeats and has caught up");
+  if (change.in_controlled_shutdown > 0) add(Kind::shutdown, "began a controlled shutdown");
+  const bool had_cordon = broker->cordoned_log_dirs && !broker->cordoned_log_dirs->empty();
+  const bool changes_cordon = !change.cordoned_log_dirs.is_null() && (had_cordon || !change.cordoned_log_dirs.empty());
+  if (changes_cordon || !change.log_dirs.empty()) {
+    node.events.add(changes_cordon ? Kind::cordon : Kind::failed_directory, offset, {},
+                    [&] { return record_text(node.image, frame); });
+  }
+}
+
+void note_unregistration(NodeState& node, const records::Frame& frame, Offset offset) {
+  Arena arena;
+  EventLog& log = node.events;
+  const auto asked = log.unregistering.extract(decoded<records::UnregisterBrokerRecord>(frame, arena).broker_id);
+  log.add(Kind::unregistered, offset, asked && log.caller.api_key < 0 ? asked.mapped() : log.caller,
+          [&] { return record_text(node.image, frame); });
+}
+
+void note_new_partition(NodeState& node, const records::Frame& frame, Offset offset) {
+  EventLog& log = node.events;
+  if (is_caused_by(node, messages::ApiKey::create_partitions)) {
+    Reader reader(frame.body);
+    reader.read_i32();  // all versions begin with the index and the topic
+    const TopicId topic{reader.read_uuid()};
+    if (std::exchange(log.growing, topic) != topic)
+      log.add(Kind::topic_grown, offset, log.caller, [&] { return record_text(node.image, frame); });
+  }
+  log.count_partition();
+}
+
+// The switch has no default, so that a new type of record does not compile without a decision about its event.
+void note_record(NodeState& node, const records::Frame& frame, Offset offset) {
+  const auto add = [&](Kind kind) {
+    node.events.add(kind, offset, node.events.caller, [&] { return record_text(node.image, frame); });
+  };
+  using Type = records::RecordType;
+  switch (frame.type) {
+    case Type::register_broker: return add(Kind::registered);
+    case Type::unregister_broker: return note_unregistration(node, frame, offset);
+    case Type::broker_registration_change: return note_broker_state(node, frame, offset);
+    case Type::topic: return add(Kind::topic_created);
+    case Type::remove_topic: return add(Kind::topic_deleted);
+    case Type::partition: return note_new_partition(node, frame, offset);
+    case Type::config: return add(Kind::config);
+    case Type::client_quota: return add(Kind::quota);
+    case Type::access_control_entry:
+    case Type::remove_access_control_entry: return add(Kind::acl);
+    case Type::user_scram_credential:
+    case Type::remove_user_scram_credential: return add(Kind::credential);
+    case Type::delegation_token:
+    case Type::remove_delegation_token: return add(Kind::token);
+    case Type::feature_level: return add(Kind::feature);
+    case Type::register_controller:
+    case Type::unregister_controller: return add(Kind::quorum);
+    case Type::partition_change:  // see replayed()
+    case Type::clear_elr:         // comes with a config
+    case Type::producer_ids:
+    case Type::no_op:
+    case Type::begin_transaction:
+    case Type::end_transaction:
+    case Type::abort_transaction:
+    case Type::fence_broker:  // Hayward never writes the last three
+    case Type::unfence_broker:
+    case Type::zk_migration_state: return;
+  }
+}
+
+}  // namespace
+
+void begin_change(NodeState& node, const RequestContext* request, const Time& now) {
+  EventLog& log = node.events;
+  log.settle(node.raft.committed, node.raft.log);
+  log.prepare(now.mono, node.loggers.level_of_log());
+  log.begin(node.raft.quorum.epoch());
+  if (request != nullptr) log.caller.set(*request);
+  else log.caller.api_key = -1;
+}
+
+RecordWatch::RecordWatch(NodeState& node, Bytes record, Offset offset, const ElectionCounts& elections)
+    : node_(node), record_(record), offset_(offset), unclean_(elections.unclean) {
+  const auto frame = records::parse_frame(record);
+  if (!frame) return;
+  changes_partition_ = frame->type == records::RecordType::partition_change;
+  if (changes_partition_) {
+    offline_ = node.image.topics().leaderless().size();
+    reassigning_ = node.image.topics().reassigning().size();
+  } else if (std::exchange(node.events.last_seen, offset) != offset) {
+    note_record(node, *frame, offset);
+  }
+}
+
+void RecordWatch::replayed(const ElectionCounts& elections) const {
+  if (!changes_partition_) return;
+  const auto add = [&](Kind kind) {
+    node_.events.add(kind, offset_, node_.events.caller,
+                     [&] { return partition_text(kind, node_.image, *records::parse_frame(record_)); });
+  };
+  const Topics& topics = node_.image.topics();
+  // One AlterPartition can add a replica to the ISR, end a reassignment, and make this replica the leader.
+  const bool unclean = elections.unclean > unclean_ && !is_caused_by(node_, messages::ApiKey::alter_partition);
+  if (topics.leaderless().size() > offline_) add(Kind::offline);
+  else if (unclean) add(Kind::unclean);
+  else if (topics.leaderless().size() < offline_) add(Kind::online);
+  else if (is_caused_by(node_, messages::ApiKey::elect_leaders)) add(Kind::elected);
+  if (topics.reassigning().size() != reassigning_ ||
+      is_caused_by(node_, messages::ApiKey::alter_partition_reassignments))
+    add(Kind::reassignment);
+}
+
+void note_request(NodeState& node, const RequestContext& request, Kind kind, Offset offset,
+                  const std::function<std::string()>& describe) {
+  EventLog& log = node.events;
+  Caller by;
+  by.set(request);
+  log.prepare(request.now.mono, node.loggers.level_of_log());
+  if (offset != no_offset) log.begin(node.raft.quorum.epoch());
+  log.add(kind, offset, by, [&]() -> Text { return [text = describe()](std::size_t) { return text; }; });
+  if (offset != no_offset) log.appended();
+}
+
+void note_refusal(NodeState& node, const RequestContext& context, const messages::BrokerRegistrationRequest& request,
+                  ErrorCode error) {
+  if (error == ErrorCode::none) return;
+  node.events.prepare(context.now.mono, node.loggers.level_of_log());
+  if (!node.events.is_new_refusal(request.broker_id, error)) return;
+  note_request(node, context, Kind::refused, no_offset, [&] {
+    return "broker " + std::to_string(request.broker_id.value) + " was refused with " +
+           std::string(hayward::name(error)) + ": " + refusal_reason(node, request, error);
+  });
+}
+
+}  // namespace hayward::core::events

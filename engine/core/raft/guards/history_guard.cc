@@ -1,0 +1,141 @@
+// See history_guard.h.
+#include "engine/core/raft/guards/history_guard.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "engine/core/raft/requests/vote.h"
+#include "engine/core/raft/state/context.h"
+#include "schemas/batch/batch_reader.h"
+#include "schemas/batch/control.h"
+
+namespace hayward::core::raft {
+namespace {
+
+// Whether the batch is the first one of an elected leader. `hayward recover` also begins epochs, without a majority.
+bool begins_elected_epoch(const EncodedBatch& batch, Arena& arena) {
+  if (!batch.control) return false;
+  const auto header = parse_batch_header(batch.bytes);
+  if (!header) return false;
+  RecordIterator iterator(*header, batch.bytes);
+  const auto record = iterator.next();
+  if (!record) return false;
+  const auto control = decode_control(*record, arena);
+  const auto* change = control ? std::get_if<records::LeaderChangeMessage>(&*control) : nullptr;
+  return change != nullptr && change->granting_voters.size() * 2 > change->voters.size();
+}
+
+HistoryGuard::Sample choose_sample(const Context& context) {
+  HistoryGuard::Sample sample{context.uncommitted.committed_sample(), context.committed, Epoch{0}};
+  // The high watermark is not stored. But a leader writes metadata only when its first batch is committed.
+  const auto& batches = context.uncommitted.batches();
+  for (std::size_t end = batches.size(); !sample.batch && end > 1; --end) {
+    const EncodedBatch& first = *batches[end - 2];
+    const BatchPtr& next = batches[end - 1];
+    if (next->control || next->epoch != first.epoch || !begins_elected_epoch(first, context.arena)) continue;
+    sample.batch = next;
+    sample.committed = std::max(sample.committed, next->base);
+  }
+  if (!sample.batch) sample.batch = batches.front();
+  const SnapshotInfo* snapshot = context.log.latest_snapshot();
+  const Epoch before_log = snapshot == nullptr ? Epoch{0} : snapshot->id.epoch;
+  sample.committed_epoch = context.log.epochs().at(Offset{sample.committed.value - 1}).value_or(before_log);
+  return sample;
+}
+
+enum class Likeness : std::uint8_t { same, other, unknown, no_batch };
+
+Likeness likeness_of(const HistoryGuard::Sample& sample, const messages::FetchResponse::PartitionData& answer) {
+  const auto other_if = [](bool proven) { return proven ? Likeness::other : Likeness::unknown; };
+  if (const auto& end = answer.diverging_epoch; end.epoch >= Epoch{0})
+    return other_if(end.end_offset < sample.committed || end.epoch < sample.committed_epoch);
+  if (const auto& id = answer.snapshot_id; id.epoch >= Epoch{0})
+    return other_if(id.end_offset >= sample.committed && id.epoch < sample.committed_epoch);
+  const Bytes bytes = answer.records.value_or(Bytes{});
+  const auto header = check_batch(bytes);
+  const EncodedBatch& own = *sample.batch;
+  if (!header || header->base_offset > own.base || header->last_offset() < own.base) return Likeness::no_batch;
+  if (std::ranges::equal(bytes.first(header->size()), own.bytes)) return Likeness::same;
+  // Only a later leader replaces a batch, and only one that is not committed.
+  return other_if(header->epoch <= own.epoch || own.base < sample.committed);
+}
+
+}  // namespace
+
+void HistoryGuard::note_log_of(Context& context, NodeId peer) {
+  if (context.log.end() > Offset{0} || peer == context.config.node_id || context.voters.last().find(peer) == nullptr)
+    return;
+  if (!yields(context)) {
+    context.log_line(LogLevel::info, "the log of this node is empty, so it leaves the election to " + name_of(peer));
+  }
+  // This is long enough for the other voter to miss its leader, and to begin an election.
+  yields_until_ = context.fetch_timeout() + 4 * ms_to_ns(context.config.election_timeout_ms);
+}
+
+bool HistoryGuard::yields(const Context& context) const {
+  return context.log.end() == Offset{0} && context.now.mono < yields_until_;
+}
+
+bool HistoryGuard::must_compare(const Context& context) {
+  if (!conflict_.empty()) compared_in_ = Epoch{-1};  // only a comparison ends a conflict
+  if (context.uncommitted.committed_sample()) asks_as_consumer_ = false;
+  else if (context.uncommitted.batches().empty()) compared_in_ = context.quorum.epoch();
+  return compared_in_ != context.quorum.epoch();
+}
+
+void HistoryGuard::ask_for_sample(const Context& context, messages::FetchRequest& request) {
+  sample_ = choose_sample(context);
+  if (asks_as_consumer_) request.replica_id = request.replica_state.replica_id = no_node;
+  request.max_wait_ms = 0;
+  request.max_bytes = static_cast<std::int32_t>(sample_.batch->bytes.size());
+  auto& partition = request.topics[0].partitions[0];
+  partition.fetch_offset = sample_.batch->base;
+  partition.last_fetched_epoch = sample_.batch->epoch;
+}
+
+RequestResult HistoryGuard::compare(Context& context, const messages::FetchResponse::PartitionData& answer) {
+  if (!sample_.batch) return RequestResult::no_new_data;
+  const Sample sample = std::exchange(sample_, {});
+  const Likeness likeness = likeness_of(sample, answer);
+  if (likeness == Likeness::no_batch) {  // a new leader sends records only to voters
+    if (std::exchange(asks_as_consumer_, false)) return RequestResult::progress;
+    if (answer.high_watermark == no_offset && !context.quorum.is_voter()) return RequestResult::no_new_data;
+  }
+  if (likeness == Likeness::same) conflict_.clear();
+  if (likeness == Likeness::other) {
+    stay_apart(context, context.quorum.leader(),
+               "has other records at or before offset " + std::to_string(sample.batch->base.value));
+  }
+  if (!conflict_.empty()) return RequestResult::nothing;
+  compared_in_ = context.quorum.epoch();
+  return RequestResult::progress;
+}
+
+void HistoryGuard::note_second_leader(Context& context, NodeId leader) {
+  if (context.log.end() == Offset{0} || context.quorum.has_live_leader(context.now.mono)) return;
+  stay_apart(context, leader, "knows " + name_of(context.quorum.leader()) + " as the leader of that epoch");
+}
+
+void HistoryGuard::stay_apart(Context& context, NodeId leader, const std::string& evidence) {
+  const bool is_news = conflict_.empty();
+  conflict_ = "two histories: " + name_of(leader) + " leads epoch " + std::to_string(context.quorum.epoch().value) +
+              ", but " + name_of(context.config.node_id) + " " + evidence +
+              ". It keeps its log, and does not vote. Stop the controllers whose history the brokers do not have; see "
+              "docs/recovery.md";
+  if (context.peer_requests.may_warn(no_node, messages::FetchRequest::api_key, context.now.mono) || is_news)
+    context.log_line(LogLevel::error, conflict_);
+  context.leader_search.note_answer(context.quorum.leader(), "has another history");
+}
+
+MonoTime poll_guarded_prospective(Context& context) {
+  Prospective& prospective = *context.quorum.as<Prospective>();
+  const auto is_silent = [&](const Voter* voter) { return !prospective.election.answered(voter->id); };
+  const bool waits = context.log.end() == Offset{0} && context.now.mono < prospective.timeout_at &&
+                     may_start_election(context) && prospective.election.won(context.voters.last()) &&
+                     std::ranges::any_of(other_voters(context), is_silent);
+  if (!waits) return poll_prospective(context);
+  return std::min(ask_for_votes(context, prospective.election, true), prospective.timeout_at);
+}
+
+}  // namespace hayward::core::raft

@@ -1,0 +1,65 @@
+// Raft assumes that a majority keeps its disks. If it does not, a cluster can get a second history: empty voters elect
+// each other, or lost voters return after `hayward recover`. Both histories use the same epochs and offsets, so Raft's
+// own checks would join them, or erase one. This guard uses only Kafka's requests, so it works with Java's peers, too.
+//
+// R23: a voter with an empty log hears all voters before it becomes a candidate, and yields to one that has a log. A
+// voter that does not answer within the election timeout is left out, so a majority can start a new cluster.
+//
+// R24: before a node takes anything from a new leader, it fetches one of its own batches again, and compares the bytes.
+// If this proves another history, the node stays apart: it keeps its log, and takes no part in elections. This lasts
+// until a leader has that batch, or until a restart.
+// Owner: the node. Runs on shard 0.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "engine/base/batch.h"
+#include "engine/base/time.h"
+#include "engine/core/raft/state/peer_requests.h"
+#include "schemas/messages/fetch_request.h"
+#include "schemas/messages/fetch_response.h"
+
+namespace hayward::core::raft {
+
+struct Context;
+
+class HistoryGuard {
+ public:
+  // Called when a message of `peer` shows that it has a log.
+  void note_log_of(Context& context, NodeId peer);
+  // Whether this node is empty, and has lately heard of a voter that is not.
+  bool yields(const Context& context) const;
+
+  // Whether this follower has yet to compare its log with that of its leader.
+  bool must_compare(const Context& context);
+  // Turns a fetch into the request for the comparison. Only allowed if must_compare().
+  void ask_for_sample(const Context& context, messages::FetchRequest& request);
+  RequestResult compare(Context& context, const messages::FetchResponse::PartitionData& answer);
+  // Called when a peer's response names another leader of this epoch than the one that this node knows.
+  void note_second_leader(Context& context, NodeId leader);
+  // Why this node stays apart; empty if it does not.
+  const std::string& conflict() const { return conflict_; }
+
+  struct Sample {
+    BatchPtr batch;
+    Offset committed{0};       // the records below this offset are certainly committed
+    Epoch committed_epoch{0};  // the epoch of the last of them
+  };
+
+ private:
+  void stay_apart(Context& context, NodeId leader, const std::string& evidence);
+
+  MonoTime yields_until_{INT64_MIN};
+  Epoch compared_in_{-1};
+  Sample sample_;
+  // After a restart, the leader may still know this node's position. Java's leader warns if that goes back, so the node
+  // first asks without its id.
+  bool asks_as_consumer_ = true;
+  std::string conflict_;
+};
+
+// Like poll_prospective(), but with an empty log, a majority of pre-votes is enough only at the timeout.
+MonoTime poll_guarded_prospective(Context& context);
+
+}  // namespace hayward::core::raft

@@ -1,0 +1,96 @@
+// See context.h.
+#include "engine/core/raft/state/context.h"
+
+#include <algorithm>
+#include <limits>
+#include <variant>
+
+namespace hayward::core::raft {
+
+MonoTime Context::after_ms(std::int64_t low, std::int64_t high) {
+  const std::int64_t span_ns = std::max<std::int64_t>(1, ms_to_ns(high - low));
+  return now.mono + ms_to_ns(low) + static_cast<std::int64_t>(prng.below(static_cast<std::uint64_t>(span_ns)));
+}
+
+Voter self_voter(const NodeConfig& config) {
+  return {config.node_id, config.directory_id, config.advertised, min_kraft_version, max_kraft_version};
+}
+
+const Endpoint* endpoint_to_use(const Context& context, std::span<const Endpoint> endpoints) {
+  if (endpoints.empty()) return nullptr;
+  const auto& own = context.config.advertised;
+  const auto at = std::find_if(endpoints.begin(), endpoints.end(),
+                               [&](const Endpoint& e) { return !own.empty() && e.listener == own.front().listener; });
+  return at == endpoints.end() ? &endpoints.front() : &*at;
+}
+
+std::vector<const Voter*> other_voters(const Context& context) {
+  std::vector<const Voter*> others;
+  others.reserve(context.voters.last().size());
+  for (const Voter& voter : context.voters.last().all()) {
+    if (voter.id != context.quorum.self().id) others.push_back(&voter);
+  }
+  return others;
+}
+
+int rank_among_voters_except(const Context& context, NodeId leader) {
+  const NodeId self = context.quorum.self().id;
+  return static_cast<int>(std::ranges::count_if(
+      context.voters.last().all(), [&](const Voter& voter) { return voter.id != leader && voter.id < self; }));
+}
+
+std::string name_of(NodeId node) { return "controller " + std::to_string(node.value); }
+
+bool note_leader(Context& context, Epoch epoch, NodeId leader, std::span<const Endpoint> endpoints) {
+  Quorum& quorum = context.quorum;
+  if (epoch < quorum.epoch()) return false;
+  const bool higher = epoch > quorum.epoch();
+  if (leader == quorum.self().id) leader = no_node;  // outdated: this node has resigned or was restarted
+  if (const Voter* voter = context.voters.last().find(leader); endpoints.empty() && voter != nullptr)
+    endpoints = voter->endpoints;
+
+  if (!higher && leader != no_node && quorum.leader() != no_node && leader != quorum.leader()) return false;
+  const bool may_follow = leader != no_node && !endpoints.empty() &&
+                          (higher || (quorum.as<Leader>() == nullptr && quorum.as<Resigned>() == nullptr &&
+                                      quorum.as<Follower>() == nullptr));
+  if (may_follow && quorum.as<Prospective>() != nullptr && !higher && leader == quorum.leader()) return true;
+  if (may_follow) {
+    context.log_line(LogLevel::info, "following " + name_of(leader) + " in epoch " + std::to_string(epoch.value));
+    quorum.follow(epoch, leader, {endpoints.begin(), endpoints.end()}, context.fetch_timeout(), context.out);
+    context.peer_requests.end_pauses(leader, context.now.mono);
+  } else if (higher) {
+    quorum.become_unattached(epoch, leader, may_start_election(context) ? context.election_timeout() : mono_never,
+                             context.out);
+  }
+  return true;
+}
+
+bool in_last_epoch(const Context& context) {
+  return context.quorum.epoch().value == std::numeric_limits<Epoch::value_type>::max();
+}
+
+bool vote_counts(const Context& context) { return context.quorum.is_only_voter() || !context.log.must_refetch(); }
+
+bool may_start_election(const Context& context) {
+  if (context.history.yields(context) || !context.history.conflict().empty()) return false;
+  return context.quorum.may_become_candidate() && vote_counts(context);
+}
+
+bool may_raise_epoch(const Context& context, const ReplicaKey& sender, Epoch epoch) {
+  if (std::int64_t{epoch.value} - context.quorum.epoch().value > max_epoch_jump) return false;
+  return context.voters.last().matches_a_voter(sender) || !context.quorum.has_live_leader(context.now.mono);
+}
+
+void resign(Context& context, const std::string& why) {
+  context.log_line(LogLevel::warn,
+                   "no longer leader of epoch " + std::to_string(context.quorum.epoch().value) + ": " + why);
+  context.quorum.resign(context.election_timeout());
+}
+
+void batch_appended(Context& context, BatchPtr batch) {
+  context.log.appended(batch->epoch, batch->base, Offset{batch->last.value + 1});
+  if (Leader* leader = context.quorum.as<Leader>()) leader->voters_changed(context.voters.last(), context.now.mono);
+  context.uncommitted.add(std::move(batch));
+}
+
+}  // namespace hayward::core::raft
