@@ -21,7 +21,7 @@ BrokerIncarnation broker(std::int64_t n) {
   return {NodeId{static_cast<std::int32_t>(1000 + n)}, BrokerEpoch{10'000 + n}};
 }
 
-// Renews leases in random order, with 30,000 heartbeats per second. detect_pause() and expire() run once for every 32
+// Renews leases in random order, with 30,000 heartbeats per second. expire() runs once for every 32
 // heartbeats, because a busy shard handles about that many in one loop iteration.
 void LeaseTouch(benchmark::State& state) {
   const auto brokers = state.range(0);
@@ -37,7 +37,6 @@ void LeaseTouch(benchmark::State& state) {
   for (auto _ : state) {
     now = now + 33'333;
     if (at % 32 == 0) {
-      leases.detect_pause(now);
       benchmark::DoNotOptimize(leases.expire(now));
     }
     benchmark::DoNotOptimize(leases.touch(order[at++ % order.size()], Offset{++offset}, Offset{INT64_MAX}, now));

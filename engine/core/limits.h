@@ -35,7 +35,7 @@ inline constexpr std::size_t max_registration_items = 1000;
 inline constexpr std::size_t max_observers = 10'000;
 // A request may raise the epoch of the quorum by at most this much.
 inline constexpr std::int32_t max_epoch_jump = 10'000;
-// For this many sessions after an activation, a queue of handshakes extends the leases (driver/reconnect_grace.h).
+// For this many sessions after an activation, a queue of handshakes extends the leases (shards/deaf_time.h).
 inline constexpr std::int64_t max_reconnect_sessions = 6;
 // A shard remembers this many decisions about access.
 inline constexpr std::size_t max_decisions = 4096;
@@ -50,7 +50,7 @@ struct WorkLimits {
   std::size_t records_per_step = 1000;        // replayed or undone; each partition of a deleted topic counts as one
   std::size_t partitions_per_slice = 500;     // decided on, checked, replayed and appended
   std::size_t brokers_per_slice = 64;         // whose partitions one slice looks for
-  std::size_t partitions_per_scan = 1000;     // examined by the periodic elections
+  std::size_t partitions_per_scan = 1000;     // examined by the periodic elections, or for an early fence
   std::size_t snapshot_slice_entries = 4096;  // encoded for a snapshot
   std::size_t resources_per_step = 10;        // described by DescribeConfigs; one broker has 230 configs
   std::size_t tokens_per_step = 1000;         // removed because they have expired

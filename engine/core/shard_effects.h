@@ -23,13 +23,14 @@ class AccessRules;  // engine/core/authorizer/access_rules.h
 // Remove all leases. Later LeasesExpired events carry `controller_epoch`.
 struct ResetLeases {
   Epoch controller_epoch;
+  std::int64_t unknown_for_ns = 0;  // for this time, the brokers may still wait for the previous leader
 };
 // Create a lease that begins at `from` and lasts a full broker session.
 struct GrantLease {
   BrokerIncarnation broker;
   Offset recorded;  // the last metadata offset known for this broker epoch; -1 if not known
   MonoTime from;
-  std::int64_t extra_ns = 0;  // the lease lasts this much longer
+  std::int64_t extra_ns = 0;  // the lease lasts this much longer (shards/deaf_time.h)
 };
 struct DropLease {
   NodeId broker;

@@ -22,7 +22,6 @@ std::int64_t tick_for(std::int64_t session_ns) { return std::clamp(session_ns / 
 
 LeaseTable::LeaseTable(std::int64_t session_timeout_ns, MonoTime now)
     : session_ns_(session_timeout_ns),
-      last_iteration_(now),
       wheel_(tick_for(session_timeout_ns), now),
       early_heartbeats_(early_heartbeat_slots) {
   HAYWARD_ASSERT(session_timeout_ns > 0, "broker.session.timeout.ms is positive");
@@ -42,7 +41,7 @@ LeaseTable::Touch LeaseTable::touch(BrokerIncarnation broker, Offset metadata_of
   }
   if (metadata_offset < log_end) entry.lease.offset = metadata_offset;
   entry.lease.last_contact = std::max(entry.lease.last_contact, arrival);
-  entry.deadline = std::max(entry.deadline, to_lease_clock(arrival) + session_ns_);
+  entry.lease.deadline = std::max(entry.lease.deadline, arrival + session_ns_);
   if (!std::exchange(entry.renewed, true)) renewed_.push_back(found->second);
   return Touch::renewed;
 }
@@ -61,16 +60,12 @@ void LeaseTable::reset(Epoch controller_epoch) {
 // Remembers the broker's last heartbeat when reset() removes the lease. The controller may not have handled this
 // heartbeat yet, so the heartbeat must extend the broker's next lease (invariant L1).
 void LeaseTable::keep_last_heartbeat(std::uint32_t index) {
-  const auto& [lease, deadline, renewed] = entries_[index];
+  const Lease& lease = entries_[index].lease;
   const auto found = by_id_.find(lease.broker.id);
   if (found == by_id_.end() || found->second != index) return;  // this entry is unused
   EarlyHeartbeat& early = early_heartbeats_[early_heartbeat_slot(lease.broker.id)];
   if (early.broker.id == lease.broker.id && lease.broker.epoch < early.broker.epoch) return;
-  early = {.broker = lease.broker,
-           .offset = lease.offset,
-           .recorded = no_offset,
-           .arrival = lease.last_contact,
-           .arrival_without_pauses = deadline + -session_ns_};
+  early = {.broker = lease.broker, .offset = lease.offset, .recorded = no_offset, .arrival = lease.last_contact};
 }
 
 void LeaseTable::record_early_heartbeat(BrokerIncarnation broker, Offset metadata_offset, Offset log_end,
@@ -82,7 +77,6 @@ void LeaseTable::record_early_heartbeat(BrokerIncarnation broker, Offset metadat
   early.offset = metadata_offset;
   if (metadata_offset < log_end) early.recorded = metadata_offset;
   early.arrival = std::max(arrival, early.arrival);
-  early.arrival_without_pauses = std::max(to_lease_clock(arrival), early.arrival_without_pauses);
 }
 
 const LeaseTable::EarlyHeartbeat* LeaseTable::find_early_heartbeat(BrokerIncarnation broker, Offset recorded) const {
@@ -91,10 +85,10 @@ const LeaseTable::EarlyHeartbeat* LeaseTable::find_early_heartbeat(BrokerIncarna
 }
 
 void LeaseTable::grant(BrokerIncarnation broker, Offset recorded, MonoTime from, std::int64_t extra_ns) {
-  MonoTime deadline = to_lease_clock(std::max(from, idle_until_)) + session_ns_ + extra_ns;
+  MonoTime deadline = from + session_ns_ + extra_ns;
   if (const EarlyHeartbeat* early = find_early_heartbeat(broker, recorded)) {
     from = std::max(from, early->arrival);
-    deadline = std::max(deadline, early->arrival_without_pauses + session_ns_);
+    deadline = std::max(deadline, early->arrival + session_ns_);
   }
   const auto found = by_id_.find(broker.id);
   if (found != by_id_.end()) {
@@ -102,7 +96,7 @@ void LeaseTable::grant(BrokerIncarnation broker, Offset recorded, MonoTime from,
     if (entry.lease.broker.epoch == broker.epoch) {
       entry.lease.offset = std::max(entry.lease.offset, recorded);
       entry.lease.last_contact = std::max(entry.lease.last_contact, from);
-      entry.deadline = std::max(entry.deadline, deadline);
+      entry.lease.deadline = std::max(entry.lease.deadline, deadline);
       return;
     }
     if (entry.lease.broker.epoch > broker.epoch) return;
@@ -110,8 +104,7 @@ void LeaseTable::grant(BrokerIncarnation broker, Offset recorded, MonoTime from,
   }
   const std::uint32_t index = insert(broker);
   Entry& entry = entries_[index];
-  entry.lease = {.broker = broker, .last_contact = from, .offset = recorded};
-  entry.deadline = deadline;
+  entry.lease = {.broker = broker, .last_contact = from, .offset = recorded, .deadline = deadline};
   wheel_.schedule(index, deadline);
 }
 
@@ -121,32 +114,14 @@ void LeaseTable::drop(NodeId broker) {
   remove(found->second);
 }
 
-std::int64_t LeaseTable::detect_pause(MonoTime now) {
-  const std::int64_t gap_ns = now - last_iteration_;
-  last_iteration_ = std::max(last_iteration_, now);
-  just_paused_ = false;
-  if (gap_ns <= session_ns_ / 4) return 0;
-  if (by_id_.empty()) {
-    idle_until_ = now;
-    return 0;
-  }
-  last_pause_start_ = now + -gap_ns;
-  last_pause_ns_ = gap_ns;
-  paused_ns_ += gap_ns;
-  just_paused_ = true;
-  return gap_ns;
-}
-
 std::optional<LeasesExpired> LeaseTable::expire(MonoTime now) {
-  if (just_paused_) return std::nullopt;
-  const MonoTime now_without_pauses = to_lease_clock(now);
   due_.clear();
-  wheel_.advance(now_without_pauses, due_);
+  wheel_.advance(now, due_);
   last_expired_.clear();
   for (const std::uint32_t index : due_) {
     const Entry& entry = entries_[index];
-    if (entry.deadline >= now_without_pauses) {
-      wheel_.schedule(index, entry.deadline);
+    if (entry.lease.deadline >= now) {
+      wheel_.schedule(index, entry.lease.deadline);
       continue;
     }
     HAYWARD_ASSERT(now - entry.lease.last_contact > session_ns_, "L1: no lease expires early");
@@ -183,7 +158,7 @@ MonoTime LeaseTable::next_wake() const {
   if (by_id_.empty()) return mono_never;
   const MonoTime next_due = wheel_.next_due();
   HAYWARD_ASSERT(next_due != mono_never, "L2: the wheel contains every lease");
-  return std::min(next_due + paused_ns_, last_iteration_ + session_ns_ / 8);
+  return next_due;
 }
 
 bool LeaseTable::would_renew(BrokerIncarnation broker, Offset metadata_offset) const {

@@ -1,10 +1,9 @@
 // The leases of the brokers that one shard owns: which brokers have sent heartbeats, until when each lease lasts, and
 // which leases have expired. The controller changes leases by the effects ResetLeases, GrantLease and DropLease;
-// expired leases go to the controller as the event LeasesExpired.
+// expired leases go to shard 0, which decides whether they have had their time (deaf_time.h).
 // In each loop iteration the shard must call, in this order:
-//   detect_pause(now)  first; if the process was paused, this extends all leases by the length of the pause;
 //   touch(...)         for each heartbeat as soon as it has been read, before it waits in any queue (invariant L1);
-//   expire(now)        after all waiting input has been read; send the result to the controller;
+//   expire(now)        after all waiting input has been read; send the result to shard 0;
 //   next_wake()        to set the shard's timer.
 // Only the monotonic clock is used (invariant L8). Only grant() and expire() allocate memory; expire() does so only if
 // leases have expired.
@@ -39,6 +38,7 @@ class LeaseTable {
     BrokerIncarnation broker;
     MonoTime last_contact;  // when the last heartbeat arrived; before the first one: when the lease began
     Offset offset;          // the metadata offset recorded for this broker epoch; -1 if none
+    MonoTime deadline;
   };
 
   // `session_timeout_ns` is broker.session.timeout.ms and must be positive. A lease is reported as expired at most one
@@ -64,13 +64,6 @@ class LeaseTable {
   // Removes the lease of this broker id without reporting an expiration.
   void drop(NodeId broker);
 
-  // Call this at the start of each loop iteration. If more than a quarter of a session has passed since the last call,
-  // the process was paused: all deadlines move by the length of the pause, and no lease expires in this iteration,
-  // because heartbeats that queued up during the pause must be read first (invariant L4). Returns the length of the
-  // pause in ns, or 0. An idle shard is not mistaken for a paused one, because next_wake() asks for an iteration every
-  // eighth of a session. The cost does not depend on the number of leases.
-  std::int64_t detect_pause(MonoTime now);
-
   // Removes and returns the leases whose deadline was before `now`, in ascending order of broker id. Returns nullopt if
   // there are none.
   std::optional<LeasesExpired> expire(MonoTime now);
@@ -90,18 +83,10 @@ class LeaseTable {
   std::optional<Lease> find(NodeId broker) const;
 
   std::size_t size() const { return by_id_.size(); }
-  std::int64_t paused_ns() const { return paused_ns_; }  // total length of all pauses
   std::uint64_t ignored_heartbeats() const { return ignored_heartbeats_; }
   std::int64_t tick_ns() const { return wheel_.tick_ns(); }
 
  private:
-  // Converts `t` to the clock that the deadlines and the timing wheel use. That clock stops while the process is
-  // paused, so a pause extends all leases without changing each deadline. `t` may lie before or within the last pause,
-  // because a heartbeat that arrived at another shard is reported to this shard later.
-  MonoTime to_lease_clock(MonoTime t) const {
-    return std::max(t + -paused_ns_, std::min(t, last_pause_start_) + -(paused_ns_ - last_pause_ns_));
-  }
-
   void keep_last_heartbeat(std::uint32_t index);
   void record_early_heartbeat(BrokerIncarnation broker, Offset metadata_offset, Offset log_end, MonoTime arrival);
   struct EarlyHeartbeat;
@@ -112,21 +97,11 @@ class LeaseTable {
   void remove(std::uint32_t index);
 
   std::int64_t session_ns_;
-  MonoTime last_iteration_;
-  std::int64_t paused_ns_ = 0;      // total length of all pauses
-  MonoTime last_pause_start_{};     // start of the last pause
-  std::int64_t last_pause_ns_ = 0;  // length of the last pause
-  bool just_paused_ = false;
-  // The end of the last long gap between two loop iterations while the shard had no leases. The process may have been
-  // paused during this gap. So if a lease is granted later with an earlier start time, it still lasts a full session
-  // from the end of the gap.
-  MonoTime idle_until_{};
   Epoch controller_epoch_{0};
   std::uint64_t ignored_heartbeats_ = 0;
 
   struct Entry {
     Lease lease;
-    MonoTime deadline;     // on the clock that stops while the process is paused
     bool renewed = false;  // the lease was renewed after the last take_contacts(); renewed_ contains its index
   };
   std::vector<Entry> entries_;  // free_ lists the unused entries
@@ -147,9 +122,6 @@ class LeaseTable {
     // ignored (KIP-631).
     Offset recorded = no_offset;
     MonoTime arrival{};
-    // The arrival time on the clock that stops while the process is paused. The lease's deadline is computed from this
-    // time, so a pause between the heartbeat and the grant of the lease does not shorten the lease.
-    MonoTime arrival_without_pauses{};
   };
   static constexpr std::size_t early_heartbeat_slots = 1024;
   static std::size_t early_heartbeat_slot(NodeId id) {

@@ -1,7 +1,7 @@
 // See remote_heartbeats.h.
 #include "engine/core/shards/remote_heartbeats.h"
 
-#include <utility>
+#include <algorithm>
 
 namespace hayward::core {
 
@@ -18,21 +18,12 @@ void RemoteHeartbeats::remove_old(MonoTime now) {
   std::erase_if(heartbeats_, [&](const auto& entry) { return now - entry.second.arrival > session_ns_; });
 }
 
-std::vector<GrantLease> RemoteHeartbeats::renew_live_brokers(LeasesExpired& expired,
-                                                             const std::vector<Offset>& recorded, MonoTime now) {
-  std::vector<GrantLease> new_leases;
-  std::vector<BrokerIncarnation> dead;
-  remove_old(now);
-  for (std::size_t i = 0; i < expired.brokers.size(); ++i) {
-    const BrokerIncarnation& broker = expired.brokers[i];
-    const auto found = heartbeats_.find(broker.id);
-    if (found != heartbeats_.end() && found->second.epoch == broker.epoch &&
-        found->second.metadata_offset >= recorded[i])
-      new_leases.push_back({broker, recorded[i], found->second.arrival});
-    else dead.push_back(broker);
-  }
-  expired.brokers = std::move(dead);
-  return new_leases;
+void RemoteHeartbeats::update(LeaseTable::Lease& lease) const {
+  const auto found = heartbeats_.find(lease.broker.id);
+  if (found == heartbeats_.end()) return;
+  const Heartbeat& last = found->second;
+  if (last.epoch == lease.broker.epoch && last.metadata_offset >= lease.offset)
+    lease.last_contact = std::max(lease.last_contact, last.arrival);
 }
 
 }  // namespace hayward::core

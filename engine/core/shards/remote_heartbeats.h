@@ -1,19 +1,17 @@
 // Remembers heartbeats that arrived at shard 0 although another shard owns the broker's lease, for example because the
 // connection has not been moved yet. Shard 0 forwards them to the other shard, but that shard may already have reported
-// the lease as expired. In that case, shard 0 removes the broker from the report and grants the lease again (invariant
-// L1).
+// the lease as expired. In that case, shard 0 corrects the time of the last heartbeat in the report (invariant L1).
 // Owner: ShardSet. Runs on shard 0.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <vector>
 
 #include "engine/base/time.h"
 #include "engine/core/event.h"
 #include "engine/core/limits.h"
-#include "engine/core/shard_effects.h"
+#include "engine/core/shards/lease_table.h"
 #include "schemas/runtime/ids.h"
 
 namespace hayward::core {
@@ -23,10 +21,9 @@ class RemoteHeartbeats {
   explicit RemoteHeartbeats(std::int64_t session_timeout_ms) : session_ns_(ms_to_ns(session_timeout_ms)) {}
 
   void record(BrokerIncarnation broker, Offset metadata_offset, MonoTime arrival);
-  // Removes from `expired` each broker whose last heartbeat arrived at this shard less than a session timeout ago, and
-  // returns new leases for these brokers. `recorded` holds the metadata offset of each expired lease; heartbeats with a
-  // lower offset do not count (KIP-631).
-  std::vector<GrantLease> renew_live_brokers(LeasesExpired& expired, const std::vector<Offset>& recorded, MonoTime now);
+  // Updates the last contact of a lease that was reported as expired. Heartbeats with a lower metadata offset than the
+  // recorded one do not count (KIP-631).
+  void update(LeaseTable::Lease& lease) const;
 
  private:
   struct Heartbeat {

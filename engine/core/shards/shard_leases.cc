@@ -1,6 +1,8 @@
 // See shard_leases.h.
 #include "engine/core/shards/shard_leases.h"
 
+#include <utility>
+
 #include "engine/core/shards/lease_updates.h"
 
 namespace hayward::core {
@@ -15,15 +17,17 @@ ShardLeases::ShardLeases(std::int64_t session_timeout_ms, std::int64_t fetch_tim
     : leases_(ms_to_ns(session_timeout_ms), now),
       steady_(leases_, ms_to_ns(fetch_timeout_ms)),
       iteration_start_(now),
+      pause_ns_(ms_to_ns(session_timeout_ms) / 4),
       drain_limit_ns_(ms_to_ns(session_timeout_ms) / 4),
       long_iteration_ns_(ms_to_ns(session_timeout_ms) / 64),
       contacts_sent_at_(now) {}
 
-std::int64_t ShardLeases::begin_iteration(MonoTime now) {
-  iteration_start_ = now;
-  const std::int64_t gap_ns = leases_.detect_pause(now);
-  if (gap_ns > 0) drain_until_ = now + drain_limit_ns_;
-  return gap_ns;
+std::optional<Pause> ShardLeases::begin_iteration(MonoTime now) {
+  const Pause gap{std::exchange(iteration_start_, now), now};
+  if (gap.length_ns() <= pause_ns_) return std::nullopt;
+  drain_until_ = now + drain_limit_ns_;
+  paused_ns_ += gap.length_ns();
+  return gap;
 }
 
 void ShardLeases::touch(const Request& request, Offset log_end) { renew_lease(leases_, access_, request, log_end); }

@@ -4,11 +4,12 @@
 //   touch(request)        for each request as soon as it has been read, before it waits in any queue;
 //   answer(request)       when it is the request's turn on its connection; if the result is nullptr, the shard sends
 //                         first the result of take_contacts() and then the request to the controller;
-//   end_iteration(...)    after all input has been handled; the result goes to the controller.
+//   end_iteration(...)    after all input has been handled; the result goes to shard 0.
 // Between two iterations the loop must not wait while is_reading_queued_input() is true, and never longer than until
 // next_wake(). Owner: the shard. Runs on any shard.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -16,6 +17,7 @@
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
 #include "engine/core/shards/cluster_access.h"
+#include "engine/core/shards/deaf_time.h"
 #include "engine/core/shards/lease_table.h"
 #include "engine/core/shards/steady_heartbeats.h"
 
@@ -28,9 +30,9 @@ class ShardLeases {
   ShardLeases(const ShardLeases&) = delete;
   ShardLeases& operator=(const ShardLeases&) = delete;
 
-  // If the process was paused, extends all leases by the length of the pause and returns that length in ns; otherwise
-  // returns 0.
-  std::int64_t begin_iteration(MonoTime now);
+  // A gap of more than a quarter of a session between two iterations is a pause, which the caller must add to shard 0's
+  // DeafTime. An idle loop is not mistaken for a paused one, because next_wake() asks for an iteration every eighth.
+  std::optional<Pause> begin_iteration(MonoTime now);
   // Returns whether the client of `request` may do CLUSTER_ACTION, which every heartbeat needs.
   bool allows(const Request& request) { return access_.allows(request); }
   // `log_end` is the end (exclusive) of the metadata log as far as this shard knows.
@@ -56,7 +58,8 @@ class ShardLeases {
   // Returns whether the last SignOfLife of the controller is recent enough.
   bool controller_is_alive(MonoTime now) const { return steady_.controller_is_alive(now); }
   bool is_reading_queued_input() const { return drain_until_.has_value(); }
-  MonoTime next_wake() const { return leases_.next_wake(); }
+  MonoTime next_wake() const { return std::min(leases_.next_wake(), iteration_start_ + pause_ns_ / 2); }
+  std::int64_t paused_ns() const { return paused_ns_; }  // total length of all pauses
   const LeaseTable& leases() const { return leases_; }
   const SteadyHeartbeats& steady() const { return steady_; }
 
@@ -65,6 +68,8 @@ class ShardLeases {
   SteadyHeartbeats steady_;
   ClusterAccess access_;
   MonoTime iteration_start_;
+  std::int64_t pause_ns_;  // a longer gap between two iterations is a pause
+  std::int64_t paused_ns_ = 0;
   std::int64_t drain_limit_ns_;
   std::int64_t long_iteration_ns_;       // if an iteration takes longer, unread input may be waiting
   std::optional<MonoTime> drain_until_;  // while set, no lease expires, because input may be waiting (invariant L4)

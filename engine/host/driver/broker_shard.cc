@@ -66,15 +66,16 @@ void BrokerShard::run_once(bool wait) {
   end_iteration(completions);
 }
 
-// Must run before anything else in a loop iteration. After a pause, all leases must be extended before a heartbeat is
-// counted. The controller's mail must be applied before a heartbeat is answered, because the response must follow all
+// Must run before anything else in a loop iteration. A pause must be reported before the leases that have expired in
+// it. The controller's mail must be applied before a heartbeat is answered, because the response must follow all
 // decisions that the controller made before the heartbeat arrived.
 void BrokerShard::begin_iteration() {
   if (std::exchange(iteration_begun_, true)) return;
   iteration_begun_ns_ = port_.now_ns();
-  const std::int64_t gap_ns = leases_.begin_iteration({iteration_begun_ns_});
-  if (gap_ns > 0) {
-    const std::string ms = std::to_string(gap_ns / 1'000'000);
+  const std::optional<core::Pause> pause = leases_.begin_iteration({iteration_begun_ns_});
+  if (pause) outbox_.send(*pause);
+  if (pause && leases_.leases().size() > 0) {
+    const std::string ms = std::to_string(pause->length_ns() / 1'000'000);
     log_line_(core::LogLevel::warn, "shard " + std::to_string(index_) + " was paused for " + ms +
                                         " ms; extended its broker sessions by " + ms + " ms");
   }
@@ -87,14 +88,7 @@ void BrokerShard::end_iteration(unsigned completions) {
   if (settings_.shard_metrics != nullptr) settings_.shard_metrics[index_].loop.record(end.ns - iteration_begun_ns_);
   core::ShardLeases::Mail mail = leases_.end_iteration(completions, end);
   if (mail.contacts) outbox_.send(std::move(*mail.contacts));
-  if (mail.expired) {
-    MailedExpiry expiry{std::move(*mail.expired), {}};
-    for (const auto& lease : leases_.leases().last_expired()) {
-      expiry.recorded.push_back(lease.offset);
-      expiry.last_contacts.push_back(lease.last_contact);
-    }
-    outbox_.send(std::move(expiry));
-  }
+  if (mail.expired) outbox_.send(MailedExpiry{mail.expired->controller_epoch, leases_.leases().last_expired()});
   answer_due_fetches();
   if (now() - observers_reported_at_ >= contacts_interval_ns) report_observers();
   if (!outbox_.flush()) retry_timer_.set_if_earlier(port_.now_ns() + mailbox_retry_ns);

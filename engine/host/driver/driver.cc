@@ -21,7 +21,7 @@ Driver::Driver(ring::Port& port, const Settings& settings, Offset log_end, Contr
       controller_metrics_(settings.controller_metrics),
       leases_(settings.session_timeout_ms, settings.fetch_timeout_ms, MonoTime{port.now_ns()}),
       crashes_(port, settings),
-      grace_(settings.session_timeout_ms),
+      deaf_time_(settings.session_timeout_ms),
       reads_(port, settings),
       log_end_(log_end),
       node_timer_(
@@ -59,7 +59,7 @@ NetEvents Driver::net_events() {
       .request = [this](const core::Request& request) { on_request(request); },
       .closed = [this](core::ConnectionId connection) { post(core::ConnectionClosed{.connection = connection}); },
       .postponed = [this](const core::Request& request, bool others_wait) { return must_wait(request, others_wait); }};
-  events.crowded = [this] { grace_.crowded({port_.now_ns()}); };
+  events.crowded = [this] { deaf_time_.handshakes_queue({port_.now_ns()}); };
   if (shard_count_ == 1) return crashes_.watch(std::move(events));
   events.owner = [this](const core::Request& request) { return shards_->owner_of(request); };
   events.handed_over = [this](Handover&& handover) { shards_->hand_over(std::move(handover)); };
@@ -106,15 +106,15 @@ bool Driver::run_once(bool wait) {
   return outcome_ == Outcome::running;
 }
 
-// Must run before anything else in a loop iteration: after a pause, all leases must be extended before a heartbeat is
-// counted.
+// Must run before anything else in a loop iteration: a pause must be in the account before a lease is reviewed.
 void Driver::begin_iteration() {
   if (std::exchange(iteration_begun_, true)) return;
   spent_on_requests_ns_ = 0;
   iteration_begun_ns_ = port_.now_ns();
-  const std::int64_t gap_ns = leases_.begin_iteration({iteration_begun_ns_});
-  if (gap_ns > 0) {
-    const std::string ms = std::to_string(gap_ns / 1'000'000);
+  const std::optional<core::Pause> pause = leases_.begin_iteration({iteration_begun_ns_});
+  if (pause) deaf_time_.add(*pause);
+  if (pause && (shards_ != nullptr ? deaf_time_.has_leases() : leases_.leases().size() > 0)) {
+    const std::string ms = std::to_string(pause->length_ns() / 1'000'000);
     log_line_(core::LogLevel::warn,
               "process was paused for " + ms + " ms; extended all broker sessions by " + ms + " ms");
   }
@@ -127,6 +127,7 @@ void Driver::receive() {
   HAYWARD_ASSERT(!handling_event_, "mail is not received while an event is being handled");
   shards_->receive({port_.now_ns()}, {.event = [this](core::Event event) { post(std::move(event)); },
                                       .request = [this](const core::Request& request) { post_mailed(request); },
+                                      .paused = [this](core::Pause pause) { deaf_time_.add(pause); },
                                       .connection = [this](const core::ConnectionNews& news) { crashes_.note(news); }});
 }
 
@@ -143,26 +144,22 @@ void Driver::end_iteration(unsigned completions) {
   if (shard_metrics_ != nullptr) shard_metrics_->loop.record(now.ns - iteration_begun_ns_);
   core::ShardLeases::Mail mail = leases_.end_iteration(completions, now);
   if (mail.contacts) post(std::move(*mail.contacts));
-  if (mail.expired) report_expired(std::move(*mail.expired));
+  if (mail.expired) report_expired(mail.expired->controller_epoch);
   for (const core::BrokerCrashed& crashed : crashes_.poll()) post(crashed);
   if (shards_ != nullptr) {
-    shards_->awake(now);
-    for (core::LeasesExpired& expired : shards_->take_expired(completions, now, &grace_)) post(std::move(expired));
+    for (core::LeasesExpired& expired : shards_->take_expired(completions, now, deaf_time_)) post(std::move(expired));
   }
   if (outcome_ == Outcome::running) retry_timer_.set_if_earlier(reads_.end_iteration());
   if (shards_ != nullptr && !shards_->flush()) retry_timer_.set_if_earlier(port_.now_ns() + mailbox_retry_ns);
   // While the shard still reads queued input, the loop never sleeps, so it needs no timer. A timer would even do harm,
   // because its completion would look like more input.
-  if (!leases_.is_reading_queued_input())
-    lease_timer_.set((shards_ != nullptr ? shards_->next_wake() : leases_.next_wake()).ns);
+  if (!leases_.is_reading_queued_input()) lease_timer_.set(leases_.next_wake().ns);
 }
 
-void Driver::report_expired(core::LeasesExpired expired) {
-  std::vector<Offset> recorded;
-  for (const auto& lease : leases_.leases().last_expired()) recorded.push_back(lease.offset);
-  const auto extended = grace_.extend(expired, recorded, {port_.now_ns()});
-  for (const core::GrantLease& again : extended) leases_.apply(again);
-  if (extended.empty()) post(std::move(expired));
+void Driver::report_expired(Epoch controller_epoch) {
+  core::DeafTime::Verdict verdict = deaf_time_.review(controller_epoch, leases_.leases().last_expired());
+  for (const core::GrantLease& again : verdict.extended) leases_.apply(again);
+  if (!verdict.expired.brokers.empty()) post(std::move(verdict.expired));
 }
 
 // Short steps of jobs follow each other directly, so that a queue of cheap requests does not need an iteration for
@@ -269,8 +266,7 @@ void Driver::carry_out() {
 void Driver::carry_out(core::Effect& effect) {
   if (batch_times_) batch_times_->note(effect, port_.now_ns());
   crashes_.follow(effect);
-  if (const auto* reset = std::get_if<core::ResetLeases>(&effect))
-    grace_.leases_reset(reset->controller_epoch, {port_.now_ns()});
+  if (const auto* reset = std::get_if<core::ResetLeases>(&effect)) deaf_time_.leases_reset(*reset, {port_.now_ns()});
   if (shards_ != nullptr ? shards_->send(effect) : leases_.apply(effect)) return;
   std::visit(core::Overloaded{
                  [&](core::Append& append) {

@@ -14,12 +14,12 @@
 #include "engine/base/time.h"
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
+#include "engine/core/shards/deaf_time.h"
 #include "engine/core/shards/shard_leases.h"
 #include "engine/host/driver/batch_times.h"
 #include "engine/host/driver/crash_watch.h"
 #include "engine/host/driver/driver_settings.h"
 #include "engine/host/driver/ports.h"
-#include "engine/host/driver/reconnect_grace.h"
 #include "engine/host/driver/replica_reads.h"
 #include "engine/host/driver/shard_set.h"
 #include "engine/host/driver/step_meter.h"
@@ -82,7 +82,7 @@ class Driver {
   void carry_out(core::Effect& effect);
   void send_to_peer(core::SendToPeer& send);
   void set_log_end(Offset end);
-  void report_expired(core::LeasesExpired expired);
+  void report_expired(Epoch controller_epoch);
   void on_node_timer();
   void receive();
   void post_request(core::Request request);
@@ -108,7 +108,7 @@ class Driver {
 
   core::ShardLeases leases_;  // owns leases only if there are no other shards
   CrashWatch crashes_;
-  ReconnectGrace grace_;
+  core::DeafTime deaf_time_;
   ReplicaReads reads_;
   Offset log_end_;
   ring::DeadlineTimer node_timer_;

@@ -18,6 +18,7 @@
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
 #include "engine/core/shards/broker_connections.h"
+#include "engine/core/shards/deaf_time.h"
 #include "engine/core/types.h"
 #include "engine/host/driver/ports.h"
 #include "engine/host/shard/mailbox.h"
@@ -34,9 +35,8 @@ struct Touch {
 
 // Expired leases, each with its recorded metadata offset and the time of its last heartbeat.
 struct MailedExpiry {
-  core::LeasesExpired expired;
-  std::vector<Offset> recorded;
-  std::vector<MonoTime> last_contacts{};
+  Epoch controller_epoch;
+  std::vector<core::LeaseTable::Lease> leases;
 };
 
 // A request for the controller, with a copy of all data that it refers to.
@@ -85,7 +85,7 @@ using ToShard =
     std::variant<std::monostate, core::Effect, LogBytesReply, CommittedBatches, Touch, Handover, StopNet, CutOff>;
 using ToController =
     std::variant<std::monostate, MailedRequest, core::ConnectionClosed, core::BrokerContacts, core::ObserverContacts,
-                 MailedExpiry, Touch, Handover, HandedOverEnded, NetStopped, core::ConnectionNews>;
+                 MailedExpiry, Touch, Handover, HandedOverEnded, NetStopped, core::ConnectionNews, core::Pause>;
 
 // The sender's end of a mailbox.
 template <class Mail>

@@ -17,7 +17,6 @@ ShardSet::ShardSet(const Settings& settings, std::vector<Other> others, SharedLo
       others_(std::move(others)),
       log_end_(log_end),
       remote_heartbeats_(settings.session_timeout_ms),
-      stalls_(settings.session_timeout_ms),
       waiting_expiries_(others_.size()) {
   for (const Other& other : others_) {
     outboxes_.push_back(std::make_unique<Sender>(other.link.to_shard, other.wake));
@@ -158,6 +157,8 @@ void ShardSet::receive_one(ToController& mail, const Receiver& to, std::optional
     waiting = WaitingExpiry{.mail = std::move(*expiry),
                             .drain = now - last_iteration_end_ > session_ns / 64,
                             .until = now + session_ns / 4};
+  } else if (const auto* pause = std::get_if<core::Pause>(&mail)) {
+    to.paused(*pause);
   } else if (const auto* closed = std::get_if<core::ConnectionClosed>(&mail)) {
     to.event(*closed);
   } else if (const auto* news = std::get_if<core::ConnectionNews>(&mail)) {
@@ -183,35 +184,16 @@ bool ShardSet::has_mail() const {
                      [](const Other& other) { return !other.link.to_controller.empty(); });
 }
 
-// Removes the brokers from the report that get more time.
-void ShardSet::extend_after_stalls(MailedExpiry& mail, MonoTime now) {
-  if (!leader_ || leader_->epoch != mail.expired.controller_epoch) return;
-  for (auto i = std::ssize(mail.last_contacts) - 1; i >= 0; --i) {
-    const auto from = stalls_.extend(mail.expired.brokers[i].id, mail.last_contacts[i], now);
-    if (!from) continue;
-    send(core::GrantLease{mail.expired.brokers[i], mail.recorded[i], *from});
-    mail.expired.brokers.erase(mail.expired.brokers.begin() + i);
-    mail.recorded.erase(mail.recorded.begin() + i);
-    mail.last_contacts.erase(mail.last_contacts.begin() + i);
-  }
-}
-
 std::vector<core::LeasesExpired> ShardSet::take_expired(unsigned completions, MonoTime now,
-                                                        const ReconnectGrace* grace) {
+                                                        const core::DeafTime& deaf_time) {
   std::vector<core::LeasesExpired> ready;
   for (std::optional<WaitingExpiry>& waiting : waiting_expiries_) {
     if (!waiting || std::exchange(waiting->just_arrived, false)) continue;
     if (waiting->drain && completions > 0 && now < waiting->until) continue;
-    extend_after_stalls(waiting->mail, now);
-    if (grace != nullptr) {
-      const auto extended = grace->extend(waiting->mail.expired, waiting->mail.recorded, now);
-      for (const core::GrantLease& again : extended) send(again);
-      if (!extended.empty()) waiting->mail = {};
-    }
-    for (const core::GrantLease& again :
-         remote_heartbeats_.renew_live_brokers(waiting->mail.expired, waiting->mail.recorded, now))
-      send(again);
-    if (!waiting->mail.expired.brokers.empty()) ready.push_back(std::move(waiting->mail.expired));
+    for (core::LeaseTable::Lease& lease : waiting->mail.leases) remote_heartbeats_.update(lease);
+    core::DeafTime::Verdict verdict = deaf_time.review(waiting->mail.controller_epoch, waiting->mail.leases);
+    for (const core::GrantLease& again : verdict.extended) send(again);
+    if (!verdict.expired.brokers.empty()) ready.push_back(std::move(verdict.expired));
     waiting.reset();
   }
   last_iteration_end_ = now;

@@ -12,12 +12,11 @@
 
 #include "engine/core/effect.h"
 #include "engine/core/shards/cluster_access.h"
+#include "engine/core/shards/deaf_time.h"
 #include "engine/core/shards/remote_heartbeats.h"
-#include "engine/host/driver/controller_stalls.h"
 #include "engine/host/driver/driver_settings.h"
 #include "engine/host/driver/mail.h"
 #include "engine/host/driver/ports.h"
-#include "engine/host/driver/reconnect_grace.h"
 
 namespace hayward::driver {
 
@@ -47,6 +46,7 @@ class ShardSet final : public NetPort {
   struct Receiver {
     std::function<void(core::Event)> event;
     std::function<void(const core::Request&)> request;
+    std::function<void(core::Pause)> paused;
     std::function<void(const core::ConnectionNews&)> connection = {};  // only needed with crash detection
   };
   // Handles the mail of the other shards. Call this at the start of each loop iteration. Reports of expired leases, and
@@ -58,10 +58,9 @@ class ShardSet final : public NetPort {
   // Returns whether unread mail has arrived.
   bool has_mail() const;
   // Returns the reports of expired leases that have waited long enough. If a heartbeat of a broker has arrived at shard
-  // 0 in the meantime, the broker is removed from the report and gets a new lease. Call this at the end of each loop
-  // iteration; `completions` is the number of completions that the iteration handled.
-  std::vector<core::LeasesExpired> take_expired(unsigned completions, MonoTime now,
-                                                const ReconnectGrace* grace = nullptr);
+  // 0 in the meantime, or if the lease has lost time, the broker is removed from the report and gets a new lease. Call
+  // this at the end of each loop iteration; `completions` is the number of completions that the iteration handled.
+  std::vector<core::LeasesExpired> take_expired(unsigned completions, MonoTime now, const core::DeafTime& deaf_time);
   // Sends waiting mail. Call this at the end of each loop iteration. Returns false if some mail still does not fit into
   // its mailbox; then try again after mailbox_retry_ns.
   bool flush();
@@ -79,10 +78,6 @@ class ShardSet final : public NetPort {
   void moved_connection_closed(const core::ClientAddress& address) override { net_->moved_connection_closed(address); }
   // Stops the nets of all shards.
   void stop(std::function<void()> done) override;
-
-  // Call awake() before each take_expired(), and again by the time next_wake(). See controller_stalls.h.
-  void awake(MonoTime now) { stalls_.awake(now); }
-  MonoTime next_wake() const { return leader_ ? stalls_.next_wake() : mono_never; }
 
  private:
   // A waiting report of expired leases. Later mail of the same shard is not read until the report has been passed on.
@@ -103,7 +98,6 @@ class ShardSet final : public NetPort {
   void publish_log(const core::PublishLog& news);
   void receive_one(ToController& mail, const Receiver& to, std::optional<WaitingExpiry>& waiting, MonoTime now);
   void touch(const Touch& touch);
-  void extend_after_stalls(MailedExpiry& mail, MonoTime now);
   void net_stopped();
 
   const Settings settings_;
@@ -113,7 +107,6 @@ class ShardSet final : public NetPort {
   NetPort* net_ = nullptr;
   core::ClusterAccess access_;  // decides which clients may send heartbeats
   core::RemoteHeartbeats remote_heartbeats_;
-  ControllerStalls stalls_;
   // What the controller has published about its leadership; null while this node does not lead.
   std::shared_ptr<const core::LeaderFacts> leader_;
   std::deque<BatchPtr> uncommitted_;                            // uncommitted batches, appended since leader_ was set

@@ -63,16 +63,24 @@ void LeaseOracle::iteration(std::size_t shard, std::int64_t now_ns, std::int64_t
     fail("L4: leases were extended although there was no pause");
   loop.last_iteration_ns = now_ns;
   loop.paused_ns += pause_ns;
-  if (pause_ns != 0) ++detected_pauses;
-  if (gap_ns <= session_ns_ / 4) return;
-  // A shard without leases does not report its pauses. A lease that is granted while its shard is paused begins at the
-  // end of the pause.
-  const bool had_no_leases = pause_ns == 0;
+  if (pause_ns == 0) return;
+  ++detected_pauses;
+  pauses_.emplace(now_ns - pause_ns, now_ns);
+  // Only the part of the pause after the heartbeat extends a lease.
   for (auto& [id, contact] : contacts_) {
-    if (contact.shard != shard || (contact.at_ns <= now_ns - gap_ns && !had_no_leases)) continue;
-    contact.paused_ns = loop.paused_ns;  // the controller may or may not extend this lease by the pause
-    contact.grace_ns = now_ns - contact.at_ns;
+    if (contact.shard == shard && contact.at_ns > now_ns - pause_ns)
+      contact.paused_ns = loop.paused_ns - (now_ns - contact.at_ns);
   }
+}
+
+std::int64_t LeaseOracle::any_shard_paused_ns(std::int64_t after_ns) const {
+  std::int64_t total_ns = 0;
+  for (const auto& [begin_ns, end_ns] : pauses_) {
+    if (end_ns <= after_ns) continue;
+    total_ns += end_ns - std::max(begin_ns, after_ns);
+    after_ns = end_ns;
+  }
+  return total_ns;
 }
 
 void LeaseOracle::arrived(std::size_t shard, Heartbeat& heartbeat, Offset log_end, std::int64_t now_ns) {
@@ -95,7 +103,6 @@ void LeaseOracle::arrived(std::size_t shard, Heartbeat& heartbeat, Offset log_en
   if (heartbeat.offset < log_end) contact.recorded = heartbeat.offset;
   contact.at_ns = now_ns;
   contact.paused_ns = loops_[owner].paused_ns;
-  contact.grace_ns = 0;
   heartbeat.counts = true;  // it starts a new lease if the present one was already reported as expired
 }
 
@@ -270,7 +277,8 @@ void LeaseOracle::check_not_late(std::int64_t now_ns) {
     const std::int64_t slack_ns = session_ns_ / 4 + tick_ns_ + mail_ns_;
     if (contact.mailed && !contact.confirmed && as_of_ns - contact.mailed_ns > slack_ns)
       contact.mailed = false;  // the controller was not told that the lease has expired
-    if (!contact.mailed && silent_ns(contact, as_of_ns) > session_ns_ + contact.grace_ns + slack_ns) {
+    const std::int64_t overdue_ns = as_of_ns - contact.at_ns - session_ns_ - slack_ns;
+    if (!contact.mailed && overdue_ns > 0 && overdue_ns > any_shard_paused_ns(contact.at_ns)) {
       fail("L2: " + text({id, broker.epoch}) + " is silent and not fenced");
     }
   }

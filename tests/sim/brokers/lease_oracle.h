@@ -95,7 +95,6 @@ class LeaseOracle {
     std::size_t shard = 0;
     std::int64_t at_ns = 0;       // time of the last heartbeat that counts, or of the activation if there was none
     std::int64_t paused_ns = 0;   // sum of all pauses of the owner shard before at_ns
-    std::int64_t grace_ns = 0;    // how long the owner shard was still paused after the heartbeat had arrived
     Offset recorded{-1};          // highest metadata offset of the heartbeats that have arrived, at any shard
     Offset recorded_by_node{-1};  // highest offset of the heartbeats that the controller has handled, in any order
     bool mailed = false;          // the expiration was reported, but not handled yet
@@ -110,6 +109,8 @@ class LeaseOracle {
   std::int64_t silent_ns(const Contact& contact, std::int64_t now_ns) const {
     return now_ns - contact.at_ns - (loops_[contact.shard].paused_ns - contact.paused_ns);
   }
+  // How long at least one shard was paused after this time.
+  std::int64_t any_shard_paused_ns(std::int64_t after_ns) const;
   // Returns true if the controller has handled the expired lease, but has not yet written the record that fences the
   // broker.
   bool being_fenced(const Incarnation& broker) const;
@@ -127,7 +128,8 @@ class LeaseOracle {
     std::int64_t last_iteration_ns = 0;
     bool started = false;
   };
-  std::vector<Loop> loops_;  // by shard
+  std::vector<Loop> loops_;                           // by shard
+  std::multimap<std::int64_t, std::int64_t> pauses_;  // of all shards, from their beginning to their end
   bool active_ = false;
   Offset snapshot_end_{0};
   std::map<NodeId, Contact> contacts_;

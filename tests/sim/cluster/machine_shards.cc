@@ -86,10 +86,10 @@ void MachineShards::run(Shard& shard) {
 void MachineShards::report_expired(Shard& shard) {
   std::vector<std::pair<core::BrokerIncarnation, MonoTime>> expired;
   for (const auto& lease : shard.leases->leases().leases().last_expired())
-    expired.emplace_back(lease.broker, lease.last_contact);
+    expired.emplace_back(lease.broker, lease.deadline);
   if (expired == shard.expired) return;
   shard.expired = std::move(expired);
-  for (const auto& [broker, last_contact] : shard.expired) events_.expired(broker);
+  for (const auto& [broker, deadline] : shard.expired) events_.expired(broker);
 }
 
 }  // namespace hayward::sim

@@ -92,6 +92,7 @@ void SimController::crash() {
   earlier_fetches_by_shards_ = fetches_by_shards();
   node_.reset();
   leases_.reset();
+  deaf_time_ = core::DeafTime(config_.broker_session_timeout_ms);
   set_.reset();
   others_.clear();
   links_.clear();
@@ -127,8 +128,9 @@ std::int64_t SimController::next_wake_ns() const {
 
 void SimController::run_iteration(std::int64_t now_ns) {
   for (const auto& other : others_) other->run(now_ns);
-  const std::int64_t pause_ns = leases_->begin_iteration({now_ns});
-  if (watch_.iteration) watch_.iteration(0, pause_ns);
+  const std::optional<core::Pause> pause = leases_->begin_iteration({now_ns});
+  if (pause) deaf_time_.add(*pause);
+  if (watch_.iteration) watch_.iteration(0, pause ? pause->length_ns() : 0);
   if (set_) receive_mail(now_ns);
   end_iteration(read_input(now_ns), now_ns);
   if (node_timer_ns_ <= now_ns) {
@@ -146,7 +148,8 @@ void SimController::run_iteration(std::int64_t now_ns) {
 
 void SimController::receive_mail(std::int64_t now_ns) {
   set_->receive({now_ns}, {.event = [this](core::Event event) { waiting_.push_back({std::move(event), {}}); },
-                           .request = [this](const core::Request& request) { queue_request(request); }});
+                           .request = [this](const core::Request& request) { queue_request(request); },
+                           .paused = [this](core::Pause pause) { deaf_time_.add(pause); }});
 }
 
 // Queues a copy of the request with all data that it refers to.
@@ -163,10 +166,13 @@ void SimController::end_iteration(unsigned completions, std::int64_t now_ns) {
   if (mail.contacts) waiting_.push_back({std::move(*mail.contacts), {}});
   if (mail.expired) {
     if (watch_.mailed) watch_.mailed(*mail.expired);
-    report_expired(std::move(*mail.expired));
+    auto verdict = deaf_time_.review(mail.expired->controller_epoch, leases_->leases().last_expired());
+    for (const core::GrantLease& again : verdict.extended) leases_->apply(again);
+    if (!verdict.expired.brokers.empty()) report_expired(std::move(verdict.expired));
   }
   if (set_) {
-    for (core::LeasesExpired& expired : set_->take_expired(completions, {now_ns})) report_expired(std::move(expired));
+    for (core::LeasesExpired& expired : set_->take_expired(completions, {now_ns}, deaf_time_))
+      report_expired(std::move(expired));
   }
   drain_ns_ = now_ns + drain_iteration_ns;
 }
@@ -228,6 +234,7 @@ void SimController::step(const core::Event& event, std::int64_t now_ns) {
 }
 
 void SimController::carry_out(const core::Effect& effect, std::int64_t now_ns) {
+  if (const auto* reset = std::get_if<core::ResetLeases>(&effect)) deaf_time_.leases_reset(*reset, {now_ns});
   if (set_ ? set_->send(effect) : leases_->apply(effect)) return;
   std::visit(
       core::Overloaded{

@@ -101,6 +101,7 @@ class SimController {
   SimLog log_;
   std::unique_ptr<core::Node> node_;
   std::unique_ptr<core::ShardLeases> leases_;
+  core::DeafTime deaf_time_{config_.broker_session_timeout_ms};
   // The other shards; empty if there is only one shard.
   std::vector<std::unique_ptr<driver::ShardLink>> links_;
   std::vector<std::unique_ptr<SimShard>> others_;

@@ -99,12 +99,12 @@ void SimShard::run(std::int64_t now_ns) {
     const bool has_mail = in_.give(shard_link_.to_shard, now_ns);
     if (has_mail || run_again_ || !port_.inputs.empty() || port_.next_timer_ns() <= now_ns) {
       port_.now = now_ns;
-      const std::int64_t paused_ns = leases().leases().paused_ns();
+      const std::int64_t paused_ns = leases().paused_ns();
       // The shard detects a pause at the start of the iteration. The test must be informed of the pause before the
       // shard handles any input.
       port_.begin = [this, paused_ns] {
         events_.arrived(core::Request{});
-        watch_.iteration(index_, leases().leases().paused_ns() - paused_ns);
+        watch_.iteration(index_, leases().paused_ns() - paused_ns);
       };
       shard_->run_once(true);
       run_again_ = leases().is_reading_queued_input();
@@ -113,8 +113,11 @@ void SimShard::run(std::int64_t now_ns) {
   const std::size_t before = out_.in_transit.size();
   out_.take(shard_link_.to_controller, now_ns, prng_);
   for (std::size_t i = before; i < out_.in_transit.size(); ++i) {
-    if (const auto* expiry = std::get_if<driver::MailedExpiry>(&out_.in_transit[i].second))
-      watch_.mailed(expiry->expired);
+    const auto* expiry = std::get_if<driver::MailedExpiry>(&out_.in_transit[i].second);
+    if (expiry == nullptr) continue;
+    core::LeasesExpired expired{expiry->controller_epoch, {}};
+    for (const auto& lease : expiry->leases) expired.brokers.push_back(lease.broker);
+    watch_.mailed(expired);
   }
   out_.give(controller_link_.to_controller, now_ns);
 }

@@ -10,14 +10,14 @@
 namespace hayward::core {
 
 void BrokerStates::activate(const Cluster& cluster, Epoch controller_epoch, MonoTime now, Effects& out,
-                            std::int64_t extra_ns) {
+                            std::int64_t unknown_for_ns) {
   controller_epoch_ = controller_epoch;
   states_.clear();
-  out.push_back(ResetLeases{controller_epoch});
+  out.push_back(ResetLeases{controller_epoch, unknown_for_ns});
   for (const auto& [id, registration] : cluster.brokers()) {
     if (registration.fenced) continue;
     states_[id] = {.epoch = registration.epoch, .leased = true, .last_contact = now};
-    out.push_back(GrantLease{{id, registration.epoch}, no_offset, now, extra_ns});
+    out.push_back(GrantLease{{id, registration.epoch}, no_offset, now});
   }
 }
 

@@ -59,8 +59,9 @@ struct BrokerStateUpdate {
 class BrokerStates {
  public:
   // Grants a new lease to every unfenced broker when this node becomes the active controller. Fenced brokers get no
-  // lease (invariant L3). The leases last `extra_ns` longer than a session.
-  void activate(const Cluster& cluster, Epoch controller_epoch, MonoTime now, Effects& out, std::int64_t extra_ns = 0);
+  // lease (invariant L3). For `unknown_for_ns` see ResetLeases.
+  void activate(const Cluster& cluster, Epoch controller_epoch, MonoTime now, Effects& out,
+                std::int64_t unknown_for_ns = 0);
   // Removes all states and leases when this node is no longer the active controller (invariant L9).
   void deactivate(Effects& out);
 

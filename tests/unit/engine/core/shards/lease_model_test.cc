@@ -1,11 +1,12 @@
-// Compares LeaseTable with a simple model, a sorted map of exact deadlines, in random histories with pauses, late
-// reports, broker restarts, lower offsets and resets.
+// Compares LeaseTable and DeafTime with a simple model, a sorted map of exact deadlines, in random histories with
+// pauses, late reports, broker restarts, lower offsets and resets.
 #include <gtest/gtest.h>
 
 #include <map>
 #include <vector>
 
 #include "engine/base/prng.h"
+#include "engine/core/shards/deaf_time.h"
 #include "engine/core/shards/lease_table.h"
 
 namespace hayward::core {
@@ -18,7 +19,10 @@ class History {
         session_ns_((1 + pick(20'000)) * 1'000'000),
         now_(pick(1'000'000'000)),
         last_iteration_(now_),
-        table_(session_ns_, {now_}) {}
+        table_(session_ns_, {now_}),
+        deaf_time_(session_ns_ / 1'000'000) {
+    deaf_time_.leases_reset({Epoch{0}}, {now_});
+  }
 
   void step() {
     begin_iteration();
@@ -45,13 +49,13 @@ class History {
     else if (wake != INT64_MAX) to = std::max(now_, std::min(to, wake));
     now_ = to;
     const std::int64_t gap = now_ - last_iteration_;
-    const std::int64_t expected = gap > session_ns_ / 4 && !model_.empty() ? gap : 0;
-    ASSERT_EQ(table_.detect_pause({now_}), expected);
-    just_paused_ = expected > 0;
-    if (gap > session_ns_ / 4 && model_.empty()) idle_until_ = now_;
-    pauses += just_paused_;
+    const std::int64_t expected = gap > session_ns_ / 4 ? gap : 0;
+    if (expected > 0) {
+      ++pauses;
+      deaf_time_.add({{last_iteration_}, {now_}});
+      pauses_.push_back({last_iteration_, now_});
+    }
     for (auto& [id, lease] : model_) lease.deadline += expected;
-    if (just_paused_) pauses_.push_back({last_iteration_, now_});
     last_iteration_ = now_;
   }
 
@@ -67,6 +71,7 @@ class History {
       model_.erase(id);
     } else if (kind == 1 && prng_.chance(1, 10)) {
       table_.reset(Epoch{++controller_epoch_});
+      deaf_time_.leases_reset({Epoch{controller_epoch_}}, {now_});
       reset();
     } else if (kind < 6) {
       grant(broker, arrival);
@@ -94,7 +99,7 @@ class History {
     lease.offset = std::max(lease.offset, offset);
     const EarlyHeartbeat& early = early_heartbeats_[broker.id.value];
     if (early.epoch == broker.epoch.value && early.offset >= offset) from = std::max(from, early.arrival);
-    lease.deadline = std::max(lease.deadline, deadline_of(std::max(from, idle_until_)));
+    lease.deadline = std::max(lease.deadline, deadline_of(from));
     lease.contact = std::max(lease.contact, from);
   }
 
@@ -139,13 +144,14 @@ class History {
   }
 
   // Checks that no lease expires before its deadline (invariant L1), and that every lease expires at most one tick late
-  // (invariant L2), except in an iteration after a pause (invariant L4).
+  // (invariant L2).
   void expire() {
-    const auto mail = table_.expire({now_});
-    if (mail) {
-      ASSERT_FALSE(just_paused_);
+    while (const auto mail = table_.expire({now_})) {
       EXPECT_EQ(mail->controller_epoch, Epoch{controller_epoch_});
-      for (const BrokerIncarnation& broker : mail->brokers) {
+      const DeafTime::Verdict verdict = deaf_time_.review(mail->controller_epoch, table_.last_expired());
+      for (const GrantLease& again : verdict.extended)
+        table_.grant(again.broker, again.recorded, again.from, again.extra_ns);
+      for (const BrokerIncarnation& broker : verdict.expired.brokers) {
         const auto found = model_.find(broker.id.value);
         ASSERT_NE(found, model_.end()) << "expired twice, or never granted";
         EXPECT_EQ(found->second.epoch, broker.epoch.value);
@@ -155,7 +161,8 @@ class History {
       }
     }
     for (const auto& [id, lease] : model_) {
-      EXPECT_TRUE(just_paused_ || lease.deadline + table_.tick_ns() > now_) << "L2: broker " << id;
+      EXPECT_TRUE(lease.deadline + table_.tick_ns() > now_ || table_.next_wake().ns <= now_ + table_.tick_ns())
+          << "L2: broker " << id;
       EXPECT_EQ(table_.find(NodeId{id})->offset.value, lease.offset);
     }
     EXPECT_EQ(table_.size(), model_.size());
@@ -171,10 +178,8 @@ class History {
   std::int64_t session_ns_;
   std::int64_t now_;
   std::int64_t last_iteration_;
-  // The end of the last pause during which there were no leases. A lease that is granted later counts from this time,
-  // even if its heartbeat arrived earlier.
-  std::int64_t idle_until_ = INT64_MIN;
   LeaseTable table_;
+  DeafTime deaf_time_;
   std::map<std::int32_t, Lease> model_;
   struct Pause {
     std::int64_t begin;
@@ -189,7 +194,6 @@ class History {
   };
   std::map<std::int32_t, EarlyHeartbeat> early_heartbeats_;
   std::int32_t controller_epoch_ = 0;
-  bool just_paused_ = false;
 };
 
 TEST(LeaseModel, TheLeaseTableAgreesWithASimpleModel) {

@@ -20,10 +20,8 @@ using Brokers = std::vector<BrokerIncarnation>;
 Brokers run_until(LeaseTable& leases, MonoTime until) {
   Brokers expired;
   for (MonoTime now = leases.next_wake(); now <= until; now = leases.next_wake()) {
-    EXPECT_EQ(leases.detect_pause(now), 0);
     if (const auto mail = leases.expire(now)) expired.insert(expired.end(), mail->brokers.begin(), mail->brokers.end());
   }
-  EXPECT_EQ(leases.detect_pause(until), 0);
   if (const auto mail = leases.expire(until)) expired.insert(expired.end(), mail->brokers.begin(), mail->brokers.end());
   return expired;
 }
@@ -39,7 +37,7 @@ TEST(LeaseTable, ALeaseExpiresAfterTheSessionAndAtMostOneTickLate) {
   EXPECT_EQ(leases.next_wake(), mono_never);
 }
 
-TEST(LeaseTable, TheFirstLeaseAfterAnEarlyElectionLastsLonger) {
+TEST(LeaseTable, ALeaseThatHasLostTimeLastsLonger) {
   LeaseTable leases(session, at(0));
   leases.grant(broker(1), no_offset, at(0), 1700 * ms);
   EXPECT_EQ(run_until(leases, at(10'700)), Brokers{});
@@ -56,75 +54,6 @@ TEST(LeaseTable, TheSessionStartsWhenTheHeartbeatArrived) {
   EXPECT_EQ(leases.find(NodeId{1})->last_contact, at(4000));
   EXPECT_EQ(run_until(leases, at(13'000)), Brokers{});
   EXPECT_EQ(run_until(leases, at(13'020)), Brokers{broker(1)});
-}
-
-// Invariant L4 in docs/invariants.md.
-TEST(LeaseTable, APauseOfTheProcessExtendsAllLeases) {
-  LeaseTable leases(session, at(0));
-  leases.grant(broker(1), no_offset, at(0));
-  leases.grant(broker(2), no_offset, at(0));
-  ASSERT_EQ(run_until(leases, at(8000)), Brokers{});
-  EXPECT_EQ(leases.detect_pause(at(35'000)), 27'000 * ms);
-  EXPECT_EQ(leases.paused_ns(), 27'000 * ms);
-  EXPECT_EQ(leases.touch(broker(1), Offset{1}, log_end, at(35'000)), LeaseTable::Touch::renewed);
-  EXPECT_EQ(leases.expire(at(35'000)), std::nullopt);
-  EXPECT_EQ(run_until(leases, at(36'000)), Brokers{}) << "broker 2 had one second left before the pause";
-  EXPECT_EQ(run_until(leases, at(36'020)), Brokers{broker(2)});
-  EXPECT_EQ(run_until(leases, at(44'000)), Brokers{});
-  EXPECT_EQ(run_until(leases, at(44'020)), Brokers{broker(1)});
-}
-
-// Invariant L4 in docs/invariants.md.
-TEST(LeaseTable, NoLeaseExpiresInTheIterationAfterAPause) {
-  LeaseTable leases(session, at(0));
-  leases.grant(broker(1), no_offset, at(0));
-  ASSERT_EQ(run_until(leases, at(8999)), Brokers{});
-  EXPECT_GT(leases.detect_pause(at(12'000)), 0);
-  EXPECT_EQ(leases.expire(at(20'000)), std::nullopt) << "a long iteration after a pause";
-  EXPECT_EQ(leases.touch(broker(1), Offset{1}, log_end, at(20'000)), LeaseTable::Touch::renewed);
-}
-
-// Invariant L4 in docs/invariants.md.
-TEST(LeaseTable, APauseExtendsLeasesWhoseHeartbeatIsReportedLater) {
-  LeaseTable leases(session, at(0));
-  leases.grant(broker(1), no_offset, at(0));  // pauses are only detected while there are leases
-  // Broker 2 has no lease yet: the controller handles its first request only after both pauses.
-  leases.touch(broker(2), Offset{5}, log_end, at(500));
-  leases.grant(broker(3), no_offset, at(0));
-  leases.grant(broker(4), no_offset, at(0));
-  ASSERT_EQ(run_until(leases, at(1000)), Brokers{});
-  ASSERT_EQ(leases.detect_pause(at(5000)), 4000 * ms);
-  ASSERT_EQ(leases.detect_pause(at(5500)), 0);
-  leases.touch(broker(1), Offset{5}, log_end, at(5500));
-  leases.touch(broker(3), Offset{5}, log_end, at(900));   // arrived before the pause and is reported after it
-  leases.touch(broker(4), Offset{5}, log_end, at(4000));  // arrived at another shard during the pause
-  ASSERT_EQ(leases.detect_pause(at(8500)), 3000 * ms);
-  leases.touch(broker(1), Offset{5}, log_end, at(8500));
-  leases.grant(broker(2), Offset{5}, at(400));
-  EXPECT_EQ(leases.find(NodeId{2})->last_contact, at(500));
-  EXPECT_EQ(run_until(leases, at(16'500)), Brokers{});
-  EXPECT_EQ(run_until(leases, at(16'520)), Brokers{broker(2)});
-  EXPECT_EQ(run_until(leases, at(16'900)), Brokers{});
-  EXPECT_EQ(run_until(leases, at(16'920)), Brokers{broker(3)});
-  EXPECT_EQ(run_until(leases, at(17'000)), Brokers{});
-  EXPECT_EQ(run_until(leases, at(17'020)), Brokers{broker(4)});
-}
-
-TEST(LeaseTable, AShardWithoutLeasesDetectsNoPause) {
-  LeaseTable leases(session, at(0));
-  EXPECT_EQ(leases.detect_pause(at(1'000'000)), 0) << "without leases no iterations are needed";
-  leases.grant(broker(1), no_offset, at(1'000'000));
-  EXPECT_LE(leases.next_wake(), at(1'000'000 + 9000 / 8));
-  EXPECT_EQ(leases.detect_pause(at(1'002'000)), 0);
-}
-
-// Invariant L4 in docs/invariants.md. The controller became active while this shard was paused.
-TEST(LeaseTable, ALeaseThatIsGrantedDuringAPauseBeginsAfterThePause) {
-  LeaseTable leases(session, at(0));
-  EXPECT_EQ(leases.detect_pause(at(5000)), 0) << "without leases, a pause looks like sleep";
-  leases.grant(broker(1), no_offset, at(1000));
-  EXPECT_EQ(run_until(leases, at(14'000)), Brokers{});
-  EXPECT_EQ(run_until(leases, at(14'020)), Brokers{broker(1)});
 }
 
 // Invariant L5 in docs/invariants.md.
@@ -241,8 +170,6 @@ TEST(LeaseTable, AResetRemovesAllLeasesAndSetsTheControllerEpoch) {
   leases.grant(broker(1), no_offset, at(0));
   leases.reset(Epoch{4});
   leases.grant(broker(2), no_offset, at(0));
-  for (MonoTime now = at(0); now < at(9000); now = now + 1000 * ms) leases.detect_pause(now);
-  leases.detect_pause(at(9020));
   const auto mail = leases.expire(at(9020));
   ASSERT_TRUE(mail.has_value());
   EXPECT_EQ(mail->controller_epoch, Epoch{4});

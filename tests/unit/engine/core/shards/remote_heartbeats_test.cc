@@ -10,32 +10,32 @@
 namespace hayward::core {
 namespace {
 
+// The last contact of a lease that was reported as expired, after the correction.
+MonoTime last_contact(const RemoteHeartbeats& heartbeats, BrokerIncarnation of, Offset recorded) {
+  LeaseTable::Lease lease{.broker = of, .last_contact = at(0), .offset = recorded, .deadline = at(9000)};
+  heartbeats.update(lease);
+  return lease.last_contact;
+}
+
 // Invariant L1 in docs/invariants.md.
 TEST(RemoteHeartbeats, ABrokerWithARecentHeartbeatKeepsItsLease) {
   RemoteHeartbeats heartbeats(9000);
-  heartbeats.record(broker(1), Offset{5}, at(1000));
   heartbeats.record(broker(2), Offset{5}, at(3000));
   heartbeats.record(broker(2), Offset{4}, at(3500));  // a late message with an older offset
   heartbeats.record(broker(3, 4), Offset{5}, at(9000));
   heartbeats.record(broker(5), Offset{5}, at(9000));
-  LeasesExpired expired{Epoch{1}, {broker(1), broker(2), broker(3), broker(4), broker(5)}};
-  const auto new_leases =
-      heartbeats.renew_live_brokers(expired, {Offset{5}, Offset{5}, Offset{5}, Offset{5}, Offset{6}}, at(10'500));
-  EXPECT_EQ(expired.brokers, (std::vector{broker(1), broker(3), broker(4), broker(5)}))
-      << "1: too long ago; 3: another epoch; 4: no heartbeat; 5: the offset was too low";
-  ASSERT_EQ(new_leases.size(), 1u);
-  EXPECT_EQ(new_leases[0].broker, broker(2));
-  EXPECT_EQ(new_leases[0].from, at(3000));
-  EXPECT_EQ(new_leases[0].recorded, Offset{5});
+  EXPECT_EQ(last_contact(heartbeats, broker(2), Offset{5}), at(3000));
+  EXPECT_EQ(last_contact(heartbeats, broker(3), Offset{5}), at(0)) << "another epoch";
+  EXPECT_EQ(last_contact(heartbeats, broker(4), Offset{5}), at(0)) << "no heartbeat";
+  EXPECT_EQ(last_contact(heartbeats, broker(5), Offset{6}), at(0)) << "the offset was too low";
 }
 
 TEST(RemoteHeartbeats, RemembersALimitedNumberOfBrokers) {
   RemoteHeartbeats heartbeats(9000);
   for (std::int32_t id = 0; id < 100'000; ++id) heartbeats.record(broker(id), no_offset, at(1));
   heartbeats.record(broker(100'001), no_offset, at(20'000));  // removes the other heartbeats, which are too old
-  LeasesExpired expired{Epoch{1}, {broker(99'999), broker(100'001)}};
-  EXPECT_EQ(heartbeats.renew_live_brokers(expired, {no_offset, no_offset}, at(20'000)).size(), 1u);
-  EXPECT_EQ(expired.brokers, std::vector{broker(99'999)});
+  EXPECT_EQ(last_contact(heartbeats, broker(99'999), no_offset), at(0));
+  EXPECT_EQ(last_contact(heartbeats, broker(100'001), no_offset), at(20'000));
 }
 
 // Invariant L6 in docs/invariants.md.

@@ -113,7 +113,8 @@ TEST(ShardThreads, AnObserverReadsWhatShard0Commits) {
                                   [&](const core::Request& request) {
                                     ++mailed;  // the shard was too far behind and sent the fetch to the controller
                                     set.reply(request.connection, {});
-                                  }};
+                                  },
+                              .paused = [](core::Pause) {}};
   for (std::int64_t offset = first_offset; offset < end.value; ++offset) {
     auto batch = std::make_shared<EncodedBatch>();
     batch->base = batch->last = Offset{offset};

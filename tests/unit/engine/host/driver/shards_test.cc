@@ -30,6 +30,7 @@ class ShardsTest : public ::testing::Test {
     set_.set_log_end(Offset{100});
     set_.send(core::PublishClusterAccess{std::make_shared<const core::AccessRules>(core::AuthorizerConfig{})});
     set_.send(core::ResetLeases{Epoch{3}});
+    deaf_time_.leases_reset({Epoch{3}}, {port_.now});
     set_.send(core::GrantLease{broker, no_offset, {port_.now}});
     set_.send(core::PublishBroker{broker, false, Offset{0}, {}, std::nullopt});
     set_.send(core::SignOfLife{{port_.now}});
@@ -50,8 +51,9 @@ class ShardsTest : public ::testing::Test {
                              log_.push_back("request " + std::to_string(request.api_key) + " " +
                                             std::string(*request.client_id) + " " +
                                             std::to_string(request.body.size()));
-                           }});
-    for (const auto& expired : set_.take_expired(completions, now, &grace_)) record(expired);
+                           },
+                       .paused = [this](core::Pause pause) { deaf_time_.add(pause); }});
+    for (const auto& expired : set_.take_expired(completions, now, deaf_time_)) record(expired);
     set_.flush();
   }
   void record(const core::Event& event) {
@@ -135,7 +137,7 @@ class ShardsTest : public ::testing::Test {
 
   const Settings settings_{.session_timeout_ms = session_ms, .fetch_timeout_ms = 60'000, .shards = 2};
   FakePort port_;
-  ReconnectGrace grace_{session_ms};
+  core::DeafTime deaf_time_{session_ms};
   ShardLink link_;
   SharedLogEnd log_end_{0};
   int wakes_0_ = 0, wakes_1_ = 0;
@@ -213,15 +215,27 @@ TEST_F(ShardsTest, AfterAPauseAnExpiredLeaseWaitsUntilNoInputIsLeft) {
 // Invariant L4: nobody accepts the new connections of the brokers while shard 0 stands still.
 TEST_F(ShardsTest, AStallOfShard0AloneExtendsTheLeasesOfOtherShards) {
   publish_up_to(100);
-  const auto awake = [this] { set_.awake({port_.now}); };
-  run_both(awake);
+  const MonoTime stalled_at{port_.now};
   run_shard_1(session_ms + 1000);
+  deaf_time_.add({stalled_at, {port_.now}});
   std::int64_t waited_ms = 0;
   for (; std::ranges::count(log_, "expired") == 0 && waited_ms < 2 * session_ms; waited_ms += 10) {
     port_.now += ms_to_ns(10);
-    run_both(awake);
+    run_both();
   }
   EXPECT_GE(waited_ms, session_ms - 100);
+  EXPECT_LE(waited_ms, session_ms + 100);
+}
+
+// Invariant L4: the shard tells shard 0 of its pause before it reports the lease.
+TEST_F(ShardsTest, APauseOfAShardExtendsItsLeases) {
+  port_.now += ms_to_ns(3 * session_ms);
+  std::int64_t waited_ms = 0;
+  for (; log_.empty() && waited_ms < 2 * session_ms; waited_ms += 10) {
+    port_.now += ms_to_ns(10);
+    run_both();
+  }
+  EXPECT_GE(waited_ms, session_ms);
   EXPECT_LE(waited_ms, session_ms + 100);
 }
 
@@ -238,9 +252,8 @@ TEST_F(ShardsTest, AHeartbeatAtShard0RenewsAnExpiredLease) {
 }
 
 TEST_F(ShardsTest, AQueueOfHandshakesExtendsTheLeasesOfOtherShards) {
-  grace_.leases_reset(Epoch{3}, {port_.now});
   run_shard_1(5000);
-  grace_.crowded({port_.now});
+  deaf_time_.handshakes_queue({port_.now});
   std::int64_t waited_ms = 0;
   for (; log_.empty() && waited_ms < 2 * session_ms; waited_ms += 10) {
     port_.now += ms_to_ns(10);

@@ -17,7 +17,8 @@ constexpr std::int64_t session_timeout_ms = 9000;
 TestController::TestController(Options options)
     : TestCluster({.metadata_version = options.metadata_version, .elr = options.elr, .brokers = 0}),
       leases(session_timeout_ms * 1'000'000, {0}),
-      kraft_version(options.kraft_version) {
+      kraft_version(options.kraft_version),
+      deaf_time_(session_timeout_ms) {
   config.node_id = NodeId{100};
   config.cluster_id = test_cluster_id;
   states.activate(image.cluster(), epoch_, now(), effects);
@@ -25,7 +26,10 @@ TestController::TestController(Options options)
 }
 
 void TestController::apply_effects() {
-  for (const Effect& effect : effects) apply_lease_effect(leases, access_, effect);
+  for (const Effect& effect : effects) {
+    if (const auto* reset = std::get_if<ResetLeases>(&effect)) deaf_time_.leases_reset(*reset, now());
+    apply_lease_effect(leases, access_, effect);
+  }
 }
 
 messages::BrokerRegistrationRequest TestController::registration(std::int32_t id, std::uint64_t incarnation_number) {
@@ -80,7 +84,6 @@ messages::BrokerHeartbeatRequest TestController::heartbeat(std::int32_t id) {
 
 messages::BrokerHeartbeatResponse TestController::handle(const messages::BrokerHeartbeatRequest& heartbeat) {
   const BrokerIncarnation broker{heartbeat.broker_id, heartbeat.broker_epoch};
-  leases.detect_pause(now());
   leases.touch(broker, heartbeat.current_metadata_offset, next_offset(), now());
   const auto outcome = call(2, [&](const HandlerContext& context, RecordList& records) {
     return broker_heartbeat(context, states, heartbeat, records);
@@ -107,10 +110,12 @@ Ids TestController::advance_time_ms(std::int64_t ms) {
   const std::int64_t end_ms = now_ms_ + ms;
   while (now_ms_ < end_ms) {
     now_ms_ = std::min<std::int64_t>(end_ms, now_ms_ + 5);
-    leases.detect_pause(now());
     const auto expired = leases.expire(now());
     if (!expired) continue;
-    const auto brokers = states.take_expired(*expired);
+    const DeafTime::Verdict verdict = deaf_time_.review(expired->controller_epoch, leases.last_expired());
+    for (const GrantLease& again : verdict.extended) apply_lease_effect(leases, access_, again);
+    if (verdict.expired.brokers.empty()) continue;
+    const auto brokers = states.take_expired(verdict.expired);
     call(0,
          [&](const HandlerContext& context, RecordList& records) { return fence_brokers(context, brokers, records); });
     for (const BrokerIncarnation& broker : brokers) fenced.push_back(broker.id.value);

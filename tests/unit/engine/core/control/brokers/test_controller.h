@@ -14,6 +14,7 @@
 #include "engine/core/control/quorum/controller_registration.h"
 #include "engine/core/effect.h"
 #include "engine/core/shards/cluster_access.h"
+#include "engine/core/shards/deaf_time.h"
 #include "engine/core/shards/lease_table.h"
 #include "tests/unit/engine/core/control/cluster.h"
 
@@ -54,7 +55,10 @@ class TestController : public TestCluster {
   // Lets time pass while the controller runs, and fences brokers whose leases expire. Returns the ids of these brokers.
   Ids advance_time_ms(std::int64_t ms);
   // Lets time pass while the controller does not run.
-  void pause_ms(std::int64_t ms) { now_ms_ += ms; }
+  void pause_ms(std::int64_t ms) {
+    deaf_time_.add({now(), now() + ms_to_ns(ms)});
+    now_ms_ += ms;
+  }
   // Makes this the active controller of a new epoch: the log stays, but the states of brokers are lost.
   void fail_over();
   // Adds records that change nothing, so that the log becomes longer.
@@ -79,6 +83,7 @@ class TestController : public TestCluster {
   MonoTime now() const { return {now_ms_ * 1'000'000}; }
   void apply_effects();
 
+  DeafTime deaf_time_;
   ClusterAccess access_;
   Epoch epoch_{1};
   std::int64_t now_ms_ = 1000;
