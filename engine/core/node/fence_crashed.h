@@ -7,6 +7,12 @@
 
 namespace hayward::core {
 
-void fence_crashed(NodeState& node, const BrokerCrashed& crashed, const Time& now, Effects& out);
+// Keeps the evidence until the job can use it, or until it is outdated.
+void note_crashed(NodeState& node, const BrokerCrashed& crashed, const Time& now, Effects& out);
+
+// The job (jobs.h). It decides on one broker at a time, and only while no other broker is leaving its ISRs, so that it
+// sees which replicas remain.
+bool can_fence_crashed(const NodeState& node, const Time& now);
+void fence_crashed(NodeState& node, WalkBudget& budget, const Time& now, Effects& out);
 
 }  // namespace hayward::core

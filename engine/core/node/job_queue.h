@@ -18,6 +18,7 @@ enum class Job : std::uint8_t {
   large_change,     // replays the records of one request, and then appends them
   replay,           // brings records of the log into the image
   download,         // loads a part of the leader's snapshot
+  early_fences,     // decides whether a broker that seems to have crashed may be fenced
   broker_requests,  // queued requests of brokers
   no_op,            // writes the record that shows that the leader is alive
   broker_changes,   // fences, unfences or removes brokers with many partitions

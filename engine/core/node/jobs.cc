@@ -4,6 +4,7 @@
 #include "engine/core/node/append.h"
 #include "engine/core/node/broker_slices.h"
 #include "engine/core/node/download/snapshot_download.h"
+#include "engine/core/node/fence_crashed.h"
 #include "engine/core/node/periodic_work.h"
 #include "engine/core/node/replay.h"
 #include "engine/core/node/requests/long_requests.h"
@@ -79,6 +80,7 @@ constexpr std::array<JobRow, job_count> job_rows = {{
     {Job::large_change, has_large_change, &WorkLimits::records_per_step, continue_large_change},
     {Job::replay, must_replay, &WorkLimits::records_per_step, replay_records},
     {Job::download, has_part_to_load, &WorkLimits::records_per_step, load_downloaded_part},
+    {Job::early_fences, can_fence_crashed, &WorkLimits::partitions_per_scan, fence_crashed},
     {Job::broker_requests, has_queued<WaitFor::broker_turn>, nullptr, run_queued<WaitFor::broker_turn>},
     {Job::no_op, is_due<Job::no_op>, &WorkLimits::records_per_step, write_no_op},
     {Job::broker_changes, has_broker_changes, &WorkLimits::partitions_per_slice, run_slice},
@@ -129,6 +131,7 @@ void start_job(Job job, NodeState& node, const Time& now, Effects& out) {
 void cancel_jobs_of_active_controller(NodeState& node) {
   stop_periodic_work(node.timers);
   node.jobs.due = {};
+  node.brokers.suspects.clear();
   node.brokers.work.clear();
 }
 

@@ -98,7 +98,7 @@ class EventHandler {
   void operator()(const LeasesExpired& expired) {
     if (node_.active && !node_.stopping) fence_expired(node_, expired, now_, out_);
   }
-  void operator()(const BrokerCrashed& crashed) { fence_crashed(node_, crashed, now_, out_); }
+  void operator()(const BrokerCrashed& crashed) { note_crashed(node_, crashed, now_, out_); }
   void operator()(const BrokerContacts& contacts) { node_.brokers.states.note_contacts(contacts); }
   void operator()(const ObserverContacts& contacts) { note_observers(node_.raft, contacts); }
   void operator()(const PeerReply& reply) {

@@ -12,6 +12,7 @@
 #include "engine/base/prng.h"
 #include "engine/core/authorizer/authorizer.h"
 #include "engine/core/control/brokers/broker_states.h"
+#include "engine/core/control/brokers/early_fence.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
 #include "engine/core/control/configs/loggers.h"
 #include "engine/core/control/partitions/leader_return.h"
@@ -74,8 +75,9 @@ struct RaftState {
 struct ActiveBrokers {
   BrokerStates states;
   BrokersAhead ahead;
-  PendingBrokerChanges work;  // changes of brokers with many partitions, done in slices
-  Offset last_change_end{0};  // end of the last batch that changed a broker's registration
+  std::vector<CrashSuspect> suspects;  // evidence of crashes that has not been used yet, the oldest first
+  PendingBrokerChanges work;           // changes of brokers with many partitions, done in slices
+  Offset last_change_end{0};           // end of the last batch that changed a broker's registration
 };
 
 // snapshots/

@@ -7,26 +7,30 @@ namespace hayward::core {
 namespace {
 
 constexpr int needed_refusals = 2;
+constexpr int needed_refusals_of_a_pair = 10;
+constexpr std::size_t most_crashes_at_once = 2;
+constexpr std::size_t witnesses = 3;
 constexpr std::int64_t between_checks_ns = ms_to_ns(50);
 // The kernel closes the sockets of a process one by one, so the listener can still accept the first probe.
 constexpr int max_other_results = 2;
 // A broker opens its listeners only after it is unfenced. The wait doubles after each round over its ports.
 constexpr std::int64_t first_search_wait_ns = ms_to_ns(100);
 constexpr std::size_t max_search_doublings = 12;
-constexpr std::int64_t absence_ns = ms_to_ns(1000);
-// Brokers close a connection if a response takes 2 s. So closes mean nothing after a pause of this controller.
-constexpr std::int64_t pause_check_ns = ms_to_ns(750);
-constexpr std::int64_t after_pause_ns = ms_to_ns(2000);
+constexpr int needed_looks = 10;
+constexpr std::int64_t between_looks_ns = ms_to_ns(100);
 
 }  // namespace
 
 void CrashDetector::reset(Epoch controller_epoch) {
   controller_epoch_ = controller_epoch;
+  refusing_.clear();
   while (!watched_.empty()) forget(watched_.begin()->first);
 }
 
 void CrashDetector::publish(const PublishBroker& registration, MonoTime now) {
   const NodeId id = registration.broker.id;
+  const auto refused = refusing_.find(id);
+  if (refused != refusing_.end() && refused->second.epoch != registration.broker.epoch) refusing_.erase(refused);
   if (registration.fenced || mode_ == CrashDetection::off) return forget(id);
   const auto known = watched_.find(id);
   if (known != watched_.end() && known->second.broker == registration.broker &&
@@ -44,7 +48,7 @@ void CrashDetector::forget(NodeId id) {
   const auto found = watched_.find(id);
   if (found == watched_.end()) return;
   cancel_step(found->second);
-  if (suspects_.erase(id) > 0) absences_.erase({found->second.gone_at + absence_ns, id});
+  if (suspects_.erase(id) > 0) absences_.erase({found->second.next_look, id});
   if (found->second.open_port != 0) --open_ports_;
   watched_.erase(found);
 }
@@ -60,6 +64,7 @@ void CrashDetector::cancel_step(Watched& watched) {
   checks_.erase({watched.next_step, watched.broker.id});
   watched.next_step = mono_never;
   watched.awaited_probe = 0;
+  watched.just_refused = false;
 }
 
 // --- connections
@@ -78,7 +83,7 @@ void CrashDetector::note(const ConnectionNews& news, MonoTime now) {
   if (is_open) {
     end_suspicion(found->second, now);
     learn_address(found->second, now);
-  } else if (was_last && news.kind == ConnectionNews::Kind::closed_by_peer && now >= ignore_closes_until_) {
+  } else if (was_last && news.kind == ConnectionNews::Kind::closed_by_peer) {
     suspect(found->second, now);
   }
 }
@@ -107,14 +112,15 @@ void CrashDetector::search_open_port(Watched& watched, MonoTime now) {
 void CrashDetector::suspect(Watched& watched, MonoTime now) {
   if (!watched.address || !suspects_.insert(watched.broker.id).second) return;
   watched.gone_at = now;
-  watched.refusals = watched.other_results = 0;
+  watched.refusals = watched.other_results = watched.absent_looks = 0;
+  watched.next_look = now + between_looks_ns;
   if (watched.open_port != 0) schedule(checks_, watched, now);
-  if (mode_ == CrashDetection::disconnected) absences_.emplace(now + absence_ns, watched.broker.id);
+  if (mode_ == CrashDetection::disconnected) absences_.emplace(watched.next_look, watched.broker.id);
 }
 
 void CrashDetector::end_suspicion(Watched& watched, MonoTime now) {
   if (suspects_.erase(watched.broker.id) == 0) return;
-  absences_.erase({watched.gone_at + absence_ns, watched.broker.id});
+  absences_.erase({watched.next_look, watched.broker.id});
   watched.gone_at = mono_never;
   if (watched.open_port == 0) return;  // the search goes on
   cancel_step(watched);
@@ -142,13 +148,77 @@ void CrashDetector::probed(const PortProbe& probe, PortProbe::Result result, Mon
   } else if (watched.open_port == 0) {
     const std::size_t rounds = watched.failed_searches++ / watched.ports.size();
     schedule(searches_, watched, now + (first_search_wait_ns << std::min(rounds, max_search_doublings)));
+  } else if (watched.gone_at == mono_never) {  // a witness
+    if (result == PortProbe::Result::refused) note_refusal(watched, now);
   } else if (result == PortProbe::Result::refused) {
     ++watched.refusals;
-    schedule(checks_, watched, watched.refusals < needed_refusals ? now + between_checks_ns : now);
+    note_refusal(watched, now);
+    schedule(checks_, watched, now);
+    watched.just_refused = true;
+    if (watched.refusals == 1) probe_witnesses(probe.broker, now);
   } else {
     watched.refusals = 0;
     if (++watched.other_results < max_other_results) schedule(checks_, watched, now + between_checks_ns);
   }
+}
+
+void CrashDetector::forget_old_refusals(MonoTime now) {
+  // While too many refuse, nothing is decided. So a crowd is only looked at when its newest refusal is old enough.
+  if (refusing_.size() > most_crashes_at_once && now - last_refusal_at_ < session_ns_) return;
+  std::erase_if(refusing_, [&](const auto& entry) { return now - entry.second.at >= session_ns_; });
+}
+
+void CrashDetector::note_refusal(const Watched& watched, MonoTime now) {
+  forget_old_refusals(now);
+  last_refusal_at_ = now;
+  const bool is_new = refusing_.insert_or_assign(watched.broker.id, Refusal{watched.broker.epoch, now}).second;
+  if (is_new && refusing_.size() == most_crashes_at_once + 1) blames_network_ = true;
+}
+
+// A firewall ends a connection only at its next packet. So the other brokers behind it may still seem to be connected.
+void CrashDetector::probe_witnesses(NodeId suspect, MonoTime now) {
+  if (refusing_.size() > most_crashes_at_once) return;
+  auto other = watched_.find(suspect);
+  for (std::size_t found = 0, seen = 1; found < witnesses && seen < watched_.size(); ++seen) {
+    if (++other == watched_.end()) other = watched_.begin();
+    if (other->second.open_port == 0 || suspects_.contains(other->first)) continue;
+    schedule(checks_, other->second, now);
+    ++found;
+  }
+}
+
+// --- decisions
+
+// The brokers that are away, or whose ports have refused. A result above the limit for crashes is not exact.
+std::size_t CrashDetector::brokers_in_trouble() const {
+  if (suspects_.size() > most_crashes_at_once) return suspects_.size();
+  const auto is_only_away = [&](NodeId id) { return !refusing_.contains(id); };
+  return refusing_.size() + static_cast<std::size_t>(std::ranges::count_if(suspects_, is_only_away));
+}
+
+void CrashDetector::check(Watched& watched, MonoTime now, Due& due) {
+  if (!std::exchange(watched.just_refused, false)) return due.probes.push_back(begin_probe(watched, watched.open_port));
+  if (refusing_.size() > most_crashes_at_once) return;  // the lease decides
+  // Other brokers may only have closed their connections, for example after a pause of this controller. The evidence
+  // is kept fresh until they are back.
+  const std::size_t brokers = brokers_in_trouble();
+  const int needed = brokers == 1 ? needed_refusals : needed_refusals_of_a_pair;
+  if (brokers > most_crashes_at_once || watched.refusals < needed)
+    return schedule(checks_, watched, now + between_checks_ns);
+  due.crashed.push_back(report(watched, watched.open_port));
+}
+
+void CrashDetector::look_at_absence(Watched& watched, MonoTime now, Due& due) {
+  if (++watched.absent_looks < needed_looks) {
+    watched.next_look = now + between_looks_ns;
+    absences_.emplace(watched.next_look, watched.broker.id);
+    return;
+  }
+  // If several brokers are absent, the network is the more likely cause.
+  forget_old_refusals(now);
+  if (brokers_in_trouble() > 1 || now < next_absence_report_) return;
+  next_absence_report_ = now + session_ns_;
+  due.crashed.push_back(report(watched, 0));
 }
 
 // --- time
@@ -161,41 +231,30 @@ CrashDetector::Watched* CrashDetector::take_due(Queue& queue, MonoTime now) {
 }
 
 BrokerCrashed CrashDetector::report(Watched& watched, std::uint16_t refusing_port) {
-  absences_.erase({watched.gone_at + absence_ns, watched.broker.id});
+  absences_.erase({watched.next_look, watched.broker.id});
   return {controller_epoch_, watched.broker, watched.gone_at, watched.address.value_or(ClientAddress{}), refusing_port};
 }
 
 CrashDetector::Due CrashDetector::poll(MonoTime now) {
-  if (expected_poll_ != mono_never && now - expected_poll_ > pause_check_ns) {
-    ignore_closes_until_ = now + after_pause_ns;
-    while (!suspects_.empty()) end_suspicion(watched_.at(*suspects_.begin()), now);
-  }
-  expected_poll_ = watched_.empty() ? mono_never : now + pause_check_ns;
-
   Due due;
+  due.blames_network = std::exchange(blames_network_, false);
   while (running_probes_ < max_probes) {
     Watched* watched = take_due(checks_, now);
     if (watched == nullptr) break;
-    if (watched->refusals < needed_refusals) due.probes.push_back(begin_probe(*watched, watched->open_port));
-    else due.crashed.push_back(report(*watched, watched->open_port));
+    check(*watched, now, due);
   }
   while (running_probes_ < max_probes / 2) {
     Watched* watched = take_due(searches_, now);
     if (watched == nullptr) break;
     due.probes.push_back(begin_probe(*watched, watched->ports[watched->failed_searches % watched->ports.size()]));
   }
-  // If several brokers are absent, the network is the more likely cause.
-  while (Watched* watched = take_due(absences_, now)) {
-    if (suspects_.size() > 1 || now < next_absence_report_) continue;
-    next_absence_report_ = now + session_ns_;
-    due.crashed.push_back(report(*watched, 0));
-  }
+  while (Watched* watched = take_due(absences_, now)) look_at_absence(*watched, now, due);
   return due;
 }
 
 MonoTime CrashDetector::next_wake() const {
   const auto first = [](const Queue& queue) { return queue.empty() ? mono_never : queue.begin()->first; };
-  return std::min({expected_poll_, first(absences_), running_probes_ < max_probes ? first(checks_) : mono_never,
+  return std::min({first(absences_), running_probes_ < max_probes ? first(checks_) : mono_never,
                    running_probes_ < max_probes / 2 ? first(searches_) : mono_never});
 }
 

@@ -6,6 +6,9 @@
 //   1. One of its ports has accepted a connection from this controller in this broker epoch.
 //   2. It has no connection for heartbeats or fetches on any shard, and the peer has closed the last one.
 //   3. Since then, that port has refused two connections in a row, 50 ms apart.
+// A proxy or firewall can produce the same evidence, but usually for many brokers at once (invariant L12). So at the
+// first refusal, the ports of a few other brokers are probed, too. If a second broker is away or has refused within the
+// last session, the port must refuse for half a second. If three have refused, the network is the more likely cause.
 // Everything else is left to the lease. A probe goes to the address from which the heartbeats come, with a port of the
 // registration. This needs no DNS, and a registration cannot send the controller to a third host.
 #pragma once
@@ -53,6 +56,7 @@ class CrashDetector {
   struct Due {
     std::vector<PortProbe> probes;
     std::vector<BrokerCrashed> crashed;
+    bool blames_network = false;  // too many ports have begun to refuse since the last call
   };
   // Call this at the end of each loop iteration, when all input has been handled, and not later than next_wake().
   Due poll(MonoTime now);
@@ -69,9 +73,16 @@ class CrashDetector {
     std::uint16_t open_port = 0;      // the port that has accepted; 0: none yet
     MonoTime gone_at = mono_never;    // when the peer closed the last connection; never: there is no suspicion
     int refusals = 0;                 // in a row, since gone_at
+    bool just_refused = false;        // its next step is a decision, not a probe
     int other_results = 0;            // since gone_at
+    int absent_looks = 0;             // since gone_at; a pause of this controller counts as one, however long it was
+    MonoTime next_look = mono_never;  // its place in absences_
     MonoTime next_step = mono_never;  // its place in searches_ or checks_
     std::uint64_t awaited_probe = 0;  // the results of all other probes are outdated
+  };
+  struct Refusal {
+    BrokerEpoch epoch;
+    MonoTime at;
   };
   using Queue = std::set<std::pair<MonoTime, NodeId>>;
 
@@ -81,6 +92,12 @@ class CrashDetector {
   void learn_address(Watched& watched, MonoTime now);
   void suspect(Watched& watched, MonoTime now);
   void end_suspicion(Watched& watched, MonoTime now);
+  void note_refusal(const Watched& watched, MonoTime now);
+  void probe_witnesses(NodeId suspect, MonoTime now);
+  void forget_old_refusals(MonoTime now);
+  void check(Watched& watched, MonoTime now, Due& due);
+  void look_at_absence(Watched& watched, MonoTime now, Due& due);
+  std::size_t brokers_in_trouble() const;
   Watched* take_due(Queue& queue, MonoTime now);
   PortProbe begin_probe(Watched& watched, std::uint16_t port);
   BrokerCrashed report(Watched& watched, std::uint16_t refusing_port);
@@ -91,14 +108,17 @@ class CrashDetector {
   std::map<NodeId, std::map<ConnectionId, ConnectionNews>> connections_;  // kept when the leader changes
   std::map<NodeId, Watched> watched_;
   std::set<NodeId> suspects_;
-  Queue searches_;  // for an open port of a living broker
-  Queue checks_;    // of the open port of a suspect
-  Queue absences_;  // when a suspect has been away long enough for CrashDetection::disconnected
+  // The brokers whose open port has refused within the last session. A new registration shows that the crash was real,
+  // and removes the entry.
+  std::map<NodeId, Refusal> refusing_;
+  MonoTime last_refusal_at_{};
+  bool blames_network_ = false;  // for the next Due
+  Queue searches_;               // for an open port of a living broker
+  Queue checks_;                 // of the open port of a suspect, or of a witness
+  Queue absences_;               // when to look whether a suspect is still away, for CrashDetection::disconnected
   std::size_t open_ports_ = 0;
   std::size_t running_probes_ = 0;
   std::uint64_t last_probe_ = 0;
-  MonoTime expected_poll_ = mono_never;
-  MonoTime ignore_closes_until_{INT64_MIN};
   MonoTime next_absence_report_{INT64_MIN};
 };
 

@@ -38,8 +38,9 @@ NetEvents with_connection_news(NetEvents events, std::function<bool(const core::
   return events;
 }
 
-CrashWatch::CrashWatch(ring::Port& port, const Settings& settings)
+CrashWatch::CrashWatch(ring::Port& port, const Settings& settings, LogLine log_line)
     : port_(port),
+      log_line_(std::move(log_line)),
       enabled_(settings.crash_detection != core::CrashDetection::off),
       metrics_(settings.controller_metrics),
       detector_(settings.crash_detection, settings.session_timeout_ms),
@@ -72,6 +73,10 @@ PortProber& CrashWatch::idle_prober() {
 std::vector<core::BrokerCrashed> CrashWatch::poll() {
   if (!enabled_) return {};
   core::CrashDetector::Due due = detector_.poll(now());
+  if (due.blames_network) {
+    log_line_(core::LogLevel::info,
+              "the ports of several brokers refuse connections, which points to the network; their leases decide");
+  }
   for (const core::PortProbe& probe : due.probes) idle_prober().start(probe);
   timer_.set(detector_.next_wake().ns);
   if (metrics_ != nullptr) metrics_->watched_brokers = detector_.open_ports();

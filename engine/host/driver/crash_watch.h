@@ -23,7 +23,7 @@ NetEvents with_connection_news(NetEvents events, std::function<bool(const core::
 
 class CrashWatch {
  public:
-  CrashWatch(ring::Port& port, const Settings& settings);
+  CrashWatch(ring::Port& port, const Settings& settings, LogLine log_line);
 
   // Adds the watch to the callbacks for the connections of shard 0.
   NetEvents watch(NetEvents events);
@@ -38,6 +38,7 @@ class CrashWatch {
   PortProber& idle_prober();
 
   ring::Port& port_;
+  LogLine log_line_;
   const bool enabled_;
   metrics::ControllerMetrics* const metrics_;  // null: no metrics
   core::CrashDetector detector_;

@@ -20,7 +20,7 @@ Driver::Driver(ring::Port& port, const Settings& settings, Offset log_end, Contr
       shard_metrics_(settings.shard_metrics),
       controller_metrics_(settings.controller_metrics),
       leases_(settings.session_timeout_ms, settings.fetch_timeout_ms, MonoTime{port.now_ns()}),
-      crashes_(port, settings),
+      crashes_(port, settings, log_line_),
       deaf_time_(settings.session_timeout_ms),
       reads_(port, settings),
       log_end_(log_end),

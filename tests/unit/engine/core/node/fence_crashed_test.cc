@@ -73,6 +73,60 @@ TEST_F(FenceCrashed, OnlyAProcessWithTheSameDirectoriesRegistersAtOnce) {
   EXPECT_EQ(register_broker(2, 52).error_code, ErrorCode::duplicate_broker_registration);
 }
 
+// Invariant L12 in docs/invariants.md.
+TEST_F(FenceCrashed, TheLastReplicaInSyncIsLeftToItsLease) {
+  create_topic("pair", 2, {1, 2});
+  create_topic("single", 1, {1});
+  const BrokerCrashed first = evidence(1), second = evidence(2);
+  machine.step(first);
+  EXPECT_FALSE(fences(second));
+  EXPECT_TRUE(broker(1).fenced) << "a partition with one replica is no obstacle";
+  EXPECT_EQ(partition("pair", 0).leader, NodeId{2});
+  EXPECT_EQ(partition("pair", 1).leader, NodeId{2});
+  expire({2});
+  finish();
+  EXPECT_TRUE(broker(2).fenced);
+}
+
+class FenceCrashedInSteps : public FenceCrashed {
+ protected:
+  FenceCrashedInSteps() {
+    machine.config.partitions_per_scan = 2;
+    machine.restart_and_start();
+    finish();
+  }
+  std::uint64_t early_fences() { return machine.node().report(machine.now()).early_fences; }
+};
+
+TEST_F(FenceCrashedInSteps, TheDecisionOnManyReplicasTakesSeveralSteps) {
+  machine.step(evidence(1));
+  int steps = 1;
+  for (; early_fences() == 0 && steps < 100; ++steps) machine.step(Tick{});
+  EXPECT_EQ(steps, 6);
+  finish();
+  EXPECT_TRUE(broker(1).fenced);
+}
+
+TEST_F(FenceCrashedInSteps, AHeartbeatDisprovesEvidenceThatWaits) {
+  machine.step(evidence(1));
+  machine.step(
+      BrokerContacts{machine.node().view().epoch, {{evidence(1).broker, machine.now().mono + ms_to_ns(1), no_offset}}});
+  finish();
+  EXPECT_FALSE(broker(1).fenced);
+}
+
+TEST_F(FenceCrashedInSteps, TheDecisionBeginsAgainIfASuccessorLeaves) {
+  create_topic("pair", 1, {1, 2});
+  create_topic("later", 6, {1, 3});
+  machine.step(evidence(1));
+  for (int steps = 0; steps < 7; ++steps) machine.step(Tick{});  // past "pair"
+  ASSERT_EQ(early_fences(), 0u);
+  expire({2});
+  finish();
+  EXPECT_FALSE(broker(1).fenced);
+  EXPECT_EQ(partition("pair", 0).leader, NodeId{1});
+}
+
 TEST_F(FenceCrashed, AnUncleanElectionWaitsForTheLease) {
   machine.config.static_configs["unclean.leader.election.enable"] = "true";
   machine.restart_and_start();

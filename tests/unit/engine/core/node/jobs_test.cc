@@ -94,14 +94,12 @@ TEST_F(Jobs, ADeletionTakesManyStepsAndIsOneBatch) {
   EXPECT_FALSE(image().has_garbage());
 }
 
-TEST_F(Jobs, NoEarlyFenceIsDecidedFromHalfOfAChange) {
+TEST_F(Jobs, EvidenceOfACrashWaitsForTheEndOfAChange) {
   const BrokerCrashed crashed{machine.node().view().epoch, {NodeId{1}, broker(1).epoch}, machine.now().mono, {}, 9092};
   machine.ask(1, deletion({"a", "b"}));
   machine.step(crashed);
+  EXPECT_EQ(machine.node().report(machine.now()).early_fences, 0u);
   machine.finish_all_writes();
-  finish();
-  EXPECT_FALSE(broker(1).fenced);
-  machine.step(crashed);
   finish();
   EXPECT_TRUE(broker(1).fenced);
 }

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <set>
 
 namespace hayward::core {
 namespace {
@@ -41,8 +42,11 @@ class Crashes : public ::testing::Test {
       const CrashDetector::Due due = detector.poll(now);
       crashes += due.crashed.size();
       probes += due.probes.size();
-      for (const PortProbe& probe : due.probes)
-        detector.probed(probe, probe.port == listener_port ? result : Result::refused, now);
+      if (due.blames_network) ++network_blamed;
+      for (const PortProbe& probe : due.probes) {
+        const Result of_listener = reachable.contains(probe.broker.value) ? Result::accepted : result;
+        detector.probed(probe, probe.port == listener_port ? of_listener : Result::refused, now);
+      }
     }
     now = end;
     return crashes;
@@ -51,6 +55,8 @@ class Crashes : public ::testing::Test {
   CrashDetector detector{CrashDetection::refused, 9000};
   MonoTime now;
   std::size_t probes = 0;
+  std::size_t network_blamed = 0;
+  std::set<std::int32_t> reachable;  // the listeners of these brokers always accept
 };
 
 TEST_F(Crashes, ClosedConnectionsAndTwoRefusalsAreACrash) {
@@ -117,13 +123,82 @@ TEST_F(Crashes, ClosesThatTheControllerCausedDoNotCount) {
   for (const std::int32_t id : {1, 2, 3}) start(id);
   disconnect(1, Kind::closed_here);
   EXPECT_EQ(run(9000, Result::refused), 0u);
-  now = now + ms_to_ns(2000);
-  disconnect(2);
-  EXPECT_EQ(run(9000, Result::refused), 0u) << "after a pause";
   detector.reset(Epoch{2});
   unfence(3);
   disconnect(3);
   EXPECT_EQ(run(9000, Result::refused), 0u) << "after an election";
+}
+
+// Invariant L12 in docs/invariants.md.
+TEST_F(Crashes, IfThreePortsRefuseTheLeasesDecideEvenForTheLastToReturn) {
+  for (std::int32_t id = 1; id <= 6; ++id) start(id);
+  for (std::int32_t id = 1; id <= 6; ++id) disconnect(id);
+  probes = 0;
+  EXPECT_EQ(run(3000, Result::refused), 0u);
+  EXPECT_LE(probes, 12u);
+  for (std::int32_t id = 1; id <= 5; ++id) connect(id);
+  reachable = {1, 2, 3, 4, 5};
+  EXPECT_EQ(run(9000, Result::refused), 0u);
+  EXPECT_EQ(network_blamed, 1u);
+
+  detector.forget(NodeId{6});
+  reachable.erase(1);
+  disconnect(1);
+  EXPECT_EQ(run(50, Result::refused), 1u) << "a session later, a crash is noticed again";
+}
+
+TEST_F(Crashes, AFirewallBeforeAllBrokersIsNoticedAtTheFirstOne) {
+  for (const std::int32_t id : {1, 2, 3}) start(id);
+  for (const std::int32_t id : {3, 1, 2}) {
+    disconnect(id);
+    EXPECT_EQ(run(700, Result::refused), 0u);
+  }
+}
+
+TEST_F(Crashes, OneCrashAmongLivingBrokersIsFastAndTwoNeedHalfASecond) {
+  for (std::int32_t id = 1; id <= 6; ++id) start(id);
+  reachable = {3, 4, 5, 6};
+  for (const std::int32_t id : {1, 2}) disconnect(id);
+  EXPECT_EQ(run(449, Result::refused), 0u);
+  EXPECT_EQ(run(1, Result::refused), 2u);
+
+  for (const std::int32_t id : {1, 2})
+    detector.publish({{NodeId{id}, BrokerEpoch{8}}, true, Offset{8}, {}, {}, {}}, now);
+  reachable.erase(3);
+  disconnect(3);
+  EXPECT_EQ(run(50, Result::refused), 1u) << "the new registrations show that the first two were real";
+}
+
+TEST_F(Crashes, AnOutageThatMovesOnFencesAtMostTwoBrokers) {
+  for (std::int32_t id = 1; id <= 6; ++id) start(id);
+  std::size_t crashes = 0;
+  for (std::int32_t id = 1; id <= 6; ++id) {
+    reachable = {1, 2, 3, 4, 5, 6};
+    reachable.erase(id);
+    disconnect(id);
+    crashes += run(1000, Result::refused);
+    connect(id);
+  }
+  EXPECT_EQ(crashes, 2u);
+}
+
+TEST_F(Crashes, ACrashDuringAPauseOfTheControllerCountsWhenTheOthersAreBack) {
+  for (const std::int32_t id : {1, 2, 3, 4}) start(id);
+  now = now + ms_to_ns(5000);
+  reachable = {2, 3, 4};
+  for (const std::int32_t id : {1, 2, 3, 4}) disconnect(id);
+  EXPECT_EQ(run(1000, Result::refused), 0u);
+  for (const std::int32_t id : {2, 3, 4}) connect(id);
+  EXPECT_EQ(run(50, Result::refused), 1u);
+}
+
+TEST_F(Crashes, APauseOfTheControllerIsNoAbsenceOfABroker) {
+  detector = {CrashDetection::disconnected, 9000};
+  start(1);
+  disconnect(1);
+  run(100, Result::accepted);
+  now = now + ms_to_ns(5000);
+  EXPECT_EQ(run(700, Result::accepted), 0u);
 }
 
 TEST_F(Crashes, SearchesThatHangLeaveRoomForACrash) {
