@@ -1,4 +1,4 @@
-// A broker that has returned gets its leaderships back when it has caught up, and in steps.
+// A broker that has returned gets its leaderships back in steps, each one when its replica is in sync.
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/alter_partition_response.h"
 #include "tests/unit/engine/core/node/broker_slices.h"
@@ -22,6 +22,7 @@ class ReturnOfLeaders : public BrokerSlices {
     beat(1);
   }
   void catch_up(std::int32_t from, std::int32_t to) {
+    const std::size_t before = in_isr_of(1);
     for (std::int32_t index = from; index < to; ++index) {
       AlterPartitionRequest request;
       request.broker_id = NodeId{2};
@@ -35,7 +36,7 @@ class ReturnOfLeaders : public BrokerSlices {
       for (const std::int32_t id : {2, 1}) item.new_isr_with_epochs.push_back(arena, {NodeId{id}, broker(id).epoch});
       machine.asked<AlterPartitionResponse>(request);
     }
-    ASSERT_EQ(in_isr_of(1), static_cast<std::size_t>(to));
+    ASSERT_EQ(in_isr_of(1), before + static_cast<std::size_t>(to - from));
   }
   std::size_t led_after_s(std::int32_t seconds) {
     for (std::int32_t i = 0; i < seconds; ++i) {
@@ -46,22 +47,27 @@ class ReturnOfLeaders : public BrokerSlices {
   }
 };
 
-TEST_F(ReturnOfLeaders, BeginsWhenTheBrokerHasCaughtUpAndGoesInSteps) {
+TEST_F(ReturnOfLeaders, GoesInSteps) {
   lose_and_return(500);
-  for (std::int32_t done = 0; done < 500; done += 100) {
-    EXPECT_EQ(led_after_s(period_s), 0u);
-    catch_up(done, done + 100);
-  }
+  catch_up(0, 500);
   EXPECT_EQ(led_after_s(period_s), 100u);
   EXPECT_EQ(led_after_s(1), 200u);
   EXPECT_EQ(led_after_s(1), 250u);
 }
 
-TEST_F(ReturnOfLeaders, IsNotBlockedForeverByOneReplica) {
+TEST_F(ReturnOfLeaders, AReplicaThatStaysBehindDelaysOnlyItsOwnPartition) {
   lose_and_return(6);
-  catch_up(0, 5);
-  EXPECT_EQ(led_after_s(3 * period_s), 0u);
-  EXPECT_EQ(led_after_s(period_s), 3u);
+  catch_up(0, 4);
+  EXPECT_EQ(led_after_s(period_s), 2u);
+  EXPECT_EQ(partition("t", 4).leader, NodeId{2});
+  catch_up(4, 5);
+  EXPECT_EQ(led_after_s(period_s), 3u) << "partition 5 is still behind";
+}
+
+TEST_F(ReturnOfLeaders, ReplicasThatAreBehindDoNotUseUpAStep) {
+  lose_and_return(500);
+  catch_up(400, 500);
+  EXPECT_EQ(led_after_s(period_s), 50u);
 }
 
 TEST_F(ReturnOfLeaders, CanBeSwitchedOff) {
