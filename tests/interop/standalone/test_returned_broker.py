@@ -1,5 +1,6 @@
 """What a broker leads after its restart: its old partitions, and new ones. Three voters, and simulated brokers."""
 import base64
+import collections
 import json
 import struct
 import subprocess
@@ -107,3 +108,16 @@ def test_a_replica_that_stays_behind_delays_only_its_own_partition(start):
         leaders = [partition["leader"] for partition in partitions(quorum)]
         return leaders[-1] == 2 and leaders
     assert wait_until("broker 2 leads again", leaders_after_a_check, 60, 0.1) == [3, 1, 1, 2]
+
+
+def test_a_broker_that_has_just_restarted_gets_its_even_share_of_new_topics(start, tell):
+    quorum, brokers = start()
+    create(quorum, wire.create_topics("old", partitions=900, replication_factor=3))
+    brokers.restart(1)
+    assert {partition["leader"] for partition in partitions(quorum)} == {2, 3}
+    for number in range(300):
+        create(quorum, wire.create_topics(f"new-{number}", replication_factor=3))
+    preferred = collections.Counter(partition["replicas"][0] for partition in partitions(quorum)[900:])
+    tell(preferred_leaderships_of_the_restarted_broker=preferred[1])
+    # Chance alone leaves these bounds in less than one of a million runs.
+    assert preferred.total() == 300 and all(55 <= preferred[node] <= 145 for node in (1, 2, 3)), preferred

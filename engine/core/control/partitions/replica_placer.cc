@@ -8,10 +8,6 @@
 namespace hayward::core {
 namespace {
 
-// An empty broker gets at most this many times its share of the new leaderships.
-constexpr int leader_candidates = 4;
-constexpr std::uint32_t not_looked_up = UINT32_MAX;
-
 // Scales 32 random bits to a number below `bound`, without a division.
 std::size_t scaled(std::uint64_t bits, std::size_t bound) { return (bits & UINT32_MAX) * bound >> 32; }
 
@@ -25,22 +21,12 @@ std::unique_ptr<RackLayout> layout_without_leaving(const HandlerContext& context
 
 ReplicaPlacer::ReplicaPlacer(const HandlerContext& context)
     : prng_(context.prng),
-      topics_(context.image.topics()),
       own_layout_(layout_without_leaving(context)),
       layout_(own_layout_ ? *own_layout_ : context.image.cluster().rack_layout()),
       rounds_(layout_.racks.size()),
       candidates_(layout_.indexes),
-      leaderships_(layout_.indexes.size(), not_looked_up),
       leading_racks_(layout_.leading_racks),
-      active_brokers_(layout_.indexes.size()),
-      partitions_(topics_.partition_count()) {}
-
-std::uint32_t& ReplicaPlacer::leaderships_of(Position broker) {
-  const Rack& rack = layout_.racks[broker.rack];
-  std::uint32_t& count = leaderships_[rack.first + broker.index];
-  if (count == not_looked_up) count = static_cast<std::uint32_t>(topics_.led_by(rack.active[broker.index]).size());
-  return count;
-}
+      active_brokers_(layout_.indexes.size()) {}
 
 std::expected<std::vector<std::vector<NodeId>>, std::string> ReplicaPlacer::place(std::size_t partitions,
                                                                                   std::int32_t replication_factor) {
@@ -58,17 +44,14 @@ std::expected<std::vector<std::vector<NodeId>>, std::string> ReplicaPlacer::plac
   }
   std::vector<std::vector<NodeId>> placed;
   placed.reserve(partitions);
-  while (placed.size() < partitions) {
+  // All leaders of a round use the same turn, so that a complete round also gives the brokers equal numbers of
+  // followers.
+  for (std::size_t turn = prng_.next() & UINT32_MAX; placed.size() < partitions; ++turn) {
     begin_round();
     const std::size_t count = std::min(partitions - placed.size(), active_brokers_);
     for (std::size_t i = 0; i < count; ++i) {
-      const Position leader = take_leader();
-      const std::size_t own_turn = leaderships_of(leader)++;
-      // If all leaders of a complete round use the same turn, the brokers also get equal numbers of followers.
-      const std::size_t turn = count == active_brokers_ ? partitions_ / active_brokers_ : own_turn;
-      placed.push_back(with_followers(leader, turn, static_cast<std::size_t>(replication_factor)));
+      placed.push_back(with_followers(take_leader(), turn, static_cast<std::size_t>(replication_factor)));
     }
-    partitions_ += count;
   }
   return placed;
 }
@@ -80,25 +63,16 @@ void ReplicaPlacer::begin_round() {
 
 ReplicaPlacer::Position ReplicaPlacer::take_leader() {
   if (racks_in_pass_ == 0) racks_in_pass_ = racks_in_round_;
-  std::size_t best_rack = 0, best_candidate = 0, fewest = SIZE_MAX;
-  for (int i = 0; i < leader_candidates; ++i) {
-    const std::uint64_t random = prng_.next();
-    const std::size_t at = scaled(random, racks_in_pass_), number = leading_racks_[at];
-    const Rack& rack = layout_.racks[number];
-    RackRound& state = rounds_[number];
-    if (std::exchange(state.round, round_) != round_) state.left = rack.active.size();
-    const std::size_t candidate = rack.first + scaled(random >> 32, state.left);
-    const std::size_t leaderships = leaderships_of({number, candidates_[candidate]});
-    if (leaderships >= fewest) continue;
-    fewest = leaderships;
-    best_rack = at;
-    best_candidate = candidate;
-  }
-  const Position leader{leading_racks_[best_rack], candidates_[best_candidate]};
-  const std::size_t left = --rounds_[leader.rack].left;
-  std::swap(candidates_[best_candidate], candidates_[layout_.racks[leader.rack].first + left]);
-  std::swap(leading_racks_[best_rack], leading_racks_[--racks_in_pass_]);
-  if (left == 0) std::swap(leading_racks_[racks_in_pass_], leading_racks_[--racks_in_round_]);
+  const std::uint64_t random = prng_.next();
+  const std::size_t at = scaled(random, racks_in_pass_), number = leading_racks_[at];
+  const Rack& rack = layout_.racks[number];
+  RackRound& state = rounds_[number];
+  if (std::exchange(state.round, round_) != round_) state.left = rack.active.size();
+  const std::size_t candidate = rack.first + scaled(random >> 32, state.left);
+  const Position leader{number, candidates_[candidate]};
+  std::swap(candidates_[candidate], candidates_[rack.first + --state.left]);
+  std::swap(leading_racks_[at], leading_racks_[--racks_in_pass_]);
+  if (state.left == 0) std::swap(leading_racks_[racks_in_pass_], leading_racks_[--racks_in_round_]);
   return leader;
 }
 

@@ -2,9 +2,11 @@
 // racks in turn, and the first replica is always on an active broker.
 // Owner: engine/core/control; lives for one operation. Runs on shard 0.
 //
-// Two things differ from Kafka. The leader is the least loaded of a few random candidates: this keeps the brokers
-// level, but does not give every new partition to an empty broker. And the second replica, which leads when the first
-// one fails, is not always the leader's neighbour: each further partition of a leader takes the next broker.
+// A placement lasts, but the load of a broker does not: one that has just restarted leads nothing for minutes. So, as
+// in Kafka, the choice depends only on the brokers' registrations and on chance, and never on existing partitions.
+//
+// One thing differs from Kafka. The second replica, which leads when the first one fails, is not always the leader's
+// neighbour: a topic begins at a random distance, and each further partition of a leader takes the next broker.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +19,6 @@
 #include "engine/base/prng.h"
 #include "engine/core/control/request/context.h"
 #include "engine/core/image/rack_layout.h"
-#include "engine/core/image/topics.h"
 #include "schemas/runtime/ids.h"
 
 namespace hayward::core {
@@ -48,19 +49,15 @@ class ReplicaPlacer {
 
   void begin_round();
   Position take_leader();
-  // Of an active broker, including the new partitions.
-  std::uint32_t& leaderships_of(Position broker);
   // Successive values of `turn` give the second replica to each possible broker in turn.
   std::vector<NodeId> with_followers(Position leader, std::size_t turn, std::size_t replication_factor) const;
 
   Prng& prng_;
-  const Topics& topics_;
   const std::unique_ptr<RackLayout> own_layout_;  // only while brokers are leaving, which the image does not know yet
   const RackLayout& layout_;
   std::vector<RackRound> rounds_;
-  // These two have an entry for each active broker. Those of a rack begin at Rack::first.
-  std::vector<std::uint32_t> candidates_;   // indexes of Rack::active
-  std::vector<std::uint32_t> leaderships_;  // looked up when they are needed
+  // An index of Rack::active for each active broker. Those of a rack begin at Rack::first.
+  std::vector<std::uint32_t> candidates_;
   // The racks with active brokers. The first racks_in_round_ of them have candidates left, and the first
   // racks_in_pass_ were not taken in this pass.
   std::vector<std::size_t> leading_racks_;
@@ -68,7 +65,6 @@ class ReplicaPlacer {
   std::size_t racks_in_pass_ = 0;
   std::uint64_t round_ = 0;
   const std::size_t active_brokers_;
-  std::size_t partitions_;  // of the cluster, including the new ones
 };
 
 }  // namespace hayward::core

@@ -37,11 +37,11 @@ TEST(Inheritance, LeadersAreLevelAndNobodyInheritsMoreThanTwiceItsShare) {
       SCOPED_TRACE(std::to_string(racks) + " racks, topics of " + std::to_string(partitions));
       std::map<NodeId, int> leads;
       std::map<std::pair<NodeId, NodeId>, int> inherits;
-      for (const auto& replicas : place_topics(cluster, 1200 / partitions, static_cast<std::size_t>(partitions), 3)) {
+      for (const auto& replicas : place_topics(cluster, 12000 / partitions, static_cast<std::size_t>(partitions), 3)) {
         ++leads[replicas[0]];
         ++inherits[{replicas[0], replicas[1]}];
       }
-      for (const auto& [id, count] : leads) EXPECT_NEAR(count, 100, 5);
+      for (const auto& [id, count] : leads) EXPECT_NEAR(count, 1000, 150);  // five standard deviations
       for (const auto& [pair, count] : inherits) EXPECT_LE(count * 11, 2 * leads[pair.first]);
     }
   }
@@ -76,13 +76,74 @@ TEST(Inheritance, ReplicasAndLeadersUseAsManyRacksAsPossible) {
   }
 }
 
-TEST(Inheritance, AnEmptyBrokerGetsMoreButNotAllNewPartitions) {
-  TestCluster cluster({.brokers = 12});
-  for (int id = 1; id <= 11; ++id) cluster.add_topic("t" + std::to_string(id), {.replicas = {id}, .isr = {id}});
-  int on_empty = 0;
-  for (int i = 0; i < 300; ++i) on_empty += place_topics(cluster, 1, 1, 3)[0][0] == NodeId{12} ? 1 : 0;
-  EXPECT_GT(on_empty, 50);
-  EXPECT_LT(on_empty, 120);
+// Creates 300 topics with one partition, each with its own request, and counts them by their preferred leaders.
+void create_300_topics(TestCluster& cluster, std::map<int, int>& preferred) {
+  cluster.check_invariants = false;
+  for (int i = 0; i < 300; ++i) {
+    const Ids replicas = ids(place_topics(cluster, 1, 1, 3)[0]);
+    Ids isr = replicas;
+    std::erase_if(isr, [&](int id) { return !cluster.image.cluster().broker(NodeId{id})->active(); });
+    cluster.add_topic("t" + std::to_string(cluster.next_offset().value), {.replicas = replicas, .isr = isr});
+    ++preferred[replicas[0]];
+  }
+}
+
+TEST(Inheritance, ABrokerThatHasJustRestartedGetsItsEvenShare) {
+  TestCluster cluster;
+  std::map<int, int> before, after;
+  create_300_topics(cluster, before);
+  cluster.fence({1});
+  cluster.unfence(1);
+  create_300_topics(cluster, after);
+  for (const int id : {1, 2, 3}) EXPECT_NEAR(after[id], 100, 40) << "broker " << id;
+}
+
+// New topics are often the busiest ones, so they must not gather on one broker.
+TEST(Inheritance, ANewAndEmptyBrokerGetsItsEvenShare) {
+  TestCluster cluster;
+  std::map<int, int> before, after;
+  create_300_topics(cluster, before);
+  cluster.add_broker({.id = 4});
+  create_300_topics(cluster, after);
+  for (const int id : {1, 2, 3, 4}) EXPECT_NEAR(after[id], 75, 35) << "broker " << id;
+}
+
+TEST(Inheritance, TopicsThatAreCreatedDuringARollingRestartAreSpreadEvenly) {
+  TestCluster cluster;
+  std::map<int, int> preferred;
+  for (const int id : {1, 2, 3}) {
+    cluster.fence({id});
+    create_300_topics(cluster, preferred);
+    cluster.unfence(id);
+    create_300_topics(cluster, preferred);
+  }
+  for (const int id : {1, 2, 3}) EXPECT_NEAR(preferred[id], 600, 90) << "broker " << id;
+}
+
+TEST(Inheritance, ExistingPartitionsChangeNeitherTheLeadersNorTheFollowersOfNewOnes) {
+  for (const int racks : {1, 3}) {
+    TestCluster empty({.brokers = 0}), used({.brokers = 0});
+    add_brokers_in_racks(empty, 6, racks);
+    add_brokers_in_racks(used, 6, racks);
+    for (int i = 0; i < 7; ++i) {
+      const std::string number = std::to_string(i);
+      used.add_topic("not-preferred" + number, {.replicas = {1, 2, 3}, .isr = {2, 3}});
+      used.add_topic("moving" + number, {.replicas = {4, 5}, .isr = {5}, .adding = {4}, .removing = {5}});
+    }
+    for (const std::size_t partitions : {1u, 4u, 6u, 20u}) {
+      EXPECT_EQ(place_topics(used, 10, partitions, 3), place_topics(empty, 10, partitions, 3));
+    }
+  }
+}
+
+// The number of partitions in the cluster stays the same if an old topic is deleted for each new one.
+TEST(Inheritance, TopicsThatReplaceEachOtherHaveDifferentSecondReplicas) {
+  TestCluster cluster({.brokers = 6});
+  std::set<std::pair<NodeId, NodeId>> pairs;
+  for (int i = 0; i < 100; ++i) {
+    for (const auto& replicas : place_topics(cluster, 1, 6, 3)) pairs.emplace(replicas[0], replicas[1]);
+  }
+  EXPECT_EQ(pairs.size(), 6u * 5);
 }
 
 TEST(Inheritance, OnRequestTheInSyncReplicaWithTheFewestLeadershipsIsElected) {
