@@ -6,6 +6,7 @@
 
 #include "engine/core/raft/voters/voters_record.h"
 #include "schemas/batch/control.h"
+#include "tests/node_machine/bootstrap_checkpoint.h"
 #include "tests/sim/quorum/quorum_world.h"
 #include "tests/sim/seeds.h"
 
@@ -52,7 +53,52 @@ class MajorityLoss {
     for (const auto& [id, each] : world_.controllers_) EXPECT_TRUE(id == survivor_ || !each->node->view().active) << id;
   }
 
+  // R28. The stray's epoch is lower than that of the voters, the same, or higher.
+  void a_stray_controller_is_in_the_bootstrap_list() {
+    const Id stray = world_.options_.voters + 1;
+    const core::NodeConfig config = world_.config_of(stray);
+    for (const auto& entry : world_.controllers_) {
+      auto& servers = entry.second->config.bootstrap_servers;
+      for (Id id = 1; id <= stray; ++id) servers.push_back(world_.config_of(id).advertised.front());
+    }
+    world_.begin_drill();
+    expect_writes();
+    start_standalone(config, world_.pick(1, 8));
+
+    for (Id id = 1; id < stray; ++id) {
+      restart(id);
+      pass(4000);
+      EXPECT_TRUE(all_follow_one_of(stray - 1)) << "after the restart of " << text(id);
+    }
+    // Each voter is alone with the stray for a while.
+    for (Id id = 1; id < stray; ++id) world_.crash(at(id));
+    for (Id id = 1; id < stray; ++id) {
+      world_.start(at(id));
+      pass(6000);
+    }
+    EXPECT_TRUE(all_follow_one_of(stray - 1));
+    EXPECT_FALSE(reported_);
+  }
+
  private:
+  void start_standalone(const core::NodeConfig& config, std::int64_t epoch) {
+    const Id id = config.node_id.value;
+    world_.controllers_[id] = std::make_unique<QuorumWorld::Controller>(config, world_.prng_.next());
+    const std::vector<core::Voter> voters{{config.node_id, config.directory_id, config.advertised, 0, 1}};
+    core::WriteSnapshot snapshot{{Offset{0}, Epoch{0}}, 0, core::bootstrap_checkpoint(voters)};
+    at(id).log.write_snapshot(std::move(snapshot), 0);
+    at(id).log.take_completions(INT64_MAX);
+    world_.start(at(id));
+    for (pass(200); at(id).node->view().epoch.value < epoch; pass(200)) restart(id);
+  }
+  bool all_follow_one_of(Id voters) {
+    const NodeId leader = at(1).node->view().leader;
+    if (leader == no_node || leader.value > voters || !at(leader.value).node->view().active) return false;
+    for (Id id = 2; id <= voters; ++id) {
+      if (at(id).node->view().leader != leader) return false;
+    }
+    return true;
+  }
   QuorumWorld::Controller& at(Id id) { return *world_.controllers_.at(id); }
   bool coin() { return world_.pick(0, 1) == 0; }
   void isolate(Id id) {
@@ -175,6 +221,9 @@ TEST(LostMajority, ANewClusterStartsWithABareMajority) { run_loss_drill(&Majorit
 TEST(LostMajority, EmptyVotersYieldToTheSurvivor) { run_loss_drill(&MajorityLoss::empty_voters_meet_the_survivor); }
 TEST(LostMajority, ALateSurvivorKeepsItsLog) { run_loss_drill(&MajorityLoss::the_survivor_comes_too_late); }
 TEST(LostMajority, AnOldMajorityStaysApart) { run_loss_drill(&MajorityLoss::the_old_majority_returns, true); }
+TEST(StrayController, DoesNotStopTheVoters) {
+  run_loss_drill(&MajorityLoss::a_stray_controller_is_in_the_bootstrap_list, true);
+}
 
 }  // namespace
 }  // namespace hayward::sim

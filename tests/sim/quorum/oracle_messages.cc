@@ -61,7 +61,10 @@ void Oracle::request_sent(Id from, Id to, std::int16_t api_key, std::int16_t ver
     check_durable(request->topics[0].partitions[0].leader_epoch, "EndQuorumEpoch");
     if (request->leader_endpoints.empty()) report_violation("P5: EndQuorumEpoch without endpoints");
   } else if (api_key == FetchRequest::api_key) {
-    const auto& p = decoded<FetchRequest>(body, version, arena)->topics[0].partitions[0];
+    const auto request = decoded<FetchRequest>(body, version, arena);
+    // Without an id, a fetch only reads, and the leader cannot count it.
+    if (request->replica_id == no_node && request->replica_state.replica_id == no_node) return;
+    const auto& p = request->topics[0].partitions[0];
     check_durable(p.current_leader_epoch, "Fetch");
     if (p.fetch_offset > flushed) {
       report_violation("R11: " + text(from) + " fetches from offset " + std::to_string(p.fetch_offset.value) +

@@ -5,10 +5,12 @@
 #include <utility>
 #include <variant>
 
+#include "engine/core/raft/requests/fetch_from_leader.h"
 #include "engine/core/raft/requests/vote.h"
 #include "engine/core/raft/state/context.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/control.h"
+#include "schemas/runtime/assert.h"
 
 namespace hayward::core::raft {
 namespace {
@@ -42,6 +44,14 @@ HistoryGuard::Sample choose_sample(const Context& context) {
   const Epoch before_log = snapshot == nullptr ? Epoch{0} : snapshot->id.epoch;
   sample.committed_epoch = context.log.epochs().at(Offset{sample.committed.value - 1}).value_or(before_log);
   return sample;
+}
+
+void ask_for(const HistoryGuard::Sample& sample, messages::FetchRequest& request) {
+  request.max_wait_ms = 0;
+  request.max_bytes = static_cast<std::int32_t>(sample.batch->bytes.size());
+  auto& partition = request.topics[0].partitions[0];
+  partition.fetch_offset = sample.batch->base;
+  partition.last_fetched_epoch = sample.batch->epoch;
 }
 
 enum class Likeness : std::uint8_t { same, other, unknown, no_batch };
@@ -87,11 +97,7 @@ bool HistoryGuard::must_compare(const Context& context) {
 void HistoryGuard::ask_for_sample(const Context& context, messages::FetchRequest& request) {
   sample_ = choose_sample(context);
   if (asks_as_consumer_) request.replica_id = request.replica_state.replica_id = no_node;
-  request.max_wait_ms = 0;
-  request.max_bytes = static_cast<std::int32_t>(sample_.batch->bytes.size());
-  auto& partition = request.topics[0].partitions[0];
-  partition.fetch_offset = sample_.batch->base;
-  partition.last_fetched_epoch = sample_.batch->epoch;
+  ask_for(sample_, request);
 }
 
 RequestResult HistoryGuard::compare(Context& context, const messages::FetchResponse::PartitionData& answer) {
@@ -114,7 +120,45 @@ RequestResult HistoryGuard::compare(Context& context, const messages::FetchRespo
 
 void HistoryGuard::note_second_leader(Context& context, NodeId leader) {
   if (context.log.end() == Offset{0} || context.quorum.has_live_leader(context.now.mono)) return;
+  if (context.voters.last().find(leader) == nullptr) return;
   stay_apart(context, leader, "knows " + name_of(context.quorum.leader()) + " as the leader of that epoch");
+}
+
+bool HistoryGuard::doubts_outsider(Context& context, Epoch epoch, NodeId leader, std::span<const Endpoint> endpoints) {
+  const VoterSet& voters = context.voters.last();
+  if (leader == no_node || voters.size() == 0 || voters.find(leader) != nullptr) return false;
+  if (leader == context.quorum.leader() && context.quorum.leader_endpoints() != nullptr) return false;
+  if (!context.uncommitted.committed_sample() && context.uncommitted.batches().empty()) return false;
+  const bool may_ask = !context.peer_requests.in_flight(outsider_.id, Lane::fetches) &&
+                       context.now.mono >= context.peer_requests.next_request_time(leader, Lane::fetches);
+  if (!may_ask) return true;
+  Sample sample = choose_sample(context);
+  // The request has no replica id, so it promises nothing in this epoch, which is not on disk (R3).
+  messages::FetchRequest request = make_fetch(context, no_node, epoch);
+  ask_for(sample, request);
+  if (send(context, leader, endpoints, Lane::fetches, request)) {
+    const std::uint64_t token = std::get<SendToPeer>(context.out.back()).token;
+    outsider_ = {leader, epoch, {endpoints.begin(), endpoints.end()}, std::move(sample), token};
+  }
+  return true;
+}
+
+RequestResult HistoryGuard::outsider_answered(Context& context, const messages::FetchResponse::PartitionData& answer) {
+  const Outsider outsider = std::exchange(outsider_, {});
+  HAYWARD_ASSERT(outsider.sample.batch && !outsider.endpoints.empty(), "an outsider has been asked");
+  if (answer.error_code != ErrorCode::none) return RequestResult::nothing;
+  if (likeness_of(outsider.sample, answer) != Likeness::other) {
+    accept_leader(context, outsider.epoch, outsider.id, outsider.endpoints);
+    return RequestResult::progress;
+  }
+  const Endpoint& at = *endpoint_to_use(context, outsider.endpoints);
+  context.leader_search.note_answer(outsider.id, "has another history");
+  context.warn_about(outsider.id, messages::FetchRequest::api_key,
+                     "ignoring " + name_of(outsider.id) + " at " + at.host + ":" + std::to_string(at.port) +
+                         ", which leads epoch " + std::to_string(outsider.epoch.value) +
+                         ": it is not among the voters of this node, and has another history. Stop the controllers "
+                         "whose history the brokers do not have; see docs/recovery.md");
+  return RequestResult::nothing;
 }
 
 void HistoryGuard::stay_apart(Context& context, NodeId leader, const std::string& evidence) {

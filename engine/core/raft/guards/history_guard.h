@@ -12,7 +12,9 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "engine/base/batch.h"
 #include "engine/base/time.h"
@@ -38,6 +40,18 @@ class HistoryGuard {
   RequestResult compare(Context& context, const messages::FetchResponse::PartitionData& answer);
   // Called when a peer's response names another leader of this epoch than the one that this node knows.
   void note_second_leader(Context& context, NodeId leader);
+
+  // R28: a leader that is not among this node's voters is an outsider. The voters may have changed while this node was
+  // stopped, but the outsider may also be a controller that was formatted with --standalone by mistake. An epoch cannot
+  // be given back, so the node compares first, and takes the outsider's epoch only afterwards. It ignores an outsider
+  // with another history, and goes on with its own voters.
+  //
+  // Called when a message says that `leader` leads `epoch`. Returns true if the message must be ignored because it
+  // names an outsider. Then this node asks the outsider for the comparison.
+  bool doubts_outsider(Context& context, Epoch epoch, NodeId leader, std::span<const Endpoint> endpoints);
+  bool has_asked_outsider(const InFlightRequest& request) const { return request.token == outsider_.token; }
+  // Follows the outsider, unless its answer proves another history.
+  RequestResult outsider_answered(Context& context, const messages::FetchResponse::PartitionData& answer);
   // Why this node stays apart; empty if it does not.
   const std::string& conflict() const { return conflict_; }
 
@@ -48,6 +62,15 @@ class HistoryGuard {
   };
 
  private:
+  // The outsider that was asked last. Only one is asked at a time.
+  struct Outsider {
+    NodeId id = no_node;
+    Epoch epoch{-1};
+    std::vector<Endpoint> endpoints;
+    Sample sample;
+    std::uint64_t token = 0;  // of the request; no request has the token 0
+  };
+
   void stay_apart(Context& context, NodeId leader, const std::string& evidence);
 
   MonoTime yields_until_{INT64_MIN};
@@ -57,6 +80,7 @@ class HistoryGuard {
   // first asks without its id.
   bool asks_as_consumer_ = true;
   std::string conflict_;
+  Outsider outsider_;
 };
 
 // Like poll_prospective(), but with an empty log, a majority of pre-votes is enough only at the timeout.

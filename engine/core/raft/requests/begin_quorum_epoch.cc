@@ -49,7 +49,7 @@ ErrorCode handle_claim(Context& context, NodeId leader, Epoch epoch, const std::
   } else if (leader != quorum.leader()) {
     return ErrorCode::invalid_voter_key;
   }
-  note_leader(context, epoch, leader, endpoints);
+  if (!note_leader(context, epoch, leader, endpoints)) return ErrorCode::unknown_leader_epoch;
   cancel_election_against(context, leader);
   return ErrorCode::none;
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "engine/core/raft/requests/append_from_leader.h"
 #include "engine/core/raft/requests/fetch.h"
@@ -22,29 +23,12 @@ constexpr std::int32_t max_fetch_wait_ms = 500;
 constexpr std::int32_t first_bootstrap_id = -2;  // the ids -2, -3, ... stand for the bootstrap servers
 
 bool send_fetch(Context& context, NodeId peer, std::span<const Endpoint> endpoints, std::int32_t max_wait_ms) {
-  const std::int16_t version = context.peer_requests.version(peer, FetchRequest::api_key, FetchRequest::max_version);
-  FetchRequest request;
-  request.cluster_id = context.config.cluster_id;
   // R24: a leader of another history must not count this node toward its majority.
   const NodeId replica = context.history.conflict().empty() ? context.quorum.self().id : no_node;
-  if (version >= first_fetch_with_replica_state) request.replica_state.replica_id = replica;
-  else request.replica_id = replica;
+  FetchRequest request = make_fetch(context, replica, context.quorum.epoch());
+  const std::int16_t version = context.peer_requests.version(peer, FetchRequest::api_key, FetchRequest::max_version);
+  if (version < first_fetch_with_replica_state) std::swap(request.replica_id, request.replica_state.replica_id);
   request.max_wait_ms = max_wait_ms;
-  request.min_bytes = 0;
-  request.max_bytes = context.config.fetch_max_bytes;
-  request.session_epoch = -1;
-  FetchRequest::FetchPartition partition;
-  partition.partition = metadata_partition;
-  partition.current_leader_epoch = context.quorum.epoch();
-  partition.fetch_offset = context.log.end();
-  partition.last_fetched_epoch = context.log.last_epoch();
-  partition.log_start_offset = no_offset;
-  partition.replica_directory_id = context.quorum.self().directory;
-  partition.high_watermark = context.committed;
-  FetchRequest::FetchTopic topic;
-  topic.topic_id = metadata_topic_id;
-  topic.partitions.push_back(context.arena, partition);
-  request.topics.push_back(context.arena, topic);
   if (max_wait_ms > 0 && context.history.must_compare(context)) context.history.ask_for_sample(context, request);
   return send_as(version, context, peer, endpoints, Lane::fetches, request);
 }
@@ -122,6 +106,28 @@ RequestResult apply_fetched(Context& context, const FetchedPartition& p, const I
 
 }  // namespace
 
+FetchRequest make_fetch(Context& context, NodeId replica, Epoch epoch) {
+  FetchRequest request;
+  request.cluster_id = context.config.cluster_id;
+  request.replica_state.replica_id = replica;
+  request.min_bytes = 0;
+  request.max_bytes = context.config.fetch_max_bytes;
+  request.session_epoch = -1;
+  FetchRequest::FetchPartition partition;
+  partition.partition = metadata_partition;
+  partition.current_leader_epoch = epoch;
+  partition.fetch_offset = context.log.end();
+  partition.last_fetched_epoch = context.log.last_epoch();
+  partition.log_start_offset = no_offset;
+  partition.replica_directory_id = context.quorum.self().directory;
+  partition.high_watermark = context.committed;
+  FetchRequest::FetchTopic topic;
+  topic.topic_id = metadata_topic_id;
+  topic.partitions.push_back(context.arena, partition);
+  request.topics.push_back(context.arena, topic);
+  return request;
+}
+
 MonoTime fetch_from_leader(Context& context) {
   const auto* follower = context.quorum.as<Follower>();
   const bool flushed = context.log.flushed() >= context.log.end();
@@ -172,6 +178,10 @@ RequestResult fetch_answered(Context& context, const PeerReply& reply, const InF
   if (p == nullptr || p->error_code != ErrorCode::none)
     context.leader_search.note_answer(reply.peer, describe_response(response, p));
   if (p == nullptr) return RequestResult::nothing;
+  if (context.history.has_asked_outsider(request)) return context.history.outsider_answered(context, *p);
+  // R28: a bootstrap server need not be a voter, so its epoch counts only together with a leader.
+  if (bootstrap_server(context, reply.peer) != nullptr && p->current_leader.leader_id == no_node)
+    return RequestResult::nothing;
   const Epoch epoch = context.quorum.epoch();
   const bool fits = note_leader(context, p->current_leader.leader_epoch, p->current_leader.leader_id,
                                 endpoints_of(context, *response, p->current_leader.leader_id));

@@ -8,12 +8,16 @@
 #include "engine/base/time.h"
 #include "engine/core/event.h"
 #include "engine/core/types.h"
+#include "schemas/messages/fetch_request.h"
 
 namespace hayward::core::raft {
 
 struct InFlightRequest;
 enum class RequestResult : std::uint8_t;
 struct Context;
+
+// A request for the records after the end of this log, in the newest version of Fetch.
+messages::FetchRequest make_fetch(Context& context, NodeId replica, Epoch epoch);
 
 // Sends the next Fetch, but only after the whole log is on stable storage (invariant R11). Returns when to call it
 // again.

@@ -42,6 +42,15 @@ int rank_among_voters_except(const Context& context, NodeId leader) {
 std::string name_of(NodeId node) { return "controller " + std::to_string(node.value); }
 
 bool note_leader(Context& context, Epoch epoch, NodeId leader, std::span<const Endpoint> endpoints) {
+  const Quorum& quorum = context.quorum;
+  const bool is_news =
+      epoch > quorum.epoch() || (epoch == quorum.epoch() && (quorum.leader() == no_node || quorum.leader() == leader));
+  if (is_news && leader != quorum.self().id && context.history.doubts_outsider(context, epoch, leader, endpoints))
+    return false;
+  return accept_leader(context, epoch, leader, endpoints);
+}
+
+bool accept_leader(Context& context, Epoch epoch, NodeId leader, std::span<const Endpoint> endpoints) {
   Quorum& quorum = context.quorum;
   if (epoch < quorum.epoch()) return false;
   const bool higher = epoch > quorum.epoch();

@@ -118,8 +118,10 @@ bool send(Context& context, NodeId peer, std::span<const Endpoint> endpoints, La
 // Called when another replica says that `leader` leads `epoch` and is reachable at `endpoints`. `leader` may be no_node
 // and `endpoints` may be empty if the replica does not know them. If `epoch` is higher than this node's epoch, this
 // node moves to `epoch`. If `leader` is new to this node, this node follows it. Returns false if the news is outdated
-// or contradicts the known leader.
+// or contradicts the known leader, or if this node must first compare its log with that of `leader` (R28).
 bool note_leader(Context& context, Epoch epoch, NodeId leader, std::span<const Endpoint> endpoints);
+// Like note_leader(), but without that comparison.
+bool accept_leader(Context& context, Epoch epoch, NodeId leader, std::span<const Endpoint> endpoints);
 
 // Whether the epoch is 2147483647, the highest that Kafka's protocol can express.
 bool in_last_epoch(const Context& context);

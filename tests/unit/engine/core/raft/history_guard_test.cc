@@ -1,6 +1,11 @@
-// R24: a follower that hears of a second leader in its epoch.
+// R24: a follower that hears of a second leader in its epoch. R28: a follower that hears of a leader outside its
+// voters.
 #include <gtest/gtest.h>
 
+#include "engine/core/node/report.h"
+#include "engine/core/raft/state/rpc_context.h"
+#include "schemas/messages/begin_quorum_epoch_request.h"
+#include "schemas/messages/begin_quorum_epoch_response.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_response.h"
 #include "tests/node_machine/machine.h"
@@ -57,6 +62,92 @@ TEST(HistoryConflict, ANodeFetchesWithoutItsIdUntilItsLeaderHasTheComparedBatch)
 
   answer_as_leader(2, batch->bytes);
   EXPECT_EQ(id_sent_to(2), NodeId{1});
+}
+
+// This node is one of three voters. It has one batch, and has just lost its leader.
+class OutsideLeader : public ::testing::Test {
+ protected:
+  static constexpr NodeId old_leader{2};
+  static constexpr NodeId outsider{4};
+  static constexpr NodeId bootstrap{-2};
+
+  void SetUp() override {
+    Machine source({.format = Format::static_voters});
+    source.boot_and_start();
+    batch = source.disk.batches.front();
+    machine.config.bootstrap_servers = {{"CONTROLLER", "host-4", 9093, 0}};
+    machine.boot_and_start();
+    answer(bootstrap, old_leader, batch->epoch);
+    answer(old_leader, old_leader, batch->epoch, batch->bytes);
+    machine.advance_time_ms(100);
+    machine.fail_request_to_peer(old_leader, messages::FetchRequest::api_key, false);
+    machine.fail_request_to_peer(old_leader, messages::FetchRequest::api_key, true);
+  }
+  void answer(NodeId peer, NodeId leader, Epoch epoch, Bytes records = {}) {
+    messages::FetchResponse response;
+    auto& topic = response.responses.push_back(arena);
+    topic.topic_id = metadata_topic_id;
+    auto& partition = topic.partitions.push_back(arena);
+    partition.current_leader = {leader, epoch};
+    partition.high_watermark = Offset{batch->last.value + 1};
+    partition.records = records;
+    if (leader == outsider) response.node_endpoints.push_back(arena, {outsider, "host-4", 9093, std::nullopt});
+    machine.send_response_from_peer(peer, response);
+    machine.finish_all_writes();
+  }
+  Buffer batch_of_another_history() {
+    Machine other({.format = Format::static_voters});
+    other.advance_time_ms(1);
+    other.boot_and_start();
+    return other.disk.batches.front()->bytes;
+  }
+  void expect_no_change() {
+    EXPECT_EQ(machine.node().view().epoch, batch->epoch);
+    EXPECT_EQ(machine.node().view().leader, old_leader);
+    EXPECT_EQ(machine.node().report(machine.now()).history_conflict, "");
+  }
+
+  Machine machine{{.format = Format::static_voters, .voters = 3}};
+  Arena arena;
+  BatchPtr batch;
+};
+
+TEST_F(OutsideLeader, IsFollowedWhenItHasShownTheSameHistory) {
+  answer(bootstrap, outsider, Epoch{7});
+  expect_no_change();
+  answer(outsider, outsider, Epoch{7}, batch->bytes);
+  EXPECT_EQ(machine.node().view().epoch, Epoch{7});
+  EXPECT_EQ(machine.node().view().leader, outsider);
+}
+
+TEST_F(OutsideLeader, IsIgnoredIfItHasAnotherHistory) {
+  answer(bootstrap, outsider, Epoch{7});
+  answer(outsider, outsider, Epoch{7}, batch_of_another_history());
+  expect_no_change();
+}
+
+TEST_F(OutsideLeader, IsNoSecondLeaderOfThisEpoch) {
+  answer(bootstrap, outsider, batch->epoch);
+  expect_no_change();
+}
+
+TEST_F(OutsideLeader, AnEpochWithoutALeaderDoesNotCountFromABootstrapServer) {
+  answer(bootstrap, no_node, Epoch{7});
+  expect_no_change();
+}
+
+TEST_F(OutsideLeader, ItsAnnouncementIsComparedFirst) {
+  messages::BeginQuorumEpochRequest request;
+  messages::BeginQuorumEpochRequest::PartitionData partition;
+  partition.leader_id = outsider;
+  partition.leader_epoch = Epoch{7};
+  raft::add_metadata_partition(request, partition, arena);
+  request.leader_endpoints.push_back(arena, {"CONTROLLER", "host-4", 9093});
+  const auto response = machine.asked<messages::BeginQuorumEpochResponse>(request);
+  EXPECT_EQ(response.topics[0].partitions[0].error_code, ErrorCode::unknown_leader_epoch);
+  expect_no_change();
+  answer(outsider, outsider, Epoch{7}, batch->bytes);
+  EXPECT_EQ(machine.node().view().leader, outsider);
 }
 
 }  // namespace
