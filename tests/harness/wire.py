@@ -7,7 +7,7 @@ import struct
 import time
 
 CREATE_TOPICS, DESCRIBE_QUORUM = (19, 7), (55, 2)
-NONE, TOPIC_EXISTS, NOT_CONTROLLER = 0, 36, 41
+NONE, BROKER_NOT_AVAILABLE, TOPIC_EXISTS, NOT_CONTROLLER = 0, 8, 36, 41
 RETRY_S = 0.005  # pause before the next request to a port that refused or closed the connection, or answered NOT_CONTROLLER
 
 
@@ -130,6 +130,18 @@ def described(answer):
     r.array(lambda: (r.text(), r.array(partition)))
     result["nodes"] = dict(r.array(lambda: (r.take("i"), dict(r.array(lambda: (r.text(), (r.text(), r.take("H"))))))))
     return result
+
+
+def fetch(replica: int, epoch: int, offset: int, max_wait_ms: int) -> bytes:
+    """A Fetch v13 of the metadata log, from a replica whose last record is of the leader's epoch."""
+    partition = struct.pack(">iiqiqi", 0, epoch, offset, epoch, -1, 0) + b"\0"
+    topic = (1).to_bytes(16, "big") + b"\2" + partition + b"\0"
+    return frame((1, 13), struct.pack(">iiiibii", replica, max_wait_ms, 0, 1 << 20, 0, 0, -1) + b"\2" + topic + b"\1\1\0")
+
+
+def error_after_throttle_time(answer: bytes) -> int:
+    """The error of the whole request in a response to Fetch or BrokerHeartbeat."""
+    return int.from_bytes(answer[9:11], "big", signed=True)
 
 
 def receive(s, size):

@@ -102,8 +102,10 @@ int may_stop_command(const QuorumOptions& options) {
     if (options.broker) role.is_broker = true;
     if (!options.cluster_id.empty()) role.cluster_id = options.cluster_id;
     // A broker that is ahead does not start again, and the leader's partitions are then not the real ones.
-    if (const auto alarms = find_lost_metadata(options.change.search, &*leader); !alarms.empty()) {
-      terminal::print("{} must not be stopped now: {}\n", id.value, alarms.front());
+    const bool follows = node != nullptr && node->state != ReplicaState::silent;
+    for (const std::string& alarm : find_lost_metadata(options.change.search, &*leader)) {
+      if (follows && is_about_few_brokers(alarm)) continue;
+      terminal::print("{} must not be stopped now: {}\n", id.value, alarm);
       return exit_failed;
     }
     const recovery::BackupOptions source{

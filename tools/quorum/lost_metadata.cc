@@ -35,7 +35,8 @@ Testimony hear(const std::string& address, const LeaderSearchOptions& options) {
   const auto answer = client->call<messages::DescribeQuorumResponse>(request, 2);
   if (!answer || answer->error_code != ErrorCode::none) return heard;
   const std::string_view message = answer->error_message.value_or("");
-  if (message.starts_with("two histories:") || message.starts_with("lost metadata:")) heard.problem = message;
+  if (message.starts_with("two histories:") || message.starts_with("lost metadata:") || is_about_few_brokers(message))
+    heard.problem = message;
   if (answer->topics.size() == 1 && answer->topics[0].partitions.size() == 1 &&
       answer->topics[0].partitions[0].error_code == ErrorCode::none)
     heard.leads = make_view(*answer, options.patience_ms);
@@ -72,6 +73,8 @@ std::set<std::string> addresses_to_hear(const LeaderSearchOptions& options, cons
 }
 
 }  // namespace
+
+bool is_about_few_brokers(std::string_view sign) { return sign.starts_with("broker ahead:"); }
 
 std::vector<std::string> find_lost_metadata(const LeaderSearchOptions& options, const Leader* leader) {
   std::set<std::string> lines;  // a controller can have several addresses

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "tools/quorum/find_leader.h"
@@ -12,5 +13,8 @@ namespace hayward::tools {
 
 // Returns one line for each sign. `leader` is nullptr if none was found.
 std::vector<std::string> find_lost_metadata(const LeaderSearchOptions& options, const Leader* leader);
+
+// Whether the sign only says that some brokers are ahead of the leader, while at least as many agree with it.
+bool is_about_few_brokers(std::string_view sign);
 
 }  // namespace hayward::tools

@@ -7,11 +7,14 @@
 #include "engine/core/limits.h"
 #include "engine/core/node/node_state.h"
 #include "engine/core/node/own_incarnation.h"
+#include "schemas/runtime/assert.h"
 
 namespace hayward::core {
 namespace {
 
 constexpr std::int64_t suspect_silence_ns = ms_to_ns(raft::Leader::observer_session_ms);
+// A running broker fetches twice a second, but may pause, or wait for other controllers in between.
+constexpr std::int64_t broker_silence_ns = ms_to_ns(10'000);
 constexpr std::int64_t suspect_repeat_ns = ms_to_ns(60'000);
 
 // Brokers let their fetches wait. Tools and controllers that compare logs do not, and need the true answer.
@@ -40,6 +43,19 @@ bool only_hayward_is_registered(const NodeState& node) {
   const auto is_hayward = [](const auto& entry) { return is_hayward_incarnation(entry.second.incarnation_id); };
   return std::ranges::all_of(node.raft.voters.last().all(), is_registered) &&
          std::ranges::all_of(controllers, is_hayward);
+}
+
+// The number of registered brokers that follow this leader. `ahead` is sorted.
+std::size_t count_agreeing(const NodeState& node, const std::vector<NodeId>& ahead, MonoTime now) {
+  const raft::Leader* leader = node.raft.quorum.leading();
+  HAYWARD_ASSERT(leader != nullptr, "only the active controller reports brokers that are ahead");
+  std::set<NodeId> agreeing;
+  for (const auto& [key, progress] : leader->observers(now)) {
+    const bool is_broker = node.image.cluster().broker(key.id) != nullptr;
+    if (is_broker && now - progress.last_fetch <= broker_silence_ns && !std::ranges::binary_search(ahead, key.id))
+      agreeing.insert(key.id);
+  }
+  return agreeing.size();
 }
 
 }  // namespace
@@ -87,6 +103,8 @@ void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters
     const bool may_be_from_java = call.last_fetched_epoch < epoch && !sends_high_watermark(call);
     const Suspect found{position_of(call), epoch, node.raft.log.end(), now, proven, may_be_from_java};
     known = suspects_.emplace(call.replica.id, found).first;
+  } else {
+    known->second.repeats = now - known->second.last_fetch <= broker_silence_ns;
   }
   Suspect& suspect = known->second;
   suspect.last_fetch = now;
@@ -95,9 +113,9 @@ void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters
   // A quorum that has lost everything knows no broker, and running brokers do not register again.
   const auto& registered = node.image.cluster().brokers();
   if (registered.empty() || registered.contains(call.replica.id)) brokers_.insert(call.replica.id);
-  if (!suspect.proven || !brokers_.contains(call.replica.id) || now < next_log_) return;
+  if (!suspect.proven || !suspect.repeats || !brokers_.contains(call.replica.id) || now < next_log_) return;
   next_log_ = now + suspect_repeat_ns;
-  out.push_back(LogLine{LogLevel::error, problem(now)});
+  out.push_back(LogLine{LogLevel::error, problem(node, now)});
 }
 
 void BrokersAhead::note_broker(NodeId id) {
@@ -117,12 +135,13 @@ bool BrokersAhead::withholds(const NodeState& node, const raft::FetchParameters&
 std::vector<NodeId> BrokersAhead::brokers(MonoTime now) const {
   std::vector<NodeId> ids;
   for (const auto& [id, suspect] : suspects_) {
-    if (suspect.proven && brokers_.contains(id) && now - suspect.last_fetch <= suspect_silence_ns) ids.push_back(id);
+    const bool keeps_fetching = suspect.repeats && now - suspect.last_fetch <= broker_silence_ns;
+    if (suspect.proven && keeps_fetching && brokers_.contains(id)) ids.push_back(id);
   }
   return ids;
 }
 
-std::string BrokersAhead::problem(MonoTime now) const {
+std::string BrokersAhead::problem(const NodeState& node, MonoTime now) const {
   const std::vector<NodeId> ids = brokers(now);
   if (ids.empty()) return {};
   const Position& position = suspects_.at(ids.front()).position;
@@ -130,12 +149,21 @@ std::string BrokersAhead::problem(MonoTime now) const {
   const char* const other_cause =
       ". But if no controller has lost its disk, and this broker was down since Java's controller led, the records "
       "were never committed: stop the broker, move its __cluster_metadata-0 away, and start it";
-  return "lost metadata: broker " + std::to_string(ids.front().value) +
-         " has records that the leader lacks, up to offset " + std::to_string(std::get<Offset>(position).value) +
-         " of epoch " + std::to_string(std::get<Epoch>(position).value) +
-         " (brokers ahead: " + std::to_string(ids.size()) +
-         "). Leave the brokers running, stop all controllers, and use `hayward recover`; see docs/recovery.md" +
-         (in_doubt ? other_cause : "");
+  const std::size_t agreeing = count_agreeing(node, ids, now);
+  const std::string finding =
+      "broker " + std::to_string(ids.front().value) + " has records that the leader lacks, up to offset " +
+      std::to_string(std::get<Offset>(position).value) + " of epoch " +
+      std::to_string(std::get<Epoch>(position).value) + " (brokers ahead: " + std::to_string(ids.size()) +
+      ", brokers that agree with the leader: " + std::to_string(agreeing) + "). ";
+  // `hayward quorum` reads the first two words.
+  const std::string text =
+      ids.size() > agreeing
+          ? "lost metadata: " + finding +
+                "Leave the brokers running, stop all controllers, and use `hayward recover`; see docs/recovery.md"
+          : "broker ahead: " + finding +
+                "This does not show that the quorum has lost metadata. Keep this broker's copy, and check whether "
+                "another program uses its id, or a controller got an empty or old disk; see docs/recovery.md";
+  return in_doubt ? text + other_cause : text;
 }
 
 }  // namespace hayward::core

@@ -39,10 +39,16 @@ class BrokersAhead {
 
   // The brokers that may be ahead. Their fetches must come here, and not be answered by a shard.
   const std::set<NodeId>& suspected_brokers() const { return brokers_; }
-  // The brokers that are ahead, and still fetch from this node.
+
+  // Anybody can fetch with a broker's id, and a needless recovery discards metadata. So the report needs more evidence
+  // than the protection. A broker that is ahead asks again and again, and is reported only while it does. A real loss
+  // leaves most brokers ahead, so the report advises a recovery only if they outnumber those that agree with the
+  // leader.
+  //
+  // Returns the brokers that are ahead, and still fetch from this node.
   std::vector<NodeId> brokers(MonoTime now) const;
   // A sentence for the operator; empty if no broker is ahead.
-  std::string problem(MonoTime now) const;
+  std::string problem(const NodeState& node, MonoTime now) const;
 
  private:
   // The verdict stays while the position is the same. The leader's log grows, and would seem to match some day.
@@ -54,6 +60,7 @@ class BrokersAhead {
     MonoTime last_fetch;
     bool proven = false;
     bool may_be_from_java = false;  // only the present registrations speak against it
+    bool repeats = false;           // its last fetch came soon after the one before it
   };
   static Position position_of(const raft::FetchParameters& call);
   bool has_committed_beyond(const NodeState& node, const raft::FetchParameters& call, Offset end) const;

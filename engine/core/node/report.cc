@@ -145,7 +145,7 @@ Report make_report(const NodeState& node, const Time& now) {
   add_quorum(node, now, report);
   report.history_conflict = node.raft.history.conflict();
   if (node.active) {
-    report.lost_metadata = node.brokers.ahead.problem(now.mono);
+    report.lost_metadata = node.brokers.ahead.problem(node, now.mono);
     report.brokers_ahead = node.brokers.ahead.brokers(now.mono).size();
   }
   report.applied = node.image_end;

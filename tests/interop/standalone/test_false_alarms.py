@@ -1,7 +1,10 @@
 """Nodes and requests that do not belong to a healthy quorum. They must not stop it, or make it advise a recovery."""
+import threading
+
 from tests.harness import wire
-from tests.harness.processes import wait_until
+from tests.harness.processes import CLUSTER_ID, wait_until
 from tests.harness.quorum import Quorum
+from tests.harness.recovery_guide import hayward
 
 
 def epoch_of(controller):
@@ -32,3 +35,46 @@ def test_a_stray_standalone_controller_does_not_stop_the_voters(cluster):
     quorum.start(old.node_id).wait_caught_up()
     for node in quorum.nodes.values():
         assert "following controller 3004" not in node.log() and "two histories" not in node.log(), quorum.logs()
+
+
+class Fetchers(threading.Thread):
+    """Fetches from the leader again and again. `offsets` has the fetch offset for each broker id; None stands for the
+    high watermark."""
+
+    def __init__(self, quorum, offsets):
+        super().__init__(daemon=True)
+        self.quorum, self.offsets, self.ended = quorum, offsets, threading.Event()
+
+    def run(self):
+        while not self.ended.wait(0.1):
+            if told := self.quorum.describe():
+                for broker, offset in self.offsets.items():
+                    request = wire.fetch(broker, told["epoch"], offset or told["high_watermark"], max_wait_ms=1)
+                    wire.ask(self.quorum.ports[told["leader"]], request)
+
+    def __enter__(self):
+        self.start()
+        return self
+
+    def __exit__(self, *_):
+        self.ended.set()
+        self.join()
+
+
+def test_fetches_beyond_the_end_of_the_log_do_not_block_healthy_brokers(with_brokers):
+    quorum = with_brokers(["hayward"] * 3)
+
+    def command(*words):
+        return hayward("quorum", *words, "--bootstrap-controller", quorum.bootstrap)
+
+    def may_stop(broker):
+        return command("may-stop", broker, "--broker", "--cluster-id", CLUSTER_ID)
+
+    with Fetchers(quorum, {1: None}):
+        with Fetchers(quorum, {2: 10**9}):
+            counts = "(brokers ahead: 1, brokers that agree with the leader: 1)"
+            alarm = wait_until(quorum.logs, lambda: counts in (text := command("status").stderr) and text, 60, 0.2)
+            assert "broker ahead: broker 2" in alarm and "hayward recover" not in alarm
+            wait_until(lambda: may_stop(1), lambda: may_stop(1).returncode == 0, 60, 0.2)
+            wait_until(lambda: may_stop(2), lambda: "must not be stopped now: broker ahead" in may_stop(2).stdout, 60, 0.2)
+        wait_until("the alarm has ended", lambda: command("status").returncode == 0, 60, 0.5)

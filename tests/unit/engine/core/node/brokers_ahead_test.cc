@@ -54,6 +54,16 @@ class ObserverAhead : public ::testing::Test {
     if (answer.diverging_epoch.epoch >= Epoch{0}) return Told::truncate;
     return answer.error_code == ErrorCode::unknown_leader_epoch ? Told::nothing : Told::go_on;
   }
+  Told fetch_twice(int id, std::int64_t offset, int last_epoch, std::int64_t high_watermark) {
+    fetch(id, offset, last_epoch, high_watermark);
+    return fetch(id, offset, last_epoch, high_watermark);
+  }
+  void pass_seconds(int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      machine.advance_time_ms(1000);
+      machine.finish_all_writes();
+    }
+  }
   bool is_reported(std::string_view text = "lost metadata") {
     messages::DescribeQuorumRequest request;
     auto& topic = request.topics.push_back(arena);
@@ -80,7 +90,7 @@ TEST_F(ObserverAhead, RecordsFromJavaAreKeptOnlyBelowTheHighWatermark) {
 
 TEST_F(ObserverAhead, RecordsFromHaywardAreKeptUntilTheOperatorRemovesThem) {
   start(false);
-  EXPECT_EQ(fetch(100, old_end + 5, 1, -1), Told::nothing);
+  EXPECT_EQ(fetch_twice(100, old_end + 5, 1, -1), Told::nothing);
   EXPECT_TRUE(is_reported());
   EXPECT_EQ(fetch(100, 0, 0, -1), Told::go_on);
   EXPECT_FALSE(is_reported());
@@ -89,18 +99,18 @@ TEST_F(ObserverAhead, RecordsFromHaywardAreKeptUntilTheOperatorRemovesThem) {
 TEST_F(ObserverAhead, ALaterLeaderNamesTheRemedyForRecordsFromJava) {
   start(true);
   machine.restart_and_start();
-  EXPECT_EQ(fetch(100, old_end + 5, 1, -1), Told::nothing);
+  EXPECT_EQ(fetch_twice(100, old_end + 5, 1, -1), Told::nothing);
   EXPECT_TRUE(is_reported("move its __cluster_metadata-0 away"));
   EXPECT_EQ(fetch(100, 0, 0, -1), Told::go_on);
   EXPECT_FALSE(is_reported());
-  EXPECT_EQ(fetch(100, old_end + 5, 1, old_end + 5), Told::nothing);
+  EXPECT_EQ(fetch_twice(100, old_end + 5, 1, old_end + 5), Told::nothing);
   EXPECT_TRUE(is_reported());
   EXPECT_FALSE(is_reported("move its")) << "the high watermark leaves no doubt";
 }
 
 TEST_F(ObserverAhead, AStrangerIsReportedOnlyWhenItRegisters) {
   start(false);
-  EXPECT_EQ(fetch(7, old_end + 5, 1, -1), Told::nothing);
+  EXPECT_EQ(fetch_twice(7, old_end + 5, 1, -1), Told::nothing);
   EXPECT_FALSE(is_reported());
   register_broker(7);
   fetch(7, old_end + 5, 1, -1);
@@ -120,6 +130,43 @@ TEST_F(ObserverAhead, AHigherEpochCountsOnlyIfTheLeaderStillCommits) {
   EXPECT_FALSE(is_reported());
   fetch(100, 3, 9, -1);
   EXPECT_TRUE(is_reported());
+}
+
+TEST_F(ObserverAhead, OneFetchRaisesNoAlarm) {
+  start(false);
+  EXPECT_EQ(fetch(100, 1'000'000, 2, -1), Told::nothing);
+  EXPECT_FALSE(is_reported("ahead"));
+  pass_seconds(11);
+  EXPECT_EQ(fetch(100, 1'000'000, 2, -1), Told::nothing);
+  EXPECT_FALSE(is_reported("ahead"));
+}
+
+TEST_F(ObserverAhead, TheAlarmEndsWhenTheSenderHasGoneButItsCopyStaysProtected) {
+  start(false);
+  const std::int64_t offset = machine.disk.end().value + 5;
+  fetch_twice(100, offset, 2, -1);
+  EXPECT_TRUE(is_reported());
+  pass_seconds(10);
+  EXPECT_FALSE(is_reported("ahead"));
+  ASSERT_GT(machine.disk.end().value, offset);
+  EXPECT_EQ(fetch_twice(100, offset, 2, -1), Told::nothing);
+  EXPECT_TRUE(is_reported());
+}
+
+TEST_F(ObserverAhead, ARecoveryIsAdvisedOnlyIfMoreBrokersAreAheadThanAgree) {
+  start(false);
+  register_broker(101);
+  register_broker(102);
+  for (const int id : {101, 102, 7}) EXPECT_EQ(fetch(id, old_end, 1, -1), Told::go_on);  // 7 is no broker
+  fetch_twice(100, old_end + 5, 1, -1);
+  EXPECT_TRUE(is_reported("(brokers ahead: 1, brokers that agree with the leader: 2)"));
+  EXPECT_FALSE(is_reported("lost metadata:"));
+  EXPECT_FALSE(is_reported("hayward recover"));
+
+  fetch_twice(101, old_end + 5, 1, -1);
+  EXPECT_TRUE(is_reported("(brokers ahead: 2, brokers that agree with the leader: 1)"));
+  EXPECT_TRUE(is_reported("lost metadata:"));
+  EXPECT_TRUE(is_reported("hayward recover"));
 }
 
 }  // namespace
