@@ -127,13 +127,14 @@ std::optional<std::string> QuorumWorld::hang_the_leaders_disk(int lost_followers
     controller->restart_ns = now_ns_ + 20'000 * ms;
   }
   if (options_.seed % 2 == 0) next_write_ns_ = now_ns_ + 6000 * ms;  // only no-op records show the fault
-  hanging->disk_hangs_until_ns = now_ns_ + 900 * ms;                 // too short to be a reason for an election
-  if (auto failure = keep_leader(pick(2000, 3000))) return failure;
+  hanging->disk_hangs_until_ns = now_ns_ + 1900 * ms;                // too short to be a reason for an election
+  if (auto failure = keep_leader(pick(2500, 3000))) return failure;
 
   hanging->disk_hangs_until_ns = now_ns_ + 12'000 * ms;
   if (others_are_majority) {
     const auto replaced = [&] { return active() != nullptr && active() != hanging; };
-    if (auto failure = run_until(hanging->config.fetch_timeout_ms, "R20: a new leader", replaced)) return failure;
+    if (auto failure = run_until(hanging->config.fetch_timeout_ms * 3 / 2, "R20: a new leader", replaced))
+      return failure;
     const std::uint64_t wanted = counters_.acknowledged + 10;
     if (auto failure = run_until(8000, "writes", [&] { return counters_.acknowledged >= wanted; })) return failure;
   }

@@ -86,10 +86,10 @@ void DiskWatch::state_written(Context& context) {
 }
 
 void DiskWatch::log_written(Context& context) {
-  last_log_ns_ = end_write(log_since_, context.now.mono);
+  const std::int64_t took_ns = end_write(log_since_, context.now.mono);
   outrun_since_ = resign_at_ = mono_never;
   if (auto* follower = context.quorum.as<Follower>()) {
-    postpone(follower->fetch_deadline, last_log_ns_, context.fetch_timeout());
+    postpone(follower->fetch_deadline, took_ns, context.fetch_timeout());
   }
 }
 
@@ -125,9 +125,8 @@ MonoTime DiskWatch::resign_if_hanging(Context& context) {
   const Leader& leader = *context.quorum.leading();
   if (!is_outrun(context, leader)) return mono_never;
   outrun_since_ = std::min(outrun_since_, now);
-  // Slow writes also vary more, so a disk that was slow before gets more time.
-  const std::int64_t half_timeout_ns = ms_to_ns(context.config.fetch_timeout_ms) / 2;
-  const MonoTime suspect_at = outrun_since_ + half_timeout_ns + std::min(last_log_ns_, half_timeout_ns / 4);
+  // The other voters commit without this disk, so there is no hurry. Java's leader also survives a shorter hiccup.
+  const MonoTime suspect_at = outrun_since_ + ms_to_ns(context.config.fetch_timeout_ms);
   if (now < suspect_at) return suspect_at;
   resign_at_ = std::min(resign_at_, context.after_ms(second_look_ms));
   if (now < resign_at_) return resign_at_;

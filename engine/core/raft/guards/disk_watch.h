@@ -53,8 +53,7 @@ class DiskWatch {
   MonoTime state_since_ = mono_never;  // when the open write of quorum-state began
   MonoTime log_since_ = mono_never;    // when the open write to the log began
   Offset flushed_ = no_offset;         // the flushed end of the log at that time
-  std::int64_t last_state_ns_ = 0;     // how long the last write of each kind took; 0 if it was not slow
-  std::int64_t last_log_ns_ = 0;
+  std::int64_t last_state_ns_ = 0;     // how long the last write of quorum-state took; 0 if it was not slow
 
   Epoch epoch_{0};
   std::int64_t epochs_without_leader_ = 0;
