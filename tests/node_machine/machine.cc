@@ -6,6 +6,10 @@
 #include <utility>
 #include <variant>
 
+#include "schemas/messages/api_keys.h"
+#include "schemas/messages/describe_quorum_response.h"
+#include "schemas/messages/fetch_response.h"
+#include "schemas/messages/fetch_snapshot_response.h"
 #include "schemas/records/feature_level_record.h"
 #include "schemas/records/frame.h"
 #include "tests/node_machine/bootstrap_checkpoint.h"
@@ -29,6 +33,25 @@ bool is_visible_outside(const Effect& effect) {
          std::holds_alternative<ReplyWithSnapshotBytes>(effect) || std::holds_alternative<SendToPeer>(effect) ||
          std::holds_alternative<PublishBroker>(effect) || std::holds_alternative<SignOfLife>(effect) ||
          (published != nullptr && published->leader != nullptr);
+}
+
+// Whether the last response on this connection can name an epoch or a vote.
+bool names_epoch(Machine& machine, std::uint32_t slot) {
+  using namespace messages;
+  switch (static_cast<ApiKey>(machine.find_answer(slot)->api_key)) {
+    case ApiKey::fetch: return !machine.answer<FetchResponse>(slot).value().responses.empty();
+    case ApiKey::fetch_snapshot: return !machine.answer<FetchSnapshotResponse>(slot).value().topics.empty();
+    case ApiKey::describe_quorum:
+      return std::ranges::any_of(machine.answer<DescribeQuorumResponse>(slot).value().topics, [](const auto& topic) {
+        return std::ranges::any_of(topic.partitions, [](const auto& each) { return each.leader_epoch > Epoch{0}; });
+      });
+    case ApiKey::vote:
+    case ApiKey::begin_quorum_epoch:
+    case ApiKey::end_quorum_epoch:
+    case ApiKey::update_raft_voter:
+    case ApiKey::hayward_status: return true;
+    default: return false;
+  }
 }
 
 }  // namespace
@@ -235,10 +258,14 @@ void Machine::fail_request_to_peer(NodeId peer, std::int16_t api_key, bool refus
 
 void Machine::carry_out() {
   for (Effect& effect : effects_) {
-    HAYWARD_ASSERT(to_persist_.empty() || !is_visible_outside(effect), "R3: no message before quorum-state is durable");
     HAYWARD_ASSERT(failure_.empty() || !is_visible_outside(effect), "a failed node sends no messages");
     add_to_trace(trace_, effect);
     take(effect);
+    if (!to_persist_.empty() && is_visible_outside(effect)) {
+      const auto* reply = std::get_if<Reply>(&effect);
+      HAYWARD_ASSERT(reply != nullptr && !names_epoch(*this, reply->connection.slot),
+                     "R3: no message with an epoch before quorum-state is durable");
+    }
     if (watch) watch(effect);
   }
 }

@@ -185,8 +185,9 @@ bool is_message(const Effect& effect) {
          std::holds_alternative<ReplyWithSnapshotBytes>(effect) || std::holds_alternative<SendToPeer>(effect);
 }
 
-// R3: this node sends no message before its vote and its epoch are on stable storage. A failed node sends no message at
-// all, because its image may contain half of a change. All effects pass through this function.
+// R3: this node sends no message that may name its vote or its epoch before these are on stable storage. A failed node
+// sends no message at all, because its image may contain half of a change. All effects pass through this function,
+// except replies_without_epoch.
 void keep_messages_until_durable(NodeState& node, std::size_t from, Effects& out) {
   const bool durable = node.raft.quorum.durable();
   if (durable && !node.failed) return;
@@ -267,6 +268,9 @@ void Node::step(const Time& now, const Event& event, Effects& out) {
   std::visit(handler, event);
   follow_up(*state_, now, out);
   keep_messages_until_durable(*state_, handler.unchecked_from(), out);
+  for (Reply& reply : std::exchange(state_->replies_without_epoch, {})) {
+    if (!state_->failed) out.push_back(std::move(reply));
+  }
 }
 
 bool Node::queue_is_full() const { return request_queue_is_full(*state_); }

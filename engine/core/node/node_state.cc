@@ -50,6 +50,11 @@ raft::Context NodeState::raft_context(const Time& now, Effects& out) {
           stopping};
 }
 
+void NodeState::reply_without_epoch(Reply reply, Effects& out) {
+  if (raft.quorum.durable()) out.push_back(std::move(reply));
+  else replies_without_epoch.push_back(std::move(reply));
+}
+
 void NodeState::fail(std::string reason, Effects& out) {
   failed = true;
   out.push_back(Fail{std::move(reason)});

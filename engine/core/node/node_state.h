@@ -126,6 +126,8 @@ struct NodeState {
 
   // Responses and peer requests that must wait until quorum-state is on stable storage (invariant R3).
   Effects messages_until_durable;
+  // Responses of the present event that need not wait for that, because they name no epoch and no vote.
+  std::vector<Reply> replies_without_epoch;
 
   JobQueue jobs;
   Timers timers;
@@ -164,6 +166,9 @@ struct NodeState {
     return {config, raft.quorum, raft.log, raft.voters, stopping && raft.quorum.is_only_voter()};
   }
   raft::Context raft_context(const Time& now, Effects& out);
+  // Sends a response that names no epoch and no vote, even while quorum-state is being written. If the disk hangs, the
+  // client thus looks for the leader at once, and not only after its timeout.
+  void reply_without_epoch(Reply reply, Effects& out);
   // Ends the node. The operator sees the reason in the log.
   void fail(std::string reason, Effects& out);
 };

@@ -1,6 +1,7 @@
 """Syncs that hang in the kernel: those of the leader's log on io_uring, and those of snapshots during an election."""
 import pytest
 
+from tests.harness import model_brokers, wire
 from tests.harness.hanging_disk import HangingDisks
 from tests.harness.processes import wait_until
 
@@ -11,7 +12,7 @@ def disks(cluster):
         yield mounted
 
 
-def test_a_leader_whose_disk_hangs_hands_over_on_io_uring(disks, with_brokers):
+def test_a_leader_whose_disk_hangs_hands_over_and_sends_brokers_away(disks, with_brokers):
     quorum = with_brokers(["hayward"] * 3, make=disks.make, settings={"hayward.io.backend": "io_uring"})
 
     def hands_over():  # on a busy machine, the leader can also lose its role for another reason
@@ -23,6 +24,14 @@ def test_a_leader_whose_disk_hangs_hands_over_on_io_uring(disks, with_brokers):
     old = wait_until(quorum.logs, hands_over, 120)
     quorum.creator().create()
     old.wait_for_log("ms so far; check the disk")
+
+    # The old leader cannot store the new epoch, so it must not name it. But it answers.
+    def error_of(request):
+        answer = wire.ask(old.port, request, 60)
+        assert answer, "the old leader does not answer"
+        return wire.error_after_throttle_time(answer)
+    wait_until("a fetch is refused", lambda: error_of(wire.fetch(1, 1, 1, max_wait_ms=500)) == wire.BROKER_NOT_AVAILABLE)
+    assert error_of(model_brokers.heartbeat(1, 1, 1)) == wire.NOT_CONTROLLER
     disks.hang("")
     old.wait_for_log("the slow write has ended")
     quorum.wait_caught_up()

@@ -69,6 +69,11 @@ FetchResponse::PartitionData partition_response(const RaftState& raft, const Fet
 
 void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::FetchOutcome& outcome, Effects& out) {
   FetchResponse response;
+  if (must_send_away(node.raft, call.replica.id)) {
+    response.error_code = ErrorCode::broker_not_available;
+    return node.reply_without_epoch({call.connection, encode_response(call.correlation_id, call.version, response)},
+                                    out);
+  }
   FetchResponse::FetchableTopicResponse topic;
   topic.topic_id = metadata_topic_id;
   auto& partition = topic.partitions.push_back(node.arena, partition_response(node.raft, call, outcome));
@@ -103,6 +108,10 @@ void note_progress(RaftState& raft, const FetchParameters& call, const raft::Fet
 }
 
 }  // namespace
+
+bool must_send_away(const RaftState& raft, NodeId replica) {
+  return !raft.quorum.durable() && raft.voters.last().find(replica) == nullptr;
+}
 
 void handle_fetch(NodeState& node, const Request& request, Decision access, const Time& now, Effects& out) {
   FetchRequest body;

@@ -25,4 +25,10 @@ void note_observers(RaftState& raft, const ObserverContacts& contacts);
 // Responds to fetches that need not wait any longer, with the records that exist now.
 void answer_fetches(NodeState& node, const std::vector<FetchParameters>& calls, Effects& out);
 
+// Whether this replica's Fetch or FetchSnapshot must get BROKER_NOT_AVAILABLE as the error of the whole request. The
+// true response names the epoch, so it would have to wait for a disk that may hang (invariant R3). A broker sends its
+// heartbeats to the leader that it knows from its fetches, and only this form of an error makes it ask another
+// controller. A voter may wait, because a new leader announces itself to the voters.
+bool must_send_away(const RaftState& raft, NodeId replica);
+
 }  // namespace hayward::core

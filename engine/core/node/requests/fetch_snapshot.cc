@@ -5,6 +5,7 @@
 
 #include "engine/core/control/request/access.h"
 #include "engine/core/encode_response.h"
+#include "engine/core/node/requests/fetch.h"
 #include "engine/core/raft/requests/fetch_snapshot.h"
 
 namespace hayward::core {
@@ -29,10 +30,12 @@ void handle_fetch_snapshot(NodeState& node, const Request& request, Decision acc
     out.push_back(CloseConnection{request.connection, "malformed FetchSnapshot"});
     return;
   }
-  if (access != Decision::allowed) {
+  if (access != Decision::allowed || must_send_away(node.raft, body.replica_id)) {
     messages::FetchSnapshotResponse response;
-    response.error_code = access_error_code(access, request.api_key);
-    out.push_back(Reply{request.connection, encode_response(request.correlation_id, request.api_version, response)});
+    response.error_code =
+        access == Decision::allowed ? ErrorCode::broker_not_available : access_error_code(access, request.api_key);
+    node.reply_without_epoch(
+        {request.connection, encode_response(request.correlation_id, request.api_version, response)}, out);
     return;
   }
   const raft::RequestInfo call{request.api_version, request.listener, node.arena};

@@ -68,6 +68,18 @@ bool has_uncommitted_records(const NodeState& node) {
   return node.raft.quorum.leading() != nullptr && node.raft.high_watermark() < node.raft.log.end();
 }
 
+// Whether the response can name the epoch or the vote of a node that does not lead (invariant R3).
+bool names_epoch(const Request& request) {
+  switch (static_cast<ApiKey>(request.api_key)) {
+    case ApiKey::vote:
+    case ApiKey::begin_quorum_epoch:
+    case ApiKey::end_quorum_epoch:
+    case ApiKey::update_raft_voter:
+    case ApiKey::hayward_status: return true;
+    default: return false;
+  }
+}
+
 // Sends the response, or keeps the request until the response can be sent.
 void respond(NodeState& node, const Request& request, Outcome outcome, Effects& out) {
   if (node.failed) return;
@@ -78,7 +90,9 @@ void respond(NodeState& node, const Request& request, Outcome outcome, Effects& 
   // C12).
   const bool is_committed = outcome.wait == WaitFor::commit && !has_uncommitted_records(node);
   if (outcome.wait == WaitFor::nothing || is_committed) {
-    out.push_back(Reply{request.connection, std::move(outcome.response)});
+    Reply reply{request.connection, std::move(outcome.response)};
+    if (names_epoch(request)) out.push_back(std::move(reply));
+    else node.reply_without_epoch(std::move(reply), out);
     return;
   }
   if (outcome.wait == WaitFor::next_part && !has_room_for_long_request(node.waiting, request)) {

@@ -225,15 +225,13 @@ TEST_F(Fetch, AReplicaWithADivergingLogGetsTheDivergingEpoch) {  // cases.md row
   EXPECT_EQ(answered()->diverging_epoch.end_offset, Offset{0});
 }
 
-TEST_F(Fetch, SendsNoResponseBeforeQuorumStateIsDurable) {
+TEST_F(Fetch, AnObserverIsSentAwayWithoutAnEpochUntilQuorumStateIsDurable) {
   ASSERT_TRUE(machine.restart());
   machine.start();
   machine.ask(1, request(0));
-  EXPECT_FALSE(machine.answered(1));  // R3
-  machine.persist();
-  machine.persist();
-  EXPECT_EQ(answered()->error_code, ErrorCode::not_leader_or_follower);
-  EXPECT_EQ(answered()->current_leader.leader_id, no_node);
+  const auto response = machine.answer<FetchResponse>(1).value();
+  EXPECT_EQ(response.error_code, ErrorCode::broker_not_available);
+  EXPECT_TRUE(response.responses.empty());  // R3
 }
 
 TEST_F(Fetch, TheHighWatermarkIsUnknownUntilTheFirstCommitOfTheEpoch) {  // cases.md row 74
