@@ -24,17 +24,18 @@ std::string_view name(LeaderChange::Reason reason) {
 void LeaderHistory::update(const raft::Quorum& quorum, const Time& now) {
   const auto* follower = quorum.as<raft::Follower>();
   const auto* prospective = quorum.as<raft::Prospective>();
-  const bool works = quorum.leading() != nullptr || (follower != nullptr && !follower->leader_gone);
+  const bool seems_gone = follower != nullptr && (follower->leader_gone || follower->leader_refuses);
+  const bool works = quorum.leading() != nullptr || (follower != nullptr && !seems_gone);
   if (!works && missed_at_ == mono_never) missed_at_ = now.mono;
-  if ((follower != nullptr && follower->leader_gone) || (prospective != nullptr && prospective->leader_gone) ||
-      quorum.as<raft::Resigned>() != nullptr) {
+  if (seems_gone || (prospective != nullptr && prospective->leader_gone) || quorum.as<raft::Resigned>() != nullptr) {
     stopped_ = true;
   } else if ((prospective != nullptr && prospective->leader != no_node) ||
              (follower != nullptr && follower->leader_silent)) {
     silent_ = true;
   }
   const bool changed = last_.empty() || last_.back().epoch != quorum.epoch() || last_.back().leader != quorum.leader();
-  if (!changed && quorum.has_live_leader(now.mono)) {  // a false alarm says nothing about the next change
+  if (!changed && !seems_gone &&
+      quorum.has_live_leader(now.mono)) {  // a false alarm says nothing about the next change
     stopped_ = silent_ = false;
     missed_at_ = mono_never;
   }

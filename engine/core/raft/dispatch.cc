@@ -81,13 +81,13 @@ void peer_replied(Context& context, const PeerReply& reply) {
   const std::optional<InFlightRequest> request = context.peer_requests.answered(reply, context.now.mono, context.prng);
   if (!request) return;
   context.quorum.watch().peer_replied(context, reply);
+  if (auto* follower = context.quorum.as<Follower>(); follower != nullptr && follower->leader == reply.peer)
+    follower->leader_refuses = reply.refused;
   if (reply.failed) {
     if (reply.highest_version < 0) {
       const char* answer = reply.refused ? "refuses the connection" : "does not answer";
       context.leader_search.note_answer(reply.peer, reply.unresolved ? "has a name that cannot be looked up" : answer);
     }
-    const auto* follower = context.quorum.as<Follower>();
-    if (reply.refused && follower != nullptr && follower->leader == reply.peer) leader_refused_connection(context);
     return;
   }
   const RequestResult result = read_response(context, reply, *request);

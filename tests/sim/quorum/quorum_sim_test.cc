@@ -67,7 +67,7 @@ std::int64_t percentile_99(std::vector<std::int64_t> values) {
 void lose(std::uint64_t seed, int times, QuorumWorld::Loss loss, std::vector<std::int64_t>& took_ms) {
   QuorumWorld::Options options = options_of_drill(seed, seed % 2 == 0 ? 3 : 5);
   // These pauses test the fetch timeout. silence_test.cc has the pauses with fast failover.
-  if (loss == QuorumWorld::Loss::pause) options.fast_failover_up_to = 0;
+  options.fast_failover_up_to = loss == QuorumWorld::Loss::pause ? 0 : options.voters;
   QuorumWorld world(options);
   const auto of_this = world.measure_failovers(times, loss);
   ASSERT_TRUE(of_this.has_value()) << of_this.error();

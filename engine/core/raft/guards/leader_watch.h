@@ -1,4 +1,4 @@
-// Replaces a frozen or cut off leader long before the fetch timeout (invariants R26 and R27).
+// Replaces a killed, frozen or cut off leader long before the fetch timeout (invariants R26 and R27).
 // Owner: raft/state/quorum.h. Runs on shard 0.
 //
 // Fetches cannot show this quickly: a follower does not fetch while it writes, and the leader may have to read its disk
@@ -9,6 +9,8 @@
 // The leader is silent if this node has waited too long for any response from it. The limit grows with the delays of
 // the last minute. Only the time in which this node was running counts, because after its own pause the response may
 // already be in the socket.
+//
+// A refused connection is only silence, too, because a proxy before a living leader can refuse for a moment.
 //
 // Silence begins an early pre-vote, so a majority must miss the leader before anything changes. The voters notice the
 // silence at different times, so those that refuse are asked again. The early pre-vote ends when the leader answers, or

@@ -195,7 +195,7 @@ RequestResult fetch_answered(Context& context, const PeerReply& reply, const InF
     // The leader has resigned or was restarted, and never leads this epoch again (invariant R12). But a request of
     // ask_for_leader(), which is not urgent, may have reached it before it began to lead.
     if (from_leader && request.urgent && p->error_code == ErrorCode::not_leader_or_follower) {
-      leader_refused_connection(context);
+      leader_has_stopped_leading(context);
     }
     return request.epoch == context.quorum.epoch() ? RequestResult::nothing : RequestResult::no_new_data;
   }

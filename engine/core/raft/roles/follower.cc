@@ -10,14 +10,14 @@
 namespace hayward::core::raft {
 namespace {
 
-// The voters start their elections one after the other, at intervals of wait_per_rank_ms. If the leader has refused a
-// connection, each voter also waits for a random time of up to random_wait_ms.
+// The voters start their elections one after the other, at intervals of wait_per_rank_ms. If the leader has stopped
+// leading, each voter also waits for a random time of up to random_wait_ms.
 constexpr std::int64_t wait_per_rank_ms = 40;
 constexpr std::int64_t random_wait_ms = 20;
 
 }  // namespace
 
-void leader_refused_connection(Context& context) {
+void leader_has_stopped_leading(Context& context) {
   auto* follower = context.quorum.as<Follower>();
   const std::int64_t wait_ms = rank_among_voters_except(context, follower->leader) * wait_per_rank_ms;
   follower->leader_gone = true;

@@ -22,7 +22,8 @@ struct Follower {
   MonoTime fetch_deadline = mono_never;
   MonoTime early_election_at = mono_never;  // set when the leader is gone: start an election at this time at the latest
   bool fetched = false;                     // this leader has answered a fetch in this epoch
-  bool leader_gone = false;                 // the leader refused a connection, or said that it no longer leads
+  bool leader_gone = false;                 // the leader has said that it no longer leads
+  bool leader_refuses = false;              // its port has refused the last request; only operators need to know this
   bool leader_silent = false;               // the leader does not answer probes (leader_watch.h)
   MonoTime voter_request_at{INT64_MIN};     // earliest time for the next request about the voter set (voter_requests.h)
   bool has_updated = false;                 // the leader has accepted this voter's addresses (kraft.version 0 only)
@@ -33,9 +34,9 @@ struct Follower {
 
 // Fetches, or starts an election. Returns the time for the next call of this function.
 MonoTime poll_follower(Context& context);
-// Called when the leader is gone: it refused a connection, or responded that it no longer leads. Schedules an early
+// Called when the leader has responded that it no longer leads. Schedules an early
 // election. How long a voter waits depends on its rank and a random number, so that the voters do not compete for
 // votes.
-void leader_refused_connection(Context& context);
+void leader_has_stopped_leading(Context& context);
 
 }  // namespace hayward::core::raft

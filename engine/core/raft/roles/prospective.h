@@ -20,7 +20,7 @@ struct Prospective {
   std::optional<ReplicaKey> voted;         // the vote of this node in this epoch, from an earlier role
   NodeId leader = no_node;                 // the leader of this epoch, which does not answer any more
   std::vector<Endpoint> leader_endpoints;  // empty: not known
-  bool leader_gone = false;                // the leader refused a connection, or said that it no longer leads
+  bool leader_gone = false;                // the leader has said that it no longer leads
   MonoTime timeout_at = mono_never;
   Election election;
 };

@@ -53,7 +53,7 @@ TEST_F(LeaderHistoryTest, RecordsWhyTheLeaderChanged) {
   EXPECT_EQ(last().reason, Reason::first);
   EXPECT_EQ(last().at_wall_ms, 1010);
 
-  quorum_.as<raft::Follower>()->leader_gone = true;  // the leader refuses connections
+  quorum_.as<raft::Follower>()->leader_refuses = true;
   update_at(100);
   follow(2, 3);
   update_at(140);

@@ -33,14 +33,15 @@ TEST(HistoryConflict, ANodeFetchesWithoutItsIdUntilItsLeaderHasTheComparedBatch)
     for (int ms = 0; ms < 5000 && !open_fetches.contains(peer); ++ms) machine.advance_time_ms(1);
     return open_fetches.at(peer);
   };
-  const auto answer_as_leader = [&](int peer, Bytes records) {
+  const auto answer_as_leader = [&](int peer, Bytes records, ErrorCode error = ErrorCode::none) {
     id_sent_to(peer);
     open_fetches.erase(peer);
     messages::FetchResponse response;
     auto& topic = response.responses.push_back(arena);
     topic.topic_id = metadata_topic_id;
     auto& partition = topic.partitions.push_back(arena);
-    partition.current_leader = {NodeId{peer}, batch->epoch};
+    partition.error_code = error;
+    partition.current_leader = {error == ErrorCode::none ? NodeId{peer} : no_node, batch->epoch};
     partition.high_watermark = Offset{batch->last.value + 1};
     partition.records = records;
     machine.send_response_from_peer(NodeId{peer}, response);
@@ -53,8 +54,7 @@ TEST(HistoryConflict, ANodeFetchesWithoutItsIdUntilItsLeaderHasTheComparedBatch)
   ASSERT_EQ(machine.disk.batches.size(), 1u);
   EXPECT_EQ(id_sent_to(2), NodeId{1});
 
-  open_fetches.erase(2);
-  machine.fail_request_to_peer(NodeId{2}, messages::FetchRequest::api_key, true);
+  answer_as_leader(2, {}, ErrorCode::not_leader_or_follower);
   answer_as_leader(3, {});
   answer_as_leader(2, {});  // this fetch was sent before the conflict
   EXPECT_EQ(id_sent_to(2), no_node);
@@ -137,6 +137,7 @@ TEST_F(OutsideLeader, AnEpochWithoutALeaderDoesNotCountFromABootstrapServer) {
 }
 
 TEST_F(OutsideLeader, ItsAnnouncementIsComparedFirst) {
+  machine.advance_time_ms(2000);  // until the fetch timeout, only voters can raise the epoch
   messages::BeginQuorumEpochRequest request;
   messages::BeginQuorumEpochRequest::PartitionData partition;
   partition.leader_id = outsider;
