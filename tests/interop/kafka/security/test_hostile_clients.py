@@ -157,8 +157,8 @@ def send_big_requests(target):
                 ("partitions to describe", big_requests.describe_quorum(size))):
             begun = time.monotonic()
             answer = wire.ask(target.quorum.leader().port, request, TIMEOUT_MS / 1000)
-            answered = "closed the connection" if answer is None else f"answered with {len(answer)} bytes"
-            print(f"{what}, {len(request) / MB:.1f} MB: {answered} after {time.monotonic() - begun:.1f} s")
+            assert answer is not None, f"{what}: the connection was closed"
+            print(f"{what}, {len(request) / MB:.1f} MB: answered with {len(answer)} bytes after {time.monotonic() - begun:.1f} s")
 
 
 def test_the_admin_client_gets_responses_to_long_names(target):

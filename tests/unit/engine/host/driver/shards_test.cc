@@ -458,6 +458,9 @@ TEST_F(ShardsTest, AConnectionBelongsToTheShardOfItsBroker) {
   EXPECT_EQ(owner_of(heartbeat(connection(0, 1)), 0, 2), std::optional<std::uint16_t>(1));
   EXPECT_EQ(owner_of(heartbeat(connection(1, 1)), 1, 2), std::nullopt);
   EXPECT_EQ(owner_of(heartbeat(connection(0, 1)), 0, 1), std::nullopt);
+  core::Request too_large = heartbeat(connection(0, 1));
+  too_large.cut = true;
+  EXPECT_EQ(owner_of(too_large, 0, 2), std::nullopt);
   EXPECT_EQ(set_.owner_of(heartbeat(connection(0, 1))), std::optional<std::uint16_t>(1));
   EXPECT_EQ(set_.owner_of(fetch(connection(0, 1), 100)), std::nullopt) << "this node does not lead";
   publish_up_to(100);
