@@ -20,12 +20,15 @@ Recheck make_recheck(std::shared_ptr<const LoginStore> store, core::ScramKey use
                      std::optional<Buffer> stored_key) {
   return
       [store = std::move(store), user = std::move(user), name = std::move(name), stored_key = std::move(stored_key)] {
-        const auto newest = store->get();
+        auto credential = store->user(user);
+        bool has_token = store->token(name).has_value();
         const auto confirmed = store->confirmed();
-        const KnownLogins& known = confirmed != nullptr ? *confirmed : *newest;
-        const auto found = known.users.find(user);
-        const bool is_known = stored_key ? found != known.users.end() && found->second.stored_key == *stored_key
-                                         : known.tokens.contains(name);
+        if (confirmed != nullptr) {
+          const auto found = confirmed->users.find(user);
+          credential = found == confirmed->users.end() ? std::nullopt : std::optional(found->second);
+          has_token = confirmed->tokens.contains(name);
+        }
+        const bool is_known = stored_key ? credential && credential->stored_key == *stored_key : has_token;
         if (!is_known) return Standing::withdrawn;
         return confirmed != nullptr ? Standing::confirmed : Standing::unconfirmed;
       };
@@ -43,21 +46,18 @@ class ScramServerExchange final : public Exchange {
   Step handle_first(std::string_view message) {
     const auto first = parse_client_first(message);
     if (!first) return refuse_scram("malformed first message");
-    const bool is_confirmed = server_.store()->confirmed() != nullptr;  // read first, so that `known` is not older
-    const auto known = server_.store()->get();
+    const bool is_confirmed = server_.store()->confirmed() != nullptr;  // read first, so that the login is not older
     std::optional<core::ScramCredential> credential;
     client_ = {.name = first->user, .token_authenticated = first->is_token};
     if (first->is_token) {
       credential = server_.token_credential(first->user);
-      const auto token = known->tokens.find(first->user);
-      if (!credential || token == known->tokens.end()) return refuse_scram("unknown delegation token");
-      const std::string& owner = token->second.owner;
-      client_.name = owner.substr(owner.find(':') + 1);
-      expires_ms_ = token->second.expiration_timestamp_ms;
+      const auto token = server_.store()->token(first->user);
+      if (!credential || !token) return refuse_scram("unknown delegation token");
+      client_.name = token->owner.substr(token->owner.find(':') + 1);
+      expires_ms_ = token->expiration_timestamp_ms;
     } else {
-      const auto user = known->users.find({first->user, scram_number(server_.hash())});
-      if (user == known->users.end()) return refuse_scram("unknown user");
-      credential = user->second;
+      credential = server_.store()->user({first->user, scram_number(server_.hash())});
+      if (!credential) return refuse_scram("unknown user");
     }
     if (!first->authorization.empty() && first->authorization != first->user) {
       return fail("Authentication failed: Client requested an authorization id that is different from username");
@@ -113,7 +113,7 @@ std::string_view ScramServer::name() const { return scram_name(hash_); }
 std::unique_ptr<Exchange> ScramServer::begin() const { return std::make_unique<ScramServerExchange>(*this); }
 
 std::optional<core::ScramCredential> ScramServer::token_credential(const std::string& token_id) const {
-  if (!token_key_ || !store_->get()->tokens.contains(token_id)) return std::nullopt;
+  if (!token_key_ || !store_->token(token_id)) return std::nullopt;
   const std::lock_guard lock(mutex_);
   if (const auto kept = token_credentials_.find(token_id); kept != token_credentials_.end()) return kept->second;
   if (token_credentials_.size() >= max_kept_tokens) token_credentials_.clear();

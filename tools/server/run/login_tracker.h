@@ -13,6 +13,7 @@
 #include <optional>
 #include <vector>
 
+#include "engine/base/batch.h"
 #include "engine/core/node/node.h"
 #include "net/sasl/login_store.h"
 #include "schemas/runtime/arena.h"
@@ -32,10 +33,22 @@ class LoginTracker {
   void follow(const core::Node& node, const core::Effects& effects);
 
  private:
+  struct Change {
+    Offset end;
+    // Its records are applied to the store, because copying all logins for each change takes too long in a large
+    // cluster. Null: the records do not show the change, so the store gets all logins from the image.
+    BatchPtr batch{};
+  };
+
+  void apply_record(Bytes value, net::sasl::KnownLogins& to);
+  void apply_batch(Bytes batch, net::sasl::KnownLogins& to);
+  // Passes the changes up to `committed` to the store. Returns false if there are none.
+  bool publish(const core::Image& image, Offset committed);
+
   const std::shared_ptr<net::sasl::LoginStore> store_ = std::make_shared<net::sasl::LoginStore>();
   net::sasl::KnownLogins local_;  // the logins that were found in the local files so far; empty after loaded()
-  // The ends of the batches that have changed logins. The store gets each change when the batch is committed.
-  std::vector<Offset> changes_;
+  // The batches that have changed logins. The store gets each change when the batch is committed.
+  std::vector<Change> changes_;
   bool has_metadata_ = false;           // the image has had a metadata.version
   bool is_confirmed_ = false;           // see LoginStore::confirm()
   std::int64_t started_ms_ = 0;         // since 1970
