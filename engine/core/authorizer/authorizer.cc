@@ -1,6 +1,8 @@
 // See authorizer.h.
 #include "engine/core/authorizer/authorizer.h"
 
+#include "schemas/runtime/assert.h"
+
 namespace hayward::core {
 namespace {
 
@@ -11,15 +13,39 @@ bool is_about_cluster(const Acl& acl) { return acl.resource_type == static_cast<
 bool Authorizer::update(Uuid id, std::optional<Acl> acl) {
   bool about_cluster = false;
   if (const auto previous = acls_.find(id); previous != acls_.end()) {
-    about_cluster = is_about_cluster(previous->second);
-    rules_.remove(previous->second);
+    const auto old = sorted_.find(*previous->second);
+    about_cluster = is_about_cluster(old->first);
+    rules_.remove(old->first);
+    save_before_change(old->first);
+    if (--old->second == 0) sorted_.erase(old);
     acls_.erase(previous);
   }
   if (!acl) return about_cluster;
   about_cluster |= is_about_cluster(*acl);
   rules_.add(*acl);
-  acls_.emplace(id, std::move(*acl));
+  save_before_change(*acl);
+  const auto added = sorted_.try_emplace(std::move(*acl)).first;
+  ++added->second;
+  acls_.emplace(id, &added->first);
   return about_cluster;
+}
+
+void Authorizer::save_before_change(const Acl& acl) {
+  for (const std::weak_ptr<FrozenAcls>& view : views_) {
+    if (const auto used = view.lock()) used->save_before_change(acl);
+  }
+}
+
+std::shared_ptr<FrozenAcls> Authorizer::freeze() const {
+  std::erase_if(views_, [](const std::weak_ptr<FrozenAcls>& view) { return view.expired(); });
+  auto view = std::make_shared<FrozenAcls>(MapEntries<SortedAcls>(sorted_));
+  views_.push_back(view);
+  return view;
+}
+
+void Authorizer::prepare(std::vector<CommittedAcl> changes) {
+  HAYWARD_ASSERT(!rules_.ready(), "changes of rules that are in use must be published");
+  for (auto& [id, acl] : changes) update(id, std::move(acl));
 }
 
 bool Authorizer::catch_up(std::vector<CommittedAcl> changes) {

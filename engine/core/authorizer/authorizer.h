@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "engine/core/authorizer/access_rules.h"
+#include "engine/core/image/frozen_map.h"
 #include "engine/core/image/security.h"
 #include "schemas/runtime/uuid.h"
 
@@ -20,9 +21,15 @@ namespace hayward::core {
 // The id of an ACL, and the ACL as it was committed; nullopt if it has been removed.
 using CommittedAcl = std::pair<Uuid, std::optional<Acl>>;
 
+// The different ACLs in ascending order, each with the number of ids that hold it.
+using SortedAcls = std::map<Acl, std::size_t>;
+using FrozenAcls = FrozenMap<MapEntries<SortedAcls>>;
+
 class Authorizer {
  public:
   explicit Authorizer(const AuthorizerConfig& config) : rules_(config) {}
+  Authorizer(Authorizer&&) = default;
+  Authorizer& operator=(Authorizer&&) = default;
 
   bool enabled() const { return rules_.enabled(); }
   const AccessRules& rules() const { return rules_; }
@@ -32,20 +39,28 @@ class Authorizer {
   // all shards.
   bool catch_up(std::vector<CommittedAcl> changes);
 
+  // Applies changes before the authorizer is ready, so that the first catch_up() need not apply all ACLs at once.
+  void prepare(std::vector<CommittedAcl> changes);
+
   // A copy of the present rules for the cluster resource. Other shards use it through ClusterAccess.
   std::shared_ptr<const AccessRules> published() const {
     return std::make_shared<const AccessRules>(rules_.cluster_only());
   }
 
   // The committed ACLs by id.
-  const std::map<Uuid, Acl>& acls() const { return acls_; }
+  const std::map<Uuid, const Acl*>& acls() const { return acls_; }
+  // A view of the ACLs that are committed now. Later changes do not show in it.
+  std::shared_ptr<FrozenAcls> freeze() const;
 
  private:
   // Returns true if the old or the new ACL is for the cluster resource.
   bool update(Uuid id, std::optional<Acl> acl);
+  void save_before_change(const Acl& acl);
 
   AccessRules rules_;
-  std::map<Uuid, Acl> acls_;
+  SortedAcls sorted_;
+  std::map<Uuid, const Acl*> acls_;  // points into sorted_
+  mutable std::vector<std::weak_ptr<FrozenAcls>> views_;
 };
 
 }  // namespace hayward::core

@@ -1,6 +1,6 @@
 // A view of one map at one moment, which can be walked in slices while the map changes. If an entry changes before the
 // walk has visited it, its old value is saved here. So memory use depends only on how much changes during the walk.
-// Owner: a FrozenImage. Runs on shard 0.
+// Owner: a FrozenImage, or a request that lists ACLs. Runs on shard 0.
 #pragma once
 
 #include <compare>

@@ -242,7 +242,7 @@ void append_own_records(NodeState& node, const RecordList& records, const Time& 
 }
 
 void append_control_batch(NodeState& node, BatchBuilder batch, const Time& now, Effects& out) {
-  HAYWARD_ASSERT(!node.image_work.change, "nothing is appended in the middle of a large change");
+  HAYWARD_ASSERT(!is_amid_a_request(node), "nothing is appended in the middle of a request");
   append_batch(node, std::move(batch), BatchKind::control, now, out);
 }
 

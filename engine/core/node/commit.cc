@@ -16,7 +16,10 @@ void publish_committed(NodeState& node, Effects& out) {
   if (applied <= node.applied_commit) return;
   node.image.set_committed(Offset{applied.value - 1});
   node.raft.uncommitted.committed(applied);
-  if (node.image_work.batch || (applied < node.first_commit && has_records_to_replay(node))) return;
+  if (node.image_work.batch || (applied < node.first_commit && has_records_to_replay(node))) {
+    if (!node.authorizer.rules().ready()) node.authorizer.prepare(node.image.take_committed_acls());
+    return;
+  }
   node.applied_commit = applied;
   node.has_applied_commits = true;
   // Publish the new access rules before sending the responses to the requests that have changed them.

@@ -52,6 +52,7 @@ bool has_broker_changes(const NodeState& node, const Time&) {
   return node.active && !node.brokers.work.idle() && image_is_ready(node) && commits_keep_up(node);
 }
 bool has_long_request(const NodeState& node, const Time&) {
+  if (node.waiting.holds_image()) return true;
   return node.waiting.any(WaitFor::next_part) && image_is_ready(node) && (!node.active || commits_keep_up(node));
 }
 

@@ -219,6 +219,7 @@ void begin(NodeState& node, const Time& now, Effects& out) {
   node.snapshots.writer.start(now.mono);
   if (const auto reason = why_not_startable(node)) return node.fail(*reason, out);
   out.push_back(PublishClusterAccess{node.authorizer.published()});
+  node.authorizer.prepare(node.image.take_committed_acls());
   if (!node.config.static_voters.empty() && node.raft.voters.kraft_version() > 0) {
     out.push_back(
         LogLine{LogLevel::warn, "controller.quorum.voters is ignored: the metadata log already contains the voters"});

@@ -10,9 +10,15 @@
 
 namespace hayward::core {
 
-// Whether the image ends with a whole batch. On a leader, this must be the last batch of the log.
+// Whether a request of an earlier step is still deciding on its records, or replaying them. They count on the next
+// offsets of the log, so nothing else may be appended.
+inline bool is_amid_a_request(const NodeState& node) { return node.image_work.change || node.waiting.holds_image(); }
+
+// Whether the image ends with a whole batch, and no request holds it. On a leader, this must be the last batch of the
+// log.
 inline bool image_is_ready(const NodeState& node) {
-  return node.image_work.idle() && (!node.raft.led_epoch || node.image_end == node.raft.log.end());
+  return node.image_work.idle() && !node.waiting.holds_image() &&
+         (!node.raft.led_epoch || node.image_end == node.raft.log.end());
 }
 
 bool has_records_to_replay(const NodeState& node);

@@ -78,18 +78,24 @@ std::vector<Acls::Range> ranges_of(const Acls& acls, const AclFilter& filter) {
 
 }  // namespace
 
-void for_each_match(const Acls& acls, const AclFilter& filter, WalkBudget& budget,
-                    const std::function<bool(const Uuid&, const Acl&)>& visit) {
+AclSearch::AclSearch(const Acls& acls, const AclFilter& filter) : filter_(filter), ranges_(ranges_of(acls, filter)) {}
+
+const Acls::Entry* AclSearch::next(WalkBudget& budget) {
   constexpr std::size_t lookup_cost = 10;  // one lookup takes about as long as visiting 10 ACLs
-  for (const Acls::Range& range : ranges_of(acls, filter)) {
-    budget.charge(lookup_cost);
-    for (const Acls::Entry* entry : range) {
-      const auto& [id, acl] = *entry;
-      if (budget.spent()) return;
-      budget.charge(1);
-      if (filter.matches(acl) && !visit(id, acl)) return;
+  while (!done() && !budget.spent()) {
+    Acls::Range& range = ranges_[range_];
+    const std::size_t cost = range.empty() ? lookup_cost : 1;
+    budget.charge(cost);
+    work_ += cost;
+    if (range.empty()) {
+      ++range_;
+      continue;
     }
+    const Acls::Entry* entry = range.front();
+    range.advance(1);
+    if (filter_.matches(entry->second)) return entry;
   }
+  return nullptr;
 }
 
 }  // namespace hayward::core

@@ -3,9 +3,9 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "engine/core/authorizer/acl_codes.h"
 #include "engine/core/image/security.h"
@@ -36,11 +36,29 @@ struct AclFilter {
   bool has_unknown_entry() const;
 };
 
-// Calls `visit(id, acl)` for each ACL that the filter matches, until `visit` returns false or the budget is used up. A
-// filter with a resource name only looks at the ACLs that can match the name. A filter without a name looks at all ACLs
-// of its resource type.
-void for_each_match(const Acls& acls, const AclFilter& filter, WalkBudget& budget,
-                    const std::function<bool(const Uuid&, const Acl&)>& visit);
+// Finds the ACLs that a filter matches. A filter with a resource name only looks at the ACLs that can match the name. A
+// filter without a name looks at all ACLs of its resource type. The ACLs must not change during the search.
+class AclSearch {
+ public:
+  AclSearch(const Acls& acls, const AclFilter& filter);
+
+  // Returns the next match. Returns nullptr if the search is done, or if the budget is used up.
+  const Acls::Entry* next(WalkBudget& budget);
+  bool done() const { return range_ == ranges_.size(); }
+  // The work so far, in the units of the budget.
+  std::size_t work() const { return work_; }
+
+ private:
+  AclFilter filter_;
+  std::vector<Acls::Range> ranges_;
+  std::size_t range_ = 0;  // the earlier ones are done
+  std::size_t work_ = 0;
+};
+
+// The size of the texts with which a response shows the ACL.
+inline std::size_t text_bytes(const Acl& acl) {
+  return acl.resource_name.size() + acl.principal.size() + acl.host.size();
+}
 
 // The filter of a DescribeAclsRequest, or one filter of a DeleteAclsRequest.
 template <class Message>

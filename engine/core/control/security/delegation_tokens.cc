@@ -31,13 +31,26 @@ void TokenHmacs::erase_removed(const DelegationTokens& tokens) {
   }
 }
 
+bool TokenHmacs::add_older(const DelegationTokens& tokens, std::string_view secret_key, WalkBudget& budget) {
+  if (has_all_tokens_) return true;
+  for (auto at = tokens.all().lower_bound(next_older_); at != tokens.all().end(); ++at) {
+    if (budget.spent()) {
+      next_older_ = at->first;
+      return false;
+    }
+    budget.charge(1);
+    of(at->first, secret_key);
+  }
+  has_all_tokens_ = true;
+  return true;
+}
+
 const DelegationToken* TokenHmacs::find(Bytes hmac, const DelegationTokens& tokens, std::string_view secret_key) {
   const Buffer key(hmac.begin(), hmac.end());
   auto known = by_hmac_.find(key);
   if (known == by_hmac_.end() && !has_all_tokens_) {
-    // Adds the tokens that were created before this node became active. Later tokens were added when they were created.
-    for (const auto& [id, token] : tokens.all()) of(id, secret_key);
-    has_all_tokens_ = true;
+    WalkBudget unlimited(SIZE_MAX);
+    add_older(tokens, secret_key, unlimited);
     known = by_hmac_.find(key);
   }
   return known == by_hmac_.end() ? nullptr : tokens.find(known->second);

@@ -13,6 +13,7 @@
 #include "engine/core/control/request/context.h"
 #include "engine/core/image/record_list.h"
 #include "engine/core/image/security.h"
+#include "engine/core/image/walk_budget.h"
 #include "schemas/runtime/bytes.h"
 #include "schemas/runtime/error_code.h"
 
@@ -26,11 +27,16 @@ class TokenHmacs {
   const Buffer& of(const std::string& token_id, std::string_view secret_key);
   // Returns nullptr if no token in `tokens` has this HMAC.
   const DelegationToken* find(Bytes hmac, const DelegationTokens& tokens, std::string_view secret_key);
+  // Adds some of the tokens that were created before this node became active; later ones are added when they are
+  // created. Returns true if none is missing any more. find() adds all that are still missing at once.
+  bool add_older(const DelegationTokens& tokens, std::string_view secret_key, WalkBudget& budget);
+  bool has_all_tokens() const { return has_all_tokens_; }
   // Frees the memory of tokens that are no longer in `tokens`.
   void erase_removed(const DelegationTokens& tokens);
 
  private:
   bool has_all_tokens_ = false;
+  std::string next_older_;  // the id at which add_older() continues
   std::map<std::string, Buffer> by_id_;
   std::map<Buffer, std::string> by_hmac_;
 };

@@ -18,23 +18,23 @@ using messages::DeleteAclsResponse;
 using Filter = DeleteAclsRequest::DeleteAclsFilter;
 using FilterResult = DeleteAclsResponse::DeleteAclsFilterResult;
 
-void set_filter_error(const HandlerContext& context, const ApiError& fault, FilterResult& result) {
+void set_filter_error(Arena& arena, const ApiError& fault, FilterResult& result) {
   result.error_code = fault.code;
-  result.error_message = text_of(fault, context.arena);
+  result.error_message = text_of(fault, arena);
 }
 
-DeleteAclsResponse all_failed(const HandlerContext& context, const DeleteAclsRequest& request, const ApiError& fault) {
+DeleteAclsResponse all_failed(Arena& arena, const DeleteAclsRequest& request, const ApiError& fault) {
   DeleteAclsResponse response;
   for (std::size_t i = 0; i < request.filters.size(); ++i) {
-    set_filter_error(context, fault, response.filter_results.push_back(context.arena));
+    set_filter_error(arena, fault, response.filter_results.push_back(arena));
   }
   return response;
 }
 
 // The result refers to strings of the image. This is safe, because the response is encoded before the records remove
 // the ACLs from the image.
-void add_match(const HandlerContext& context, const Acl& acl, FilterResult& result) {
-  auto& match = result.matching_acls.push_back(context.arena);
+void add_match(Arena& arena, const Acl& acl, FilterResult& result) {
+  auto& match = result.matching_acls.push_back(arena);
   match.error_message = std::nullopt;
   match.resource_type = acl.resource_type;
   match.resource_name = acl.resource_name;
@@ -52,42 +52,64 @@ bool is_readable(const DeleteAclsRequest& request) {
 }
 
 DeleteAclsResponse delete_acls(const HandlerContext& context, const DeleteAclsRequest& request, RecordList& records) {
-  DeleteAclsResponse response;
-  std::set<Uuid> removed;
-  // Limits the work of one request. The budget is enough to visit all ACLs once, and also to look up the ACLs of
-  // thousands of single resources.
-  WalkBudget budget(context.image.acls().all().size() + 100'000);
-  for (const Filter& wanted : request.filters) {
-    auto& result = response.filter_results.push_back(context.arena);
-    result.error_message = std::nullopt;
-    const AclFilter filter = filter_of(wanted);
-    if (filter.has_unknown_pattern() || filter.has_unknown_entry()) {
-      const std::string text = filter.has_unknown_pattern() ? "Unknown patternFilter." : "Unknown entryFilter.";
-      set_filter_error(context, invalid_request(text), result);
-      continue;
-    }
-    bool too_many = false;
-    for_each_match(context.image.acls(), filter, budget, [&](const Uuid& id, const Acl& acl) {
-      too_many = removed.size() >= max_records_per_user_operation;
-      if (too_many) return false;
-      add_match(context, acl, result);
-      removed.insert(id);
+  AclDeletion deletion(context, request, context.arena);
+  WalkBudget unlimited(SIZE_MAX);
+  deletion.step(context, unlimited, records);
+  return deletion.response;
+}
+
+// The work of one request is limited. It is enough to visit all ACLs once, and also to look up the ACLs of thousands of
+// single resources.
+AclDeletion::AclDeletion(const HandlerContext& context, const Request& request, Arena& arena)
+    : request_(request), arena_(arena), work_left_(context.image.acls().all().size() + 100'000) {}
+
+bool AclDeletion::step(const HandlerContext& context, WalkBudget& budget, RecordList& records) {
+  while (search_ || response.filter_results.size() < request_.filters.size()) {
+    if (budget.spent()) return false;
+    if (!search_) {
+      begin_next_filter(context.image.acls());
+      budget.charge(1);
+    } else if (const auto fault = find_next_match(budget)) {
+      response = all_failed(arena_, request_, *fault);
       return true;
-    });
-    if (budget.spent()) return all_failed(context, request, too_many_records());
-    if (too_many) {
-      return all_failed(context, request,
-                        invalid_request("Cannot remove more than " + std::to_string(max_records_per_user_operation) +
-                                        " acls in a single delete operation."));
     }
   }
-  for (const Uuid& id : removed) {
+  for (const Uuid& id : removed_) {
     records::RemoveAccessControlEntryRecord record;
     record.id = id;
     records.add(record);
   }
   records.set_atomic();
-  return response;
+  return true;
+}
+
+void AclDeletion::begin_next_filter(const Acls& acls) {
+  const AclFilter filter = filter_of(request_.filters[response.filter_results.size()]);
+  FilterResult& result = response.filter_results.push_back(arena_);
+  result.error_message = std::nullopt;
+  if (filter.has_unknown_pattern()) set_filter_error(arena_, invalid_request("Unknown patternFilter."), result);
+  else if (filter.has_unknown_entry()) set_filter_error(arena_, invalid_request("Unknown entryFilter."), result);
+  else search_.emplace(acls, filter);
+}
+
+std::optional<ApiError> AclDeletion::find_next_match(WalkBudget& budget) {
+  const Acls::Entry* match = search_->next(budget);
+  if (search_->work() >= work_left_) return too_many_records();
+  if (match != nullptr) {
+    if (removed_.size() >= max_records_per_user_operation) {
+      return invalid_request("Cannot remove more than " + std::to_string(max_records_per_user_operation) +
+                             " acls in a single delete operation.");
+    }
+    // Each filter that matches an ACL repeats its texts, so a small request could ask for gigabytes.
+    text_bytes_ += text_bytes(match->second);
+    if (text_bytes_ > max_joined_response_bytes) return too_many_records();
+    add_match(arena_, match->second, response.filter_results[response.filter_results.size() - 1]);
+    removed_.insert(match->first);
+  } else if (search_->done()) {
+    work_left_ -= search_->work();
+    search_.reset();
+  }
+  return std::nullopt;
 }
 
 }  // namespace hayward::core

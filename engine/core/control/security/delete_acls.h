@@ -2,7 +2,12 @@
 // Owner: engine/core/control. Runs on shard 0 of the active controller.
 #pragma once
 
+#include <optional>
+#include <set>
+
+#include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/context.h"
+#include "engine/core/control/security/acl_filter.h"
 #include "engine/core/image/record_list.h"
 #include "schemas/messages/delete_acls_request.h"
 #include "schemas/messages/delete_acls_response.h"
@@ -16,8 +21,34 @@ bool is_readable(const messages::DeleteAclsRequest& request);
 // filters can match the same ACL. Errors:
 // - invalid_request: the filter has an unknown code
 // - invalid_request, for all filters: the filters match more than 10,000 ACLs in total; nothing is removed
-// - policy_violation, for all filters: the search takes too long; nothing is removed
+// - policy_violation, for all filters: the search takes too long, or the response is too large; nothing is removed
 messages::DeleteAclsResponse delete_acls(const HandlerContext& context, const messages::DeleteAclsRequest& request,
                                          RecordList& records);
+
+// The same in steps (node/requests/walk_in_parts.h). The image must not change until the response is encoded.
+class AclDeletion {
+ public:
+  using Request = messages::DeleteAclsRequest;
+  using Response = messages::DeleteAclsResponse;
+  static constexpr auto list = &Response::filter_results;
+
+  AclDeletion(const HandlerContext& context, const Request& request, Arena& arena);
+  // Returns true when the response and the records are complete.
+  bool step(const HandlerContext& context, WalkBudget& budget, RecordList& records);
+
+  Response response;
+
+ private:
+  void begin_next_filter(const Acls& acls);
+  // Returns the error if the whole request must fail.
+  std::optional<ApiError> find_next_match(WalkBudget& budget);
+
+  const Request& request_;
+  Arena& arena_;
+  std::optional<AclSearch> search_;  // for the last filter that has a result in the response
+  std::size_t work_left_;            // for this search and the later ones
+  std::size_t text_bytes_ = 0;       // of the response
+  std::set<Uuid> removed_;
+};
 
 }  // namespace hayward::core

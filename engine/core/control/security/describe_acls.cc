@@ -1,22 +1,11 @@
 // See describe_acls.h.
 #include "engine/core/control/security/describe_acls.h"
 
-#include <set>
-
-#include "engine/core/authorizer/authorizer.h"
-#include "engine/core/control/security/acl_filter.h"
-
 namespace hayward::core {
 namespace {
 
 using messages::DescribeAclsRequest;
 using messages::DescribeAclsResponse;
-
-struct CompareAcls {
-  bool operator()(const Acl* a, const Acl* b) const { return *a < *b; }
-};
-// A set, because several ids can hold the same ACL.
-using MatchingAcls = std::set<const Acl*, CompareAcls>;
 
 bool is_same_resource(const DescribeAclsResponse::DescribeAclsResource& resource, const Acl& acl) {
   return resource.resource_type == acl.resource_type && resource.resource_name == acl.resource_name &&
@@ -28,32 +17,44 @@ bool is_same_resource(const DescribeAclsResponse::DescribeAclsResource& resource
 bool is_readable(const DescribeAclsRequest& request) { return !filter_of(request).has_zero_code(); }
 
 DescribeAclsResponse describe_acls(const HandlerContext& context, const DescribeAclsRequest& request) {
-  DescribeAclsResponse response;
+  AclListing listing(context, request, context.arena);
+  WalkBudget unlimited(SIZE_MAX);
+  listing.step(context, unlimited);
+  return listing.response;
+}
+
+AclListing::AclListing(const HandlerContext& context, const Request& request, Arena& arena)
+    : filter_(filter_of(request)), arena_(arena) {
   if (!context.authorizer.enabled()) {
     response.error_code = ErrorCode::security_disabled;
     response.error_message = "No Authorizer is configured on the broker";
-    return response;
+  } else if (context.authorizer.rules().ready()) {
+    acls_ = context.authorizer.freeze();
   }
-  const AclFilter filter = filter_of(request);
-  MatchingAcls found;
-  for (const auto& [id, acl] : context.authorizer.acls()) {
-    if (filter.matches(acl)) found.insert(&acl);
+}
+
+bool AclListing::step(const HandlerContext&, WalkBudget& budget) {
+  return acls_ == nullptr || acls_->walk(budget, [&](const Acl& acl, std::size_t) {
+    if (!filter_.matches(acl)) return;
+    add(acl);
+    budget.charge(text_bytes(acl) / 256);  // copying so many bytes takes about as long as visiting an ACL
+  });
+}
+
+// The texts are copied, because the ACL may be removed before the response is encoded.
+void AclListing::add(const Acl& acl) {
+  auto& resources = response.resources;
+  if (resources.empty() || !is_same_resource(resources[resources.size() - 1], acl)) {
+    auto& resource = resources.push_back(arena_);
+    resource.resource_type = acl.resource_type;
+    resource.resource_name = arena_.copy(acl.resource_name);
+    resource.pattern_type = acl.pattern_type;
   }
-  for (const Acl* acl : found) {
-    auto& resources = response.resources;
-    if (resources.empty() || !is_same_resource(resources[resources.size() - 1], *acl)) {
-      auto& resource = resources.push_back(context.arena);
-      resource.resource_type = acl->resource_type;
-      resource.resource_name = acl->resource_name;
-      resource.pattern_type = acl->pattern_type;
-    }
-    auto& entry = resources[resources.size() - 1].acls.push_back(context.arena);
-    entry.principal = acl->principal;
-    entry.host = acl->host;
-    entry.operation = acl->operation;
-    entry.permission_type = acl->permission_type;
-  }
-  return response;
+  auto& entry = resources[resources.size() - 1].acls.push_back(arena_);
+  entry.principal = arena_.copy(acl.principal);
+  entry.host = arena_.copy(acl.host);
+  entry.operation = acl.operation;
+  entry.permission_type = acl.permission_type;
 }
 
 }  // namespace hayward::core

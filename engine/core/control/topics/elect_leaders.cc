@@ -1,6 +1,6 @@
 #include "engine/core/control/topics/elect_leaders.h"
 
-#include <map>
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -88,21 +88,8 @@ void elect_listed(const ElectLeadersRequest::TopicPartitions& wanted, Election e
   }
 }
 
-// Elects leaders in the whole cluster. A preferred election looks only at partitions whose leader is not the preferred
-// replica, an unclean election only at partitions without a leader.
-void elect_everywhere(Election election, PartitionChanges& changes, ElectLeadersResponse& response) {
-  Arena& arena = changes.context().arena;
-  std::map<TopicOrdinal, TopicResult*> results;
-  const Topics& topics = changes.topics();
-  response.replica_election_results.reserve(arena, topics.all().size());
-  for (const auto& [ordinal, topic] : topics.all()) results[ordinal] = &topic_result(arena, topic.name, response);
-  for (const Partition& partition : election == Election::preferred ? topics.imbalanced() : topics.leaderless()) {
-    // If there are too many records, the caller refuses the whole request.
-    if (changes.records().size() > max_records_per_user_operation) return;
-    const ErrorCode error = elect(topics.topic_of(partition), partition, election, changes);
-    if (error == ErrorCode::election_not_needed) continue;
-    add_result(arena, partition.index, error, text_of(error), *results[partition.topic]);
-  }
+PartitionRange partitions_that_need(Election election, const Topics& topics) {
+  return election == Election::preferred ? topics.imbalanced() : topics.leaderless();
 }
 
 ElectLeadersResponse unknown_election_type(const ElectLeadersRequest& request, Arena& arena) {
@@ -122,14 +109,61 @@ ElectLeadersResponse elect_leaders(const HandlerContext& context, const ElectLea
   if (!request.topic_partitions.is_null() && request.topic_partitions.empty()) return response;
   const auto election = election_of_type(request.election_type);
   if (!election) return unknown_election_type(request, context.arena);
-  PartitionChanges changes(context, records);
   if (request.topic_partitions.is_null()) {
-    elect_everywhere(*election, changes, response);
-  } else {
-    response.replica_election_results.reserve(context.arena, request.topic_partitions.size());
-    for (const auto& wanted : request.topic_partitions) elect_listed(wanted, *election, changes, response);
+    ElectionsEverywhere elections(context, request, context.arena);
+    WalkBudget unlimited(SIZE_MAX);
+    elections.step(context, unlimited, records);
+    return elections.response;
   }
+  PartitionChanges changes(context, records);
+  response.replica_election_results.reserve(context.arena, request.topic_partitions.size());
+  for (const auto& wanted : request.topic_partitions) elect_listed(wanted, *election, changes, response);
   return response;
+}
+
+std::size_t ElectionsEverywhere::work_of(const Topics& topics, const Request& request) {
+  const auto election = election_of_type(request.election_type);
+  if (!election || !request.topic_partitions.is_null()) return 0;
+  return topics.all().size() + partitions_that_need(*election, topics).size();
+}
+
+ElectionsEverywhere::ElectionsEverywhere(const HandlerContext& context, const Request& request, Arena& arena)
+    : request_(request),
+      arena_(arena),
+      ineligible_at_start_(context.ineligible_brokers.begin(), context.ineligible_brokers.end()) {
+  HAYWARD_ASSERT(election_of_type(request.election_type).has_value(), "the caller refuses unknown types of election");
+  response.replica_election_results.reserve(arena, context.image.topics().all().size());
+  listed_.reserve(context.image.topics().all().size());
+}
+
+bool ElectionsEverywhere::step(const HandlerContext& context, WalkBudget& budget, RecordList& records) {
+  const Topics& topics = context.image.topics();
+  auto topic = listed_.empty() ? topics.all().begin() : topics.all().upper_bound(listed_.back());
+  for (; topic != topics.all().end(); ++topic) {
+    if (budget.spent()) return false;
+    budget.charge(1);
+    listed_.push_back(topic->first);
+    topic_result(arena_, topic->second.name, response);
+  }
+  const Election election = *election_of_type(request_.election_type);
+  const PartitionRange partitions = partitions_that_need(election, topics);
+  HandlerContext at_start = context;
+  at_start.ineligible_brokers = ineligible_at_start_;
+  PartitionChanges changes(at_start, records);
+  while (const auto slot = partitions.next_slot(next_slot_)) {
+    // If there are too many records, the caller refuses the whole request.
+    if (records.size() > max_records_per_user_operation) return true;
+    if (budget.spent()) return false;
+    budget.charge(1);
+    next_slot_ = *slot + 1;
+    const Partition& partition = topics.at_slot(*slot);
+    const ErrorCode error = elect(topics.topic_of(partition), partition, election, changes);
+    if (error == ErrorCode::election_not_needed) continue;
+    const auto position =
+        static_cast<std::size_t>(std::ranges::lower_bound(listed_, partition.topic) - listed_.begin());
+    add_result(arena_, partition.index, error, text_of(error), response.replica_election_results[position]);
+  }
+  return true;
 }
 
 }  // namespace hayward::core

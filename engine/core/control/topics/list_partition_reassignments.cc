@@ -1,8 +1,5 @@
 #include "engine/core/control/topics/list_partition_reassignments.h"
 
-#include <map>
-#include <vector>
-
 #include "engine/core/image/image.h"
 
 namespace hayward::core {
@@ -18,17 +15,6 @@ void add(Arena& arena, const Partition& partition, TopicAnswer& topic) {
   item.replicas = Array<NodeId>(partition.replicas());
   item.adding_replicas = Array<NodeId>(partition.adding_replicas());
   item.removing_replicas = Array<NodeId>(partition.removing_replicas());
-}
-
-void list_all(const HandlerContext& context, ListPartitionReassignmentsResponse& response) {
-  const Topics& topics = context.image.topics();
-  std::map<TopicOrdinal, std::map<PartitionIndex, const Partition*>> reassigning;
-  for (const Partition& partition : topics.reassigning()) reassigning[partition.topic][partition.index] = &partition;
-  for (const auto& [ordinal, partitions] : reassigning) {
-    TopicAnswer& topic = response.topics.push_back(context.arena);
-    topic.name = topics.all().at(ordinal).name;
-    for (const auto& [index, partition] : partitions) add(context.arena, *partition, topic);
-  }
 }
 
 void list_topic(const HandlerContext& context,
@@ -53,11 +39,37 @@ ListPartitionReassignmentsResponse list_partition_reassignments(const HandlerCon
   ListPartitionReassignmentsResponse response;
   response.error_message = std::nullopt;
   if (request.topics.is_null()) {
-    list_all(context, response);
-  } else {
-    for (const auto& wanted : request.topics) list_topic(context, wanted, response);
+    AllReassignments all(context, request, context.arena);
+    WalkBudget unlimited(SIZE_MAX);
+    all.step(context, unlimited);
+    return all.response;
   }
+  for (const auto& wanted : request.topics) list_topic(context, wanted, response);
   return response;
+}
+
+AllReassignments::AllReassignments(const HandlerContext&, const Request&, Arena& arena) : arena_(arena) {
+  response.error_message = std::nullopt;
+}
+
+bool AllReassignments::step(const HandlerContext& context, WalkBudget& budget) {
+  const Topics& topics = context.image.topics();
+  while (const auto slot = topics.reassigning().next_slot(next_slot_)) {
+    if (budget.spent()) return false;
+    budget.charge(1);
+    next_slot_ = *slot + 1;
+    found_.emplace(topics.at_slot(*slot).topic, topics.at_slot(*slot).index, *slot);
+  }
+  for (; !found_.empty(); found_.pop()) {
+    if (budget.spent()) return false;
+    budget.charge(1);
+    const Partition& partition = topics.at_slot(std::get<2>(found_.top()));
+    const std::string_view name = topics.topic_of(partition).name;
+    auto& listed = response.topics;
+    if (listed.empty() || listed[listed.size() - 1].name != name) listed.push_back(arena_).name = name;
+    add(arena_, partition, listed[listed.size() - 1]);
+  }
+  return true;
 }
 
 }  // namespace hayward::core

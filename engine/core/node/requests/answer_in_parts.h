@@ -93,10 +93,7 @@ class PartsOf final : public RequestParts {
 // Handles the request in parts, the first one in the next Tick.
 template <class Api>
 Outcome handle_in_parts() {
-  Outcome outcome;
-  outcome.wait = WaitFor::next_part;
-  outcome.parts = std::make_unique<PartsOf<Api>>();
-  return outcome;
+  return continue_in_parts(std::make_unique<PartsOf<Api>>());
 }
 
 }  // namespace hayward::core

@@ -7,6 +7,7 @@
 // - NOT_CONTROLLER: the client's request was refused with this error.
 #include <algorithm>
 #include <iterator>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -76,23 +77,9 @@ Outcome refuse_envelope(const HandlerCall& outer, ErrorCode error) {
   return wrap(outer, error, std::nullopt, WaitFor::nothing);
 }
 
-// Handles the inner request like any other, and wraps its response.
-Outcome forward(HandlerCall& outer, const RequestContext& context, std::int32_t correlation_id, Bytes body) {
-  const Decision access = access_of(context.api_key).check(outer.node.authorizer, context, outer.node.denied);
-  HandlerCall inner{outer.node, context, correlation_id, body, outer.now, outer.out, access, new_records(outer.node)};
-  const Outcome outcome = find_handler(context.api_key)(inner);
-  if (outcome.malformed) return refuse_envelope(outer, ErrorCode::unsupported_version);
-  if (outcome.not_controller) return refuse_envelope(outer, ErrorCode::not_controller);
-  Outcome wrapped = wrap(outer, ErrorCode::none, outcome.response, outcome.wait);
-  wrapped.leaving_broker = outcome.leaving_broker;
-  if (outcome.wait == WaitFor::replay)
-    wrapped.refusal = wrap(outer, ErrorCode::none, outcome.refusal, outcome.wait).response;
-  return wrapped;
-}
-
-}  // namespace
-
-Outcome handle_envelope(HandlerCall& call) {
+// Unpacks the client's request, passes it to `handle(HandlerCall&) -> Outcome`, and wraps the response.
+template <class Handle>
+Outcome forward(HandlerCall& call, Handle&& handle) {
   EnvelopeRequest request;
   if (auto refused = decode_request(call, request)) return std::move(*refused);
   Arena& arena = call.node.arena;
@@ -115,7 +102,45 @@ Outcome handle_envelope(HandlerCall& call) {
   context.forwarded = true;
   context.client_address = *address;
   context.client_id = header.client_id;
-  return forward(call, context, header.correlation_id, reader.rest());
+  const Decision access = access_of(context.api_key).check(call.node.authorizer, context, call.node.denied);
+  HandlerCall inner{call.node, context, header.correlation_id, reader.rest(), call.now,
+                    call.out,  access,  new_records(call.node)};
+  Outcome outcome = handle(inner);
+  if (outcome.wait == WaitFor::next_part) return outcome;
+  if (outcome.malformed) return refuse_envelope(call, ErrorCode::unsupported_version);
+  if (outcome.not_controller) return refuse_envelope(call, ErrorCode::not_controller);
+  Outcome wrapped = wrap(call, ErrorCode::none, outcome.response, outcome.wait);
+  wrapped.leaving_broker = outcome.leaving_broker;
+  if (outcome.wait == WaitFor::replay)
+    wrapped.refusal = wrap(call, ErrorCode::none, outcome.refusal, outcome.wait).response;
+  return wrapped;
+}
+
+// The parts of a long request inside an Envelope. Unpacking copies nothing of the request, so each part does it again.
+class ForwardedParts final : public RequestParts {
+ public:
+  explicit ForwardedParts(std::unique_ptr<RequestParts> parts) : parts_(std::move(parts)) {}
+
+  bool holds_image() const override { return parts_->holds_image(); }
+  bool next(HandlerCall& call, Outcome& outcome) override {
+    outcome = forward(call, [this](HandlerCall& inner) {
+      Outcome result;
+      if (!parts_->next(inner, result)) result.wait = WaitFor::next_part;
+      return result;
+    });
+    return outcome.wait != WaitFor::next_part;
+  }
+
+ private:
+  std::unique_ptr<RequestParts> parts_;
+};
+
+}  // namespace
+
+Outcome handle_envelope(HandlerCall& call) {
+  Outcome outcome = forward(call, [](HandlerCall& inner) { return find_handler(inner.context.api_key)(inner); });
+  if (outcome.parts) outcome.parts = std::make_unique<ForwardedParts>(std::move(outcome.parts));
+  return outcome;
 }
 
 }  // namespace hayward::core

@@ -23,6 +23,7 @@
 #include "engine/core/node/events/event_notes.h"
 #include "engine/core/node/requests/answer_in_parts.h"
 #include "engine/core/node/requests/handlers.h"
+#include "engine/core/node/requests/walk_in_parts.h"
 
 namespace hayward::core {
 namespace {
@@ -165,7 +166,14 @@ Outcome handle_incremental_alter_configs(HandlerCall& call) {
 Outcome handle_alter_configs(HandlerCall& call) {
   return change_metadata<AlterConfigsRequest>(call, alter_configs, checks_size_itself);
 }
-Outcome handle_elect_leaders(HandlerCall& call) { return change_metadata<ElectLeadersRequest>(call, elect_leaders); }
+Outcome handle_elect_leaders(HandlerCall& call) {
+  ElectLeadersRequest request;
+  if (auto refused = decode_change(call, request)) return std::move(*refused);
+  const std::size_t per_step = call.node.config.partitions_per_scan;
+  if (ElectionsEverywhere::work_of(call.node.image.topics(), request) > per_step)
+    return walk_in_parts<ElectionsEverywhere, Walked::image>(per_step);
+  return decide_and_append(call, request, elect_leaders);
+}
 Outcome handle_alter_partition_reassignments(HandlerCall& call) {
   return change_metadata<AlterPartitionReassignmentsRequest>(call, alter_partition_reassignments);
 }
@@ -189,6 +197,9 @@ Outcome handle_list_partition_reassignments(HandlerCall& call) {
   ListPartitionReassignmentsRequest request;
   if (auto refused = decode_request(call, request)) return std::move(*refused);
   if (!call.is_active()) return refuse_request(call, request, ErrorCode::not_controller);
+  const std::size_t per_step = call.node.config.partitions_per_scan;
+  if (request.topics.is_null() && call.node.image.topics().reassigning().size() > per_step)
+    return walk_in_parts<AllReassignments, Walked::image>(per_step);
   return outcome_with(call, list_partition_reassignments(call.handler(), request), WaitFor::commit);
 }
 Outcome handle_describe_configs(HandlerCall& call) {

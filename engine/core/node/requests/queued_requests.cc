@@ -1,6 +1,7 @@
 // See queued_requests.h.
 #include "engine/core/node/requests/queued_requests.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -46,12 +47,19 @@ ImageUse image_use(const Request& request) {
 // voters, and their record must not take the offsets of a large change.
 bool needs_image(const NodeState& node, ImageUse use) {
   if (use == ImageUse::none || use == ImageUse::counts) return false;
-  return use == ImageUse::reads || node.active || node.image_work.change != nullptr;
+  return use == ImageUse::reads || node.active || is_amid_a_request(node);
+}
+
+// The authorizer takes all ACLs of a commit in one step, so several large changes of ACLs must not share a commit.
+bool authorizer_keeps_up(const NodeState& node) {
+  const auto [fewer, more] = std::minmax({node.image.acls().all().size(), node.authorizer.acls().size()});
+  return more - fewer <= node.config.records_per_step;
 }
 
 // Slices pause while many records are uncommitted. Users must then add no more, or they could delay fencing for ever.
 bool must_wait_for_commits(const NodeState& node, ImageUse use) {
   if (use != ImageUse::changes_for_user || !node.active) return false;
+  if (!authorizer_keeps_up(node)) return true;
   const bool has_slices = !node.brokers.work.idle() || node.waiting.any(WaitFor::next_part);
   const auto uncommitted = static_cast<std::size_t>(node.raft.log.end().value - node.raft.committed.value);
   return (has_slices && !commits_keep_up(node)) || uncommitted > node.config.max_uncommitted_records;

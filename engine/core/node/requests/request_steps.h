@@ -78,6 +78,14 @@ Outcome refuse_request(const HandlerCall& call, const Request& request, ErrorCod
   return outcome;
 }
 
+// The request is handled by `parts`, beginning in the next Tick (long_requests.h).
+inline Outcome continue_in_parts(std::unique_ptr<RequestParts> parts) {
+  Outcome outcome;
+  outcome.wait = WaitFor::next_part;
+  outcome.parts = std::move(parts);
+  return outcome;
+}
+
 inline Outcome malformed_request() {
   Outcome outcome;
   outcome.malformed = true;
@@ -109,12 +117,10 @@ bool is_error(const Response& response) {
   else return false;
 }
 
-// Encodes the response, then appends call.records. The response comes first, because it may refer to parts of the image
-// that the records remove. If the records cannot be stored, the request is refused and call.records is empty.
-template <class Request, class Response>
-Outcome encode_and_append(HandlerCall& call, const Request& request, const Response& response) {
-  const bool only_error = call.records.empty() && is_error(response);
-  Outcome outcome = outcome_with(call, response, only_error ? WaitFor::nothing : WaitFor::commit);
+// Appends call.records, whose response is in `outcome`. If the records cannot be stored, the request is refused and
+// call.records is empty.
+template <class Request>
+Outcome append_decided(HandlerCall& call, const Request& request, Outcome outcome) {
   const ErrorCode error = append_records(call.node, call.records, call.now, call.out, call.pace, &call.context);
   if (call.node.image_work.change) {
     outcome.wait = WaitFor::replay;
@@ -123,6 +129,14 @@ Outcome encode_and_append(HandlerCall& call, const Request& request, const Respo
   if (error == ErrorCode::none) return outcome;
   call.records.truncate(0);
   return refuse_request(call, request, error);
+}
+
+// Encodes the response, then appends call.records. The response comes first, because it may refer to parts of the image
+// that the records remove.
+template <class Request, class Response>
+Outcome encode_and_append(HandlerCall& call, const Request& request, const Response& response) {
+  const bool only_error = call.records.empty() && is_error(response);
+  return append_decided(call, request, outcome_with(call, response, only_error ? WaitFor::nothing : WaitFor::commit));
 }
 
 // The requests that change metadata differ in these rules.
@@ -135,16 +149,20 @@ struct ChangeRules {
 inline constexpr ChangeRules broker_change{.max_records = SIZE_MAX};  // for requests of brokers: no limit
 inline constexpr ChangeRules checks_size_itself{.max_records = SIZE_MAX};
 
-// Handles a request that changes metadata: decodes the request, checks it, and returns the response or an error.
-// `decide(context, request, records) -> response` adds the records of the change to `records`.
-template <class Request, class Decide>
-Outcome change_metadata(HandlerCall& call, Decide&& decide, const ChangeRules& rules = {}) {
-  Request request;
-  if (auto refused = decode_request(call, request)) return std::move(*refused);
+// Like decode_request(), and also checks that this node is the active controller, and the deadline.
+template <class Request>
+std::optional<Outcome> decode_change(HandlerCall& call, Request& request) {
+  if (auto refused = decode_request(call, request)) return refused;
   if (!call.is_active()) return refuse_request(call, request, ErrorCode::not_controller);
   if constexpr (requires { request.timeout_ms; }) {
     if (call.is_late(request.timeout_ms)) return refuse_request(call, request, ErrorCode::request_timed_out);
   }
+  return std::nullopt;
+}
+
+// `decide(context, request, records) -> response` adds the records of the change to `records`.
+template <class Request, class Decide>
+Outcome decide_and_append(HandlerCall& call, const Request& request, Decide&& decide, const ChangeRules& rules = {}) {
   HandlerContext context = call.handler();
   std::optional<MutationQuota> quota;
   if (rules.quota_error_since) {
@@ -161,6 +179,14 @@ Outcome change_metadata(HandlerCall& call, Decide&& decide, const ChangeRules& r
   if (call.records.size() > rules.max_records) return refuse_request(call, request, ErrorCode::policy_violation);
   call.pace = Pace::in_steps;
   return encode_and_append(call, request, response);
+}
+
+// Handles a request that changes metadata: decodes the request, checks it, and returns the response or an error.
+template <class Request, class Decide>
+Outcome change_metadata(HandlerCall& call, Decide&& decide, const ChangeRules& rules = {}) {
+  Request request;
+  if (auto refused = decode_change(call, request)) return std::move(*refused);
+  return decide_and_append(call, request, decide, rules);
 }
 
 }  // namespace hayward::core

@@ -6,6 +6,7 @@
 
 #include "engine/core/metadata_version.h"
 #include "engine/core/node/node_state.h"
+#include "engine/core/node/replay.h"
 #include "engine/core/node/requests/handle_request.h"
 #include "engine/core/raft/requests/peer_answer.h"
 #include "engine/core/raft/state/context.h"
@@ -69,8 +70,8 @@ void voter_probe_answered(NodeState& node, const PeerReply& reply, const Time& n
 }
 
 MonoTime poll_voter_probe(NodeState& node, const Time& now, Effects& out) {
-  // No record about the voters can be appended in the middle of a large change.
-  if (!node.voter_probe || node.image_work.change) return mono_never;
+  // No record about the voters can be appended in the middle of a large change or of a walk.
+  if (!node.voter_probe || is_amid_a_request(node)) return mono_never;
   if (node.voter_probe->state == VoterProbe::State::waiting) {
     if (now.mono < node.voter_probe->deadline) return node.voter_probe->deadline;
     node.voter_probe->state = VoterProbe::State::not_reached;

@@ -40,6 +40,8 @@ class RequestParts {
   virtual ~RequestParts() = default;
   // Handles the next items. Returns true if no items are left; `outcome` is then the response to the whole request.
   virtual bool next(HandlerCall& call, Outcome& outcome) = 0;
+  // Whether the image must stay as it is until the next part (walk_in_parts.h).
+  virtual bool holds_image() const { return false; }
 };
 
 enum class WaitFor : std::uint8_t {
@@ -78,6 +80,8 @@ class WaitingRequests {
   List& list(WaitFor reason) { return lists_[static_cast<std::size_t>(reason)]; }
   const List& list(WaitFor reason) const { return lists_[static_cast<std::size_t>(reason)]; }
   bool any(WaitFor reason) const { return !lists_[static_cast<std::size_t>(reason)].empty(); }
+  // Whether a long request is in the middle of its walk over the image. Only the oldest one can have begun.
+  bool holds_image() const { return any(WaitFor::next_part) && list(WaitFor::next_part).front().parts->holds_image(); }
   // Removes all requests that wait for `reason` and returns them.
   List take(WaitFor reason);
 

@@ -164,7 +164,9 @@ TEST(CommittedAcls, AlwaysMatchAReplayOfTheCommittedLog) {
     CommittedLog log;
     for (int step = 0; step < 60; ++step) {
       random_operation(log, prng);
-      ASSERT_EQ(log.authorizer.acls(), log.replay_committed_acls()) << "seed " << seed << ", step " << step;
+      std::map<Uuid, Acl> in_use;
+      for (const auto& [id, acl] : log.authorizer.acls()) in_use.emplace(id, *acl);
+      ASSERT_EQ(in_use, log.replay_committed_acls()) << "seed " << seed << ", step " << step;
       seen += log.authorizer.acls().size();
     }
   }

@@ -301,10 +301,8 @@ TEST_F(AclApis, IndexLookupFindsTheSameAclsAsAFullScan) {
       if (wanted.matches(acl)) walked.push_back(id);
     }
     WalkBudget budget(1'000'000);
-    for_each_match(acls, wanted, budget, [&](const Uuid& id, const Acl&) {
-      looked_up.push_back(id);
-      return true;
-    });
+    AclSearch search(acls, wanted);
+    while (const auto* match = search.next(budget)) looked_up.push_back(match->first);
     std::ranges::sort(looked_up);
     ASSERT_EQ(looked_up, walked) << name << " pattern " << int{wanted.pattern_type};
   }
@@ -320,6 +318,58 @@ TEST_F(AclApis, DescribesOnlyCommittedAcls) {
   Filter unknown = filter();
   unknown.resource_type_filter = 55;
   EXPECT_TRUE(described(unknown).empty());
+}
+
+TEST_F(AclApis, EachStepFindsAtMostAsManyAclsAsItsBudgetAllows) {
+  constexpr std::size_t count = 100, per_step = 7;
+  cluster.authorizer = Authorizer({true, {}, false});
+  std::vector<Creation> creations;
+  for (std::size_t i = 0; i < count; ++i) creations.push_back(entry(cluster.arena.copy(std::to_string(i))));
+  create(creations);
+  commit();
+  const auto expect_small_steps = [&](const auto& step, const auto& found) {
+    for (bool done = false; !done;) {
+      const std::size_t before = found();
+      WalkBudget budget(per_step);
+      done = step(budget);
+      ASSERT_LE(found() - before, per_step);
+    }
+    EXPECT_EQ(found(), count);
+  };
+  cluster.run([&](const HandlerContext& context, RecordList& records) {
+    AclListing listing(context, {any, std::nullopt, any, std::nullopt, std::nullopt, any, any}, cluster.arena);
+    expect_small_steps([&](WalkBudget& budget) { return listing.step(context, budget); },
+                       [&] { return listing.response.resources.size(); });
+    messages::DeleteAclsRequest request;
+    request.filters.push_back(cluster.arena, filter());
+    AclDeletion deletion(context, request, cluster.arena);
+    const auto& results = deletion.response.filter_results;
+    expect_small_steps([&](WalkBudget& budget) { return deletion.step(context, budget, records); },
+                       [&] { return results.empty() ? 0 : results[0].matching_acls.size(); });
+    return deletion.response;
+  });
+}
+
+TEST_F(AclApis, ADeletionWhoseResponseWouldBeHugeIsRefused) {
+  create({entry(cluster.arena.copy(std::string(30'000, 'a')))});
+  const auto response = cluster.run([&](const HandlerContext& context, RecordList& records) {
+    messages::DeleteAclsRequest request;
+    for (int i = 0; i < 2000; ++i) request.filters.push_back(cluster.arena, filter());
+    return delete_acls(context, request, records);
+  });
+  EXPECT_EQ(response.filter_results[0].error_code, ErrorCode::policy_violation);
+  EXPECT_EQ(cluster.image.acls().all().size(), 1u);
+}
+
+TEST_F(AclApis, AclsThatAreOnlyPreparedAreNeitherUsedNorDescribed) {
+  cluster.authorizer = Authorizer({true, {}, false});
+  create({entry("a")});
+  cluster.image.set_committed(cluster.image.last_offset());
+  cluster.authorizer.prepare(cluster.image.take_committed_acls());
+  EXPECT_FALSE(cluster.authorizer.rules().ready());
+  EXPECT_TRUE(described(filter()).empty());
+  commit();
+  EXPECT_EQ(described(filter()), Lines{"a User:a"});
 }
 
 TEST_F(AclApis, DescribeFailsWithoutAnAuthorizer) {

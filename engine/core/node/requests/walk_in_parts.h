@@ -1,0 +1,163 @@
+// Handles a request whose work and response grow with the cluster, as a long request (long_requests.h). Unlike the
+// requests of answer_in_parts.h, it has no independent items: the response shows one moment, and the records are one
+// change. First a walk builds the response, then the response is encoded, and then the records are appended. Each step
+// does as much of this as its budget allows.
+//
+// A walk over the image holds it from the first step to the last. Meanwhile other changes wait, as they do for one
+// event of Kafka's controller, but votes, fetches and probes are answered.
+// Owner: the node. Runs on shard 0.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "engine/core/node/requests/request_steps.h"
+#include "schemas/runtime/writer.h"
+
+namespace hayward::core {
+
+// Encodes a response whose last field is the long list `list`, item by item. It visits the items twice, first for their
+// size, so that the buffer never has to be copied.
+template <class Response, auto list>
+class ResponseInSteps {
+ public:
+  ResponseInSteps(std::int32_t correlation_id, std::int16_t version, const Response& whole)
+      : version_(version), flexible_(version >= Response::first_flexible_version), whole_(whole) {
+    Response empty = whole;
+    empty.*list = {};
+    bytes_ = encode_response(correlation_id, version, empty);
+    // The encodings with no item and with one item have a count of the same size.
+    items_at_ = bytes_.size() - tail_bytes();
+    empty_size_ = encoded_size(empty, version);
+    const std::size_t count_at = items_at_ - (flexible_ ? uvarint_size(1) : sizeof(std::int32_t));
+    bytes_.resize(count_at + (flexible_ ? uvarint_size(count() + 1) : sizeof(std::int32_t)));
+    Writer(MutableBytes(bytes_).subspan(count_at)).write_count(static_cast<std::int64_t>(count()), flexible_);
+    size_ = bytes_.size() + tail_bytes();
+  }
+
+  // Returns the bytes of encode_response() when the last item is done.
+  std::optional<Buffer> step(WalkBudget& budget) {
+    for (; measured_ < count(); ++measured_) {
+      if (budget.spent()) return std::nullopt;
+      const std::size_t size = encoded_size(with_only(measured_), version_) - empty_size_;
+      size_ += size;
+      budget.charge(1 + size / bytes_per_unit);
+    }
+    bytes_.reserve(size_);
+    for (; encoded_ < count(); ++encoded_) {
+      if (budget.spent()) return std::nullopt;
+      const Buffer one = encode_response(0, version_, with_only(encoded_));
+      const Bytes item = Bytes(one).subspan(items_at_, one.size() - items_at_ - tail_bytes());
+      bytes_.insert(bytes_.end(), item.begin(), item.end());
+      budget.charge(1 + item.size() / bytes_per_unit);
+    }
+    if (flexible_) bytes_.push_back(std::byte{0});  // no tagged fields
+    HAYWARD_ASSERT(bytes_.size() == size_, "the response does not change while it is encoded");
+    return std::move(bytes_);
+  }
+
+ private:
+  static constexpr std::size_t bytes_per_unit = 256;
+
+  std::size_t count() const { return (whole_.*list).size(); }
+  std::size_t tail_bytes() const { return flexible_ ? 1 : 0; }
+  Response with_only(std::size_t item) const {
+    Response part = whole_;
+    part.*list = {&(whole_.*list)[item], 1};
+    return part;
+  }
+
+  const std::int16_t version_;
+  const bool flexible_;
+  const Response& whole_;
+  Buffer bytes_;
+  std::size_t items_at_ = 0;    // where the item begins in a response with one item
+  std::size_t empty_size_ = 0;  // of the body without items
+  std::size_t size_ = 0;        // of the whole response, as far as it is measured
+  std::size_t measured_ = 0;
+  std::size_t encoded_ = 0;
+};
+
+// What a walk reads.
+enum class Walked : std::uint8_t {
+  image,       // of the active controller; the response waits for the commit
+  frozen_view  // of committed state, which the walk keeps for itself; any node can answer
+};
+
+// `Walk` has these members:
+// - Request and Response: the types of the messages; `list`: the last field of the response.
+// - A constructor from a HandlerContext, the request, and the arena for the response. Only the last two stay valid.
+// - bool step(const HandlerContext&, WalkBudget&): returns true when the member `response` is complete. A walk that
+//   changes metadata also takes the RecordList.
+template <class Walk, Walked walked>
+class PartsOfWalk final : public RequestParts {
+ public:
+  explicit PartsOfWalk(std::size_t per_step) : per_step_(per_step) {}
+
+  bool holds_image() const override { return holds_image_; }
+
+  bool next(HandlerCall& call, Outcome& outcome) override {
+    if (!walk_) begin(call);
+    holds_image_ = false;
+    std::optional<Outcome> result = step(call);
+    holds_image_ = !result && walked == Walked::image;
+    if (result) outcome = std::move(*result);
+    return result.has_value();
+  }
+
+ private:
+  void begin(HandlerCall& call) {
+    Reader reader(call.body);
+    decode(reader, call.context.api_version, arena_, request_);  // cannot fail: it was decoded before
+    walk_.emplace(call.handler(), request_, arena_);
+    records_.emplace(call.records);
+    log_end_ = call.node.raft.log.end();
+  }
+
+  std::optional<Outcome> step(HandlerCall& call) {
+    if (walked == Walked::image && !call.is_active()) return refuse_request(call, request_, ErrorCode::not_controller);
+    WalkBudget budget(per_step_);
+    if (!encoding_) {
+      if (!walk(call.handler(), budget)) return std::nullopt;
+      if (records_->size() > max_records_per_user_operation)
+        return refuse_request(call, request_, ErrorCode::policy_violation);
+      encoding_.emplace(call.correlation_id, call.context.api_version, walk_->response);
+    }
+    std::optional<Buffer> response = encoding_->step(budget);
+    if (!response) return std::nullopt;
+    Outcome outcome;
+    outcome.response = std::move(*response);
+    if (walked == Walked::frozen_view) {
+      outcome.wait = WaitFor::nothing;
+      return outcome;
+    }
+    HAYWARD_ASSERT(call.node.raft.log.end() == log_end_, "nothing is appended while a walk holds the image");
+    call.records = std::move(*records_);
+    call.pace = Pace::in_steps;
+    return append_decided(call, request_, std::move(outcome));
+  }
+
+  bool walk(const HandlerContext& context, WalkBudget& budget) {
+    if constexpr (requires { walk_->step(context, budget); }) return walk_->step(context, budget);
+    else return walk_->step(context, budget, *records_);
+  }
+
+  const std::size_t per_step_;
+  bool holds_image_ = false;
+  Offset log_end_ = no_offset;  // at the first step
+  Arena arena_;
+  typename Walk::Request request_;
+  std::optional<Walk> walk_;
+  std::optional<RecordList> records_;
+  std::optional<ResponseInSteps<typename Walk::Response, Walk::list>> encoding_;
+};
+
+template <class Walk, Walked walked>
+Outcome walk_in_parts(std::size_t per_step) {
+  return continue_in_parts(std::make_unique<PartsOfWalk<Walk, walked>>(per_step));
+}
+
+}  // namespace hayward::core
