@@ -4,10 +4,13 @@
 // Each error is printed with the options that repeat it:
 //   hostile_requests --api CreateTopics --version 7 --edit Topics.Name:long:40000
 //   hostile_requests --only-random --random 1 --seed 17
+// With --print, it only writes the requests to its output. test_hostile_requests.py sends them to three real voters.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <fstream>
 
+#include "schemas/messages/api_keys.h"
 #include "tests/hostile/plan.h"
 #include "tests/hostile/slowness.h"
 #include "tests/hostile/trial.h"
@@ -25,6 +28,8 @@ struct Options {
   int random_seconds = 0;
   Limits limits;
   std::string report;
+  bool print = false;
+  std::map<std::string, std::string> placeholders;
 };
 
 constexpr int tries = 3;
@@ -41,7 +46,16 @@ struct Tally {
 class Run {
  public:
   explicit Run(const Options& options)
-      : options_(options), catalogue_(HAYWARD_SOURCE), plan_(catalogue_, options.choice), subject_(catalogue_) {}
+      : options_(options),
+        catalogue_(HAYWARD_SOURCE),
+        plan_(catalogue_, options.choice),
+        subject_(catalogue_),
+        placeholders_(subject_.placeholders()) {
+    for (const auto& [name, text] : options.placeholders) {
+      if (const auto uuid = Uuid::parse(text)) placeholders_.at(name).uuid = *uuid;
+      else placeholders_.at(name).number = std::stoll(text);
+    }
+  }
 
   void all() {
     if (!options_.forwarded)
@@ -72,6 +86,7 @@ class Run {
   }
 
   int end() const {
+    if (options_.print) return 0;
     Tally sum;
     for (const auto& [api, tally] : tallies_) {
       sum.sent += tally.sent;
@@ -97,9 +112,10 @@ class Run {
   bool send(const std::vector<Case>& sequence, const std::string& text) {
     std::vector<Message> messages;
     for (const Case& trial : sequence) {
-      if (auto message = build(catalogue_, subject_.placeholders(), trial)) messages.push_back(std::move(*message));
+      if (auto message = build(catalogue_, placeholders_, trial)) messages.push_back(std::move(*message));
     }
-    if (messages.empty()) return true;
+    if (options_.print) std::ranges::for_each(messages, [&](const Message& message) { print(message, text); });
+    if (messages.empty() || options_.print) return true;
     Result result = run(subject_, messages, options_.limits);
     // The machine may be busy, so a slow request is sent again. It is an error only if every attempt is too slow.
     for (int i = 1; i < tries && result.slow; ++i) {
@@ -115,6 +131,15 @@ class Run {
       std::fflush(stdout);
     }
     return result.fault.empty();
+  }
+
+  // Writes the line "KEY VERSION IS_FLEXIBLE SIZE OPTIONS", and then the body.
+  static void print(const Message& message, const std::string& text) {
+    const std::int16_t key = message.forwarded ? static_cast<std::int16_t>(messages::ApiKey::envelope) : message.key;
+    const std::int16_t version = message.forwarded ? std::int16_t{0} : message.version;
+    const bool is_flexible = version >= messages::find_api(key)->first_flexible_version;
+    std::printf("%d %d %d %zu %s\n", key, version, is_flexible ? 1 : 0, message.body.size(), text.c_str());
+    if (!message.body.empty()) std::fwrite(message.body.data(), 1, message.body.size(), stdout);
   }
 
   void add(const std::string& name, const Result& result) {
@@ -151,6 +176,7 @@ class Run {
   Catalogue catalogue_;
   Plan plan_;
   Subject subject_;
+  Placeholders placeholders_;
   std::map<std::string, Tally> tallies_;
   bool print_all_ = false;
 };
@@ -178,6 +204,9 @@ int main(int argc, char** argv) {
   app.add_option("--seed", options.seed, "seed of the first random sequence");
   app.add_option("--step-ms", options.limits.step_ms, "longest time that a heartbeat may wait, in ms of CPU time");
   app.add_option("--report", options.report, "write a table of all APIs to this file");
+  app.add_flag("--newest", options.choice.only_newest, "only the highest version");
+  app.add_flag("--print", options.print, "write the requests to the output, and send none");
+  app.add_option("--placeholder", options.placeholders, "the number or id for a name in requests.json: NAME VALUE");
   CLI11_PARSE(app, argc, argv);
   Run run(options);
   if (!options.edits.empty()) run.one();

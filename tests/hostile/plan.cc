@@ -19,6 +19,7 @@ std::vector<const Catalogue::Entry*> Plan::requests() const {
 std::vector<int> Plan::versions(const Catalogue::Entry& request) const {
   if (choice_.version >= 0) return {choice_.version};
   const core::ServedApi& api = *core::find_served(static_cast<std::int16_t>(*request.table->key));
+  if (choice_.only_newest) return {api.max_version};
   std::vector<int> versions{api.min_version};
   if (api.first_flexible_version > api.min_version && api.first_flexible_version < api.max_version)
     versions.push_back(api.first_flexible_version);

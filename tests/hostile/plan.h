@@ -13,8 +13,9 @@
 namespace hayward::hostile {
 
 struct Choice {
-  std::string api;   // "CreateTopics", or "CreateTopics/2" for the second request of this API; empty: all APIs
-  int version = -1;  // -1: the lowest, the first flexible and the highest version
+  std::string api;           // "CreateTopics", or "CreateTopics/2" for the second request of this API; empty: all APIs
+  int version = -1;          // -1: the lowest, the first flexible and the highest version
+  bool only_newest = false;  // of these versions
   std::vector<std::string> shapes;  // what makes a request hostile, for example long texts; empty: all kinds
   std::vector<std::size_t> sizes;   // in ascending order
 };

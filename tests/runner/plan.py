@@ -65,7 +65,7 @@ class Plan:
         has_hostile, has_clang_tidy = self.selection.has_job("unit", HOSTILE), self.selection.has_job("unit", "clang-tidy")
         targets = [*(["hayward"] if self.python.has_tests() else []), *(program.name for program in programs), *([HOSTILE] if has_hostile else [])]
         if self.python.needs_everything():
-            targets += ["bench/all", "tests/conformance/all", "hayward-sim"]
+            targets += ["bench/all", "tests/conformance/all", "hayward-sim", HOSTILE]
         if has_clang_tidy:  # it reads the generated headers, and the stage checks all code for warnings
             targets = ["all"]
         if not build(job, folder, targets):
