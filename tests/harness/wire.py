@@ -5,6 +5,7 @@ import selectors
 import socket
 import struct
 import time
+from collections.abc import Sequence
 
 CREATE_TOPICS, DESCRIBE_QUORUM = (19, 7), (55, 2)
 NONE, BROKER_NOT_AVAILABLE, TOPIC_EXISTS, NOT_CONTROLLER = 0, 8, 36, 41
@@ -95,6 +96,17 @@ def text(value):
 def create_topics(name, partitions=1, replication_factor=1, timeout_ms=5000, correlation=1, validate_only=False):
     topic = text(name) + struct.pack(">ih", partitions, replication_factor) + b"\1\1\0"
     return frame(CREATE_TOPICS, b"\2" + topic + struct.pack(">i?", timeout_ms, validate_only) + b"\0", correlation)
+
+
+def numbers(values: Sequence[int]) -> bytes:
+    return varint(len(values) + 1) + struct.pack(f">{len(values)}i", *values)
+
+
+def assigned_topic(name: str, assignments: Sequence[Sequence[int]]) -> bytes:
+    """A CreateTopics v7 request that names the replicas of each partition."""
+    partitions = b"".join(struct.pack(">i", index) + numbers(replicas) + b"\0" for index, replicas in enumerate(assignments))
+    topic = text(name) + struct.pack(">ih", -1, -1) + varint(len(assignments) + 1) + partitions + b"\1\0"
+    return frame(CREATE_TOPICS, b"\2" + topic + struct.pack(">i?", 5000, False) + b"\0")
 
 
 def created(answer):

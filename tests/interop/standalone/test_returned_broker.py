@@ -16,10 +16,6 @@ from tests.harness.quorum import Quorum
 ALTER_PARTITION = (56, 2)
 
 
-def numbers(values):
-    return wire.varint(len(values) + 1) + struct.pack(f">{len(values)}i", *values)
-
-
 class Brokers:
     """The brokers 1, 2 and 3. A replica that has left its ISR stays behind until catch_up() names it."""
 
@@ -41,7 +37,7 @@ class Brokers:
 
     def catch_up(self, leader, partitions):
         """Reports in one request that all replicas of these partitions of one topic are in sync."""
-        items = [struct.pack(">ii", p["partitionId"], p["leaderEpoch"]) + numbers(p["replicas"]) + struct.pack(">bi", 0, p["partitionEpoch"])
+        items = [struct.pack(">ii", p["partitionId"], p["leaderEpoch"]) + wire.numbers(p["replicas"]) + struct.pack(">bi", 0, p["partitionEpoch"])
                  for p in partitions]
         topic = base64.urlsafe_b64decode(partitions[0]["topicId"] + "==") + array(*items)
         broker = self.running[leader]
@@ -72,12 +68,6 @@ def create(quorum, request):
     wait_until("the topic exists", exists, 60)
 
 
-def assigned_topic(name, assignments):
-    partitions = array(*(struct.pack(">i", index) + numbers(replicas) for index, replicas in enumerate(assignments)))
-    topic = wire.text(name) + struct.pack(">ih", -1, -1) + partitions + array()
-    return wire.frame(wire.CREATE_TOPICS, array(topic) + struct.pack(">i?", 5000, False) + b"\0")
-
-
 def partitions(quorum):
     """All partitions in the order of their creation, with their current leaders and epochs."""
     shown = json.loads(subprocess.check_output([HAYWARD, "inspect", "--json", "--records", quorum.leader().data], timeout=60))
@@ -98,7 +88,7 @@ def partitions(quorum):
 
 def test_a_replica_that_stays_behind_delays_only_its_own_partition(start):
     quorum, brokers = start({"leader.imbalance.check.interval.seconds": 1})  # the default is five minutes
-    create(quorum, assigned_topic("orders", [(1, 3), (1, 3), (1, 3), (2, 3)]))
+    create(quorum, wire.assigned_topic("orders", [(1, 3), (1, 3), (1, 3), (2, 3)]))
     brokers.restart(1)
     brokers.restart(2)
     brokers.catch_up(3, partitions(quorum)[1:])
