@@ -155,7 +155,8 @@ void CrashDetector::probed(const PortProbe& probe, PortProbe::Result result, Mon
     note_refusal(watched, now);
     schedule(checks_, watched, now);
     watched.just_refused = true;
-    if (watched.refusals == 1) probe_witnesses(probe.broker, now);
+    // Brokers that were away at the first refusal can be witnesses before a pair is fenced.
+    if (watched.refusals == 1 || watched.refusals == needed_refusals_of_a_pair - 1) probe_witnesses(probe.broker, now);
   } else {
     watched.refusals = 0;
     if (++watched.other_results < max_other_results) schedule(checks_, watched, now + between_checks_ns);
