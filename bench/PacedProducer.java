@@ -1,7 +1,7 @@
-// Sends records at a fixed rate to all partitions of a topic in turn, with the producer's defaults (acks=all), until
+// Sends records at a fixed rate to all partitions of a topic in turn, with the producer's defaults, until
 // it is killed. Prints a line for each record: "ack" or "failed", its number, when it was due (ms since 1970), and
 // how long it took from then on (ms). So a blocked producer cannot hide a wait.
-// Arguments: the bootstrap servers, the topic, and the time between two records in ms.
+// Arguments: the bootstrap servers, the topic, the time between two records in ms, and acks.
 
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -10,7 +10,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 public class PacedProducer {
     public static void main(String[] args) throws Exception {
-        var producer = new KafkaProducer<String, String>(Map.<String, Object>of("bootstrap.servers", args[0]),
+        var producer = new KafkaProducer<String, String>(
+            Map.<String, Object>of("bootstrap.servers", args[0], "acks", args[3]),
             new StringSerializer(), new StringSerializer());
         int partitions = producer.partitionsFor(args[1]).size();
         long begun = System.currentTimeMillis(), interval = Long.parseLong(args[2]);

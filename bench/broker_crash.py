@@ -66,11 +66,11 @@ def now_ms() -> int:
 class Producer:
     """Runs PacedProducer.java. `records` has the due time and the wait of all records up to the first unanswered one."""
 
-    def __init__(self, trio: Trio, topic: str, out: pathlib.Path) -> None:
+    def __init__(self, trio: Trio, topic: str, out: pathlib.Path, acks: str = "all") -> None:
         self.out, self.position = out, 0
         self.records: list[tuple[int, int]] = []
         self.ahead: dict[int, tuple[int, int]] = {}
-        command = kafka_jars.java(str(ROOT / "bench/PacedProducer.java"), trio.bootstrap, topic, INTERVAL_MS, heap="256m",
+        command = kafka_jars.java(str(ROOT / "bench/PacedProducer.java"), trio.bootstrap, topic, INTERVAL_MS, acks, heap="256m",
                                   options=["-Dlog4j2.level=OFF"])
         with out.open("w") as file:
             self.process = subprocess.Popen(command, stdout=file, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
@@ -87,13 +87,14 @@ class Producer:
         while len(self.records) in self.ahead:
             self.records.append(self.ahead.pop(len(self.records)))
 
-    def wait_calm(self) -> None:
-        begun, count = now_ms(), CALM_MS // INTERVAL_MS
+    def is_calm(self, since_ms: int) -> bool:
+        self.read()
+        count = CALM_MS // INTERVAL_MS
+        return sum(due >= since_ms and wait < SLOW_MS for due, wait in self.records[-count:]) == count
 
-        def calm() -> bool:
-            self.read()
-            return sum(due >= begun and wait < SLOW_MS for due, wait in self.records[-count:]) == count
-        wait_until("the producer's records are acknowledged quickly", calm, 180, 0.2)
+    def wait_calm(self) -> None:
+        begun = now_ms()
+        wait_until("the producer's records are acknowledged quickly", lambda: self.is_calm(begun), 180, 0.2)
 
 
 def crash(trio: Trio, producer: Producer, node: int) -> Kill:

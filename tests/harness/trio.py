@@ -188,9 +188,9 @@ class Load:
         return self.acknowledged() - set(consume(self.trio, self.topic))
 
 
-def consume(trio, topic):
+def consume(trio, topic, *options):
     """All records of the topic, read with a client that is not written in Java."""
-    done = subprocess.run(["kcat", "-C", "-b", trio.bootstrap, "-t", topic, "-o", "beginning", "-e", "-q"],
+    done = subprocess.run(["kcat", "-C", "-b", trio.bootstrap, "-t", topic, "-o", "beginning", "-e", "-q", *options],
                           text=True, capture_output=True, timeout=60)
     assert done.returncode == 0, done.stderr
     return done.stdout.split()

@@ -1,0 +1,84 @@
+"""The table of the mishaps, and the rule that says where Hayward is worse than Java."""
+import dataclasses
+import re
+import statistics
+from collections.abc import Mapping, Sequence
+
+from bench.mishaps.catalogue import Mishap
+from bench.mishaps.outcome import Outcome
+
+Outcomes = Mapping[str, Mapping[str, Sequence[Outcome]]]  # by the name of the mishap, and by the kind of controller
+
+# With any controller, a broker's own back-off and fetch wait add up to 1.5 s by chance, and a long wait varies with the moment
+# of the last heartbeat. With acks=1, each change of a partition's leader can lose the records that are not yet copied.
+WAIT_MARGIN_S, WAIT_MARGIN_SHARE, ACKS_1_MARGIN = 1.5, 0.25, 3
+BEGIN, END = "<!-- bench/bad_days.py writes from here -->", "<!-- to here -->"
+COLUMNS = {"producer_wait": "producer's wait", "metadata_wait": "metadata wait", "lost_all": "lost, `acks=all`", "lost_1": "lost, `acks=1`",
+           "fenced": "healthy brokers fenced", "elections": "elections", "errors": "errors logged"}
+
+
+@dataclasses.dataclass
+class Summary:
+    """Of all repeats: the median of each wait in seconds, and the highest of each count. None is unknown."""
+    recovered: bool
+    figures: dict[str, float | None]
+
+
+def summarize(outcomes: Sequence[Outcome]) -> Summary:
+    def lost(acks: str) -> int | None:
+        return max((outcome.lost[acks] for outcome in outcomes if outcome.lost), default=None)
+    return Summary(all(outcome.recovered for outcome in outcomes), {
+        "producer_wait": statistics.median(outcome.producer_wait_ms for outcome in outcomes) / 1000,
+        "metadata_wait": statistics.median(outcome.metadata_wait_ms for outcome in outcomes) / 1000,
+        "lost_all": lost("all"), "lost_1": lost("1"),
+        "fenced": max(len(outcome.healthy_fenced) for outcome in outcomes),
+        "elections": max(outcome.elections for outcome in outcomes),
+        "errors": max(len(outcome.errors) for outcome in outcomes)})
+
+
+def is_worse(column: str, hayward: float, java: float, harmless: bool) -> bool:
+    if column.endswith("_wait"):
+        return hayward > java + max(WAIT_MARGIN_S, WAIT_MARGIN_SHARE * java)
+    if column in ("elections", "errors") and not harmless:  # they are the right answer to a real mishap
+        return False
+    return hayward > java + (ACKS_1_MARGIN if column == "lost_1" else 0)
+
+
+def worse_columns(mishap: Mishap, hayward: Summary, java: Summary) -> list[str]:
+    pairs = {column: (hayward.figures[column], java.figures[column]) for column in COLUMNS}
+    return [column for column, (ours, theirs) in pairs.items()
+            if ours is not None and theirs is not None and is_worse(column, ours, theirs, mishap.harmless)]
+
+
+def cell(column: str, summary: Summary | None) -> str:
+    value = summary.figures[column] if summary else None
+    return "?" if value is None else f"{value:.1f}" if column.endswith("_wait") else f"{value:.0f}"
+
+
+def row(mishap: Mishap, outcomes: Mapping[str, Sequence[Outcome]]) -> str:
+    hayward, java = (summarize(outcomes[kind]) if outcomes.get(kind) else None for kind in ("hayward", "java"))
+    worse = worse_columns(mishap, hayward, java) if hayward and java else []
+    verdict = []
+    if worse or (hayward and java and java.recovered and not hayward.recovered):
+        verdict.append("**worse**")
+    elif not (hayward and java) or None in (*hayward.figures.values(), *java.figures.values()):
+        verdict.append("incomplete")
+    verdict += [f"{name} did not recover" for name, summary in (("Hayward", hayward), ("Java", java)) if summary and not summary.recovered]
+    cells = [("**{}** / {}" if column in worse else "{} / {}").format(cell(column, hayward), cell(column, java)) for column in COLUMNS]
+    return "| " + " | ".join([f"{mishap.title} (`{mishap.name}`)", *cells, "; ".join(verdict)]) + " |"
+
+
+def tables(mishaps: Sequence[Mishap], outcomes: Outcomes) -> str:
+    """One table of the harmless mishaps, and one of the real ones."""
+    lines = []
+    for harmless, heading in ((True, "harmless mishap"), (False, "real mishap")):
+        if rows := [row(mishap, outcomes.get(mishap.name, {})) for mishap in mishaps if mishap.harmless == harmless]:
+            lines += [f"| {heading} | {' | '.join(COLUMNS.values())} | verdict |", "|---|" + "--:|" * len(COLUMNS) + "---|", *rows, ""]
+    return "\n".join(lines)
+
+
+def fill(page: str, text: str) -> str:
+    """The page with `text` between its two marks."""
+    filled, count = re.subn(f"{re.escape(BEGIN)}.*?{re.escape(END)}", lambda _: f"{BEGIN}\n\n{text}\n{END}", page, flags=re.S)
+    assert count == 1, f"expected the marks {BEGIN} and {END} once"
+    return filled

@@ -1,0 +1,117 @@
+"""bench/bad_days.py counts what a mishap has cost, and marks the rows in which Hayward is worse. The mishaps themselves need
+nine JVMs and a quiet machine, so they do not run here."""
+import types
+
+import pytest
+
+from bench import bad_days
+from bench.mishaps import outcome, report
+from bench.mishaps.catalogue import CATALOGUE
+from bench.mishaps.cluster import batches_since
+from bench.mishaps.outcome import Outcome
+from tests.harness import wire
+
+HARMLESS, REAL = CATALOGUE[:2]
+
+
+def sample(lost_all=0, lost_1=0, **figures):
+    return Outcome(lost={"all": lost_all, "1": lost_1}, **figures)
+
+
+def cells(mishap, hayward, java):
+    return [cell.strip() for cell in report.row(mishap, {"hayward": hayward, "java": java}).split("|")[2:-1]]
+
+
+def test_a_record_is_lost_if_it_was_acknowledged_during_the_mishap_and_is_not_in_the_topic():
+    # Record 0 is older than the mishap, 1 was acknowledged just before it, and 3 never.
+    acknowledged = {0: (1000, 5), 1: (9500, 5), 2: (10_000, 5), 4: (10_020, 900)}
+    at_risk = outcome.at_risk(acknowledged, begun=10_000)
+    assert outcome.count_lost(at_risk, ["1", "2", "4"]) == 0
+    assert outcome.count_lost(at_risk, ["2", "2", "3", "4"]) == 1
+    assert outcome.count_lost(at_risk, []) == 3
+
+
+def test_the_longest_wait_includes_a_record_without_an_answer_but_no_earlier_wait():
+    acknowledged = {0: (0, 900), 1: (1000, 5), 2: (2000, 300), 4: (4000, 5)}
+    assert outcome.longest_wait(acknowledged, interval=1000, begun=1000, ended=3100) == 300
+    assert outcome.longest_wait(acknowledged, interval=1000, begun=1000, ended=9000) == 6000
+
+
+def test_the_metadata_wait_includes_an_outage_that_has_not_ended():
+    assert outcome.longest_gap([10, 1100, 1900, 2000], begun=1000, ended=2100) == 800
+    assert outcome.longest_gap([10, 1100], begun=1000, ended=9000) == 7900
+
+
+def test_only_the_fences_of_healthy_brokers_count():
+    records = [{"type": "BrokerRegistrationChangeRecord", "data": {"brokerId": broker, "fenced": change}}
+               for broker, change in ((1, 1), (2, 1), (2, -1), (2, 1), (3, -1))]
+    assert outcome.healthy_fenced(records, healthy={2, 3, 4}) == [2]
+
+
+def test_the_end_of_a_log_begins_with_a_whole_batch():
+    batches = [wire.batch_of_one(offset, 1, b"value") for offset in (7, 8, 9)]
+    assert batches_since(b"".join(batches), 8) == b"".join(batches[1:])
+    assert batches_since(b"".join(batches) + bytes(100), 10) == b""
+
+
+def test_errors_are_recognized_by_their_level_in_both_logs():
+    errors = ["2026-01-01T10:00:00.000 E lost metadata", "10:00:00.001 ERROR Raft failed"]
+    others = ["2026-01-01T10:00:00.000 W broker E was fenced", "10:00:00.000 INFO Raft ERROR follows"]
+    assert outcome.error_lines("\n".join(others + errors)) == errors
+
+
+@pytest.mark.parametrize("mishap, hayward, java, is_worse", [
+    (REAL, sample(producer_wait_ms=1500), sample(producer_wait_ms=100), False),
+    (REAL, sample(producer_wait_ms=1700), sample(producer_wait_ms=100), True),
+    (REAL, sample(producer_wait_ms=12_400), sample(producer_wait_ms=10_000), False),
+    (REAL, sample(metadata_wait_ms=12_600), sample(metadata_wait_ms=10_000), True),
+    (REAL, sample(lost_all=1), sample(), True),
+    (REAL, sample(lost_1=4), sample(lost_1=1), False),
+    (REAL, sample(lost_1=5), sample(lost_1=1), True),
+    (REAL, sample(healthy_fenced=[1]), sample(), True),
+    (REAL, sample(elections=2, errors=["x"]), sample(elections=1), False),
+    (HARMLESS, sample(elections=1), sample(), True),
+    (HARMLESS, sample(errors=["x"]), sample(), True),
+    (HARMLESS, sample(), sample(producer_wait_ms=9000, lost_1=9, healthy_fenced=[1], elections=1), False),
+    (REAL, sample(recovered=False), sample(), True),
+    (REAL, sample(), sample(recovered=False), False),
+])
+def test_the_rule_for_worse(mishap, hayward, java, is_worse):
+    assert ("worse" in cells(mishap, [hayward], [java])[-1]) == is_worse
+
+
+def test_a_row_has_the_median_wait_and_the_highest_count():
+    hayward = [sample(producer_wait_ms=100), sample(producer_wait_ms=9000, healthy_fenced=[1, 2]), sample(producer_wait_ms=300)]
+    assert cells(REAL, hayward, [sample(producer_wait_ms=9000, metadata_wait_ms=200, elections=1)]) == [
+        "0.3 / 9.0", "0.0 / 0.2", "0 / 0", "0 / 0", "**2** / 0", "0 / 1", "0 / 0", "**worse**"]
+
+
+def test_what_was_not_measured_does_not_look_good():
+    assert cells(REAL, [], [sample()])[-2:] == ["? / 0", "incomplete"]
+    topics_not_read = cells(REAL, [Outcome()], [sample()])
+    assert (topics_not_read[2], topics_not_read[-1]) == ("? / 0", "incomplete")
+
+
+def test_the_manual_gets_a_row_for_each_mishap_and_keeps_its_text():
+    page = bad_days.MANUAL.read_text()
+    filled = report.fill(page, report.tables(CATALOGUE, {}))
+    assert all(filled.count(f"(`{mishap.name}`) |") == 1 for mishap in CATALOGUE)
+    assert report.fill(filled, "other") == report.fill(page, "other")
+    assert filled.startswith(page.partition(report.BEGIN)[0]) and filled.endswith(page.partition(report.END)[2])
+
+
+def test_a_mishap_that_fails_costs_only_its_cluster(monkeypatch, tmp_path):
+    clusters, tried = [], []
+
+    def measure(mishap, cluster, found, is_last):
+        tried.append((mishap, cluster))
+        assert mishap is not CATALOGUE[1]
+        return True
+
+    monkeypatch.setattr(bad_days, "RunningCluster", lambda *arguments: clusters.append(arguments) or len(clusters))
+    monkeypatch.setattr(bad_days, "measure", measure)
+    monkeypatch.setattr(bad_days.results, "conditions", lambda *arguments, **more: {})
+    found = bad_days.Results(types.SimpleNamespace(out=tmp_path / "results", note="", update=False))
+    bad_days.run_catalogue("hayward", CATALOGUE[:4], None, None, found)
+    assert tried == list(zip(CATALOGUE, (1, 1, 2, 2)))
+    assert len(found.problems) == 1
