@@ -14,6 +14,10 @@ hayward_sources(work work)
 target_sources(hayward_sim_cluster PRIVATE ${work} ${followers})
 set_source_files_properties(${work} ${followers} PROPERTIES UNITY_GROUP work)
 set_source_files_properties(${world} PROPERTIES UNITY_GROUP world)
+hayward_sources(harmless harmless)
+target_sources(hayward_sim_cluster PRIVATE ${harmless})
+list(FILTER harmless EXCLUDE REGEX "/work_meter\\.cc$")  # it replaces operator new, which must not be inlined
+set_source_files_properties(${harmless} PROPERTIES UNITY_GROUP harmless)
 set_target_properties(hayward_sim_cluster PROPERTIES UNITY_BUILD_MODE GROUP)
 target_link_libraries(hayward_sim_cluster PUBLIC hayward_flags hayward_core hayward_driver hayward_log hayward_net hayward_sim
   hayward_sim_core hayward_sim_oracle)

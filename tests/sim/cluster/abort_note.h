@@ -20,9 +20,9 @@ inline void note_on_abort(const std::string& text) {
 }
 
 // Call this before each simulation.
-inline void note_seed(std::uint64_t seed) {
+inline void note_seed(std::uint64_t seed, bool harmless = false) {
   note_on_abort("This was HAYWARD_SEED=" + std::to_string(seed) + ". To see the story, run: hayward-sim --seed " +
-                std::to_string(seed) + " --story\n");
+                std::to_string(seed) + (harmless ? " --harmless" : "") + " --story\n");
 }
 
 }  // namespace hayward::sim

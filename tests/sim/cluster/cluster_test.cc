@@ -4,9 +4,11 @@
 #include <cstdio>
 #include <random>
 #include <string>
+#include <tuple>
 
 #include "tests/sim/cluster/abort_note.h"
 #include "tests/sim/cluster/coverage.h"
+#include "tests/sim/cluster/harmless/harmless_world.h"
 #include "tests/sim/cluster/mutants.h"
 #include "tests/sim/cluster/shrink.h"
 #include "tests/sim/seeds.h"
@@ -62,6 +64,29 @@ TEST(Cluster, TheSameSeedGivesTheSameTrace) {
   };
   EXPECT_EQ(trace_of(3), trace_of(3));
   EXPECT_NE(trace_of(3), trace_of(4));
+}
+
+TEST(Harmless, EventsCauseNoFenceNoElectionAndNoAlarm) {
+  const Seeds seeds = Seeds::scaled(80);
+  Tally all;
+  for (const std::uint64_t seed : seeds) {
+    HarmlessWorld world({.seed = seed});
+    ASSERT_EQ(world.run(), std::nullopt) << "To see the story, run: hayward-sim --harmless --seed " << seed;
+    for (const auto& [what, times] : world.tally()) all[what] += times;
+  }
+  if (!seeds.are_enough()) return;
+  EXPECT_EQ(mishaps_that_never_occurred(all), std::vector<std::string>{});
+}
+
+TEST(Harmless, TheSameSeedGivesTheSameRun) {
+  const auto run = [](std::uint64_t seed) {
+    HarmlessWorld world({.seed = seed});
+    world.run();
+    return std::tuple(world.events(), world.simulated_ns(), world.tally());
+  };
+  const auto first = run(3);
+  EXPECT_EQ(run(3), first);
+  EXPECT_NE(run(4), first);
 }
 
 #ifdef HAYWARD_MUTANTS

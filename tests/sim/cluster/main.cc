@@ -1,7 +1,7 @@
 // hayward-sim: simulates whole clusters with random faults. A seed always gives the same simulation. If an invariant is
 // violated, the program searches for a simpler simulation with the same violation, and prints the events of that
 // simulation (its story). With --seconds, it does not search: it notes the seed in the report and runs the next
-// simulation.
+// simulation. With --harmless, the clusters have only harmless events (harmless/harmless_world.h).
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -20,6 +20,7 @@
 
 #include "tests/sim/cluster/abort_note.h"
 #include "tests/sim/cluster/coverage.h"
+#include "tests/sim/cluster/harmless/harmless_world.h"
 #include "tests/sim/cluster/mutants.h"
 #include "tests/sim/cluster/shrink.h"
 
@@ -27,11 +28,12 @@ namespace hayward::sim {
 namespace {
 
 constexpr std::string_view usage =
-    "Usage: hayward-sim [--seed N] [--seeds N | --seconds N] [--processes N] [--story] [--mutant M]\n"
+    "Usage: hayward-sim [--seed N] [--seeds N | --seconds N] [--processes N] [--harmless] [--story] [--mutant M]\n"
     "  --seed N     the first seed (1)\n"
     "  --seeds N    how many seeds to run (1 if there is a --seed, else 100)\n"
     "  --seconds N  run seeds for this time, also after a violation\n"
     "  --processes N  how many simulations run at the same time (1)\n"
+    "  --harmless   only harmless events, which must cause no fence, no election and no alarm\n"
     "  --story      print what happens, even if nothing fails\n"
     "  --report=F   write the numbers of faults and checks to this file, as Markdown tables\n"
     "  --save=D     save the committed log and the snapshots of one seed in this folder\n"
@@ -49,6 +51,7 @@ struct Arguments {
   double seconds = 0;
   std::uint64_t processes = 1;
   bool tell = false;
+  bool harmless = false;
   const KnownMutant* mutant = nullptr;
   std::string report;
   std::string save_to;
@@ -108,8 +111,8 @@ bool parse(int count, char** words, Arguments& out) {
   bool has_seed = false;
   for (int i = 1; i < count; ++i) {
     const std::string_view word = words[i];
-    if (word == "--story") {
-      out.tell = true;
+    if (word == "--story" || word == "--harmless") {
+      (word == "--story" ? out.tell : out.harmless) = true;
       continue;
     }
     if (word.starts_with("--report=") || word.starts_with("--save=")) {
@@ -153,11 +156,11 @@ void explain(const ClusterWorld::Options& options, const std::string& violation)
 // Prints how often each fault occurred and each invariant was checked. Returns false if one of these numbers is still 0
 // after many simulations.
 bool report(const Arguments& arguments, std::uint64_t seeds, const std::string& summary, const Tally& all) {
-  const std::string tables = coverage_tables(all);
+  const std::string tables = arguments.harmless ? harmless_table(all) : coverage_tables(all);
   std::printf("%s\n%s\n", tables.c_str(), summary.c_str());
   if (!arguments.report.empty()) std::ofstream(arguments.report) << report_head << summary << "\n\n" << tables;
   if (seeds < seeds_of_a_long_run || arguments.mutant != nullptr) return true;
-  const std::vector<std::string> missing = never_reached(all);
+  const std::vector<std::string> missing = arguments.harmless ? mishaps_that_never_occurred(all) : never_reached(all);
   for (const std::string& what : missing) std::printf("NEVER REACHED: %s\n", what.c_str());
   return missing.empty();
 }
@@ -179,6 +182,24 @@ struct Result {
   }
 };
 
+// Runs one simulation, and adds it to `result`. If it has no violation, also adds it to `figures`.
+template <class World>
+void run_world(const typename World::Options& options, std::uint64_t (*count_faults)(const Tally&), Figures& figures,
+               Result& result) {
+  const std::clock_t cpu_begun = std::clock();
+  World world(options);
+  if (const auto violation = world.run()) {
+    std::printf("Seed %llu: %s\n", static_cast<unsigned long long>(options.seed), violation->c_str());
+    std::fflush(stdout);
+    result.violations[options.seed] = *violation;
+    return;
+  }
+  const double cpu_s = static_cast<double>(std::clock() - cpu_begun) / CLOCKS_PER_SEC;
+  figures.add({1, count_faults(world.tally()), world.events(), static_cast<double>(world.simulated_ns()) / 1e9, cpu_s});
+  for (const auto& [what, times] : world.tally()) result.all[what] += times;
+  ++result.done;
+}
+
 // Runs every N-th seed, where N is the number of processes. Without --seconds, it returns after the first violation.
 Result run_seeds(const Arguments& arguments, std::uint64_t process) {
   Result result;
@@ -187,23 +208,17 @@ Result run_seeds(const Arguments& arguments, std::uint64_t process) {
   const auto elapsed = [&] { return std::chrono::duration<double>(Clock::now() - begun).count(); };
   for (std::uint64_t i = process; i < arguments.seeds; i += arguments.processes) {
     if (arguments.seconds > 0 && elapsed() >= arguments.seconds) break;
-    ClusterWorld::Options options = options_of(arguments, arguments.first + i);
-    options.tell = arguments.tell && arguments.mutant == nullptr;
-    note_seed(options.seed);
-    const std::clock_t cpu_begun = std::clock();
-    ClusterWorld world(options);
-    if (const auto violation = world.run()) {
-      std::printf("Seed %llu: %s\n", static_cast<unsigned long long>(options.seed), violation->c_str());
-      std::fflush(stdout);
-      result.violations[options.seed] = *violation;
-      if (arguments.seconds > 0) continue;
-      return result;
+    const std::uint64_t seed = arguments.first + i;
+    const bool tell = arguments.tell && arguments.mutant == nullptr;
+    note_seed(seed, arguments.harmless);
+    if (arguments.harmless) {
+      run_world<HarmlessWorld>({.seed = seed, .tell = tell}, mishaps_in, result.short_lived, result);
+    } else {
+      ClusterWorld::Options options = options_of(arguments, seed);
+      options.tell = tell;
+      run_world<ClusterWorld>(options, faults_in, options.long_lived ? result.long_lived : result.short_lived, result);
     }
-    const double cpu_s = static_cast<double>(std::clock() - cpu_begun) / CLOCKS_PER_SEC;
-    (options.long_lived ? result.long_lived : result.short_lived)
-        .add({1, faults_in(world.tally()), world.events(), static_cast<double>(world.simulated_ns()) / 1e9, cpu_s});
-    for (const auto& [what, times] : world.tally()) result.all[what] += times;
-    ++result.done;
+    if (!result.violations.empty() && arguments.seconds == 0) break;
   }
   return result;
 }
@@ -293,12 +308,13 @@ int run(const Arguments& arguments) {
       violations_of(result) +
       "| clusters | number | simulated hours | faults per simulated hour | events per simulated second | CPU seconds | "
       "events per CPU second | simulated years per core and day |\n|---|--:|--:|--:|--:|--:|--:|--:|\n" +
-      row("short-lived, with faults all the time", result.short_lived) +
+      row(arguments.harmless ? "with harmless events" : "short-lived, with faults all the time", result.short_lived) +
       row("long-lived, mostly quiet", result.long_lived) + row("all", sum);
   const bool complete = report(arguments, result.done, summary, result.all);
   if (!result.violations.empty() && arguments.seconds == 0 && arguments.save_to.empty()) {
     const auto& [seed, violation] = *result.violations.begin();
-    explain(options_of(arguments, seed), violation);
+    if (!arguments.harmless) explain(options_of(arguments, seed), violation);
+    else if (!arguments.tell || arguments.mutant != nullptr) HarmlessWorld({.seed = seed, .tell = true}).run();
   }
   return good && complete ? 0 : 1;
 }

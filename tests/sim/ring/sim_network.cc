@@ -148,7 +148,7 @@ SimNetwork::Connect SimNetwork::connect(const SocketPtr& socket, SocketName to) 
   const Host from = socket->name.host;
   if (is_cut(from, to.host) || is_cut(to.host, from)) return Connect::waits;
   const auto found = listeners_.find(to);
-  if (found == listeners_.end()) return Connect::refused;
+  if (found == listeners_.end() || refusals_.contains({from, to.host})) return Connect::refused;
   SimSocket& listener = *found->second[prng_.below(found->second.size())];
   if (listener.backlog.size() >= listener.backlog_limit) return Connect::waits;
   socket->name.port = free_port(from);

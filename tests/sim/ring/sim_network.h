@@ -10,6 +10,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -76,6 +77,9 @@ class SimNetwork {
   // Cuts or heals one direction. If it was cut several times, it must be healed as often.
   void cut(Host from, Host to);
   void heal(Host from, Host to);
+  // Lets `to` refuse new connections from `from`, as a firewall does. Each call needs its own call of admit().
+  void refuse(Host from, Host to) { refusals_.insert({from, to}); }
+  void admit(Host from, Host to) { refusals_.extract({from, to}); }
   // Resets all connections between two hosts immediately. Data in flight is lost, except that its first bytes may still
   // arrive.
   void reset(Host a, Host b);
@@ -118,6 +122,7 @@ class SimNetwork {
   std::map<SocketName, std::vector<SocketPtr>> listeners_;
   std::vector<std::weak_ptr<SimSocket>> connections_;  // in order of creation
   std::map<std::pair<Host, Host>, int> cuts_;          // the number of active cuts of each direction
+  std::multiset<std::pair<Host, Host>> refusals_;
   std::uint16_t last_port_ = 40000;
 };
 

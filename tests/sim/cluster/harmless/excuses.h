@@ -1,0 +1,84 @@
+// What the mishaps of one episode have done, as far as it excuses a reaction of the controllers. This is the complete
+// list of exceptions to the invariants H1 to H4. It knows only what the simulation did, and not what a controller has
+// observed. So a silence that a controller causes itself, such as a long step, excuses nothing.
+// Owner: HarmlessJudge. HarmlessWorld fills it in.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "schemas/runtime/ids.h"
+#include "tests/sim/quorum/oracle.h"
+
+namespace hayward::sim {
+
+struct Excuses {
+  // What has stood between a voter and another one that may be its leader.
+  struct Link {
+    std::int64_t silent_ms = 0;
+    std::int64_t refused_ms = 0;  // for so long, new connections were refused
+    bool broken = false;          // packets were lost
+    bool reset = false;           // the connections were cut, so new ones are needed
+  };
+  // Fast failover waits 250 ms. Ordinary steps and round trips may add the rest to a silence.
+  static constexpr std::int64_t long_silence_ms = 200;
+  static constexpr std::int64_t reconnect_ms = 100;
+  static constexpr std::size_t max_wrong_fences = 2;
+
+  std::map<std::pair<Id, Id>, Link> links;  // by follower and leader
+  Id restarted_controller = 0;
+  NodeId restarted_broker = no_node;
+  std::set<NodeId> refusing_brokers;  // their connections were cut, and their ports refused
+  bool crowd_is_hidden = false;       // some of them still seem to be connected, and other brokers' ports accept
+  // A client that keeps fetching beyond the end of the log looks like a broker that is ahead, until this time.
+  std::int64_t client_ahead_until_ns = 0;
+
+  // The reactions that were excused, and excuse others in turn:
+  bool has_elected = false;
+  std::size_t wrong_fences = 0;
+  std::set<NodeId> fenced_before_shutdown;  // wrong fences while the restarted broker was still in service
+
+  void end_episode() {
+    const std::int64_t until_ns = client_ahead_until_ns;
+    *this = {};
+    client_ahead_until_ns = until_ns;
+  }
+
+  // The documented wrong fence: one or two such brokers look exactly like crashed ones. So do the first two of a crowd
+  // that the leader cannot see, for example because most brokers have not found it yet.
+  bool looks_crashed(NodeId broker) const {
+    const bool seems_few = refusing_brokers.size() <= max_wrong_fences || crowd_is_hidden || has_elected;
+    return refusing_brokers.contains(broker) && seems_few && wrong_fences < max_wrong_fences;
+  }
+
+  // A wrong fence shrinks an ISR. As in Kafka, its last member may then shut down.
+  bool stops_after_wrong_fence(const std::vector<NodeId>& replicas) const {
+    const auto was_fenced = [this](NodeId id) { return fenced_before_shutdown.contains(id); };
+    const auto remaining = std::ranges::find_if_not(replicas, was_fenced);
+    return remaining != replicas.end() && *remaining == restarted_broker &&
+           std::all_of(remaining + 1, replicas.end(), was_fenced);
+  }
+
+  bool misses(Id follower, Id leader) const {
+    if (follower == restarted_controller) return true;
+    const auto found = links.find({follower, leader});
+    if (found == links.end()) return false;
+    const Link& link = found->second;
+    const std::int64_t without_connection_ms = link.reset ? std::max(link.refused_ms, reconnect_ms) : 0;
+    // If the first packet of a new connection is lost, TCP repeats it only after a second.
+    return link.silent_ms + without_connection_ms >= long_silence_ms || (link.reset && link.broken);
+  }
+
+  // The price of fast failover: a leader that a majority misses looks exactly like a dead one.
+  bool looks_dead(Id leader, const std::vector<Id>& voters) const {
+    const auto missing =
+        std::ranges::count_if(voters, [&](Id voter) { return voter != leader && misses(voter, leader); });
+    return 2 * static_cast<std::size_t>(missing) > voters.size();
+  }
+};
+
+}  // namespace hayward::sim

@@ -1,0 +1,134 @@
+// Simulates a cluster with the default timeouts in which only harmless things happen (mishaps.h). Java's controller
+// would not react to any of them, so Hayward must keep still, too (invariants H1 to H5).
+// Owner: cluster_test.cc and the program hayward-sim.
+//
+// The mishaps come in episodes of one to three at a time. The next episode begins only when the cluster is whole again,
+// because a series of harmless events can add up to a timeout. So no model of Java's controller is needed.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tests/sim/cluster/broker_host.h"
+#include "tests/sim/cluster/harmless/harmless_judge.h"
+#include "tests/sim/cluster/harmless/mishaps.h"
+
+namespace hayward::sim {
+
+class HarmlessWorld {
+ public:
+  struct Options {
+    std::uint64_t seed = 1;
+    bool tell = false;  // print the events of the simulation
+  };
+  explicit HarmlessWorld(const Options& options);
+
+  // Runs the simulation. Returns the first violation, or nullopt.
+  std::optional<std::string> run();
+  Tally tally() const { return story_.tally(); }
+  std::int64_t simulated_ns() const { return clock_.now_ns(); }
+  std::uint64_t events() const { return events_; }
+
+ private:
+  // A controller in the bootstrap list that is not a voter. `standalone` was formatted as the only voter by mistake.
+  enum class Stray : std::uint8_t { none, observer, standalone };
+  // The properties of the cluster that the seed determines.
+  struct Setting {
+    std::vector<Id> voters;
+    int brokers = 3;
+    std::uint16_t shards = 1;
+    bool dynamic = false;  // the voters are stored in the log
+    bool fast_failover = true;
+    bool large = false;  // it has many ACLs and topics
+    Stray stray = Stray::none;
+  };
+  static constexpr Host user_host = 50;
+  static Setting choose(Prng& prng);
+
+  // Defined in harmless_setup.cc:
+  core::NodeConfig config_of(Id id) const;
+  void build();
+  void set_up();
+  void create_metadata();
+  void start_stray();
+
+  void plan(std::int64_t after_ms, std::function<void()> action);
+  void step(std::int64_t until_ns);
+  void run_machine(Machine& machine);
+  void run_broker(BrokerHost& host);
+  void run_for(std::int64_t length_ms);
+  // Runs until `why_not` returns nullopt. If that takes longer than `limit_ms`, reports its last result.
+  void run_until(std::int64_t limit_ms, const std::function<std::optional<std::string>()>& why_not);
+  void run_episode();
+  void watch_status();
+  // Sends the frames to a controller, each after the response to the one before.
+  void ask(Id controller, std::vector<Buffer> frames);
+  void ask_next(Connections::Number connection);
+  Machine* active_controller() const;
+  std::optional<std::string> why_without_leader() const;
+  std::optional<std::string> why_not_whole() const;
+
+  // Defined in harmless_mishaps.cc:
+  void begin(Mishap mishap);
+  void happens(Mishap mishap, const std::string& details);
+  void break_links();
+  void slow_down_network();
+  void refuse_before_brokers();
+  void refuse_before_controllers();
+  void refuse(Host from, Host to, std::int64_t length_ms);
+  void stop_or_start_stray();
+  void send_as_old_client();
+  void leave_connection();
+  void hold_connection(Id controller, const Buffer& frame, std::int64_t length_ms);
+  void begin_disk_hiccup();
+  void stall_syncs(Machine& machine, std::int64_t until_ns);
+  void pause_controller();
+  void pause_brokers();
+  void restart_controller();
+  void restart_broker();
+  void read_everything();
+  // Plans the end of a mishap. The episode lasts at least until then.
+  void end_after(std::int64_t length_ms, std::function<void()> repair);
+  std::int64_t length_for_quorum_ms();
+  std::int64_t length_for_brokers_ms();
+  Machine& any_voter();  // the leader more often than the others
+  BrokerHost& any_broker() { return *brokers_[prng_.below(brokers_.size())]; }
+  std::vector<BrokerHost*> some_brokers();
+  bool is_voter(Host host) const { return host <= voters_.size(); }
+
+  std::int64_t pick(std::int64_t low, std::int64_t high);  // both limits are included
+
+  Prng prng_;
+  SimClock clock_;
+  SimNetwork network_;
+  SimDisk no_disk_{1};  // brokers and clients use no disk, but their ports need one
+  Story story_;
+  const Setting setting_;
+  HarmlessJudge judge_;
+  std::vector<std::unique_ptr<Machine>> voters_;
+  std::unique_ptr<Machine> stray_;  // null with Stray::none
+  std::vector<std::unique_ptr<BrokerHost>> brokers_;
+  std::unique_ptr<BrokerHost> retired_;  // it shuts down for good before the first episode, and stays registered
+  SimPort user_port_;
+  Connections users_;
+  Connections::Number last_connection_ = 0;
+  std::map<Connections::Number, std::vector<Buffer>> unsent_;  // of each ask() that is not finished; the last is next
+  std::map<NodeId, std::int64_t> leftover_until_ns_;           // when the last leftover connection of each broker ends
+  std::size_t topics_ = 0;
+  std::multimap<std::int64_t, std::function<void()>> plan_;  // by time in ns
+  std::uint64_t events_ = 0;
+
+  // The present episode:
+  bool has_one_mishap_ = true;
+  bool is_stopping_ = false;  // a voter was told to stop, and has not ended yet
+  std::int64_t mishaps_end_ns_ = 0;
+  core::NodeView leader_;  // the view of the leader when the episode began
+};
+
+}  // namespace hayward::sim
