@@ -82,6 +82,10 @@ enum class Mutant : std::uint8_t {
   trusts_unclean_replica,       // a broker stays in the ELR after an unclean shutdown
   loses_log_behind_snapshot,    // damage below the end of the newest snapshot also loses the records behind it
   leads_in_failed_directory,    // a broker keeps leading its partitions in a log directory that has failed
+  fences_a_crowd,               // any number of brokers are fenced if their ports refuse at the same time
+  lists_acls_at_once,           // DescribeAcls sorts and lists all ACLs in one step
+  follows_outsider,             // a voter takes the epoch of a leader outside its voters without a comparison
+  believes_one_fetch,           // one Fetch beyond the end of the log raises the alarm that a broker is ahead
   count_,
 };
 

@@ -100,10 +100,11 @@ TEST_P(Mutants, TheSimulationDetectsTheMutant) {
   const auto run = [] {
     active_mutant = GetParam().mutant;
     for (std::uint64_t i = 0; i < max_seeds; ++i) {
-      ClusterWorld world(GetParam().options(GetParam().seed + i));
-      const auto violation = world.run();
+      const std::uint64_t seed = GetParam().seed + i;
+      const auto violation = GetParam().needs_harmless_world() ? HarmlessWorld({.seed = seed}).run()
+                                                               : ClusterWorld(GetParam().options(seed)).run();
       if (!violation || !violation->contains(std::string(GetParam().found_by) + ":")) continue;
-      std::fprintf(stderr, "seed %d: %s", static_cast<int>(GetParam().seed + i), violation->c_str());
+      std::fprintf(stderr, "seed %d: %s", static_cast<int>(seed), violation->c_str());
       std::_Exit(1);
     }
     std::_Exit(0);

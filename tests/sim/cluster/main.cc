@@ -123,6 +123,7 @@ bool parse(int count, char** words, Arguments& out) {
     if (word == "--mutant") {
       out.mutant = activate_mutant(words[i]);
       if (out.mutant == nullptr) return false;
+      out.harmless = out.harmless || out.mutant->needs_harmless_world();
       continue;
     }
     char* end = nullptr;

@@ -21,6 +21,8 @@ struct KnownMutant {
   Fault often = Fault::count_;
   Work work = Work::topics_only;
 
+  // The invariants H1, H2, ... are checked in a HarmlessWorld, which needs only the seed.
+  bool needs_harmless_world() const { return found_by.starts_with('H'); }
   ClusterWorld::Options options(std::uint64_t for_seed) const {
     // None of the bugs is in the probes of fast failover, and a simulation without them is faster.
     return {.seed = for_seed, .often = often, .work = work, .fast_failover = for_seed % 5 == 4};
@@ -102,6 +104,10 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::trusts_unclean_replica, "trusts_unclean_replica", "C26", 1, Fault::broker_kill, Work::min_isr},
     KnownMutant{Mutant::leads_in_failed_directory, "leads_in_failed_directory", "C27", 2, Fault::broker_directory,
                 Work::everything},
+    KnownMutant{Mutant::fences_a_crowd, "fences_a_crowd", "H1", 1},
+    KnownMutant{Mutant::lists_acls_at_once, "lists_acls_at_once", "H2", 46},
+    KnownMutant{Mutant::follows_outsider, "follows_outsider", "H4", 5},
+    KnownMutant{Mutant::believes_one_fetch, "believes_one_fetch", "H4", 3},
 };
 
 }  // namespace hayward::sim
