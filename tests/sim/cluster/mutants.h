@@ -104,7 +104,7 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::trusts_unclean_replica, "trusts_unclean_replica", "C26", 1, Fault::broker_kill, Work::min_isr},
     KnownMutant{Mutant::leads_in_failed_directory, "leads_in_failed_directory", "C27", 2, Fault::broker_directory,
                 Work::everything},
-    KnownMutant{Mutant::fences_a_crowd, "fences_a_crowd", "H1", 1},
+    KnownMutant{Mutant::fences_a_crowd, "fences_a_crowd", "H1", 10},
     KnownMutant{Mutant::lists_acls_at_once, "lists_acls_at_once", "H2", 46},
     KnownMutant{Mutant::follows_outsider, "follows_outsider", "H4", 5},
     KnownMutant{Mutant::believes_one_fetch, "believes_one_fetch", "H4", 3},

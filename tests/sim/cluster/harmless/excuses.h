@@ -33,7 +33,7 @@ struct Excuses {
   Id restarted_controller = 0;
   NodeId restarted_broker = no_node;
   std::set<NodeId> refusing_brokers;  // their connections were cut, and their ports refused
-  bool crowd_is_hidden = false;       // some of them still seem to be connected, and other brokers' ports accept
+  bool crowd_is_hidden = false;       // the leader may not notice some of them
   // A client that keeps fetching beyond the end of the log looks like a broker that is ahead, until this time.
   std::int64_t client_ahead_until_ns = 0;
 
@@ -51,7 +51,7 @@ struct Excuses {
   // The documented wrong fence: one or two such brokers look exactly like crashed ones. So do the first two of a crowd
   // that the leader cannot see, for example because most brokers have not found it yet.
   bool looks_crashed(NodeId broker) const {
-    const bool seems_few = refusing_brokers.size() <= max_wrong_fences || crowd_is_hidden || has_elected;
+    const bool seems_few = refusing_brokers.size() <= max_wrong_fences || crowd_is_hidden;
     return refusing_brokers.contains(broker) && seems_few && wrong_fences < max_wrong_fences;
   }
 

@@ -137,7 +137,9 @@ void HarmlessWorld::refuse_before_brokers() {
       }
     });
   }
-  judge_.excuses.crowd_is_hidden = some_seem_connected && judge_.excuses.refusing_brokers.size() < brokers_.size();
+  const bool every_probe_is_refused =
+      judge_.excuses.refusing_brokers.size() == brokers_.size() && spread_ms == 0 && has_one_mishap_;
+  judge_.excuses.crowd_is_hidden = some_seem_connected && !every_probe_is_refused;
   happens(Mishap::firewall_before_brokers, "brokers" + details + for_ms(length_ms) + (both_ways ? ", both ways" : "") +
                                                (most_until_reset_ms > 0 ? ", with late resets" : ""));
 }
