@@ -82,7 +82,7 @@ TEST(QuorumDrill, FiveHundredKilledLeadersAreReplacedInTime) {
   for (const std::uint64_t seed : seeds) lose(seed, 20, QuorumWorld::Loss::kill, took_ms);
   ASSERT_EQ(took_ms.size(), 20 * seeds.size());
   if (!seeds.are_enough()) return;
-  EXPECT_LT(percentile_99(took_ms), 2 * 1000);
+  EXPECT_LT(percentile_99(took_ms), 1500) << "a leader that was killed early must not slow down later failovers";
   RecordProperty("p99_ms", static_cast<int>(percentile_99(took_ms)));
 }
 

@@ -85,7 +85,9 @@ MonoTime LeaderWatch::judge(Context& context, Follower& follower) {
     const MonoTime since = now + -wait_->ns;
     const std::int64_t timeout_ns = ms_to_ns(context.config.fetch_timeout_ms);
     timeout_at_ = since + timeout_ns;
-    if (since < watched_.since + timeout_ns) short_lived_ = ShortLived{follower.leader, since};
+    // Only the response to an open probe can show a delay. A killed leader has none, because its port refuses.
+    const bool may_answer = context.peer_requests.in_flight(follower.leader, Lane::probes);
+    if (may_answer && since < watched_.since + timeout_ns) short_lived_ = ShortLived{follower.leader, since};
     ask_from_ = context.after_ms(rank_among_voters_except(context, follower.leader) * early_wait_per_rank_ms);
     context.log_line(LogLevel::info, name_of(follower.leader) + " has been silent for " +
                                          std::to_string(wait_->ns / ms_to_ns(1)) +
