@@ -9,7 +9,9 @@ namespace {
 constexpr int needed_refusals = 2;
 constexpr int needed_refusals_of_a_pair = 10;
 constexpr std::size_t most_crashes_at_once = 2;
+constexpr std::size_t most_remembered_refusals = 16;
 constexpr std::size_t witnesses = 3;
+constexpr std::int64_t witness_again_ns = ms_to_ns(500);
 constexpr std::int64_t between_checks_ns = ms_to_ns(50);
 // The kernel closes the sockets of a process one by one, so the listener can still accept the first probe.
 constexpr int max_other_results = 2;
@@ -106,6 +108,7 @@ void CrashDetector::learn_address(Watched& watched, MonoTime now) {
 void CrashDetector::search_open_port(Watched& watched, MonoTime now) {
   if (std::exchange(watched.open_port, std::uint16_t{0}) != 0) --open_ports_;
   watched.failed_searches = 0;
+  watched.refusals = 0;
   if (!watched.ports.empty()) schedule(searches_, watched, now);
 }
 
@@ -148,8 +151,8 @@ void CrashDetector::probed(const PortProbe& probe, PortProbe::Result result, Mon
   } else if (watched.open_port == 0) {
     const std::size_t rounds = watched.failed_searches++ / watched.ports.size();
     schedule(searches_, watched, now + (first_search_wait_ns << std::min(rounds, max_search_doublings)));
-  } else if (watched.gone_at == mono_never) {  // a witness
-    if (result == PortProbe::Result::refused) note_refusal(watched, now);
+  } else if (watched.gone_at == mono_never) {
+    witness_probed(watched, result, now);
   } else if (result == PortProbe::Result::refused) {
     ++watched.refusals;
     note_refusal(watched, now);
@@ -164,16 +167,27 @@ void CrashDetector::probed(const PortProbe& probe, PortProbe::Result result, Mon
 }
 
 void CrashDetector::forget_old_refusals(MonoTime now) {
-  // While too many refuse, nothing is decided. So a crowd is only looked at when its newest refusal is old enough.
-  if (refusing_.size() > most_crashes_at_once && now - last_refusal_at_ < session_ns_) return;
   std::erase_if(refusing_, [&](const auto& entry) { return now - entry.second.at >= session_ns_; });
 }
 
 void CrashDetector::note_refusal(const Watched& watched, MonoTime now) {
   forget_old_refusals(now);
-  last_refusal_at_ = now;
   const bool is_new = refusing_.insert_or_assign(watched.broker.id, Refusal{watched.broker.epoch, now}).second;
   if (is_new && refusing_.size() == most_crashes_at_once + 1) blames_network_ = true;
+  if (refusing_.size() > most_remembered_refusals)
+    refusing_.erase(std::ranges::min_element(refusing_, {}, [](const auto& entry) { return entry.second.at; }));
+}
+
+// A witness that refuses may be crashing at this moment. But if it is still connected a little later and refuses again,
+// its port proves nothing until it has accepted again.
+void CrashDetector::witness_probed(Watched& witness, PortProbe::Result result, MonoTime now) {
+  if (result != PortProbe::Result::refused) {
+    witness.refusals = 0;
+    return;
+  }
+  note_refusal(witness, now);
+  if (++witness.refusals == 1) schedule(checks_, witness, now + witness_again_ns);
+  else search_open_port(witness, now);
 }
 
 // A firewall ends a connection only at its next packet. So the other brokers behind it may still seem to be connected.

@@ -93,6 +93,7 @@ class CrashDetector {
   void suspect(Watched& watched, MonoTime now);
   void end_suspicion(Watched& watched, MonoTime now);
   void note_refusal(const Watched& watched, MonoTime now);
+  void witness_probed(Watched& witness, PortProbe::Result result, MonoTime now);
   void probe_witnesses(NodeId suspect, MonoTime now);
   void forget_old_refusals(MonoTime now);
   void check(Watched& watched, MonoTime now, Due& due);
@@ -109,9 +110,8 @@ class CrashDetector {
   std::map<NodeId, Watched> watched_;
   std::set<NodeId> suspects_;
   // The brokers whose open port has refused within the last session. A new registration shows that the crash was real,
-  // and removes the entry.
+  // and removes the entry. Of a large crowd, only the newest are kept.
   std::map<NodeId, Refusal> refusing_;
-  MonoTime last_refusal_at_{};
   bool blames_network_ = false;  // for the next Due
   Queue searches_;               // for an open port of a living broker
   Queue checks_;                 // of the open port of a suspect, or of a witness

@@ -182,6 +182,33 @@ TEST_F(Crashes, AnOutageThatMovesOnFencesAtMostTwoBrokers) {
   EXPECT_EQ(crashes, 2u);
 }
 
+TEST_F(Crashes, AnOutageIsForgottenAfterASessionEvenIfCrashesFollowEachOther) {
+  for (std::int32_t id = 1; id <= 6; ++id) start(id);
+  reachable = {4, 5, 6};
+  for (const std::int32_t id : {1, 2, 3}) disconnect(id);
+  run(200, Result::refused);
+  for (const std::int32_t id : {1, 2, 3}) connect(id);
+  run(7000, Result::accepted);
+  reachable = {1, 2, 3, 5, 6};
+  disconnect(4);
+  EXPECT_EQ(run(7000, Result::refused), 0u);
+  reachable.erase(5);
+  disconnect(5);
+  EXPECT_EQ(run(450, Result::refused), 1u);
+}
+
+TEST_F(Crashes, AWitnessWhosePortStaysClosedIsNoLongerTrusted) {
+  for (std::int32_t id = 1; id <= 5; ++id) start(id);
+  reachable = {1, 5};
+  disconnect(2);
+  EXPECT_EQ(run(10'000, Result::refused), 0u);
+  detector.forget(NodeId{2});
+  EXPECT_EQ(detector.open_ports(), 2u);
+  reachable.erase(1);
+  disconnect(1);
+  EXPECT_EQ(run(50, Result::refused), 1u);
+}
+
 TEST_F(Crashes, ACrashDuringAPauseOfTheControllerCountsWhenTheOthersAreBack) {
   for (const std::int32_t id : {1, 2, 3, 4}) start(id);
   now = now + ms_to_ns(5000);
