@@ -45,7 +45,7 @@ States of a voter: "current" has fetched the whole log within the last --patienc
 whole log; "silent" does not fetch. All times are by the leader's clock. A voter that does not answer this tool ("no answer")
 counts as not up to date, even if the leader has not noticed yet. The leader needs a majority of the voters to commit anything.
 Exit codes: 0 healthy, yes, or done; 1 a voter is not up to date, no, or refused (nothing was changed); 2 wrong arguments;
-4 no controller answers, or there is no leader. `status` also exits with 1 if it finds lost metadata or two histories.)";
+4 no controller answers, or there is no leader. `status` also exits with 1 if it finds a broker ahead or two histories.)";
 
 struct QuorumOptions {
   ChangeOptions change{{"127.0.0.1:9093"}};

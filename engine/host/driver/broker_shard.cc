@@ -77,7 +77,7 @@ void BrokerShard::begin_iteration() {
   if (pause && leases_.leases().size() > 0) {
     const std::string ms = std::to_string(pause->length_ns() / 1'000'000);
     log_line_(core::LogLevel::warn, "shard " + std::to_string(index_) + " was paused for " + ms +
-                                        " ms; extended its broker sessions by " + ms + " ms");
+                                        " ms; extended all broker sessions by " + ms + " ms");
   }
   ToShard mail;
   while (link_.to_shard.pop(mail)) receive(mail);
