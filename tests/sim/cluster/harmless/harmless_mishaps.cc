@@ -61,6 +61,7 @@ Machine& HarmlessWorld::any_voter() {
 // At least one broker, and perhaps all of them.
 std::vector<BrokerHost*> HarmlessWorld::some_brokers() {
   std::vector<BrokerHost*> chosen;
+  chosen.reserve(brokers_.size());
   for (const auto& broker : brokers_) chosen.push_back(broker.get());
   const std::size_t count = 1 + prng_.below(prng_.chance(1, 3) ? 2 : chosen.size());
   while (chosen.size() > count) chosen.erase(chosen.begin() + pick(0, std::ssize(chosen) - 1));

@@ -23,6 +23,7 @@ core::Endpoint address_of(Id id) {
 
 std::vector<core::Voter> voter_set(const std::vector<Id>& ids, bool with_directories) {
   std::vector<core::Voter> voters;
+  voters.reserve(ids.size());
   for (const Id id : ids)
     voters.push_back({NodeId{id}, with_directories ? directory_of(id) : DirectoryId{}, {address_of(id)}, 0, 1});
   return voters;
