@@ -158,7 +158,7 @@ void CrashDetector::probed(const PortProbe& probe, PortProbe::Result result, Mon
     note_refusal(watched, now);
     schedule(checks_, watched, now);
     watched.just_refused = true;
-    // Brokers that were away at the first refusal can be witnesses before a pair is fenced.
+    // The outage may have grown since the first refusal, so the witnesses are probed again before a pair is fenced.
     if (watched.refusals == 1 || watched.refusals == needed_refusals_of_a_pair - 1) probe_witnesses(probe.broker, now);
   } else {
     watched.refusals = 0;
@@ -196,7 +196,9 @@ void CrashDetector::probe_witnesses(NodeId suspect, MonoTime now) {
   auto other = watched_.find(suspect);
   for (std::size_t found = 0, seen = 1; found < witnesses && seen < watched_.size(); ++seen) {
     if (++other == watched_.end()) other = watched_.begin();
-    if (other->second.open_port == 0 || suspects_.contains(other->first)) continue;
+    // A broker that is away is a witness, too, unless its own refusals are being counted. It may be back in a moment.
+    if (other->second.open_port == 0 || (suspects_.contains(other->first) && other->second.refusals > 0)) continue;
+    other->second.other_results = 0;
     schedule(checks_, other->second, now);
     ++found;
   }

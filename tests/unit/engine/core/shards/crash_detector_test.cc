@@ -155,6 +155,16 @@ TEST_F(Crashes, AFirewallBeforeAllBrokersIsNoticedAtTheFirstOne) {
   }
 }
 
+TEST_F(Crashes, BrokersThatAreAwayForAMomentAreWitnessesToo) {
+  for (const std::int32_t id : {1, 2, 3}) start(id);
+  for (const std::int32_t id : {1, 2}) disconnect(id);
+  run(60, Result::accepted);
+  disconnect(3);
+  run(40, Result::refused);
+  for (const std::int32_t id : {1, 2}) connect(id);
+  EXPECT_EQ(run(200, Result::refused), 0u);
+}
+
 TEST_F(Crashes, OneCrashAmongLivingBrokersIsFastAndTwoNeedHalfASecond) {
   for (std::int32_t id = 1; id <= 6; ++id) start(id);
   reachable = {3, 4, 5, 6};
