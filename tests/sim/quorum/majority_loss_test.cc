@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <functional>
 
 #include "engine/core/raft/voters/voters_record.h"
 #include "schemas/batch/control.h"
@@ -42,6 +43,23 @@ class MajorityLoss {
     meet();
   }
 
+  // Up to the end of the short epoch, both logs have the same epochs and offsets. A restarted survivor does not know
+  // that its next batch is committed, so the second history looks like that of a later leader.
+  void the_first_epoch_of_the_second_history_has_one_batch() {
+    lose_the_majority(0);
+    isolate(survivor_);
+    start_the_lost(true);
+    pass(12'000, [this] {
+      const auto has_log = [this](const auto& entry) { return at(entry.first).log.flushed_end() > Offset{0}; };
+      return std::ranges::all_of(world_.controllers_, has_log);
+    });
+    for (const auto& entry : world_.controllers_) {
+      if (entry.first != survivor_) restart(entry.first);
+    }
+    pass(12'000);
+    meet(true);
+  }
+
   void the_old_majority_returns() {
     lose_the_majority();
     isolate(survivor_);
@@ -65,22 +83,34 @@ class MajorityLoss {
     expect_writes();
     start_standalone(config, world_.pick(1, 8));
 
+    if (coin()) leave_each_voter_alone_with(stray);  // the voters still have only their first epoch
     for (Id id = 1; id < stray; ++id) {
       restart(id);
       pass(4000);
       EXPECT_TRUE(all_follow_one_of(stray - 1)) << "after the restart of " << text(id);
     }
-    // Each voter is alone with the stray for a while.
-    for (Id id = 1; id < stray; ++id) world_.crash(at(id));
-    for (Id id = 1; id < stray; ++id) {
-      world_.start(at(id));
-      pass(6000);
-    }
-    EXPECT_TRUE(all_follow_one_of(stray - 1));
+    leave_each_voter_alone_with(stray);
     EXPECT_FALSE(reported_);
   }
 
  private:
+  // The stray may be in a crash loop, and then often leads without a high watermark.
+  void leave_each_voter_alone_with(Id stray) {
+    for (Id id = 1; id < stray; ++id) world_.crash(at(id));
+    for (Id id = 1; id < stray; ++id) {
+      world_.start(at(id));
+      for (auto lives = coin() ? 0 : world_.pick(1, 100); lives > 0; --lives) end_a_life_of(stray);
+      pass(6000);
+    }
+    EXPECT_TRUE(all_follow_one_of(stray - 1));
+  }
+  // Two histories are hardest to tell apart if an epoch of one ends where the other has a batch of that epoch. So many
+  // lives end with their first batch.
+  void end_a_life_of(Id id) {
+    const Offset end = at(id).log.end();
+    pass(200, [&, early = coin()] { return early && at(id).log.flushed_end() > end; });
+    restart(id);
+  }
   void start_standalone(const core::NodeConfig& config, std::int64_t epoch) {
     const Id id = config.node_id.value;
     world_.controllers_[id] = std::make_unique<QuorumWorld::Controller>(config, world_.prng_.next());
@@ -89,7 +119,7 @@ class MajorityLoss {
     at(id).log.write_snapshot(std::move(snapshot), 0);
     at(id).log.take_completions(INT64_MAX);
     world_.start(at(id));
-    for (pass(200); at(id).node->view().epoch.value < epoch; pass(200)) restart(id);
+    while (at(id).node->view().epoch.value < epoch) end_a_life_of(id);
   }
   bool all_follow_one_of(Id voters) {
     const NodeId leader = at(1).node->view().leader;
@@ -117,8 +147,8 @@ class MajorityLoss {
               std::nullopt);
   }
   // Runs without the verdict of the oracle.
-  void pass(std::int64_t for_ms) {
-    for (const std::int64_t end_ns = world_.now_ns_ + for_ms * ms; world_.now_ns_ < end_ns;) {
+  void pass(std::int64_t for_ms, const std::function<bool()>& ends_early = [] { return false; }) {
+    for (const std::int64_t end_ns = world_.now_ns_ + for_ms * ms; world_.now_ns_ < end_ns && !ends_early();) {
       world_.now_ns_ = std::min(world_.next_ns(), end_ns);
       world_.run_due_faults_and_repairs();
       if (world_.failure_ && world_.failure_->contains("two histories")) {
@@ -130,10 +160,10 @@ class MajorityLoss {
   }
 
   // The only survivor has all committed records.
-  void lose_the_majority() {
+  void lose_the_majority(std::int64_t most_elections = 2) {
     world_.begin_drill();
     expect_writes();
-    for (auto elections = world_.pick(0, 2); elections > 0 && world_.active() != nullptr; --elections) {
+    for (auto elections = world_.pick(0, most_elections); elections > 0 && world_.active() != nullptr; --elections) {
       restart(world_.active()->config.node_id.value);
       expect_writes();
     }
@@ -180,12 +210,12 @@ class MajorityLoss {
     EXPECT_FALSE(committed_[id].empty());
   }
   // The two sides can reach each other again. Some nodes restart, and forget their high watermark.
-  void meet() {
+  void meet(bool all_restart = false) {
     for (const auto& entry : world_.controllers_) remember(entry.first);
     world_.network_.unblock_all();
     for (int round = 0; round < 2; ++round) {
       for (const auto& entry : world_.controllers_) {
-        if (coin()) restart(entry.first);
+        if (coin() || all_restart) restart(entry.first);
       }
       pass(10'000);
     }
@@ -220,6 +250,9 @@ void run_loss_drill(void (MajorityLoss::*drill)(), bool only_dynamic = false) {
 TEST(LostMajority, ANewClusterStartsWithABareMajority) { run_loss_drill(&MajorityLoss::start_with_a_bare_majority); }
 TEST(LostMajority, EmptyVotersYieldToTheSurvivor) { run_loss_drill(&MajorityLoss::empty_voters_meet_the_survivor); }
 TEST(LostMajority, ALateSurvivorKeepsItsLog) { run_loss_drill(&MajorityLoss::the_survivor_comes_too_late); }
+TEST(LostMajority, AShortFirstEpochDoesNotHideTheSecondHistory) {
+  run_loss_drill(&MajorityLoss::the_first_epoch_of_the_second_history_has_one_batch);
+}
 TEST(LostMajority, AnOldMajorityStaysApart) { run_loss_drill(&MajorityLoss::the_old_majority_returns, true); }
 TEST(StrayController, DoesNotStopTheVoters) {
   run_loss_drill(&MajorityLoss::a_stray_controller_is_in_the_bootstrap_list, true);

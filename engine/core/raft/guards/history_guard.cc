@@ -28,7 +28,7 @@ bool begins_elected_epoch(const EncodedBatch& batch, Arena& arena) {
   return change != nullptr && change->granting_voters.size() * 2 > change->voters.size();
 }
 
-HistoryGuard::Sample choose_sample(const Context& context) {
+HistoryGuard::Sample choose_sample(const Context& context, Offset replaced_at) {
   HistoryGuard::Sample sample{context.uncommitted.committed_sample(), context.committed, Epoch{0}};
   // The high watermark is not stored. But a leader writes metadata only when its first batch is committed.
   const auto& batches = context.uncommitted.batches();
@@ -36,7 +36,9 @@ HistoryGuard::Sample choose_sample(const Context& context) {
     const EncodedBatch& first = *batches[end - 2];
     const BatchPtr& next = batches[end - 1];
     if (next->control || next->epoch != first.epoch || !begins_elected_epoch(first, context.arena)) continue;
-    sample.batch = next;
+    // The later batch is preferred, because a Java leader answers a fetch at offset 0 with its snapshot.
+    sample.has_fallback = next->base != replaced_at;
+    sample.batch = sample.has_fallback ? next : batches[end - 2];
     sample.committed = std::max(sample.committed, next->base);
   }
   if (!sample.batch) sample.batch = batches.front();
@@ -54,7 +56,7 @@ void ask_for(const HistoryGuard::Sample& sample, messages::FetchRequest& request
   partition.last_fetched_epoch = sample.batch->epoch;
 }
 
-enum class Likeness : std::uint8_t { same, other, unknown, no_batch };
+enum class Likeness : std::uint8_t { same, other, unknown, no_batch, try_fallback };
 
 Likeness likeness_of(const HistoryGuard::Sample& sample, const messages::FetchResponse::PartitionData& answer) {
   const auto other_if = [](bool proven) { return proven ? Likeness::other : Likeness::unknown; };
@@ -68,7 +70,12 @@ Likeness likeness_of(const HistoryGuard::Sample& sample, const messages::FetchRe
   if (!header || header->base_offset > own.base || header->last_offset() < own.base) return Likeness::no_batch;
   if (std::ranges::equal(bytes.first(header->size()), own.bytes)) return Likeness::same;
   // Only a later leader replaces a batch, and only one that is not committed.
-  return other_if(header->epoch <= own.epoch || own.base < sample.committed);
+  if (header->epoch <= own.epoch || own.base < sample.committed) return Likeness::other;
+  return sample.has_fallback ? Likeness::try_fallback : Likeness::unknown;
+}
+
+bool has_chosen(const Quorum& quorum, NodeId leader, Epoch epoch) {
+  return epoch == quorum.epoch() && (quorum.leader() == leader || (quorum.voted() && quorum.voted()->id == leader));
 }
 
 }  // namespace
@@ -95,7 +102,7 @@ bool HistoryGuard::must_compare(const Context& context) {
 }
 
 void HistoryGuard::ask_for_sample(const Context& context, messages::FetchRequest& request) {
-  sample_ = choose_sample(context);
+  sample_ = choose_sample(context, replaced_at_);
   if (asks_as_consumer_) request.replica_id = request.replica_state.replica_id = no_node;
   ask_for(sample_, request);
 }
@@ -107,6 +114,10 @@ RequestResult HistoryGuard::compare(Context& context, const messages::FetchRespo
   if (likeness == Likeness::no_batch) {  // a new leader sends records only to voters
     if (std::exchange(asks_as_consumer_, false)) return RequestResult::progress;
     if (answer.high_watermark == no_offset && !context.quorum.is_voter()) return RequestResult::no_new_data;
+  }
+  if (likeness == Likeness::try_fallback) {
+    replaced_at_ = sample.batch->base;
+    return RequestResult::progress;
   }
   if (likeness == Likeness::same) conflict_.clear();
   if (likeness == Likeness::other) {
@@ -132,7 +143,7 @@ bool HistoryGuard::doubts_outsider(Context& context, Epoch epoch, NodeId leader,
   const bool may_ask = !context.peer_requests.in_flight(outsider_.id, Lane::fetches) &&
                        context.now.mono >= context.peer_requests.next_request_time(leader, Lane::fetches);
   if (!may_ask) return true;
-  Sample sample = choose_sample(context);
+  Sample sample = choose_sample(context, replaced_at_);
   // The request has no replica id, so it promises nothing in this epoch, which is not on disk (R3).
   messages::FetchRequest request = make_fetch(context, no_node, epoch);
   ask_for(sample, request);
@@ -147,7 +158,16 @@ RequestResult HistoryGuard::outsider_answered(Context& context, const messages::
   const Outsider outsider = std::exchange(outsider_, {});
   HAYWARD_ASSERT(outsider.sample.batch && !outsider.endpoints.empty(), "an outsider has been asked");
   if (answer.error_code != ErrorCode::none) return RequestResult::nothing;
-  if (likeness_of(outsider.sample, answer) != Likeness::other) {
+  const Likeness likeness = likeness_of(outsider.sample, answer);
+  if (likeness == Likeness::try_fallback) {
+    replaced_at_ = outsider.sample.batch->base;
+    return RequestResult::no_new_data;
+  }
+  // A new leader shows no batch until it has committed, so it is asked again. But a leader that this node has elected
+  // or followed may need it for that commit.
+  if (likeness == Likeness::no_batch && !has_chosen(context.quorum, outsider.id, outsider.epoch))
+    return RequestResult::no_new_data;
+  if (likeness != Likeness::other) {
     accept_leader(context, outsider.epoch, outsider.id, outsider.endpoints);
     return RequestResult::progress;
   }

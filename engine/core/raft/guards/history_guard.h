@@ -50,15 +50,16 @@ class HistoryGuard {
   // names an outsider. Then this node asks the outsider for the comparison.
   bool doubts_outsider(Context& context, Epoch epoch, NodeId leader, std::span<const Endpoint> endpoints);
   bool has_asked_outsider(const InFlightRequest& request) const { return request.token == outsider_.token; }
-  // Follows the outsider, unless its answer proves another history.
+  // Follows the outsider, unless its answer proves another history or a later answer will tell more.
   RequestResult outsider_answered(Context& context, const messages::FetchResponse::PartitionData& answer);
   // Why this node stays apart; empty if it does not.
   const std::string& conflict() const { return conflict_; }
 
   struct Sample {
     BatchPtr batch;
-    Offset committed{0};       // the records below this offset are certainly committed
-    Epoch committed_epoch{0};  // the epoch of the last of them
+    Offset committed{0};        // the records below this offset are certainly committed
+    Epoch committed_epoch{0};   // the epoch of the last of them
+    bool has_fallback = false;  // `batch` may be uncommitted, but the batch before it is committed
   };
 
  private:
@@ -76,6 +77,8 @@ class HistoryGuard {
   MonoTime yields_until_{INT64_MIN};
   Epoch compared_in_{-1};
   Sample sample_;
+  // A leader has a batch of a later epoch at this offset. That proves nothing, so the batch before it is compared.
+  Offset replaced_at_ = no_offset;
   // After a restart, the leader may still know this node's position. Java's leader warns if that goes back, so the node
   // first asks without its id.
   bool asks_as_consumer_ = true;

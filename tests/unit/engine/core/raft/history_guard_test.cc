@@ -8,6 +8,8 @@
 #include "schemas/messages/begin_quorum_epoch_response.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_response.h"
+#include "schemas/messages/vote_request.h"
+#include "schemas/messages/vote_response.h"
 #include "tests/node_machine/machine.h"
 
 namespace hayward::core {
@@ -124,6 +126,28 @@ TEST_F(OutsideLeader, IsIgnoredIfItHasAnotherHistory) {
   answer(bootstrap, outsider, Epoch{7});
   answer(outsider, outsider, Epoch{7}, batch_of_another_history());
   expect_no_change();
+}
+
+TEST_F(OutsideLeader, IsNotFollowedBeforeItShowsABatch) {
+  answer(bootstrap, outsider, Epoch{7});
+  answer(outsider, outsider, Epoch{7});
+  expect_no_change();
+}
+
+TEST_F(OutsideLeader, NeedsNoBatchIfThisNodeHasVotedForIt) {
+  machine.advance_time_ms(2000);  // until the fetch timeout, only voters can raise the epoch
+  messages::VoteRequest request;
+  request.voter_id = machine.config.node_id;
+  messages::VoteRequest::PartitionData partition;
+  partition.replica_id = outsider;
+  partition.replica_epoch = Epoch{7};
+  partition.last_offset_epoch = Epoch{6};
+  partition.last_offset = Offset{100};
+  raft::add_metadata_partition(request, partition, arena);
+  ASSERT_TRUE(machine.asked<messages::VoteResponse>(request).topics[0].partitions[0].vote_granted);
+  answer(bootstrap, outsider, Epoch{7});
+  answer(outsider, outsider, Epoch{7});
+  EXPECT_EQ(machine.node().view().leader, outsider);
 }
 
 TEST_F(OutsideLeader, IsNoSecondLeaderOfThisEpoch) {
