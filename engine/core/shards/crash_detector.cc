@@ -13,6 +13,8 @@ constexpr std::size_t most_remembered_refusals = 16;
 constexpr std::size_t witnesses = 3;
 constexpr std::int64_t witness_again_ns = ms_to_ns(500);
 constexpr std::int64_t between_checks_ns = ms_to_ns(50);
+// An outage does not reach all brokers at once, so the witnesses are probed only just before the deciding check.
+constexpr std::int64_t witness_after_ns = ms_to_ns(40);
 // The kernel closes the sockets of a process one by one, so the listener can still accept the first probe.
 constexpr int max_other_results = 2;
 // A broker opens its listeners only after it is unfenced. The wait doubles after each round over its ports.
@@ -67,6 +69,7 @@ void CrashDetector::cancel_step(Watched& watched) {
   watched.next_step = mono_never;
   watched.awaited_probe = 0;
   watched.just_refused = false;
+  awaited_witnesses_.erase(watched.broker.id);
 }
 
 // --- connections
@@ -145,6 +148,7 @@ void CrashDetector::probed(const PortProbe& probe, PortProbe::Result result, Mon
   const auto found = watched_.find(probe.broker);
   if (found == watched_.end() || found->second.awaited_probe != probe.number) return;
   Watched& watched = found->second;
+  awaited_witnesses_.erase(probe.broker);
   if (watched.open_port == 0 && result == PortProbe::Result::accepted) {
     watched.open_port = probe.port;
     ++open_ports_;
@@ -199,18 +203,22 @@ void CrashDetector::probe_witnesses(NodeId suspect, MonoTime now) {
     // A broker that is away is a witness, too, unless its own refusals are being counted. It may be back in a moment.
     if (other->second.open_port == 0 || (suspects_.contains(other->first) && other->second.refusals > 0)) continue;
     other->second.other_results = 0;
-    schedule(checks_, other->second, now);
+    schedule(checks_, other->second, suspects_.contains(other->first) ? now : now + witness_after_ns);
+    awaited_witnesses_.insert(other->first);
     ++found;
   }
 }
 
 // --- decisions
 
-// The brokers that are away, or whose ports have refused. A result above the limit for crashes is not exact.
+// The brokers that are away, or whose ports have refused or are silent. A result above the limit for crashes is not
+// exact.
 std::size_t CrashDetector::brokers_in_trouble() const {
   if (suspects_.size() > most_crashes_at_once) return suspects_.size();
   const auto is_only_away = [&](NodeId id) { return !refusing_.contains(id); };
-  return refusing_.size() + static_cast<std::size_t>(std::ranges::count_if(suspects_, is_only_away));
+  const auto is_only_silent = [&](NodeId id) { return !refusing_.contains(id) && !suspects_.contains(id); };
+  return refusing_.size() + static_cast<std::size_t>(std::ranges::count_if(suspects_, is_only_away) +
+                                                     std::ranges::count_if(awaited_witnesses_, is_only_silent));
 }
 
 void CrashDetector::check(Watched& watched, MonoTime now, Due& due) {

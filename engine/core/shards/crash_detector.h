@@ -6,11 +6,12 @@
 //   1. One of its ports has accepted a connection from this controller in this broker epoch.
 //   2. It has no connection for heartbeats or fetches on any shard, and the peer has closed the last one.
 //   3. Since then, that port has refused two connections in a row, 50 ms apart.
-// A proxy or firewall can produce the same evidence, but usually for many brokers at once (invariant L12). So at the
-// first refusal, the ports of a few other brokers are probed, too. If a second broker is away or has refused within the
-// last session, the port must refuse for half a second. If three have refused, the network is the more likely cause.
-// Everything else is left to the lease. A probe goes to the address from which the heartbeats come, with a port of the
-// registration. This needs no DNS, and a registration cannot send the controller to a third host.
+// A proxy or firewall can produce the same evidence, but usually for many brokers at once (invariant L12). So after
+// the first refusal, the ports of a few other brokers are probed, too. If a second broker is away, has not answered
+// that probe, or has refused within the last session, the port must refuse for half a second. If three have refused,
+// the network is the more likely cause. Everything else is left to the lease. A probe goes to the address from which
+// the heartbeats come, with a port of the registration. This needs no DNS, and a registration cannot send the
+// controller to a third host.
 #pragma once
 
 #include <cstddef>
@@ -109,6 +110,7 @@ class CrashDetector {
   std::map<NodeId, std::map<ConnectionId, ConnectionNews>> connections_;  // kept when the leader changes
   std::map<NodeId, Watched> watched_;
   std::set<NodeId> suspects_;
+  std::set<NodeId> awaited_witnesses_;  // their probes have no result yet
   // The brokers whose open port has refused within the last session. A new registration shows that the crash was real,
   // and removes the entry. Of a large crowd, only the newest are kept.
   std::map<NodeId, Refusal> refusing_;

@@ -44,6 +44,10 @@ class Crashes : public ::testing::Test {
       probes += due.probes.size();
       if (due.blames_network) ++network_blamed;
       for (const PortProbe& probe : due.probes) {
+        if (silent.contains(probe.broker.value)) {
+          open_probes.push_back(probe);
+          continue;
+        }
         const Result of_listener = reachable.contains(probe.broker.value) ? Result::accepted : result;
         detector.probed(probe, probe.port == listener_port ? of_listener : Result::refused, now);
       }
@@ -57,6 +61,8 @@ class Crashes : public ::testing::Test {
   std::size_t probes = 0;
   std::size_t network_blamed = 0;
   std::set<std::int32_t> reachable;  // the listeners of these brokers always accept
+  std::set<std::int32_t> silent;     // the probes of these brokers get no result
+  std::vector<PortProbe> open_probes;
 };
 
 TEST_F(Crashes, ClosedConnectionsAndTwoRefusalsAreACrash) {
@@ -163,6 +169,24 @@ TEST_F(Crashes, BrokersThatAreAwayForAMomentAreWitnessesToo) {
   run(40, Result::refused);
   for (const std::int32_t id : {1, 2}) connect(id);
   EXPECT_EQ(run(200, Result::refused), 0u);
+}
+
+TEST_F(Crashes, AFirewallThatReachesTheOtherBrokersLaterIsNoticed) {
+  for (const std::int32_t id : {1, 2, 3}) start(id);
+  reachable = {2, 3};
+  disconnect(1);
+  run(30, Result::refused);
+  reachable.clear();
+  EXPECT_EQ(run(5000, Result::refused), 0u);
+}
+
+TEST_F(Crashes, SilentWitnessesDelayTheFenceUntilTheirProbesEnd) {
+  for (const std::int32_t id : {1, 2, 3}) start(id);
+  silent = {2, 3};
+  disconnect(1);
+  EXPECT_EQ(run(1400, Result::refused), 0u);
+  for (const PortProbe& probe : open_probes) detector.probed(probe, Result::unknown, now);
+  EXPECT_EQ(run(50, Result::refused), 1u);
 }
 
 TEST_F(Crashes, OneCrashAmongLivingBrokersIsFastAndTwoNeedHalfASecond) {
