@@ -25,7 +25,7 @@ std::vector<std::string> quorum_problems(const Report& report) {
   std::vector<std::string> problems;
   if (report.brokers_ahead > 0) problems.push_back(report.lost_metadata);
   if (!report.history_conflict.empty()) problems.push_back(report.history_conflict);
-  else if (!report.leader_answers) problems.push_back(without_majority(report));
+  else if (!report.has_recent_leader) problems.push_back(without_majority(report));
   return problems;
 }
 

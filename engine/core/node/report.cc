@@ -43,6 +43,7 @@ void add_quorum(const NodeState& node, const Time& now, Report& report) {
   report.active = node.active;
   report.leader = raft.quorum.leader();
   report.leader_answers = raft.quorum.has_live_leader(now.mono);
+  report.has_recent_leader = raft.quorum.has_recent_leader(now.mono);
   report.voted = raft.quorum.voted() ? raft.quorum.voted()->id : no_node;
   report.epoch = raft.quorum.epoch();
   report.last_epoch = raft.log.last_epoch();

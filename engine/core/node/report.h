@@ -58,6 +58,7 @@ struct Report {
   NodeId leader = no_node;
   std::optional<Endpoint> leader_endpoint;  // nullopt: not known, or this node leads
   bool leader_answers = false;              // this node leads, or the leader answers its fetches
+  bool has_recent_leader = false;           // the same, but a silence below the fetch timeout does not count
   NodeId voted = no_node;
   Epoch epoch{0};
   Epoch last_epoch{0};  // the epoch of the last record in the log

@@ -28,7 +28,7 @@ std::string why_not_ready(const Status& status) {
                        (status.now_ns - unwritten_since_ns) / second_ns);
   }
   if (report.state == "leader") return report.active ? "" : "this leader cannot commit yet";
-  if (report.leader == no_node || !report.leader_answers) return "no leader of the quorum answers";
+  if (report.leader == no_node || !report.has_recent_leader) return "no leader of the quorum answers";
   const ReplicaView* self = status.quorum ? status.quorum->find(report.node) : nullptr;
   if (self != nullptr && self->state != ReplicaState::current) {
     return fmt::format("{} records of the leader's log are missing", self->lag);

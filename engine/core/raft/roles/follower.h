@@ -29,7 +29,8 @@ struct Follower {
   bool has_updated = false;                 // the leader has accepted this voter's addresses (kraft.version 0 only)
   std::optional<SnapshotId> wanted_snapshot;  // must be loaded before the next fetch
 
-  bool has_live_leader(MonoTime now) const { return fetched && !leader_gone && !leader_silent && now < fetch_deadline; }
+  bool has_recent_leader(MonoTime now) const { return fetched && !leader_gone && now < fetch_deadline; }
+  bool has_live_leader(MonoTime now) const { return has_recent_leader(now) && !leader_silent; }
 };
 
 // Fetches, or starts an election. Returns the time for the next call of this function.

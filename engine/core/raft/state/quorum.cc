@@ -57,6 +57,12 @@ bool Quorum::has_live_leader(MonoTime now) const {
   return follower != nullptr && follower->has_live_leader(now);
 }
 
+bool Quorum::has_recent_leader(MonoTime now) const {
+  if (as<Prospective>() != nullptr) return watch_.in_early_pre_vote();
+  const auto* follower = as<Follower>();
+  return follower != nullptr ? follower->has_recent_leader(now) : leading() != nullptr;
+}
+
 std::optional<ReplicaKey> Quorum::voted() const {
   if (const auto* follower = as<Follower>()) return follower->voted;
   if (const auto* prospective = as<Prospective>()) return prospective->voted;

@@ -67,6 +67,8 @@ class Quorum {
   // Whether this node leads, or follows a leader that answers its fetches. While this is true, this node accepts a
   // higher epoch only from voters.
   bool has_live_leader(MonoTime now) const;
+  // Like has_live_leader(), but only the fetch timeout counts. A shorter silence is no news for an operator.
+  bool has_recent_leader(MonoTime now) const;
   // The replica that this node voted for in epoch().
   std::optional<ReplicaKey> voted() const;
 

@@ -110,12 +110,12 @@ void HarmlessJudge::check_partitions() {
   }
 }
 
-// A voter that really has no leader may say so. Every other problem is a false alarm.
+// A voter may say that it has no leader while it or the leader changes. Every other problem is a false alarm.
 void HarmlessJudge::check_status(const Machine& machine) {
   core::Report status = machine.node().report({{clock_.now_ns()}, clock_.wall_ms()});
   const bool may_miss_leader =
-      excuses.has_elected || leader_ == excuses.restarted_controller || excuses.misses(machine.id(), leader_);
-  if (!status.leader_answers && may_miss_leader) status.leader_answers = true;
+      excuses.has_elected || leader_ == excuses.restarted_controller || machine.id() == excuses.restarted_controller;
+  if (may_miss_leader) status.has_recent_leader = true;
   for (const std::string& problem : core::quorum_problems(status))
     check_alarm("the status of " + text(machine.id()), problem);
   if ((status.brokers_ahead > 0 && clock_.now_ns() > excuses.client_ahead_until_ns) || !status.history_conflict.empty())

@@ -12,7 +12,7 @@ class HealthTest : public testing::Test {
     report_.node = NodeId{2};
     report_.state = "follower";
     report_.leader = NodeId{1};
-    report_.leader_answers = true;
+    report_.leader_answers = report_.has_recent_leader = true;
     report_.at.mono.ns = now_ns_;
     report_.applied = report_.high_watermark = Offset{100};
     self().id = report_.node;
@@ -64,6 +64,8 @@ TEST_F(HealthTest, ANodeThatHasNotAppliedAllCommittedRecordsIsNotReady) {
 
 TEST_F(HealthTest, AFollowerNeedsALeaderAndALeaderMustBeActive) {
   report_.leader_answers = false;
+  EXPECT_EQ(ready(), "200 ready\n") << "a silence below the fetch timeout";
+  report_.has_recent_leader = false;
   EXPECT_EQ(ready(), "503 no leader of the quorum answers\n");
   report_.state = "leader";
   EXPECT_EQ(ready(), "503 this leader cannot commit yet\n");
