@@ -250,6 +250,12 @@ void run_loss_drill(void (MajorityLoss::*drill)(), bool only_dynamic = false) {
 TEST(LostMajority, ANewClusterStartsWithABareMajority) { run_loss_drill(&MajorityLoss::start_with_a_bare_majority); }
 TEST(LostMajority, EmptyVotersYieldToTheSurvivor) { run_loss_drill(&MajorityLoss::empty_voters_meet_the_survivor); }
 TEST(LostMajority, ALateSurvivorKeepsItsLog) { run_loss_drill(&MajorityLoss::the_survivor_comes_too_late); }
+TEST(LostMajority, TheSameIdCanLeadTheSameEpochOfBothHistories) {
+  for (const std::uint64_t seed : {157u, 170u, 192u}) {
+    const SeedTrace trace(seed);
+    MajorityLoss(seed, seed % 2 == 0).the_survivor_comes_too_late();
+  }
+}
 TEST(LostMajority, AShortFirstEpochDoesNotHideTheSecondHistory) {
   run_loss_drill(&MajorityLoss::the_first_epoch_of_the_second_history_has_one_batch);
 }

@@ -96,9 +96,19 @@ bool HistoryGuard::yields(const Context& context) const {
 
 bool HistoryGuard::must_compare(const Context& context) {
   if (!conflict_.empty()) compared_in_ = Epoch{-1};  // only a comparison ends a conflict
-  if (context.uncommitted.committed_sample()) asks_as_consumer_ = false;
-  else if (context.uncommitted.batches().empty()) compared_in_ = context.quorum.epoch();
+  if (!context.uncommitted.committed_sample() && context.uncommitted.batches().empty()) end_comparison(context);
   return compared_in_ != context.quorum.epoch();
+}
+
+void HistoryGuard::compare_again(const Context& context) {
+  if (compared_in_ != context.quorum.epoch()) return;
+  compared_in_ = Epoch{-1};
+  asks_as_consumer_ = true;
+}
+
+void HistoryGuard::end_comparison(const Context& context) {
+  compared_in_ = context.quorum.epoch();
+  asks_as_consumer_ = false;
 }
 
 void HistoryGuard::ask_for_sample(const Context& context, messages::FetchRequest& request) {
@@ -125,7 +135,7 @@ RequestResult HistoryGuard::compare(Context& context, const messages::FetchRespo
                "has other records at or before offset " + std::to_string(sample.batch->base.value));
   }
   if (!conflict_.empty()) return RequestResult::nothing;
-  compared_in_ = context.quorum.epoch();
+  end_comparison(context);
   return RequestResult::progress;
 }
 

@@ -35,6 +35,9 @@ class HistoryGuard {
 
   // Whether this follower has yet to compare its log with that of its leader.
   bool must_compare(const Context& context);
+  // Called when the leader has not answered within the fetch timeout. Meanwhile, empty voters may have elected a node
+  // with the same id in the same epoch.
+  void compare_again(const Context& context);
   // Turns a fetch into the request for the comparison. Only allowed if must_compare().
   void ask_for_sample(const Context& context, messages::FetchRequest& request);
   RequestResult compare(Context& context, const messages::FetchResponse::PartitionData& answer);
@@ -72,6 +75,7 @@ class HistoryGuard {
     std::uint64_t token = 0;  // of the request; no request has the token 0
   };
 
+  void end_comparison(const Context& context);
   void stay_apart(Context& context, NodeId leader, const std::string& evidence);
 
   MonoTime yields_until_{INT64_MIN};
@@ -80,7 +84,7 @@ class HistoryGuard {
   // A leader has a batch of a later epoch at this offset. That proves nothing, so the batch before it is compared.
   Offset replaced_at_ = no_offset;
   // After a restart, the leader may still know this node's position. Java's leader warns if that goes back, so the node
-  // first asks without its id.
+  // first asks without its id. The same holds when it compares with a leader for the second time.
   bool asks_as_consumer_ = true;
   std::string conflict_;
   Outsider outsider_;

@@ -134,6 +134,7 @@ MonoTime fetch_from_leader(Context& context) {
   if (!flushed || context.log.loading() || follower->wanted_snapshot) return mono_never;
   const MonoTime free_at = context.peer_requests.next_request_time(follower->leader, Lane::fetches);
   if (context.now.mono < free_at) return free_at;
+  if (!follower->has_recent_leader(context.now.mono)) context.history.compare_again(context);
   send_fetch(context, follower->leader, follower->leader_endpoints, max_fetch_wait_ms);
   return mono_never;
 }
