@@ -51,6 +51,8 @@ class LeaderWatch {
   bool in_early_pre_vote() const { return interrupted_.has_value(); }
   // Does the work of a prospective node that has not won its early pre-vote yet. Returns when to call it again.
   MonoTime poll_early_pre_vote(Context& context);
+  // Makes this node the follower that it was before the early pre-vote. Does nothing at other times.
+  void end_early_pre_vote(Context& context);
 
   // Call this for each response or failure, before it is read.
   void peer_replied(Context& context, const PeerReply& reply);
@@ -89,7 +91,6 @@ class LeaderWatch {
   void count_wait(MonoTime now);
   MonoTime judge(Context& context, Follower& follower);
   void leader_answered(Context& context);
-  void end_early_pre_vote(Context& context);
 
   RecentDelays delays_;
   Watched watched_;

@@ -24,6 +24,7 @@ std::vector<Endpoint> endpoints_in(const BeginQuorumEpochRequest& request) {
 // Cancels an election that this node has started or planned, because the announcement of the leader shows that it is
 // alive.
 void cancel_election_against(Context& context, NodeId leader) {
+  context.quorum.watch().end_early_pre_vote(context);
   if (auto* follower = context.quorum.as<Follower>(); follower != nullptr && follower->leader == leader) {
     follower->leader_gone = false;
     follower->early_election_at = mono_never;
