@@ -84,6 +84,7 @@ void peer_replied(Context& context, const PeerReply& reply) {
   if (auto* follower = context.quorum.as<Follower>(); follower != nullptr && follower->leader == reply.peer)
     follower->leader_refuses = reply.refused;
   if (reply.failed) {
+    context.history.note_failed_request(context, reply.peer);
     if (reply.highest_version < 0) {
       const char* answer = reply.refused ? "refuses the connection" : "does not answer";
       context.leader_search.note_answer(reply.peer, reply.unresolved ? "has a name that cannot be looked up" : answer);

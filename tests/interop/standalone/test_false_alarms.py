@@ -1,10 +1,16 @@
 """Nodes and requests that do not belong to a healthy quorum. They must not stop it, or make it advise a recovery."""
+import os
+import struct
 import threading
 
+import pytest
+
 from tests.harness import wire
-from tests.harness.processes import CLUSTER_ID, wait_until
+from tests.harness.processes import CLUSTER_ID, wait_until, write_properties
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import hayward
+
+FIRST_BATCH_END = 3
 
 
 def epoch_of(controller):
@@ -14,13 +20,38 @@ def epoch_of(controller):
     return wait_until(controller.log, leads)
 
 
-def test_a_stray_standalone_controller_does_not_stop_the_voters(cluster):
+def keep_only_the_first_batch(controller):
+    """This is the state after a crash directly after the first election."""
+    controller.kill()
+    segment = controller.segments()[0]
+    _, length = struct.unpack_from(">qi", segment.read_bytes())
+    os.truncate(segment, struct.calcsize(">qi") + length)
+    for mark in controller.data.rglob("flush-mark"):
+        mark.unlink()
+
+
+def wait_for_a_snapshot(controller):
+    controller.kill()
+    write_properties(controller.config, {**controller.settings, "metadata.log.max.snapshot.interval.ms": 1000})
+    controller.start()
+    wait_until(controller.log, lambda: len(list(controller.metadata_log.glob("*.checkpoint"))) > 1)
+
+
+# If its first epoch ends where the voters' second batch begins, the stray looks most like a later leader of theirs.
+@pytest.mark.parametrize("short_first_epoch", [False, True])
+def test_a_stray_standalone_controller_does_not_stop_the_voters(cluster, short_first_epoch):
     stray = cluster.hayward(name="stray", node_id=3004)
+    if short_first_epoch:
+        wait_until(stray.log, lambda: "active controller" in stray.log())
+        keep_only_the_first_batch(stray)
+        stray.start()
     while epoch_of(stray) < 20:
         stray.kill()
         stray.start()
+    if short_first_epoch:
+        wait_for_a_snapshot(stray)
     quorum = Quorum(cluster, None, ["hayward"] * 3, dynamic=True)
-    quorum.wait_caught_up()
+    wait_until("each voter has metadata", lambda: quorum.wait_caught_up()["high_watermark"] > FIRST_BATCH_END)
 
     # The first voter to return finds no other node than the stray.
     quorum.extra["controller.quorum.bootstrap.servers"] = f"{quorum.bootstrap},{stray.bootstrap}"

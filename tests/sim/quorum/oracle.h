@@ -26,6 +26,8 @@ inline std::string in_epoch(Epoch epoch) { return " in epoch " + std::to_string(
 
 // Returns a response without its header, which is the correlation id and, in flexible versions, the tagged fields.
 Bytes response_body(Bytes frame, std::int16_t api_key, std::int16_t version);
+// Whether this is a fetch without a replica id. Its receiver cannot know who asks.
+bool is_anonymous_fetch(std::int16_t api_key, std::int16_t version, Bytes body);
 
 // The current content of a node's disk.
 struct DiskView {

@@ -29,6 +29,13 @@ std::optional<Message> decoded(Bytes body, std::int16_t version, Arena& arena) {
 
 }  // namespace
 
+bool is_anonymous_fetch(std::int16_t api_key, std::int16_t version, Bytes body) {
+  if (api_key != FetchRequest::api_key) return false;
+  Arena arena;
+  const auto request = decoded<FetchRequest>(body, version, arena);
+  return request && request->replica_id == no_node && request->replica_state.replica_id == no_node;
+}
+
 Bytes response_body(Bytes frame, std::int16_t api_key, std::int16_t version) {
   return frame.subspan(find_api(api_key)->response_header_version(version) >= 1 ? 5 : 4);
 }
@@ -63,7 +70,7 @@ void Oracle::request_sent(Id from, Id to, std::int16_t api_key, std::int16_t ver
   } else if (api_key == FetchRequest::api_key) {
     const auto request = decoded<FetchRequest>(body, version, arena);
     // Without an id, a fetch only reads, and the leader cannot count it.
-    if (request->replica_id == no_node && request->replica_state.replica_id == no_node) return;
+    if (is_anonymous_fetch(api_key, version, body)) return;
     const auto& p = request->topics[0].partitions[0];
     check_durable(p.current_leader_epoch, "Fetch");
     if (p.fetch_offset > flushed) {

@@ -172,6 +172,7 @@ void QuorumWorld::carry_out(Controller& controller, core::Effect& effect) {
 void QuorumWorld::ask(Controller& controller, std::uint32_t connection, std::int16_t key, std::int16_t version,
                       Bytes body, Requester requester) {
   const Id id = controller.config.node_id.value;
+  requester.anonymous = is_anonymous_fetch(key, version, body);
   requesters_[{id, connection}] = std::move(requester);
   auto input = std::make_unique<Controller::Input>();
   input->bytes.assign(body.begin(), body.end());
@@ -198,7 +199,7 @@ void QuorumWorld::reply(Controller& controller, core::ConnectionId connection, B
   const Bytes body = response_body(frame, requester.api_key, requester.version);
   trace_.add(body);
   if (requester.id != 0) {
-    oracle_.response_sent(id, requester.id, requester.api_key, requester.version, body);
+    oracle_.response_sent(id, requester.anonymous ? 0 : requester.id, requester.api_key, requester.version, body);
     network_.answer(id, connection.slot, Buffer(body.begin(), body.end()), now_ns_);
     return;
   }

@@ -113,6 +113,7 @@ class QuorumWorld {
     std::int16_t api_key = 0;
     std::int16_t version = 0;
     Buffer mark;  // the unique bytes in a client's write
+    bool anonymous = false;
   };
 
   std::expected<std::int64_t, std::string> time_to_replace(const Controller& lost, Epoch epoch);

@@ -36,7 +36,7 @@ HistoryGuard::Sample choose_sample(const Context& context, Offset replaced_at) {
     const EncodedBatch& first = *batches[end - 2];
     const BatchPtr& next = batches[end - 1];
     if (next->control || next->epoch != first.epoch || !begins_elected_epoch(first, context.arena)) continue;
-    // The later batch is preferred, because a Java leader answers a fetch at offset 0 with its snapshot.
+    // The later batch is preferred, because the leader may have the earlier one only in a snapshot.
     sample.has_fallback = next->base != replaced_at;
     sample.batch = sample.has_fallback ? next : batches[end - 2];
     sample.committed = std::max(sample.committed, next->base);
@@ -48,11 +48,18 @@ HistoryGuard::Sample choose_sample(const Context& context, Offset replaced_at) {
   return sample;
 }
 
+// A leader answers a fetch at offset 0 with its snapshot, so the request names a later record of that batch. A leader
+// takes this offset for the position of the node, which is harmless only if the batch is committed.
+Offset asked_offset(const HistoryGuard::Sample& sample) {
+  const EncodedBatch& batch = *sample.batch;
+  return batch.base == Offset{0} && batch.last < sample.committed ? batch.last : batch.base;
+}
+
 void ask_for(const HistoryGuard::Sample& sample, messages::FetchRequest& request) {
   request.max_wait_ms = 0;
   request.max_bytes = static_cast<std::int32_t>(sample.batch->bytes.size());
   auto& partition = request.topics[0].partitions[0];
-  partition.fetch_offset = sample.batch->base;
+  partition.fetch_offset = asked_offset(sample);
   partition.last_fetched_epoch = sample.batch->epoch;
 }
 
@@ -62,12 +69,15 @@ Likeness likeness_of(const HistoryGuard::Sample& sample, const messages::FetchRe
   const auto other_if = [](bool proven) { return proven ? Likeness::other : Likeness::unknown; };
   if (const auto& end = answer.diverging_epoch; end.epoch >= Epoch{0})
     return other_if(end.end_offset < sample.committed || end.epoch < sample.committed_epoch);
-  if (const auto& id = answer.snapshot_id; id.epoch >= Epoch{0})
-    return other_if(id.end_offset >= sample.committed && id.epoch < sample.committed_epoch);
+  if (const auto& id = answer.snapshot_id; id.epoch >= Epoch{0}) {
+    return other_if((id.end_offset >= sample.committed && id.epoch < sample.committed_epoch) ||
+                    (id.end_offset <= sample.committed && id.epoch > sample.committed_epoch));
+  }
   const Bytes bytes = answer.records.value_or(Bytes{});
   const auto header = check_batch(bytes);
   const EncodedBatch& own = *sample.batch;
-  if (!header || header->base_offset > own.base || header->last_offset() < own.base) return Likeness::no_batch;
+  const Offset asked = asked_offset(sample);
+  if (!header || header->base_offset > asked || header->last_offset() < asked) return Likeness::no_batch;
   if (std::ranges::equal(bytes.first(header->size()), own.bytes)) return Likeness::same;
   // Only a later leader replaces a batch, and only one that is not committed.
   if (header->epoch <= own.epoch || own.base < sample.committed) return Likeness::other;
@@ -100,10 +110,15 @@ bool HistoryGuard::must_compare(const Context& context) {
   return compared_in_ != context.quorum.epoch();
 }
 
-void HistoryGuard::compare_again(const Context& context) {
-  if (compared_in_ != context.quorum.epoch()) return;
-  compared_in_ = Epoch{-1};
+void HistoryGuard::note_failed_request(const Context& context, NodeId peer) {
+  const Quorum& quorum = context.quorum;
+  if (peer != quorum.leader() || compared_in_ != quorum.epoch() || quorum.has_recent_leader(context.now.mono)) return;
+  repeats_in_ = std::exchange(compared_in_, Epoch{-1});
   asks_as_consumer_ = true;
+}
+
+bool HistoryGuard::compares_again(const Context& context) const {
+  return repeats_in_ == context.quorum.epoch() && compared_in_ != repeats_in_;
 }
 
 void HistoryGuard::end_comparison(const Context& context) {

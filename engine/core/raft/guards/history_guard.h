@@ -35,9 +35,10 @@ class HistoryGuard {
 
   // Whether this follower has yet to compare its log with that of its leader.
   bool must_compare(const Context& context);
-  // Called when the leader has not answered within the fetch timeout. Meanwhile, empty voters may have elected a node
-  // with the same id in the same epoch.
-  void compare_again(const Context& context);
+  // Empty voters can elect the old leader's id in the old epoch. So a follower compares again if it has lost its
+  // connection to the leader, and has not heard from it within the fetch timeout.
+  void note_failed_request(const Context& context, NodeId peer);
+  bool compares_again(const Context& context) const;
   // Turns a fetch into the request for the comparison. Only allowed if must_compare().
   void ask_for_sample(const Context& context, messages::FetchRequest& request);
   RequestResult compare(Context& context, const messages::FetchResponse::PartitionData& answer);
@@ -80,6 +81,7 @@ class HistoryGuard {
 
   MonoTime yields_until_{INT64_MIN};
   Epoch compared_in_{-1};
+  Epoch repeats_in_{-1};  // the last epoch in which one comparison was not enough
   Sample sample_;
   // A leader has a batch of a later epoch at this offset. That proves nothing, so the batch before it is compared.
   Offset replaced_at_ = no_offset;

@@ -134,7 +134,6 @@ MonoTime fetch_from_leader(Context& context) {
   if (!flushed || context.log.loading() || follower->wanted_snapshot) return mono_never;
   const MonoTime free_at = context.peer_requests.next_request_time(follower->leader, Lane::fetches);
   if (context.now.mono < free_at) return free_at;
-  if (!follower->has_recent_leader(context.now.mono)) context.history.compare_again(context);
   send_fetch(context, follower->leader, follower->leader_endpoints, max_fetch_wait_ms);
   return mono_never;
 }
@@ -200,8 +199,10 @@ RequestResult fetch_answered(Context& context, const PeerReply& reply, const InF
     }
     return request.epoch == context.quorum.epoch() ? RequestResult::nothing : RequestResult::no_new_data;
   }
+  // A follower whose real fetches all fail must go on missing its leader, although the small comparison succeeds.
+  const bool only_compares = context.history.compares_again(context);
   const RequestResult result = apply_fetched(context, *p, request);
-  if (result == RequestResult::nothing) return result;
+  if (result == RequestResult::nothing || only_compares) return result;
   follower->fetch_deadline = context.fetch_timeout();
   follower->early_election_at = mono_never;
   follower->leader_gone = false;

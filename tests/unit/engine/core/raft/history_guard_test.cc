@@ -85,7 +85,7 @@ class OutsideLeader : public ::testing::Test {
     machine.fail_request_to_peer(old_leader, messages::FetchRequest::api_key, false);
     machine.fail_request_to_peer(old_leader, messages::FetchRequest::api_key, true);
   }
-  void answer(NodeId peer, NodeId leader, Epoch epoch, Bytes records = {}) {
+  void answer(NodeId peer, NodeId leader, Epoch epoch, Bytes records = {}, std::optional<SnapshotId> snapshot = {}) {
     messages::FetchResponse response;
     auto& topic = response.responses.push_back(arena);
     topic.topic_id = metadata_topic_id;
@@ -93,6 +93,7 @@ class OutsideLeader : public ::testing::Test {
     partition.current_leader = {leader, epoch};
     partition.high_watermark = Offset{batch->last.value + 1};
     partition.records = records;
+    if (snapshot) partition.snapshot_id = {snapshot->end, snapshot->epoch};
     if (leader == outsider) response.node_endpoints.push_back(arena, {outsider, "host-4", 9093, std::nullopt});
     machine.send_response_from_peer(peer, response);
     machine.finish_all_writes();
@@ -125,6 +126,12 @@ TEST_F(OutsideLeader, IsFollowedWhenItHasShownTheSameHistory) {
 TEST_F(OutsideLeader, IsIgnoredIfItHasAnotherHistory) {
   answer(bootstrap, outsider, Epoch{7});
   answer(outsider, outsider, Epoch{7}, batch_of_another_history());
+  expect_no_change();
+}
+
+TEST_F(OutsideLeader, IsIgnoredIfItsSnapshotHasALaterEpochAtACommittedOffset) {
+  answer(bootstrap, outsider, Epoch{7});
+  answer(outsider, outsider, Epoch{7}, {}, SnapshotId{Offset{batch->last.value + 1}, Epoch{5}});
   expect_no_change();
 }
 
@@ -173,6 +180,19 @@ TEST_F(OutsideLeader, ItsAnnouncementIsComparedFirst) {
   expect_no_change();
   answer(outsider, outsider, Epoch{7}, batch->bytes);
   EXPECT_EQ(machine.node().view().leader, outsider);
+}
+
+using ReturningLeader = OutsideLeader;
+
+TEST_F(ReturningLeader, ASecondComparisonDoesNotCountAsAFetch) {
+  const auto leader_answers = [this] { return machine.node().report(machine.now()).leader_answers; };
+  machine.advance_time_ms(2000);
+  machine.fail_request_to_peer(old_leader, messages::FetchRequest::api_key, false);
+  machine.advance_time_ms(2100);  // the pre-vote ends, and the node is a follower again
+  answer(old_leader, old_leader, batch->epoch, batch->bytes);
+  EXPECT_FALSE(leader_answers());
+  answer(old_leader, old_leader, batch->epoch);
+  EXPECT_TRUE(leader_answers());
 }
 
 }  // namespace
