@@ -52,6 +52,7 @@ void CrashDetector::forget(NodeId id) {
   const auto found = watched_.find(id);
   if (found == watched_.end()) return;
   cancel_step(found->second);
+  awaited_witnesses_.erase(id);
   if (suspects_.erase(id) > 0) absences_.erase({found->second.next_look, id});
   if (found->second.open_port != 0) --open_ports_;
   watched_.erase(found);
@@ -69,7 +70,6 @@ void CrashDetector::cancel_step(Watched& watched) {
   watched.next_step = mono_never;
   watched.awaited_probe = 0;
   watched.just_refused = false;
-  awaited_witnesses_.erase(watched.broker.id);
 }
 
 // --- connections
@@ -110,6 +110,7 @@ void CrashDetector::learn_address(Watched& watched, MonoTime now) {
 
 void CrashDetector::search_open_port(Watched& watched, MonoTime now) {
   if (std::exchange(watched.open_port, std::uint16_t{0}) != 0) --open_ports_;
+  awaited_witnesses_.erase(watched.broker.id);
   watched.failed_searches = 0;
   watched.refusals = 0;
   if (!watched.ports.empty()) schedule(searches_, watched, now);
@@ -129,6 +130,7 @@ void CrashDetector::end_suspicion(Watched& watched, MonoTime now) {
   absences_.erase({watched.next_look, watched.broker.id});
   watched.gone_at = mono_never;
   if (watched.open_port == 0) return;  // the search goes on
+  if (awaited_witnesses_.contains(watched.broker.id)) return;
   cancel_step(watched);
   if (watched.refusals == 0) return;
   // The port has refused although the broker may live. It proves nothing until it has accepted again.
@@ -148,6 +150,7 @@ void CrashDetector::probed(const PortProbe& probe, PortProbe::Result result, Mon
   const auto found = watched_.find(probe.broker);
   if (found == watched_.end() || found->second.awaited_probe != probe.number) return;
   Watched& watched = found->second;
+  watched.awaited_probe = 0;
   awaited_witnesses_.erase(probe.broker);
   if (watched.open_port == 0 && result == PortProbe::Result::accepted) {
     watched.open_port = probe.port;
@@ -203,9 +206,10 @@ void CrashDetector::probe_witnesses(NodeId suspect, MonoTime now) {
     // A broker that is away is a witness, too, unless its own refusals are being counted. It may be back in a moment.
     if (other->second.open_port == 0 || (suspects_.contains(other->first) && other->second.refusals > 0)) continue;
     other->second.other_results = 0;
-    schedule(checks_, other->second, suspects_.contains(other->first) ? now : now + witness_after_ns);
-    awaited_witnesses_.insert(other->first);
     ++found;
+    if (!awaited_witnesses_.insert(other->first).second) continue;
+    if (!suspects_.contains(other->first)) schedule(checks_, other->second, now + witness_after_ns);
+    else if (other->second.awaited_probe == 0) schedule(checks_, other->second, now);
   }
 }
 

@@ -77,6 +77,7 @@ class SimNetwork {
   // Cuts or heals one direction. If it was cut several times, it must be healed as often.
   void cut(Host from, Host to);
   void heal(Host from, Host to);
+  bool is_cut(Host from, Host to) const { return cuts_.contains({from, to}); }
   // Lets `to` refuse new connections from `from`, as a firewall does. Each call needs its own call of admit().
   void refuse(Host from, Host to) { refusals_.insert({from, to}); }
   void admit(Host from, Host to) { refusals_.extract({from, to}); }
@@ -108,7 +109,6 @@ class SimNetwork {
 
  private:
   std::int64_t latency_ns();
-  bool is_cut(Host from, Host to) const { return cuts_.contains({from, to}); }
   void deliver(SimSocket& to, Buffer bytes);
   void deliver_beginning(SimSocket& socket);
   void reset_at(SimSocket& socket, std::int64_t at_ns);

@@ -134,7 +134,11 @@ void HarmlessWorld::refuse_before_brokers() {
         const auto voter = static_cast<Host>(id);
         refuse(voter, host, length_ms);
         if (both_ways) refuse(host, voter, length_ms);
-        end_after(until_reset_ms, [this, voter, host] { network_.reset(voter, host); });
+        end_after(until_reset_ms, [this, voter, host] {
+          // A broken link holds the reset back, so the broker still seems to be connected.
+          if (network_.is_cut(host, voter)) judge_.excuses.crowd_is_hidden = true;
+          network_.reset(voter, host);
+        });
       }
     });
   }

@@ -180,11 +180,23 @@ TEST_F(Crashes, AFirewallThatReachesTheOtherBrokersLaterIsNoticed) {
   EXPECT_EQ(run(5000, Result::refused), 0u);
 }
 
+TEST_F(Crashes, AWitnessThatConnectsAgainStillCounts) {
+  for (const std::int32_t id : {1, 2, 3}) start(id);
+  silent = {2, 3};
+  for (const std::int32_t id : {1, 2, 3}) disconnect(id);
+  run(10, Result::refused);
+  for (const std::int32_t id : {2, 3}) connect(id);
+  for (const PortProbe& probe : open_probes) detector.probed(probe, Result::refused, now);
+  EXPECT_EQ(run(5000, Result::refused), 0u);
+  EXPECT_EQ(network_blamed, 1u);
+}
+
 TEST_F(Crashes, SilentWitnessesDelayTheFenceUntilTheirProbesEnd) {
   for (const std::int32_t id : {1, 2, 3}) start(id);
   silent = {2, 3};
   disconnect(1);
-  EXPECT_EQ(run(1400, Result::refused), 0u);
+  EXPECT_EQ(run(1040, Result::refused), 0u);
+  EXPECT_EQ(open_probes.size(), 2u) << "a new probe would begin a new timeout";
   for (const PortProbe& probe : open_probes) detector.probed(probe, Result::unknown, now);
   EXPECT_EQ(run(50, Result::refused), 1u);
 }
