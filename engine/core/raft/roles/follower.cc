@@ -14,6 +14,8 @@ namespace {
 // leading, each voter also waits for a random time of up to random_wait_ms.
 constexpr std::int64_t wait_per_rank_ms = 40;
 constexpr std::int64_t random_wait_ms = 20;
+// A leader that hands over refuses the fetches a moment before it names its successor.
+constexpr std::int64_t least_wait_ms = 5;
 
 }  // namespace
 
@@ -22,7 +24,7 @@ void leader_has_stopped_leading(Context& context) {
   const std::int64_t wait_ms = rank_among_voters_except(context, follower->leader) * wait_per_rank_ms;
   follower->leader_gone = true;
   if (follower->early_election_at == mono_never) {
-    follower->early_election_at = context.after_ms(wait_ms, wait_ms + random_wait_ms);
+    follower->early_election_at = context.after_ms(wait_ms + least_wait_ms, wait_ms + random_wait_ms);
   }
 }
 
