@@ -1,5 +1,6 @@
 """A proxy that refuses connections for a moment looks like a crash of each broker behind it. Three voters with default
 settings, and six simulated brokers that keep their connections open, as real ones do."""
+import contextlib
 import socket
 import threading
 import time
@@ -47,7 +48,8 @@ class Brokers:
         while not self.ended.wait(0.5):
             with self.lock:
                 for node, (heartbeats, _) in self.connections.items():
-                    heartbeats.sendall(self.heartbeat(node))
+                    with contextlib.suppress(OSError):
+                        heartbeats.sendall(self.heartbeat(node))
 
     def close_connections(self, node):
         for connection in self.connections.pop(node, ()):
@@ -85,11 +87,19 @@ def metric(controller, name):
     return scrape.metrics(int(controller.settings["hayward.http.listener"].rpartition(":")[2]))[name]
 
 
+def wait_in_epoch(quorum, told, what, condition):
+    """Fails as soon as there is a new leader, so that the test can begin again before the leases end."""
+    def is_true():
+        assert (quorum.describe() or told)["epoch"] == told["epoch"]
+        return condition()
+    wait_until(what, is_true, 60)
+
+
 def watched_by(quorum, brokers, told):
     """Returns the leader when it is ready to notice a crash of each broker."""
     leader = quorum.nodes[told["leader"]]
     brokers.connect(told)
-    wait_until("all brokers are watched", lambda: metric(leader, "hayward_watched_brokers") == len(BROKERS), 60)
+    wait_in_epoch(quorum, told, "all brokers are watched", lambda: metric(leader, "hayward_watched_brokers") == len(BROKERS))
     return leader
 
 
@@ -97,7 +107,7 @@ def test_a_proxy_that_refuses_before_all_brokers_fences_none(quorum, brokers):
     def blip(told):
         leader = watched_by(quorum, brokers, told)
         brokers.refuse(*BROKERS)
-        wait_until(leader.log, lambda: "points to the network" in leader.log(), 60)
+        wait_in_epoch(quorum, told, leader.log, lambda: "points to the network" in leader.log())
         time.sleep(0.6)  # longer than two brokers would need
         watched_by(quorum, brokers, told)
         assert metric(leader, "hayward_early_fences_total") == 0
@@ -111,6 +121,6 @@ def test_of_two_crashed_brokers_the_last_replica_in_sync_keeps_its_lease(quorum,
         answer = wire.ask(leader.port, wire.assigned_topic("pair", [(1, 2)]), 60)
         assert wire.created(answer) in (wire.NONE, wire.TOPIC_EXISTS)
         brokers.refuse(1, 2)
-        wait_until(leader.log, lambda: "because pair-0 would have no leader" in leader.log(), 60)
+        wait_in_epoch(quorum, told, leader.log, lambda: "because pair-0 would have no leader" in leader.log())
         assert leader.log().count("has refused twice; fencing it now") == 1
     quorum.repeat_after_election(crash)
