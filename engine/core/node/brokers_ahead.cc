@@ -60,7 +60,8 @@ std::size_t count_agreeing(const NodeState& node, const std::vector<NodeId>& ahe
 
 }  // namespace
 
-void BrokersAhead::activate(const NodeState& node) {
+void BrokersAhead::activate(const NodeState& node, MonoTime now) {
+  all_heard_at_ = now + broker_silence_ns;
   for (const auto& entry : node.image.cluster().controllers()) {
     if (!is_hayward_incarnation(entry.second.incarnation_id)) java_before_ = node.raft.quorum.epoch();
   }
@@ -68,6 +69,12 @@ void BrokersAhead::activate(const NodeState& node) {
 
 BrokersAhead::Position BrokersAhead::position_of(const raft::FetchParameters& call) {
   return {call.replica.directory, call.last_fetched_epoch, call.fetch_offset};
+}
+
+bool BrokersAhead::are_most(const NodeState& node, const std::vector<NodeId>& ahead, MonoTime now) const {
+  if (now >= all_heard_at_) return ahead.size() > count_agreeing(node, ahead, now);
+  const auto may_agree = [&](const auto& entry) { return !std::ranges::binary_search(ahead, entry.first); };
+  return std::ssize(ahead) > std::ranges::count_if(node.image.cluster().brokers(), may_agree);
 }
 
 bool BrokersAhead::has_committed_beyond(const NodeState& node, const raft::FetchParameters& call, Offset end) const {
@@ -114,7 +121,8 @@ void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters
   const auto& registered = node.image.cluster().brokers();
   if (registered.empty() || registered.contains(call.replica.id)) brokers_.insert(call.replica.id);
   if (!suspect.proven || !suspect.repeats || !brokers_.contains(call.replica.id) || now < next_log_) return;
-  next_log_ = now + suspect_repeat_ns;
+  const bool may_change = now < all_heard_at_ && !are_most(node, brokers(now), now);
+  next_log_ = may_change ? all_heard_at_ : now + suspect_repeat_ns;
   out.push_back(LogLine{LogLevel::error, problem(node, now)});
 }
 
@@ -157,7 +165,7 @@ std::string BrokersAhead::problem(const NodeState& node, MonoTime now) const {
       ", brokers that agree with the leader: " + std::to_string(agreeing) + "). ";
   // `hayward quorum` reads the first two words.
   const std::string text =
-      ids.size() > agreeing
+      are_most(node, ids, now)
           ? "lost metadata: " + finding +
                 "Leave the brokers running, stop all controllers, and use `hayward recover`; see docs/recovery.md"
           : "broker ahead: " + finding +

@@ -28,7 +28,7 @@ struct NodeState;
 class BrokersAhead {
  public:
   // Called when this node becomes the active controller, before it registers itself.
-  void activate(const NodeState& node);
+  void activate(const NodeState& node, MonoTime now);
   // Called when a fetch arrives. `outcome` is Raft's answer to it.
   void note_fetch(const NodeState& node, const raft::FetchParameters& call, const raft::FetchOutcome& outcome,
                   MonoTime now, Effects& out);
@@ -43,7 +43,7 @@ class BrokersAhead {
   // Anybody can fetch with a broker's id, and a needless recovery discards metadata. So the report needs more evidence
   // than the protection. A broker that is ahead asks again and again, and is reported only while it does. A real loss
   // leaves most brokers ahead, so the report advises a recovery only if they outnumber those that agree with the
-  // leader.
+  // leader. At a new leader, the brokers that have not found it yet may still agree.
   //
   // Returns the brokers that are ahead, and still fetch from this node.
   std::vector<NodeId> brokers(MonoTime now) const;
@@ -63,11 +63,13 @@ class BrokersAhead {
     bool repeats = false;           // its last fetch came soon after the one before it
   };
   static Position position_of(const raft::FetchParameters& call);
+  bool are_most(const NodeState& node, const std::vector<NodeId>& ahead, MonoTime now) const;
   bool has_committed_beyond(const NodeState& node, const raft::FetchParameters& call, Offset end) const;
 
   std::map<NodeId, Suspect> suspects_;  // at most max_observers
   std::set<NodeId> brokers_;            // the suspects that are no strangers
   Epoch java_before_{0};                // Java's controller may have led the epochs below this one
+  MonoTime all_heard_at_{INT64_MIN};    // by then, all running brokers have found this leader
   MonoTime next_log_{INT64_MIN};
   MonoTime next_cleanup_{INT64_MIN};
 };

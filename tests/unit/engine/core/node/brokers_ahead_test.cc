@@ -153,6 +153,16 @@ TEST_F(ObserverAhead, TheAlarmEndsWhenTheSenderHasGoneButItsCopyStaysProtected) 
   EXPECT_TRUE(is_reported());
 }
 
+TEST_F(ObserverAhead, ANewLeaderWaitsForTheOtherBrokersBeforeItAdvisesARecovery) {
+  start(false);
+  register_broker(101);
+  fetch_twice(100, old_end + 5, 1, -1);
+  EXPECT_TRUE(is_reported("broker ahead:"));
+  pass_seconds(9);
+  fetch(100, old_end + 5, 1, -1);
+  EXPECT_TRUE(is_reported("lost metadata:"));
+}
+
 TEST_F(ObserverAhead, ARecoveryIsAdvisedOnlyIfMoreBrokersAreAheadThanAgree) {
   start(false);
   register_broker(101);
