@@ -86,6 +86,7 @@ void Judge::note_request(Machine& machine, Seen& seen, const core::Request& requ
     registers(NodeId{Reader(request.body).read_i32()}, log_end);
   }
   if (from != 0) note_vote_request(machine, request, requester);
+  if (from != 0) note_resignation(machine, request);
   requester.anonymous = from != 0 && is_anonymous_fetch(request.api_key, request.api_version, request.body);
   if (from != 0 && (request.api_key == messages::FetchRequest::api_key ||
                     request.api_key == messages::FetchSnapshotRequest::api_key)) {

@@ -149,6 +149,7 @@ class Judge final : public MachineWatch {
   // Defined in judge_votes.cc:
   bool leader_answers(const Machine& machine) const;
   void note_vote_request(const Machine& machine, const core::Request& request, Requester& from) const;
+  void note_resignation(const Machine& machine, const core::Request& request);
   void check_pre_vote(Machine& machine, const Requester& to, Bytes frame);
   void check_candidate(Machine& machine, Seen& seen, Epoch epoch);
 
@@ -169,6 +170,7 @@ class Judge final : public MachineWatch {
   std::int64_t activated_ns_ = 0;
   std::set<core::BrokerIncarnation> expired_;
   std::map<std::pair<Id, Epoch>, std::set<Id>> pre_votes_;  // the nodes that granted a pre-vote, by candidate and epoch
+  std::set<std::pair<Id, Epoch>> chosen_;  // the only successors, with the epoch of the leader that has named them
   std::optional<std::string> violation_;
 };
 

@@ -1,8 +1,10 @@
 // The part of the Judge that checks pre-votes (invariant R15): a node in contact with its leader does not grant a
-// pre-vote, and a candidate begins a new epoch only after a majority has granted its pre-vote.
+// pre-vote, and a candidate begins a new epoch only after a majority has granted its pre-vote, or after the leader has
+// named it as its only successor.
 #include <algorithm>
 
 #include "engine/core/node/report.h"
+#include "schemas/messages/end_quorum_epoch_request.h"
 #include "schemas/messages/vote_request.h"
 #include "schemas/messages/vote_response.h"
 #include "schemas/runtime/arena.h"
@@ -27,6 +29,18 @@ void Judge::note_vote_request(const Machine& machine, const core::Request& reque
   from.leader_answered = leader_answers(machine);
 }
 
+void Judge::note_resignation(const Machine& machine, const core::Request& request) {
+  if (request.api_key != messages::EndQuorumEpochRequest::api_key) return;
+  Arena arena;
+  Reader reader(request.body);
+  messages::EndQuorumEpochRequest end;
+  if (!decode(reader, request.api_version, arena, end) || end.topics.empty()) return;
+  const auto& partition = end.topics[0].partitions[0];
+  const auto& successors = partition.preferred_candidates;
+  if (successors.size() == 1 && successors[0].candidate_id == machine.config().node_id)
+    chosen_.insert({machine.id(), partition.leader_epoch});
+}
+
 void Judge::check_pre_vote(Machine& machine, const Requester& to, Bytes frame) {
   Arena arena;
   Reader reader(response_body(frame, to.api_key, to.version));
@@ -44,6 +58,7 @@ void Judge::check_pre_vote(Machine& machine, const Requester& to, Bytes frame) {
 }
 
 void Judge::check_candidate(Machine& machine, Seen& seen, Epoch epoch) {
+  if (chosen_.contains({machine.id(), Epoch{epoch.value - 1}})) return;
   const std::vector<Id> voters = oracle_.voters_of(seen.log.view());
   const std::set<Id>& granted = pre_votes_[{machine.id(), Epoch{epoch.value - 1}}];
   const auto votes = static_cast<std::size_t>(

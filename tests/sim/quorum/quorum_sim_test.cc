@@ -139,6 +139,14 @@ TEST(QuorumDrill, ATransferElectsTheChosenVoterOrKeepsTheLeader) {
   }
 }
 
+// In these runs, the chosen voter hears of the resignation before the others do.
+TEST(QuorumDrill, ATransferElectsTheChosenVoterOfFiveIfTheOthersAreToldLate) {
+  for (const std::uint64_t seed : Seeds::of({189ull, 529ull})) {
+    QuorumWorld world(options_of_drill(seed, 5));
+    EXPECT_EQ(world.transfer_leadership(), std::nullopt);
+  }
+}
+
 // Seeds that have found bugs in the past.
 TEST(QuorumSim, SeedsThatFailedInThePastSucceed) {
   for (const std::uint64_t seed : Seeds::of({

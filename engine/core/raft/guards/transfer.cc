@@ -6,6 +6,7 @@
 
 #include "engine/core/raft/state/context.h"
 #include "engine/core/raft/voters/voter_change.h"
+#include "schemas/runtime/assert.h"
 
 namespace hayward::core::raft {
 namespace {
@@ -13,6 +14,8 @@ namespace {
 // The last responses to fetches must arrive before the resignation, which uses other connections. A voter that gets
 // them afterwards believes that the leader is back.
 constexpr std::int64_t last_responses_ms = 50;
+// How long the chosen voter waits for the news if another voter does not answer.
+constexpr std::int64_t others_first_ms = 50;
 
 bool keeps_up(const Context& context, const VoterProgress& progress) {
   const std::int64_t timeout_ms = context.config.fetch_timeout_ms;
@@ -24,9 +27,10 @@ void resign_in_favour_of(Context& context, NodeId successor) {
   context.log_line(LogLevel::info, "no longer leader of epoch " + std::to_string(context.quorum.epoch().value) +
                                        ": handing over to " + name_of(successor));
   context.quorum.resign(context.election_timeout());
-  auto& successors = context.quorum.as<Resigned>()->successors;
-  const auto chosen = std::ranges::find(successors, successor, &ReplicaKey::id);
-  std::rotate(successors.begin(), chosen, chosen + 1);
+  Resigned& resigned = *context.quorum.as<Resigned>();
+  std::erase_if(resigned.successors, [&](const ReplicaKey& voter) { return voter.id != successor; });
+  HAYWARD_ASSERT(resigned.successors.size() == 1, "the chosen voter is one of the other voters");
+  resigned.others_first_until = context.after_ms(others_first_ms);
 }
 
 }  // namespace

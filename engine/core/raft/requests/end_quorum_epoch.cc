@@ -49,6 +49,19 @@ std::int64_t election_wait_ms(const Place& place) {
   return std::min(max_election_backoff_ms, first << std::min<std::size_t>(place.position - 1, 10));
 }
 
+// The pre-vote protects a working leader. If that leader has itself chosen this node, there is nothing to protect.
+void skip_pre_vote(Context& context, NodeId leader) {
+  Quorum& quorum = context.quorum;
+  if (quorum.leader() != leader || context.stopping || !may_start_election(context)) return;
+  if (quorum.as<Follower>() != nullptr) {
+    context.log_line(LogLevel::info, name_of(leader) + " hands over to this node; starting an election");
+    quorum.become_prospective(context.election_timeout());
+  }
+  auto* prospective = quorum.as<Prospective>();
+  if (prospective == nullptr) return;
+  for (const Voter* voter : other_voters(context)) prospective->election.granted_by(voter->id);
+}
+
 // Checks whether the sender can have been the leader of this epoch. If so, schedules an election.
 ErrorCode handle_resignation(Context& context, const EndedPartition& p) {
   Quorum& quorum = context.quorum;
@@ -62,13 +75,16 @@ ErrorCode handle_resignation(Context& context, const EndedPartition& p) {
   } else if (quorum.leader() != no_node && p.leader_id != quorum.leader()) {
     return ErrorCode::invalid_voter_key;
   }
-  const MonoTime election_at = context.after_ms(election_wait_ms(find_place(context, p)));
+  const Place place = find_place(context, p);
+  const MonoTime election_at = context.after_ms(election_wait_ms(place));
   if (auto* follower = quorum.as<Follower>(); follower != nullptr && follower->leader == p.leader_id) {
     follower->leader_gone = true;
     follower->early_election_at = election_at;
   } else if (auto* unattached = quorum.as<Unattached>(); unattached != nullptr && quorum.is_voter()) {
     unattached->election_at = std::min(unattached->election_at, election_at);
   }
+  // Of two voters, the other one is always the only successor, and the pre-vote of the old leader is enough.
+  if (place.list_size == 1 && context.voters.last().size() > 2) skip_pre_vote(context, p.leader_id);
   return ErrorCode::none;
 }
 

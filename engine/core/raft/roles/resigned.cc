@@ -7,6 +7,16 @@
 #include "engine/core/raft/state/context.h"
 
 namespace hayward::core::raft {
+namespace {
+
+bool waits_for_other_voters(Context& context, const Resigned& resigned, NodeId voter) {
+  if (context.now.mono >= resigned.others_first_until || voter != resigned.successors.front().id) return false;
+  return std::ranges::any_of(other_voters(context), [&](const Voter* other) {
+    return other->id != voter && !resigned.informed_voters.contains(other->id);
+  });
+}
+
+}  // namespace
 
 MonoTime poll_resigned(Context& context) {
   auto* resigned = context.quorum.as<Resigned>();
@@ -24,6 +34,10 @@ MonoTime poll_resigned(Context& context) {
   MonoTime next = context.stopping || last_epoch ? mono_never : resigned->election_at;
   for (const Voter* voter : other_voters(context)) {
     if (resigned->informed_voters.contains(voter->id)) continue;
+    if (waits_for_other_voters(context, *resigned, voter->id)) {
+      next = std::min(next, resigned->others_first_until);
+      continue;
+    }
     const MonoTime free_at = context.peer_requests.next_request_time(voter->id, Lane::requests);
     if (context.now.mono >= free_at) send_end_quorum_epoch(context, *voter);
     else next = std::min(next, free_at);

@@ -3,6 +3,7 @@
 // Owner: raft/state/quorum.h. Runs on shard 0.
 #pragma once
 
+#include <cstdint>
 #include <set>
 #include <vector>
 
@@ -17,6 +18,8 @@ struct Resigned {
   MonoTime election_at = mono_never;
   std::vector<ReplicaKey> successors;  // sorted: the voter with the longest log comes first
   std::set<NodeId> informed_voters;    // voters that have answered EndQuorumEpoch
+  // In a transfer, the successor is informed when all other voters have answered, or at this time.
+  MonoTime others_first_until{INT64_MIN};
 };
 
 // Informs the other voters that this node has resigned. Returns the time for the next call of this function.

@@ -83,3 +83,24 @@ def test_a_java_voter_gets_the_leadership(with_brokers, dynamic):
         move(quorum, java)  # this changes nothing if it still leads
         assert "SIGTERM" in refusal(quorum, min(set(quorum.voters) - {java}), "--force")
     quorum.repeat_after_election(java_does_not_hand_over)
+
+
+def test_two_java_voters_of_four_do_not_take_the_leadership_from_the_chosen_one(with_brokers):
+    """The chosen voter needs the vote of a Java voter, which refuses pre-votes until it is ready to win itself."""
+    quorum = with_brokers(["hayward"] * 4)
+    leader = quorum.leader().node_id
+    other, *javas = (node for node in quorum.voters if node != leader)
+    for java in javas:
+        quorum.replace(java, "java", timeout=120)
+
+    def back_and_forth(told):
+        for _ in range(10):
+            if told["leader"] in javas:  # it has won an election by itself
+                quorum.replace(told["leader"], "java", timeout=120)
+                told = quorum.wait_caught_up()
+        for chosen in (other, leader, other, leader, javas[0]):
+            quorum.wait_caught_up()
+            done = transfer(quorum, chosen)
+            assert done.returncode == 0 and f"{chosen} is the leader" in done.stdout, done.stderr
+    quorum.repeat_after_election(back_and_forth, tries=3)
+    assert any("hands over to this node" in quorum.nodes[node].log() for node in (leader, other)), "the pre-vote is skipped"

@@ -64,6 +64,8 @@ void ask_end(Machine& machine, std::uint32_t conn, const Words& words, Arena& ar
   if (words.contains("second")) partition.preferred_candidates.push_back(arena, {NodeId{others}, {}});
   if (words.contains("first") || words.contains("second")) partition.preferred_candidates.push_back(arena, {self, {}});
   if (words.contains("first")) partition.preferred_candidates.push_back(arena, {NodeId{others}, {}});
+  if (words.contains("only")) partition.preferred_candidates.push_back(arena, {self, {}});
+  if (words.contains("left-out")) partition.preferred_candidates.push_back(arena, {NodeId{others}, {}});
   raft::add_metadata_partition(request, partition, arena);
   machine.ask(conn, request);
 }

@@ -19,6 +19,7 @@ std::int64_t number_of(const Words& words, const std::string& key, std::int64_t 
 //   vote conn C from R epoch E [pre] [offset O] [last-epoch L] [voter V] [cluster NAME]   Vote
 //   begin conn C from L epoch E [unknown-place]         BeginQuorumEpoch
 //   end conn C from L epoch E [first | second]          EndQuorumEpoch; this node is the first or second successor
+//   end conn C from L epoch E [only | left-out]         the same, with one successor: this node, or node 3
 //   granted peer P | not-granted peer P [epoch E] [leader L]   response to a Vote request of this node
 //   begun peer P                                               response to BeginQuorumEpoch
 //   updated peer P | ended peer P                              response to UpdateRaftVoter | to EndQuorumEpoch

@@ -49,8 +49,9 @@ std::vector<std::string> Script::run(const std::string& command) {
   in >> name;
   Words words;
   for (std::string word; in >> word;) {
-    const bool flag = word == "pre" || word == "first" || word == "second" || word == "unknown-place" ||
-                      word == "static" || word == "features" || word == "fence" || word == "shutdown";
+    const bool flag = word == "only" || word == "left-out" || word == "pre" || word == "first" || word == "second" ||
+                      word == "unknown-place" || word == "static" || word == "features" || word == "fence" ||
+                      word == "shutdown";
     std::string value;
     if (!flag && !(in >> value)) value = word;  // a command with only a value, for example "pass 500"
     words[value == word ? "" : word] = value;
