@@ -281,10 +281,10 @@ void add_quorum(CLI::App& app, Command& chosen) {
   remove_command->add_option("node", options->node, "id of the node")->required()->check(CLI::Range(0, INT32_MAX));
   remove_command->add_option("--directory-id", options->directory, "only needed if two voters have this id");
   add_change_options(remove_command, options);
-  auto* transfer_command = add_sub(
-      *quorum, chosen, "transfer",
-      "move the leadership from a Hayward controller to another voter; exit code 1 also if a different voter wins",
-      options, transfer);
+  auto* transfer_command = add_sub(*quorum, chosen, "transfer",
+                                   "move the leadership from a Hayward controller to another voter; if a different one "
+                                   "wins, repeat, for five elections at most",
+                                   options, transfer);
   transfer_command->add_option("node", options->node, "id of the new leader; default: the voter with the longest log")
       ->check(CLI::Range(0, INT32_MAX));
   add_change_options(transfer_command, options);
