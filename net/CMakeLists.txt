@@ -1,7 +1,7 @@
 # The network: listeners, connections, frames and request headers, and connections to other controllers.
 find_package(OpenSSL 3 REQUIRED)
 hayward_library(hayward_net DIRS wire system tls sasl inbound outbound
-                LINKS hayward_core hayward_driver hayward_ring OpenSSL::SSL)
+                LINKS hayward_core hayward_driver hayward_ring OpenSSL::SSL ${CMAKE_DL_LIBS})
 
 # The process loads libcurl at run time, when it first needs it (see http_client.cc). So the build uses only the
 # headers.

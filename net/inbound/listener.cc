@@ -1,7 +1,6 @@
 // See listener.h.
 #include "net/inbound/listener.h"
 
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <unistd.h>
@@ -9,7 +8,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <memory>
+
+#include "net/system/resolver.h"
 
 namespace hayward::net {
 namespace {
@@ -43,24 +43,9 @@ bool ipv6_available() {
 std::expected<BindAddress, std::string> resolve(const ListenerSpec& spec, bool shares_port) {
   std::string host = spec.host;
   if (host.empty() || (host == "0.0.0.0" && !shares_port)) host = ipv6_available() ? "::" : "0.0.0.0";
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_PASSIVE | AI_NUMERICSERV;
-  addrinfo* found = nullptr;
-  const int error = ::getaddrinfo(host.c_str(), std::to_string(spec.port).c_str(), &hints, &found);
-  if (error != 0) {
-    return std::unexpected(std::string("cannot resolve the host: ") +
-                           (error == EAI_SYSTEM ? std::strerror(errno) : ::gai_strerror(error)));
-  }
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, &::freeaddrinfo);
-  const addrinfo* chosen = found;
-  for (const addrinfo* at = found; at != nullptr && chosen->ai_family != AF_INET; at = at->ai_next) {
-    if (at->ai_family == AF_INET) chosen = at;
-  }
-  BindAddress out;
-  std::memcpy(&out.storage, chosen->ai_addr, chosen->ai_addrlen);
-  out.length = chosen->ai_addrlen;
-  return out;
+  const NameRecord found = look_up_record(host, spec.port);
+  if (found.addresses.empty()) return std::unexpected("cannot resolve the host: " + found.error);
+  return BindAddress{.storage = found.addresses.front().storage, .length = found.addresses.front().length};
 }
 
 bool set_option(int fd, int level, int option, int value) {

@@ -5,11 +5,13 @@
 #include <netdb.h>
 #include <netinet/in.h>
 
+#include <cerrno>
 #include <cstring>
 #include <map>
 #include <utility>
 
 #include "net/system/background.h"
+#include "net/system/name_modules.h"
 #include "net/wire/limits.h"
 
 namespace hayward::net {
@@ -66,7 +68,12 @@ NameRecord look_up_record(const std::string& host, std::uint16_t port) {
   hints.ai_flags = AI_NUMERICSERV;
   addrinfo* found = nullptr;
   if (const int error = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found); error != 0) {
-    return {.error = ::gai_strerror(error), .name_server_failed = error != EAI_NONAME && error != EAI_NODATA};
+    const std::string reason = error == EAI_SYSTEM ? std::strerror(errno) : ::gai_strerror(error);
+    Addresses own;
+    for (const std::string& address : answer_for_myhostname(host)) own.push_back(numeric_address(address, port).at(0));
+    if (!own.empty()) return {.addresses = std::move(own)};
+    return {.error = reason + note_on_unusable_modules(),
+            .name_server_failed = error != EAI_NONAME && error != EAI_NODATA};
   }
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, &::freeaddrinfo);
   Addresses addresses, others;

@@ -2,11 +2,11 @@
 #include "tools/check/check.h"
 
 #include <fmt/format.h>
-#include <netdb.h>
 #include <unistd.h>
 
 #include <ctime>
 
+#include "net/system/resolver.h"
 #include "tools/check/directory.h"
 #include "tools/check/voters.h"
 #include "tools/server/config/settings.h"
@@ -37,10 +37,9 @@ void check_bitnami_variables(bool container, Findings& findings) {
 // That Java has found the host proves nothing, because the archive and the image have a C library of their own.
 void check_host(const char* subject, const std::string& host, Findings& findings) {
   if (host.empty()) return;
-  addrinfo* found = nullptr;
-  const int error = ::getaddrinfo(host.c_str(), nullptr, nullptr, &found);
-  if (error == 0) ::freeaddrinfo(found);
-  else findings.problem(exit_usage, subject, fmt::format("cannot resolve {}: {}", host, ::gai_strerror(error)));
+  const net::NameRecord found = net::look_up_record(host, 0);
+  if (found.addresses.empty())
+    findings.problem(exit_usage, subject, fmt::format("cannot resolve {}: {}", host, found.error));
 }
 
 void check_system(const config::ServerConfig& settings, Findings& findings) {

@@ -28,7 +28,6 @@ std::string fault(const std::string& address, const std::string& found) {
 
 std::expected<Client, std::string> Client::connect(const std::string& address, int timeout_ms,
                                                    const ClientSecurity& security) {
-  // getaddrinfo() would take a number above 65535 for another port.
   if (!address.contains(':') || parse_number<std::int64_t>(address.substr(address.rfind(':') + 1)) > UINT16_MAX) {
     return std::unexpected("expected host:port, found \"" + address + "\"");
   }

@@ -98,6 +98,41 @@ def test_names_come_from_dns(host, cluster):
     host.log_in(host.controller(host="controller.test"))
 
 
+def install_name_modules(host):
+    """The modules of a newer system need a newer C library. In a root without packages, a missing library has the same effect."""
+    if (host.root / "etc/debian_version").exists():
+        run("chroot", host.root, "sh", "-ec", "apt-get update; apt-get install -y libnss-myhostname libnss-mymachines --no-install-recommends")
+        return
+    (host.root / "usr/lib").mkdir(exist_ok=True)
+    newer = host.cluster.folder / "libnewer.so.1"
+    run("gcc", "-shared", "-xc", "/dev/null", "-Wl,-soname,libnewer.so.1", "-o", newer)
+    for name in ("myhostname", "mymachines"):
+        run("gcc", "-shared", "-Wl,--no-as-needed", newer, "-o", host.root / f"usr/lib/libnss_{name}.so.2")
+
+
+@pytest.mark.parametrize("address", ["127.0.0.2", "10.1.2.3"], ids=["without-network", "with-network"])
+def test_the_own_name_is_found_if_only_myhostname_knows_it(host, cluster, address):
+    install_name_modules(host)
+    machine = Process("machine", cluster.folder)
+    network = "ip link add eth0 type veth peer eth1; ip address add 10.1.2.3/24 dev eth0; ip link set eth0 up;" if address == "10.1.2.3" else ""
+    machine.command = lambda: ["unshare", "-rnu", "sh", "-ec", f"hostname Kafka-1; ip link set lo up; {network} echo ready; exec sleep 600"]
+    cluster.started.append(machine.start())
+    machine.wait_for_log("ready")
+    host.network = ["nsenter", "-t", str(machine.process.pid), "-U", "-n", "-u", "--preserve-credentials"]
+    host.write("etc/nsswitch.conf", "hosts: files mymachines uninstalled myhostname [!UNAVAIL=return] dns\n")
+    try:
+        node = host.controller(host="kafka-1")
+        host.log_in(node)
+        assert f"{address}:{node.port} " in run(*host.network, "ss", "-Hltn")
+        assert "cannot resolve" not in run(*host.hayward("check", "-c", node.config))
+        if not (host.root / "package").exists():  # the package uses the system's own C library
+            with pytest.raises(AssertionError, match=r"cannot resolve kafka-2: .*nsswitch.conf: mymachines \([^\n]*add it to /etc/hosts") as refusal:
+                run(*host.hayward("check", "-c", node.config, "--override", "hayward.http.listener=kafka-2:9404"))
+            assert "uninstalled" not in str(refusal.value)
+    finally:
+        (host.root / "etc/nsswitch.conf").unlink()
+
+
 def test_oauth_trusts_the_authorities_of_the_host(host, tmp_path):
     authority = certificates.Authority(tmp_path / "keys")
     provider = IdentityProvider([SigningKey("ES256", "1")], {"kafka": "secret"}, {"aud": "kafka"})

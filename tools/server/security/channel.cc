@@ -1,6 +1,6 @@
 #include "tools/server/security/channel.h"
 
-#include <netdb.h>
+#include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -10,6 +10,8 @@
 #include <cstring>
 #include <utility>
 
+#include "engine/base/parse_number.h"
+#include "net/system/resolver.h"
 #include "schemas/runtime/writer.h"
 
 namespace hayward::tools {
@@ -18,13 +20,13 @@ namespace {
 using net::tls::TlsStream;
 
 // Connects to the first address that accepts a connection. If every address fails, returns -1 and sets errno.
-int connect_first(const addrinfo* found, const timeval& timeout) {
-  for (const addrinfo* at = found; at; at = at->ai_next) {
-    const int fd = socket(at->ai_family, at->ai_socktype | SOCK_CLOEXEC, at->ai_protocol);
+int connect_first(const net::Addresses& addresses, const timeval& timeout) {
+  for (const net::ResolvedAddress& address : addresses) {
+    const int fd = socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) continue;
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
-    if (::connect(fd, at->ai_addr, at->ai_addrlen) == 0) return fd;
+    if (::connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.length) == 0) return fd;
     const int error = errno;
     close(fd);
     errno = error;
@@ -47,16 +49,13 @@ std::expected<Channel, std::string> Channel::connect(const std::string& address,
   const auto colon = address.rfind(':');
   std::string host = address.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const int error = getaddrinfo(host.c_str(), address.c_str() + colon + 1, &hints, &found))
-    return std::unexpected(gai_strerror(error));
+  const auto port = parse_number<std::uint16_t>(std::string_view(address).substr(colon + 1));
+  if (!port) return std::unexpected("expected a port from 1 to 65535");
+  const net::NameRecord found = net::look_up_record(host, *port);
+  if (found.addresses.empty()) return std::unexpected(found.error);
   const timeval timeout{timeout_ms / 1000, (timeout_ms % 1000) * 1000};
-  const int fd = connect_first(found, timeout);
-  const int error = errno;
-  freeaddrinfo(found);
-  if (fd < 0) return std::unexpected(std::strerror(error));
+  const int fd = connect_first(found.addresses, timeout);
+  if (fd < 0) return std::unexpected(std::strerror(errno));
   Channel channel(fd);
   if (tls != nullptr) channel.tls_ = std::make_unique<TlsStream>(std::move(tls), host);
   return channel;
