@@ -26,6 +26,7 @@ x-controller: &controller
   image: hayward:latest
   pull_policy: never
   read_only: true
+  tmpfs: ["/var/tmp:mode=1777"]  # for `hayward explain`, and for Kerberos
   restart: unless-stopped
 
 x-broker: &broker

@@ -84,6 +84,9 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/kafka/data}
+            - {name: temporary, mountPath: /var/tmp}  # for `hayward explain`, and for Kerberos
+      volumes:
+        - {name: temporary, emptyDir: {}}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

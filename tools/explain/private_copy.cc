@@ -42,9 +42,20 @@ void remove_and_end(int number) {
   errno = error;
 }
 
+// A container with a read-only root may have no writable folder but /dev/shm, which is small and counts as memory.
+std::string temporary_folder() {
+  for (const char* variable : {"TMPDIR", "TMP", "TEMP", "TEMPDIR"}) {
+    if (const char* chosen = std::getenv(variable); chosen != nullptr && *chosen != '\0') return chosen;
+  }
+  for (const char* usual : {"/tmp", "/var/tmp", "/dev/shm"}) {
+    if (::access(usual, W_OK | X_OK) == 0) return usual;
+  }
+  return "/tmp";
+}
+
 }  // namespace
 
-PrivateCopy::PrivateCopy() {
+PrivateCopy::PrivateCopy() : path_(temporary_folder() + "/hayward-XXXXXX") {
   sigset_t all, before;
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_BLOCK, &all, &before);
@@ -52,9 +63,25 @@ PrivateCopy::PrivateCopy() {
     if (std::signal(number, remove_and_end) == SIG_IGN) std::signal(number, SIG_IGN);  // as under nohup
   }
   present_copy = ::mkdtemp(path_.data());
+  const std::string reason = std::strerror(errno);
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (present_copy == nullptr)
-    throw recovery::Stop(exit_failed, "cannot create " + path_ + ". Set TMPDIR to a writable directory");
+    throw recovery::Stop(exit_failed,
+                         "cannot create " + path_ + ": " + reason + ". Set TMPDIR to a writable directory");
+}
+
+recovery::Copy PrivateCopy::fetch(recovery::BackupOptions source) const {
+  source.directory = path_;
+  source.quiet = true;
+  try {
+    recovery::back_up(source);
+  } catch (const recovery::Stop& stop) {
+    const std::string line = stop.what();
+    if (!line.contains(std::strerror(ENOSPC))) throw;
+    throw recovery::Stop(stop.exit_code,
+                         line + ". Set TMPDIR to a directory with more room, or use --history 0 or --from DIRECTORY");
+  }
+  return recovery::read_copy(path_);
 }
 
 PrivateCopy::~PrivateCopy() {

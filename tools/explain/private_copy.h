@@ -2,7 +2,7 @@
 // Owner: tools. Runs on the main thread.
 #pragma once
 
-#include <filesystem>
+#include <string>
 
 #include "tools/recovery/backup.h"
 #include "tools/recovery/copy.h"
@@ -19,15 +19,10 @@ class PrivateCopy {
   ~PrivateCopy();
 
   // The files of the result exist as long as this object.
-  recovery::Copy fetch(recovery::BackupOptions source) const {
-    source.directory = path_;
-    source.quiet = true;
-    recovery::back_up(source);
-    return recovery::read_copy(path_);
-  }
+  recovery::Copy fetch(recovery::BackupOptions source) const;
 
  private:
-  std::string path_ = std::filesystem::temp_directory_path() / "hayward-XXXXXX";
+  std::string path_;
 };
 
 }  // namespace hayward::tools::explain

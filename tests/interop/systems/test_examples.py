@@ -11,6 +11,8 @@ import yaml
 from tests.harness import certificates, scrape
 from tests.harness.other_systems import cluster_tools, on_request, run
 from tests.harness.processes import HAYWARD, ROOT, Broker, Process, free_port, listening, wait_until, write_properties
+from tests.harness.recovery_guide import hayward
+from tests.harness.single_voter import create as create_topic, single_voter
 
 EXAMPLES = ROOT / "docs/examples"
 SERVICE, BUDGET, STATEFUL_SET = yaml.safe_load_all((EXAMPLES / "statefulset.yaml").read_text())
@@ -102,6 +104,34 @@ def test_the_pods_of_the_stateful_set_pass_their_probes_through_a_rolling_restar
         probe_running_pods()
 
 
+def in_read_only_root(data, mounts):
+    """Returns the words before a command that can write only to `data` and to new file systems at `mounts` (path: size)."""
+    script = [f"mount --bind {data} {data}"]
+    script += [f"mount --rbind {folder} {folder}; mount -o remount,bind,ro {folder}" for folder in ("/tmp", "/var/tmp", "/dev/shm")]
+    script += [f"mount -t tmpfs -o size={size} none {folder}" for folder, size in mounts.items()]
+    return ["unshare", "-rm", "sh", "-ec", "; ".join([*script, 'mount -o remount,bind,ro /; exec env -i "$@"']), "sh"]
+
+
+def test_the_commands_work_in_the_read_only_root_of_the_examples(cluster):
+    node = single_voter(cluster, {})
+    container, = STATEFUL_SET["spec"]["template"]["spec"]["containers"]
+    of_pod = {mount["mountPath"]: "1g" for mount in container["volumeMounts"] if mount["name"] != "data"}
+    service = yaml.safe_load((EXAMPLES / "compose.yaml").read_text())["services"]["controller-1"]
+    of_compose = {mount.partition(":")[0]: "1g" for mount in service["tmpfs"]}
+    assert "/var/tmp" in of_pod and of_pod == of_compose, "Kerberos needs this folder"
+    quorum = ("--bootstrap-controller", node.bootstrap)
+    commands = [("explain", "old", *quorum), ("explain", "old", "--from", node.data), ("status", "--controller", node.bootstrap),
+                ("quorum", "status", *quorum), ("inspect", node.data), ("check", "-c", node.config), ("info", "-c", node.config)]
+    create_topic(node, "old")
+    for mounts in (of_pod, {"/dev/shm": "64m"}):  # every container has /dev/shm
+        for command in commands:
+            done = hayward(*command, before=in_read_only_root(node.data, mounts))
+            assert done.returncode == 0, done
+    for mounts, advice in (({}, "Read-only file system. Set TMPDIR"), ({"/dev/shm": "4k"}, "Set TMPDIR to a directory with more room")):
+        done = hayward(*commands[0], before=in_read_only_root(node.data, mounts))
+        assert done.returncode == 1 and advice in done.stderr, done
+
+
 @on_request
 def test_compose_accepts_the_file(tmp_path):
     services = run(cluster_tools() / "docker-compose", "-f", EXAMPLES / "compose.yaml", "config", "--services",
@@ -145,7 +175,7 @@ def test_kubernetes_accepts_the_manifests(create):
     # A pod of the set, with the lines that Strimzi would add to its own pods.
     lines = yaml.safe_load(re.search(r"```yaml\n(.*?)```", (ROOT / "docs/kubernetes.md").read_text(), re.S)[1])["template"]
     spec = copy.deepcopy(STATEFUL_SET["spec"]["template"]["spec"])
-    spec["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-hayward-0"}}, *lines["pod"]["volumes"]]
+    spec["volumes"] += [{"name": "data", "persistentVolumeClaim": {"claimName": "data-hayward-0"}}, *lines["pod"]["volumes"]]
     for key, added in lines["kafkaContainer"].items():
         spec["containers"][0][key] += added
     for thing in (SERVICE, BUDGET, STATEFUL_SET, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "hayward-0"}, "spec": spec}):
