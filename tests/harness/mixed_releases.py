@@ -9,9 +9,9 @@ from tests.harness.trio import BROKER, Trio
 VERSIONS = dict(enumerate(kafka_jars.RELEASES, 1))
 
 
-def format_broker(broker):
+def format_broker(broker, *flags):
     """Formats the broker's directory with the tool of the broker's version."""
-    command = kafka_jars.java(TOOLS["storage"], "format", "-t", CLUSTER_ID, "-c", broker.config, version=broker.version)
+    command = kafka_jars.java(TOOLS["storage"], "format", "-t", CLUSTER_ID, "-c", broker.config, *flags, version=broker.version)
     subprocess.run(command, check=True, capture_output=True, timeout=120)
 
 

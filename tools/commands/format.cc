@@ -56,6 +56,13 @@ void print_plan(const FormatPlan& plan, const log::FormatWork& work, bool dry_ru
   for (const auto& file : work.files)
     terminal::print("{} {}/{}, {} bytes\n", dry_run ? "would write" : "wrote", file.directory, file.name,
                     file.content.size());
+  const std::string_view level = plan.metadata_version.name();
+  if (!work.files.empty() && plan.metadata_version == core::latest_metadata_version(false)) {
+    terminal::print(
+        "A new cluster at this level needs brokers of Kafka {} or later. For older ones, format with "
+        "--release-version.\n",
+        level.substr(0, level.find('-')));
+  }
 }
 
 }  // namespace

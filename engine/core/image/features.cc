@@ -16,7 +16,8 @@ std::optional<Mismatch> unsupported_level(std::string_view feature, std::int16_t
   if (feature == metadata_version_feature) {
     expected += " (" + std::string(latest_metadata_version(unstable_enabled).name()) + ")";
   }
-  return Mismatch{std::move(expected), std::to_string(level)};
+  const char* cure = level > supported.max ? ", which belongs to a later release of Kafka; upgrade Hayward" : "";
+  return Mismatch{std::move(expected), std::to_string(level) + cure};
 }
 
 std::int16_t Features::level(std::string_view name) const {

@@ -4,6 +4,7 @@
 #include "engine/core/authorizer/acl_codes.h"
 #include "engine/core/control/brokers/registration_checks.h"
 #include "engine/core/control/configs/broker_configs.h"
+#include "engine/core/node/events/unsupported_levels.h"
 #include "schemas/records/access_control_entry_record.h"
 #include "schemas/records/broker_registration_change_record.h"
 #include "schemas/records/client_quota_record.h"
@@ -167,24 +168,6 @@ std::vector<NodeId> brokers_of(Kind kind, const Partition& p) {
   return nodes;
 }
 
-std::string unsupported_feature(const NodeState& node, const messages::BrokerRegistrationRequest& request) {
-  std::map<std::string_view, std::int16_t> levels(node.image.features().all().begin(),
-                                                  node.image.features().all().end());
-  levels[kraft_version_feature] = node.raft.voters.kraft_version();
-  const auto needs = [&](std::string_view feature) {
-    return "the cluster has level " + to_string(levels[feature]) + " of " + quote(feature) + ", but the broker ";
-  };
-  for (const auto& range : request.features) {
-    if (levels[range.name] >= range.min_supported_version && levels[range.name] <= range.max_supported_version)
-      continue;
-    return needs(range.name) + "supports " + to_string(range.min_supported_version) + " to " +
-           to_string(range.max_supported_version);
-  }
-  for (const auto& range : request.features) levels.erase(range.name);
-  const auto at = std::ranges::find_if(levels, [](const auto& each) { return each.second != 0; });
-  return at == levels.end() ? "it lacks a feature of the cluster" : needs(at->first) + "does not know this feature";
-}
-
 std::string invalid_part(const Image& image, const messages::BrokerRegistrationRequest& request) {
   if (has_too_many_items(request)) return "it has too many listeners, features or log directories";
   for (const DirectoryId directory : request.log_dirs) {
@@ -266,7 +249,8 @@ std::string refusal_reason(const NodeState& node, const messages::BrokerRegistra
         return "its previous process is still being removed from its partitions";
       return "another process with this id still has a lease, and had registered" + first_address(old->endpoints);
     }
-    case ErrorCode::unsupported_version: return unsupported_feature(node, request);
+    case ErrorCode::unsupported_version:
+      return explain_unsupported_levels(node.image.features(), node.raft.voters.kraft_version(), request);
     case ErrorCode::invalid_registration: return invalid_part(node.image, request);
     case ErrorCode::broker_id_not_registered: return "it is a ZooKeeper broker";
     default: return request.broker_id < NodeId{0} ? "its id is negative" : "it cannot register now";

@@ -1,4 +1,7 @@
 """Brokers of five Kafka versions in one cluster, at a metadata.version that all of them support."""
+import re
+import shutil
+
 import pytest
 
 from tests.harness import processes
@@ -46,10 +49,21 @@ def test_newer_brokers_work_at_an_older_metadata_version(cluster, jvm):
 
 
 def test_a_broker_too_old_for_the_metadata_version_is_refused(cluster, jvm):
+    """Also follows the advice in the controller's log."""
     controller = cluster.hayward()
-    old = processes.Broker(cluster.folder / "old", controller.bootstrap, 1, version=VERSIONS[1], settings=BROKER)
+    old = processes.Broker(cluster.folder / "old", controller.bootstrap, 1, version=VERSIONS[4], settings=BROKER)
     format_broker(old)
     cluster.started.append(old)
     old.start()
     wait_until("the broker says why", lambda: "UNSUPPORTED_VERSION" in old.log() or "UnsupportedVersion" in old.log(), 180, 0.2)
     assert not controller.records(jvm, "RegisterBrokerRecord")
+    controller.wait_for_log("(Kafka 4.4) of metadata.version, but the broker supports at most 30 (Kafka 4.3). Upgrade the broker to Kafka 4.4")
+    advice = re.search(r"format them again with `(.*)`", controller.log())[1].split()
+    for node in (old, controller):
+        node.kill()
+        shutil.rmtree(node.data)
+    assert "needs brokers of Kafka 4.4 or later" in controller.format("--dry-run").stdout
+    assert "needs brokers" not in controller.format(*advice).stdout
+    format_broker(old, *advice)
+    controller.start()
+    old.start().wait_running()

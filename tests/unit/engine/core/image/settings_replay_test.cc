@@ -46,9 +46,9 @@ TEST_F(SettingsReplay, UnsupportedFeatureLevelsAreRefused) {
   refuse(records::FeatureLevelRecord{"no.such.feature", 1});
   refuse(records::FeatureLevelRecord{"transaction.version", 3});
   refuse(records::FeatureLevelRecord{"metadata.version", 6});
-  EXPECT_EQ(
-      refuse(records::FeatureLevelRecord{"metadata.version", 34}),
-      "record FeatureLevelRecord at offset 4: expected a level of metadata.version from 7 to 33 (4.4-IV2), found 34");
+  EXPECT_EQ(refuse(records::FeatureLevelRecord{"metadata.version", 34}),
+            "record FeatureLevelRecord at offset 4: expected a level of metadata.version from 7 to 33 (4.4-IV2), found "
+            "34, which belongs to a later release of Kafka; upgrade Hayward");
   Image unstable(true);
   EXPECT_TRUE(unstable.replay(frame(records::FeatureLevelRecord{"metadata.version", 34}), Offset{0}).has_value());
 }
