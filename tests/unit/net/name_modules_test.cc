@@ -1,3 +1,4 @@
+// Reading the sources of host names from nsswitch.conf.
 #include "net/system/name_modules.h"
 
 #include <gtest/gtest.h>

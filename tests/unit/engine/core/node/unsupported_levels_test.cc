@@ -1,3 +1,4 @@
+// The text for a broker that does not fit the feature levels of the cluster.
 #include "engine/core/node/events/unsupported_levels.h"
 
 #include <gtest/gtest.h>
