@@ -34,6 +34,8 @@ def root(request, unpacked, tmp_path_factory):
     root = tmp_path_factory.mktemp("root")
     if request.param != "empty":
         copy_of_debian(int(request.param.split("-")[1]), root)
+        run("chroot", root, "sh", "-ec", "apt-get update; DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "
+                                         "libnss-myhostname libnss-mymachines")
     if request.param.endswith("package"):
         run("cpack", "--config", HAYWARD.parent / "CPackConfig.cmake", "-B", root / "package")
         run("chroot", root, "sh", "-ec", "apt-get update; DEBIAN_FRONTEND=noninteractive apt-get install -y /package/hayward_*.deb")
@@ -101,8 +103,7 @@ def test_names_come_from_dns(host, cluster):
 def install_name_modules(host):
     """The modules of a newer system need a newer C library. In a root without packages, a missing library has the same effect."""
     if (host.root / "etc/debian_version").exists():
-        run("chroot", host.root, "sh", "-ec", "apt-get update; apt-get install -y libnss-myhostname libnss-mymachines --no-install-recommends")
-        return
+        return  # it has the real ones
     (host.root / "usr/lib").mkdir(exist_ok=True)
     newer = host.cluster.folder / "libnewer.so.1"
     run("gcc", "-shared", "-xc", "/dev/null", "-Wl,-soname,libnewer.so.1", "-o", newer)
