@@ -116,7 +116,7 @@ def test_the_own_name_is_found_if_only_myhostname_knows_it(host, cluster, addres
     install_name_modules(host)
     machine = Process("machine", cluster.folder)
     network = "ip link add eth0 type veth peer eth1; ip address add 10.1.2.3/24 dev eth0; ip link set eth0 up;" if address == "10.1.2.3" else ""
-    machine.command = lambda: ["unshare", "-rnu", "sh", "-ec", f"hostname Kafka-1; ip link set lo up; {network} echo ready; exec sleep 600"]
+    machine.command = lambda: ["unshare", "-rnu", "sh", "-ec", f"hostname kafka-1; ip link set lo up; {network} echo ready; exec sleep 600"]
     cluster.started.append(machine.start())
     machine.wait_for_log("ready")
     host.network = ["nsenter", "-t", str(machine.process.pid), "-U", "-n", "-u", "--preserve-credentials"]
