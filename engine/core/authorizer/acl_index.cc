@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "engine/core/authorizer/acl_meaning.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core {
@@ -27,46 +28,75 @@ bool covers(AclPermission permission, AclOperation acl, AclOperation requested) 
   }
 }
 
+bool denies_in_doubt(const Acl& acl) { return denies(acl) && unknown_parts(acl).any(); }
+
+std::string principal_in_doubt(const Acl& acl) {
+  return unknown_parts(acl).principal ? std::string(every_user) : acl.principal;
+}
+
+// Whether the known parts of a denying ACL fit the request.
+bool may_cover(const Acl& acl, AclOperation operation, ResourceType type, std::string_view name) {
+  const UnknownParts unknown = unknown_parts(acl);
+  if (!unknown.resource_type && static_cast<ResourceType>(acl.resource_type) != type) return false;
+  if (!unknown.operation && !covers(AclPermission::deny, static_cast<AclOperation>(acl.operation), operation))
+    return false;
+  switch (static_cast<PatternType>(acl.pattern_type)) {
+    case PatternType::literal: return acl.resource_name == name || acl.resource_name == acl_wildcard;
+    case PatternType::prefixed: return name.starts_with(acl.resource_name);
+    default: return true;
+  }
+}
+
 }  // namespace
 
+// An ACL with an unknown part gets an operation that no request has.
 AclIndex::Entry AclIndex::entry_of(const Acl& acl) {
-  Entry entry{acl.principal, acl.host, acl.operation, acl.permission_type};
-  if (acl.host.find('/') != std::string::npos) {
-    if (const auto range = AddressRange::parse(acl.host)) entry.range = *range;
-  }
-  return entry;
+  const auto operation = unknown_parts(acl).any() ? static_cast<std::int8_t>(AclOperation::unknown) : acl.operation;
+  return {acl.principal, acl.host, operation, acl.permission_type, range_of(acl)};
 }
 
 bool AclIndex::Entry::applies_to(const Requester& client) const {
   return host == acl_wildcard || host == client.host || (range && range->contains(client.address));
 }
 
-// Returns nullptr if the pattern type is unknown. ACLs with such a type never match.
-AclIndex::ByName* AclIndex::names_of(const Acl& acl) {
+// Kafka takes an unknown pattern type for a prefix. So these resources have an ACL, and are not open to everyone.
+AclIndex::ByName& AclIndex::names_of(const Acl& acl) {
   Section& section = sections_[acl.resource_type];
-  switch (static_cast<PatternType>(acl.pattern_type)) {
-    case PatternType::literal: return &section.literal;
-    case PatternType::prefixed: return &section.prefixed;
-    default: return nullptr;
-  }
+  return static_cast<PatternType>(acl.pattern_type) == PatternType::literal ? section.literal : section.prefixed;
 }
 
 void AclIndex::add(const Acl& acl) {
   ++size_;
-  if (ByName* names = names_of(acl)) (*names)[acl.resource_name].insert(entry_of(acl));
+  names_of(acl)[acl.resource_name].insert(entry_of(acl));
+  if (denies_in_doubt(acl)) doubtful_[principal_in_doubt(acl)].insert(acl);
 }
 
 void AclIndex::remove(const Acl& acl) {
   HAYWARD_ASSERT(size_ > 0, "only an ACL that was added can be removed");
   --size_;
-  ByName* names = names_of(acl);
-  if (names == nullptr) return;
-  const auto at = names->find(acl.resource_name);
-  HAYWARD_ASSERT(at != names->end(), "only an ACL that was added can be removed");
+  ByName& names = names_of(acl);
+  const auto at = names.find(acl.resource_name);
+  HAYWARD_ASSERT(at != names.end(), "only an ACL that was added can be removed");
   const auto entry = at->second.find(entry_of(acl));
   HAYWARD_ASSERT(entry != at->second.end(), "only an ACL that was added can be removed");
   at->second.erase(entry);
-  if (at->second.empty()) names->erase(at);
+  if (at->second.empty()) names.erase(at);
+  if (!denies_in_doubt(acl)) return;
+  const auto doubtful = doubtful_.find(principal_in_doubt(acl));
+  HAYWARD_ASSERT(doubtful != doubtful_.end() && doubtful->second.contains(acl), "add() has put it there");
+  doubtful->second.extract(acl);
+  if (doubtful->second.empty()) doubtful_.erase(doubtful);
+}
+
+bool AclIndex::is_denied_in_doubt(const Requester& client, AclOperation operation, ResourceType type,
+                                  std::string_view name) const {
+  const auto has_denial = [&](std::string_view principal) {
+    const auto at = doubtful_.find(principal);
+    return at != doubtful_.end() && std::ranges::any_of(at->second, [&](const Acl& acl) {
+             return may_cover(acl, operation, type, name) && entry_of(acl).applies_to(client);
+           });
+  };
+  return (client.has_acls && has_denial(client.principal)) || has_denial(every_user);
 }
 
 std::vector<AclIndex::Match> AclIndex::matches(ResourceType type, std::string_view name) const {
@@ -116,6 +146,7 @@ AclIndex::Verdict AclIndex::judge(const Entries& entries, const Requester& clien
 
 AclIndex::Verdict AclIndex::judge(const Requester& client, AclOperation operation, ResourceType type,
                                   std::string_view name) const {
+  if (is_denied_in_doubt(client, operation, type, name)) return Verdict::denied;
   const std::vector<Match> found = matches(type, name);
   if (found.empty()) return Verdict::no_acls;
   Verdict verdict = Verdict::no_match;
@@ -129,6 +160,7 @@ AclIndex::Verdict AclIndex::judge(const Requester& client, AclOperation operatio
 
 AclIndex AclIndex::only(ResourceType type, std::string_view name) const {
   AclIndex result;
+  result.doubtful_ = doubtful_;
   Section& section = result.sections_[static_cast<std::int8_t>(type)];
   for (const Match& match : matches(type, name)) {
     (match.pattern == PatternType::literal ? section.literal : section.prefixed).emplace(*match.name, *match.entries);

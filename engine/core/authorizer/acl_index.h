@@ -43,7 +43,7 @@ class AclIndex {
   void remove(const Acl& acl);
 
   // A matching DENY has priority over every ALLOW. A permission for READ, WRITE, DELETE or ALTER includes DESCRIBE, and
-  // one for ALTER_CONFIGS includes DESCRIBE_CONFIGS.
+  // one for ALTER_CONFIGS includes DESCRIBE_CONFIGS. acl_meaning.h has the rules for ACLs with unknown parts.
   Verdict judge(const Requester& client, AclOperation operation, ResourceType type, std::string_view name) const;
 
   // Returns an index that contains only the ACLs for this resource.
@@ -83,11 +83,16 @@ class AclIndex {
   };
 
   static Entry entry_of(const Acl& acl);
-  ByName* names_of(const Acl& acl);
+  ByName& names_of(const Acl& acl);
+  bool is_denied_in_doubt(const Requester& client, AclOperation operation, ResourceType type,
+                          std::string_view name) const;
   std::vector<Match> matches(ResourceType type, std::string_view name) const;
   static Verdict judge(const Entries& entries, const Requester& client, AclOperation operation);
 
   std::map<std::int8_t, Section> sections_;  // by resource type
+  // The denying ACLs with unknown parts, by principal; under User:* if that is the unknown part. They are also in
+  // `sections_`, where they only count as ACLs of their own resource.
+  std::map<std::string, std::multiset<Acl>, std::less<>> doubtful_;
   std::size_t size_ = 0;
 };
 

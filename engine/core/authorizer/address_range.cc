@@ -1,14 +1,11 @@
 #include "engine/core/authorizer/address_range.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-
 #include <algorithm>
 #include <cstdint>
-#include <cstring>
 #include <optional>
 
 #include "engine/base/parse_number.h"
+#include "engine/core/authorizer/address_text.h"
 
 namespace hayward::core {
 namespace {
@@ -56,25 +53,40 @@ Result parse_ipv4(std::string_view text) {
   return parsed;
 }
 
+// Java's Integer.parseInt() accepts the decimal digits of every script below U+10000. These are their zeros.
+constexpr std::u16string_view zero_digits =
+    u"\u0660\u06f0\u07c0\u0966\u09e6\u0a66\u0ae6\u0b66\u0be6\u0c66\u0ce6\u0d66\u0de6\u0e50\u0ed0\u0f20\u1040\u1090"
+    u"\u17e0\u1810\u1946\u19d0\u1a80\u1a90\u1b50\u1bb0\u1c40\u1c50\ua620\ua8d0\ua900\ua9d0\ua9f0\uaa50\uabf0\uff10";
+
+// `text` is UTF-8, in which these digits have 2 or 3 bytes.
+std::string with_ascii_digits(std::string_view text) {
+  std::string result;
+  while (!text.empty()) {
+    const auto first = static_cast<unsigned char>(text.front());
+    const std::string_view character = text.substr(0, first >> 4 == 0xe ? 3 : first >> 5 == 0x6 ? 2 : 1);
+    unsigned code = character.size() == 1 ? first : first & 0x1fu;
+    for (const char c : character.substr(1)) code = code << 6 | (static_cast<unsigned char>(c) & 0x3fu);
+    const auto zero = std::ranges::find_if(zero_digits, [code](char16_t z) { return code - unsigned{z} < 10; });
+    if (zero == zero_digits.end()) result += character;
+    else result += static_cast<char>('0' + (code - unsigned{*zero}));
+    text.remove_prefix(character.size());
+  }
+  return result;
+}
+
 Result parse_ipv6(std::string_view text) {
   const std::size_t slash = text.find('/');
   if (slash == std::string_view::npos) return std::unexpected(could_not_parse(text) + " - missing prefix length");
-  const auto bits = parse_integer(text.substr(slash + 1), INT32_MIN, INT32_MAX);
+  const auto bits = parse_integer(with_ascii_digits(text.substr(slash + 1)), INT32_MIN, INT32_MAX);
   if (!bits) return std::unexpected(could_not_parse(text) + " - invalid prefix length");
   if (*bits < 0 || *bits > 128) {
     return std::unexpected(could_not_parse(text) + " - prefix length must be between 0 and 128");
   }
-  const std::string address(text.substr(0, slash));
-  Parsed parsed;
-  parsed.network.length = ipv6_bytes;
-  in6_addr binary{};
-  if (inet_pton(AF_INET6, address.c_str(), &binary) != 1) return std::unexpected(could_not_parse(address));
-  std::memcpy(parsed.network.bytes.data(), &binary, ipv6_bytes);
-  if (without_ipv4_mapping(parsed.network).length != ipv6_bytes) {
-    return std::unexpected(could_not_parse(address) + " - not an IPv6 address");
-  }
-  parsed.prefix_bits = static_cast<std::size_t>(*bits);
-  return parsed;
+  const std::string_view address = text.substr(0, slash);
+  const auto parsed = parse_address(address);
+  if (!parsed) return std::unexpected(could_not_parse(address));
+  if (parsed->address.length != ipv6_bytes) return std::unexpected(could_not_parse(address) + " - not an IPv6 address");
+  return Parsed{parsed->address, static_cast<std::size_t>(*bits)};
 }
 
 }  // namespace

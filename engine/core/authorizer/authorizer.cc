@@ -1,12 +1,15 @@
 // See authorizer.h.
 #include "engine/core/authorizer/authorizer.h"
 
+#include "engine/core/authorizer/acl_meaning.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core {
 namespace {
 
-bool is_about_cluster(const Acl& acl) { return acl.resource_type == static_cast<std::int8_t>(ResourceType::cluster); }
+bool is_about_cluster(const Acl& acl) {
+  return acl.resource_type == static_cast<std::int8_t>(ResourceType::cluster) || unknown_parts(acl).resource_type;
+}
 
 }  // namespace
 

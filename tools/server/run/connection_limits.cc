@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "engine/core/authorizer/address_text.h"
 #include "net/system/address.h"
 #include "tools/server/config/text.h"
 
@@ -30,6 +31,7 @@ std::expected<std::int32_t, std::string> read_limit(const std::string& key, cons
 // Returns the address of `host`. If `flags` is AI_NUMERICHOST, `host` must be an address, not a name. If a name has
 // several addresses, returns an IPv4 address, as Java does.
 std::optional<std::string> address_of(const std::string& host, int flags) {
+  if (const auto literal = core::parse_address(host)) return net::to_text(literal->address);
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = flags;

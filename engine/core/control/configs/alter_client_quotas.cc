@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/core/control/configs/ip_text.h"
+#include "engine/core/authorizer/address_text.h"
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/image/image.h"
 #include "schemas/records/client_quota_record.h"
@@ -56,6 +56,11 @@ std::string entity_text(const QuotaEntity& entity) {
     text.append(type).append("=").append(name.value_or("null"));
   }
   return text + "})";
+}
+
+bool is_ip_address(std::string_view text) {
+  const auto parsed = parse_address(text);
+  return parsed && !parsed->names_interface();
 }
 
 std::optional<ApiError> check_entity(const QuotaEntity& entity) {
@@ -177,6 +182,12 @@ class QuotaAlteration {
 };
 
 }  // namespace
+
+bool is_valid_quota(const QuotaEntity& entity, std::string_view key, double value) {
+  using Keys = std::span<const QuotaKey>;
+  const Keys keys = entity.contains(std::string(ip_type)) ? Keys(ip_keys) : Keys(user_and_client_keys);
+  return !check_entity(entity) && !check_quota(keys, key, value);
+}
 
 AlterClientQuotasResponse alter_client_quotas(const HandlerContext& context, const AlterClientQuotasRequest& request,
                                               RecordList& records) {

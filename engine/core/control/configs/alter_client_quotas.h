@@ -3,6 +3,7 @@
 #pragma once
 
 #include "engine/core/control/request/context.h"
+#include "engine/core/image/quotas.h"
 #include "engine/core/image/record_list.h"
 #include "schemas/messages/alter_client_quotas_request.h"
 #include "schemas/messages/alter_client_quotas_response.h"
@@ -20,5 +21,8 @@ namespace hayward::core {
 messages::AlterClientQuotasResponse alter_client_quotas(const HandlerContext& context,
                                                         const messages::AlterClientQuotasRequest& request,
                                                         RecordList& records);
+
+// Whether alter_client_quotas() would store this quota. The log can have others, which Hayward does not obey.
+bool is_valid_quota(const QuotaEntity& entity, std::string_view key, double value);
 
 }  // namespace hayward::core

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/core/authorizer/acl_meaning.h"
 #include "engine/core/authorizer/address_range.h"
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/security/acl_filter.h"
@@ -39,18 +40,6 @@ bool has_filter_code(const Acl& acl) {
          acl.permission_type == static_cast<std::int8_t>(AclPermission::any);
 }
 
-std::optional<ApiError> check_host(const std::string& host, MetadataVersion version) {
-  if (host.empty()) return invalid_request("Host pattern cannot be null or empty");
-  if (host.find('/') == std::string::npos) return std::nullopt;
-  if (!version.cidr_acls()) {
-    return ApiError{ErrorCode::unsupported_version,
-                    "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher."};
-  }
-  const auto range = AddressRange::parse(host);
-  if (range) return std::nullopt;
-  return invalid_request("Invalid CIDR notation '" + host + "': " + range.error());
-}
-
 std::optional<ApiError> check(const Acl& acl, MetadataVersion version) {
   const bool is_cluster = acl.resource_type == static_cast<std::int8_t>(ResourceType::cluster);
   if (is_cluster && acl.resource_name != cluster_resource_name) {
@@ -63,7 +52,7 @@ std::optional<ApiError> check(const Acl& acl, MetadataVersion version) {
   if (!is_known(static_cast<AclPermission>(acl.permission_type))) {
     return invalid_request("Invalid permissionType UNKNOWN");
   }
-  if (acl.principal.find(':') != std::string::npos) return check_host(acl.host, version);
+  if (acl.principal.find(':') != std::string::npos) return check_acl_host(acl.host, version);
   return invalid_request("Could not parse principal from `" + acl.principal +
                          "` (no colon is present separating the principal type from the principal name)");
 }
@@ -93,6 +82,22 @@ CreateAclsResponse answer(const HandlerContext& context, const std::vector<ApiEr
 }
 
 }  // namespace
+
+std::optional<ApiError> check_acl_host(const std::string& host, MetadataVersion version) {
+  if (host.empty()) return invalid_request("Host pattern cannot be null or empty");
+  if (host.find('/') == std::string::npos) return std::nullopt;
+  if (!version.cidr_acls()) {
+    return ApiError{ErrorCode::unsupported_version,
+                    "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher."};
+  }
+  const auto range = AddressRange::parse(host);
+  const std::string invalid = "Invalid CIDR notation '" + host + "': ";
+  if (!range) return invalid_request(invalid + range.error());
+  // Java brokers ignore such a rule unless they have the interface. This is Java's answer if it has none.
+  if (meaning_of_host(host) == HostMeaning::range_of_interface)
+    return invalid_request(invalid + "Could not parse [" + host.substr(0, host.find('/')) + "]");
+  return std::nullopt;
+}
 
 bool is_readable(const CreateAclsRequest& request) {
   return std::ranges::none_of(request.creations, [](const Creation& c) { return has_zero_code(acl_of(c)); });

@@ -2,6 +2,7 @@
 // Owner: engine/core/control. Runs on shard 0 of the active controller.
 #pragma once
 
+#include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/context.h"
 #include "engine/core/image/record_list.h"
 #include "schemas/messages/create_acls_request.h"
@@ -19,5 +20,8 @@ bool is_readable(const messages::CreateAclsRequest& request);
 // - policy_violation, for all valid ACLs: there are more than 10,000 of them
 messages::CreateAclsResponse create_acls(const HandlerContext& context, const messages::CreateAclsRequest& request,
                                          RecordList& records);
+
+// Returns Kafka's error if a new ACL must not have this host.
+std::optional<ApiError> check_acl_host(const std::string& host, MetadataVersion version);
 
 }  // namespace hayward::core
