@@ -32,7 +32,7 @@ hayward_library(hayward_quorum RUNS_RARELY DIRS quorum
 add_subdirectory(server/monitor/web)
 hayward_library(hayward_http RUNS_RARELY DIRS server/monitor
                 LINKS hayward_web hayward_quorum_view hayward_login hayward_core hayward_net hayward_messages fmt::fmt PkgConfig::MICROHTTPD)
-hayward_library(hayward_inspect RUNS_RARELY DIRS inspect LINKS hayward_config hayward_record_json hayward_log fmt::fmt)
+hayward_library(hayward_inspect RUNS_RARELY DIRS inspect LINKS hayward_config hayward_control hayward_record_json hayward_log fmt::fmt)
 hayward_library(hayward_recovery RUNS_RARELY DIRS recovery explain LINKS hayward_inspect hayward_quorum hayward_core fmt::fmt)
 hayward_library(hayward_check RUNS_RARELY DIRS check LINKS hayward_recovery hayward_server)
 hayward_library(hayward_launcher RUNS_RARELY DIRS launcher LINKS hayward_config hayward_log)

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "engine/base/base64.h"
+#include "engine/core/control/configs/secret_configs.h"
 #include "schemas/batch/control.h"
 #include "schemas/records/frame.h"
 #include "tools/inspect/selection.h"
 #include "tools/record_json/record_json.h"
-#include "tools/server/config/key_checks.h"
 
 namespace hayward::tools {
 namespace {
@@ -17,19 +17,44 @@ constexpr std::string_view control_names[] = {"LEADER_CHANGE", "SNAPSHOT_HEADER"
 constexpr std::int16_t first_control_type = static_cast<std::int16_t>(ControlType::leader_change);
 
 DecodedRecord undecoded(RecordLine line, Bytes value, std::string_view fault) {
+  const bool may_be_secret = line.type == "ConfigRecord" || line.type == "UserScramCredentialRecord";
   line.decoded = false;
-  line.data = Json().value(to_base64(value)).take();
+  line.data = Json().value(may_be_secret ? std::string(core::hidden_value) : to_base64(value)).take();
   return {std::move(line), std::string(fault)};
 }
 
-// Writes a metadata record, but hides passwords: Kafka stores the passwords in dynamic broker settings as clear text.
-std::expected<void, records::FrameError> write_without_password(Json& json, const records::Frame& frame, Arena& arena) {
-  if (static_cast<std::int16_t>(frame.type) != records::ConfigRecord::api_key) return write_json(json, frame, arena);
+using RecordText = std::expected<std::string, records::FrameError>;
+
+// Kafka stores the passwords in dynamic configs as clear text.
+RecordText config_json(const records::Frame& frame, Arena& arena) {
   auto record = records::decode_body<records::ConfigRecord>(frame, arena);
   if (!record) return std::unexpected(record.error());
-  if (config::type_of_setting(record->name) == config::Type::password) record->value = "[hidden]";
+  if (record->value && core::is_secret_config(record->resource_type, record->name)) record->value = core::hidden_value;
+  Json json;
   write_json(json, *record, frame.version);
-  return {};
+  return json.take();
+}
+
+// With these keys, one can guess the password offline, and pose as the server.
+RecordText credential_json(const records::Frame& frame, Arena& arena) {
+  auto record = records::decode_body<records::UserScramCredentialRecord>(frame, arena);
+  if (!record) return std::unexpected(record.error());
+  record->stored_key = record->server_key = {};
+  Json json;
+  write_json(json, *record, frame.version);
+  std::string text = json.take();
+  for (const std::string_view field : {R"("storedKey":")", R"("serverKey":")"})
+    text.insert(text.rfind(field) + field.size(), core::hidden_value);
+  return text;
+}
+
+RecordText json_without_secrets(const records::Frame& frame, Arena& arena) {
+  if (frame.type == records::RecordType::config) return config_json(frame, arena);
+  if (frame.type == records::RecordType::user_scram_credential) return credential_json(frame, arena);
+  Json json;
+  const auto written = write_json(json, frame, arena);
+  if (!written) return std::unexpected(written.error());
+  return json.take();
 }
 
 DecodedRecord decode_control_line(RecordLine line, const BatchRecord& record, Arena& arena) {
@@ -69,10 +94,9 @@ DecodedRecord decode_metadata_line(RecordLine line, const BatchRecord& record, A
   read_type_and_version(value, line);
   const auto frame = records::parse_frame(value);
   if (!frame) return undecoded(std::move(line), value, name(frame.error()));
-  Json json;
-  const auto written = write_without_password(json, *frame, arena);
-  if (!written) return undecoded(std::move(line), value, name(written.error()));
-  line.data = json.take();
+  auto text = json_without_secrets(*frame, arena);
+  if (!text) return undecoded(std::move(line), value, name(text.error()));
+  line.data = std::move(*text);
   return {std::move(line), std::nullopt};
 }
 

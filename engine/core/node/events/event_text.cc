@@ -3,7 +3,8 @@
 
 #include "engine/core/authorizer/acl_codes.h"
 #include "engine/core/control/brokers/registration_checks.h"
-#include "engine/core/control/configs/broker_configs.h"
+#include "engine/core/control/configs/config_definition.h"
+#include "engine/core/control/configs/secret_configs.h"
 #include "engine/core/node/events/unsupported_levels.h"
 #include "schemas/records/access_control_entry_record.h"
 #include "schemas/records/broker_registration_change_record.h"
@@ -58,6 +59,7 @@ std::string first_address(const auto& endpoints) {
   return " with host " + quote(endpoints[0].host) + " and port " + to_string(endpoints[0].port);
 }
 std::string credential_name(const auto& r) {
+  if (r.mechanism != 1 && r.mechanism != 2) return "credential of user " + quote(r.name) + " for an unknown mechanism";
   return (r.mechanism == 1 ? "SCRAM-SHA-256 credential of user " : "SCRAM-SHA-512 credential of user ") + quote(r.name);
 }
 std::string acl_name(const auto& acl) {
@@ -109,19 +111,16 @@ std::string sentence(const ClientQuotaRecord& r) {
 }
 std::string sentence(const ConfigRecord& r) {
   std::string owner = quote(r.resource_name);
-  bool secret = false;
   switch (static_cast<ConfigResourceType>(r.resource_type)) {
     case ConfigResourceType::topic: owner = "topic " + owner; break;
     case ConfigResourceType::group: owner = "group " + owner; break;
     case ConfigResourceType::client_metrics: owner = "client metrics " + owner; break;
-    case ConfigResourceType::broker:
-      owner = r.resource_name.empty() ? "all brokers" : "broker " + owner;
-      secret = is_sensitive(broker_config_type(r.name)) || r.name.ends_with(".url");  // a URL can contain a password
+    case ConfigResourceType::broker: owner = r.resource_name.empty() ? "all brokers" : "broker " + owner;
   }
   const std::string subject = "config " + quote(r.name) + " of " + owner;
   if (!r.value) return subject + " was deleted";
   return subject + " was set to " +
-         (secret || !is_supported_config(r.resource_type, r.name) ? "[hidden]" : quote(*r.value));
+         (is_secret_config(r.resource_type, r.name) ? std::string(hidden_value) : quote(*r.value));
 }
 
 template <class Record>

@@ -36,8 +36,10 @@ def flat(told, path):
 def without_jvm_gaps(records):
     """Removes the parts of control records that jvm.records() does not show correctly. For the header and the footer of
     a snapshot, jvm.records() shows no content. For a LeaderChange of version 0, it shows directory ids, which this
-    version does not have."""
+    version does not have. It also removes the keys of SCRAM, which `inspect` hides."""
     for record in records:
+        if record["type"] == "UserScramCredentialRecord":
+            del record["data"]["storedKey"], record["data"]["serverKey"]
         if record["type"] in ("SNAPSHOT_HEADER", "SNAPSHOT_FOOTER"):
             record.pop("data", None)
         if record["type"] == "LEADER_CHANGE" and record["data"]["version"] == 0:

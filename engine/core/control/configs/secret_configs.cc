@@ -1,0 +1,15 @@
+// See secret_configs.h.
+#include "engine/core/control/configs/secret_configs.h"
+
+#include "engine/core/control/configs/broker_configs.h"
+#include "engine/core/image/configs.h"
+
+namespace hayward::core {
+
+bool is_secret_config(std::int8_t resource_type, std::string_view key) {
+  if (!is_supported_config(resource_type, key)) return true;
+  if (static_cast<ConfigResourceType>(resource_type) != ConfigResourceType::broker) return false;
+  return is_sensitive(broker_config_type(key)) || key.ends_with(".url");
+}
+
+}  // namespace hayward::core
