@@ -14,6 +14,7 @@
 #include "schemas/batch/batch_reader.h"
 #include "schemas/records/frame.h"
 #include "schemas/records/zk_migration_state_record.h"
+#include "tools/check/rules.h"
 #include "tools/inspect/file_bytes.h"
 #include "tools/recovery/copy.h"
 #include "tools/recovery/stop.h"
@@ -116,7 +117,7 @@ void rehearse_start(const core::NodeConfig& config, const recovery::Copy& copy) 
 }
 
 // Returns the end of the log.
-Offset replay(const config::ServerConfig& settings, Stored& stored) {
+Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& findings) {
   const auto identity = read_identity(settings.log, settings.node.node_id);
   if (!identity) refuse("{}", identity.error());
   const auto bootstrap = read_bootstrap_records(settings.log);
@@ -132,6 +133,7 @@ Offset replay(const config::ServerConfig& settings, Stored& stored) {
   stored.voters = metadata.voters;
   const auto& own = metadata.image.configs().of(core::ConfigResourceType::broker, std::to_string(config.node_id.value));
   stored.node_settings = Properties(own.begin(), own.end());
+  check_rules(settings, copy, findings);
   return copy.end;
 }
 
@@ -164,7 +166,7 @@ Stored check_directory(const config::ServerConfig& settings, Findings& findings)
   std::string failure;
   for (int attempt = 0; attempt < read_attempts; ++attempt) {
     try {
-      const Offset end = replay(settings, stored);
+      const Offset end = replay(settings, stored, findings);
       findings.ok("directory", fmt::format("replayed {} of cluster {} up to offset {}",
                                            settings.log.metadata_dir.string(), stored.cluster_id, end.value));
       return stored;

@@ -241,6 +241,13 @@ std::vector<const Copy*> check_one_history(const Copy& newest, const std::vector
   return too_old;
 }
 
+void visit_copy(const Copy& copy, const BatchVisitor& visit) {
+  if (copy.snapshot) visit_batches(copy.path_of(*copy.snapshot), false, visit);
+  visit_segments(copy, [&](const BatchHeader& header, Bytes batch) {
+    if (header.last_offset() >= copy.snapshot_end()) visit(header, batch);
+  });
+}
+
 Metadata::Metadata(const Copy& copy, const Observer& observe) {
   const Offset start = copy.snapshot_end();
   auto source = core::ReplaySource::snapshot;

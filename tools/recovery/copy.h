@@ -54,6 +54,8 @@ Copy read_log(const fs::path& folder);
 // `path` is a log directory, a backup, or the partition folder in one of them. A file that was set aside stands for
 // the whole log as it was before that cut.
 Copy read_copy(const fs::path& path);
+// Visits the batches of the newest snapshot, and then those of the segments after it.
+void visit_copy(const Copy& copy, const BatchVisitor& visit);
 
 // What the small files say, as far as they are intact: the highest epoch that the node has heard of, and the offset
 // that it has flushed.

@@ -22,6 +22,7 @@
 #include "tools/server/run/connection_limits.h"
 #include "tools/server/run/directories.h"
 #include "tools/server/run/event_writer.h"
+#include "tools/server/run/log_doubts.h"
 #include "tools/server/run/login_tracker.h"
 #include "tools/server/run/node_settings.h"
 #include "tools/server/run/operator_log.h"
@@ -182,10 +183,12 @@ class Controller {
     const auto loaded = log_->replay_now(
         [this, has_logins](Bytes batch) {
           if (has_logins) logins_.load_batch(batch);
+          doubts_.load_batch(batch);
           return node_->load_snapshot(batch);
         },
         [this, has_logins](Bytes batch) {
           if (has_logins) logins_.load_batch(batch);
+          doubts_.load_batch(batch);
           return node_->load_batch(batch);
         });
     logins_.loaded(log_->state().end);
@@ -197,10 +200,12 @@ class Controller {
     }
     if (const auto reason = node_->why_not_startable()) return report_error(exit_refused, *reason);
     if (const auto stored = store_directory_ids(*port_, identity_); !stored) return report_error(stored.error());
+    doubts_.loaded(5);
     driver::Controller controller{[this](const Time& now, core::Effects& out) { node_->start(now, out); },
                                   [this, has_logins](const Time& now, const core::Event& event, core::Effects& out) {
                                     node_->step(now, event, out);
                                     if (has_logins) logins_.follow(*node_, out);
+                                    doubts_.follow(now.mono, out);
                                   }};
     controller.queue_is_full = [this] { return node_->queue_is_full(); };
     settings_ = {.session_timeout_ms = node_config_.broker_session_timeout_ms,
@@ -290,6 +295,8 @@ class Controller {
   std::unique_ptr<ShardThreads> threads_;
   std::unique_ptr<log::Log> log_;
   LoginTracker logins_;
+  LogDoubts doubts_{
+      config_, [this](bool severe, const std::string& text) { out_.line(severe ? Level::error : Level::warn, text); }};
   PreparedNet prepared_;
   CommittedSettings node_settings_;
   std::vector<net::OpenListener> listeners_;

@@ -1,0 +1,65 @@
+// LogDoubts: names everything in the metadata log that Hayward does not obey as it is written (record_doubts.h), so
+// that no rule is dropped without a word.
+//
+// It reads the records, because the image lacks the configs that replay skips, and because the image is complete only
+// when there is a leader. At a start and for `hayward check`, it names what is still set at the end of the log. Later,
+// it names each such record as it arrives, up to a number of lines for each hour.
+// Owner: the server and `hayward check`. Runs on shard 0.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "engine/base/time.h"
+#include "engine/core/effect.h"
+#include "schemas/records/frame.h"
+#include "tools/server/config/server_config.h"
+#include "tools/server/run/record_doubts.h"
+
+namespace hayward::tools {
+
+class LogDoubts {
+ public:
+  // `severe`: the authorizer may deny clients that Java lets in.
+  using Report = std::function<void(bool severe, const std::string& line)>;
+
+  LogDoubts(const config::ServerConfig& config, Report report);
+
+  // Call this for the batches of the newest snapshot, and then for those of the log after it.
+  void load_batch(Bytes batch);
+  // Reports what the loaded batches have left, the severe things first, and `most` subjects for each reason.
+  void loaded(std::size_t most);
+  // Call this after each event of the controller.
+  void follow(MonoTime now, const core::Effects& effects);
+
+ private:
+  // What a later record can replace or delete: the type of the record, a resource, and a key of this resource.
+  using Place = std::tuple<records::RecordType, std::string, std::string>;
+
+  void read_batch(Bytes batch);
+  void read_record(const records::Frame& frame);
+  void read_snapshot_part(const core::WriteSnapshotPart& part);
+  void forget_topic(TopicId id);
+  void set(Place place, std::optional<Doubt> doubt);
+  void report_arrival(const Doubt& doubt);
+  bool is_severe(const Doubt& doubt) const { return has_authorizer_ && doubt.locks_out; }
+
+  ConfigScope scope_;
+  bool has_authorizer_;
+  Report report_;
+  Arena arena_;
+
+  bool loading_ = true;
+  std::map<Place, Doubt> doubts_;               // only while loading
+  std::map<TopicId, std::string> topic_names_;  // only while loading
+
+  Buffer snapshot_rest_;  // the beginning of a batch whose end is in the next part of the leader's snapshot
+  MonoTime hour_began_{0};
+  std::map<std::string, std::size_t> arrivals_;  // of this hour, by reason
+};
+
+}  // namespace hayward::tools
