@@ -5,6 +5,7 @@
 #include "log/recovery/recovery.h"
 #include "log/recovery/replay.h"
 #include "log/store/appender.h"
+#include "log/store/aside_expiry.h"
 #include "log/store/context.h"
 #include "log/store/flush_mark_writer.h"
 #include "log/store/log_reader.h"
@@ -23,6 +24,7 @@ struct Log::Parts {
         mark_writer(*context, std::move(found.mark_file), found.mark),
         state_files(*context, std::move(found.epochs)),
         trash(*context),
+        aside_expiry(*context, segments, trash),
         appender(*context, segments, cache, mark_writer, state_files, trash),
         reader(*context, segments, cache, state_files, appender),
         snapshots(*context, segments, state_files, trash, std::move(found.snapshots)),
@@ -39,6 +41,7 @@ struct Log::Parts {
   FlushMarkWriter mark_writer;
   StateFiles state_files;
   Trash trash;
+  AsideExpiry aside_expiry;
   Appender appender;
   LogReader reader;
   Snapshots snapshots;
@@ -91,6 +94,7 @@ Result<void> Log::replay_now(Load snapshot, Load log) {
 void Log::start(driver::LogEvents events) {
   parts_->context->events = std::move(events);
   parts_->snapshots.start_retention();
+  parts_->aside_expiry.run();
 }
 
 void Log::append(BatchPtr batch) { parts_->appender.append(std::move(batch)); }

@@ -9,11 +9,13 @@
 #include <string_view>
 
 #include "engine/base/parse_number.h"
+#include "log/io/names.h"
 
 namespace hayward::log {
 
 inline constexpr std::string_view aside_suffix = ".aside";
-inline constexpr std::string_view damaged_suffix = ".damaged";  // of a snapshot; Kafka ignores it, too
+inline constexpr std::string_view damaged_suffix = ".damaged";     // of a snapshot; Kafka ignores it, too
+inline constexpr std::string_view aside_ages_name = "aside-ages";  // see log/store/aside_expiry.h
 
 struct AsideName {
   std::string original;
@@ -30,6 +32,11 @@ inline std::optional<AsideName> parse_aside_name(std::string_view name) {
   const auto cut = parse_number<std::int64_t>(name.substr(dot + 1));
   if (!cut || *cut < 1 || *cut > INT64_MAX / 2) return std::nullopt;
   return AsideName{std::string(name.substr(0, dot)), *cut};
+}
+
+// Whether the limits for files that were set aside apply to this one.
+inline bool is_set_aside(std::string_view name) {
+  return parse_aside_name(name) || name.ends_with(std::string(checkpoint_suffix).append(damaged_suffix));
 }
 
 }  // namespace hayward::log

@@ -45,9 +45,10 @@ Task<std::int32_t> copy_open_files(ring::Port& port, ring::Fd from, std::int64_t
 
 Task<std::int32_t> copy_range(ring::Port& port, std::string source, std::int64_t position, std::int64_t size,
                               std::string target, Unreadable unreadable) {
+  constexpr unsigned owner_only = 0600;  // the log contains credentials
   const std::int32_t from = co_await open_file(port, source, O_RDONLY);
   if (from < 0) co_return from;
-  const std::int32_t to = co_await open_file(port, target, O_WRONLY | O_CREAT | O_TRUNC);
+  const std::int32_t to = co_await open_file(port, target, O_WRONLY | O_CREAT | O_TRUNC, owner_only);
   std::int32_t result = to;
   if (to >= 0) {
     result = co_await copy_open_files(port, from, position, size, to, unreadable);

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -74,6 +75,7 @@ class Context {
   const LogOptions options;
   const std::string directory;  // the directory of the partition __cluster_metadata-0
   driver::LogEvents events;
+  std::set<std::string> newly_set_aside;  // names of the files whose age AsideExpiry does not count yet
 
   std::string path(std::string_view name) const { return join_path(directory, name); }
   TaskScope& tasks() { return tasks_; }

@@ -17,6 +17,7 @@ struct LogOptions : LogLimits {
   std::int64_t retention_ms = 604'800'000;     // metadata.max.retention.ms; negative: no limit
   std::int64_t delete_delay_ms = 60'000;       // a file that was renamed to NAME.deleted is deleted after this time
   std::int64_t set_aside_bytes = 2LL << 30;    // hayward.set.aside.bytes; see set_aside.h
+  std::int64_t set_aside_ms = 604'800'000;     // hayward.set.aside.ms; negative: no limit; see aside_expiry.h
   // Set by `run --accept-data-loss`: start even if acknowledged data is lost or damaged, and set the rest aside.
   bool accept_data_loss = false;
   bool separate_sync = false;  // a durable write consists of a write and an fsync; see log/io/file_system.h

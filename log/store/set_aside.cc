@@ -30,11 +30,10 @@ Result<std::vector<std::string>> names_in_folder(Context& context) {
 Result<std::vector<AsideFile>> list_aside_files(Context& context) {
   const auto names = names_in_folder(context);
   if (!names) return std::unexpected(names.error());
-  const std::string damaged_snapshot = std::string(checkpoint_suffix).append(damaged_suffix);
   std::vector<AsideFile> files;
   for (const std::string& name : *names) {
+    if (!is_set_aside(name)) continue;
     const auto aside = parse_aside_name(name);
-    if (!aside && !name.ends_with(damaged_snapshot)) continue;
     std::string path = context.path(name);
     const std::int64_t size = std::max<std::int64_t>(context.port.file_size(path.c_str()), 0);
     files.push_back({aside ? aside->cut : 0, std::move(path), size});
@@ -127,6 +126,7 @@ Task<Result<void>> SetAside::keep(std::string from, std::string to, std::int64_t
   const std::int32_t result = co_await rename_file(context_.port, from, to);
   if (result == -ENOENT) co_return Result<void>();  // retention has just removed it
   if (result < 0) co_return io_error(from, "rename to " + to, result);
+  context_.newly_set_aside.insert(to.substr(to.rfind('/') + 1));
   ++kept_files_;
   kept_bytes_ += bytes;
   last_path_ = std::move(to);

@@ -4,8 +4,8 @@
 // before the log changes (invariant S9). A whole file is renamed, and the end of a segment is copied.
 //
 // One object stands for one cut: a truncation, a replacement by a snapshot, or the repairs of one start. When the files
-// reach their limit, those of the oldest cuts are deleted. The folder is the only state, so an operator can delete such
-// files at any time.
+// reach their limit, those of the oldest cuts are deleted. aside_expiry.h adds a limit of the age. An operator can
+// delete such files at any time.
 // Owner: the log. Runs on shard 0.
 #pragma once
 

@@ -37,6 +37,7 @@ constexpr Key own_keys[] = {
     {"hayward.log.format", Type::text, "text", "[text, json]", Use::honoured},
     {"hayward.quorum.fast.failover", Type::boolean, "true", "", Use::honoured},
     {"hayward.set.aside.bytes", Type::int64, "2147483648", "[0,...]", Use::honoured},
+    {"hayward.set.aside.ms", Type::int64, "604800000", "[-1,...]", Use::honoured},
     {"hayward.shards", Type::int32, "0", "[0,...,64]", Use::honoured},
     {"hayward.shards.pin", Type::boolean, "false", "", Use::honoured},
     {"hayward.ssl.crl.location", Type::text, "", "", Use::security},

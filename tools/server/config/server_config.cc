@@ -139,6 +139,7 @@ void read_log(Settings& s, LogSettings& log) {
   s.integer("metadata.log.segment.ms", log.segment_ms);
   s.integer("metadata.max.retention.bytes", log.retention_bytes);
   s.integer("metadata.max.retention.ms", log.retention_ms);
+  s.integer("hayward.set.aside.ms", log.set_aside_ms);
   s.integer("hayward.set.aside.bytes", log.set_aside_bytes);
   if (!s.given("hayward.set.aside.bytes"))
     log.set_aside_bytes = std::min(log.set_aside_bytes, tenth_of_volume(log.metadata_dir / "__cluster_metadata-0"));

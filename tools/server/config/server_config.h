@@ -31,6 +31,7 @@ struct LogSettings {
   std::int64_t retention_ms = 604800000;        // metadata.max.retention.ms
   std::int64_t delete_delay_ms = 60000;         // internal.metadata.delete.delay.millis
   std::int64_t set_aside_bytes = 2147483648;    // hayward.set.aside.bytes
+  std::int64_t set_aside_ms = 604800000;        // hayward.set.aside.ms
 };
 
 struct NetSettings {

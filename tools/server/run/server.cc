@@ -47,6 +47,7 @@ log::LogOptions log_options(const config::LogSettings& settings, bool accept_dat
   options.retention_ms = settings.retention_ms;
   options.delete_delay_ms = settings.delete_delay_ms;
   options.set_aside_bytes = settings.set_aside_bytes;
+  options.set_aside_ms = settings.set_aside_ms;
   options.accept_data_loss = accept_data_loss;
   options.separate_sync = log::needs_separate_sync(options.directory);
   return options;

@@ -1,4 +1,5 @@
 """What leaves the log is set aside and can be brought back (invariant S9), and a damaged snapshot is replaced (S8)."""
+import os
 import shutil
 
 from tests.harness import wire
@@ -24,15 +25,33 @@ def test_an_accepted_loss_names_its_topics_and_erases_nothing(cluster, jvm):
     node.stop()
     kill(node)
     aside, = node.metadata_log.glob("*.aside")
+    assert aside.stat().st_mode & 0o777 == 0o600
     assert str(aside) in node.log() and "topics: orders, payments" in node.log() and "No action" not in node.log()
     assert log_bytes(node.data)[:len(before) - aside.stat().st_size] + aside.read_bytes() == before
     assert "payments" in hayward("inspect", "--records", aside).stdout and hayward("inspect", node.data).returncode == 0
     refuse(node.data, "is damaged", "recover", "-c", node.config, "--yes", "--from", aside, "--ignore-own-log")
     shutil.copy(aside, node.metadata_log / "00000000000000000099-0000000009.checkpoint.2.aside")
+    (node.metadata_log / "aside-ages").write_text(f"{aside.name} 1000\n")
     assert len(list(check_that_java_starts(cluster, node).glob("*.aside"))) == 2
     write_properties(node.config, {**node.settings, "hayward.set.aside.bytes": 0})
     node.start().wait_for_log("set aside earlier were erased")
     assert not list(node.metadata_log.glob("*.aside"))
+
+
+def test_files_expire_while_the_quorum_works_whatever_their_dates_are(cluster):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, settings={"hayward.set.aside.ms": 500})  # the default is a week
+    quorum.wait_caught_up()
+    kill(*quorum.nodes.values())
+    node, other, _ = quorum.nodes.values()
+    aside = node.metadata_log / "00000000000000000000.log.1.aside"
+    shutil.copy(node.segments()[0], aside)
+    os.utime(aside, (0, 0))
+    since = len(node.log())
+    node.start().wait_for_log("no leader for", since=since)
+    assert aside.exists()
+    quorum.start(other.node_id)
+    node.wait_for_log(f"{aside} was erased, because it was set aside for longer than hayward.set.aside.ms=500")
+    wait_until(node.log, lambda: not list(node.metadata_log.glob("*aside*")), 60)
 
 
 def test_a_truncated_log_can_be_brought_back(cluster, tmp_path):
