@@ -12,6 +12,7 @@
 #include "tools/server/config/settings.h"
 #include "tools/server/monitor/http_settings.h"
 #include "tools/server/process/descriptor_limit.h"
+#include "tools/server/run/log_output.h"
 #include "tools/server/run/login_tracker.h"
 #include "tools/server/run/prepared_net.h"
 
@@ -95,6 +96,7 @@ void check_node(const std::expected<Properties, config::Faults>& properties, con
   findings.ok("settings", fmt::format("read for node {}", settings->node.node_id.value));
   for (const std::string& note : settings->notes) findings.note("settings", note);
   check_system(*settings, findings);
+  findings.note("log", log_note_for_check());
   const Stored stored = check_directory(*settings, findings);
   const auto security = check_listeners(*settings, stored.node_settings, findings);
   if (options.skip_voters || !security) findings.note("voters", "they were not asked");

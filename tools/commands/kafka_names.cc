@@ -45,17 +45,24 @@ int storage(const Arguments& arguments, const RunHayward& run) {
 
 // --- kafka-server-start
 
+// As in Kafka's script, this is $LOG_DIR, or else the folder `logs` beside that of the program.
+fs::path folder_of_logs() {
+  if (const char* given = std::getenv("LOG_DIR")) return given;
+  // The path of this program. argv[0] may be only a name if the shell has found the program in $PATH.
+  const auto* const program = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
+  return fs::absolute(program).parent_path().parent_path() / "logs";
+}
+
 // Continues in a new process without a terminal. Returns true in the new process, and false in the old one. As in
 // Kafka, the output of the new process goes to $LOG_DIR/kafkaServer.out.
 bool continue_in_background() {
-  const char* given = std::getenv("LOG_DIR");
-  // The path of this program. argv[0] may be only a name if the shell has found the program in $PATH.
-  const auto* const program = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
-  const fs::path folder =
-      given != nullptr ? fs::path(given) : fs::absolute(program).parent_path().parent_path() / "logs";
+  const fs::path folder = folder_of_logs();
   std::error_code error;
   fs::create_directories(folder, error);
   const fs::path path = folder / "kafkaServer.out";
+  // Scripts expect only the lines of this start in the file. But it is the only log, and says why the last run ended.
+  if (fs::is_regular_file(fs::symlink_status(path, error)))
+    fs::rename(path, folder / "kafkaServer.out.previous", error);
   const int log = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   if (log < 0) std::exit(fail(path.string() + ": " + std::strerror(errno) + "; set LOG_DIR to another folder"));
   const int dev_null = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -75,6 +82,7 @@ int server_start(const std::string& called, Arguments arguments, const RunHaywar
   if (arguments.empty()) return fail("USAGE: " + called + " [-daemon] server.properties [--override property=value]*");
   if (arguments[0] == "--version" || arguments[0] == "--help") return run({arguments[0]});
   arguments.insert(arguments.begin(), {"run", "-c"});
+  ::setenv("LOG_DIR", folder_of_logs().c_str(), 0);  // the first lines of the log name the files that fall silent there
   if (background && !continue_in_background()) return 0;
   return run(arguments) == 0 ? 0 : 1;
 }

@@ -23,6 +23,7 @@
 #include "tools/server/run/directories.h"
 #include "tools/server/run/event_writer.h"
 #include "tools/server/run/log_doubts.h"
+#include "tools/server/run/log_output.h"
 #include "tools/server/run/login_tracker.h"
 #include "tools/server/run/node_settings.h"
 #include "tools/server/run/operator_log.h"
@@ -315,6 +316,7 @@ class Controller {
 
 int run_server(const config::ServerConfig& config, bool accept_data_loss) {
   prepare_signals();
+  append_to_output_files();
   const auto http = read_http_settings(config.node.static_configs);
   if (!http) return report_error(exit_usage, http.error());
   const auto format = config.node.static_configs.find("hayward.log.format");
@@ -325,6 +327,7 @@ int run_server(const config::ServerConfig& config, bool accept_data_loss) {
                   config.node.authorizer.enabled && !show_all);
   out.line(Level::info, "Hayward " HAYWARD_VERSION ", node " + std::to_string(config.node.node_id.value));
   for (const auto& note : config.notes) out.line(Level::warn, note);
+  if (const auto note = log_note_at_start()) out.line(Level::warn, *note);
   Controller controller(config, *http, out);
   if (const int code = controller.open(accept_data_loss)) return code;
   for (const auto& listener : config.net.listeners)

@@ -124,6 +124,9 @@ def test_the_start_commands_of_container_platforms_work(bin, controller, name, s
         assert done.returncode == 0, done
         wait_until(log.read_text, lambda: "1 shard" in log.read_text() and "ready on" in log.read_text())
         assert ("has its vote from the copy" in log.read_text()) == (start == 1), epoch
+        assert f"the GC log in {log.parent} get no more lines" in log.read_text()
+        if start == 1:
+            assert "stopped" in log.with_suffix(".out.previous").read_text()
         stopped = run(bin, "kafka-server-stop.sh", f"--node-id={controller.node_id}")
         assert stopped.returncode == 0, stopped
         wait_until("the controller has stopped", lambda: not listening(controller.port))
