@@ -51,8 +51,7 @@ def metrics(port):
     return found
 
 
-def exporter(folder, port):
-    """The environment variable with which a Java process serves its metrics at `port`."""
+def exporter_jar():
     jar = kafka_jars.cache_dir() / "jmx" / f"jmx_prometheus_javaagent-{EXPORTER}.jar"
     if not jar.exists():
         fetched = subprocess.run(["mvn", "-q", "-B", "dependency:copy", f"-DoutputDirectory={jar.parent}",
@@ -60,9 +59,14 @@ def exporter(folder, port):
                                  capture_output=True, text=True, timeout=300)
         if fetched.returncode:
             raise kafka_jars.Unavailable(f"Maven could not fetch the JMX exporter: {fetched.stdout[-400:]}")
+    return jar
+
+
+def exporter(folder, port):
+    """The environment variable with which a Java process serves its metrics at `port`."""
     rules = folder / "exporter.yml"
     rules.write_text(RULES)
-    return f"JAVA_TOOL_OPTIONS=-javaagent:{jar}={port}:{rules}"
+    return f"JAVA_TOOL_OPTIONS=-javaagent:{exporter_jar()}={port}:{rules}"
 
 
 def names(text):

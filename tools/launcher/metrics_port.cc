@@ -1,9 +1,8 @@
 // See metrics_port.h.
 #include "tools/launcher/metrics_port.h"
 
-#include "tools/server/config/security/jvm_options.h"
+#include "tools/server/config/jmx_exporter.h"
 #include "tools/server/config/settings.h"
-#include "tools/server/process/read_file.h"
 #include "tools/server/process/report_error.h"
 
 namespace hayward::tools::launcher {
@@ -26,23 +25,10 @@ WantedAddress address_of_reporter(const config::Settings& settings) {
   return std::unexpected(std::string(reporter_listener) + " does not begin with http://");
 }
 
-// The argument of the agent is [HOST:]PORT:FILE.
-WantedAddress address_of_exporter() {
-  const auto jvm = config::JvmOptions::of_process();
-  for (const config::JvmOption& option : jvm.others) {
-    const std::size_t equals = option.value.find('=');
-    const std::string jar = option.value.substr(0, equals);
-    if (!jar.starts_with("-javaagent:") || !jar.contains("jmx_prometheus_javaagent")) continue;
-    const std::size_t colon = option.value.rfind(':');
-    if (colon < equals) return std::unexpected("the option of the JMX exporter names no port");
-    const std::string file = option.value.substr(colon + 1);
-    const auto rules = read_file(file);
-    if (!rules) return std::unexpected(file + " cannot be read");
-    if (rules->contains("httpServer"))
-      return std::unexpected("httpServer in " + file + " may ask for TLS or a password");
-    const std::string address = option.value.substr(equals + 1, colon - equals - 1);
-    return address.contains(':') ? address : ":" + address;
-  }
+// The server's notes name each exporter whose port stays closed.
+std::string address_of_exporter() {
+  for (const config::JmxExporter& exporter : config::find_jmx_exporters(config::JvmOptions::of_process()))
+    if (!exporter.address.empty() && exporter.obstacle.empty()) return exporter.address;
   return "";
 }
 

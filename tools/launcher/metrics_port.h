@@ -7,7 +7,7 @@
 namespace hayward::tools::launcher {
 
 // Sets hayward.http.listener, unless it is set. Hayward's HTTP server has neither TLS nor passwords, so a port that had
-// such protection stays closed, and a line on standard error says so.
+// such protection stays closed, and a line in the log says so.
 void keep_metrics_port(Properties& settings);
 
 }  // namespace hayward::tools::launcher

@@ -94,7 +94,7 @@ def same_as_java(pair):
 def test_all_metrics_of_known_dashboards_exist(pair):
     def line():
         state = "leader" if pair.quorum.leader().kind == "hayward" else "follower"
-        return f'kafka_server_raft_metrics_current_state_info{{current_state="{state}",state="{state}"}} 1'
+        return f'kafka_server_raft_metrics_current_state_info{{current_state="{state}", state="{state}"}} 1'
     wait_until("the state is up to date", lambda: line() in scrape.get(pair.http["hayward"], "/metrics")[1], 60, 0.2)
     status, text = scrape.get(pair.http["hayward"], "/metrics")
     names = scrape.names(text)

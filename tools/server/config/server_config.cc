@@ -4,6 +4,7 @@
 #include <set>
 
 #include "tools/server/config/authorizer_config.h"
+#include "tools/server/config/jmx_exporter.h"
 #include "tools/server/config/key_checks.h"
 #include "tools/server/config/listener_config.h"
 #include "tools/server/config/listeners.h"
@@ -183,6 +184,7 @@ std::expected<ServerConfig, Faults> read_server_config(const Properties& raw) {
   read_listeners(s, config.node, config.net, names);
   config.security = read_security_settings(properties, names, s.faults);
   check_jvm_options(properties, config.security, s.faults, config.notes);
+  add_notes_on_metrics_ports(properties, config.notes);
   for (const auto& setting : raw)
     if (setting.first.starts_with("config.providers")) config.security.providers.insert(setting);
   for (core::Endpoint& endpoint : config.node.advertised) {

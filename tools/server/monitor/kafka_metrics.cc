@@ -105,6 +105,29 @@ void add_event_times(std::string_view name, std::string_view help, const Distrib
   text.counter(full + "_count_total", "How many events were measured", total.count());
 }
 
+// The probes of operators for Kubernetes search the text with grep and awk, so the exact form of these lines counts.
+void add_role(const std::string& role, MetricsText& text) {
+  constexpr std::string_view help = "The role of this node, as a label";
+  const std::string long_label = label("current_state", role);
+  const std::string short_label = label("state", role);
+  for (const char* name : {"kafka_server_raftmetrics_current_state", "kafka_server_raftmetrics_current_state_info"}) {
+    text.family(name, "gauge", help);
+    text.sample(1, long_label + "," + short_label);
+  }
+  // Stackable expects `state` as the only label.
+  const std::string name = "kafka_server_raft_metrics_current_state";
+  text.family(name, "gauge", help);
+  text.sample(1, long_label);
+  text.sample(1, short_label);
+  // Koperator expects the role in the name. Its older probe takes each line that begins like this for a role if the
+  // second word is 1, and the space between the labels prevents that.
+  std::string in_name = role;
+  std::ranges::replace(in_name, '-', '_');
+  text.gauge(name + "_" + in_name, "The role of this node, as the end of the name", 1);
+  text.family(name + "_info", "gauge", help);
+  text.sample(1, long_label + ", " + short_label);
+}
+
 void add_raft(const Status& status, MetricsText& text) {
   const core::Report& report = *status.report;
   const History::Interval recent = status.history.last(rate_intervals);
@@ -119,16 +142,12 @@ void add_raft(const Status& status, MetricsText& text) {
           : std::clamp(1 - static_cast<double>(loop.sum_ns) / static_cast<double>(recent.length_ns), 0.0, 1.0);
   const double election_ms =
       report.leader_changes.empty() ? no_value : static_cast<double>(report.leader_changes.back().without_leader_ms);
-  const std::string state = label("current_state", report.state) + "," + label("state", report.state);
 
+  add_role(report.state, text);
   for (const std::string prefix : {"kafka_server_raftmetrics_", "kafka_server_raft_metrics_"}) {
     const auto gauge = [&](std::string_view name, std::string_view help, auto value) {
       text.gauge(prefix + std::string(name), help, value);
     };
-    text.family(prefix + "current_state", "gauge", "The role of this node, as a label");
-    text.sample(1, state);
-    text.family(prefix + "current_state_info", "gauge", "The role of this node, as a label");
-    text.sample(1, state);
     gauge("current_leader", "Id of the leader; -1: not known", report.leader.value);
     gauge("current_vote", "Id for which this node has voted; -1: none", report.voted.value);
     gauge("current_epoch", "Epoch of the quorum", report.epoch.value);

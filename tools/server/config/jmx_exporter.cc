@@ -1,0 +1,156 @@
+// See jmx_exporter.h.
+#include "tools/server/config/jmx_exporter.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "schemas/runtime/assert.h"
+#include "tools/server/config/java_pattern.h"
+#include "tools/server/config/text.h"
+#include "tools/server/process/read_file.h"
+
+namespace hayward::config {
+namespace {
+
+constexpr std::string_view agent_option = "-javaagent:";
+constexpr std::size_t most_exporter_bytes = std::size_t{64} << 20;
+
+// A jar is a ZIP file, so the names of its classes are in it as plain text. A jar that is missing proves nothing: an
+// image without Java may have no jars.
+bool is_another_agent(const std::string& jar) {
+  const std::string bytes = tools::read_file(jar, most_exporter_bytes).value_or("");
+  return bytes.contains(".class") && !bytes.contains("prometheus/jmx/");
+}
+
+std::vector<std::string> lines_without_comments(std::string yaml) {
+  std::ranges::replace(yaml, '\r', '\n');
+  std::ranges::replace(yaml, '\t', ' ');
+  std::vector<std::string> lines;
+  for (std::size_t at = 0; at < yaml.size();) {
+    const std::size_t end = std::min(yaml.find('\n', at), yaml.size());
+    std::string line = " " + yaml.substr(at, end - at);
+    line.resize(std::min(line.find(" #"), line.size()));
+    if (!trim(line).empty()) lines.push_back(std::move(line));
+    at = end + 1;
+  }
+  return lines;
+}
+
+// Returns the value of the key httpServer: the rest of its line, and the lines below that are indented more. It is ""
+// if there is no such key, and nullopt if the file may have the key or its value in another form.
+std::optional<std::string> http_server_section(const std::string& yaml) {
+  // UTF-16 and escapes can spell the key in other ways.
+  if (yaml.contains('\0') || yaml.contains("\\x") || lower(yaml).contains("\\u00")) return std::nullopt;
+  const std::vector<std::string> lines = lines_without_comments(yaml);
+  const auto has_key = [](const std::string& line) { return line.contains("httpServer"); };
+  auto line = std::ranges::find_if(lines, has_key);
+  if (line == lines.end()) return "";
+  constexpr std::string_view key = "httpServer:";
+  if (!trim(*line).starts_with(key) || std::ranges::count_if(lines, has_key) > 1) return std::nullopt;
+  const std::size_t indent = line->find_first_not_of(' ');
+  std::string section(trim(*line).substr(key.size()));
+  while (++line != lines.end() && line->find_first_not_of(' ') > indent) section += *line;
+  if (section.empty() || std::ranges::count(section, '{') != std::ranges::count(section, '}')) return std::nullopt;
+  return section;
+}
+
+// This is no YAML parser. It lists the words that are harmless, so that aliases, tags and the keys of later releases
+// all keep the port closed.
+void read_exporter_file(const std::string& file, JmxExporter& exporter) {
+  constexpr std::string_view harmless[] = {"threads", "minimum", "maximum", "keepAliveTime", "maximumRequestSeconds",
+                                           "metrics", "path"};
+  const auto yaml = tools::read_file(file, most_exporter_bytes);
+  if (!yaml) {
+    exporter.obstacle = file + " cannot be read, so it may ask for TLS or a password";
+    return;
+  }
+  const auto found = http_server_section(*yaml);
+  bool is_harmless = found.has_value();
+  std::string section = found.value_or("");
+  std::ranges::replace_if(section, [](char c) { return std::string_view(":,{}\"'").contains(c); }, ' ');
+  for (const std::string& word : split_list(section, ' ')) {
+    if (word.starts_with('/')) exporter.other_path = word == "/metrics" ? "" : word;
+    else if (!parse_integer(word) && std::ranges::count(harmless, word) == 0) is_harmless = false;
+  }
+  if (!is_harmless) exporter.obstacle = "httpServer in " + file + " may ask for TLS or a password";
+}
+
+std::optional<JmxExporter> read_exporter(const std::string& jar, const std::string& argument) {
+  static const auto form = JavaPattern::compile(R"(^(?:([\w.-]+|\[.+\]):)?(\d{1,5}):(.+)$)");
+  HAYWARD_ASSERT(form.has_value(), "the pattern is valid");
+  JmxExporter exporter{.agent = std::string(agent_option) + jar};
+  const bool has_usual_name = jar.contains("jmx_prometheus_javaagent");
+  if (!form->matches(argument)) {
+    // With only a file, the exporter opens no port. It sends the metrics to a collector.
+    const bool sends = tools::read_file(argument, most_exporter_bytes).value_or("").contains("openTelemetry");
+    if (!has_usual_name && (!sends || is_another_agent(jar))) return std::nullopt;
+    return exporter;
+  }
+  if (!has_usual_name && is_another_agent(jar)) return std::nullopt;
+  const auto part = [&](const char* group) { return form->replace_first(argument, group).value_or(""); };
+  const auto port = parse_integer(part("$2"), 1, 65535);
+  if (!port) return exporter;
+  exporter.address = (part("$1").empty() ? "0.0.0.0" : part("$1")) + ":" + std::to_string(*port);
+  read_exporter_file(part("$3"), exporter);
+  return exporter;
+}
+
+std::string port_of_address(const std::string& address) { return address.substr(address.rfind(':') + 1); }
+
+// Returns "" if there is nothing to say.
+std::string note_on_exporter(const JmxExporter& exporter, const std::string& listener) {
+  const std::string name = "the JMX exporter " + exporter.agent;
+  if (exporter.address.empty()) {
+    return name + " names no port, and Hayward sends no metrics to OpenTelemetry; let the collector scrape " +
+           (listener.empty() ? "the address that you set in hayward.http.listener" : listener);
+  }
+  const std::string port = "the port " + port_of_address(exporter.address) + " of " + name;
+  if (port_of_address(listener) == port_of_address(exporter.address)) {
+    if (!exporter.obstacle.empty())
+      return "hayward.http.listener opens " + port + " without TLS and passwords, although " + exporter.obstacle +
+             "; restrict the access to it in another way";
+    if (exporter.other_path.empty()) return "";
+    return port + " has the metrics at /metrics instead of " + exporter.other_path + "; change the path of the scrape";
+  }
+  const std::string setting = "set hayward.http.listener=" + exporter.address;
+  if (!exporter.obstacle.empty())
+    return port + " stays closed, because " + exporter.obstacle + "; to open it without them, " + setting;
+  if (!listener.empty()) return port + " stays closed, because Hayward has only one such port; scrape " + listener;
+  return port + " stays closed, unless the launcher opens it; to open it in any case, " + setting;
+}
+
+}  // namespace
+
+std::vector<JmxExporter> find_jmx_exporters(const JvmOptions& jvm) {
+  std::vector<JmxExporter> exporters;
+  const auto add = [&](const std::string& text) {
+    const std::size_t equals = std::min(text.find('='), text.size());
+    auto exporter = read_exporter(text.substr(0, equals), text.substr(std::min(equals + 1, text.size())));
+    if (exporter) exporters.push_back(std::move(*exporter));
+  };
+  for (const JvmOption& option : jvm.others) {
+    if (!option.value.starts_with(agent_option)) continue;
+    const std::string text = option.value.substr(agent_option.size());
+    const std::string argument = text.substr(std::min(text.find('='), text.size() - 1) + 1);
+    // The exporter's "isolator" agent starts several exporters. Its argument is JAR=ARGUMENT,JAR=ARGUMENT.
+    if (!argument.contains(".jar=")) add(text);
+    else std::ranges::for_each(split_list(argument), add);
+  }
+  return exporters;
+}
+
+void add_notes_on_metrics_ports(const Properties& properties, std::vector<std::string>& notes) {
+  const JvmOptions jvm = JvmOptions::of_process();
+  const auto setting = properties.find("hayward.http.listener");
+  const std::string listener(setting == properties.end() ? "" : trim(setting->second));
+  for (const JmxExporter& exporter : find_jmx_exporters(jvm))
+    if (std::string note = note_on_exporter(exporter, listener); !note.empty()) notes.push_back(std::move(note));
+  // Kafka's scripts turn the variable into the option.
+  const char* variable = std::getenv("JMX_PORT");
+  const std::string port = jvm.find("com.sun.management.jmxremote.port").value_or(variable == nullptr ? "" : variable);
+  if (!port.empty())
+    notes.push_back("the JMX port " + port + " stays closed, because Hayward has no JMX; scrape " +
+                    (listener.empty() ? "the address that you set in hayward.http.listener" : listener));
+}
+
+}  // namespace hayward::config
