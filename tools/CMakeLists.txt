@@ -12,7 +12,7 @@ if(NOT HAYWARD_SANITIZE)
 endif()
 
 hayward_library(hayward_config RUNS_RARELY DIRS server/config server/config/providers server/config/security
-                LINKS hayward_base hayward_http_client ${PCRE2} ${UNISTRING} simdjson::simdjson)
+                LINKS hayward_base hayward_http_client hayward_net ${PCRE2} ${UNISTRING} simdjson::simdjson)
 hayward_library(hayward_format RUNS_RARELY DIRS format LINKS hayward_config hayward_core hayward_net hayward_records)
 # Reads certificates and private keys in all formats that Kafka supports.
 hayward_library(hayward_key_store RUNS_RARELY DIRS server/security/key_store LINKS hayward_config hayward_net OpenSSL::SSL)

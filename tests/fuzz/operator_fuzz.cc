@@ -23,6 +23,7 @@
 #include "tools/recovery/listing.h"
 #include "tools/recovery/plan.h"
 #include "tools/recovery/stop.h"
+#include "tools/server/config/jmx_exporter.h"
 #include "tools/server/config/security/jvm_checks.h"
 #include "tools/server/config/security/jvm_security.h"
 #include "tools/server/config/text.h"
@@ -79,7 +80,7 @@ void check_algorithms(const std::string& text) {
 
 // The parts: a variable of the JVM, the command line, and the files a and b, which these can name.
 void read_jvm_options(Parts parts) {
-  remove_characters(parts, "/");
+  remove_characters(parts, "/$%");
   put("a", parts[2]);
   put("b", parts[3]);
   ::setenv("JDK_JAVA_OPTIONS", parts[0].c_str(), 1);
@@ -91,6 +92,7 @@ void read_jvm_options(Parts parts) {
   security.listeners.emplace_back().tls.emplace();
   std::vector<std::string> faults, notes;
   config::check_jvm_options({}, security, faults, notes);
+  config::add_notes_on_metrics_ports({}, notes);
   HAYWARD_ASSERT(faults.size() >= jvm.options.faults.size(), "options that Java refuses stop the start");
   ::unsetenv("JDK_JAVA_OPTIONS");
 }

@@ -2,9 +2,12 @@
 // Owner: the settings of those who send requests. Never changes after the start.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
+
+struct ssl_ctx_st;  // OpenSSL's SSL_CTX
 
 namespace hayward::net {
 
@@ -21,6 +24,8 @@ struct HttpAccess {
   std::string private_key{};
   std::optional<HttpProxies> proxies{};  // nullopt: the variables http_proxy, https_proxy and no_proxy decide
   std::string user_agent = "Hayward";
+  // If it is set, it gets the context of each TLS connection before the handshake. With false, the request fails.
+  std::function<bool(ssl_ctx_st*)> restrict_tls{};
 };
 
 }  // namespace hayward::net

@@ -31,6 +31,7 @@ struct Curl {
   decltype(&curl_url_get) url_get = nullptr;
   decltype(&curl_url_cleanup) url_cleanup = nullptr;
   decltype(&curl_free) free = nullptr;
+  decltype(&curl_version) version = nullptr;
   std::string error;  // "" when all functions were found
 };
 
@@ -51,6 +52,7 @@ Curl load_curl() {
   library.find("curl_url_get", curl.url_get);
   library.find("curl_url_cleanup", curl.url_cleanup);
   library.find("curl_free", curl.free);
+  library.find("curl_version", curl.version);
   curl.error = library.error();
   if (curl.error.empty() && curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) curl.error = "it fails to start";
   return curl;
@@ -132,6 +134,11 @@ struct OptionSetter {
   std::string error{};
 };
 
+CURLcode restrict_context(CURL*, void* context, void* access) {
+  const bool is_set = static_cast<const HttpAccess*>(access)->restrict_tls(static_cast<ssl_ctx_st*>(context));
+  return is_set ? CURLE_OK : CURLE_SSL_CIPHER;
+}
+
 void set_access(OptionSetter& set, const HttpAccess& access, const Origin& origin) {
   set(CURLOPT_USERAGENT, access.user_agent.c_str());
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
@@ -147,6 +154,13 @@ void set_access(OptionSetter& set, const HttpAccess& access, const Origin& origi
   if (!access.certificate_chain.empty()) {
     set.blob(CURLOPT_SSLCERT_BLOB, access.certificate_chain);
     set.blob(CURLOPT_SSLKEY_BLOB, access.private_key);
+  }
+  if (access.restrict_tls && origin.scheme == "https") {
+    set(CURLOPT_SSL_CTX_FUNCTION, restrict_context);
+    set(CURLOPT_SSL_CTX_DATA, &access);
+    // Another library would pass a context of another type.
+    if (!std::string_view(set.curl.version()).contains(" OpenSSL/3."))
+      set.error = "libcurl does not use OpenSSL 3, so it cannot obey the disabled algorithms";
   }
   if (access.proxies) {
     set(CURLOPT_PROXY, choose_proxy(*access.proxies, origin).c_str());

@@ -8,6 +8,7 @@ import java.io.PrintStream;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.security.KeyStore;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
@@ -20,16 +21,21 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.security.auth.login.AppConfigurationEntry;
+import javax.security.auth.login.Configuration;
 
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.network.ConnectionMode;
+import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.security.kerberos.KerberosName;
 import org.apache.kafka.common.security.kerberos.KerberosShortNamer;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.security.ssl.SslFactory;
 import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 import org.apache.kafka.common.utils.Time;
@@ -107,6 +113,28 @@ public class SecurityAnswers {
         return List.of(protocol, user == null ? "" : user);
     }
 
+    private static List<AppConfigurationEntry> modules(Map<String, ?> settings) {
+        return JaasContext.loadServerContext(new ListenerName("CONTROLLER"), "PLAIN", settings).configurationEntries();
+    }
+
+    private static List<AppConfigurationEntry> modulesOfFile(String file) {
+        if (file.isEmpty()) System.clearProperty("java.security.auth.login.config");
+        else System.setProperty("java.security.auth.login.config", file);
+        Configuration.setConfiguration(null);  // the next use reads the files again
+        return modules(Map.of());
+    }
+
+    private static List<?> describe(List<AppConfigurationEntry> modules) {
+        List<String> fields = new ArrayList<>(List.of("read"));
+        for (AppConfigurationEntry module : modules) {
+            fields.add(module.getLoginModuleName());
+            module.getOptions().keySet().stream().filter(name -> name != null)
+                .sorted((a, b) -> Arrays.compareUnsigned(a.getBytes(UTF_8), b.getBytes(UTF_8)))
+                .forEach(name -> fields.add(name + "=" + module.getOptions().get(name)));
+        }
+        return fields;
+    }
+
     private static List<?> answer(List<byte[]> fields) throws Exception {
         String[] q = fields.stream().map(field -> new String(field, UTF_8)).toArray(String[]::new);
         switch (q[0]) {
@@ -114,6 +142,10 @@ public class SecurityAnswers {
             case "feed": return feed(ENGINES.get(q[1]), fields.get(2));
             case "store": return writeStore(q);
             case "tool": return readToolSettings(q[1]);
+            case "jaas setting": return describe(modules(Map.of("plain.sasl.jaas.config", new Password(q[1]))));
+            case "jaas file": return describe(modulesOfFile(q[1]));
+            case "password":
+                return List.of("" + JaasContext.configEntryOption(modulesOfFile(q[1]), "user_" + q[2], PlainLoginModule.class.getName()));
             case "pattern":
                 Matcher matcher = Pattern.compile(q[1]).matcher(q[2]);
                 return List.of(matcher.matches(), matcher.replaceAll("<$0>"));

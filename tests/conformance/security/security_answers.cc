@@ -7,6 +7,7 @@
 #include "net/tls/stream.h"
 #include "net/tls/subject_name.h"
 #include "tools/client/read_security.h"
+#include "tools/server/config/security/jaas_of_process.h"
 #include "tools/server/config/security/kerberos_names.h"
 #include "tools/server/config/text.h"
 #include "tools/server/security/key_store/tls_context.h"
@@ -59,12 +60,52 @@ Texts read_tool_settings(const std::string& file) {
   return {std::string(config::name_of(security->protocol)), user == nullptr ? "" : user->reveal()};
 }
 
+void add_module(const config::JaasLogin& login, Texts& fields) {
+  fields.push_back(login.module);
+  for (const auto& [name, value] : login.options) fields.push_back(name + "=" + value.reveal());
+}
+
+Texts read_jaas_setting(const std::string& line) {
+  const auto login = config::parse_jaas_line(line);
+  if (!login) return {"refused", login.error()};
+  Texts fields{"read"};
+  add_module(*login, fields);
+  return fields;
+}
+
+// `file` is the value of the option that names the JAAS file; "": there is no such option.
+void name_jaas_file(const std::string& file) {
+  config::JvmOptions::set_command_line({file.empty() ? "" : "-Djava.security.auth.login.config=" + file});
+}
+
+// The first field is "noted" if Hayward says that Java would not read the file.
+Texts read_jaas_section(const std::string& file) {
+  name_jaas_file(file);
+  const auto logins = config::read_jaas_file_logins("CONTROLLER");
+  if (!logins) return {"refused", logins.error()};
+  Texts fields{config::jaas_file_notes().empty() ? "read" : "noted"};
+  for (const config::JaasLogin& login : *logins) add_module(login, fields);
+  return fields;
+}
+
+Texts find_password(const std::string& file, const std::string& user) {
+  name_jaas_file(file);
+  const Properties properties{{"sasl.enabled.mechanisms", "PLAIN"}};
+  const auto sasl = config::read_sasl_settings(config::ListenerValues(properties, "CONTROLLER"), "CONTROLLER");
+  if (!sasl) return {"refused", sasl.error()};
+  const config::Secret* password = sasl->mechanisms.front().login.option("user_" + user);
+  return {password == nullptr ? "null" : password->reveal()};
+}
+
 Texts answer(Streams& streams, const Texts& q) {
   if (q[0] == "open") return open_stream(streams, q[1], q[2], q[3]);
   if (q[0] == "feed") return feed(*streams.at(q[1]), q[2]);
   if (q[0] == "pattern") return apply_pattern(q[1], q[2]);
   if (q[0] == "subject") return map_name(config::PrincipalMapping::parse(q[1]), q[2]);
   if (q[0] == "kerberos") return map_name(config::KerberosNames::parse(config::split_list(q[1]), "LAB"), q[2]);
+  if (q[0] == "jaas setting") return read_jaas_setting(q[1]);
+  if (q[0] == "jaas file") return read_jaas_section(q[1]);
+  if (q[0] == "password") return find_password(q[1], q[2]);
   if (q[0] == "tool") return read_tool_settings(q[1]);
   return {config::JvmOptions::of_process().find(q[1]).value_or("not set")};
 }

@@ -10,11 +10,12 @@ import threading
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 
 from tests.conformance.security import generators
 from tests.conformance.security.answers import LONG, REFUSED, as_file, compare, compare_handshakes, compile_java, programs, shake_hands
 from tests.harness.certificates import tls
+from tests.harness.crypto_policies import POLICIES, policy_text
 from tests.harness.pki import AUTHORITY, Certificate, hosts, purposes, rsa_key, usage
 
 ROUNDS = 50_000 if LONG else 2500
@@ -175,6 +176,32 @@ def test_disabled_algorithms(jars, root, tmp_path, number):
     with programs(jars, JDK_JAVA_OPTIONS=f"-Djava.security.properties={tmp_path}/security") as restricted:
         results = compare_handshakes(restricted, cases)
     assert REFUSED in results.values() and results["plain"] != REFUSED
+
+
+def policy_cases(root, folder):
+    """Handshakes with each kind of suite, key and signature that a crypto policy can forbid."""
+    rsa, cases = root.sign("localhost", key=rsa_key(3072)), {"plain": case(root)}
+    for suite in ("AES_128_GCM_SHA256", "CHACHA20_POLY1305_SHA256", "ECDHE_RSA_WITH_AES_256_CBC_SHA", "ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+                  "ECDHE_RSA_WITH_AES_256_CBC_SHA384", "ECDHE_RSA_WITH_AES_256_GCM_SHA384", "ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
+                  *["DHE_RSA_WITH_AES_256_GCM_SHA384"] * has_dhe_suites(), "RSA_WITH_AES_256_GCM_SHA384"):
+        cases[suite] = case(root, server=rsa, of_client={"ssl.cipher.suites": f"TLS_{suite}"})
+    for name, options in {"1024": {"key": rsa_key(1024)}, "2048": {"key": rsa_key()}, "SHA224": {"digest": hashes.SHA224}}.items():
+        leaf = root.sign("localhost", **options)
+        # In TLS 1.3, OpenSSL does not send a certificate with SHA-224 to Java, whatever the policy says.
+        version = OLD if name == "SHA224" else {}
+        cases |= {(name, "client"): case(root, leaf, of_client=version), (name, "server"): case(root, server=leaf, of_client=OLD)}
+    edwards = root.sign("middle", AUTHORITY, key=ed25519.Ed25519PrivateKey.generate())
+    cases["Ed25519"] = case(root, edwards.sign("client", digest=lambda: None))
+    cases["short root"] = case(Certificate(folder, "root", AUTHORITY, key=rsa_key()))
+    return cases
+
+
+@pytest.mark.parametrize("form, name", list(itertools.product(("older", "newer"), POLICIES)) if LONG else [("older", "FUTURE")])
+def test_crypto_policies(jars, root, tmp_path, form, name):
+    (tmp_path / "security").write_text(policy_text(form, name))
+    with programs(jars, JDK_JAVA_OPTIONS=f"-Djava.security.properties={tmp_path}/security") as restricted:
+        results = compare_handshakes(restricted, policy_cases(root, tmp_path))
+    assert results["plain"] != REFUSED and (results["1024", "client"] == REFUSED) == (name != "LEGACY")
 
 
 def test_options_of_the_jvm_for_tls(jars, both, root, tmp_path):

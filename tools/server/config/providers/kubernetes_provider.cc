@@ -11,6 +11,7 @@
 #include "engine/base/base64.h"
 #include "net/system/http_client/http_client.h"
 #include "tools/server/config/java_pattern.h"
+#include "tools/server/config/security/https_rules.h"
 #include "tools/server/config/text.h"
 #include "tools/server/process/read_file.h"
 
@@ -152,6 +153,7 @@ class KubernetesProvider : public ConfigProvider {
                   environment("KUBERNETES_SERVICE_PORT", "443") + "/api/v1/namespaces/" + space + "/" + kind_.resource +
                   "/" + name;
     request.access.authorities = *authorities;
+    if (const auto restricted = restrict_https(request.access); !restricted) return std::unexpected(restricted.error());
     bool authorized_again = false;
     std::chrono::milliseconds waited(0);
     // Like Strimzi's provider, tries again for up to 20 s while the server is overloaded or restarts.

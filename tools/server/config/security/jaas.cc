@@ -8,6 +8,7 @@
 
 #include "tools/server/config/security/java_tokens.h"
 #include "tools/server/config/text.h"
+#include "tools/server/config/unicode.h"
 
 namespace hayward::config {
 namespace {
@@ -32,22 +33,27 @@ std::string shown_option(const std::optional<std::string>& name) {
 std::expected<void, std::string> check_flag(const JavaToken& flag) {
   if (flag.kind == Kind::end) return std::unexpected("Login module control flag not specified in JAAS config");
   if (!flag.text) return std::unexpected("Login module control flag is not available in the JAAS config");
-  const std::string name = lower(*flag.text);
-  if (name != "required" && name != "requisite" && name != "sufficient" && name != "optional")
+  const std::string name = to_upper(*flag.text);
+  if (name != "REQUIRED" && name != "REQUISITE" && name != "SUFFICIENT" && name != "OPTIONAL")
     return std::unexpected("Invalid login module control flag '[hidden]' in JAAS config");
   return {};
 }
 
-// Reads one module, up to its semicolon. `first` is the token that the module begins with.
-std::expected<JaasLogin, std::string> read_module(JavaTokens& tokens, const JavaToken& first) {
+// Reads one module, up to its semicolon. `first` is the token that the module begins with. Kafka's setting allows more
+// than a file of the JDK: `fits_file` becomes false at single quotes, and at an option whose name is not a text.
+std::expected<JaasLogin, std::string> read_module(JavaTokens& tokens, const JavaToken& first, bool& fits_file) {
+  const auto noted = [&](JavaToken token) {
+    if (!token.text || token.character == U'\'') fits_file = false;
+    return token;
+  };
   JaasLogin login;
-  login.module = first.text.value_or("");
-  if (const auto flag = check_flag(tokens.next()); !flag) return std::unexpected(flag.error());
+  login.module = noted(first).text.value_or("");
+  if (const auto flag = check_flag(noted(tokens.next())); !flag) return std::unexpected(flag.error());
   JavaToken token = tokens.next();
   for (; token.kind != Kind::end && !token.is(U';'); token = tokens.next()) {
-    const auto name = std::move(token.text);
+    const auto name = noted(token).text;
     const bool has_equals = tokens.next().is(U'=');
-    auto value = has_equals ? tokens.next().text : std::nullopt;
+    auto value = has_equals ? noted(tokens.next()).text : std::nullopt;
     if (!value) return std::unexpected("Value not specified for key '" + shown_option(name) + "' in JAAS config");
     if (name) login.options[*name] = Secret(std::move(*value));
   }
@@ -56,19 +62,34 @@ std::expected<JaasLogin, std::string> read_module(JavaTokens& tokens, const Java
   return login;
 }
 
-std::expected<void, std::string> check_module(const JaasLogin& login) {
+// Reads a section after its name.
+std::expected<std::vector<JaasLogin>, std::string> read_section(JavaTokens& tokens, bool& fits_file) {
+  if (!tokens.next().is(U'{')) return std::unexpected("expected sections of the form NAME { ... };");
+  std::vector<JaasLogin> modules;
+  for (JavaToken token = tokens.next(); !token.is(U'}'); token = tokens.next()) {
+    if (token.kind == Kind::end) return std::unexpected("expected a } at the end of the section");
+    auto login = read_module(tokens, token, fits_file);
+    if (!login) return std::unexpected(login.error());
+    modules.push_back(std::move(*login));
+  }
+  if (!tokens.next().is(U';')) return std::unexpected("expected a ; after the } of a section");
+  return modules;
+}
+
+}  // namespace
+
+std::expected<void, std::string> check_jaas_module(const JaasLogin& login) {
   const std::string name(trim(login.module));
   if (std::ranges::find(refused_modules, name) == refused_modules.end()) return {};
   return std::unexpected(name + " is not allowed");
 }
 
-}  // namespace
-
 std::expected<JaasLogin, std::string> parse_jaas_line(std::string_view line) {
   JavaTokens tokens(line);
   std::vector<JaasLogin> modules;
   for (JavaToken token = tokens.next(); token.kind != Kind::end; token = tokens.next()) {
-    auto login = read_module(tokens, token);
+    bool fits_file = true;
+    auto login = read_module(tokens, token, fits_file);
     if (!login) return login;
     modules.push_back(std::move(*login));
   }
@@ -77,26 +98,30 @@ std::expected<JaasLogin, std::string> parse_jaas_line(std::string_view line) {
     return std::unexpected("JAAS config property contains " + std::to_string(modules.size()) +
                            " login modules, should be 1 module");
   }
-  if (const auto allowed = check_module(modules[0]); !allowed) return std::unexpected(allowed.error());
+  if (const auto allowed = check_jaas_module(modules[0]); !allowed) return std::unexpected(allowed.error());
   return std::move(modules[0]);
 }
 
-std::expected<JaasSections, std::string> parse_jaas_file(std::string_view text) {
-  JavaTokens tokens(text);
-  JaasSections sections;
+std::expected<JaasFile, std::string> parse_jaas_file(std::string_view text) {
+  JavaTokens tokens(text, JavaTokens::Syntax::file);
+  JaasFile file;
   for (JavaToken name = tokens.next(); name.kind != Kind::end; name = tokens.next()) {
-    if (!name.text || !tokens.next().is(U'{')) return std::unexpected("expected sections of the form NAME { ... };");
-    std::vector<JaasLogin>& modules = sections[*name.text];
-    for (JavaToken token = tokens.next(); !token.is(U'}'); token = tokens.next()) {
-      if (token.kind == Kind::end) return std::unexpected("expected a } at the end of section " + *name.text);
-      auto login = read_module(tokens, token);
-      if (!login) return std::unexpected(login.error());
-      if (const auto allowed = check_module(*login); !allowed) return std::unexpected(allowed.error());
-      modules.push_back(std::move(*login));
+    bool fits_file = true;
+    auto modules = read_section(tokens, fits_file);
+    if (!modules) return std::unexpected("line " + std::to_string(tokens.line()) + ": " + modules.error());
+    // Java also accepts a number or a sign as a name. Nothing can ask for such a section.
+    const auto [section, is_new] = file.sections.try_emplace(name.text.value_or(""), *modules);
+    if (file.refused_by_java.empty() && !(is_new && fits_file)) {
+      file.refused_by_java =
+          "the section that ends in line " + std::to_string(tokens.line()) +
+          (is_new ? " has single quotes, or an option without a name" : " has the same name as an earlier one");
     }
-    if (!tokens.next().is(U';')) return std::unexpected("expected a ; after section " + *name.text);
+    // A second section with the same name only adds other kinds of modules, so that it lets no more users in.
+    for (JaasLogin& login : *modules)
+      if (std::ranges::count(section->second, login.module, &JaasLogin::module) == 0)
+        section->second.push_back(std::move(login));
   }
-  return sections;
+  return file;
 }
 
 }  // namespace hayward::config

@@ -31,7 +31,16 @@ std::expected<JaasLogin, std::string> parse_jaas_line(std::string_view line);
 
 using JaasSections = std::map<std::string, std::vector<JaasLogin>>;
 
+struct JaasFile {
+  JaasSections sections;
+  // Hayward reads a few forms that Java refuses, such as single quotes. This is the first of them; "": there is none.
+  std::string refused_by_java;
+};
+
 // Reads the content of a JAAS file: KafkaServer { MODULE required OPTION="VALUE"; };
-std::expected<JaasSections, std::string> parse_jaas_file(std::string_view text);
+std::expected<JaasFile, std::string> parse_jaas_file(std::string_view text);
+
+// Fails for the modules that Kafka refuses to use by default.
+std::expected<void, std::string> check_jaas_module(const JaasLogin& login);
 
 }  // namespace hayward::config

@@ -20,4 +20,7 @@ inline constexpr std::string_view listener_of_tools = "(tool)";
 // missing, returns those of "KafkaServer". The result has at least one module. The error text is the same as in Kafka.
 std::expected<std::vector<JaasLogin>, std::string> read_jaas_file_logins(std::string_view listener);
 
+// Returns a note for each thing in the JAAS file that Hayward accepts and Java does not.
+std::vector<std::string> jaas_file_notes();
+
 }  // namespace hayward::config

@@ -11,14 +11,18 @@ namespace {
 bool is_octal(char32_t c) { return c >= U'0' && c <= U'7'; }
 bool is_number_part(char32_t c) { return (c >= U'0' && c <= U'9') || c == U'.' || c == U'-'; }
 
-bool is_word_part(char32_t c) {
-  return (c >= U'a' && c <= U'z') || (c >= U'A' && c <= U'Z') || c == U'_' || c == U'$' || is_number_part(c) ||
-         (c >= 0xA0 && c <= 0x10FFFF);
-}
-
 }  // namespace
 
-JavaTokens::JavaTokens(std::string_view utf8) : text_(to_characters(utf8)) {}
+JavaTokens::JavaTokens(std::string_view utf8, Syntax syntax) : text_(to_characters(utf8)), syntax_(syntax) {}
+
+bool JavaTokens::is_word_part(char32_t c) const {
+  return (c >= U'a' && c <= U'z') || (c >= U'A' && c <= U'Z') || c == U'_' || c == U'$' || is_number_part(c) ||
+         (c >= 0xA0 && c <= 0x10FFFF) || (c == U'*' && syntax_ == Syntax::file);
+}
+
+std::size_t JavaTokens::line() const {
+  return 1 + static_cast<std::size_t>(std::ranges::count(std::u32string_view(text_).substr(0, at_), U'\n'));
+}
 
 void JavaTokens::skip_line() {
   while (peek() != end && peek() != U'\n' && peek() != U'\r') ++at_;
@@ -85,7 +89,7 @@ JavaToken JavaTokens::read_quoted(char32_t quote) {
     append_character(text, read_escape());
   }
   if (peek() == quote) ++at_;
-  return {JavaToken::Kind::quoted, std::move(text), 0};
+  return {JavaToken::Kind::quoted, std::move(text), quote};
 }
 
 // Reads an escape sequence after its backslash, and returns its character. The sequence can be up to three octal digits

@@ -7,6 +7,8 @@
 #include <set>
 #include <span>
 
+#include "tools/server/config/jmx_exporter.h"
+#include "tools/server/config/security/jaas_of_process.h"
 #include "tools/server/config/security/jvm_security.h"
 #include "tools/server/config/settings.h"
 
@@ -70,8 +72,12 @@ constexpr JvmRule rules_for_options[] = {
 
 // Operators often change one line in a copy of Java's own file, so all of its other lines must be accepted.
 constexpr JvmRule rules_for_security_file[] = {
-    {"jdk.sasl.disabledMechanisms policy.expandProperties", LostWith::obeyed},
-    {"jdk.tls.disabledAlgorithms jdk.certpath.disabledAlgorithms jdk.disabled.namedCurves", LostWith::https},
+    {"jdk.sasl.disabledMechanisms jdk.tls.disabledAlgorithms jdk.certpath.disabledAlgorithms jdk.disabled.namedCurves "
+     "jdk.tls.ephemeralDHKeySize policy.expandProperties policy.allowSystemProperty login.config.url.* "
+     "security.useSystemPropertiesFile",
+     LostWith::obeyed},
+    // Some of Red Hat's policies have this line, but Java reads the name only after -D.
+    {"jdk.tls.namedGroups", LostWith::harmless},
     {"security.provider.*", LostWith::any_security,
      "SUN SunRsaSign SunEC SunJSSE SunJCE SunJGSS SunSASL XMLDSig SunPCSC JdkLDAP JdkSASL SunPKCS11"},
     {"login.configuration.provider", LostWith::any_security, "sun.security.provider.ConfigFile"},
@@ -136,6 +142,9 @@ class JvmChecks {
       refuse(name, jvm_.options.properties.at(name).source,
              "expected a file of properties, but cannot read " + jvm_.file);
     }
+    if (!jvm_.unreadable_includes.empty() && used_.contains(LostWith::any_security))
+      refuse("include", jvm_.file,
+             "expected a file of properties, but cannot read " + jvm_.unreadable_includes.front());
   }
 
   void check_logins() {
@@ -154,9 +163,20 @@ class JvmChecks {
   }
 
   void add_notes(std::vector<std::string>& notes) {
-    for (const JvmOption& word : jvm_.options.others)
-      if (matches_any_pattern("-javaagent:* -agentlib:* -agentpath:*", word.value))
-        without_effect_.push_back(word.value.substr(0, word.value.find('=')));
+    const auto exporters = find_jmx_exporters(jvm_.options);  // these have notes of their own
+    for (const JvmOption& word : jvm_.options.others) {
+      const std::string agent = word.value.substr(0, word.value.find('='));
+      if (matches_any_pattern("-javaagent:* -agentlib:* -agentpath:*", agent) &&
+          std::ranges::count(exporters, agent, &JmxExporter::agent) == 0)
+        without_effect_.push_back(agent);
+    }
+    if (!mechanisms_.empty()) std::ranges::move(jaas_file_notes(), std::back_inserter(notes));
+    if (used_.contains(LostWith::tls) && jvm_.host_has_crypto_policy() &&
+        !jvm_.security_properties.contains("jdk.tls.disabledAlgorithms")) {
+      notes.push_back(std::string("this host has a crypto policy for Java, which Hayward does not read by itself. To "
+                                  "obey it, add -Djava.security.properties=") +
+                      crypto_policy_file + " to KAFKA_OPTS");
+    }
     if (!without_effect_.empty())
       notes.push_back("these options of the JVM have no effect in Hayward: " + joined(without_effect_));
     if (!given_up_.empty())

@@ -1,5 +1,5 @@
 // JvmSecurity: the options of the JVM, together with its security properties. These are a second set of names, which
-// -D cannot set. They come from the file that -Djava.security.properties names.
+// -D cannot set. They come from the file that -Djava.security.properties names, and from the files that it includes.
 // Owner: the caller. Runs at start-up and when certificates are renewed.
 #pragma once
 
@@ -22,9 +22,14 @@ struct JvmTlsRules {
   int max_chain_length = 10;               // jdk.tls.maxCertificateChainLength
 };
 
+// Red Hat's and SUSE's builds of Java read this file after their own security properties.
+inline constexpr const char* crypto_policy_file = "/etc/crypto-policies/back-ends/java.config";
+
 struct JvmSecurity {
   static JvmSecurity of_process();
 
+  // Whether `crypto_policy_file` exists, and no option turns it off.
+  bool host_has_crypto_policy() const;
   // Returns "" if the property is not set.
   std::string security_property(const std::string& name) const;
   JvmTlsRules tls_rules(const std::string& role) const;
@@ -32,6 +37,7 @@ struct JvmSecurity {
   JvmOptions options;
   std::string file;  // the path of the security properties; "": there are none
   bool file_is_unreadable = false;
+  std::vector<std::string> unreadable_includes;
   Properties security_properties;
 };
 

@@ -65,6 +65,17 @@ std::expected<std::vector<JaasLogin>, std::string> read_modules(const ListenerVa
                          ".sasl.jaas.config");
 }
 
+// Kafka looks for some options in all modules of a section, and the first one that has the option counts.
+void add_shared_options(const JaasLogin& from, JaasLogin& to) {
+  const bool has_password = from.module == module_of("PLAIN") || from.module == module_of("SCRAM-");
+  for (const auto& option : from.options) {
+    const std::string& name = option.first;
+    if (name == "serviceName" || (name.starts_with("user_") && from.module == to.module) ||
+        (has_password && (name == "username" || name == "password")))
+      to.options.insert(option);
+  }
+}
+
 std::expected<JaasLogin, std::string> read_login(const ListenerValues& values, std::string_view listener,
                                                  const std::string& mechanism) {
   const auto modules = read_modules(values, listener, mechanism);
@@ -74,7 +85,9 @@ std::expected<JaasLogin, std::string> read_login(const ListenerValues& values, s
       return std::unexpected("No LoginModule found for " + login.module);
   }
   const auto own = std::ranges::find(*modules, module_of(mechanism), &JaasLogin::module);
-  return own == modules->end() ? modules->front() : *own;
+  JaasLogin login = own == modules->end() ? modules->front() : *own;
+  for (const JaasLogin& other : *modules) add_shared_options(other, login);
+  return login;
 }
 
 std::expected<SaslMechanism, std::string> read_mechanism(const ListenerValues& values, std::string_view listener,

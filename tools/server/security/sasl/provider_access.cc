@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "tools/server/config/security/https_rules.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/security/tls_settings.h"
 #include "tools/server/config/text.h"
@@ -87,6 +88,7 @@ std::expected<net::HttpAccess, std::string> read_provider_access(const std::stri
   if (const auto agent = jvm.find("http.agent")) access.user_agent = *agent + " " + access.user_agent;
   if (config::lower(url).starts_with("https:")) {
     if (const auto read = read_provider_stores(login, access); !read) return std::unexpected(read.error());
+    if (const auto restricted = config::restrict_https(access); !restricted) return std::unexpected(restricted.error());
   }
   return access;
 }

@@ -78,12 +78,15 @@ TEST(JaasLine, InvalidJaasLinesGetKafkasErrorTexts) {
 }
 
 TEST(JaasFile, AJaasFileHasSectionsOfLoginModules) {
-  const auto sections =
+  const auto file =
       parse_jaas_file("// Kafka\nKafkaServer {\n  A required a=b;\n  B optional;\n};\nother.KafkaServer { };");
-  ASSERT_TRUE(sections.has_value()) << sections.error();
+  ASSERT_TRUE(file.has_value()) << file.error();
+  const JaasSections* sections = &file->sections;
   ASSERT_EQ(sections->at("KafkaServer").size(), 2u);
   EXPECT_EQ(sections->at("KafkaServer")[0].option("a")->reveal(), "b");
   EXPECT_TRUE(sections->at("other.KafkaServer").empty());
+  EXPECT_EQ(parse_jaas_file("A { };\r\nB {\r\n C required password=1;\r\n};").error(),
+            "line 3: Value not specified for key 'password' in JAAS config");
   for (const char* wrong : {"KafkaServer", "KafkaServer { A required a=b; }", "KafkaServer { A required a=b;", "{ };"})
     EXPECT_FALSE(parse_jaas_file(wrong).has_value()) << wrong;
 }

@@ -4,6 +4,10 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <fstream>
+
+#include "tests/unit/temporary_folder.h"
+#include "tools/server/config/security/jvm_security.h"
 
 namespace hayward::config {
 namespace {
@@ -20,6 +24,17 @@ TEST(JvmOptions, LaterVariablesWinAndOnlyTheJvmKnowsQuotes) {
   EXPECT_EQ(options.find("flag"), "");
   EXPECT_EQ(options.find("other"), std::nullopt);
   EXPECT_EQ(options.properties.at("a").source, "KAFKA_JMX_OPTS");
+}
+
+TEST(JvmOptions, ACryptoPolicyCanOnlyRaiseTheSizeOfDhKeys) {
+  const TemporaryFolder folder;
+  const std::string path = folder.path_of("policy");
+  setenv("KAFKA_OPTS", ("-Djava.security.properties=" + path).c_str(), 1);
+  for (const auto& [given, used] : {std::pair{1024, 2048}, {2048, 2048}, {3072, 3072}}) {
+    std::ofstream(path) << "jdk.tls.ephemeralDHKeySize=" << given;
+    EXPECT_EQ(JvmSecurity::of_process().tls_rules("server").dh_bits, used);
+  }
+  unsetenv("KAFKA_OPTS");
 }
 
 }  // namespace
