@@ -49,7 +49,7 @@ std::optional<std::string> http_server_section(const std::string& yaml) {
   if (!trim(*line).starts_with(key) || std::ranges::count_if(lines, has_key) > 1) return std::nullopt;
   const std::size_t indent = line->find_first_not_of(' ');
   std::string section(trim(*line).substr(key.size()));
-  while (++line != lines.end() && line->find_first_not_of(' ') > indent) section += *line;
+  for (++line; line != lines.end() && line->find_first_not_of(' ') > indent; ++line) section += *line;
   if (section.empty() || std::ranges::count(section, '{') != std::ranges::count(section, '}')) return std::nullopt;
   return section;
 }

@@ -111,7 +111,8 @@ def test_a_port_with_tls_or_a_password_stays_closed(launch, jar, tmp_path):
 
 def test_the_real_exporter_reads_these_files_in_the_same_way(jar, tmp_path):
     """The JVM only waits for the end of its input. The last protected file is left out, because it would need a key store."""
-    expected = {**dict.fromkeys(OPEN_FILES if LONG else OPEN_FILES[1:2], 200), **dict.fromkeys(PROTECTED_FILES[:-1] if LONG else PROTECTED_FILES[:1], 401)}
+    expected = dict.fromkeys(OPEN_FILES if LONG else OPEN_FILES[1:2], 200)
+    expected |= dict.fromkeys(PROTECTED_FILES[:-1] if LONG else PROTECTED_FILES[:1], 401)
     for text, status in expected.items():
         port = free_port()
         (tmp_path / "rules.yml").write_bytes(text.encode())

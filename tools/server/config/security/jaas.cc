@@ -64,7 +64,8 @@ std::expected<JaasLogin, std::string> read_module(JavaTokens& tokens, const Java
 
 // Reads a section after its name.
 std::expected<std::vector<JaasLogin>, std::string> read_section(JavaTokens& tokens, bool& fits_file) {
-  if (!tokens.next().is(U'{')) return std::unexpected("expected sections of the form NAME { ... };");
+  if (!tokens.next().is(U'{'))
+    return std::unexpected("expected sections of the form NAME { ... }; (comments begin with // and not with #)");
   std::vector<JaasLogin> modules;
   for (JavaToken token = tokens.next(); !token.is(U'}'); token = tokens.next()) {
     if (token.kind == Kind::end) return std::unexpected("expected a } at the end of the section");
