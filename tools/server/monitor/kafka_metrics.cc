@@ -110,14 +110,15 @@ void add_role(const std::string& role, MetricsText& text) {
   constexpr std::string_view help = "The role of this node, as a label";
   const std::string long_label = label("current_state", role);
   const std::string short_label = label("state", role);
-  for (const char* name : {"kafka_server_raftmetrics_current_state", "kafka_server_raftmetrics_current_state_info"}) {
-    text.family(name, "gauge", help);
+  const std::string name = "kafka_server_raft_metrics_current_state";
+  for (const char* each :
+       {"kafka_server_raftmetrics_current_state", "kafka_server_raftmetrics_current_state_info", name.c_str()}) {
+    text.family(each, "gauge", help);
     text.sample(1, long_label + "," + short_label);
   }
-  // Stackable expects `state` as the only label.
-  const std::string name = "kafka_server_raft_metrics_current_state";
-  text.family(name, "gauge", help);
-  text.sample(1, long_label);
+  // Stackable expects `state` as the only label, but dashboards use the series above. Its pattern may begin anywhere in
+  // a line, so a metric with a longer name serves it.
+  text.family("stackable_" + name, "gauge", "The role of this node, in the form that Stackable's probes look for");
   text.sample(1, short_label);
   // Koperator expects the role in the name. Its older probe takes each line that begins like this for a role if the
   // second word is 1, and the space between the labels prevents that.
