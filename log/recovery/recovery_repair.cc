@@ -2,6 +2,7 @@
 // between any two repairs.
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <utility>
 
 #include "engine/base/text.h"
@@ -19,7 +20,17 @@ Task<Result<void>> Recovery::write_flush_mark() {
   if (is_mark_unreadable_) {
     if (auto removed = co_await remove_file(context_.port, path); !removed) co_return removed;
   }
-  const std::int32_t fd = co_await open_file(context_.port, path, O_RDWR | O_CREAT);
+  std::int32_t fd = co_await open_file(context_.port, path, O_RDWR | O_CREAT);
+  if (fd == -EACCES) {
+    // A trial as root leaves this file behind, and Java's controller never notices. A copy belongs to this user.
+    auto content = co_await read_file(context_.port, path);
+    if (content && *content) {
+      const auto replaced =
+          co_await replace_file(context_.port, context_.directory, std::string(flush_mark_name), std::move(**content));
+      if (!replaced) co_return replaced;
+      fd = co_await open_file(context_.port, path, O_RDWR);
+    }
+  }
   if (fd < 0) co_return io_error(path, "open", fd);
   out_.mark_file = context_.adopt(fd);
   out_.mark = restart_at_snapshot_ ? FlushMark() : scan_.last;
