@@ -14,6 +14,7 @@ import java.util.Properties;
 import kafka.docker.KafkaDockerWrapper$;
 import kafka.server.KafkaConfig;
 import org.apache.kafka.common.Endpoint;
+import org.apache.kafka.raft.DynamicVoters;
 import org.apache.kafka.raft.QuorumConfig;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -47,6 +48,8 @@ public class ServerFiles {
         List<String> facts = new ArrayList<>();
         try {
             if (kind == 'F') readFile(text, facts);
+            if (kind == 'I') DynamicVoters.parse(new String(text, StandardCharsets.UTF_8)).voters().values()
+                .forEach(voter -> facts.add(voter.host()));
             if (kind == 'P') load(text).forEach((key, value) -> facts.add(key + " is " + value));
             if (kind == 'E') {
                 var environment = new scala.collection.immutable.Map.Map1<>(new String(text, StandardCharsets.UTF_8), "V");

@@ -1,7 +1,7 @@
 """Hayward must read a controller's file and environment as Kafka does. The generators below make questions of three
 kinds: a whole file (F), a text in the properties format (P), and the name of a variable (E). ServerFiles.java and
 server_file_check.cc answer each with a list of facts. Questions and facts travel as hexadecimal words, one line for each
-question."""
+question. Generated addresses, also those of --initial-controllers (I), go to Kafka and to `hayward format`."""
 import os
 import random
 import re
@@ -12,7 +12,7 @@ import pytest
 from tests.conformance import kafka_schemas
 from tests.harness import kafka_jars
 from tests.harness.jvm import SOURCES
-from tests.harness.processes import HAYWARD, ROOT
+from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT
 
 ROUNDS = 20_000 if os.environ.get("HAYWARD_LONG") else 600
 KEYS = re.findall(r'^KEY\("([^"]+)", (\w+),.*, (\w+)\)$',
@@ -65,6 +65,40 @@ def joined(parts, most):
     return ["".join(rng.choices(parts, k=rng.randint(1, most))) for _ in range(5 * ROUNDS)]
 
 
+HOSTS = ["h", "a_b.c", "not-yet.invalid", "127.0.0.1", "127.0.0.2", "0.0.0.0", "[::1]", "::1", "[::]", "[fe80::1%eth0]", "", "a..b"]
+SLIPS = [" ", "\t", "${HOST}", "$HOST", "{0}", "<host>", "*", "1@", "@", '"', "'", "[", "]", ":", "/", "C://", "://", "+", "-", "_", "%", ".",
+         ",", ";", "#", "=", "0", "x", "ä", "\u00a0", "\u200b"]
+# The forms of a value, in which A and B stand for two addresses.
+FORMS = {"listeners": ["C://A", "C://A,D://B"], "advertised.listeners": ["C://A", "C://A,PLAINTEXT://B"],
+         "controller.quorum.voters": ["1@A", "1@A,2@B"], "controller.quorum.bootstrap.servers": ["A", "A, B"],
+         "max.connections.per.ip.overrides": ["A", "A,B"],
+         "--initial-controllers": ["1@A:MDEyMzQ1Njc4OWFiY2RlZg", "1@A:MDEyMzQ1Njc4OWFiY2RlZg,2@B:ZmVkY2JhOTg3NjU0MzIxMA"]}
+
+
+def values_with_hosts():
+    """Right values, and values with a slip or two. Yields the key and the value."""
+    rng = random.Random(3)
+
+    def address():
+        text = f"{rng.choice(HOSTS)}:{rng.choice([9093, 9094])}"
+        for _ in range(rng.choice([0, 0, 1, 1, 2])):
+            at = rng.choice([0, text.rfind(":"), text.rfind(":") + 1, len(text), rng.randint(0, len(text))])
+            text = text[:at] + rng.choice(SLIPS) + text[at:]
+        return text
+
+    for _ in range(ROUNDS // 6):
+        for key, forms in FORMS.items():
+            value = re.sub(r"\b[AB]\b", lambda _: address(), rng.choice(forms))
+            yield key, value.replace("@", " @", 1) if rng.random() < 0.02 else value
+
+
+def file_with(key, value, directory="/a"):
+    settings = BASE | {"log.dirs": directory, "controller.listener.names": "C,D" if key == "listeners" and ",D://" in value else "C"}
+    if not key.startswith("--"):
+        settings[key] = "".join(c if c.isascii() else f"\\u{ord(c):04x}" for c in value)
+    return "".join(f"{key}={value}\n" for key, value in settings.items())
+
+
 def questions():
     """Yields the kind, the input, and its text."""
     for changes in files():
@@ -94,8 +128,11 @@ def answers():
     kafka_schemas.kafka_lib()
     asked, by_kind = list(questions()), {}
     ours = ask([HAYWARD.parent / "tests/conformance/server_file_check"], asked)
-    for (kind, given, _), *facts in zip(asked, ask_kafka(asked), ours, strict=True):
+    addresses = list(values_with_hosts())
+    kafkas = ask_kafka(asked + [("I", None, value) if key.startswith("--") else ("F", None, file_with(key, value)) for key, value in addresses])
+    for (kind, given, _), *facts in zip(asked, kafkas[:len(asked)], ours, strict=True):
         by_kind.setdefault(kind, []).append((given, *facts))
+    by_kind["addresses"] = list(zip(addresses, kafkas[len(asked):], strict=True))
     return by_kind
 
 
@@ -112,6 +149,10 @@ REFUSED_ON_PURPOSE = "|".join([
     r'listeners: expected NAME://host:port, found "C://h:(-1|65536)"', r'voters: .* found "(-2@g:2|1@h:1@)"',
     "voters: expected each id once", "metadata.log.dir: expected a directory", "broker.session.timeout.ms: expected a number of 1",
     'authorizer.class.name: .* found "x"'])
+# The same for generated addresses: a port out of range, a host with one colon, an "@" at the end, a first voter without a host,
+# and a limit that is no number, which Kafka overlooks if the same host comes again.
+NO_SUCH_ADDRESS = "|".join([r':(-\d+|0*[1-9]\d{5,}|9\d{4})"', r'("|@|//)[^:"]*:[^:"]*:\d+"', r'\d@+"', r'controllers: .*@(\[])?:\d+"',
+                            r':(?!(\\u0009| )*[-+]?\d+")[^:]*"\. Write each entry'])
 
 
 def test_what_kafka_accepts_hayward_accepts(answers):
@@ -148,6 +189,25 @@ def test_what_kafka_refuses_hayward_refuses_or_names(answers):
 
     assert_none([(changes, refusal(kafkas)) for changes, kafkas, ours in answers["F"] if refusal(kafkas) and not refusal(ours)
                  and not any(is_named(key, ours) or is_left_out(key) for key in changes)])
+
+
+def format_with(folder, key, value):
+    (folder / "server.properties").write_text(file_with(key, value, folder / "data"))
+    return subprocess.run([HAYWARD, "format", "--dry-run", "-t", CLUSTER_ID, "-c", folder / "server.properties",
+                           f"{key}={value}" if key.startswith("--") else "-N"], capture_output=True, text=True, timeout=120)
+
+
+def test_format_refuses_the_addresses_that_kafka_refuses(answers, tmp_path):
+    """Kafka's format takes any text as a host of --initial-controllers. Hayward demands the characters of a host there, too."""
+    differences, refused = [], 0
+    for (key, value), kafkas in answers["addresses"]:
+        done = format_with(tmp_path, key, value)
+        is_wrong = bool(refusal(kafkas)) or key.startswith("--") and not all(re.fullmatch(r"[-\w%.:]*", host, re.A) for host in kafkas)
+        refused += is_wrong
+        if done.returncode != (2 if is_wrong else 0) and (is_wrong or not re.search(NO_SUCH_ADDRESS, done.stderr)):
+            differences.append((key, value, refusal(kafkas), done.stderr))
+    assert_none(differences)
+    assert ROUNDS / 4 < refused < len(answers["addresses"]) - ROUNDS / 4
 
 
 def test_properties_are_parsed_as_in_java(answers):

@@ -3,12 +3,16 @@
 #include <fmt/format.h>
 
 #include <cstdio>
+#include <filesystem>
 
 #include "engine/base/prng.h"
 #include "engine/host/ring/backend.h"
+#include "log/io/names.h"
 #include "log/store/format_directory.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/steps.h"
+#include "tools/server/config/address_faults.h"
+#include "tools/server/monitor/http_settings.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
@@ -65,6 +69,22 @@ void print_plan(const FormatPlan& plan, const log::FormatWork& work, bool dry_ru
   }
 }
 
+// Prints the addresses that cannot work, and returns whether to go on. Platforms run `format --ignore-formatted` before
+// every start, so for a node that is formatted already, they are only warnings.
+bool accept_addresses(const FormatArguments& arguments, const config::ServerConfig& config) {
+  config::Faults faults = config::address_faults(config);
+  std::ranges::move(initial_controller_faults(arguments), std::back_inserter(faults));
+  const auto http = read_http_settings(config.node.static_configs);
+  if (!http) faults.push_back(http.error());
+  else if (const auto cure = *http ? config::cure_for_host((*http)->host) : std::nullopt)
+    faults.push_back(fmt::format("hayward.http.listener: expected host:port, found \"{}\". {}",
+                                 config.node.static_configs.at("hayward.http.listener"), *cure));
+  std::error_code error;
+  const bool is_formatted = std::filesystem::exists(config.log.metadata_dir / log::meta_properties_name, error);
+  for (const std::string& fault : faults) report_error(exit_usage, is_formatted ? "warning: " + fault : fault);
+  return is_formatted || faults.empty();
+}
+
 }  // namespace
 
 int format(const FormatOptions& options, const std::expected<Properties, config::Faults>& properties) {
@@ -73,6 +93,7 @@ int format(const FormatOptions& options, const std::expected<Properties, config:
   const DirectoryId new_directory_id{Prng(random_seed()).uuid()};
   const auto plan = plan_format(options.arguments, *settings, new_directory_id);
   if (!plan) return report_error(exit_usage, plan.error());
+  if (!accept_addresses(options.arguments, *settings)) return exit_usage;
   auto opened = ring::open_port({}, ring::Backend::epoll);
   if (!opened) return report_error(exit_unavailable, opened.error().what);
   const auto work = log::format_directories(*opened->port, make_request(options, *settings, *plan), options.dry_run);

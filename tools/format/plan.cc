@@ -5,6 +5,7 @@
 #include "schemas/records/feature_level_record.h"
 #include "schemas/records/frame.h"
 #include "schemas/records/user_scram_credential_record.h"
+#include "tools/server/config/address_faults.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/config/text.h"
 
@@ -184,6 +185,23 @@ std::vector<Buffer> FormatPlan::bootstrap_records() const {
     add_frame(frames, record);
   }
   return frames;
+}
+
+config::Faults initial_controller_faults(const FormatArguments& arguments) {
+  config::Faults faults;
+  for (const std::string& item : config::split_list(arguments.initial_controllers)) {
+    const std::size_t start = item.find('@') + 1;
+    const std::size_t end = item.rfind(':', item.rfind(':') - 1);
+    std::string_view host = std::string_view(item).substr(start, end - start);
+    const bool has_brackets = host.starts_with('[') && host.ends_with(']');
+    if (has_brackets) host = host.substr(1, host.size() - 2);
+    auto cure = config::cure_for_host(host);
+    if (item.find_first_of(" \t") != std::string::npos) cure = "Remove the white space";
+    if (!cure && host.contains(':') && !has_brackets) cure = "Put the IPv6 address in brackets";
+    if (cure)
+      faults.push_back("--initial-controllers: expected id@host:port:directoryId, found \"" + item + "\". " + *cure);
+  }
+  return faults;
 }
 
 std::expected<FormatPlan, std::string> plan_format(const FormatArguments& arguments, const config::ServerConfig& config,

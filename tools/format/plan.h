@@ -46,4 +46,7 @@ struct FormatPlan {
 std::expected<FormatPlan, std::string> plan_format(const FormatArguments& arguments, const config::ServerConfig& config,
                                                    DirectoryId new_directory_id);
 
+// The hosts in --initial-controllers that no machine can have, one line each. Call this after plan_format() has passed.
+config::Faults initial_controller_faults(const FormatArguments& arguments);
+
 }  // namespace hayward::tools

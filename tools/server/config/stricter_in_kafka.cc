@@ -3,8 +3,8 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
+#include "tools/server/config/address_faults.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/config/security/protocols.h"
 #include "tools/server/config/settings.h"
@@ -47,33 +47,10 @@ class StrictChecks {
     expect(level == -1 || (level >= 1 && level <= 9), "compression.gzip.level", "1 to 9, or -1");
   }
 
-  void check_bound() {
-    std::set<std::pair<std::uint16_t, bool>> ports;
-    for (const Listener& listener : config_.net.listeners) {
-      check_address("listeners", listener.host);
-      const bool is_new = ports.emplace(listener.port, listener.host.contains(':')).second;
-      expect(is_new || listener.port == 0, "listeners", "different ports, except for one IPv4 and one IPv6 address");
-    }
-  }
-
   void check_advertised() {
     constexpr std::string_view key = "advertised.listeners";
-    std::set<std::string> seen;
-    for (const auto& endpoint : parse_listeners(key, settings_.text(key)).value_or(std::vector<core::Endpoint>{})) {
-      check_address(key, endpoint.host);
-      expect(endpoint.host != "0.0.0.0", key, "a host other than 0.0.0.0");
-      expect(seen.insert(endpoint.listener).second, key, "each name once");
+    for (const auto& endpoint : parse_listeners(key, settings_.text(key)).value_or(std::vector<core::Endpoint>{}))
       expect(protocols_.contains(endpoint.listener), key, "only names that have a security protocol");
-    }
-  }
-
-  void check_quorum() {
-    for (const auto& server : config_.node.bootstrap_servers)
-      check_address("controller.quorum.bootstrap.servers", server.host);
-    for (const auto& voter : config_.node.static_voters) {
-      check_address("controller.quorum.voters", voter.endpoints.front().host);
-      expect(voter.endpoints.front().host != "0.0.0.0", "controller.quorum.voters", "a host other than 0.0.0.0");
-    }
   }
 
   // Of two entries with exactly the same name, Kafka takes the last. It refuses names that differ only in case.
@@ -97,12 +74,6 @@ class StrictChecks {
   }
 
  private:
-  void check_address(std::string_view key, std::string_view host) {
-    const std::string text = settings_.text(key);
-    expect(is_valid_host(host) && !text.contains(" :") && !text.contains(":+"), key,
-           "hosts of letters, digits and -%._: and ports of digits");
-  }
-
   void expect(bool holds, std::string_view key, std::string_view expected) {
     if (holds) return;
     std::string note = std::string(key) + ": Kafka's own controller would not start with this value; it expects " +
@@ -123,9 +94,8 @@ Faults check_as_strictly_as_kafka(const Properties& properties, ServerConfig& co
   checks.check_names();
   checks.check_early_start();
   checks.check_gzip_level();
-  checks.check_bound();
   checks.check_advertised();
-  checks.check_quorum();
+  for (std::string& fault : address_faults(config)) config.notes.push_back(std::move(fault));
   return checks.check_protocols();
 }
 
