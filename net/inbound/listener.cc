@@ -45,7 +45,8 @@ std::expected<BindAddress, std::string> resolve(const ListenerSpec& spec, bool s
   if (host.empty() || (host == "0.0.0.0" && !shares_port)) host = ipv6_available() ? "::" : "0.0.0.0";
   const NameRecord found = look_up_record(host, spec.port);
   if (found.addresses.empty()) return std::unexpected("cannot resolve the host: " + found.error);
-  return BindAddress{.storage = found.addresses.front().storage, .length = found.addresses.front().length};
+  return BindAddress{
+      .storage = found.addresses.front().storage, .length = found.addresses.front().length, .ipv6_only = shares_port};
 }
 
 bool set_option(int fd, int level, int option, int value) {
@@ -70,12 +71,12 @@ std::uint16_t bound_port(int fd) {
 }
 
 // Returns the descriptor, or -errno.
-int bind_and_listen(const ListenerSpec& spec, const BindAddress& address) {
+int bind_and_listen(const ListenerSpec& spec, const BindAddress& address, bool listens = true) {
   const int fd = ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (fd < 0) return -errno;
   if (set_options(fd, spec, address) &&
       ::bind(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.length) == 0 &&
-      ::listen(fd, spec.backlog) == 0) {
+      (!listens || ::listen(fd, spec.backlog) == 0)) {
     return fd;
   }
   const int error = errno;
@@ -104,10 +105,8 @@ bool shares_port(std::span<const ListenerSpec> specs, const ListenerSpec& spec) 
 }
 
 std::expected<OpenListener, std::string> open_one(std::span<const ListenerSpec> specs, const ListenerSpec& spec) {
-  const bool is_one_of_a_pair = shares_port(specs, spec);
-  std::expected<BindAddress, std::string> address = resolve(spec, is_one_of_a_pair);
+  const std::expected<BindAddress, std::string> address = resolve(spec, shares_port(specs, spec));
   if (!address) return std::unexpected(describe(spec) + ": " + address.error());
-  address->ipv6_only = is_one_of_a_pair;
   const std::expected<ring::Fd, std::string> fd = bind_with_retries(spec, *address);
   if (!fd) return std::unexpected(describe(spec) + ": " + fd.error());
   return OpenListener{.name = spec.name, .fd = *fd, .port = bound_port(*fd)};
@@ -126,6 +125,18 @@ std::expected<std::vector<OpenListener>, std::string> open_listeners(std::span<c
     opened.push_back(std::move(*one));
   }
   return opened;
+}
+
+std::vector<TriedListener> try_listeners(std::span<const ListenerSpec> specs) {
+  std::vector<TriedListener> tried;
+  for (const ListenerSpec& spec : specs) {
+    const std::expected<BindAddress, std::string> address = resolve(spec, shares_port(specs, spec));
+    if (!address) continue;
+    const int fd = bind_and_listen(spec, *address, false);
+    if (fd >= 0) ::close(fd);
+    tried.push_back({describe(spec), address->storage, spec.port, address->ipv6_only, fd < 0 ? -fd : 0});
+  }
+  return tried;
 }
 
 }  // namespace hayward::net

@@ -38,4 +38,16 @@ struct OpenListener {
 // buffer sizes.
 std::expected<std::vector<OpenListener>, std::string> open_listeners(std::span<const ListenerSpec> specs);
 
+struct TriedListener {
+  std::string description;  // for example "listener CONTROLLER://[::1]:9093"
+  sockaddr_storage address{};
+  std::uint16_t port = 0;
+  bool ipv6_only = false;
+  int error = 0;  // the errno of the attempt; 0: the address could be bound
+};
+
+// Binds each address as open_listeners() does, and releases it without listening. Leaves out the listeners whose hosts
+// cannot be resolved.
+std::vector<TriedListener> try_listeners(std::span<const ListenerSpec> specs);
+
 }  // namespace hayward::net

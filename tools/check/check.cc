@@ -8,10 +8,15 @@
 
 #include "net/system/resolver.h"
 #include "tools/check/directory.h"
+#include "tools/check/handshake.h"
+#include "tools/check/ports.h"
+#include "tools/check/resources.h"
+#include "tools/check/user.h"
 #include "tools/check/voters.h"
+#include "tools/server/config/address_faults.h"
 #include "tools/server/config/settings.h"
 #include "tools/server/monitor/http_settings.h"
-#include "tools/server/process/descriptor_limit.h"
+#include "tools/server/process/read_error.h"
 #include "tools/server/run/log_output.h"
 #include "tools/server/run/login_tracker.h"
 #include "tools/server/run/prepared_net.h"
@@ -44,11 +49,7 @@ void check_host(const char* subject, const std::string& host, Findings& findings
 }
 
 void check_system(const config::ServerConfig& settings, Findings& findings) {
-  const auto opened = ring::open_port({}, settings.backend);
-  if (!opened) findings.problem(exit_unavailable, "environment", opened.error().what);
-  else if (opened->backend == ring::Backend::io_uring) findings.ok("environment", "Hayward would use io_uring");
-  else findings.ok("environment", "Hayward would use epoll");
-
+  check_resources(settings, findings);
   const auto http = read_http_settings(settings.node.static_configs);
   if (!http) findings.problem(exit_usage, "metrics", http.error());
   else if (const auto& at = *http) findings.ok("metrics", fmt::format("on http://{}:{}/metrics", at->host, at->port));
@@ -59,8 +60,7 @@ void check_system(const config::ServerConfig& settings, Findings& findings) {
 
 // Returns what this node would use for its connections to other controllers.
 std::optional<ClientSecurity> check_listeners(const config::ServerConfig& settings, const Properties& changed_settings,
-                                              Findings& findings) {
-  raise_descriptor_limit();
+                                              const RunningController& running, Findings& findings) {
   LoginTracker logins;
   const auto prepared = prepare_net(settings, logins.store(), [&](core::LogLevel level, const std::string& text) {
     if (level == core::LogLevel::error) findings.problem(exit_usage, "listeners", text);
@@ -73,6 +73,8 @@ std::optional<ClientSecurity> check_listeners(const config::ServerConfig& settin
   }
   prepared->certificates->set_node_settings(changed_settings);
   prepared->certificates->check(std::time(nullptr));
+  check_handshakes(settings, *prepared->certificates, findings);
+  check_ports(settings, prepared->listeners, running, findings);
   const auto tls = prepared->certificates->outgoing();
   return ClientSecurity{.tls = tls ? tls->get() : nullptr, .login = prepared->login};
 }
@@ -88,17 +90,30 @@ void check_node(const std::expected<Properties, config::Faults>& properties, con
   if (properties && properties->contains("zookeeper.connect") && !properties->contains("process.roles"))
     return findings.problem(exit_usage, "settings",
                             "this node uses ZooKeeper. Migrate to KRaft with Kafka 3.9, and upgrade to Kafka 4 first");
-  const auto settings = properties ? config::read_server_config(*properties) : std::unexpected(properties.error());
+  auto settings = properties ? config::read_server_config(*properties) : std::unexpected(properties.error());
+  const RunningController running =
+      settings ? find_running_controller(settings->log.metadata_dir) : RunningController{};
+  if (settings && become_user_of_controller(options.user, running, settings->log.metadata_dir, findings)) {
+    // This user must be able to read the same files: the settings, and those that they name.
+    std::error_code ignored;
+    const auto error = std::filesystem::is_other(options.config, ignored) ? std::nullopt : read_error(options.config);
+    if (error) findings.problem(exit_usage, "settings", *error);
+    settings = config::read_server_config(*properties);
+  }
   if (!settings) {
     for (const std::string& fault : settings.error()) findings.problem(exit_usage, "settings", fault);
     return;
   }
   findings.ok("settings", fmt::format("read for node {}", settings->node.node_id.value));
-  for (const std::string& note : settings->notes) findings.note("settings", note);
+  const config::Faults addresses = config::address_faults(*settings);
+  for (const std::string& note : settings->notes) {
+    if (std::ranges::count(addresses, note) > 0) findings.problem(exit_usage, "settings", note);
+    else findings.note("settings", note);
+  }
   check_system(*settings, findings);
   findings.note("log", log_note_for_check());
   const Stored stored = check_directory(*settings, findings);
-  const auto security = check_listeners(*settings, stored.node_settings, findings);
+  const auto security = check_listeners(*settings, stored.node_settings, running, findings);
   if (options.skip_voters || !security) findings.note("voters", "they were not asked");
   else check_voters(*settings, stored, *security, options.timeout_ms, findings);
 }

@@ -15,6 +15,8 @@ namespace hayward::tools::check {
 
 struct Options {
   bool container = false;  // the settings are those of `hayward container`
+  std::string config;      // the file that the settings come from; empty for a container
+  std::string user;        // see user.h
   bool skip_voters = false;
   int timeout_ms = 10000;
 };

@@ -1,5 +1,5 @@
-// Replays the log directory of a node in memory, while its controller may be writing to it.
-// Owner: tools/check. Runs on the main thread.
+// Recovers and replays the log directory of a node in memory, with the code of a real start, while its controller may
+// be writing to it. Owner: tools/check. Runs on the main thread.
 #pragma once
 
 #include <string>
@@ -16,6 +16,7 @@ inline constexpr const char* unfinished_migration =
 
 // What the other checks need from the directory. A field is empty if the directory does not have it or is unreadable.
 struct Stored {
+  bool is_replayed = false;
   std::string cluster_id;
   std::vector<core::Voter> voters;
   Properties node_settings;  // those that were changed at run time, such as a new key store

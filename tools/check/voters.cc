@@ -70,6 +70,11 @@ void check_voters(const config::ServerConfig& settings, const Stored& stored, co
   if (voters.size() == 1 && voters.front().id == settings.node.node_id)
     return findings.note("quorum", "this is the only voter: during the switch, brokers go on, but nothing can change");
   const std::vector<std::string> others = other_controllers(settings, voters, findings);
+  if (others.empty() && voters.empty() && stored.is_replayed) {
+    return findings.problem(exit_usage, "voters",
+                            "the directory names no voters, and controller.quorum.bootstrap.servers names only this "
+                            "node, so it would never find a leader. Add the other controllers to that setting");
+  }
   if (others.empty()) return findings.note("voters", "no other controller is known");
   std::string way = security.tls ? "with TLS" : "without TLS";
   if (security.login) way += fmt::format(", and logged in with {}", security.login->name());

@@ -15,10 +15,9 @@ namespace {
 constexpr const char* check_footer =
     "Run it as the user and with the environment variables of the controller, which may keep running.\n"
     "The exit code is that of the first problem: 0 none; 1 the quorum cannot spare this node now; 2 settings or keys;\n"
-    "3 the log directory; 4 a voter does not answer or refuses the login.";
+    "3 the log directory; 4 a port is taken, a limit is too low, or a voter does not answer or refuses the login.";
 
 struct CheckArguments {
-  std::string config;
   std::vector<std::string> overrides;
   check::Options options;
   bool json = false;
@@ -37,7 +36,7 @@ std::string as_shell_word(const std::string& text) {
 // The values of overrides are left out, because they can be passwords.
 std::string command_after_check(const CheckArguments& arguments) {
   if (arguments.options.container) return "hayward container";
-  std::string command = "hayward run -c " + as_shell_word(arguments.config);
+  std::string command = "hayward run -c " + as_shell_word(arguments.options.config);
   for (const std::string& setting : arguments.overrides)
     command += " --override " + as_shell_word(setting.substr(0, setting.find('=')) + "=...");
   return command;
@@ -69,10 +68,10 @@ void print_findings_as_json(const check::Findings& findings, const std::string& 
 
 int run_check(const CheckArguments& arguments) {
   const bool container = arguments.options.container;
-  if (container == !arguments.config.empty())
+  if (container == !arguments.options.config.empty())
     return report_error(exit_usage, "expected either --config FILE or --container");
   auto properties =
-      container ? read_container_settings() : config::load_properties(arguments.config, arguments.overrides);
+      container ? read_container_settings() : config::load_properties(arguments.options.config, arguments.overrides);
   check::Findings findings;
   if (properties && container) {
     std::vector<std::string> notes;
@@ -92,10 +91,13 @@ void add_check(CLI::App& app, Command& chosen) {
   auto* command = app.add_subcommand("check", "Say whether this node can switch to Hayward; changes nothing");
   command->footer(check_footer);
   auto arguments = std::make_shared<CheckArguments>();
-  auto* file = command->add_option("-c,--config", arguments->config, "the controller's server.properties");
+  auto* file = command->add_option("-c,--config", arguments->options.config, "the controller's server.properties");
   command->add_option("--override", arguments->overrides, "key=value, replaces a setting of the file; may be repeated")
       ->needs(file);
   command->add_flag("--container", arguments->options.container, "use the settings of `hayward container`");
+  command->add_option("--user", arguments->options.user,
+                      "as root: check with the rights of this user; by default, that of the running controller, or "
+                      "else the log's owner");
   command->add_flag("--skip-voters", arguments->options.skip_voters, "do not connect to the other controllers");
   command
       ->add_option("--timeout-ms", arguments->options.timeout_ms, "how long to wait for each voter, and for a leader")

@@ -241,38 +241,34 @@ std::vector<const Copy*> check_one_history(const Copy& newest, const std::vector
   return too_old;
 }
 
-void visit_copy(const Copy& copy, const BatchVisitor& visit) {
-  if (copy.snapshot) visit_batches(copy.path_of(*copy.snapshot), false, visit);
-  visit_segments(copy, [&](const BatchHeader& header, Bytes batch) {
-    if (header.last_offset() >= copy.snapshot_end()) visit(header, batch);
-  });
+void Metadata::add(const fs::path& folder, Offset start, core::ReplaySource source, const BatchHeader& header,
+                   Bytes bytes, const Observer& observe) {
+  const bool in_log = source == core::ReplaySource::log;
+  if (in_log && header.last_offset() < start) return;
+  RecordIterator iterator(header, bytes);
+  while (const auto record = iterator.next()) {
+    const Offset offset = in_log ? record->offset : Offset{start.value - 1};
+    if (header.is_control()) {
+      Arena arena;
+      const auto control = decode_control(*record, arena);
+      if (!control) refuse("{} is damaged at offset {}: {}", folder.string(), offset.value, name(control.error()));
+      if (const auto* set = std::get_if<records::VotersRecord>(&*control)) voters = core::raft::from_record(*set).all();
+    } else if (offset != no_offset) {  // the log repeats the records of the bootstrap snapshot
+      if (const auto done = image.replay(record->value.value_or(Bytes{}), offset, source); !done)
+        refuse("{} cannot be replayed: {}", folder.string(), done.error().to_string());
+      image.set_committed(image.stable_offset(offset));
+      if (observe && in_log) observe(image, record->value.value_or(Bytes{}), offset, header.max_timestamp_ms);
+    }
+  }
+  if (const auto error = iterator.error())
+    refuse("{} is damaged at offset {}: {}", folder.string(), header.base_offset.value, name(*error));
 }
 
 Metadata::Metadata(const Copy& copy, const Observer& observe) {
   const Offset start = copy.snapshot_end();
   auto source = core::ReplaySource::snapshot;
   const auto replay = [&](const BatchHeader& header, Bytes bytes) {
-    const bool in_log = source == core::ReplaySource::log;
-    if (in_log && header.last_offset() < start) return;
-    RecordIterator iterator(header, bytes);
-    while (const auto record = iterator.next()) {
-      const Offset offset = in_log ? record->offset : Offset{start.value - 1};
-      if (header.is_control()) {
-        Arena arena;
-        const auto control = decode_control(*record, arena);
-        if (!control)
-          refuse("{} is damaged at offset {}: {}", copy.folder.string(), offset.value, name(control.error()));
-        if (const auto* set = std::get_if<records::VotersRecord>(&*control))
-          voters = core::raft::from_record(*set).all();
-      } else if (offset != no_offset) {  // the log repeats the records of the bootstrap snapshot
-        if (const auto done = image.replay(record->value.value_or(Bytes{}), offset, source); !done)
-          refuse("{} cannot be replayed: {}", copy.folder.string(), done.error().to_string());
-        image.set_committed(image.stable_offset(offset));
-        if (observe && in_log) observe(image, record->value.value_or(Bytes{}), offset, header.max_timestamp_ms);
-      }
-    }
-    if (const auto error = iterator.error())
-      refuse("{} is damaged at offset {}: {}", copy.folder.string(), header.base_offset.value, name(*error));
+    add(copy.folder, start, source, header, bytes, observe);
   };
   if (copy.snapshot) visit_batches(copy.path_of(*copy.snapshot), false, replay);
   if (observe && copy.snapshot)

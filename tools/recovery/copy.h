@@ -54,8 +54,6 @@ Copy read_log(const fs::path& folder);
 // `path` is a log directory, a backup, or the partition folder in one of them. A file that was set aside stands for
 // the whole log as it was before that cut.
 Copy read_copy(const fs::path& path);
-// Visits the batches of the newest snapshot, and then those of the segments after it.
-void visit_copy(const Copy& copy, const BatchVisitor& visit);
 
 // What the small files say, as far as they are intact: the highest epoch that the node has heard of, and the offset
 // that it has flushed.
@@ -70,6 +68,12 @@ struct Metadata {
   // It is called after the snapshot, with an empty record, and after each metadata record of the segments.
   using Observer = std::function<void(core::Image&, Bytes record, Offset, std::int64_t time_ms)>;
   explicit Metadata(const Copy& copy, const Observer& observe = {});
+  // Or begin without records, and add the batches of a snapshot that ends at `start`, and then those of the log.
+  // `folder` is for the messages.
+  Metadata() = default;
+  void add(const fs::path& folder, Offset start, core::ReplaySource source, const BatchHeader& header, Bytes bytes,
+           const Observer& observe = {});
+
   core::Image image{true};
   std::vector<core::Voter> voters;  // empty: a static quorum
 };

@@ -35,9 +35,6 @@
 #include "tools/server/run/stop_signal.h"
 
 namespace hayward::tools {
-namespace {
-
-using Level = core::LogLevel;
 
 log::LogOptions log_options(const config::LogSettings& settings, bool accept_data_loss) {
   log::LogOptions options;
@@ -53,6 +50,10 @@ log::LogOptions log_options(const config::LogSettings& settings, bool accept_dat
   options.separate_sync = log::needs_separate_sync(options.directory);
   return options;
 }
+
+namespace {
+
+using Level = core::LogLevel;
 
 // All parts of a running controller, in the order in which they are created. The destructor first stops the threads of
 // the other shards and then the ring, because both still use the other parts.

@@ -45,6 +45,7 @@ def test_a_running_java_controller_with_tls_and_logins_is_checked_and_switched(c
     done = passes_soon(java, before=["strace", "-f", "-o", trace, "-e", "trace=%file,listen,fcntl,flock"])
     expect(done, 0, CLUSTER_ID, "num.io.threads", "no JMX", f"hayward run -c {java.config}\n",
            *(f"{node.bootstrap}: connected with TLS, and logged in with PLAIN" for node in (second, third)))
+    assert "cannot see" not in done.stdout  # it has found the ports among those of Java's process
     assert "meta.properties" in trace.read_text()
     assert not re.findall(r"O_WRONLY|O_RDWR|O_CREAT|SETLK|\b(?:rename|unlink|mkdir|truncate|listen|flock)\w*\(", trace.read_text())
     expect(passes_soon(second), 0, f"{java.bootstrap}: connected")
@@ -128,7 +129,7 @@ def test_settings_and_environment(tmp_path):
     for setting in ("listeners=CONTROLLER://no..name:9093", "hayward.http.listener=no..name:9404"):  # no name server is asked for it
         expect(check(node, "--override", setting), 2, "cannot resolve no..name")
     read_only = ["unshare", "-rm", "sh", "-c", 'mount --bind -o ro "$0" "$0" && exec "$@"', node.data]
-    expect(check(node, before=read_only), 3, "cannot write")
+    expect(check(node, before=read_only), 3, "Read-only file system")
 
     bitnami = "KAFKA_CFG_SSL_KEY_PASSWORD=s3cret"
     expect(check(node, before=["env", bitnami]), 0, "KAFKA_CFG_SSL_KEY_PASSWORD")
