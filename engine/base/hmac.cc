@@ -4,6 +4,9 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
+#include <algorithm>
+#include <array>
+
 #include "schemas/runtime/assert.h"
 
 namespace hayward {
@@ -29,11 +32,17 @@ Buffer hash_of(Hash hash, Bytes data) {
 }
 
 Buffer hmac_of(Hash hash, Bytes key, Bytes data) {
-  static constexpr unsigned char nothing = 0;  // for an empty key, because nullptr means "use the previous key"
+  // HMAC fills a short key with zeros, so this does not change the result. But a FIPS provider refuses a short key, and
+  // the key can come from a request.
+  std::array<std::byte, 32> filled{};
+  if (key.size() < filled.size()) {
+    std::ranges::copy(key, filled.begin());
+    key = filled;
+  }
   unsigned char digest[EVP_MAX_MD_SIZE];
   unsigned length = 0;
-  const unsigned char* at = key.empty() ? &nothing : raw(key);
-  const auto* done = HMAC(method(hash), at, static_cast<int>(key.size()), raw(data), data.size(), digest, &length);
+  const auto* done =
+      HMAC(method(hash), raw(key), static_cast<int>(key.size()), raw(data), data.size(), digest, &length);
   HAYWARD_ASSERT(done != nullptr, "libcrypto has SHA-2");
   return taken(digest, length);
 }
