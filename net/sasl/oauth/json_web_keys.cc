@@ -224,15 +224,18 @@ std::expected<JsonWebKeys, std::string> JsonWebKeys::parse(std::string_view json
     return std::unexpected("it contains no JSON web keys");
   if (const auto whole = Claims::parse(json); !whole) return std::unexpected(whole.error());
   JsonWebKeys keys;
+  std::size_t unusable = 0;
   for (const simdjson::dom::element item : items) {
     const Claims fields = Claims::parse(simdjson::minify(item)).value_or(Claims{});
     if (!is_for_signatures(fields)) continue;
     const auto added = keys.add(fields, secrets);
     ERR_clear_error();
-    if (added || keys.ignored_.size() >= max_ignored_lines) continue;
+    if (added || ++unusable > max_ignored_lines) continue;
     keys.ignored_.push_back("the key \"" + fields.text("kid").value_or("").substr(0, 100) +
                             "\" is ignored: " + added.error());
   }
+  if (unusable > max_ignored_lines)
+    keys.ignored_.push_back(std::to_string(unusable - max_ignored_lines) + " more keys are ignored");
   if (keys.keys_.empty()) keys.ignored_.emplace_back("there is no key for signatures, so every token is refused");
   return keys;
 }
