@@ -7,6 +7,7 @@ ALLOWED = (
     (r"tests\.interop\.kafka\.quorum\.test_quorum\.test_each_controller_of_a_mixed_quorum_leads\[.*", "in the long form only"),
     (r"tests\.interop\.systems\.random_failures\..*", "in the long form only"),
     (r"tests\.interop\.systems\.test_(archive|examples|other_builds)\..*", "only with HAYWARD_OTHER_SYSTEMS=1"),
+    (r"tests\.interop\.systems\.test_fips_mode\.test_with_a_provider_.*", "only with HAYWARD_OTHER_SYSTEMS=1"),
     (r"tests\.interop\.standalone\.test_syncs\.test_no_page_.*", "cachestat cannot show it here"),
     (r"tests\.interop\.standalone\.test_syncs\.test_.*_survives_a_power_failure.*", "cannot mount a loop device"),
     (r"Listener\.AllWildcardsAcceptIpv6", "no IPv6 here"),

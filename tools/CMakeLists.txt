@@ -15,7 +15,7 @@ hayward_library(hayward_config RUNS_RARELY DIRS server/config server/config/prov
                 LINKS hayward_base hayward_http_client hayward_net ${PCRE2} ${UNISTRING} simdjson::simdjson)
 hayward_library(hayward_format RUNS_RARELY DIRS format LINKS hayward_config hayward_core hayward_net hayward_records)
 # Reads certificates and private keys in all formats that Kafka supports.
-hayward_library(hayward_key_store RUNS_RARELY DIRS server/security/key_store LINKS hayward_config hayward_net OpenSSL::SSL)
+hayward_library(hayward_key_store RUNS_RARELY DIRS server/security/key_store LINKS hayward_config hayward_net OpenSSL::SSL fmt::fmt)
 # Makes the SASL mechanisms of clients and servers from their settings.
 hayward_library(hayward_login RUNS_RARELY DIRS server/security server/security/sasl
                 LINKS hayward_key_store hayward_net hayward_oauth hayward_kerberos spdlog::spdlog)

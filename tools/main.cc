@@ -15,6 +15,7 @@
 #include "tools/server/process/end_process.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
+#include "tools/server/security/key_store/fips_mode.h"
 
 namespace {
 
@@ -71,6 +72,7 @@ int run_as_java(const std::vector<std::string>& words) {
   auto command = launcher::take_java_command(words);
   if (!command) return launcher::become_real_java(words);
   launcher::find_files_for_archive();
+  hayward::key_store::fips_mode();
   if (command->is_server) launcher::keep_metrics_port(command->settings);
   const int code = command->is_server ? run(command->settings, false) : run_hayward(command->arguments);
   return code == exit_ok ? exit_ok : exit_failed;
@@ -83,6 +85,7 @@ int main(int argc, char** argv) {
   const std::string called = argc > 0 ? argv[0] : "hayward";
   if (called == "java" || called.ends_with("/java")) end_process(run_as_java(arguments));
   launcher::find_files_for_archive();
+  hayward::key_store::fips_mode();
   const auto exit_code = run_as_kafka_command(called, arguments, run_hayward);
   end_process(exit_code ? *exit_code : run_hayward(arguments));
 }

@@ -82,7 +82,7 @@ std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(c
   auto rules = std::make_shared<Rules>(
       Rules{std::move(*algorithms),
             {*in_certificates, *in_certificates, options.max_chain_length, options.verify_host_name,
-             identity.trust_public_authorities},
+             identity.trust_public_authorities, identity.revocations},
             {std::move(*own_keys), share(identity.trusted), options.choose_key_by_server_name}});
   rules->trust.algorithms.add(rules->algorithms);
 
@@ -94,7 +94,6 @@ std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(c
   set_key_choice(context.get(), rules->choice);
   std::shared_ptr<TlsContext> made(new TlsContext(std::move(context), options));
   made->rules_ = std::move(rules);
-  made->revocation_lists_ = identity.revocation_lists;
   return made;
 }
 

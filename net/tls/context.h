@@ -39,7 +39,6 @@ class TlsContext {
   const ContextOptions& options() const { return options_; }
   SSL_CTX* handle() const { return context_.get(); }
   const std::vector<KeyEntry>& keys() const;
-  const std::vector<RevocationListPtr>& revocation_lists() const { return revocation_lists_; }
 
  private:
   struct Rules;
@@ -47,7 +46,6 @@ class TlsContext {
   TlsContext(ContextPtr context, ContextOptions options) : context_(std::move(context)), options_(std::move(options)) {}
 
   std::shared_ptr<const Rules> rules_;  // OpenSSL passes them to our functions during each handshake
-  std::vector<RevocationListPtr> revocation_lists_;
   ContextPtr context_;
   ContextOptions options_;
 };

@@ -11,6 +11,8 @@
 
 namespace hayward::net::tls {
 
+class Revocations;
+
 struct KeyEntry {
   KeyPtr key;                         // null: a server refuses every handshake, a client has no certificate
   std::vector<CertificatePtr> chain;  // our own certificate first, then the authorities that signed it
@@ -37,9 +39,9 @@ struct KeyEntries : KeyEntry {
 
 struct Identity : KeyEntries {
   std::vector<CertificatePtr> trusted;
-  // If there is any list, each authority in the chain of a peer needs a current one.
-  std::vector<RevocationListPtr> revocation_lists;
-  bool trust_public_authorities = false;  // true if no trust store is configured; Java does the same
+  std::shared_ptr<const Revocations> revocations;  // null: no certificate is checked against revocation lists
+  bool trust_public_authorities = false;           // true if no trust store is configured; Java does the same
+  std::vector<std::string> notes;                  // for the operator: what the files contain, but is not used
 };
 
 }  // namespace hayward::net::tls

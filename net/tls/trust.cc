@@ -4,9 +4,11 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
 #include "net/tls/certificate_checks.h"
+#include "net/tls/revocations.h"
 
 namespace hayward::net::tls {
 namespace {
@@ -45,7 +47,6 @@ int overrule_objection(int accepted, X509_STORE_CTX* verification) {
     case X509_V_ERR_CERT_NOT_YET_VALID:
     case X509_V_ERR_PATH_LENGTH_EXCEEDED:
     case X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION:
-    case X509_V_ERR_UNABLE_TO_GET_CRL:
       if (certificate == nullptr || !is_trust_anchor(verification, certificate)) return 0;
       break;
     default: return 0;
@@ -88,6 +89,14 @@ int check_chain(X509_STORE_CTX* verification, const SSL* ssl, const TrustRules& 
   return X509_V_OK;
 }
 
+int check_revocations(X509_STORE_CTX* verification, const TrustRules& rules) {
+  if (rules.revocations == nullptr) return X509_V_OK;
+  const STACK_OF(X509)* verified = X509_STORE_CTX_get0_chain(verification);
+  Revocations::Chain chain;
+  for (int depth = 0; depth < sk_X509_num(verified); ++depth) chain.push_back(sk_X509_value(verified, depth));
+  return rules.revocations->check(chain, std::time(nullptr));
+}
+
 KeyPurpose purpose_of_peer(const SSL* ssl) {
   if (SSL_is_server(ssl) == 1) return KeyPurpose::client;
   const SSL_CIPHER* suite = SSL_get_pending_cipher(ssl);
@@ -105,6 +114,7 @@ int check_peer(X509_STORE_CTX* verification, const TrustRules& rules) {
     return error == X509_V_OK ? X509_V_ERR_UNSPECIFIED : error;
   }
   if (const int error = check_chain(verification, ssl, rules); error != X509_V_OK) return error;
+  if (const int error = check_revocations(verification, rules); error != X509_V_OK) return error;
   X509* peer = X509_STORE_CTX_get0_cert(verification);
   if (!may_be_used_for(peer, purpose_of_peer(ssl)) && !is_trust_anchor(verification, peer))
     return X509_V_ERR_INVALID_PURPOSE;
@@ -132,14 +142,11 @@ std::expected<void, std::string> set_trust(SSL_CTX* context, const Identity& ide
     return refused_option("the system's certificate authorities");
   for (const CertificatePtr& trusted : identity.trusted)
     if (X509_STORE_add_cert(store, trusted.get()) != 1) return refused_option("a trusted certificate");
-  for (const RevocationListPtr& list : identity.revocation_lists)
-    if (X509_STORE_add_crl(store, list.get()) != 1) return refused_option("a revocation list");
   // Otherwise the first handshake would sort the store while is_trust_anchor() reads it on another thread.
   sk_X509_OBJECT_sort(X509_STORE_get0_objects(store));
   // Java accepts a chain that ends at any trusted certificate, also at an intermediate authority or at the peer itself.
   // It obeys an authority that demands certificate policies, and accepts any policy.
-  unsigned long flags = X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_POLICY_CHECK;
-  if (!identity.revocation_lists.empty()) flags |= X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL;
+  constexpr unsigned long flags = X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_POLICY_CHECK;
   X509_VERIFY_PARAM* parameters = SSL_CTX_get0_param(context);
   if (X509_VERIFY_PARAM_set_flags(parameters, flags) != 1 ||
       X509_VERIFY_PARAM_add0_policy(parameters, OBJ_nid2obj(NID_any_policy)) != 1)

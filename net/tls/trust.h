@@ -1,7 +1,8 @@
 // Decides whether the certificate of a peer is accepted, with the same result as Java.
 //
-// OpenSSL builds the chain, and checks its signatures, dates, constraints and revocation lists. Some of its objections
-// are overruled, because Java does not have them. Then the finished chain must pass the checks that only Java has.
+// OpenSSL builds the chain, and checks its signatures, dates and constraints. Some of its objections
+// are overruled, because Java does not have them. Then the finished chain must pass the checks that only Java has,
+// and that of the revocation lists.
 // Owner: TlsContext. Runs on any thread.
 #pragma once
 
@@ -19,6 +20,7 @@ struct TrustRules {
   int max_chain_length = 0;
   bool verify_host_name = true;  // the application data of a client's SSL object is its host, a std::string
   bool public_authorities = false;
+  std::shared_ptr<const Revocations> revocations{};  // may be null
 };
 
 // `rules` must live as long as `context`.

@@ -28,7 +28,7 @@
 #include "tools/server/config/security/jvm_security.h"
 #include "tools/server/config/text.h"
 #include "tools/server/run/cgroup.h"
-#include "tools/server/security/key_store/revocation_lists.h"
+#include "tools/server/security/key_store/lists_in_use.h"
 
 namespace {
 
@@ -110,9 +110,17 @@ void read_java_command(Parts parts) {
 
 void read_revocation_lists(const Parts& parts) {
   put("lists", parts[0]);
-  const auto lists = key_store::read_revocation_lists("lists");
-  HAYWARD_ASSERT(!lists || !lists->empty(), "a file without lists is an error");
-  if (lists) (void)key_store::revocation_list_warnings(*lists, 1'900'000'000);
+  auto file = key_store::read_revocation_lists("lists");
+  if (!file) return;
+  HAYWARD_ASSERT(!file->lists.empty(), "a file without lists is an error");
+  net::tls::Identity identity;
+  identity.trusted = net::tls::share(file->certificates);
+  key_store::ListsInUse lists;
+  lists.set_file(std::move(*file));
+  for (const std::int64_t now_s : {1'800'000'000, 1'900'000'000}) {
+    (void)lists.renew(identity, now_s);
+    (void)lists.warnings(now_s);
+  }
 }
 
 void read_cgroups(const Parts& parts) {

@@ -5,6 +5,8 @@
 #include "tools/client/read_security.h"
 #include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/server_config.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/security/key_store/identity.h"
 #include "tools/server/security/key_store/tls_context.h"
 #include "tools/server/security/sasl/mechanisms.h"
 
@@ -26,7 +28,10 @@ std::expected<ClientSecurity, std::string> load_client_security(const std::strin
     security.login = std::move(*mechanism);
   }
   if (settings->tls) {
-    auto context = key_store::load_tls_context(*settings->tls, net::tls::Role::client);
+    const auto identity = key_store::load_identity(*settings->tls);
+    if (!identity) return fault(identity.error());
+    for (const std::string& note : identity->notes) report_error(exit_ok, "warning: " + note);
+    auto context = key_store::make_tls_context(*identity, *settings->tls, net::tls::Role::client);
     if (!context) return fault(context.error());
     security.tls = std::move(*context);
   }

@@ -2,19 +2,30 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
+import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.security.KeyStore;
+import java.security.cert.CertPathBuilder;
+import java.security.cert.CertStore;
+import java.security.cert.CertificateFactory;
+import java.security.cert.CollectionCertStoreParameters;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.X509CertSelector;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -94,6 +105,45 @@ public class SecurityAnswers {
         return List.of("written");
     }
 
+    private static KeyStore trustStore(String file) throws Exception {
+        SslFactory factory = new SslFactory(ConnectionMode.CLIENT);
+        factory.configure(new AbstractConfig(SSL, parse(file), false).values());
+        return factory.sslEngineFactory().truststore();
+    }
+
+    private static List<?> trustedSubjects(KeyStore store) throws Exception {
+        TreeSet<String> subjects = new TreeSet<>();
+        for (String alias : Collections.list(store.aliases())) {
+            if (store.getCertificate(alias) instanceof X509Certificate found) subjects.add(found.getSubjectX500Principal().getName());
+        }
+        return List.of(String.join(" ", subjects));
+    }
+
+    private static Collection<?> readLists(String path) throws Exception {
+        try (FileInputStream file = new FileInputStream(path)) {
+            return CertificateFactory.getInstance("X.509").generateCRLs(file);
+        }
+    }
+
+    // Checks the first certificate in the file `known` as a trust manager does, with lists from a file.
+    private static List<?> validate(String trust, String known, String lists) throws Exception {
+        List<Object> all = new ArrayList<>();
+        try (FileInputStream file = new FileInputStream(known)) {
+            all.addAll(CertificateFactory.getInstance("X.509").generateCertificates(file));
+        }
+        all.addAll(readLists(lists));
+        X509CertSelector target = new X509CertSelector();
+        target.setCertificate((X509Certificate) all.get(0));
+        PKIXBuilderParameters parameters = new PKIXBuilderParameters(trustStore("ssl.truststore.type=PEM\nssl.truststore.location=" + trust), target);
+        parameters.addCertStore(CertStore.getInstance("Collection", new CollectionCertStoreParameters(all)));
+        try {
+            CertPathBuilder.getInstance("PKIX").build(parameters);
+        } catch (StackOverflowError e) {
+            throw new IllegalStateException("the signer of a list depends on its own list");
+        }
+        return List.of("valid");
+    }
+
     private static List<?> user(Callable<String> mapping) {
         try {
             return List.of("user", mapping.call());
@@ -146,6 +196,9 @@ public class SecurityAnswers {
             case "jaas file": return describe(modulesOfFile(q[1]));
             case "password":
                 return List.of("" + JaasContext.configEntryOption(modulesOfFile(q[1]), "user_" + q[2], PlainLoginModule.class.getName()));
+            case "trusted": return trustedSubjects(trustStore(q[1]));
+            case "lists": return List.of(readLists(q[1]).size());
+            case "validate": return validate(q[1], q[2], q[3]);
             case "pattern":
                 Matcher matcher = Pattern.compile(q[1]).matcher(q[2]);
                 return List.of(matcher.matches(), matcher.replaceAll("<$0>"));

@@ -1,6 +1,7 @@
 // Answers questions about TLS, mapping rules and the settings of tools with Hayward's code. answers.py has the format.
 #include <iostream>
 #include <map>
+#include <set>
 #include <sstream>
 
 #include "engine/base/base64.h"
@@ -10,6 +11,8 @@
 #include "tools/server/config/security/jaas_of_process.h"
 #include "tools/server/config/security/kerberos_names.h"
 #include "tools/server/config/text.h"
+#include "tools/server/security/key_store/identity.h"
+#include "tools/server/security/key_store/revocation_lists.h"
 #include "tools/server/security/key_store/tls_context.h"
 
 namespace {
@@ -28,6 +31,25 @@ Texts open_stream(Streams& streams, const std::string& role, const std::string& 
   if (!context) return {"refused", context.error()};
   streams[role] = std::make_unique<TlsStream>(*context, host);
   return {"ready"};
+}
+
+// The subjects of the certificates, and then the notes.
+Texts read_trust_store(const std::string& file) {
+  const Properties properties = parse_properties(file).value();
+  const auto identity =
+      key_store::load_identity(config::read_tls_settings(config::ListenerValues(properties, "X"), false).value());
+  if (!identity) return {"refused", identity.error()};
+  std::set<std::string> subjects;
+  for (const auto& trusted : identity->trusted) subjects.insert(net::tls::subject_name(trusted.get()));
+  Texts found(1);
+  for (const std::string& subject : subjects) found[0] += (found[0].empty() ? "" : " ") + subject;
+  found.insert(found.end(), identity->notes.begin(), identity->notes.end());
+  return found;
+}
+
+Texts count_lists(const std::string& path) {
+  const auto file = key_store::read_revocation_lists(path);
+  return file ? Texts{std::to_string(file->lists.size())} : Texts{"refused", file.error()};
 }
 
 Texts feed(TlsStream& stream, const std::string& bytes) {
@@ -100,6 +122,8 @@ Texts find_password(const std::string& file, const std::string& user) {
 Texts answer(Streams& streams, const Texts& q) {
   if (q[0] == "open") return open_stream(streams, q[1], q[2], q[3]);
   if (q[0] == "feed") return feed(*streams.at(q[1]), q[2]);
+  if (q[0] == "trusted") return read_trust_store(q[1]);
+  if (q[0] == "lists") return count_lists(q[1]);
   if (q[0] == "pattern") return apply_pattern(q[1], q[2]);
   if (q[0] == "subject") return map_name(config::PrincipalMapping::parse(q[1]), q[2]);
   if (q[0] == "kerberos") return map_name(config::KerberosNames::parse(config::split_list(q[1]), "LAB"), q[2]);

@@ -112,7 +112,7 @@ def test_revocation_lists_are_reloaded(cluster, jvm, root, secure, tmp_path, mon
     publish(root.revoke(bob, encoding=Encoding.DER), "and the revocation lists")
     assert [client.is_served() for client in clients] == [kafkas_tool_works(alice), kafkas_tool_works(bob)] == [True, False]
     controller.wait_for_log("certificate revoked")
-    publish(root.revoke() + root.revoke()[:100], "list 2 is damaged")
+    publish(root.revoke() + root.revoke()[:100], "is damaged or of an unknown kind")
     assert [client.is_served() for client in clients] == [True, False]
     publish(root.revoke(days=(-9, -1)), "the revocation list of /CN=root expired")
-    assert not clients[0].is_served()
+    assert [client.is_served() for client in clients] == [True, False], "the old list stays"

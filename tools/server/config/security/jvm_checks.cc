@@ -46,6 +46,7 @@ constexpr JvmRule rules_for_options[] = {
     {"com.sun.security.enableCRLDP com.sun.security.crl.* com.sun.security.ocsp.* jdk.security.certpath.ocspNonce "
      "jdk.tls.stapling.* jdk.tls.*.enableStatusRequestExtension",
      LostWith::harmless},
+    {"com.redhat.fips", LostWith::obeyed},
     // Java ignores these after -D, because they are security properties.
     {"jdk.*.disabledAlgorithms jdk.tls.legacyAlgorithms ocsp.*", LostWith::harmless},
     {"java*.debug sun.security.*debug java.security.egd java.security.disableSystemPropertiesFile java.security.policy "

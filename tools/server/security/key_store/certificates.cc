@@ -10,7 +10,9 @@
 
 #include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/security/listener_values.h"
-#include "tools/server/security/key_store/revocation_lists.h"
+#include "tools/server/security/key_store/fips_mode.h"
+#include "tools/server/security/key_store/identity.h"
+#include "tools/server/security/key_store/lists_in_use.h"
 #include "tools/server/security/key_store/tls_context.h"
 
 namespace hayward::key_store {
@@ -85,6 +87,17 @@ Properties store_settings(const Properties& node_settings, const std::string& li
   return found;
 }
 
+// Reads the stores, and checks that they may take the place of those in `before`.
+std::expected<net::tls::Identity, std::string> load_successor(const net::tls::TlsContext& before,
+                                                              const config::TlsSettings& settings) {
+  auto identity = load_stores(settings);
+  if (!identity) return identity;
+  const auto context = make_tls_context(*identity, settings, Role::server);
+  if (!context) return std::unexpected(context.error());
+  if (const auto reason = why_not_replaceable(before, **context, settings)) return std::unexpected(*reason);
+  return identity;
+}
+
 }  // namespace
 
 struct Certificates::Listener {
@@ -94,18 +107,24 @@ struct Certificates::Listener {
   std::shared_ptr<net::ListenerSecurity> security;
   std::shared_ptr<CurrentContext> context;
   std::shared_ptr<CurrentContext> outgoing;  // for connections to other controllers; only the first listener has it
+  net::tls::Identity identity;               // the content of the stores in use
+  ListsInUse lists;
+  std::string list_file_error;  // of the latest attempt to read the file of the lists
   std::vector<CertificateInfo> certificates;
   Properties node_settings;             // as they were at the last check
   Stamps tried;                         // the state of the files at the latest attempt to read the stores
   Stamps seen;                          // the state of the files at the last check
   std::vector<std::int64_t> warn_at_s;  // when to warn next, for each of `certificates`
-  std::int64_t list_warning_at_s = 0;   // the earliest time of the next warning about revocation lists
+  std::vector<std::pair<Level, std::string>> list_warnings;  // the latest ones about revocation lists
+  std::int64_t list_warning_at_s = 0;                        // when to repeat them
 };
 
 std::expected<std::unique_ptr<Certificates>, std::string> Certificates::load(const config::SecuritySettings& settings,
                                                                              Log log) {
   std::unique_ptr<Certificates> made(new Certificates(std::move(log)));
   made->providers_ = settings.providers;
+  if (const FipsMode mode = fips_mode(); mode != FipsMode::off)
+    made->log_(mode == FipsMode::on || mode == FipsMode::turned_off ? Level::info : Level::warn, fips_mode_text());
   for (const config::ConnectionSecurity& security : settings.listeners) {
     if (!security.tls) continue;
     auto listener = std::make_unique<Listener>();
@@ -113,21 +132,27 @@ std::expected<std::unique_ptr<Certificates>, std::string> Certificates::load(con
     listener->file_settings = store_settings(*security.tls);
     listener->settings = *security.tls;
     listener->tried = listener->seen = stamps_of(*security.tls);
-    auto context = load_tls_context(*security.tls, Role::server);
-    if (!context) return std::unexpected("listener " + security.listener + ": " + context.error());
-    listener->certificates = own_certificates(**context);
-    listener->context = std::make_shared<CurrentContext>(std::move(*context));
+    const auto failure = [&](const std::string& reason) {
+      return std::unexpected("listener " + security.listener + ": " + reason);
+    };
+    auto identity = load_stores(*security.tls);
+    if (!identity) return failure(identity.error());
+    listener->identity = std::move(*identity);
+    if (security.tls->revocation_lists) {
+      auto file = read_revocation_lists(*security.tls->revocation_lists);
+      if (!file) return failure(file.error());
+      listener->lists.set_file(std::move(*file));
+    }
+    listener->context = std::make_shared<CurrentContext>(nullptr);
+    if (security.listener == settings.outgoing.listener)
+      made->outgoing_ = listener->outgoing = std::make_shared<CurrentContext>(nullptr);
+    if (const auto used = made->use_identity(*listener, std::time(nullptr)); !used) return failure(used.error());
     listener->security = std::make_shared<net::ListenerSecurity>();
     listener->security->name = security.listener;
     listener->security->tls = listener->context;
     listener->security->user_name = [names = security.tls->principal_names](const std::string& subject) {
       return names.apply(subject);
     };
-    if (security.listener == settings.outgoing.listener) {
-      auto client = load_tls_context(*security.tls, Role::client);
-      if (!client) return std::unexpected("connections to other controllers: " + client.error());
-      made->outgoing_ = listener->outgoing = std::make_shared<CurrentContext>(std::move(*client));
-    }
     made->listeners_.push_back(std::move(listener));
   }
   return made;
@@ -175,13 +200,13 @@ void Certificates::check(std::int64_t now_s) {
     node_settings = node_settings_;
   }
   for (const auto& listener : listeners_) {
-    check(*listener, store_settings(node_settings, listener->name));
+    check(*listener, store_settings(node_settings, listener->name), now_s);
+    warn_about_lists(*listener, now_s);
     warn(*listener, now_s);
   }
 }
 
-void Certificates::check(Listener& listener, const Properties& node_settings) {
-  std::string problem;
+void Certificates::check(Listener& listener, const Properties& node_settings, std::int64_t now_s) {
   const bool new_settings = node_settings != listener.node_settings;
   if (new_settings) {
     listener.node_settings = node_settings;
@@ -193,58 +218,86 @@ void Certificates::check(Listener& listener, const Properties& node_settings) {
     auto resolved = config::resolve_variables(all, config::make_config_provider);
     auto settings = resolved ? config::read_tls_settings(config::ListenerValues(resolved->values, listener.name), false)
                              : std::unexpected(resolved.error());
-    if (settings) {
-      listener.settings.key_store = std::move(settings->key_store);
-      listener.settings.trust_store = std::move(settings->trust_store);
-    } else {
-      problem = settings.error();
-    }
+    if (!settings) return keep_old_stores(listener, settings.error());
+    listener.settings.key_store = std::move(settings->key_store);
+    listener.settings.trust_store = std::move(settings->trust_store);
   }
-  if (problem.empty()) {
-    // A file that has just changed may still be incomplete. So wait until two checks find the same state.
-    const Stamps stamps = stamps_of(listener.settings);
-    const bool complete = std::exchange(listener.seen, stamps) == stamps;
-    if (!new_settings && (stamps == listener.tried || !complete)) return;
-    listener.tried = stamps;
-    problem = renew(listener);
-  }
-  if (!problem.empty()) {
-    log_(Level::error,
-         "listener " + listener.name + ": cannot use the new certificates, and keeps the old ones: " + problem);
-  }
+  // A file that has just changed may still be incomplete. So wait until two checks find the same state.
+  const Stamps stamps = stamps_of(listener.settings);
+  const bool complete = std::exchange(listener.seen, stamps) == stamps;
+  if (!new_settings && (stamps == listener.tried || !complete)) return;
+  listener.tried = stamps;
+  renew(listener, now_s);
 }
 
-std::string Certificates::renew(Listener& listener) {
-  auto context = load_tls_context(listener.settings, Role::server);
-  if (!context) return context.error();
-  if (const auto reason = why_not_replaceable(*listener.context->get(), **context, listener.settings)) return *reason;
-  if (listener.outgoing != nullptr) {
-    auto client = load_tls_context(listener.settings, Role::client);
-    if (!client) return client.error();
-    listener.outgoing->set(std::move(*client));
+void Certificates::keep_old_stores(const Listener& listener, const std::string& reason) {
+  log_(Level::error,
+       "listener " + listener.name + ": cannot use the new certificates, and keeps the old ones: " + reason);
+}
+
+void Certificates::renew(Listener& listener, std::int64_t now_s) {
+  std::string changed;
+  if (auto identity = load_successor(*listener.context->get(), listener.settings)) {
+    listener.identity = std::move(*identity);
+    changed = "the changed key store and trust store";
+  } else {
+    keep_old_stores(listener, identity.error());
   }
-  listener.certificates = own_certificates(**context);
-  listener.context->set(std::move(*context));
-  listener.warn_at_s.clear();
-  listener.list_warning_at_s = 0;
-  std::string text = "listener " + listener.name + ": new connections use the changed key store and trust store";
-  if (listener.settings.revocation_lists)
-    text += ", and the revocation lists in " + *listener.settings.revocation_lists;
+  if (const auto& path = listener.settings.revocation_lists) {
+    auto file = read_revocation_lists(*path);
+    listener.list_file_error = file ? "" : file.error();
+    listener.list_warning_at_s = 0;
+    if (file) {
+      listener.lists.set_file(std::move(*file));
+      changed += (changed.empty() ? "the old stores" : "") + (", and the revocation lists in " + *path);
+    }
+  }
+  if (changed.empty()) return;
+  if (const auto used = use_identity(listener, now_s); !used) return keep_old_stores(listener, used.error());
+  std::string text = "listener " + listener.name + ": new connections use " + changed;
   if (!listener.certificates.empty()) {
     const CertificateInfo& own = listener.certificates.front();
     text += "; the certificate " + own.subject + " is valid until " + date_text(own.expires_s);
   }
   log_(Level::info, text);
+}
+
+std::expected<void, std::string> Certificates::use_identity(Listener& listener, std::int64_t now_s) {
+  std::vector<std::string> notes = listener.identity.notes;
+  if (listener.settings.revocation_lists) {
+    for (std::string& note : listener.lists.renew(listener.identity, now_s)) notes.push_back(std::move(note));
+    listener.identity.revocations = listener.lists.revocations();
+  }
+  auto context = make_tls_context(listener.identity, listener.settings, Role::server);
+  if (!context) return std::unexpected(context.error());
+  if (listener.outgoing != nullptr) {
+    auto client = make_tls_context(listener.identity, listener.settings, Role::client);
+    if (!client) return std::unexpected("connections to other controllers: " + client.error());
+    listener.outgoing->set(std::move(*client));
+  }
+  listener.certificates = own_certificates(**context);
+  listener.context->set(std::move(*context));
+  listener.warn_at_s.clear();
+  for (const std::string& note : notes) log_(Level::warn, "listener " + listener.name + ": " + note);
   return {};
 }
 
+void Certificates::warn_about_lists(Listener& listener, std::int64_t now_s) {
+  if (!listener.settings.revocation_lists) return;
+  std::vector<std::pair<Level, std::string>> lines;
+  if (!listener.list_file_error.empty())
+    lines.emplace_back(Level::error,
+                       "keeps the old revocation lists, and misses new revocations: " + listener.list_file_error);
+  for (std::string& text : listener.lists.warnings(now_s)) lines.emplace_back(Level::warn, std::move(text));
+  if (listener.outgoing != nullptr || listener.settings.client_authentication != config::ClientAuthentication::none)
+    for (std::string& text : listener.lists.errors(now_s)) lines.emplace_back(Level::error, std::move(text));
+  if (lines == listener.list_warnings && now_s < listener.list_warning_at_s) return;
+  for (const auto& [level, text] : lines) log_(level, "listener " + listener.name + ": " + text);
+  listener.list_warnings = std::move(lines);
+  listener.list_warning_at_s = now_s + list_warning_interval_s;
+}
+
 void Certificates::warn(Listener& listener, std::int64_t now_s) {
-  if (now_s >= listener.list_warning_at_s) {
-    for (const std::string& text : revocation_list_warnings(listener.context->get()->revocation_lists(), now_s)) {
-      log_(Level::warn, "listener " + listener.name + ": " + text);
-      listener.list_warning_at_s = now_s + list_warning_interval_s;
-    }
-  }
   listener.warn_at_s.resize(listener.certificates.size());
   for (std::size_t i = 0; i < listener.certificates.size(); ++i) {
     const CertificateInfo& certificate = listener.certificates[i];

@@ -48,10 +48,14 @@ class Certificates {
   struct Listener;
 
   explicit Certificates(Log log);
-  void check(Listener& listener, const Properties& node_settings);
-  // Reads the certificates of a listener again. Returns the reason if the old ones must stay in use, or an empty text
-  // after success.
-  std::string renew(Listener& listener);
+  void check(Listener& listener, const Properties& node_settings, std::int64_t now_s);
+  // Reads the stores and the revocation lists of a listener again. If one of the two cannot be used, the old one stays.
+  // The other one is still renewed, so that a wrong key store does not hold back a revocation.
+  void renew(Listener& listener, std::int64_t now_s);
+  // Makes the contexts from listener.identity and listener.lists.
+  std::expected<void, std::string> use_identity(Listener& listener, std::int64_t now_s);
+  void keep_old_stores(const Listener& listener, const std::string& reason);
+  void warn_about_lists(Listener& listener, std::int64_t now_s);
   void warn(Listener& listener, std::int64_t now_s);
 
   const Log log_;

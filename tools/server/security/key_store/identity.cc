@@ -5,10 +5,12 @@
 #include <map>
 #include <utility>
 
+#include "net/tls/revocations.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/text.h"
 #include "tools/server/config/unicode.h"
 #include "tools/server/process/read_file.h"
+#include "tools/server/security/key_store/fips_mode.h"
 #include "tools/server/security/key_store/jks.h"
 #include "tools/server/security/key_store/pem.h"
 #include "tools/server/security/key_store/pkcs12.h"
@@ -65,22 +67,33 @@ std::string failure(const std::optional<std::string>& location, const std::strin
   return "Failed to load SSL keystore " + location.value_or("(inline)") + " of type " + type + ": " + reason;
 }
 
+void add_store_notes(const StoreContent& content, const std::string& store, const std::optional<std::string>& location,
+                     const config::TlsSettings& settings, net::tls::Identity& identity) {
+  constexpr std::size_t most_notes = 10;
+  const std::string prefix = store + " " + location.value_or("(inline)") + ": ";
+  std::size_t count = 0;
+  for (const std::string& note : content.notes) {
+    // One file can be both the store and the file of the lists.
+    if (location && location == settings.revocation_lists && note.ends_with(misplaced_list)) continue;
+    if (++count <= most_notes) identity.notes.push_back(prefix + note);
+  }
+  if (count > most_notes)
+    identity.notes.push_back(prefix + std::to_string(count - most_notes) + " more parts are ignored");
+}
+
 }  // namespace
 
-std::expected<net::tls::Identity, std::string> load_identity(const config::TlsSettings& settings) {
+std::expected<net::tls::Identity, std::string> load_stores(const config::TlsSettings& settings) {
+  if (fips_mode() == FipsMode::unusable) return std::unexpected(fips_mode_text());
   net::tls::Identity identity;
   if (settings.key_store) {
     Result content = load_key_store(*settings.key_store);
     if (!content)
       return std::unexpected(failure(settings.key_store->location, settings.key_store->type, content.error()));
+    add_store_notes(*content, "the key store", settings.key_store->location, settings, identity);
     auto keys = content->entries();
     if (!settings.pkix_key_manager) sort_like_java(keys);
     for (const net::tls::KeyEntry* entry : keys) identity.add(entry->copy());
-  }
-  if (settings.revocation_lists) {
-    auto lists = read_revocation_lists(*settings.revocation_lists);
-    if (!lists) return std::unexpected(lists.error());
-    identity.revocation_lists = std::move(*lists);
   }
   config::TrustStoreSettings trust = settings.trust_store;
   if (!trust.location && !trust.certificates) {
@@ -97,7 +110,19 @@ std::expected<net::tls::Identity, std::string> load_identity(const config::TlsSe
   }
   Result content = load_trust_store(trust);
   if (!content) return std::unexpected(failure(trust.location, trust.type, content.error()));
+  add_store_notes(*content, "the trust store", trust.location, settings, identity);
   identity.trusted = std::move(content->trusted);
+  return identity;
+}
+
+std::expected<net::tls::Identity, std::string> load_identity(const config::TlsSettings& settings) {
+  auto identity = load_stores(settings);
+  if (!identity || !settings.revocation_lists) return identity;
+  auto file = read_revocation_lists(*settings.revocation_lists);
+  if (!file) return std::unexpected(file.error());
+  identity->notes.insert(identity->notes.end(), file->notes.begin(), file->notes.end());
+  identity->revocations =
+      std::make_shared<net::tls::Revocations>(std::move(file->lists), file->certificates, *identity);
   return identity;
 }
 

@@ -12,5 +12,7 @@ namespace hayward::key_store {
 
 // The error names the file, and the reason in Kafka's words.
 std::expected<net::tls::Identity, std::string> load_identity(const config::TlsSettings& settings);
+// The same without the revocation lists.
+std::expected<net::tls::Identity, std::string> load_stores(const config::TlsSettings& settings);
 
 }  // namespace hayward::key_store

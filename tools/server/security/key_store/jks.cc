@@ -12,6 +12,7 @@
 
 #include "schemas/runtime/reader.h"
 #include "tools/server/config/unicode.h"
+#include "tools/server/security/key_store/store_algorithms.h"
 
 namespace hayward::key_store {
 namespace {
@@ -43,7 +44,8 @@ Buffer to_utf16(std::string_view utf8) {
 Digest sha1(std::initializer_list<Bytes> parts) {
   Buffer joined;
   for (const Bytes part : parts) joined.insert(joined.end(), part.begin(), part.end());
-  Digest digest;
+  Digest digest{};
+  const StoreAlgorithms algorithms;
   SHA1(reinterpret_cast<const unsigned char*>(joined.data()), joined.size(),
        reinterpret_cast<unsigned char*>(digest.data()));
   OPENSSL_cleanse(joined.data(), joined.size());
@@ -111,9 +113,6 @@ bool is_jks(Bytes file) {
 
 Result read_jks(Bytes file, const Passwords& passwords) {
   static constexpr const char* damaged = "Invalid keystore format";
-  if (passwords.store && !is_intact(file, *passwords.store)) {
-    return std::unexpected("Keystore was tampered with, or password was incorrect");
-  }
   StoreContent content;
   bool has_locked_key = false;
   Reader reader(file);
@@ -142,10 +141,16 @@ Result read_jks(Bytes file, const Passwords& passwords) {
     content.trusted.push_back(net::tls::share(chain.front().get()));
     if (!passwords.reads_keys || !passwords.store) continue;
     net::tls::KeyPtr decrypted = read_key(key, passwords.key.value_or(*passwords.store));
-    if (decrypted == nullptr) has_locked_key = true;
+    has_locked_key = has_locked_key || decrypted == nullptr;
+    if (decrypted == nullptr) content.notes.push_back(locked_key_note(std::string(as_text(alias))));
     else content.add({std::move(decrypted), std::move(chain), std::string(as_text(alias))});
   }
   if (!reader.ok()) return std::unexpected(damaged);
+  const std::size_t rest = reader.remaining() - std::min<std::size_t>(reader.remaining(), SHA_DIGEST_LENGTH);
+  if (passwords.store && !is_intact(file.first(file.size() - rest), *passwords.store)) {
+    return std::unexpected("Keystore was tampered with, or password was incorrect");
+  }
+  if (rest > 0) content.notes.push_back(std::to_string(rest) + std::string(bytes_after_store));
   if (has_locked_key && content.key == nullptr) return std::unexpected("Cannot recover key");
   return content;
 }

@@ -3,98 +3,113 @@
 #include <openssl/pkcs12.h>
 
 #include <algorithm>
-#include <cctype>
 #include <string>
 #include <utility>
 
-#include "engine/base/base64.h"
-#include "schemas/runtime/bytes.h"
-#include "tools/server/security/key_store/pkcs12.h"
+#include "tools/server/security/key_store/file_parts.h"
+#include "tools/server/security/key_store/store_algorithms.h"
 
 namespace hayward::key_store {
 namespace {
 
-struct Block {
-  std::string label;  // for example "ENCRYPTED PRIVATE KEY"
-  Buffer content;
-};
+using FileParts = std::vector<FilePart>;
 
-std::optional<Buffer> decode_body(std::string_view text) {
-  std::string digits(text);
-  std::erase_if(digits, [](unsigned char c) { return std::isspace(c); });
-  return digits.empty() ? std::nullopt : from_base64(digits);
+bool is_read_by_kafka(const FilePart& part, std::string_view name) {
+  return part.form == FilePart::Form::pem && part.label.contains(name);
 }
 
-// Returns all blocks whose label contains `name`. If several blocks are on one line, returns only the last one, like
-// Kafka.
-std::vector<Block> find_blocks(std::string_view text, std::string_view name) {
-  static constexpr std::string_view begin = "-----BEGIN ";
-  static constexpr std::string_view end = "-----END ";
-  std::vector<Block> blocks;
-  while (true) {
-    std::size_t at = text.find(begin);
-    if (at == std::string_view::npos) return blocks;
-    const std::string_view line = text.substr(at, text.find_first_of("\r\n", at) - at);
-    at += line.rfind(begin);
-    const std::size_t label_at = at + begin.size();
-    const std::size_t label_end = text.find("-----", label_at);
-    if (label_end == std::string_view::npos) return blocks;
-    const std::string_view label = text.substr(label_at, label_end - label_at);
-    const std::size_t body_at = label_end + 5;
-    const std::size_t body_end = text.find(end, body_at);
-    if (body_end == std::string_view::npos) return blocks;
-    if (label.contains(name)) {
-      if (auto content = decode_body(text.substr(body_at, body_end - body_at))) {
-        blocks.push_back({std::string(label), std::move(*content)});
-      }
-    }
-    text.remove_prefix(body_end + end.size());
-  }
+// OpenSSL can append to a certificate for which purposes it must not be trusted.
+bool has_rejected_purposes(const FilePart& part) {
+  const auto* at = reinterpret_cast<const unsigned char*>(part.content.data());
+  const net::tls::CertificatePtr certificate(d2i_X509_AUX(nullptr, &at, static_cast<long>(part.content.size())));
+  return certificate != nullptr && sk_ASN1_OBJECT_num(X509_get0_reject_objects(certificate.get())) > 0;
 }
 
-std::expected<std::vector<net::tls::CertificatePtr>, std::string> read_certificates(std::string_view text) {
-  const std::vector<Block> blocks = find_blocks(text, "CERTIFICATE");
-  if (blocks.empty()) return std::unexpected("No matching CERTIFICATE entries in PEM file");
+// What to say about a part from which no certificate is taken; "" if nothing is lost.
+std::string why_ignored(const FilePart& part) {
+  if (part.form == FilePart::Form::damaged) return "it is damaged or of an unknown kind. Repair or remove it";
+  if (part.label.ends_with("KEY") || part.label.ends_with("PARAMETERS")) return "";
+  if (part.certificates.empty()) return part.lists.empty() ? "it is not a certificate. Remove it" : "";
+  if (part.form == FilePart::Form::shared_line)
+    return "Kafka reads only the last block of a line. Put a line break (\\n in a setting) after each block";
+  return "Kafka ignores it too. Save each certificate as a block CERTIFICATE, in UTF-8";
+}
+
+// A certificate that Kafka ignores must not become trusted by the switch. But if Kafka finds no certificate, it does
+// not start, and then those in other forms count.
+std::expected<std::vector<net::tls::CertificatePtr>, std::string> read_certificates(FileParts parts,
+                                                                                    std::vector<std::string>& notes) {
+  const auto is_usual = [](const FilePart& part) { return is_read_by_kafka(part, "CERTIFICATE"); };
+  const auto is_damaged = [](const FilePart& part) { return part.form == FilePart::Form::damaged; };
+  const bool reads_all_forms = std::ranges::none_of(parts, is_usual) && std::ranges::none_of(parts, is_damaged);
   std::vector<net::tls::CertificatePtr> certificates;
-  for (const Block& block : blocks) {
-    const auto* at = reinterpret_cast<const unsigned char*>(block.content.data());
-    certificates.emplace_back(d2i_X509(nullptr, &at, static_cast<long>(block.content.size())));
-    if (certificates.back() == nullptr) return std::unexpected("a certificate in the PEM text is damaged");
+  for (FilePart& part : parts) {
+    if (!part.lists.empty()) notes.push_back(describe(part) + std::string(misplaced_list));
+    if (is_usual(part)) {
+      if (part.certificates.empty()) return std::unexpected("a certificate in the PEM text is damaged");
+      certificates.push_back(std::move(part.certificates.front()));
+      const bool has_more = part.label == "TRUSTED CERTIFICATE" ? has_rejected_purposes(part) : part.has_unknown_bytes;
+      if (has_more || part.certificates.size() > 1) {
+        notes.push_back(describe(part) + " has more data or rejected purposes after its certificate. They are " +
+                        "ignored, as in Kafka. Keep only one plain certificate in each block");
+      }
+    } else if (reads_all_forms && !part.certificates.empty()) {
+      for (auto& certificate : part.certificates) certificates.push_back(std::move(certificate));
+    } else if (const std::string reason = why_ignored(part); !reason.empty()) {
+      notes.push_back(describe(part) + " is ignored, because " + reason);
+    }
+  }
+  if (certificates.empty())
+    return std::unexpected("No matching CERTIFICATE entries in PEM file" + (notes.empty() ? "" : ": " + notes.front()));
+  if (reads_all_forms) {
+    notes.emplace_back(
+        "Kafka could not read this store. Before you add to it or go back to Java, save each certificate as a block "
+        "CERTIFICATE, in UTF-8");
   }
   return certificates;
 }
 
-net::tls::KeyPtr decode_key(const Block& block, const std::optional<std::string>& password) {
+net::tls::KeyPtr decode_key(const FilePart& block, const std::optional<std::string>& password) {
   const auto* at = reinterpret_cast<const unsigned char*>(block.content.data());
   const auto size = static_cast<long>(block.content.size());
   if (!password) return net::tls::KeyPtr(d2i_AutoPrivateKey(nullptr, &at, size));
-  load_old_algorithms();  // Java 17 reads only keys with an old encryption, so such keys are in use
   const std::unique_ptr<X509_SIG, net::tls::Free<X509_SIG_free>> encrypted(d2i_X509_SIG(nullptr, &at, size));
   if (encrypted == nullptr) return nullptr;
-  const std::unique_ptr<PKCS8_PRIV_KEY_INFO, net::tls::Free<PKCS8_PRIV_KEY_INFO_free>> info(
-      PKCS8_decrypt(encrypted.get(), password->data(), static_cast<int>(password->size())));
+  // Java 17 reads only keys with an old encryption, so such keys are in use.
+  const std::unique_ptr<PKCS8_PRIV_KEY_INFO, net::tls::Free<PKCS8_PRIV_KEY_INFO_free>> info(with_store_algorithms(
+      [&] { return PKCS8_decrypt(encrypted.get(), password->data(), static_cast<int>(password->size())); }));
   return net::tls::KeyPtr(info == nullptr ? nullptr : EVP_PKCS82PKEY(info.get()));
 }
 
 }  // namespace
 
 Result read_pem_certificates(std::string_view text) {
-  auto certificates = read_certificates(text);
-  if (!certificates) return std::unexpected(certificates.error());
   StoreContent content;
+  auto certificates = read_certificates(split_file(text), content.notes);
+  if (!certificates) return std::unexpected(certificates.error());
   content.trusted = std::move(*certificates);
   return content;
 }
 
 Result read_pem_key(std::string_view key, std::string_view chain, const std::optional<std::string>& key_password) {
-  const std::vector<Block> keys = find_blocks(key, "PRIVATE KEY");
+  const FileParts parts = split_file(key);
+  const bool has_usual_key =
+      std::ranges::any_of(parts, [](const auto& part) { return is_read_by_kafka(part, "PRIVATE KEY"); });
+  StoreContent content;
+  std::vector<const FilePart*> keys;
+  for (const FilePart& part : parts) {
+    const bool is_damaged = part.form == FilePart::Form::damaged;
+    const bool is_key = part.label.contains("PRIVATE KEY") && !is_damaged;
+    if (is_key && (part.form == FilePart::Form::pem || !has_usual_key)) keys.push_back(&part);
+    else if (is_key || (is_damaged && key != chain))
+      content.notes.push_back(describe(part) + " beside the private key is ignored, as in Kafka. Remove it");
+  }
   if (keys.empty()) return std::unexpected("No matching PRIVATE KEY entries in PEM file");
   if (keys.size() > 1)
     return std::unexpected("Expected one PRIVATE KEY entry, but found " + std::to_string(keys.size()));
-  StoreContent content;
-  content.key = decode_key(keys.front(), key_password);
+  content.key = decode_key(*keys.front(), key_password);
   if (content.key == nullptr) return std::unexpected("Private key could not be loaded");
-  auto certificates = read_certificates(chain);
+  auto certificates = read_certificates(split_file(chain), content.notes);
   if (!certificates) return std::unexpected(certificates.error());
   content.chain = std::move(*certificates);
   return content;

@@ -1,5 +1,5 @@
 // Reads keys and certificates from PEM text as Kafka does: ignores text around the blocks, and accepts a block on a
-// single line.
+// single line. The notes of the result name each part that is not used.
 // Owner: tools/server/security/key_store. Runs at start-up.
 #pragma once
 

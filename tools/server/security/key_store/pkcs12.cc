@@ -2,12 +2,14 @@
 
 #include <openssl/objects.h>
 #include <openssl/pkcs12.h>
-#include <openssl/provider.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <map>
 #include <utility>
+
+#include "net/tls/subject_name.h"
+#include "tools/server/security/key_store/store_algorithms.h"
 
 namespace hayward::key_store {
 namespace {
@@ -64,6 +66,7 @@ struct Found {
   // Java's ids are times in milliseconds, so two keys can have the same one. Then the alias decides.
   std::map<std::pair<std::string, std::string>, X509*> by_id_and_alias;
   std::vector<CertificatePtr> trusted;
+  std::vector<std::string> notes;
 };
 
 net::tls::KeyPtr key_of(const PKCS12_SAFEBAG* bag, const Passwords& passwords) {
@@ -72,7 +75,7 @@ net::tls::KeyPtr key_of(const PKCS12_SAFEBAG* bag, const Passwords& passwords) {
     return net::tls::KeyPtr(EVP_PKCS82PKEY(PKCS12_SAFEBAG_get0_p8inf(bag)));
   const Password password = password_of(passwords.key ? passwords.key : passwords.store);
   const std::unique_ptr<PKCS8_PRIV_KEY_INFO, Free<PKCS8_PRIV_KEY_INFO_free>> info(
-      PKCS12_decrypt_skey(bag, password.text, password.size));
+      with_store_algorithms([&] { return PKCS12_decrypt_skey(bag, password.text, password.size); }));
   return net::tls::KeyPtr(info == nullptr ? nullptr : EVP_PKCS82PKEY(info.get()));
 }
 
@@ -80,9 +83,13 @@ void add_bag(PKCS12_SAFEBAG* bag, const Passwords& passwords, Found& found) {
   const int type = PKCS12_SAFEBAG_get_nid(bag);
   const std::string id = key_id_of(bag);
   if (type == NID_keyBag || type == NID_pkcs8ShroudedKeyBag)
-    found.keys.push_back({key_of(bag, passwords), id, alias_of(bag)});
+    return found.keys.push_back({key_of(bag, passwords), id, alias_of(bag)});
+  if (type == NID_crlBag) return found.notes.push_back("an entry" + std::string(misplaced_list));
   CertificatePtr certificate(type == NID_certBag ? PKCS12_SAFEBAG_get1_cert(bag) : nullptr);
-  if (certificate == nullptr) return;
+  if (certificate == nullptr) {
+    return found.notes.push_back("the entry \"" + alias_of(bag) +
+                                 "\" is ignored, because it is neither a private key nor a certificate. Remove it");
+  }
   if (is_marked_as_trusted(bag)) found.trusted.push_back(net::tls::share(certificate.get()));
   if (!id.empty()) found.by_key_id.emplace(id, certificate.get());
   if (!id.empty()) found.by_id_and_alias.emplace(std::pair(id, alias_of(bag)), certificate.get());
@@ -120,34 +127,54 @@ std::vector<CertificatePtr> chain_of(const FoundKey& key, const Found& found) {
   return chain;
 }
 
-}  // namespace
-
-void load_old_algorithms() {
-  using Provider = std::unique_ptr<OSSL_PROVIDER, Free<OSSL_PROVIDER_unload>>;
-  static const Provider ordinary(OSSL_PROVIDER_load(nullptr, "default"));
-  static const Provider old(OSSL_PROVIDER_load(nullptr, "legacy"));
+// In a trust store, only trusted certificates have an effect. In a key store, those in the chain of a key have one too.
+void note_unused_certificates(const Found& found, const Passwords& passwords, StoreContent& content) {
+  for (const CertificatePtr& certificate : found.certificates) {
+    const auto is_in = [&](const std::vector<CertificatePtr>& used) {
+      return std::ranges::any_of(used, [&](const auto& each) { return X509_cmp(each.get(), certificate.get()) == 0; });
+    };
+    const auto is_in_chain = [&](const net::tls::KeyEntry* entry) { return is_in(entry->chain); };
+    if (is_in(content.trusted) || (passwords.reads_keys && std::ranges::any_of(content.entries(), is_in_chain)))
+      continue;
+    content.notes.push_back("the certificate " + net::tls::subject_name(certificate.get()) +
+                            " is ignored, as in Java, " +
+                            (passwords.reads_keys ? "because it is not in the chain of a key. Remove it"
+                                                  : "because it is not marked as trusted. To trust it, add it with "
+                                                    "`keytool -importcert`"));
+  }
 }
 
+bool has_right_password(PKCS12* store, const Password& password) {
+  const StoreAlgorithms algorithms;
+  // An empty password can be encoded in two ways, so try both.
+  return (password.size == 0 && PKCS12_verify_mac(store, nullptr, 0) == 1) ||
+         PKCS12_verify_mac(store, password.text, password.size) == 1;
+}
+
+}  // namespace
+
 Result read_pkcs12(Bytes file, const Passwords& passwords) {
-  load_old_algorithms();
   const auto* at = reinterpret_cast<const unsigned char*>(file.data());
   const Pkcs12Ptr store(d2i_PKCS12(nullptr, &at, static_cast<long>(file.size())));
   if (store == nullptr) return std::unexpected("Invalid keystore format");
   const Password password = password_of(passwords.store);
-  if (passwords.store && PKCS12_mac_present(store.get()) != 0) {
-    // An empty password can be encoded in two ways, so try both.
-    const bool empty = password.size == 0 && PKCS12_verify_mac(store.get(), nullptr, 0) == 1;
-    if (!empty && PKCS12_verify_mac(store.get(), password.text, password.size) != 1)
-      return std::unexpected(wrong_password);
-  }
+  if (passwords.store && PKCS12_mac_present(store.get()) != 0 && !has_right_password(store.get(), password))
+    return std::unexpected(wrong_password);
   const PartsPtr parts(PKCS12_unpack_authsafes(store.get()));
+  if (parts == nullptr) return std::unexpected("Invalid keystore format");
   Found found;
+  if (const auto rest = reinterpret_cast<const unsigned char*>(file.data()) + file.size() - at; rest > 0)
+    found.notes.push_back(std::to_string(rest) + std::string(bytes_after_store));
   for (int i = 0; i < sk_PKCS7_num(parts.get()); ++i) {
     PKCS7* part = sk_PKCS7_value(parts.get(), i);
     const bool is_encrypted = OBJ_obj2nid(part->type) == NID_pkcs7_encrypted;
-    if (is_encrypted && !passwords.store) continue;
-    const BagsPtr bags(is_encrypted ? PKCS12_unpack_p7encdata(part, password.text, password.size)
-                                    : PKCS12_unpack_p7data(part));
+    if (is_encrypted && !passwords.store) {
+      found.notes.emplace_back("an encrypted part is ignored, as in Java. Set ssl.truststore.password");
+      continue;
+    }
+    const BagsPtr bags(with_store_algorithms([&] {
+      return is_encrypted ? PKCS12_unpack_p7encdata(part, password.text, password.size) : PKCS12_unpack_p7data(part);
+    }));
     if (bags == nullptr) return std::unexpected(wrong_password);
     for (int k = 0; k < sk_PKCS12_SAFEBAG_num(bags.get()); ++k) {
       add_bag(sk_PKCS12_SAFEBAG_value(bags.get(), k), passwords, found);
@@ -159,11 +186,16 @@ Result read_pkcs12(Bytes file, const Passwords& passwords) {
     return std::unexpected("Get Key failed");
   for (FoundKey& key : found.keys) {
     std::vector<CertificatePtr> chain = chain_of(key, found);
+    if (passwords.reads_keys && is_locked(key)) found.notes.push_back(locked_key_note(key.alias));
+    else if (passwords.reads_keys && chain.empty())
+      found.notes.push_back("the key \"" + key.alias + "\" is ignored, because it has no certificate. Add that");
     if (chain.empty()) continue;
     found.trusted.push_back(net::tls::share(chain.front().get()));  // Java also trusts the certificate of a private key
     if (!is_locked(key)) content.add({std::move(key.key), std::move(chain), std::move(key.alias)});
   }
   content.trusted = std::move(found.trusted);
+  content.notes = std::move(found.notes);
+  note_unused_certificates(found, passwords, content);
   return content;
 }
 

@@ -7,9 +7,6 @@
 
 namespace hayward::key_store {
 
-// Old tools encrypt with RC2, RC4 or DES. OpenSSL 3 can use them only after this call.
-void load_old_algorithms();
-
 // Java trusts a certificate only if `keytool` marked it as trusted. The files that `openssl pkcs12 -nokeys`
 // writes lack the mark, so none of their certificates is trusted. Without a password, encrypted parts of the file are
 // skipped.

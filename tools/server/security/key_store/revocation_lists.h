@@ -4,21 +4,22 @@
 // Owner: tools/server/security/key_store. Runs on any thread.
 #pragma once
 
-#include <cstdint>
 #include <expected>
 #include <string>
 #include <vector>
 
-#include "net/tls/openssl.h"
+#include "net/tls/revocation_list.h"
 
 namespace hayward::key_store {
 
-using RevocationLists = std::vector<net::tls::RevocationListPtr>;
+struct RevocationFile {
+  net::tls::RevocationLists lists;
+  std::vector<net::tls::CertificatePtr> certificates;  // of keys that sign lists; they are not trusted
+  std::vector<std::string> notes;                      // what else the file contains
+};
 
-// The file has one or more lists, all as PEM or all as DER. An empty or partly damaged file is an error.
-std::expected<RevocationLists, std::string> read_revocation_lists(const std::string& path);
-
-// Returns a text for each list that has expired, or is in the last tenth of its time.
-std::vector<std::string> revocation_list_warnings(const RevocationLists& lists, std::int64_t now_s);
+// The file has one or more lists, as PEM, DER or PKCS7 in any order. An empty file is an error, and so is any damaged
+// part that may have been a list.
+std::expected<RevocationFile, std::string> read_revocation_lists(const std::string& path);
 
 }  // namespace hayward::key_store

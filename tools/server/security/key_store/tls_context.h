@@ -15,4 +15,8 @@ namespace hayward::key_store {
 std::expected<std::shared_ptr<const net::tls::TlsContext>, std::string> load_tls_context(
     const config::TlsSettings& settings, net::tls::Role role);
 
+// `identity` comes from load_identity(). The error names the setting and the reason.
+std::expected<std::shared_ptr<const net::tls::TlsContext>, std::string> make_tls_context(
+    const net::tls::Identity& identity, const config::TlsSettings& settings, net::tls::Role role);
+
 }  // namespace hayward::key_store

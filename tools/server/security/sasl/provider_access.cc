@@ -1,6 +1,7 @@
 #include "tools/server/security/sasl/provider_access.h"
 
 #include <openssl/pem.h>
+#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <optional>
@@ -36,6 +37,7 @@ std::expected<void, std::string> read_provider_stores(const config::JaasLogin& l
   if (!settings) return std::unexpected(settings.error());
   const auto identity = key_store::load_identity(*settings);
   if (!identity) return std::unexpected(identity.error());
+  for (const std::string& note : identity->notes) spdlog::warn("requests to the identity provider: " + note);
   const auto trusted = to_pem(identity->trusted, nullptr), chain = to_pem(identity->chain, nullptr),
              key = to_pem({}, identity->key.get());
   if (!trusted || !chain || !key) return std::unexpected("OpenSSL: " + net::tls::take_error());
