@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from tests.conformance.security.answers import LONG, REFUSED, as_file, compile_java, programs
-from tests.harness.certificates import trusting
+from tests.harness.certificates import tls, trusting
 from tests.harness.revocation_lists import authority, bundle, der, make_list, pem
 
 ROUNDS = 5000 if LONG else 400
@@ -21,6 +21,7 @@ STYLES = {"plain": lambda text: text, "CRLF": lambda text: text.replace(b"\n", b
 WIDE = {"UTF-16": lambda text: text.replace(b"\n", b"\r\n").decode().encode("utf-16"), "UTF-16BE": lambda text: text.decode().encode("utf-16-be")}
 DAMAGE = {"no first line": lambda text: text.split(b"\n", 1)[1], "no last line": lambda text: text[:text.index(b"-----END")],
           "quoted": lambda text: text.replace(b"\n", b"\n> ") + b"\n", "long dashes": lambda text: text.replace(b"-----", "\u2014\u2014".encode()),
+          "a cut first line": lambda text: text.replace(b"-----\n", b"\n", 1),
           "escaped": lambda text: text.replace(b"\n", b"\\n") + b"\n"}
 
 
@@ -59,7 +60,8 @@ def test_every_list_in_a_file_is_read(both, roots, tmp_path):
 
 def test_a_file_with_a_damaged_list_is_refused(both, roots, tmp_path):
     file, good, other = tmp_path / "lists", make_list(roots[0]), make_list(roots[1], *roots)
-    damaged = [*(damage(pem(other)) for damage in DAMAGE.values()), pem(other[:-9]), pem(other + b"rest"), b"\x1f\x8b\x08\0", der(0x30, der(2, b"\1"))]
+    damaged = [*(damage(pem(other)) for damage in DAMAGE.values()), pem(other[:-9]), pem(other + b"rest")]
+    damaged += [b"\x1f\x8b\x08\0", der(0x30, der(2, b"\1"))]
     damaged += [other[:size] for size in range(2, len(other), 1 if LONG else 7)]
     damaged += [pem(other)[:size] for size in range(len("-----BEGIN X"), len(pem(other)) - len(" X509 CRL-----\n"), 1 if LONG else 7)]
     for part in damaged:
@@ -79,6 +81,8 @@ def test_a_trust_store_has_the_same_certificates_as_in_kafka_and_the_others_are_
              "with its key": lambda root: root.store.read_bytes()}
     for _ in range(ROUNDS):
         chosen = [rng.choice(list(forms)) for _ in range(rng.randint(1, 4))]
+        if "one line" in chosen and "no first line" in chosen:
+            continue  # Kafka takes the first of them for the missing line of the second
         file.write_bytes(b"".join(rng.choice(COMMENTS) + forms[form](root) for form, root in zip(chosen, roots)))
         of_kafka, ours = (program.ask("trusted", as_file(trusting(file))) for program in both)
         if of_kafka != REFUSED:
@@ -88,6 +92,12 @@ def test_a_trust_store_has_the_same_certificates_as_in_kafka_and_the_others_are_
             assert len(ours[0].split()) == len(chosen) and "Kafka could not read" in ours[1], (chosen, ours)
         else:
             assert ours == REFUSED or len(ours) > 1, (chosen, java.reason)
+
+
+def test_a_key_store_in_utf_16_is_read(both, roots, tmp_path):
+    (tmp_path / "store").write_bytes(WIDE["UTF-16"](roots[0].store.read_bytes()))
+    found = both[1].ask("trusted", as_file(tls(tmp_path / "store", roots[0].trust)))
+    assert found[0] == "CN=root0" and "the key store" in found[1] and "Kafka could not read" in found[1]
 
 
 def test_what_a_store_has_in_vain_is_named(both, roots, tmp_path):

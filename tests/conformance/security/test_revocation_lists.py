@@ -67,7 +67,8 @@ def test_random_chains_and_lists(verdicts, tmp_path):
         entries = [Entry(certificate, reason, critical=rng.choice([(), [UNKNOWN]]))] * (rng.random() < 0.15)
         entries += [Entry(stranger, critical=sometimes((), [UNKNOWN]))]
         signer = issuer if rng.random() < 0.95 else authority(tmp_path, issuer.name.rfc4514_string()[3:])
-        lists = [make_list(signer, *entries, days=days, number=5, key_ids=key_ids, critical=[limit] * bool(limit) + [UNKNOWN] * (rng.random() < 0.05))]
+        critical = [limit] * bool(limit) + [UNKNOWN] * (rng.random() < 0.05)
+        lists = [make_list(signer, *entries, days=days, number=5, key_ids=key_ids, critical=critical)]
         others = [{"days": (-9, -2), "number": 4}, {"days": (2, 9), "number": 6}, {"critical": [scope("http://lists.invalid/3.crl")]},
                   {"critical": [x509.DeltaCRLIndicator(5)], "number": 6}]
         return lists + [make_list(issuer, stranger, key_ids=key_ids, **options) for options in others if rng.random() < 0.3]

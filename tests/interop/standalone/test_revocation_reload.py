@@ -112,6 +112,13 @@ def test_check_says_no_if_the_lists_refuse_the_own_certificate(node, tmp_path):
     assert code == 0 and "revocation list" not in said, said
 
 
+def test_a_node_starts_and_says_why_if_its_list_has_expired(node):
+    node.start(make_list(node.root, days=(-9, -1)))
+    for text in "the revocation list of /CN=root expired", "refuse this node's own certificate CN=node (CRL has expired)":
+        node.controller.wait_for_log(text)
+    assert not node.serves(node.own)
+
+
 def test_check_names_what_has_no_effect(node, tmp_path):
     other, appended = authority(tmp_path, "other"), make_list(node.root)
     node.root.trust.write_bytes(node.root.chain + other.chain + appended)

@@ -114,5 +114,5 @@ def test_revocation_lists_are_reloaded(cluster, jvm, root, secure, tmp_path, mon
     controller.wait_for_log("certificate revoked")
     publish(root.revoke() + root.revoke()[:100], "is damaged or of an unknown kind")
     assert [client.is_served() for client in clients] == [True, False]
-    publish(root.revoke(days=(-9, -1)), "the revocation list of /CN=root expired")
+    publish(root.revoke(days=(-9, -1)), "because the new one has expired")
     assert [client.is_served() for client in clients] == [True, False], "the old list stays"

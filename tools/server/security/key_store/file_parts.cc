@@ -115,7 +115,7 @@ class TextSplitter {
     const std::size_t end = block.find(end_mark, body_at);
     const std::string_view label = block.substr(begin_mark.size(), label_end - begin_mark.size());
     FilePart part{Form::damaged, place_of(begin), std::string(config::trim(label))};
-    if (end == nowhere) {
+    if (end == nowhere || body_at == label_end) {
       parts_.push_back(std::move(part));
       return block.size();
     }

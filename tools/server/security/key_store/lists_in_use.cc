@@ -44,6 +44,17 @@ bool can_replace(const RevocationList& next, const RevocationList& old, std::int
   return signer == nullptr ? next.key_id() == old.key_id() : next.is_signed_by(signer.get());
 }
 
+std::string why_not_replaced(const RevocationList& old, const RevocationLists& next, std::int64_t now_s) {
+  std::string reason = "the new file has no list of this authority";
+  for (const auto& list : next) {
+    if (X509_NAME_cmp(list->issuer(), old.issuer()) != 0) continue;
+    if (list->series() == old.series() && list->is_complete() && !list->is_current(now_s))
+      return list->is_early(now_s) ? "the new one is not yet valid" : "the new one has expired";
+    reason = "the new file has no complete list with the same signer and scope";
+  }
+  return reason;
+}
+
 void note_older_lists(const RevocationLists& before, const RevocationLists& after, std::int64_t now_s,
                       std::vector<std::string>& notes) {
   for (const auto& old : before) {
@@ -165,9 +176,10 @@ std::vector<std::string> ListsInUse::warnings(std::int64_t now_s) const {
   for (const auto& old : kept_) {
     const auto replaces = [&](const auto& list) { return can_replace(*list, *old, now_s); };
     if (!is_usable(*old, now_s) || std::ranges::any_of(file_.lists, replaces)) continue;
-    texts.push_back("keeps the old revocation list of " + authority_text(old->issuer()) + " until it expires or this " +
-                    "node restarts, because no new list is valid now and has the same signer and scope. Without it, " +
-                    "all certificates of this authority could be refused. Add such a list to " + list_file);
+    texts.push_back("keeps the old revocation list of " + authority_text(old->issuer()) +
+                    " until it expires or this node restarts, because " + why_not_replaced(*old, file_.lists, now_s) +
+                    ". Without it, all certificates of this authority could be refused. Put a current list into " +
+                    list_file);
   }
   net::tls::forget_errors();
   return texts;
