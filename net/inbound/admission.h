@@ -2,7 +2,12 @@
 // server accepts no more connections, and new ones wait in the backlog of the kernel. But the ring may already have
 // accepted more connections than the limit allows. Up to 50 of these wait here until there is room, and the rest are
 // refused.
-// Owner: the Server. Runs on the shard that accepts connections.
+//
+// Voters use the same listener as brokers and tools, and a voter in the backlog could neither vote nor fetch. So this
+// listener is *guarded*: it goes on accepting, and a connection that waits here is *on trial*. It does its handshake
+// and login, and its first request shows whether it comes from a voter. A voter is served, but keeps its place here, so
+// that the number of descriptors stays limited. A newcomer pushes an older client out. Owner: the Server. Runs on the
+// shard that accepts connections.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +19,7 @@
 
 #include "engine/host/ring/ring.h"
 #include "net/inbound/connection_limits.h"
+#include "net/inbound/limit_log.h"
 #include "net/inbound/listener.h"
 #include "net/inbound/stats.h"
 #include "net/system/address.h"
@@ -21,13 +27,18 @@
 
 namespace hayward::net {
 
-// An accepted connection that is not served yet.
+// An accepted connection that the limits do not allow yet.
 struct Arrival {
   ring::Fd fd = -1;
   const OpenListener* listener = nullptr;
   core::ClientAddress address;
+  bool guarded = false;  // it may come from a voter
+  // Admission sets the other fields.
   std::optional<CloseReason> refusal{};  // nullopt: the connection is served as soon as the limits allow it
   std::int64_t refuse_at_ns = 0;
+  std::uint64_t trial = 0;                 // the number of its trial; 0: the server has not begun to read from it
+  std::int64_t trial_ends_ns = INT64_MIN;  // the refusal also waits for this time
+  bool is_voter = false;
 };
 
 class Admission {
@@ -38,14 +49,29 @@ class Admission {
 
   void set_limits(ConnectionLimits limits) { limits_ = std::move(limits); }
   std::uint64_t max_connections() const { return static_cast<std::uint64_t>(limits_.connections); }
-  void arrived(Arrival arrival, std::int64_t now_ns);
+  // Returns the limit of the client's address, if the client exceeds one.
+  std::optional<Limit> arrived(Arrival arrival, std::int64_t now_ns);
   // Call this when an accepted connection has closed or its handshake has failed.
   void closed(const core::ClientAddress& address) { addresses_.remove(address); }
   void stop() { stopping_ = true; }
 
-  // The next client that must be served or refused now. `connections` is the number of open connections on all shards.
+  // The next client that must be served or refused now. `connections` is the number of open connections on all shards,
+  // without those on trial.
   std::optional<Arrival> next(std::uint64_t connections, std::int64_t now_ns);
-  bool may_accept(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const;
+  // The next client whose trial must begin. It still waits, so next() returns it later, unless the trial ends before.
+  std::optional<Arrival> next_trial();
+  // Call this for each request of a connection on trial.
+  void identified(std::uint64_t trial, bool is_voter);
+  // Call this when a connection on trial has closed.
+  void trial_ended(std::uint64_t trial);
+
+  // The limit for which a new client of this listener would have to wait.
+  std::optional<Limit> obstacle(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const;
+  bool may_accept(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const {
+    return !obstacle(listener, connections, now_ns);
+  }
+  // Like may_accept(), for the guarded listener. `sockets` includes the connections on trial.
+  bool may_accept_for_trial(const OpenListener& listener, std::uint64_t sockets, std::int64_t now_ns) const;
   // Returns the time at which the results of next() and may_accept() can change even if no connection closes.
   // INT64_MAX: never.
   std::int64_t next_change_ns(std::int64_t now_ns) const;
@@ -55,9 +81,11 @@ class Admission {
     ConnectionRate rate;
     std::int64_t paused_until_ns = 0;
   };
-  bool has_room(const std::string& listener, std::uint64_t connections) const;
-  static void count(Pace& pace, std::int32_t per_second, std::int64_t now_ns);
+  std::optional<Limit> lacks_room(const std::string& listener, std::uint64_t connections) const;
+  std::optional<Limit> is_paused(const std::string& listener, std::int64_t now_ns) const;
+  void count(const std::string& listener, std::int64_t now_ns);
   std::int64_t quota_wait_ns(const std::string& address, std::int64_t now_ns);
+  std::list<Arrival>::iterator choose_surplus();
 
   ConnectionLimits limits_;
   std::shared_ptr<ListenerCounts> counts_;
@@ -65,7 +93,8 @@ class Admission {
   Pace pace_;
   std::map<std::string, Pace> listener_paces_;
   std::map<std::string, ConnectionRate> address_rates_;  // only for addresses with a quota
-  std::list<Arrival> arrivals_;
+  std::list<Arrival> arrivals_;                          // the oldest first
+  std::uint64_t last_trial_ = 0;
   bool stopping_ = false;
 };
 

@@ -77,8 +77,10 @@ void Connection::adopt(driver::Handover&& handover) {
 void Connection::move_to_other_shard() {
   if (recv_.in_flight && !recv_cancel_.in_flight) host_.port.cancel(recv_cancel_, recv_);
   if (recv_.in_flight || recv_cancel_.in_flight || send_.in_flight) return;
-  if (input_.has_too_large_frame())
+  if (input_.has_too_large_frame()) {
+    host_.limit_log->reached(Limit::request_size, host_.port.now_ns(), address_);
     return close(CloseReason::refused_request, "a request above the size limit followed a broker's request");
+  }
   std::unique_ptr<MovingProtection> protection;
   if (encryption_ != nullptr || session_ != nullptr) {
     protection = std::make_unique<MovingProtection>(Protection{std::move(encryption_), std::move(session_)});
@@ -199,6 +201,12 @@ void Connection::close(CloseReason reason, const std::string& detail) {
   if (reason == CloseReason::peer_closed && host_.events.closed_by_peer) host_.events.closed_by_peer(id_);
   if (host_.events.closed) host_.events.closed(id_);
   close_when_unused();
+}
+
+void Connection::close_at_limit(Limit limit, CloseReason reason) {
+  if (!is_open()) return;
+  host_.limit_log->reached(limit, host_.port.now_ns(), address_);
+  close(reason);
 }
 
 // Closes the descriptor when the kernel uses none of this connection's memory any more.

@@ -42,17 +42,24 @@ struct ConnectionHost {
   driver::NetEvents events;
   Stats stats;
   Buffer decrypted;  // the decrypted bytes of one receive; reused, so that its memory is allocated only once
+  const std::shared_ptr<LimitLog> limit_log;
   std::uint64_t shared_bytes = 0;  // this server's part of config.buffered_on_all_shards
 
   ConnectionHost(ring::Port& port_in, const ServerConfig& config_in, std::span<const core::ServedApi> apis_in,
-                 driver::NetEvents events_in)
-      : port(port_in), config(config_in), apis(apis_in), events(std::move(events_in)) {}
+                 driver::NetEvents events_in, const LogLine& log)
+      : port(port_in),
+        config(config_in),
+        apis(apis_in),
+        events(std::move(events_in)),
+        limit_log(config.limit_log ? config.limit_log : std::make_shared<LimitLog>(log)) {}
   virtual ~ConnectionHost() = default;
   // Tells the other shards of a change of stats.buffered_bytes. Returns the bytes that all shards store.
   std::uint64_t share_buffered_bytes();
   virtual void on_active(Connection&) = 0;     // bytes were received or sent
   virtual void on_postponed(Connection&) = 0;  // call resume() in the next loop iteration
   virtual bool has_postponed() const = 0;
+  // For a connection on trial (admission.h). False: the request waits until resume() is called.
+  virtual bool passes_trial(Connection&, const core::Request& request) = 0;
   virtual void on_closing(Connection&, CloseReason, const std::string& detail) = 0;
   virtual void on_leaving(Connection&) = 0;   // the connection moves to another shard; on_released follows
   virtual void on_released(Connection&) = 0;  // the slot is free
@@ -80,6 +87,7 @@ class Connection {
   void resume();
   // Closes immediately. A response that is being sent is cut off.
   void close(CloseReason reason, const std::string& detail = {});
+  void close_at_limit(Limit limit, CloseReason reason);
   // Closes as soon as the current request is answered and its response is sent.
   void stop();
 
@@ -93,6 +101,7 @@ class Connection {
   // The server uses these fields to find idle connections.
   std::int64_t active_ns = 0;
   std::list<Connection*>::iterator idle_entry;
+  std::uint64_t trial = 0;  // set by the server while the connection is on trial (admission.h)
 
  private:
   enum class State : std::uint8_t { free, open, closing };

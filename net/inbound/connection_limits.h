@@ -32,6 +32,7 @@ struct ConnectionLimits {
   // The client quota connection_creation_rate of each address. The entry for nullopt applies to each address that has
   // no quota of its own.
   std::map<std::optional<std::string>, double> address_rates{};
+  std::int32_t descriptors = none;  // how many clients the limit of open files allows; `connections` is never higher
 
   const Listener& of(std::string_view listener) const;
   std::int32_t of_address(const std::string& address) const;

@@ -71,7 +71,7 @@ bool Connection::has_room_for(std::size_t more) {
 
 void Connection::store(Bytes bytes, MonoTime now) {
   const std::size_t before = input_.size();
-  if (!has_room_for(bytes.size())) return close(CloseReason::out_of_buffer_room);
+  if (!has_room_for(bytes.size())) return close_at_limit(Limit::request_memory, CloseReason::out_of_buffer_room);
   input_.append(bytes);
   while (const std::optional<Input::WaitingFrame> frame = input_.take_arrived_frame(now)) report_arrival(*frame);
   host_.stats.buffered_bytes += input_.size();
@@ -156,6 +156,10 @@ bool Connection::handle_frame(const Input::WaitingFrame& frame, bool reported) {
     return true;
   }
   const core::Request request = make_request(header, frame);
+  if (trial != 0 && !host_.passes_trial(*this, request)) {
+    postponed_ = true;
+    return false;
+  }
   if (host_.events.owner) new_shard_ = host_.events.owner(request);
   if (new_shard_) return false;
   if (host_.events.postponed && host_.events.postponed(request, host_.has_postponed())) {
@@ -175,6 +179,7 @@ bool Connection::handle_frame(const Input::WaitingFrame& frame, bool reported) {
 void Connection::close_bad_size(const Frame& frame, Bytes start) {
   std::string detail = "size " + std::to_string(frame.size);
   if (const char* protocol = guess_protocol(start)) detail += std::string("; the client seems to use ") + protocol;
+  else if (frame.size > 0) return close_at_limit(Limit::frame_size, CloseReason::frame_too_large);
   close(CloseReason::bad_frame_size, detail);
 }
 

@@ -77,6 +77,8 @@ std::string Handshake::error() const {
 NewConnection Handshake::end(std::string error) {
   if (connection_.login != nullptr && is_ready_for_login() && connection_.reason == CloseReason::tls_error)
     connection_.reason = CloseReason::login_failed;
+  if (connection_.login != nullptr && connection_.login->got_too_large_request())
+    connection_.limit = core::Limit::login_size;
   connection_.error = std::move(error);
   return std::move(connection_);
 }

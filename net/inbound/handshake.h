@@ -5,9 +5,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "engine/core/reached_limit.h"
 #include "engine/core/types.h"
 #include "engine/host/ring/ring.h"
 #include "net/inbound/listener_security.h"
@@ -27,6 +29,8 @@ struct NewConnection {
   Buffer text{};                                   // what the client has already sent after the handshake and the login
   std::string error{};  // not empty: the handshake or the login has failed, and the descriptor is closed
   CloseReason reason = CloseReason::tls_error;  // the kind of `error`
+  std::optional<core::Limit> limit{};           // that has caused `error`
+  std::uint64_t trial = 0;                      // see admission.h
 };
 
 class Handshake {

@@ -15,7 +15,9 @@
 #include <cstring>
 #include <iterator>
 #include <list>
+#include <map>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <thread>
 #include <utility>
@@ -93,6 +95,14 @@ class Handshakes::Worker {
     signal(event_);
   }
 
+  void cancel(std::uint64_t trial) {
+    {
+      const std::lock_guard lock(mutex_);
+      cancelled_.push_back(trial);
+    }
+    signal(event_);
+  }
+
   bool take(NewConnection& ended) {
     const std::lock_guard lock(mutex_);
     if (ended_.empty()) return false;
@@ -114,6 +124,7 @@ class Handshakes::Worker {
     Clock::time_point refuse_at{};  // when to send the refusal; only set for refused logins
     std::list<Pending>::iterator place{};
     bool begun = false;
+    std::list<Pending>* list = nullptr;  // which contains `place`
   };
 
   static void signal(int event) {
@@ -128,6 +139,10 @@ class Handshakes::Worker {
     ::epoll_ctl(epoll_, operation, fd, &event);
   }
 
+  static void move_to_end(std::list<Pending>& list, Pending& pending) {
+    list.splice(list.end(), *std::exchange(pending.list, &list), pending.place);
+  }
+
   void run() {
     std::array<epoll_event, 64> events;
     while (!stopping_) {
@@ -139,6 +154,7 @@ class Handshakes::Worker {
         else if (pending->begun) receive(*pending);
         else enqueue(*pending);
       }
+      end_cancelled();
       begin_queued();
       end_idle();
       end_refused();
@@ -147,16 +163,17 @@ class Handshakes::Worker {
 
   void enqueue(Pending& pending) {
     pending.active = Clock::now();
-    queued_.splice(queued_.end(), pending_, pending.place);
+    move_to_end(queued_, pending);
   }
 
   void begin_queued() {
     for (std::size_t i = 0; i < handshakes_begun_at_once && !queued_.empty(); ++i) {
       Pending& pending = queued_.front();
-      pending_.splice(pending_.end(), queued_, pending.place);
+      move_to_end(pending_, pending);
       pending.begun = true;
       watch(pending.fd(), EPOLLIN, &pending, EPOLL_CTL_MOD);
-      if (has_given_up(pending.fd(), pending.active)) end(pending, "the client gave up while others had their turn");
+      if (has_given_up(pending.fd(), pending.active))
+        end(pending, "the client gave up while others had their turn", core::Limit::handshake_queue);
       else receive(pending);
     }
   }
@@ -175,13 +192,23 @@ class Handshakes::Worker {
     {
       const std::lock_guard lock(mutex_);
       arrived.swap(new_);
+      to_cancel_.splice(to_cancel_.end(), cancelled_);
     }
     for (NewConnection& connection : arrived) {
       set_blocking(connection.fd, false);
       pending_.push_back({.handshake = Handshake(std::move(connection)), .active = Clock::now()});
       Pending& pending = pending_.back();
       pending.place = std::prev(pending_.end());
+      pending.list = &pending_;
+      if (const std::uint64_t trial = pending.handshake.connection().trial; trial != 0) trials_[trial] = &pending;
       watch(pending.fd(), EPOLLIN | EPOLLONESHOT, &pending, EPOLL_CTL_ADD);
+    }
+  }
+
+  // Runs after the events of one epoll_wait(), because they point to the handshakes.
+  void end_cancelled() {
+    for (const std::uint64_t trial : std::exchange(to_cancel_, {})) {
+      if (const auto at = trials_.find(trial); at != trials_.end()) end(*at->second, "its trial is over");
     }
   }
 
@@ -191,7 +218,7 @@ class Handshakes::Worker {
     if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (size < 0) return end(pending, std::strerror(errno));
     pending.active = Clock::now();
-    pending_.splice(pending_.end(), pending_, pending.place);
+    move_to_end(pending_, pending);
     pending.handshake.receive(Bytes(bytes).first(static_cast<std::size_t>(size)), pending.to_send);
     const std::size_t waiting = pending.handshake.connection().text.size();
     waiting_bytes_ += waiting - std::exchange(pending.waiting_bytes, waiting);
@@ -223,7 +250,7 @@ class Handshakes::Worker {
 
   void wait_for_client(Pending& pending) {
     if (waiting_bytes_ > max_waiting_bytes_ && pending.waiting_bytes > handshake_read_bytes) {
-      return end(pending, "too many requests of clients that have not logged in");
+      return end(pending, "too many requests of clients that have not logged in", core::Limit::login_memory);
     }
     watch(pending.fd(), EPOLLIN, &pending, EPOLL_CTL_MOD);
   }
@@ -233,7 +260,7 @@ class Handshakes::Worker {
     ::epoll_ctl(epoll_, EPOLL_CTL_DEL, pending.fd(), nullptr);
     const std::int64_t delay_ms = pending.handshake.connection().login->rules().failure_delay_ms;
     pending.refuse_at = Clock::now() + std::chrono::milliseconds(delay_ms);
-    held_.splice(held_.end(), pending_, pending.place);
+    move_to_end(held_, pending);
   }
 
   void end_refused() {
@@ -243,21 +270,23 @@ class Handshakes::Worker {
       // The answer is short, so the socket takes all of it.
       if (!pending.to_send.empty())
         (void)!::send(pending.fd(), pending.to_send.data(), pending.to_send.size(), MSG_NOSIGNAL);
-      pending_.splice(pending_.end(), held_, pending.place);
       end(pending, pending.handshake.error());
     }
   }
 
   void end_idle() {
     const auto oldest = Clock::now() - idle_;
-    while (!pending_.empty() && pending_.front().active < oldest) end(pending_.front(), "no handshake in time");
+    while (!pending_.empty() && pending_.front().active < oldest)
+      end(pending_.front(), "no handshake in time", core::Limit::handshake_time);
   }
 
-  void end(Pending& pending, std::string error) {
+  void end(Pending& pending, std::string error, std::optional<core::Limit> limit = std::nullopt) {
     ::epoll_ctl(epoll_, EPOLL_CTL_DEL, pending.fd(), nullptr);
     NewConnection connection = pending.handshake.end(std::move(error));
     waiting_bytes_ -= pending.waiting_bytes;
-    pending_.erase(pending.place);
+    if (limit) connection.limit = limit;
+    trials_.erase(connection.trial);
+    pending.list->erase(pending.place);
     if (connection.error.empty()) set_blocking(connection.fd, true);
     else ::close(connection.fd);
     {
@@ -275,11 +304,14 @@ class Handshakes::Worker {
   std::list<Pending> pending_;  // the client that was silent for the longest time comes first
   std::list<Pending> held_;     // refused logins, the oldest first
   std::list<Pending> queued_;   // clients whose first bytes are still unread; epoll does not report them
+  std::map<std::uint64_t, Pending*> trials_;
+  std::list<std::uint64_t> to_cancel_;
   std::atomic<std::size_t>& waiting_bytes_;
   std::size_t running_ = 0;  // only the shard uses it
-  std::mutex mutex_;         // guards the two lists below; held for a few instructions only
+  std::mutex mutex_;         // guards the three lists below; held for a few instructions only
   std::list<NewConnection> new_;
   std::list<NewConnection> ended_;
+  std::list<std::uint64_t> cancelled_;
   std::atomic<bool> stopping_ = false;
   std::thread thread_;
 };
@@ -304,6 +336,10 @@ Handshakes::~Handshakes() {
 void Handshakes::begin(NewConnection connection) {
   const auto burden = [](const auto& worker) { return worker->running() / handshakes_per_thread; };
   (*std::ranges::min_element(workers_, {}, burden))->begin(std::move(connection));
+}
+
+void Handshakes::cancel(std::uint64_t trial) {
+  for (const auto& worker : workers_) worker->cancel(trial);
 }
 
 void Handshakes::wait() { port_.read(wake_up_, ended_event_, std::as_writable_bytes(std::span(&wake_ups_, 1)), 0); }

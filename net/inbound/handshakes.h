@@ -31,6 +31,8 @@ class Handshakes {
 
   // Takes over an accepted descriptor.
   void begin(NewConnection connection);
+  // Ends the handshake of a connection on trial with an error, unless it is over already.
+  void cancel(std::uint64_t trial);
   // Closes the connections whose handshake is not complete. `ended` is not called any more. Calls `stopped` when
   // quiet() is true.
   void stop(std::function<void()> stopped);

@@ -1,7 +1,6 @@
 // See report.h.
 #include "net/inbound/report.h"
 
-#include <cstring>
 #include <utility>
 
 #include "engine/base/time.h"
@@ -12,23 +11,29 @@ namespace {
 
 constexpr std::int64_t interval_ns = ms_to_ns(10'000);
 
-bool is_ordinary(CloseReason reason) {
-  return reason == CloseReason::peer_closed || reason == CloseReason::idle || reason == CloseReason::stopping;
+bool gets_no_line(CloseReason reason) {
+  switch (reason) {
+    case CloseReason::peer_closed:
+    case CloseReason::stopping:
+    case CloseReason::idle:
+    case CloseReason::frame_too_large:
+    case CloseReason::unread_response:
+    case CloseReason::too_many_from_address:
+    case CloseReason::too_many_connections:
+    case CloseReason::connects_too_often:
+    case CloseReason::out_of_buffer_room: return true;
+    default: return false;
+  }
 }
 
 }  // namespace
 
 void Report::closed(std::int64_t now_ns, CloseReason reason, const core::ClientAddress& address,
                     const std::string& detail) {
-  if (is_ordinary(reason)) return;
+  if (gets_no_line(reason)) return;
   std::string text = "closed the connection from " + to_text(address) + ": " + to_text(reason);
   if (!detail.empty()) text += " (" + detail + ")";
   line(closed_[static_cast<std::size_t>(reason)], now_ns, std::move(text));
-}
-
-void Report::accept_failed(std::int64_t now_ns, const std::string& listener, int error) {
-  line(accept_, now_ns,
-       "listener " + listener + ": cannot accept connections: " + std::string(std::strerror(error)) + "; trying again");
 }
 
 void Report::peer_failed(std::int64_t now_ns, const core::Endpoint& peer, const std::string& what,

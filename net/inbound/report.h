@@ -16,10 +16,9 @@ class Report {
  public:
   explicit Report(LogLine log) : log_(std::move(log)) {}
 
-  // Logs that a connection was closed because of `reason`. Ordinary reasons (peer_closed, idle, stopping) are not
-  // logged.
+  // Logs that a connection was closed because of `reason`. Ordinary reasons (peer_closed, stopping) are not logged,
+  // and limits are left to the LimitLog.
   void closed(std::int64_t now_ns, CloseReason reason, const core::ClientAddress& address, const std::string& detail);
-  void accept_failed(std::int64_t now_ns, const std::string& listener, int error);
   // Logs that no connection to another controller is possible, because the TLS handshake or the login has failed.
   void peer_failed(std::int64_t now_ns, const core::Endpoint& peer, const std::string& what, const std::string& reason);
 
@@ -32,7 +31,6 @@ class Report {
 
   LogLine log_;
   std::array<RateLimit, close_reason_count> closed_{};
-  RateLimit accept_;
   RateLimit peer_;
 };
 

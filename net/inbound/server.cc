@@ -56,7 +56,8 @@ void Server::Impl::on_closing(Connection& connection, CloseReason reason, const 
   ++stats.closed[static_cast<std::size_t>(reason)];
   report.closed(port.now_ns(), reason, connection.address(), detail);
   by_activity.erase(connection.idle_entry);
-  count_listener(connection.listener(), -1);
+  if (connection.trial == 0) count_listener(connection.listener(), -1);
+  else admission.trial_ended(connection.trial);
   if (connection.adopted()) events.moved_connection_closed(connection.address());
   else admission.closed(connection.address());
 }
@@ -69,6 +70,7 @@ void Server::Impl::on_leaving(Connection& connection) {
 void Server::Impl::on_released(Connection& connection) {
   share_buffered_bytes();
   --stats.connections;
+  trials.erase(std::exchange(connection.trial, 0));
   note_connections();
   free_slots.push_back(connection.id().slot);
   update_accepting();
@@ -95,7 +97,7 @@ void Server::Impl::close_idle(std::int64_t now_ns) {
   while (!by_activity.empty() && by_activity.front()->active_ns + ms_to_ns(config.idle_ms) <= now_ns) {
     Connection& connection = *by_activity.front();
     if (connection.awaiting_reply()) on_active(connection);
-    else connection.close(CloseReason::idle);
+    else connection.close_at_limit(Limit::idle_time, CloseReason::idle);
   }
 }
 
@@ -148,7 +150,8 @@ Server::Server(ring::Port& port, const ServerConfig& config, std::span<const cor
 
 Server::~Server() = default;
 
-void Server::listen(std::vector<OpenListener> listeners) {
+void Server::listen(std::vector<OpenListener> listeners, Voters voters) {
+  impl_->voters = std::move(voters);
   for (OpenListener& listener : listeners) impl_->listen(std::move(listener));
 }
 
@@ -172,8 +175,7 @@ void Server::close_connection(core::ConnectionId connection, const std::string& 
 }
 
 void Server::cut_off(core::ConnectionId connection) {
-  if (Connection* c = impl_->find(connection))
-    c->close(CloseReason::io_error, "the replica does not read its response, and others need the memory");
+  if (Connection* c = impl_->find(connection)) c->close_at_limit(Limit::response_memory, CloseReason::unread_response);
 }
 
 void Server::adopt(driver::Handover&& handover) { impl_->adopt(std::move(handover)); }

@@ -18,6 +18,7 @@
 #include "engine/host/metrics/metrics.h"
 #include "engine/host/ring/ring.h"
 #include "net/inbound/connection_limits.h"
+#include "net/inbound/limit_log.h"
 #include "net/inbound/listener.h"
 #include "net/inbound/stats.h"
 #include "net/wire/limits.h"
@@ -52,9 +53,15 @@ struct ServerConfig {
   bool handshake_thread = false;
   std::size_t handshake_helpers = 0;         // further threads, for when many clients connect at once
   metrics::ShardMetrics* metrics = nullptr;  // of this shard; null: no metrics
+  std::shared_ptr<LimitLog> limit_log{};     // of the process; null: this server has its own
 };
 
-using LogLine = std::function<void(core::LogLevel level, std::string text)>;
+// How the server that accepts connections recognizes the other voters, which no limit may keep out (admission.h).
+struct Voters {
+  std::string listener{};         // to which they connect
+  std::function<bool()> exist{};  // false: this node is the only voter
+  std::function<bool(const core::Request& request)> have_sent{};
+};
 
 class Server : public driver::NetPort {
  public:
@@ -67,7 +74,7 @@ class Server : public driver::NetPort {
   ~Server() override;
 
   // Takes over the descriptors and starts to accept connections.
-  void listen(std::vector<OpenListener> listeners);
+  void listen(std::vector<OpenListener> listeners, Voters voters = {});
 
   void reply(core::ConnectionId connection, Buffer bytes) override;
   void reply_with_copy(core::ConnectionId connection, Bytes bytes) override;

@@ -1,6 +1,9 @@
 // The part of the server that accepts connections: their limits, handshakes and logins.
 #include <algorithm>
+#include <cstring>
+#include <iterator>
 #include <utility>
+#include <vector>
 
 #include "net/inbound/server_impl.h"
 #include "net/system/address.h"
@@ -34,13 +37,55 @@ void Server::Impl::on_accepted(const Acceptor& acceptor, ring::Fd fd) {
   sockaddr_storage remote{};
   remote.ss_family = AF_UNSPEC;
   port.peer_address(fd, remote);
-  admission.arrived({.fd = fd, .listener = &acceptor.listener(), .address = to_client_address(remote)}, port.now_ns());
+  const OpenListener& listener = acceptor.listener();
+  const Arrival arrival{
+      .fd = fd, .listener = &listener, .address = to_client_address(remote), .guarded = is_guarded(listener)};
+  if (const auto limit = admission.arrived(arrival, port.now_ns()))
+    limit_log->reached(*limit, port.now_ns(), arrival.address);
   update_accepting();
 }
 
 void Server::Impl::admit_arrivals() {
-  while (const auto arrival = admission.next(connections_on_all_shards(), port.now_ns())) {
-    arrival->refusal ? refuse(*arrival) : serve(*arrival);
+  while (const auto arrival = admission.next(admitted_connections(), port.now_ns())) {
+    if (arrival->refusal == CloseReason::too_many_connections) {
+      note_obstacle(arrival->listener->name);
+      limit_log->reached(Limit::waiting_connections, port.now_ns(), arrival->address);
+    }
+    if (arrival->trial != 0) end_trial(*arrival);
+    else arrival->refusal ? refuse(*arrival) : serve(*arrival);
+  }
+  while (const auto arrival = admission.next_trial()) {
+    trials[arrival->trial] = {};
+    serve(*arrival);
+  }
+}
+
+// A connection on trial stays on this shard, because only this shard can end the trial.
+bool Server::Impl::passes_trial(Connection& connection, const core::Request& request) {
+  const bool is_voter = voters.have_sent(request) && !(events.owner && events.owner(request));
+  admission.identified(connection.trial, is_voter);
+  if (!is_voter) timer.set_if_earlier(port.now_ns());  // its refusal may be due
+  return is_voter;
+}
+
+// Admits or refuses a connection on trial.
+void Server::Impl::end_trial(const Arrival& arrival) {
+  const auto trial = trials.find(arrival.trial);
+  HAYWARD_ASSERT(trial != trials.end(), "a closed connection no longer waits");
+  Connection* const connection = trial->second.connection;
+  if (!arrival.refusal) {
+    trials.erase(trial);
+    count_listener(arrival.listener->name, 1);
+    if (connection == nullptr) return;
+    connection->trial = 0;
+    on_postponed(*connection);
+  } else if (connection == nullptr) {
+    trial->second.refusal = arrival.refusal;
+    handshakes->cancel(arrival.trial);
+  } else if (arrival.refusal == CloseReason::stopping) {
+    connection->stop();
+  } else {
+    connection->close(*arrival.refusal);
   }
 }
 
@@ -54,7 +99,7 @@ void Server::Impl::refuse(const Arrival& arrival) {
 void Server::Impl::serve(const Arrival& arrival) {
   const OpenListener& listener = *arrival.listener;
   const ListenerSecurity* security = listener.security.get();
-  count_listener(listener.name, 1);
+  if (arrival.trial == 0) count_listener(listener.name, 1);
   const auto context = security == nullptr || security->tls == nullptr ? nullptr : security->tls->get();
   if (security != nullptr && handshakes != nullptr) {
     ++handshakes_running;
@@ -63,22 +108,35 @@ void Server::Impl::serve(const Arrival& arrival) {
          .security = security,
          .address = arrival.address,
          .context = context,
-         .login = security->sasl == nullptr ? nullptr : std::make_unique<sasl::ServerLogin>(security->sasl)});
+         .login = security->sasl == nullptr ? nullptr : std::make_unique<sasl::ServerLogin>(security->sasl),
+         .trial = arrival.trial});
   }
   Protection protection;
   if (context != nullptr)
     protection.encryption = std::make_unique<Encryption>(std::make_unique<tls::TlsStream>(context), *security);
-  take_free_connection().open(arrival.fd, listener.name, arrival.address, std::move(protection));
+  Connection& connection = take_free_connection();
+  connection.trial = arrival.trial;
+  if (arrival.trial != 0) trials[arrival.trial].connection = &connection;
+  connection.open(arrival.fd, listener.name, arrival.address, std::move(protection));
 }
 
 void Server::Impl::on_handshake_ended(NewConnection&& handshake) {
   --handshakes_running;
   const ListenerSecurity& security = *handshake.security;
+  const auto trial = trials.find(handshake.trial);
+  const bool is_refused = trial != trials.end() && trial->second.refusal.has_value();
+  const CloseReason reason = is_refused ? *trial->second.refusal : handshake.reason;
   if (!handshake.error.empty()) {
-    ++stats.closed[static_cast<std::size_t>(handshake.reason)];
-    report.closed(port.now_ns(), handshake.reason, handshake.address, handshake.error);
+    ++stats.closed[static_cast<std::size_t>(reason)];
+    if (handshake.limit) limit_log->reached(*handshake.limit, port.now_ns(), handshake.address);
+    else report.closed(port.now_ns(), reason, handshake.address, handshake.error);
     admission.closed(handshake.address);
-    count_listener(security.name, -1);
+    if (trial == trials.end()) {
+      count_listener(security.name, -1);
+    } else {
+      admission.trial_ended(trial->first);
+      trials.erase(trial);
+    }
     return update_accepting();
   }
   if (handshakes_running >= crowd_of_handshakes && events.crowded) events.crowded();
@@ -89,14 +147,29 @@ void Server::Impl::on_handshake_ended(NewConnection&& handshake) {
   if (handshake.login != nullptr) {
     protection.session = std::make_unique<ClientSession>(security.sasl, handshake.login->session(), port.now_ns());
   }
-  take_free_connection().open(handshake.fd, security.name, handshake.address, std::move(protection), handshake.text);
+  Connection& connection = take_free_connection();
+  if (trial != trials.end()) {
+    connection.trial = trial->first;
+    trial->second.connection = &connection;
+  }
+  if (is_refused) handshake.text.clear();
+  connection.open(handshake.fd, security.name, handshake.address, std::move(protection), handshake.text);
+  if (is_refused) connection.close(reason);
 }
 
 void Server::Impl::on_accept_failed(const Acceptor& acceptor, int error) {
   const std::int64_t now_ns = port.now_ns();
-  report.accept_failed(now_ns, acceptor.listener().name, error);
+  limit_log->reached(Limit::system_resources, now_ns,
+                     "listener " + acceptor.listener().name + ": " + std::strerror(error));
   accept_again_ns = now_ns + accept_retry_ns;
   arm();
+}
+
+// Clients in the backlog are invisible. So a limit is reported whenever it begins to hold new clients back.
+void Server::Impl::note_obstacle(const std::string& listener) {
+  const std::optional<Limit> limit = admission.obstacle(listener, admitted_connections(), port.now_ns());
+  if (std::exchange(obstacles[listener], limit) != limit && limit)
+    limit_log->reached(*limit, port.now_ns(), "listener " + listener);
 }
 
 // At the limit, new connections wait in the kernel's backlog until another connection closes. Kafka does the same.
@@ -105,9 +178,12 @@ void Server::Impl::update_accepting() {
   if (stopping) return;
   const std::int64_t now_ns = port.now_ns();
   for (const auto& acceptor : acceptors) {
-    const std::string& listener = acceptor->listener().name;
-    const bool may = accept_again_ns == 0 && admission.may_accept(listener, connections_on_all_shards(), now_ns);
-    may ? acceptor->resume() : acceptor->pause();
+    const OpenListener& listener = acceptor->listener();
+    note_obstacle(listener.name);
+    const bool may = is_guarded(listener)
+                         ? admission.may_accept_for_trial(listener, connections_on_all_shards(), now_ns)
+                         : admission.may_accept(listener.name, admitted_connections(), now_ns);
+    may&& accept_again_ns == 0 ? acceptor->resume() : acceptor->pause();
   }
   timer.set_if_earlier(admission.next_change_ns(now_ns));
 }
@@ -118,10 +194,14 @@ void Server::Impl::update_accepting() {
 // of this shard, including those of the other voters.
 void Server::Impl::set_limits(ConnectionLimits limits) {
   admission.set_limits(std::move(limits));
-  const std::uint64_t open = connections_on_all_shards();
+  const std::uint64_t open = admitted_connections();
   const std::uint64_t most = admission.max_connections();
-  const std::uint64_t surplus = open > most ? (open - most) * by_activity.size() / open : 0;
-  for (std::uint64_t i = 0; i < surplus; ++i) by_activity.front()->close(CloseReason::too_many_connections);
+  std::vector<Connection*> admitted;
+  if (open > most)
+    std::ranges::copy_if(by_activity, std::back_inserter(admitted), [](auto* each) { return each->trial == 0; });
+  const std::uint64_t surplus = open > most ? (open - most) * admitted.size() / open : 0;
+  for (std::uint64_t i = 0; i < surplus; ++i)
+    admitted[i]->close_at_limit(Limit::connections, CloseReason::too_many_connections);
   update_accepting();
 }
 

@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,7 +26,7 @@ namespace hayward::net {
 struct Server::Impl final : ConnectionHost {
   Impl(ring::Port& port_in, const ServerConfig& config_in, std::span<const core::ServedApi> apis_in,
        driver::NetEvents events_in, LogLine log)
-      : ConnectionHost(port_in, config_in, apis_in, std::move(events_in)),
+      : ConnectionHost(port_in, config_in, apis_in, std::move(events_in), log),
         admission(config_in.limits,
                   config_in.listener_counts ? config_in.listener_counts : std::make_shared<ListenerCounts>()),
         report(std::move(log)),
@@ -33,6 +35,7 @@ struct Server::Impl final : ConnectionHost {
   void on_active(Connection& connection) override;
   void on_postponed(Connection& connection) override;
   bool has_postponed() const override { return !postponed.empty(); }
+  bool passes_trial(Connection& connection, const core::Request& request) override;
   void on_closing(Connection& connection, CloseReason reason, const std::string& detail) override;
   void on_leaving(Connection& connection) override;
   void on_released(Connection& connection) override;
@@ -42,6 +45,9 @@ struct Server::Impl final : ConnectionHost {
   void admit_arrivals();
   void refuse(const Arrival& arrival);
   void serve(const Arrival& arrival);
+  void end_trial(const Arrival& arrival);
+  bool is_guarded(const OpenListener& listener) const { return listener.name == voters.listener && voters.exist(); }
+  void note_obstacle(const std::string& listener);
   void set_limits(ConnectionLimits limits);
   void on_handshake_ended(NewConnection&& handshake);
   void on_accept_failed(const Acceptor& acceptor, int error);
@@ -52,6 +58,7 @@ struct Server::Impl final : ConnectionHost {
     if (config.metrics != nullptr) config.metrics->connections = stats.connections;
   }
   std::uint64_t connections_on_all_shards() const { return stats.connections + connections_moved + handshakes_running; }
+  std::uint64_t admitted_connections() const { return connections_on_all_shards() - trials.size(); }
   Connection* find(core::ConnectionId id);
   void on_timer();
   void close_idle(std::int64_t now_ns);
@@ -64,7 +71,16 @@ struct Server::Impl final : ConnectionHost {
     if (config.listener_counts != nullptr) config.listener_counts->add(listener, change);
   }
 
+  // A connection on trial (admission.h). It stays one until it is admitted, or its descriptor is closed.
+  struct Trial {
+    Connection* connection = nullptr;      // null: its handshake is still running
+    std::optional<CloseReason> refusal{};  // decided during the handshake
+  };
+
   Admission admission;
+  Voters voters;
+  std::map<std::uint64_t, Trial> trials;
+  std::map<std::string, std::optional<Limit>> obstacles;  // for which new clients of each listener wait at present
   Report report;
   ring::DeadlineTimer timer;
   std::vector<std::unique_ptr<Acceptor>> acceptors;

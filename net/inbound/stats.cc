@@ -7,7 +7,9 @@ const char* to_text(CloseReason reason) {
   switch (reason) {
     case CloseReason::peer_closed: return "closed by the client";
     case CloseReason::io_error: return "socket error";
+    case CloseReason::unread_response: return "response not read";
     case CloseReason::bad_frame_size: return "invalid frame size";
+    case CloseReason::frame_too_large: return "request too large";
     case CloseReason::malformed_header: return "malformed request header";
     case CloseReason::unknown_api: return "API not supported by the controller";
     case CloseReason::unsupported_version: return "API version not supported by the controller";

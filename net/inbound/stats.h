@@ -9,9 +9,11 @@
 namespace hayward::net {
 
 enum class CloseReason : std::uint8_t {
-  peer_closed,     // the client closed or reset the connection
-  io_error,        // any other error while receiving or sending
-  bad_frame_size,  // zero, negative or above socket.request.max.bytes
+  peer_closed,      // the client closed or reset the connection
+  io_error,         // any other error while receiving or sending
+  unread_response,  // the memory of a response is needed for others
+  bad_frame_size,   // zero, negative, or the beginning of another protocol
+  frame_too_large,  // above socket.request.max.bytes
   malformed_header,
   unknown_api,
   unsupported_version,

@@ -57,6 +57,7 @@ ServerLogin::State ServerLogin::receive(Buffer& received, Buffer& to_send, std::
     const std::int32_t size = Reader(rest).read_i32();
     if (size < 0 || size > rules_->max_request_bytes) {
       const char* protocol = guess_protocol(rest);
+      got_too_large_request_ = size > 0 && protocol == nullptr;
       refuse(std::nullopt, "a request of " + std::to_string(size) + " bytes before the login" +
                                (protocol == nullptr ? "" : std::string("; the client seems to use ") + protocol));
       break;

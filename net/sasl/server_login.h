@@ -61,6 +61,8 @@ class ServerLogin {
   Buffer take_last_answer() { return std::move(last_answer_); }
   // Why the login has failed, for the log.
   const std::string& reason() const { return reason_; }
+  // Whether the login has failed because of LoginRules::max_request_bytes.
+  bool got_too_large_request() const { return got_too_large_request_; }
   const LoginRules& rules() const { return *rules_; }
 
  private:
@@ -78,6 +80,7 @@ class ServerLogin {
   const std::shared_ptr<const LoginRules> rules_;
   const std::optional<Session> present_;
   State state_ = State::running;
+  bool got_too_large_request_ = false;
   Expected expected_;
   const LoginRules::Offer* offer_ = nullptr;  // the mechanism that the client has chosen
   std::unique_ptr<Exchange> exchange_;        // null if the client wants to change its mechanism while logged in

@@ -22,6 +22,7 @@
 #include "engine/core/node/replay.h"
 #include "engine/core/node/report.h"
 #include "engine/core/node/requests/fetch.h"
+#include "engine/core/node/requests/handle_request.h"
 #include "engine/core/node/requests/queued_requests.h"
 #include "engine/core/node/requests/waiting_for_leader.h"
 #include "engine/core/node/snapshot_repair.h"
@@ -275,6 +276,12 @@ void Node::step(const Time& now, const Event& event, Effects& out) {
 }
 
 bool Node::queue_is_full() const { return request_queue_is_full(*state_); }
+
+std::vector<ReachedLimit> Node::take_reached_limits() { return std::exchange(state_->reached_limits, {}); }
+
+bool Node::has_other_voters() const { return !state_->raft.quorum.is_only_voter(); }
+
+bool Node::is_from_voter(const Request& request) const { return core::is_from_voter(*state_, request); }
 
 NodeView Node::view() const {
   const RaftState& raft = state_->raft;

@@ -7,11 +7,13 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "engine/base/time.h"
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
 #include "engine/core/log_level.h"
+#include "engine/core/reached_limit.h"
 #include "engine/core/start.h"
 #include "schemas/runtime/bytes.h"
 
@@ -61,6 +63,13 @@ class Node {
 
   // Whether the host should hold back requests above small_request_bytes, because too many requests are queued.
   bool queue_is_full() const;
+
+  // The requests that were refused because of a limit since the last call. Call this after each step.
+  std::vector<ReachedLimit> take_reached_limits();
+  // For the limits of connections, which must not keep another voter out. A request is from a voter if its client id
+  // names one, and its client has the rights of a controller.
+  bool has_other_voters() const;
+  bool is_from_voter(const Request& request) const;
 
   NodeView view() const;
   // Returns a copy of the state for operators (report.h). This takes about 0.1 ms with 300 brokers.

@@ -38,6 +38,7 @@
 #include "engine/core/raft/state/rpc_context.h"
 #include "engine/core/raft/state/uncommitted_batches.h"
 #include "engine/core/raft/voters/voters.h"
+#include "engine/core/reached_limit.h"
 #include "engine/core/shards/published_brokers.h"
 #include "engine/core/shards/published_features.h"
 #include "engine/core/shards/published_log.h"
@@ -143,6 +144,7 @@ struct NodeState {
   LeaderHistory leaders;
   ElectionCounts elections;
   events::EventLog events;
+  std::vector<ReachedLimit> reached_limits;  // until the host takes them
 
   Prng prng;  // for ids
   TopicDefaults topic_defaults;

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/base/time.h"
+#include "net/inbound/listener_security.h"
 
 namespace hayward::net {
 namespace {
@@ -17,13 +18,18 @@ class AdmissionTest : public ::testing::Test {
   AdmissionTest() { counts_->add_listener("CONTROLLER"), counts_->add_listener("OTHER"); }
   // A client connects at `now_ns_`. Returns the next connection to serve or to refuse, if any.
   std::optional<Arrival> arrive(std::uint8_t last = 1) {
-    admission_.arrived({.fd = ++fd_, .listener = &listener_, .address = address(last)}, now_ns_);
+    admission_.arrived({.fd = ++fd_, .listener = &listener_, .address = address(last), .guarded = guarded_}, now_ns_);
     return next();
   }
   std::optional<Arrival> next() {
     auto found = admission_.next(open_, now_ns_);
     if (found && !found->refusal) ++open_, counts_->add(listener_.name, 1);
     return found;
+  }
+  // A client connects to the guarded listener, and has to wait. Returns the number of its trial.
+  std::uint64_t begin_trial(std::uint8_t last = 1) {
+    EXPECT_FALSE(arrive(last));
+    return admission_.next_trial().value().trial;
   }
   bool may_accept() { return admission_.may_accept(listener_.name, open_, now_ns_); }
 
@@ -32,6 +38,7 @@ class AdmissionTest : public ::testing::Test {
   OpenListener listener_{.name = "CONTROLLER"};
   std::uint64_t open_ = 0;
   int fd_ = 0;
+  bool guarded_ = false;
   std::int64_t now_ns_ = 100 * second_ns;
 };
 
@@ -105,6 +112,82 @@ TEST_F(AdmissionTest, AStopRefusesWaitingConnections) {
   EXPECT_FALSE(arrive());
   admission_.stop();
   EXPECT_EQ(next()->refusal, CloseReason::stopping);
+}
+
+TEST_F(AdmissionTest, ANewcomerPushesOutTheOldestClientOfTheBusiestAddressButNoVoter) {
+  guarded_ = true;
+  admission_.set_limits({.connections = 0});
+  admission_.identified(begin_trial(1), true);
+  begin_trial(2);
+  const std::uint64_t oldest_of_crowd = begin_trial(1);
+  for (std::size_t i = 3; i < Admission::max_waiting; ++i) begin_trial(1);
+  EXPECT_TRUE(admission_.may_accept_for_trial(listener_, Admission::max_waiting, now_ns_));
+  const Arrival pushed_out = arrive(3).value();
+  EXPECT_EQ(pushed_out.trial, oldest_of_crowd);
+  EXPECT_EQ(pushed_out.refusal, CloseReason::too_many_connections);
+}
+
+TEST_F(AdmissionTest, OldConnectionsOfVotersDoNotKeepNewOnesOut) {
+  guarded_ = true;
+  admission_.set_limits({.connections = 0});
+  for (std::size_t i = 0; i < Admission::max_waiting; ++i) admission_.identified(begin_trial(), true);
+  EXPECT_EQ(arrive().value().trial, 1u);
+}
+
+TEST_F(AdmissionTest, TrialsNeedNoMoreDescriptorsThanWaitingConnections) {
+  admission_.set_limits({.connections = 10, .descriptors = 10});
+  EXPECT_EQ(admission_.obstacle(listener_.name, 10, now_ns_), Limit::open_files);
+  EXPECT_TRUE(admission_.may_accept_for_trial(listener_, 10 + Admission::max_waiting, now_ns_));
+  EXPECT_FALSE(admission_.may_accept_for_trial(listener_, 11 + Admission::max_waiting, now_ns_));
+}
+
+TEST_F(AdmissionTest, AboveTheLimitOfItsAddressOnlyAVoterStays) {
+  guarded_ = true;
+  admission_.set_limits({.per_address = 1});
+  EXPECT_FALSE(arrive()->refusal);
+  const std::uint64_t voter = begin_trial(), client = begin_trial(), silent = begin_trial();
+  admission_.identified(voter, true);
+  admission_.identified(client, false);
+  EXPECT_EQ(next().value().trial, client);
+  EXPECT_FALSE(next());
+  now_ns_ += 60 * second_ns;
+  const Arrival late = next().value();
+  EXPECT_EQ(late.trial, silent);
+  EXPECT_EQ(late.refusal, CloseReason::too_many_from_address);
+  EXPECT_FALSE(next());
+}
+
+TEST_F(AdmissionTest, ABarredAddressGetsNoTrial) {
+  guarded_ = true;
+  admission_.set_limits({.per_address_overrides = {{"10.0.0.1", 0}}, .address_rates = {{"10.0.0.2", 0.0}}});
+  EXPECT_EQ(arrive(1).value().refusal, CloseReason::too_many_from_address);
+  EXPECT_FALSE(arrive(2));
+  EXPECT_FALSE(admission_.next_trial());
+}
+
+TEST_F(AdmissionTest, ClientsOnTrialAreAdmittedAtTheConfiguredRate) {
+  guarded_ = true;
+  admission_.set_limits({.per_second = 5});
+  for (int i = 0; i < 51; ++i) EXPECT_TRUE(arrive());
+  EXPECT_TRUE(admission_.may_accept_for_trial(listener_, open_, now_ns_));
+  const std::uint64_t first = begin_trial();
+  begin_trial();
+  now_ns_ = admission_.next_change_ns(now_ns_);
+  EXPECT_EQ(next().value().trial, first);
+  EXPECT_FALSE(next());
+}
+
+TEST_F(AdmissionTest, TrialsDoNotSpeedUpTheGuessingOfPasswords) {
+  guarded_ = true;
+  auto security = std::make_shared<ListenerSecurity>();
+  security->sasl = std::make_shared<sasl::LoginRules>();
+  listener_.security = security;
+  admission_.set_limits({.connections = 0, .per_second = 1, .address_rates = {{"10.0.0.2", 0.1}}});
+  begin_trial(2);
+  EXPECT_FALSE(arrive(2));
+  EXPECT_FALSE(admission_.next_trial()) << "this address is above its quota";
+  for (int i = 0; i < 10; ++i) begin_trial();
+  EXPECT_FALSE(admission_.may_accept_for_trial(listener_, 11, now_ns_));
 }
 
 }  // namespace

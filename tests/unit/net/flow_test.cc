@@ -49,6 +49,7 @@ TEST_F(NetTest, CuttingOffAClientFreesTheResponseThatItDoesNotRead) {
   EXPECT_EQ(memory.use_count(), 2);
   server_->cut_off(requests_[0].connection);
   EXPECT_TRUE(until([&] { return memory.use_count() == 1; }));
+  EXPECT_TRUE(lines_.at(0).starts_with("reached the limit response_memory (client 127.0.0.1)")) << lines_[0];
 }
 
 TEST_F(NetTest, ASlowClientDoesNotDelayOthers) {

@@ -136,13 +136,14 @@ TEST_F(NetTest, AnInvalidFrameSizeClosesOnlyItsConnection) {
     bad.send_all(size_prefix(size));
     EXPECT_TRUE(until([&] { return bad.ended(); })) << size;
   }
-  EXPECT_EQ(closed_for(CloseReason::bad_frame_size), 5u);
+  EXPECT_EQ(closed_for(CloseReason::bad_frame_size), 3u);
+  EXPECT_EQ(closed_for(CloseReason::frame_too_large), 2u);
   EXPECT_EQ(closed_.size(), 5u);
   good.send_all(request_frame(19, 2, 1, "still here"));
   EXPECT_EQ(wait_frame(good), "re:still here");
   ASSERT_FALSE(lines_.empty());
-  EXPECT_LE(std::ssize(lines_), 1 + (port_->now_ns() - begun_ns) / ns_between_log_lines)
-      << "at most one line in ten seconds";
+  EXPECT_LE(std::ssize(lines_), 2 + (port_->now_ns() - begun_ns) / ns_between_log_lines)
+      << "one line for the limit, and at most one other line in ten seconds";
   EXPECT_EQ(lines_[0], "closed the connection from 127.0.0.1: invalid frame size (size 0)");
 }
 

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <microhttpd.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sys/eventfd.h>
@@ -13,6 +14,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <cstring>
 #include <exception>
 #include <future>
 #include <map>
@@ -21,6 +23,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/system/address.h"
 #include "tools/server/process/descriptor_limit.h"
 
 namespace hayward::tools {
@@ -116,15 +119,13 @@ class HttpServer::Daemon {
   bool start(int listener) {
     ::fcntl(listener, F_SETFL, ::fcntl(listener, F_GETFL) | O_NONBLOCK);
     wake_ = ::eventfd(0, EFD_CLOEXEC);
-    const auto most_connections = static_cast<unsigned>(max_http_connections(descriptor_limit()));
-    const unsigned most_connections_of_one_address = most_connections / 4;
     daemon_ = MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, nullptr, nullptr, &Daemon::on_request, this,                    //
-        MHD_OPTION_LISTEN_SOCKET, listener,                                                                          //
-        MHD_OPTION_CONNECTION_LIMIT, most_connections,                                                               //
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, most_connections_of_one_address, MHD_OPTION_CONNECTION_TIMEOUT, idle_s,  //
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory_of_one_connection,                                                //
-        MHD_OPTION_NOTIFY_CONNECTION, &Daemon::on_connection, this,                                                  //
+        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, nullptr, nullptr, &Daemon::on_request, this,         //
+        MHD_OPTION_LISTEN_SOCKET, listener,                                                               //
+        MHD_OPTION_CONNECTION_LIMIT, most_connections_,                                                   //
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT, most_of_one_address_, MHD_OPTION_CONNECTION_TIMEOUT, idle_s,  //
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory_of_one_connection,                                     //
+        MHD_OPTION_NOTIFY_CONNECTION, &Daemon::on_connection, this,                                       //
         MHD_OPTION_END);
     if (daemon_ == nullptr) return false;
     thread_ = std::thread([this] { run(); });
@@ -138,9 +139,22 @@ class HttpServer::Daemon {
   }
 
   static void on_connection(void* self, MHD_Connection* connection, void**, MHD_ConnectionNotificationCode code) {
-    auto& begun = static_cast<Daemon*>(self)->begun_;
-    if (code == MHD_CONNECTION_NOTIFY_STARTED) begun[connection] = Clock::now();
-    else begun.erase(connection);
+    auto& daemon = *static_cast<Daemon*>(self);
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) daemon.on_started(connection);
+    else daemon.begun_.erase(connection);
+  }
+
+  // The library does not tell whom it turns away. So a limit is reported when its last place is taken.
+  void on_started(MHD_Connection* connection) {
+    const sockaddr* from = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
+    sockaddr_storage address{};
+    std::memcpy(&address, from, from->sa_family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in));
+    const core::ClientAddress client = net::to_client_address(address);
+    begun_[connection] = {Clock::now(), client};
+    const auto is_same = [&](const auto& other) { return other.second.client.bytes == client.bytes; };
+    if (begun_.size() >= most_connections_) handlers_.reached(core::Limit::http_connections, client);
+    if (std::ranges::count_if(begun_, is_same) >= most_of_one_address_)
+      handlers_.reached(core::Limit::http_address_connections, client);
   }
 
   // The library microhttpd calls this function for each request. If the response is not ready yet, the library calls it
@@ -220,18 +234,26 @@ class HttpServer::Daemon {
   void end_old_connections() {
     const Clock::time_point oldest = Clock::now() - longest_connection;
     for (const auto& [connection, begun] : begun_) {
-      if (begun > oldest) continue;
+      if (begun.at > oldest) continue;
+      handlers_.reached(core::Limit::http_time, begun.client);
       ::shutdown(MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd, SHUT_RDWR);
     }
   }
 
+  struct Begun {
+    Clock::time_point at;
+    core::ClientAddress client;
+  };
+
   Handlers handlers_;
+  const unsigned most_connections_ = static_cast<unsigned>(max_http_connections(descriptor_limit()));
+  const unsigned most_of_one_address_ = most_connections_ / 4;
   MHD_Daemon* daemon_ = nullptr;
   int wake_ = -1;
   std::atomic<bool> stopped_ = false;
   std::map<std::string, Prepared, std::less<>> prepared_;  // the responses that were made since the last tick
   std::map<std::string, Pending, std::less<>> pending_;
-  std::map<MHD_Connection*, Clock::time_point> begun_;
+  std::map<MHD_Connection*, Begun> begun_;
   std::thread thread_;
 };
 

@@ -10,6 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "engine/core/reached_limit.h"
+
 namespace hayward::tools {
 
 struct HttpResponse {
@@ -26,6 +28,8 @@ class HttpServer {
   struct Handlers {
     std::function<HttpResponse(std::string_view path)> get;
     std::function<void()> tick;  // called once a second, even if no client is connected
+    std::function<void(core::Limit limit, const core::ClientAddress& client)> reached =
+        [](core::Limit, const core::ClientAddress&) {};
   };
 
   // Takes over the listening socket. The error message is a single line.

@@ -20,10 +20,20 @@ std::int64_t mono_ns() {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(now).count();
 }
 
-HttpResponse metrics_page(const Status& status) {
+void add_limits(const net::LimitLog& limits, MetricsText& text) {
+  text.family("hayward_limit_reached_total", "counter",
+              "How often a limit has turned a client away, or begun to make clients wait");
+  for (std::size_t i = 0; i < core::limit_count; ++i) {
+    const auto limit = static_cast<core::Limit>(i);
+    text.sample(limits.count(limit), label("limit", net::text_of(limit).name));
+  }
+}
+
+HttpResponse metrics_page(const Status& status, const net::LimitLog& limits) {
   MetricsText text;
   add_kafka_metrics(status, text);
   add_own_metrics(status, text);
+  add_limits(limits, text);
   return {200, "text/plain; version=0.0.4; charset=utf-8", text.take()};
 }
 
@@ -39,7 +49,11 @@ std::expected<void, std::string> Monitor::start(const HttpSettings& settings, ri
   wake_ = [&port] { port.wake(); };
   snapshot_ = make_snapshot();
   auto server = HttpServer::start(
-      listeners->front().fd, {.get = [this](std::string_view path) { return get(path); }, .tick = [this] { tick(); }});
+      listeners->front().fd,
+      {.get = [this](std::string_view path) { return get(path); },
+       .tick = [this] { tick(); },
+       .reached = [this](core::Limit limit,
+                         const core::ClientAddress& client) { facts_.limit_log->reached(limit, mono_ns(), client); }});
   if (!server) return std::unexpected(server.error());
   server_ = std::move(*server);
   return {};
@@ -73,7 +87,7 @@ HttpResponse Monitor::get(std::string_view path) const {
                       .session_ms = facts_.session_ms,
                       .now_ns = mono_ns(),
                       .now_wall_ms = ring::system_wall_ms()};
-  if (path == "/metrics") return metrics_page(status);
+  if (path == "/metrics") return metrics_page(status, *facts_.limit_log);
   if (path == "/livez") return livez(status);
   if (path == "/readyz") return readyz(status);
   if (path == "/may-stop") return may_stop_page(status);

@@ -15,6 +15,7 @@
 
 #include "engine/host/metrics/metrics.h"
 #include "engine/host/shard/mailbox.h"
+#include "net/inbound/limit_log.h"
 #include "tools/server/monitor/history.h"
 #include "tools/server/monitor/http_server.h"
 #include "tools/server/monitor/http_settings.h"
@@ -29,6 +30,7 @@ class Monitor {
     std::string version;
     std::int64_t session_ms = 0;                         // broker.session.timeout.ms
     std::function<std::vector<LogEvent>()> last_events;  // called on the HTTP thread
+    std::shared_ptr<net::LimitLog> limit_log;
   };
 
   Monitor(std::size_t shards, Facts facts) : shard_metrics(shards), facts_(std::move(facts)) {}

@@ -131,6 +131,7 @@ ReadLimits read_connection_limits(const Properties& file, const NodeSettings& no
     const auto address = name ? address_of(name == "localhost" ? "127.0.0.1" : *name, AI_NUMERICHOST) : std::nullopt;
     if (address || !name) limits.address_rates[address] = rate;
   }
+  limits.descriptors = most_clients;
   limits.connections = std::min(limits.connections, most_clients);
   return read;
 }

@@ -133,7 +133,8 @@ class Controller {
     if (!http_) return;
     monitor_ = std::make_unique<Monitor>(shards_, Monitor::Facts{.version = HAYWARD_VERSION,
                                                                  .session_ms = config_.node.broker_session_timeout_ms,
-                                                                 .last_events = [this] { return out_.last(); }});
+                                                                 .last_events = [this] { return out_.last(); },
+                                                                 .limit_log = limit_log_});
   }
 
   int open_ring() {
@@ -209,6 +210,8 @@ class Controller {
                                     node_->step(now, event, out);
                                     if (has_logins) logins_.follow(*node_, out);
                                     doubts_.follow(now.mono, out);
+                                    for (const auto& refusal : node_->take_reached_limits())
+                                      limit_log_->reached(refusal, now.mono.ns);
                                   }};
     controller.queue_is_full = [this] { return node_->queue_is_full(); };
     settings_ = {.session_timeout_ms = node_config_.broker_session_timeout_ms,
@@ -228,6 +231,7 @@ class Controller {
     core_ = cores[0];
     net::ServerConfig net = prepared_.server;
     net.metrics = settings_.shard_metrics;
+    net.limit_log = limit_log_;
     net_ = std::make_unique<net::Server>(*port_, net, core::served_apis(), driver_->net_events(), write_line());
     if (shards_ > 1) {
       auto threads = ShardThreads::start(settings_, cores, shard_backend_, *port_, net, write_line());
@@ -243,7 +247,10 @@ class Controller {
     peers_ = std::make_unique<net::Peers>(*port_, *resolver_, peers_config, driver_->peer_events(), write_line());
     log_->start(driver_->log_events());
     driver_->attach({*log_, *net_, peers_.get(), threads_ ? &threads_->set() : nullptr});
-    net_->listen(std::move(listeners_));
+    net_->listen(std::move(listeners_),
+                 {.listener = node_config_.advertised.at(0).listener,
+                  .exist = [this] { return node_->has_other_voters(); },
+                  .have_sent = [this](const core::Request& request) { return node_->is_from_voter(request); }});
     out_.line(Level::info, "running on " + std::to_string(shards_) + (shards_ == 1 ? " shard" : " shards"));
     return monitor_ ? serve_http(peers_config) : exit_ok;
   }
@@ -288,6 +295,7 @@ class Controller {
   int core_ = -1;                            // the core to which this thread is bound; -1: none
   const std::optional<HttpSettings>& http_;  // nullopt: hayward.http.listener is not set
   OperatorLog& out_;
+  const std::shared_ptr<net::LimitLog> limit_log_ = std::make_shared<net::LimitLog>(write_line());
   Identity identity_;
   core::NodeConfig node_config_;
   driver::Settings settings_;

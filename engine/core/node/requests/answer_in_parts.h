@@ -74,7 +74,7 @@ class PartsOf final : public RequestParts {
       if (outcome.wait == WaitFor::nothing) return true;  // only errors are sent immediately; they end the request
       joined_.add(call.context.api_version, outcome.response, items);
       if (joined_.size() <= max_joined_response_bytes) return false;
-      outcome = refuse_request(call, whole_, ErrorCode::policy_violation);
+      outcome = refuse_at_limit(call, whole_, Limit::response_size);
       return true;
     }
     outcome = {};

@@ -96,6 +96,7 @@ void respond(NodeState& node, const Request& request, Outcome outcome, Effects& 
     return;
   }
   if (outcome.wait == WaitFor::next_part && !has_room_for_long_request(node.waiting, request)) {
+    note_limit(node, {Limit::long_requests, request.api_key, request.client_address});
     return close_connection(request, "too many long requests wait", out);
   }
   WaitingRequest waiting{.connection = request.connection,
@@ -136,6 +137,20 @@ void handle_request(NodeState& node, const Request& request, const Time& now, Ef
   }
   log_denial(node, request, now, out);
   node.arena.reset();
+}
+
+// Java's controllers use the same client id. A controller without a log knows no voters yet, so it trusts every id.
+bool is_from_voter(const NodeState& node, const Request& request) {
+  constexpr std::string_view prefix = "raft-client-";
+  if (!request.client_id || !request.client_id->starts_with(prefix)) return false;
+  const std::string_view id = request.client_id->substr(prefix.size());
+  const auto& voters = node.raft.voters.last().all();
+  const auto is_named = [&](const Voter& voter) { return id == std::to_string(voter.id.value); };
+  if (!voters.empty() && std::ranges::none_of(voters, is_named)) return false;
+  Arena arena;
+  std::string denied;
+  return Access::cluster(AclOperation::cluster_action).check(node.authorizer, context_of(request, {}, arena), denied) ==
+         Decision::allowed;
 }
 
 bool handle_part(NodeState& node, const Request& request, RequestParts& parts, const Time& now, Effects& out) {

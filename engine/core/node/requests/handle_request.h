@@ -16,4 +16,7 @@ void handle_request(NodeState& node, const Request& request, const Time& now, Ef
 // Handles the next part of a long request. Returns true after the last part.
 bool handle_part(NodeState& node, const Request& request, RequestParts& parts, const Time& now, Effects& out);
 
+// See Node::is_from_voter().
+bool is_from_voter(const NodeState& node, const Request& request);
+
 }  // namespace hayward::core

@@ -11,6 +11,7 @@
 #include <optional>
 #include <utility>
 
+#include "engine/core/control/brokers/registration_checks.h"
 #include "engine/core/control/request/access.h"
 #include "engine/core/control/request/context.h"
 #include "engine/core/control/request/error_responses.h"
@@ -78,6 +79,21 @@ Outcome refuse_request(const HandlerCall& call, const Request& request, ErrorCod
   return outcome;
 }
 
+// Tells the host of a refusal. The list stays short even if the host never takes it.
+inline void note_limit(NodeState& node, const ReachedLimit& refusal) {
+  constexpr std::size_t most_kept = 100;
+  if (node.reached_limits.size() < most_kept) node.reached_limits.push_back(refusal);
+}
+inline void note_limit(const HandlerCall& call, Limit limit) {
+  note_limit(call.node, {limit, call.context.api_key, call.context.client_address});
+}
+
+template <class Request>
+Outcome refuse_at_limit(const HandlerCall& call, const Request& request, Limit limit) {
+  note_limit(call, limit);
+  return refuse_request(call, request, ErrorCode::policy_violation);
+}
+
 // The request is handled by `parts`, beginning in the next Tick (long_requests.h).
 inline Outcome continue_in_parts(std::unique_ptr<RequestParts> parts) {
   Outcome outcome;
@@ -97,16 +113,22 @@ inline Outcome malformed_request() {
 template <class Request>
 std::optional<Outcome> decode_request(HandlerCall& call, Request& request) {
   const bool denied = call.access != Decision::allowed;
-  const ErrorCode error = denied ? access_error_code(call.access, Request::api_key) : ErrorCode::policy_violation;
-  if (call.cut || (denied && has_single_error<Request>)) return refuse_request(call, Request{}, error);
+  const auto refuse = [&](const Request& listed, Limit limit) {
+    if (!denied) return refuse_at_limit(call, listed, limit);
+    return refuse_request(call, listed, access_error_code(call.access, Request::api_key));
+  };
+  if (call.cut || (denied && has_single_error<Request>)) return refuse(Request{}, Limit::request_size);
   Reader reader(call.body);
   if (!decode(reader, call.context.api_version, call.node.arena, request)) {
-    if (call.node.arena.is_exhausted()) return refuse_request(call, Request{}, error);
+    if (call.node.arena.is_exhausted()) return refuse(Request{}, Limit::request_size);
     return malformed_request();
   }
   const OperationSize size = size_of(request);
-  if (size == OperationSize::far_too_large) return refuse_request(call, Request{}, error);
-  if (denied || size == OperationSize::too_large) return refuse_request(call, request, error);
+  if (size == OperationSize::far_too_large) return refuse(Request{}, Limit::request_items);
+  if (denied || size == OperationSize::too_large) return refuse(request, Limit::request_items);
+  if constexpr (requires { request.listeners; } && requires { request.features; }) {
+    if (has_too_many_items(request)) note_limit(call, Limit::registration_items);  // the handler refuses it
+  }
   return std::nullopt;
 }
 
@@ -115,6 +137,31 @@ template <class Response>
 bool is_error(const Response& response) {
   if constexpr (requires { response.error_code; }) return response.error_code != ErrorCode::none;
   else return false;
+}
+
+// Hayward has no policies, so POLICY_VIOLATION in any part of a response means that a limit was reached.
+template <class Part>
+bool has_policy_violation(const Part& part) {
+  const auto any = [](const auto& items) {
+    return std::ranges::any_of(items, [](const auto& item) { return has_policy_violation(item); });
+  };
+  if constexpr (requires { part.error_code; }) {
+    if (part.error_code == ErrorCode::policy_violation) return true;
+  }
+  if constexpr (requires { part.topics.begin(); }) return any(part.topics);
+  else if constexpr (requires { part.results.begin(); }) return any(part.results);
+  else if constexpr (requires { part.responses.begin(); }) return any(part.responses);
+  else if constexpr (requires { part.partitions.begin(); }) return any(part.partitions);
+  else if constexpr (requires { part.filter_results.begin(); }) return any(part.filter_results);
+  else return false;
+}
+
+// Some requests are refused item by item, and not by refuse_at_limit().
+template <class Request, class Response>
+void note_refused_items(const HandlerCall& call, const Response& response) {
+  constexpr bool limits_response = Request::api_key == messages::DeleteAclsRequest::api_key ||
+                                   Request::api_key == messages::ListPartitionReassignmentsRequest::api_key;
+  if (has_policy_violation(response)) note_limit(call, limits_response ? Limit::response_size : Limit::records);
 }
 
 // Appends call.records, whose response is in `outcome`. If the records cannot be stored, the request is refused and
@@ -128,6 +175,7 @@ Outcome append_decided(HandlerCall& call, const Request& request, Outcome outcom
   }
   if (error == ErrorCode::none) return outcome;
   call.records.truncate(0);
+  if (error == ErrorCode::policy_violation) note_limit(call, Limit::records);
   return refuse_request(call, request, error);
 }
 
@@ -176,7 +224,9 @@ Outcome decide_and_append(HandlerCall& call, const Request& request, Decide&& de
   if constexpr (requires { response.throttle_time_ms; }) {
     if (quota) response.throttle_time_ms = quota->throttle_time_ms();
   }
-  if (call.records.size() > rules.max_records) return refuse_request(call, request, ErrorCode::policy_violation);
+  if (quota && quota->throttle_time_ms() > 0) note_limit(call, Limit::mutation_rate);
+  if (call.records.size() > rules.max_records) return refuse_at_limit(call, request, Limit::records);
+  note_refused_items<Request>(call, response);
   call.pace = Pace::in_steps;
   return encode_and_append(call, request, response);
 }
