@@ -20,8 +20,11 @@ inline constexpr std::size_t min_decoded_bytes = std::size_t{2} << 20;
 inline constexpr std::size_t max_records_per_user_operation = 10'000;
 // The maximum number of records in a batch, as in Kafka. The size of a batch in bytes is limited, too.
 inline constexpr std::size_t max_records_per_batch = max_records_per_user_operation;
-// The maximum number of partitions that a request may list, if most of them usually need no change.
-inline constexpr std::size_t max_listed_partitions = 5 * max_records_per_user_operation;
+// For requests that can list a whole cluster (control/request/operation_size.h): the memory that takes the place of
+// min_decoded_bytes, the number of partitions if the response repeats them, and the number of resources or ACLs.
+inline constexpr std::size_t decoded_list_bytes = std::size_t{8} << 20;
+inline constexpr std::size_t max_answered_partitions = 200'000;
+inline constexpr std::size_t max_listed_resources = 100'000;
 // For requests that are handled in parts: the size of all that wait, and of the response to one of them.
 inline constexpr std::size_t max_long_request_bytes = std::size_t{64} << 20;
 inline constexpr std::size_t max_joined_response_bytes = std::size_t{32} << 20;

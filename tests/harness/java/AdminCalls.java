@@ -19,7 +19,7 @@ import org.apache.kafka.common.resource.*;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 public class AdminCalls {
-    // {call, config{}, timeout_ms, ...} -> {error, text?}; the error is the class of Kafka's exception, or NONE
+    // {call, config{}, timeout_ms, ...} -> {error, text?, items?}; the error is the class of Kafka's exception, or NONE
     static void call(JsonNode request, ObjectNode answer) throws Exception {
         Map<String, Object> config = new HashMap<>();
         request.get("config").fields().forEachRemaining(field -> config.put(field.getKey(), field.getValue().asText()));
@@ -27,7 +27,9 @@ public class AdminCalls {
         config.put("request.timeout.ms", request.get("timeout_ms").asText());
         Admin admin = Admin.create(config);
         try {
-            start(admin, request).get();
+            Object result = start(admin, request).get();
+            if (result instanceof Collection<?> items) answer.put("items", items.size());
+            if (result instanceof Map<?, ?> items) answer.put("items", items.size());
             answer.put("error", "NONE");
         } catch (ExecutionException e) {
             answer.put("error", e.getCause().getClass().getSimpleName());
@@ -75,9 +77,32 @@ public class AdminCalls {
                 if (!name.isEmpty()) options.owner(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, name));
                 return admin.createDelegationToken(options).delegationToken();
             }
+            case "createManyAcls":  // each for a topic of its own, and for one of 1,000 users
+                return admin.createAcls(IntStream.range(0, count).mapToObj(i -> new AclBinding(
+                    new ResourcePattern(ResourceType.TOPIC, name + i, PatternType.LITERAL),
+                    new AccessControlEntry("User:u" + i % 1000, "*", AclOperation.READ, AclPermissionType.ALLOW))).toList()).all();
+            case "deleteAclsOfUsers":
+                return admin.deleteAcls(names(name, count).stream().map(user -> new AclBindingFilter(ResourcePatternFilter.ANY,
+                    new AccessControlEntryFilter(user, null, AclOperation.ANY, AclPermissionType.ANY))).toList()).all();
+            case "listReassignments":
+                return admin.listPartitionReassignments(partitions(request)).reassignments();
+            case "reassign":  // to the broker `value`
+                return admin.alterPartitionReassignments(partitions(request).stream().collect(Collectors.toMap(
+                    partition -> partition, partition -> Optional.of(new NewPartitionReassignment(List.of(Integer.valueOf(value))))))).all();
+            case "removeThrottles":  // as kafka-reassign-partitions.sh --verify does
+                List<AlterConfigOp> removals = List.of("leader", "follower").stream().map(role -> new AlterConfigOp(
+                    new ConfigEntry(role + ".replication.throttled.replicas", null), AlterConfigOp.OpType.DELETE)).toList();
+                return admin.incrementalAlterConfigs(names(name, count).stream().collect(Collectors.toMap(
+                    topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic), topic -> removals))).all();
             default:
                 throw new IllegalArgumentException("unknown call");
         }
+    }
+
+    // The first `partitions` partitions of `count` topics.
+    static Set<TopicPartition> partitions(JsonNode request) {
+        return names(request.get("name").asText(), request.get("count").asInt()).stream().flatMap(topic -> IntStream.range(
+            0, request.get("partitions").asInt()).mapToObj(i -> new TopicPartition(topic, i))).collect(Collectors.toSet());
     }
 
     static Set<String> names(String prefix, int count) {

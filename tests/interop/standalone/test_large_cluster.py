@@ -81,7 +81,13 @@ def test_the_other_reads_at_their_largest_cost_no_election(large):
         assert large.ask(request(DESCRIBE_CONFIGS, topics, b"\1\1")).count(b"small-") == 5000
         assert b"User:application-77\2*" in large.ask(request(DESCRIBE_ACLS, acl_filter("User:application-77")))
         assert b"Cannot remove more than 10000" in large.ask(forwarded(request(DELETE_ACLS, array([acl_filter()]))))
-        assert b"excessively large" in large.ask(request(DELETE_ACLS, array([acl_filter("User:nobody")] * 10_000)))
+        users = array(acl_filter(f"User:nobody-{i}") for i in range(10_000))
+        assert large.ask(request(DELETE_ACLS, users)).endswith(b"\0\0\0\1\0" * 10_000 + b"\0"), "no error and no match"
+        partitions = array(wire.text(f"large-{first}") + numbers(*range(5000)) for first in range(0, 200_000, 5000))
+        assert len(large.ask(forwarded(request(LIST_REASSIGNMENTS, TIMEOUT, partitions)))) > 20 * 200_000
+        repeated = array([wire.text("large-0") + numbers(*[0] * (PARTITIONS + 20_000))])
+        assert b"excessively large" in large.ask(request(LIST_REASSIGNMENTS, TIMEOUT, repeated))
+        assert large.ask(forwarded(request(ELECT_LEADERS, b"\0", partitions, TIMEOUT))).count(b"was not available") == 200_000
         renewal = forwarded(request(RENEW_TOKEN, wire.text("no token has this HMAC"), struct.pack(">q", 1000)))
         assert body_of(unwrapped(large.ask(renewal))).take("h") == TOKEN_NOT_FOUND
         assert b"127.0.0.1" in large.ask(request(DESCRIBE_CLUSTER, b"\1\2"))

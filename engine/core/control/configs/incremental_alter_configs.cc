@@ -76,6 +76,13 @@ std::optional<ApiError> alter_loggers(const HandlerContext& context, const Resou
   return std::nullopt;
 }
 
+std::optional<ApiError> alter_stored_configs(const HandlerContext& context, const ResourceChanges& resource,
+                                             RecordList& records, StaleElrs& stale_elrs) {
+  const ConfigResource target{static_cast<ConfigResourceType>(resource.resource_type),
+                              std::string(resource.resource_name)};
+  return alter_resource_configs(context, target, alterations_of(resource), false, records, stale_elrs);
+}
+
 }  // namespace
 
 IncrementalAlterConfigsResponse incremental_alter_configs(const HandlerContext& context,
@@ -87,10 +94,15 @@ IncrementalAlterConfigsResponse incremental_alter_configs(const HandlerContext& 
         if (resource.resource_type == broker_logger_resource_type) {
           return alter_loggers(context, resource, request.validate_only, loggers);
         }
-        const ConfigResource target{static_cast<ConfigResourceType>(resource.resource_type),
-                                    std::string(resource.resource_name)};
-        return alter_resource_configs(context, target, alterations_of(resource), false, to, stale_elrs);
+        return alter_stored_configs(context, resource, to, stale_elrs);
       });
+}
+
+bool ConfigChangesInSteps::step(const HandlerContext&, WalkBudget& budget, RecordList& records) {
+  return resources_.step(kept_.get(), request_, budget, records, response,
+                         [&](const ResourceChanges& resource, RecordList& to, StaleElrs& stale_elrs) {
+                           return alter_stored_configs(kept_.get(), resource, to, stale_elrs);
+                         });
 }
 
 }  // namespace hayward::core

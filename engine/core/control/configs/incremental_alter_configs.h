@@ -2,8 +2,10 @@
 // Owner: engine/core/control. Runs on shard 0 of the active controller.
 #pragma once
 
+#include "engine/core/control/configs/alter_each_resource.h"
 #include "engine/core/control/configs/loggers.h"
 #include "engine/core/control/request/context.h"
+#include "engine/core/control/request/list_walks.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
 
@@ -19,5 +21,28 @@ namespace hayward::core {
 messages::IncrementalAlterConfigsResponse incremental_alter_configs(
     const HandlerContext& context, const messages::IncrementalAlterConfigsRequest& request, RecordList& records,
     Loggers* loggers = nullptr);
+
+// The same in steps (node/requests/walk_in_parts.h), without loggers. The image must not change until the response is
+// encoded.
+class ConfigChangesInSteps {
+ public:
+  using Request = messages::IncrementalAlterConfigsRequest;
+  using Response = messages::IncrementalAlterConfigsResponse;
+  static constexpr auto list = &Response::responses;
+  static constexpr bool repeats_items = true;
+  static constexpr bool checks_size_itself = true;
+
+  ConfigChangesInSteps(const HandlerContext& context, const Request& request, Arena& arena)
+      : request_(request), kept_(context, arena) {}
+  // Returns true when the response and the records are complete.
+  bool step(const HandlerContext& context, WalkBudget& budget, RecordList& records);
+
+  Response response;
+
+ private:
+  const Request& request_;
+  const KeptContext kept_;
+  EachResource resources_;
+};
 
 }  // namespace hayward::core

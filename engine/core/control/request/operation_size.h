@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <type_traits>
 
 #include "engine/core/control/request/context.h"
 #include "schemas/messages/alter_client_quotas_request.h"
@@ -28,6 +29,16 @@
 
 namespace hayward::core {
 
+// These requests can list every partition, config or ACL of a cluster, although few of them need a change. Tools do
+// that: kafka-topics.sh --describe asks for the reassignments of all partitions, and MirrorMaker repeats all configs
+// and ACLs. Long lists are handled in steps (node/requests/walk_in_parts.h), so only their memory is limited.
+template <class Request>
+inline constexpr bool may_list_the_cluster = std::is_same_v<Request, messages::ListPartitionReassignmentsRequest> ||
+                                             std::is_same_v<Request, messages::AlterPartitionReassignmentsRequest> ||
+                                             std::is_same_v<Request, messages::ElectLeadersRequest> ||
+                                             std::is_same_v<Request, messages::IncrementalAlterConfigsRequest> ||
+                                             std::is_same_v<Request, messages::CreateAclsRequest>;
+
 // The sum of `count(item)` over all items. An item with the count 0 is counted as 1.
 template <class Items, class Count>
 std::size_t sum_over(const Items& items, Count&& count) {
@@ -36,7 +47,7 @@ std::size_t sum_over(const Items& items, Count&& count) {
   return sum;
 }
 
-// For user operations that change metadata, items_in() returns a lower bound for the number of changes.
+// For user operations that change metadata, items_in() returns the number of changes that they ask for.
 
 inline std::size_t items_in(const messages::CreateTopicsRequest& request) {
   return sum_over(request.topics, [](const auto& topic) { return 1 + topic.configs.size(); });
@@ -48,8 +59,15 @@ inline std::size_t items_in(const messages::CreatePartitionsRequest& request) { 
 inline std::size_t items_in(const messages::AlterConfigsRequest& request) {
   return sum_over(request.resources, [](const auto& resource) { return resource.configs.size(); });
 }
-inline std::size_t items_in(const messages::IncrementalAlterConfigsRequest& request) {
+inline std::size_t configs_in(const messages::IncrementalAlterConfigsRequest& request) {
   return sum_over(request.resources, [](const auto& resource) { return resource.configs.size(); });
+}
+// A walk takes the resources one by one, so only the largest one counts.
+inline std::size_t items_in(const messages::IncrementalAlterConfigsRequest& request) {
+  if (request.resources.size() > max_listed_resources) return configs_in(request);
+  std::size_t most = 0;
+  for (const auto& resource : request.resources) most = std::max(most, resource.configs.size());
+  return most;
 }
 inline std::size_t items_in(const messages::AlterClientQuotasRequest& request) {
   // A valid entity has at most two parts: user and client-id.
@@ -93,13 +111,13 @@ inline std::size_t items_in(const messages::DescribeQuorumRequest& request) {
 template <class Request>
 inline constexpr std::size_t max_items = max_records_per_user_operation;
 template <>
-inline constexpr std::size_t max_items<messages::ElectLeadersRequest> = max_listed_partitions;
-// This limit is higher than the limit of 10,000 records, because some partitions need no record, for example if the
-// request cancels a reassignment that does not exist.
+inline constexpr std::size_t max_items<messages::ElectLeadersRequest> = max_answered_partitions;
 template <>
-inline constexpr std::size_t max_items<messages::AlterPartitionReassignmentsRequest> = 20'000;
+inline constexpr std::size_t max_items<messages::AlterPartitionReassignmentsRequest> = max_answered_partitions;
 template <>
-inline constexpr std::size_t max_items<messages::ListPartitionReassignmentsRequest> = max_listed_partitions;
+inline constexpr std::size_t max_items<messages::ListPartitionReassignmentsRequest> = SIZE_MAX;
+template <>
+inline constexpr std::size_t max_items<messages::CreateAclsRequest> = max_listed_resources;
 template <>  // a broker lists at most 2,250 partitions in one request, far fewer than this limit
 inline constexpr std::size_t max_items<messages::AssignReplicasToDirsRequest> = 20'000;
 template <>

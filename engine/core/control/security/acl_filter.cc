@@ -84,9 +84,7 @@ const Acls::Entry* AclSearch::next(WalkBudget& budget) {
   constexpr std::size_t lookup_cost = 10;  // one lookup takes about as long as visiting 10 ACLs
   while (!done() && !budget.spent()) {
     Acls::Range& range = ranges_[range_];
-    const std::size_t cost = range.empty() ? lookup_cost : 1;
-    budget.charge(cost);
-    work_ += cost;
+    budget.charge(range.empty() ? lookup_cost : 1);
     if (range.empty()) {
       ++range_;
       continue;

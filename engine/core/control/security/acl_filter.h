@@ -45,14 +45,11 @@ class AclSearch {
   // Returns the next match. Returns nullptr if the search is done, or if the budget is used up.
   const Acls::Entry* next(WalkBudget& budget);
   bool done() const { return range_ == ranges_.size(); }
-  // The work so far, in the units of the budget.
-  std::size_t work() const { return work_; }
 
  private:
   AclFilter filter_;
   std::vector<Acls::Range> ranges_;
   std::size_t range_ = 0;  // the earlier ones are done
-  std::size_t work_ = 0;
 };
 
 // The size of the texts with which a response shows the ACL.

@@ -58,16 +58,15 @@ DeleteAclsResponse delete_acls(const HandlerContext& context, const DeleteAclsRe
   return deletion.response;
 }
 
-// The work of one request is limited. It is enough to visit all ACLs once, and also to look up the ACLs of thousands of
-// single resources.
-AclDeletion::AclDeletion(const HandlerContext& context, const Request& request, Arena& arena)
-    : request_(request), arena_(arena), work_left_(context.image.acls().all().size() + 100'000) {}
+AclDeletion::AclDeletion(const HandlerContext&, const Request& request, Arena& arena)
+    : request_(request), arena_(arena) {}
 
 bool AclDeletion::step(const HandlerContext& context, WalkBudget& budget, RecordList& records) {
-  while (search_ || response.filter_results.size() < request_.filters.size()) {
+  while (search_ || response.filter_results.size() < request_.filters.size() ||
+         (!sharing_filters_.empty() && !shared_search_has_begun_)) {
     if (budget.spent()) return false;
     if (!search_) {
-      begin_next_filter(context.image.acls());
+      begin_next_search(context.image.acls());
       budget.charge(1);
     } else if (const auto fault = find_next_match(budget)) {
       response = all_failed(arena_, request_, *fault);
@@ -83,32 +82,49 @@ bool AclDeletion::step(const HandlerContext& context, WalkBudget& budget, Record
   return true;
 }
 
-void AclDeletion::begin_next_filter(const Acls& acls) {
-  const AclFilter filter = filter_of(request_.filters[response.filter_results.size()]);
+void AclDeletion::begin_next_search(const Acls& acls) {
+  const std::size_t position = response.filter_results.size();
+  if (position == request_.filters.size()) {
+    constexpr std::int8_t any_code = 1;
+    shared_search_has_begun_ = true;
+    search_.emplace(acls, AclFilter{any_code, std::nullopt, any_code, std::nullopt, std::nullopt, any_code, any_code});
+    return;
+  }
+  const AclFilter filter = filter_of(request_.filters[position]);
   FilterResult& result = response.filter_results.push_back(arena_);
   result.error_message = std::nullopt;
   if (filter.has_unknown_pattern()) set_filter_error(arena_, invalid_request("Unknown patternFilter."), result);
   else if (filter.has_unknown_entry()) set_filter_error(arena_, invalid_request("Unknown entryFilter."), result);
+  else if (filter.principal && !filter.resource_name) sharing_filters_.emplace(*filter.principal, position);
   else search_.emplace(acls, filter);
 }
 
 std::optional<ApiError> AclDeletion::find_next_match(WalkBudget& budget) {
   const Acls::Entry* match = search_->next(budget);
-  if (search_->work() >= work_left_) return too_many_records();
-  if (match != nullptr) {
-    if (removed_.size() >= max_records_per_user_operation) {
-      return invalid_request("Cannot remove more than " + std::to_string(max_records_per_user_operation) +
-                             " acls in a single delete operation.");
-    }
-    // Each filter that matches an ACL repeats its texts, so a small request could ask for gigabytes.
-    text_bytes_ += text_bytes(match->second);
-    if (text_bytes_ > max_joined_response_bytes) return too_many_records();
-    add_match(arena_, match->second, response.filter_results[response.filter_results.size() - 1]);
-    removed_.insert(match->first);
-  } else if (search_->done()) {
-    work_left_ -= search_->work();
-    search_.reset();
+  if (match == nullptr) {
+    if (search_->done()) search_.reset();
+    return std::nullopt;
   }
+  if (!shared_search_has_begun_) return remove(*match, response.filter_results.size() - 1);
+  for (auto [at, end] = sharing_filters_.equal_range(match->second.principal); at != end; ++at) {
+    budget.charge(1);
+    if (!filter_of(request_.filters[at->second]).matches(match->second)) continue;
+    if (auto fault = remove(*match, at->second)) return fault;
+  }
+  return std::nullopt;
+}
+
+std::optional<ApiError> AclDeletion::remove(const Acls::Entry& match, std::size_t filter) {
+  constexpr std::size_t bytes_of_item = 256;  // in memory, with the room that its list has given up while growing
+  if (removed_.size() >= max_records_per_user_operation) {
+    return invalid_request("Cannot remove more than " + std::to_string(max_records_per_user_operation) +
+                           " acls in a single delete operation.");
+  }
+  // Each filter that matches an ACL repeats it, so a small request could ask for gigabytes.
+  response_bytes_ += bytes_of_item + text_bytes(match.second);
+  if (response_bytes_ > max_joined_response_bytes) return too_many_records();
+  add_match(arena_, match.second, response.filter_results[filter]);
+  removed_.insert(match.first);
   return std::nullopt;
 }
 

@@ -2,8 +2,10 @@
 // Owner: engine/core/control. Runs on shard 0 of the active controller.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
+#include <string_view>
 
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/context.h"
@@ -21,11 +23,12 @@ bool is_readable(const messages::DeleteAclsRequest& request);
 // filters can match the same ACL. Errors:
 // - invalid_request: the filter has an unknown code
 // - invalid_request, for all filters: the filters match more than 10,000 ACLs in total; nothing is removed
-// - policy_violation, for all filters: the search takes too long, or the response is too large; nothing is removed
+// - policy_violation, for all filters: the response is too large; nothing is removed
 messages::DeleteAclsResponse delete_acls(const HandlerContext& context, const messages::DeleteAclsRequest& request,
                                          RecordList& records);
 
 // The same in steps (node/requests/walk_in_parts.h). The image must not change until the response is encoded.
+// No index finds the ACLs of a principal. So all filters with a principal and without a resource share one last search.
 class AclDeletion {
  public:
   using Request = messages::DeleteAclsRequest;
@@ -39,15 +42,17 @@ class AclDeletion {
   Response response;
 
  private:
-  void begin_next_filter(const Acls& acls);
-  // Returns the error if the whole request must fail.
+  void begin_next_search(const Acls& acls);
+  // These return the error if the whole request must fail.
   std::optional<ApiError> find_next_match(WalkBudget& budget);
+  std::optional<ApiError> remove(const Acls::Entry& match, std::size_t filter);
 
   const Request& request_;
   Arena& arena_;
-  std::optional<AclSearch> search_;  // for the last filter that has a result in the response
-  std::size_t work_left_;            // for this search and the later ones
-  std::size_t text_bytes_ = 0;       // of the response
+  std::optional<AclSearch> search_;  // the shared one, or for the last filter that has a result in the response
+  std::multimap<std::string_view, std::size_t> sharing_filters_;  // their positions, by principal
+  bool shared_search_has_begun_ = false;
+  std::size_t response_bytes_ = 0;
   std::set<Uuid> removed_;
 };
 

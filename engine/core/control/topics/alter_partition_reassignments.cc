@@ -92,27 +92,39 @@ std::optional<ApiError> alter(std::string_view topic_name,
 AlterPartitionReassignmentsResponse alter_partition_reassignments(const HandlerContext& context,
                                                                   const AlterPartitionReassignmentsRequest& request,
                                                                   RecordList& records) {
-  AlterPartitionReassignmentsResponse response;
-  if (request.topics.empty()) return response;
+  if (request.topics.empty()) return {};
+  ReassignmentChanges changes(context, request, context.arena);
+  WalkBudget unlimited(SIZE_MAX);
+  changes.step(context, unlimited, records);
+  return changes.response;
+}
+
+ReassignmentChanges::ReassignmentChanges(const HandlerContext& context, const Request& request, Arena& arena)
+    : request_(request), kept_(context, arena) {
   response.error_message = std::nullopt;
   response.allow_replication_factor_change = request.allow_replication_factor_change;
-  PartitionChanges changes(context, records);
-  response.responses.reserve(context.arena, request.topics.size());
-  for (const auto& wanted_topic : request.topics) {
-    auto& topic_answer = response.responses.push_back(context.arena);
-    topic_answer.name = wanted_topic.name;
-    topic_answer.partitions.reserve(context.arena, wanted_topic.partitions.size());
-    for (const auto& wanted : wanted_topic.partitions) {
-      const ApiError fault =
-          alter(wanted_topic.name, wanted, request.allow_replication_factor_change, changes).value_or(ApiError{});
-      auto& answer = topic_answer.partitions.push_back(context.arena);
-      answer.partition_index = wanted.partition_index;
-      answer.error_code = fault.code;
-      answer.error_message = text_of(fault, context.arena);
-    }
-  }
+  response.responses.reserve(arena, request.topics.size());
+}
+
+bool ReassignmentChanges::step(const HandlerContext&, WalkBudget& budget, RecordList& records) {
+  using Wanted = Request::ReassignableTopic;
+  Arena& arena = kept_.get().arena;
+  if (!changes_) changes_.emplace(kept_.get(), records);
   records.set_atomic();
-  return response;
+  const auto begin_topic = [&](const Wanted& topic) {
+    auto& answer = response.responses.push_back(arena);
+    answer.name = topic.name;
+    answer.partitions.reserve(arena, topic.partitions.size());
+  };
+  const auto change = [&](const Wanted& topic, const Request::ReassignablePartition& wanted) {
+    const ApiError fault =
+        alter(topic.name, wanted, request_.allow_replication_factor_change, *changes_).value_or(ApiError{});
+    auto& answer = response.responses[response.responses.size() - 1].partitions.push_back(arena);
+    answer.partition_index = wanted.partition_index;
+    answer.error_code = fault.code;
+    answer.error_message = text_of(fault, arena);
+  };
+  return position_.walk(request_.topics, &Wanted::partitions, budget, begin_topic, change);
 }
 
 }  // namespace hayward::core

@@ -2,7 +2,11 @@
 // Owner: engine/core/control. Runs on shard 0 of the active controller.
 #pragma once
 
+#include <optional>
+
+#include "engine/core/control/partitions/partition_changes.h"
 #include "engine/core/control/request/context.h"
+#include "engine/core/control/request/list_walks.h"
 #include "schemas/messages/alter_partition_reassignments_request.h"
 #include "schemas/messages/alter_partition_reassignments_response.h"
 
@@ -17,5 +21,27 @@ namespace hayward::core {
 // - policy_violation: the request has already changed 10,000 partitions.
 messages::AlterPartitionReassignmentsResponse alter_partition_reassignments(
     const HandlerContext& context, const messages::AlterPartitionReassignmentsRequest& request, RecordList& records);
+
+// The same in steps (node/requests/walk_in_parts.h), for a request with at least one topic. The image must not change
+// until the response is encoded.
+class ReassignmentChanges {
+ public:
+  using Request = messages::AlterPartitionReassignmentsRequest;
+  using Response = messages::AlterPartitionReassignmentsResponse;
+  static constexpr auto list = &Response::responses;
+  static constexpr bool repeats_items = true;
+
+  ReassignmentChanges(const HandlerContext& context, const Request& request, Arena& arena);
+  // Returns true when the response and the records are complete.
+  bool step(const HandlerContext& context, WalkBudget& budget, RecordList& records);
+
+  Response response;
+
+ private:
+  const Request& request_;
+  const KeptContext kept_;
+  std::optional<PartitionChanges> changes_;
+  ListedPartitions position_;
+};
 
 }  // namespace hayward::core

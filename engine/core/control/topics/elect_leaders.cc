@@ -62,32 +62,6 @@ TopicResult& topic_result(Arena& arena, std::string_view topic, ElectLeadersResp
   return result;
 }
 
-void elect_listed(const ElectLeadersRequest::TopicPartitions& wanted, Election election, PartitionChanges& changes,
-                  ElectLeadersResponse& response) {
-  Arena& arena = changes.context().arena;
-  TopicResult& result = topic_result(arena, wanted.topic, response);
-  result.partition_result.reserve(arena, wanted.partitions.size());
-  const std::string name = name_in_error_text(wanted.topic);
-  const Topic* topic = changes.topics().find(wanted.topic);
-  if (topic == nullptr) {
-    const std::string_view text = arena.copy("No such topic as " + name);
-    for (PartitionIndex index : wanted.partitions) {
-      add_result(arena, index, ErrorCode::unknown_topic_or_partition, text, result);
-    }
-    return;
-  }
-  for (PartitionIndex index : wanted.partitions) {
-    const Partition* partition = changes.topics().partition(*topic, index);
-    if (partition == nullptr) {
-      add_result(arena, index, ErrorCode::unknown_topic_or_partition,
-                 arena.copy("No such partition as " + name + "-" + std::to_string(index.value)), result);
-      continue;
-    }
-    const ErrorCode error = elect(*topic, *partition, election, changes);
-    add_result(arena, index, error, text_of(error), result);
-  }
-}
-
 PartitionRange partitions_that_need(Election election, const Topics& topics) {
   return election == Election::preferred ? topics.imbalanced() : topics.leaderless();
 }
@@ -115,10 +89,51 @@ ElectLeadersResponse elect_leaders(const HandlerContext& context, const ElectLea
     elections.step(context, unlimited, records);
     return elections.response;
   }
-  PartitionChanges changes(context, records);
-  response.replica_election_results.reserve(context.arena, request.topic_partitions.size());
-  for (const auto& wanted : request.topic_partitions) elect_listed(wanted, *election, changes, response);
-  return response;
+  ListedElections elections(context, request, context.arena);
+  WalkBudget unlimited(SIZE_MAX);
+  elections.step(context, unlimited, records);
+  return elections.response;
+}
+
+bool ListedElections::has_known_type(const Request& request) {
+  return election_of_type(request.election_type).has_value();
+}
+
+ListedElections::ListedElections(const HandlerContext& context, const Request& request, Arena& arena)
+    : request_(request), kept_(context, arena) {
+  HAYWARD_ASSERT(has_known_type(request), "the caller refuses unknown types of election");
+  response.replica_election_results.reserve(arena, request.topic_partitions.size());
+}
+
+bool ListedElections::step(const HandlerContext&, WalkBudget& budget, RecordList& records) {
+  using Wanted = Request::TopicPartitions;
+  if (!changes_) changes_.emplace(kept_.get(), records);
+  const bool is_complete = position_.walk(
+      request_.topic_partitions, &Wanted::partitions, budget, [&](const Wanted& wanted) { begin_topic(wanted); },
+      [&](const Wanted&, PartitionIndex index) { elect_partition(index); });
+  // If there are too many records, the caller refuses the whole request.
+  return is_complete || records.size() > max_records_per_user_operation;
+}
+
+void ListedElections::begin_topic(const Request::TopicPartitions& wanted) {
+  Arena& arena = kept_.get().arena;
+  topic_result(arena, wanted.topic, response).partition_result.reserve(arena, wanted.partitions.size());
+  topic_ = changes_->topics().find(wanted.topic);
+  if (topic_ == nullptr) no_such_topic_ = arena.copy("No such topic as " + name_in_error_text(wanted.topic));
+}
+
+void ListedElections::elect_partition(PartitionIndex index) {
+  constexpr ErrorCode missing = ErrorCode::unknown_topic_or_partition;
+  Arena& arena = kept_.get().arena;
+  TopicResult& result = response.replica_election_results[response.replica_election_results.size() - 1];
+  if (topic_ == nullptr) return add_result(arena, index, missing, no_such_topic_, result);
+  const Partition* partition = changes_->topics().partition(*topic_, index);
+  if (partition == nullptr) {
+    const std::string text = "No such partition as " + topic_->name + "-" + std::to_string(index.value);
+    return add_result(arena, index, missing, arena.copy(text), result);
+  }
+  const ErrorCode error = elect(*topic_, *partition, *election_of_type(request_.election_type), *changes_);
+  add_result(arena, index, error, text_of(error), result);
 }
 
 std::size_t ElectionsEverywhere::work_of(const Topics& topics, const Request& request) {

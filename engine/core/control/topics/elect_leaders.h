@@ -3,9 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string_view>
 #include <vector>
 
+#include "engine/core/control/partitions/partition_changes.h"
 #include "engine/core/control/request/context.h"
+#include "engine/core/control/request/list_walks.h"
 #include "engine/core/image/topics.h"
 #include "engine/core/image/walk_budget.h"
 #include "schemas/messages/elect_leaders_request.h"
@@ -45,6 +49,33 @@ class ElectionsEverywhere {
   std::vector<NodeId> ineligible_at_start_;
   std::vector<TopicOrdinal> listed_;  // the topics in the response, in ascending order
   std::uint32_t next_slot_ = 0;
+};
+
+// The same for a request with a list.
+class ListedElections {
+ public:
+  using Request = messages::ElectLeadersRequest;
+  using Response = messages::ElectLeadersResponse;
+  static constexpr auto list = &Response::replica_election_results;
+  static constexpr bool repeats_items = true;
+
+  static bool has_known_type(const Request& request);
+
+  ListedElections(const HandlerContext& context, const Request& request, Arena& arena);
+  bool step(const HandlerContext& context, WalkBudget& budget, RecordList& records);
+
+  Response response;
+
+ private:
+  void begin_topic(const Request::TopicPartitions& wanted);
+  void elect_partition(PartitionIndex index);
+
+  const Request& request_;
+  const KeptContext kept_;
+  std::optional<PartitionChanges> changes_;
+  ListedPartitions position_;
+  const Topic* topic_ = nullptr;    // null: it does not exist
+  std::string_view no_such_topic_;  // the error text in this case
 };
 
 }  // namespace hayward::core

@@ -1,5 +1,8 @@
 #include "engine/core/control/topics/list_partition_reassignments.h"
 
+#include <utility>
+
+#include "engine/core/control/request/error_responses.h"
 #include "engine/core/image/image.h"
 
 namespace hayward::core {
@@ -17,35 +20,44 @@ void add(Arena& arena, const Partition& partition, TopicAnswer& topic) {
   item.removing_replicas = Array<NodeId>(partition.removing_replicas());
 }
 
-void list_topic(const HandlerContext& context,
-                const ListPartitionReassignmentsRequest::ListPartitionReassignmentsTopics& wanted,
-                ListPartitionReassignmentsResponse& response) {
-  const Topics& topics = context.image.topics();
-  const Topic* topic = topics.find(wanted.name);
-  if (topic == nullptr) return;
-  TopicAnswer answer;
-  answer.name = topic->name;
-  for (PartitionIndex index : wanted.partition_indexes) {
-    const Partition* partition = topics.partition(*topic, index);
-    if (partition != nullptr && partition->is_reassigning()) add(context.arena, *partition, answer);
-  }
-  if (!answer.partitions.empty()) response.topics.push_back(context.arena, answer);
-}
-
 }  // namespace
 
 ListPartitionReassignmentsResponse list_partition_reassignments(const HandlerContext& context,
                                                                 const ListPartitionReassignmentsRequest& request) {
-  ListPartitionReassignmentsResponse response;
-  response.error_message = std::nullopt;
+  WalkBudget unlimited(SIZE_MAX);
   if (request.topics.is_null()) {
     AllReassignments all(context, request, context.arena);
-    WalkBudget unlimited(SIZE_MAX);
     all.step(context, unlimited);
     return all.response;
   }
-  for (const auto& wanted : request.topics) list_topic(context, wanted, response);
-  return response;
+  ListedReassignments listed(context, request, context.arena);
+  listed.step(context, unlimited);
+  return listed.response;
+}
+
+ListedReassignments::ListedReassignments(const HandlerContext&, const Request& request, Arena& arena)
+    : request_(request), arena_(arena) {
+  response.error_message = std::nullopt;
+}
+
+bool ListedReassignments::step(const HandlerContext& context, WalkBudget& budget) {
+  using Wanted = Request::ListPartitionReassignmentsTopics;
+  const Topics& topics = context.image.topics();
+  const auto begin_topic = [&](const Wanted& wanted) {
+    topic_ = topics.find(wanted.name);
+    topic_is_listed_ = false;
+  };
+  const bool is_complete = position_.walk(
+      request_.topics, &Wanted::partition_indexes, budget, begin_topic, [&](const Wanted&, PartitionIndex index) {
+        const Partition* partition = topic_ == nullptr ? nullptr : topics.partition(*topic_, index);
+        if (partition == nullptr || !partition->is_reassigning()) return;
+        if (!std::exchange(topic_is_listed_, true)) response.topics.push_back(arena_).name = topic_->name;
+        add(arena_, *partition, response.topics[response.topics.size() - 1]);
+        ++found_;
+      });
+  if (found_ <= topics.reassigning().size() + max_records_per_user_operation) return is_complete;
+  response = error_response(request_, ErrorCode::policy_violation, arena_);
+  return true;
 }
 
 AllReassignments::AllReassignments(const HandlerContext&, const Request&, Arena& arena) : arena_(arena) {

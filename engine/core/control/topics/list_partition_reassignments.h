@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/core/control/request/context.h"
+#include "engine/core/control/request/list_walks.h"
 #include "engine/core/image/topics.h"
 #include "engine/core/image/walk_budget.h"
 #include "schemas/messages/list_partition_reassignments_request.h"
@@ -42,6 +43,28 @@ class AllReassignments {
   Arena& arena_;
   std::uint32_t next_slot_ = 0;
   std::priority_queue<Found, std::vector<Found>, std::greater<>> found_;
+};
+
+// The same for a request with a list. A partition that is listed again is answered again, so the request gets
+// policy_violation if such repetitions would make the response much larger than the list of all reassignments.
+class ListedReassignments {
+ public:
+  using Request = messages::ListPartitionReassignmentsRequest;
+  using Response = messages::ListPartitionReassignmentsResponse;
+  static constexpr auto list = &Response::topics;
+
+  ListedReassignments(const HandlerContext& context, const Request& request, Arena& arena);
+  bool step(const HandlerContext& context, WalkBudget& budget);
+
+  Response response;
+
+ private:
+  const Request& request_;
+  Arena& arena_;
+  ListedPartitions position_;
+  std::size_t found_ = 0;
+  const Topic* topic_ = nullptr;  // null: it does not exist
+  bool topic_is_listed_ = false;  // in the response
 };
 
 }  // namespace hayward::core

@@ -4,6 +4,7 @@
 #include "engine/core/control/security/alter_user_scram_credentials.h"
 #include "engine/core/control/security/create_acls.h"
 #include "engine/core/control/security/create_delegation_token.h"
+#include "engine/core/control/security/create_many_acls.h"
 #include "engine/core/control/security/delete_acls.h"
 #include "engine/core/control/security/describe_acls.h"
 #include "engine/core/node/requests/handlers.h"
@@ -79,13 +80,17 @@ Outcome handle_alter_user_scram_credentials(HandlerCall& call) {
 Outcome handle_create_acls(HandlerCall& call) {
   CreateAclsRequest request;
   if (auto refused = decode_acl_change(call, request)) return std::move(*refused);
+  if (request.creations.size() > max_records_per_user_operation)
+    return walk_in_parts<ManyAclCreations, Walked::image>(call.node.config.records_per_step);
   return decide_and_append(call, request, create_acls, checks_size_itself);
 }
 Outcome handle_delete_acls(HandlerCall& call) {
   DeleteAclsRequest request;
   if (auto refused = decode_acl_change(call, request)) return std::move(*refused);
   const std::size_t per_step = call.node.config.records_per_step;
-  if (call.node.image.acls().all().size() > per_step) return walk_in_parts<AclDeletion, Walked::image>(per_step);
+  constexpr std::size_t filters_at_once = 10;  // each of them can visit all ACLs
+  if (call.node.image.acls().all().size() > per_step || request.filters.size() > filters_at_once)
+    return walk_in_parts<AclDeletion, Walked::image>(per_step);
   return decide_and_append(call, request, delete_acls, checks_size_itself);
 }
 Outcome handle_describe_acls(HandlerCall& call) {

@@ -109,6 +109,10 @@ Outcome handle_in_parts_if_long(HandlerCall& call, const typename Parts::Request
   return Parts::handle(call, request, items);
 }
 
+bool is_logger(const IncrementalAlterConfigsRequest::AlterConfigsResource& resource) {
+  return resource.resource_type == broker_logger_resource_type;
+}
+
 // The levels of loggers have no records, so their events come from the response.
 IncrementalAlterConfigsResponse alter_configs_and_loggers(NodeState& node, const HandlerContext& context,
                                                           const IncrementalAlterConfigsRequest& request,
@@ -146,18 +150,22 @@ Outcome handle_create_partitions(HandlerCall& call) {
   return change_metadata<CreatePartitionsRequest>(call, create_partitions, {.quota_error_since = 3});
 }
 Outcome handle_incremental_alter_configs(HandlerCall& call) {
+  IncrementalAlterConfigsRequest whole;
+  if (auto refused = decode_request(call, whole)) return std::move(*refused);
+  // A change of a logger cannot be undone, so such a request is never a walk.
+  const bool has_loggers = std::ranges::any_of(whole.resources, is_logger);
+  if (has_loggers && configs_in(whole) > max_records_per_user_operation)
+    return refuse_at_limit(call, IncrementalAlterConfigsRequest{}, Limit::request_items);
   if (!call.is_active()) {  // a controller can change its own log level even if it is not active
-    IncrementalAlterConfigsRequest request;
-    if (auto refused = decode_request(call, request)) return std::move(*refused);
-    const bool only_loggers = std::ranges::all_of(
-        request.resources, [](const auto& resource) { return resource.resource_type == broker_logger_resource_type; });
-    if (only_loggers && !request.resources.empty()) {
-      return outcome_with(call, alter_configs_and_loggers(call.node, call.handler(), request, call.records),
-                          WaitFor::nothing);
-    }
+    if (!has_loggers || !std::ranges::all_of(whole.resources, is_logger))
+      return refuse_request(call, whole, ErrorCode::not_controller);
+    return outcome_with(call, alter_configs_and_loggers(call.node, call.handler(), whole, call.records),
+                        WaitFor::nothing);
   }
-  return change_metadata<IncrementalAlterConfigsRequest>(
-      call,
+  const std::size_t per_step = call.node.config.records_per_step;
+  if (!has_loggers && configs_in(whole) > per_step) return walk_in_parts<ConfigChangesInSteps, Walked::image>(per_step);
+  return decide_and_append(
+      call, whole,
       [&call](const HandlerContext& context, const IncrementalAlterConfigsRequest& request, RecordList& records) {
         return alter_configs_and_loggers(call.node, context, request, records);
       },
@@ -172,10 +180,16 @@ Outcome handle_elect_leaders(HandlerCall& call) {
   const std::size_t per_step = call.node.config.partitions_per_scan;
   if (ElectionsEverywhere::work_of(call.node.image.topics(), request) > per_step)
     return walk_in_parts<ElectionsEverywhere, Walked::image>(per_step);
+  if (items_in(request) > per_step && ListedElections::has_known_type(request))
+    return walk_in_parts<ListedElections, Walked::image>(per_step);
   return decide_and_append(call, request, elect_leaders);
 }
 Outcome handle_alter_partition_reassignments(HandlerCall& call) {
-  return change_metadata<AlterPartitionReassignmentsRequest>(call, alter_partition_reassignments);
+  AlterPartitionReassignmentsRequest request;
+  if (auto refused = decode_change(call, request)) return std::move(*refused);
+  const std::size_t per_step = call.node.config.partitions_per_scan;
+  if (items_in(request) > per_step) return walk_in_parts<ReassignmentChanges, Walked::image>(per_step);
+  return decide_and_append(call, request, alter_partition_reassignments);
 }
 
 // Requests that brokers send to change metadata.
@@ -200,6 +214,7 @@ Outcome handle_list_partition_reassignments(HandlerCall& call) {
   const std::size_t per_step = call.node.config.partitions_per_scan;
   if (request.topics.is_null() && call.node.image.topics().reassigning().size() > per_step)
     return walk_in_parts<AllReassignments, Walked::image>(per_step);
+  if (items_in(request) > per_step) return walk_in_parts<ListedReassignments, Walked::image>(per_step);
   return outcome_with(call, list_partition_reassignments(call.handler(), request), WaitFor::commit);
 }
 Outcome handle_describe_configs(HandlerCall& call) {

@@ -118,6 +118,7 @@ std::optional<Outcome> decode_request(HandlerCall& call, Request& request) {
     return refuse_request(call, listed, access_error_code(call.access, Request::api_key));
   };
   if (call.cut || (denied && has_single_error<Request>)) return refuse(Request{}, Limit::request_size);
+  if (may_list_the_cluster<Request> && !denied) call.node.arena.limit_decoding(decoded_list_bytes + call.body.size());
   Reader reader(call.body);
   if (!decode(reader, call.context.api_version, call.node.arena, request)) {
     if (call.node.arena.is_exhausted()) return refuse(Request{}, Limit::request_size);

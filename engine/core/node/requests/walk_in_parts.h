@@ -38,14 +38,19 @@ class ResponseInSteps {
     size_ = bytes_.size() + tail_bytes();
   }
 
-  // Returns the bytes of encode_response() when the last item is done.
-  std::optional<Buffer> step(WalkBudget& budget) {
-    for (; measured_ < count(); ++measured_) {
-      if (budget.spent()) return std::nullopt;
+  // Call this before each step().
+  void measure(WalkBudget& budget) {
+    for (; measured_ < count() && !budget.spent(); ++measured_) {
       const std::size_t size = encoded_size(with_only(measured_), version_) - empty_size_;
       size_ += size;
       budget.charge(1 + size / bytes_per_unit);
     }
+  }
+  std::size_t size() const { return size_; }
+
+  // Returns the bytes of encode_response() when the last item is done.
+  std::optional<Buffer> step(WalkBudget& budget) {
+    if (measured_ < count()) return std::nullopt;
     bytes_.reserve(size_);
     for (; encoded_ < count(); ++encoded_) {
       if (budget.spent()) return std::nullopt;
@@ -92,6 +97,8 @@ enum class Walked : std::uint8_t {
 // - A constructor from a HandlerContext, the request, and the arena for the response. Only the last two stay valid.
 // - bool step(const HandlerContext&, WalkBudget&): returns true when the member `response` is complete. A walk that
 //   changes metadata also takes the RecordList.
+// - Optional constants: `repeats_items` if the response answers a list in the request, and `checks_size_itself` if the
+//   walk may produce more than max_records_per_user_operation records.
 template <class Walk, Walked walked>
 class PartsOfWalk final : public RequestParts {
  public:
@@ -104,14 +111,20 @@ class PartsOfWalk final : public RequestParts {
     holds_image_ = false;
     std::optional<Outcome> result = step(call);
     holds_image_ = !result && walked == Walked::image;
-    if (result) outcome = std::move(*result);
-    return result.has_value();
+    if (!result) return false;
+    outcome = std::move(*result);
+    // An Envelope copies the response, so the memory of the walk is given back first.
+    encoding_.reset();
+    walk_.reset();
+    arena_.reset();
+    return true;
   }
 
  private:
   void begin(HandlerCall& call) {
     Reader reader(call.body);
     decode(reader, call.context.api_version, arena_, request_);  // cannot fail: it was decoded before
+    decoded_bytes_ = arena_.bytes_used();
     walk_.emplace(call.handler(), request_, arena_);
     records_.emplace(call.records);
     log_end_ = call.node.raft.log.end();
@@ -121,11 +134,17 @@ class PartsOfWalk final : public RequestParts {
     if (walked == Walked::image && !call.is_active()) return refuse_request(call, request_, ErrorCode::not_controller);
     WalkBudget budget(per_step_);
     if (!encoding_) {
-      if (!walk(call.handler(), budget)) return std::nullopt;
-      if (records_->size() > max_records_per_user_operation)
-        return refuse_request(call, request_, ErrorCode::policy_violation);
+      const bool is_complete = walk(call.handler(), budget);
+      if (is_too_large(arena_.bytes_used() - decoded_bytes_)) return refuse_large_response(call);
+      if (!is_complete) return std::nullopt;
+      constexpr bool checks_itself = requires { Walk::checks_size_itself; };
+      if (!checks_itself && records_->size() > max_records_per_user_operation)
+        return refuse_at_limit(call, request_, Limit::records);
+      note_refused_items<typename Walk::Request>(call, walk_->response);
       encoding_.emplace(call.correlation_id, call.context.api_version, walk_->response);
     }
+    encoding_->measure(budget);
+    if (is_too_large(encoding_->size())) return refuse_large_response(call);
     std::optional<Buffer> response = encoding_->step(budget);
     if (!response) return std::nullopt;
     Outcome outcome;
@@ -140,6 +159,15 @@ class PartsOfWalk final : public RequestParts {
     return append_decided(call, request_, std::move(outcome));
   }
 
+  // The size of the cluster does not limit a response that repeats the items of its request.
+  static bool is_too_large(std::size_t response_bytes) {
+    constexpr bool repeats_items = requires { Walk::repeats_items; };
+    return repeats_items && response_bytes > max_joined_response_bytes;
+  }
+  static Outcome refuse_large_response(const HandlerCall& call) {
+    return refuse_at_limit(call, typename Walk::Request{}, Limit::response_size);
+  }
+
   bool walk(const HandlerContext& context, WalkBudget& budget) {
     if constexpr (requires { walk_->step(context, budget); }) return walk_->step(context, budget);
     else return walk_->step(context, budget, *records_);
@@ -149,6 +177,7 @@ class PartsOfWalk final : public RequestParts {
   bool holds_image_ = false;
   Offset log_end_ = no_offset;  // at the first step
   Arena arena_;
+  std::size_t decoded_bytes_ = 0;  // the request's part of `arena_`
   typename Walk::Request request_;
   std::optional<Walk> walk_;
   std::optional<RecordList> records_;

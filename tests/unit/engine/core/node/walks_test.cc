@@ -16,6 +16,7 @@
 #include "schemas/messages/elect_leaders_response.h"
 #include "schemas/messages/envelope_request.h"
 #include "schemas/messages/envelope_response.h"
+#include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/list_partition_reassignments_request.h"
 #include "schemas/messages/renew_delegation_token_request.h"
 #include "tests/unit/engine/core/node/broker_slices.h"
@@ -164,6 +165,59 @@ TEST_F(Walks, ListPartitionReassignmentsWithoutAList) {
   ASSERT_EQ(image().topics().reassigning().size(), 300u);
   ListPartitionReassignmentsRequest request;
   request.topics = decltype(request.topics)::null();
+  expect_same_response_in_steps(request);
+}
+
+TEST_F(Walks, DeleteAclsWithOverlappingFiltersOfEveryKind) {
+  machine.asked<CreateAclsResponse>(acls(0, many));
+  restart_with_steps_of(per_step);
+  DeleteAclsRequest request = deletion_of_acls("User:a", 2);
+  request.filters.push_back(arena, {2, "topic-3", 3, std::nullopt, std::nullopt, any, any});
+  request.filters.push_back(arena, {any, std::nullopt, any, "User:b", "another host", any, any});
+  machine.ask(1, request);
+  steps_until_answered(1);
+  const auto response = machine.answer<DeleteAclsResponse>(1);
+  std::vector<std::size_t> matches;
+  for (const auto& result : response.value().filter_results) matches.push_back(result.matching_acls.size());
+  EXPECT_EQ(matches, (std::vector<std::size_t>{many / 2, many / 2, 2, 0}));
+  EXPECT_EQ(image().acls().all().size(), many / 2 - 1);
+}
+
+TEST_F(Walks, ElectLeadersWithAList) {
+  make_partitions_without_preferred_leader();
+  ElectLeadersRequest request;
+  for (const char* name : {"a", "unknown", "balanced"}) {
+    auto& topic = request.topic_partitions.push_back(arena);
+    topic.topic = name;
+    for (std::int32_t i = 0; i < 100; ++i) topic.partitions.push_back(arena, PartitionIndex{i});
+  }
+  expect_same_response_in_steps(request);
+}
+
+TEST_F(Walks, ReassignmentsThatChangeNothing) {
+  create_topic("a", many, {1, 2});
+  AlterPartitionReassignmentsRequest request;
+  for (const char* name : {"a", "unknown"}) {
+    auto& topic = request.topics.push_back(arena);
+    topic.name = name;
+    for (std::int32_t i = 0; i < 150; ++i) {
+      auto& cancellation = topic.partitions.push_back(arena);
+      cancellation.partition_index = PartitionIndex{i};
+      cancellation.replicas = Array<NodeId>::null();
+    }
+  }
+  expect_same_response_in_steps(request);
+}
+
+TEST_F(Walks, ConfigsThatChangeNothing) {
+  create_topic("topic-7", 1, {1, 2});
+  IncrementalAlterConfigsRequest request;
+  for (std::size_t i = 0; i < many; ++i) {
+    auto& resource = request.resources.push_back(arena);
+    resource.resource_type = 2;
+    resource.resource_name = arena.copy("topic-" + std::to_string(i % (many - 2)));  // two are listed twice
+    resource.configs.push_back(arena, {"retention.ms", 1, std::nullopt});
+  }
   expect_same_response_in_steps(request);
 }
 

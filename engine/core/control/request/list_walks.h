@@ -1,0 +1,75 @@
+// Parts for a handler that goes through the list of a request in several steps (node/requests/walk_in_parts.h).
+// Owner: the walk. Runs on shard 0.
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "engine/core/control/request/context.h"
+#include "engine/core/image/walk_budget.h"
+
+namespace hayward::core {
+
+// The context of a walk's first step, for all its steps. A lease can end during the walk. Its fence comes after the
+// records of the walk, so the walk must not see it.
+class KeptContext {
+ public:
+  KeptContext(const HandlerContext& first, Arena& arena)
+      : request_(first.request),
+        ineligible_(first.ineligible_brokers.begin(), first.ineligible_brokers.end()),
+        lost_(first.lost_directories.begin(), first.lost_directories.end()),
+        unregistering_(first.unregistering_brokers.begin(), first.unregistering_brokers.end()),
+        context_{first.image,
+                 first.config,
+                 request_,
+                 first.next_offset,
+                 arena,
+                 first.prng,
+                 first.authorizer,
+                 ineligible_,
+                 lost_,
+                 unregistering_,
+                 /*mutation_quota=*/nullptr,
+                 first.denied,
+                 first.topic_defaults} {
+    request_.listener = arena.copy(request_.listener);
+    if (request_.client_id) request_.client_id = arena.copy(*request_.client_id);
+  }
+  KeptContext(const KeptContext&) = delete;
+  KeptContext& operator=(const KeptContext&) = delete;
+
+  const HandlerContext& get() const { return context_; }
+
+ private:
+  RequestContext request_;
+  const std::vector<NodeId> ineligible_;
+  const std::vector<LostDirectory> lost_;
+  const std::vector<NodeId> unregistering_;
+  const HandlerContext context_;
+};
+
+// A position in a list of topics, each of which has a list of partitions.
+class ListedPartitions {
+ public:
+  // Calls `begin(topic)` for each topic, and then `visit(topic, partition)` for each item of `topic.*partitions`. Stops
+  // when the budget is spent. Returns true at the end of the list.
+  template <class List, class Member, class Begin, class Visit>
+  bool walk(const List& topics, Member partitions, WalkBudget& budget, Begin&& begin, Visit&& visit) {
+    for (; topic_ < topics.size(); ++topic_, done_ = 0) {
+      const auto& topic = topics[topic_];
+      for (; done_ <= (topic.*partitions).size(); ++done_) {
+        if (budget.spent()) return false;
+        budget.charge(1);
+        if (done_ == 0) begin(topic);
+        else visit(topic, (topic.*partitions)[done_ - 1]);
+      }
+    }
+    return true;
+  }
+
+ private:
+  std::size_t topic_ = 0;
+  std::size_t done_ = 0;  // calls for this topic, including begin()
+};
+
+}  // namespace hayward::core
