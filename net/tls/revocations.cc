@@ -3,6 +3,7 @@
 #include <openssl/err.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "schemas/runtime/assert.h"
@@ -36,8 +37,8 @@ int objection_to(const RevocationList& list, unsigned reasons, std::int64_t now_
 
 struct Revocations::SignedList {
   const RevocationList* list = nullptr;
-  const X509* signer = nullptr;  // null: nobody who may speak for the certificate has signed the list
-  bool is_signer_good = false;   // if not, the list can only revoke
+  X509* signer = nullptr;       // null: nobody who may speak for the certificate has signed the list
+  bool is_signer_good = false;  // if not, the list can only revoke
   RevocationList::Entry entry = RevocationList::Entry::none;
 
   bool takes_back(const SignedList& older, std::int64_t now_s) const {
@@ -51,8 +52,12 @@ struct Revocations::SignedList {
 };
 
 Revocations::Revocations(RevocationLists lists, const std::vector<CertificatePtr>& more_certificates,
-                         const Identity& identity)
-    : lists_(std::move(lists)), trusted_(share(identity.trusted)), known_(share(identity.trusted)) {
+                         const Identity& identity, std::size_t kept_lists)
+    : lists_(std::move(lists)),
+      kept_lists_(kept_lists),
+      trusted_(share(identity.trusted)),
+      known_(share(identity.trusted)) {
+  HAYWARD_ASSERT(kept_lists_ <= lists_.size(), "the kept lists are among all lists");
   for (const CertificatePtr& certificate : more_certificates) known_.push_back(share(certificate.get()));
   for (const KeyEntry* entry : identity.entries())
     for (const CertificatePtr& certificate : entry->chain) known_.push_back(share(certificate.get()));
@@ -110,6 +115,17 @@ int Revocations::check(const Chain& chain, std::int64_t now_s, bool checks_signe
   return result;
 }
 
+// An authority that was made anew has the old name, and may count its serial numbers from 1 again. If each key
+// publishes a list, a number in one list then says nothing about the other key's certificates. Long numbers are random.
+bool Revocations::counts_only_own_key(X509* certificate, X509* issuer, std::int64_t now_s) const {
+  constexpr int bytes_of_random_serial = 7;
+  if (ASN1_STRING_length(X509_get0_serialNumber(certificate)) >= bytes_of_random_serial) return false;
+  return std::ranges::any_of(std::span(lists_).first(lists_.size() - kept_lists_), [&](const auto& list) {
+    return list->is_complete() && list->is_current(now_s) && list->is_signed_by(issuer) &&
+           list->reasons_for(certificate) == RevocationList::all_reasons;
+  });
+}
+
 int Revocations::check_certificate(const Chain& chain, std::size_t depth, std::int64_t now_s,
                                    bool checks_signers) const {
   using Entry = RevocationList::Entry;
@@ -120,6 +136,9 @@ int Revocations::check_certificate(const Chain& chain, std::size_t depth, std::i
   for (const auto& list : lists_) {
     if (!list->speaks_for(certificate)) continue;
     SignedList found = find_signer(*list, chain, depth, now_s, checks_signers);
+    const bool is_of_namesake = found.signer != nullptr && !list->is_indirect() && X509_check_ca(found.signer) != 0 &&
+                                !have_same_key(found.signer, chain[depth + 1]);
+    if (is_of_namesake && counts_only_own_key(certificate, chain[depth + 1], now_s)) continue;
     const unsigned reasons = list->reasons_for(certificate);
     const int objection = found.is_signer_good ? objection_to(*list, reasons, now_s) : X509_V_ERR_CRL_SIGNATURE_FAILURE;
     if (objection == X509_V_OK) covered |= reasons;

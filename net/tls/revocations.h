@@ -22,7 +22,9 @@ class Revocations {
   using Chain = std::vector<X509*>;  // each certificate is followed by its issuer
 
   // `more_certificates` are not trusted. They are those of keys that sign only lists, and of their issuers.
-  Revocations(RevocationLists lists, const std::vector<CertificatePtr>& more_certificates, const Identity& identity);
+  // The last `kept_lists` lists are from an earlier file.
+  Revocations(RevocationLists lists, const std::vector<CertificatePtr>& more_certificates, const Identity& identity,
+              std::size_t kept_lists = 0);
 
   // Returns X509_V_OK, or the reason to refuse the chain. Its signatures must have been verified.
   int check(const Chain& chain, std::int64_t now_s) const;
@@ -37,12 +39,14 @@ class Revocations {
   struct SignedList;
 
   bool is_trusted(const X509* certificate) const;
+  bool counts_only_own_key(X509* certificate, X509* issuer, std::int64_t now_s) const;
   int check(const Chain& chain, std::int64_t now_s, bool checks_signers) const;
   int check_certificate(const Chain& chain, std::size_t depth, std::int64_t now_s, bool checks_signers) const;
   SignedList find_signer(const RevocationList& list, const Chain& chain, std::size_t depth, std::int64_t now_s,
                          bool checks_signers) const;
 
   RevocationLists lists_;
+  std::size_t kept_lists_;
   std::vector<CertificatePtr> trusted_;
   std::vector<CertificatePtr> known_;  // the trusted ones, and then all others of the configuration
   std::vector<Chain> signers_;         // the chains of those that may sign lists and have signed one

@@ -40,8 +40,8 @@ class Certificate:
     """`store` is a PEM file with the key and the chain, and `trust` one with only this certificate. Each word of `name` becomes
     a CN. The extensions in `critical` are marked so."""
 
-    def __init__(self, folder, name, *extensions, issuer=None, critical=(), key=None, days=(-1, 90), digest=hashes.SHA256):
-        self.folder, self.key, self.serial = folder, key or ec.generate_private_key(ec.SECP256R1()), x509.random_serial_number()
+    def __init__(self, folder, name, *extensions, issuer=None, critical=(), key=None, days=(-1, 90), digest=hashes.SHA256, serial=None):
+        self.folder, self.key, self.serial = folder, key or ec.generate_private_key(ec.SECP256R1()), serial or x509.random_serial_number()
         self.name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, word) for word in name.split()])
         made = x509.CertificateBuilder((issuer or self).name, self.name, self.key.public_key(), self.serial)
         made = made.not_valid_before(day(days[0])).not_valid_after(day(days[1]))
@@ -49,7 +49,7 @@ class Certificate:
             made = made.add_extension(extension, extension in critical)
         text = made.sign((issuer or self).key, digest()).public_bytes(PEM)
         self.chain = text + (issuer.chain if issuer else b"")
-        self.store, self.trust = folder / f"{self.serial:x}.pem", folder / f"{self.serial:x}.crt"
+        self.store, self.trust = (folder / f"{x509.random_serial_number() if serial else self.serial:x}.{kind}" for kind in ("pem", "crt"))
         self.store.write_bytes(self.key.private_bytes(PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()) + self.chain)
         self.trust.write_bytes(text)
 

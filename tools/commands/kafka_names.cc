@@ -4,6 +4,8 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/auxv.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -53,6 +55,24 @@ fs::path folder_of_logs() {
   return fs::absolute(program).parent_path().parent_path() / "logs";
 }
 
+// Scripts expect only the lines of this start in the file. But it is the only log, and says why the last run ended, so
+// the old file is kept. Each running controller has a lock on its file: a start that is repeated only appends to it.
+int open_output(const fs::path& path) {
+  int log = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+  if (log < 0) return log;
+  struct stat old{};
+  if (::flock(log, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
+    const bool is_kept = ::lstat(path.c_str(), &old) == 0 && S_ISREG(old.st_mode) && old.st_size > 0 &&
+                         ::rename(path.c_str(), (path.string() + ".previous").c_str()) == 0;
+    ::close(log);
+    log =
+        ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, is_kept ? old.st_mode & 0777 : 0644);
+    if (log < 0) return log;
+  }
+  ::flock(log, LOCK_SH | LOCK_NB);
+  return log;
+}
+
 // Continues in a new process without a terminal. Returns true in the new process, and false in the old one. As in
 // Kafka, the output of the new process goes to $LOG_DIR/kafkaServer.out.
 bool continue_in_background() {
@@ -60,10 +80,7 @@ bool continue_in_background() {
   std::error_code error;
   fs::create_directories(folder, error);
   const fs::path path = folder / "kafkaServer.out";
-  // Scripts expect only the lines of this start in the file. But it is the only log, and says why the last run ended.
-  if (fs::is_regular_file(fs::symlink_status(path, error)))
-    fs::rename(path, folder / "kafkaServer.out.previous", error);
-  const int log = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  const int log = open_output(path);
   if (log < 0) std::exit(fail(path.string() + ": " + std::strerror(errno) + "; set LOG_DIR to another folder"));
   const int dev_null = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
   const pid_t child = ::fork();

@@ -94,6 +94,28 @@ def test_a_trust_store_has_the_same_certificates_as_in_kafka_and_the_others_are_
             assert ours == REFUSED or len(ours) > 1, (chosen, java.reason)
 
 
+def test_comments_about_blocks_and_blocks_in_comments_do_no_harm(both, roots, tmp_path):
+    file, hayward = tmp_path / "file", both[1]
+
+    def comments(block):
+        begin, *_, end = block.splitlines()
+        commented_out = [b"".join(sign + line for line in block.splitlines(True)) for sign in (b"# ", b"// ", b";")]
+        return [*commented_out, b"# one " + begin + b" block for each\n", b"# from " + begin + b" to " + end + b"\n", b"# no line break"]
+    for comment in comments(pem(make_list(roots[1]))):
+        file.write_bytes(comment + pem(make_list(roots[0])) + comment)
+        assert hayward.ask("lists", file) == ["1"], (comment, hayward.reason)
+    good, other = (root.trust.read_bytes() for root in roots[:2])
+    file.write_bytes(good)
+    alone = hayward.ask("trusted", as_file(trusting(file)))
+    for comment in comments(other):
+        file.write_bytes(comment + good + comment)
+        assert hayward.ask("trusted", as_file(trusting(file))) == alone, (comment, hayward.reason)
+    for damaged in other[:40] + other[41:], b"-----BEGIN CERTIFICATE-----\nREPLACE ME\n-----END CERTIFICATE-----\n":
+        file.write_bytes(good + damaged)
+        trusted, note = hayward.ask("trusted", as_file(trusting(file)))
+        assert [trusted] == alone and "is damaged" in note
+
+
 def test_a_key_store_in_utf_16_is_read(both, roots, tmp_path):
     (tmp_path / "store").write_bytes(WIDE["UTF-16"](roots[0].store.read_bytes()))
     found = both[1].ask("trusted", as_file(tls(tmp_path / "store", roots[0].trust)))

@@ -178,10 +178,14 @@ def test_keys_of_authorities(verdicts, tmp_path):
     narrow_root, wide_root = issue(tmp_path, "root", AUTHORITY, usage("key_cert_sign")), issue(tmp_path, "root", AUTHORITY)
     narrow, wide = issue(tmp_path, "middle", AUTHORITY, usage("key_cert_sign"), issuer=root), issue(tmp_path, "middle", AUTHORITY, issuer=root)
     roots = [root, next_root]
+    second, next_second = (issue(tmp_path, "client", issuer=each, serial=2) for each in roots)
     check(verdicts, {
         "a list of each key, old client": (True, roots, client, [make_list(root), make_list(next_root)]),
         "a list of each key, new client": (True, roots, next_client, [make_list(root), make_list(next_root)]),
         "revoked by the old key": ((None, False), roots, client, [make_list(root, client, days=(-2, 5)), make_list(next_root)]),
+        "the same short number under the other key": ((None, True), roots, second, [make_list(root), make_list(next_root, next_second)]),
+        "a short number, and only the new key signs": (False, roots, second, [make_list(next_root, second)]),
+        "a long number in the other key's list": ((None, False), roots, client, [make_list(root), make_list(next_root, client)]),
         "only the new key signs": (True, roots, client, [make_list(next_root)]),
         "revoked by the new key": (False, roots, client, [make_list(next_root, client)]),
         "the new key has no key usage": (True, [root, wide_root], client, [make_list(wide_root)]),

@@ -126,3 +126,14 @@ def test_check_names_what_has_no_effect(node, tmp_path):
     assert code == 0, said
     for text in "no revocation list of the trusted authorities /CN=other", "has a revocation list, which has no effect", "/CN=root is revoked":
         assert text in said
+
+
+def test_two_keys_with_one_name(node, tmp_path):
+    """The authority goes on with a new key, whose list also revokes the certificates of the old key."""
+    next_root, client = authority(tmp_path, "root"), issue(tmp_path, "client", issuer=node.root, serial=2)
+    node.root.trust.write_bytes(node.root.trust.read_bytes() + next_root.trust.read_bytes())
+    assert "one trusted key of /CN=root has no revocation list" in node.check(make_list(next_root))[1]
+    node.start(make_list(node.root) + make_list(next_root))
+    assert node.serves(client) and "one trusted key" not in node.controller.log()
+    node.publish(make_list(next_root, client), "keeps the old revocation list")
+    assert not node.serves(client)

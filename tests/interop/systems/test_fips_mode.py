@@ -88,6 +88,12 @@ def test_a_configuration_that_demands_a_missing_provider_stops_only_tls(cluster,
     cluster.hayward(name="plain", inside=inside).wait_for_log("active controller")
 
 
+def test_a_configuration_with_only_the_legacy_provider_is_no_fips_mode(cluster, root, secure, tmp_path):
+    (tmp_path / "openssl.cnf").write_text("openssl_conf = init\n[init]\nproviders = providers\n[providers]\nlegacy = old\n[old]\nactivate = 1\n")
+    controller = cluster.hayward(settings=secure, inside=["env", f"OPENSSL_CONF={tmp_path}/openssl.cnf"])
+    assert "FIPS" not in controller.log() and offers_chacha(controller, root.sign("client"))
+
+
 @on_request
 @pytest.mark.parametrize("kind, selects", [("PKCS12", False), ("JKS", True)])
 def test_with_a_provider_only_approved_algorithms_are_offered(cluster, jvm, root, secure, provider, tmp_path, kind, selects):

@@ -127,6 +127,12 @@ def test_the_start_commands_of_container_platforms_work(bin, controller, name, s
         assert f"the GC log in {log.parent} get no more lines" in log.read_text()
         if start == 1:
             assert "stopped" in log.with_suffix(".out.previous").read_text()
+            assert log.stat().st_mode & 0o777 == 0o600
+            for repeat in (1, 2):  # a start beside the running controller must not take its log away
+                run(bin, "kafka-server-start.sh", "-daemon", controller.config, LOG_DIR=str(log.parent))
+                wait_until(log.read_text, lambda: log.read_text().count(".lock") >= repeat and len(pids_of(controller)) == 1)
+            assert "ready on" in log.read_text() and "stopped" in log.with_suffix(".out.previous").read_text()
+        log.chmod(0o600)
         stopped = run(bin, "kafka-server-stop.sh", f"--node-id={controller.node_id}")
         assert stopped.returncode == 0, stopped
         wait_until("the controller has stopped", lambda: not listening(controller.port))

@@ -153,6 +153,9 @@ def test_the_crypto_policy_of_the_host_is_obeyed_or_named(cluster, root, secure,
     assert not speaks_old_tls(node, root)
     use_properties(of_red_hat, "-Djava.security.disableSystemPropertiesFile=true")
     assert speaks_old_tls(node, root)
+    policy.write_text("jdk.tls.disabledAlgorithms=SSLv3\n")
+    use_properties("security.useSystemPropertiesFile=true\n" + NO_OLD_TLS)
+    assert not speaks_old_tls(node, root), "the policy does not allow what the named file disables"
 
 
 def test_a_jaas_file_that_other_programs_share(cluster, tmp_path, monkeypatch):

@@ -65,6 +65,21 @@ bool load_security_file(const std::filesystem::path& path, JvmSecurity& jvm, int
   return true;
 }
 
+// The policy replaces the lines of the named file, but it must not allow what the operator has disabled there.
+void add_crypto_policy(JvmSecurity& jvm, int& files_left) {
+  const JvmSecurity named = jvm;
+  if (!load_security_file(crypto_policy_file, jvm, files_left))
+    jvm.unreadable_includes.emplace_back(crypto_policy_file);
+  for (const char* name : {"jdk.tls.disabledAlgorithms", "jdk.certpath.disabledAlgorithms", "jdk.disabled.namedCurves",
+                           "jdk.sasl.disabledMechanisms"}) {
+    if (named.security_property(name) == jvm.security_property(name)) continue;
+    std::string both;
+    for (const std::string& list : {named.security_property(name), jvm.security_property(name)})
+      for (const std::string& rule : split_quoted_list(list)) both += (both.empty() ? "" : ", ") + rule;
+    jvm.security_properties[name] = both;
+  }
+}
+
 }  // namespace
 
 JvmSecurity JvmSecurity::of_process() {
@@ -77,9 +92,8 @@ JvmSecurity JvmSecurity::of_process() {
   jvm.file = path_named_by(jvm.file, jvm.options);
   int files_left = 100;
   jvm.file_is_unreadable = !load_security_file(jvm.file, jvm, files_left);
-  if (lower(jvm.security_property("security.useSystemPropertiesFile")) == "true" && jvm.host_has_crypto_policy() &&
-      !load_security_file(crypto_policy_file, jvm, files_left))
-    jvm.unreadable_includes.emplace_back(crypto_policy_file);
+  if (lower(jvm.security_property("security.useSystemPropertiesFile")) == "true" && jvm.host_has_crypto_policy())
+    add_crypto_policy(jvm, files_left);
   return jvm;
 }
 

@@ -57,9 +57,31 @@ std::optional<Buffer> decode_body(std::string_view body) {
   return from_base64(digits);
 }
 
+bool is_comment_line(std::string_view line) {
+  line = config::trim(line);
+  return line.starts_with('#') || line.starts_with("//") || line.starts_with(';');
+}
+
 bool is_commented_out(std::string_view body) {
   const auto lines = config::split_list(body, '\n');
-  return lines.size() > 1 && std::ranges::all_of(lines, [](const std::string& line) { return line.starts_with('#'); });
+  return lines.size() > 1 && std::ranges::all_of(lines, is_comment_line);
+}
+
+// Whether the mark at `at` is only a word in a sentence of a comment.
+bool is_mentioned(std::string_view text, std::size_t at) {
+  constexpr std::size_t longest_comment = 200;  // so that the search stays short
+  const std::size_t from = at - std::min(at, longest_comment);
+  const std::size_t begin = from + (text.substr(from, at - from).find_last_of("\r\n") + 1);
+  std::string_view line = text.substr(begin, longest_comment);
+  line = line.substr(0, line.find_first_of("\r\n"));
+  if (line.size() == longest_comment || !is_comment_line(line)) return false;
+  // A line with nothing but the mark can begin or end a block that was commented out.
+  return std::ranges::any_of(line, [](unsigned char c) { return std::islower(c) != 0; }) && !line.contains("MI");
+}
+
+bool is_padded(std::string_view body) {
+  return !body.contains(':') &&
+         std::ranges::count_if(body, [](unsigned char c) { return std::isspace(c) == 0; }) % 4 == 0;
 }
 
 // Finds the remains of a block whose first line is missing or damaged. In base64, long DER objects begin with "MI".
@@ -69,7 +91,11 @@ std::size_t find_remains(std::string_view comment) {
     const std::string_view digits = comment.substr(at, line_length);
     if (digits.size() == line_length && digits.find_first_not_of(base64_digits) == nowhere) return at;
   }
-  return std::min(comment.find("END X509 CRL-"), comment.find("END CERTIFICATE-"));
+  for (const std::string_view mark : {"END X509 CRL-", "END CERTIFICATE-"}) {
+    for (std::size_t at = comment.find(mark); at != nowhere; at = comment.find(mark, at + 1))
+      if (!is_mentioned(comment, at)) return at;
+  }
+  return nowhere;
 }
 
 // The text between two DER objects.
@@ -99,12 +125,19 @@ class TextSplitter {
   // Returns the size of the text if no block follows. As in Kafka, the number of dashes does not matter.
   std::size_t find_begin(std::size_t from) const {
     for (std::size_t at = text_.find(begin_mark, from); at != nowhere; at = text_.find(begin_mark, at + 1)) {
+      if (is_mentioned(text_, at) && !has_body_below(at)) continue;
       const std::size_t label_end = text_.find_first_not_of(label_characters, at + 1);
       if (label_end == nowhere || text_[label_end] == '-') return at;
       const bool is_cut = text_[label_end] == '\r' || text_[label_end] == '\n';
       if (is_cut && std::string_view(text_).substr(0, at).ends_with("----")) return at;
     }
     return text_.size();
+  }
+
+  // A file without a final line break can end with a comment, which `cat` joins with the first line of a block.
+  bool has_body_below(std::size_t at) const {
+    const std::size_t next_line = text_.find_first_not_of(" \t\r\n", text_.find_first_of("\r\n", at));
+    return next_line != nowhere && text_[next_line] == 'M';
   }
 
   // Returns how much of the text belongs to the block.
@@ -129,6 +162,9 @@ class TextSplitter {
       std::string_view rest = as_text(part.content);
       while (const std::size_t size = rest.empty() ? 0 : decode_object(rest, part)) rest.remove_prefix(size);
       part.has_unknown_bytes = !rest.empty();
+      // The padding was not left out on purpose, but a part of the block is missing.
+      if (part.label.contains("CERTIFICATE") && part.certificates.empty() && !is_padded(body))
+        part.form = Form::damaged;
     }
     parts_.push_back(std::move(part));
     return end + end_mark.size();

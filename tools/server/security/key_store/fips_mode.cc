@@ -28,6 +28,10 @@ bool is_fips_mode_turned_off() {
 }
 
 FipsMode choose_fips_mode() {
+  // A common recipe for old key stores activates only the legacy provider, which turns the default one off.
+  if (!has_algorithms() && has_provider("legacy") && EVP_default_properties_is_fips_enabled(nullptr) != 1) {
+    [[maybe_unused]] static const OSSL_PROVIDER* const beside_legacy = OSSL_PROVIDER_load(nullptr, "default");
+  }
   if (!has_algorithms()) {
     // TLS refuses to start then. But a node without any security still needs hashes, to store SCRAM credentials.
     [[maybe_unused]] static const OSSL_PROVIDER* const ordinary = OSSL_PROVIDER_load(nullptr, "default");

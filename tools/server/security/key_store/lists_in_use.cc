@@ -82,6 +82,19 @@ void note_trusted_certificates(const RevocationLists& lists, const net::tls::Ide
     };
     if (X509_check_ca(trusted.get()) != 0 && std::ranges::none_of(lists, is_own))
       without_list.push_back(authority_text(name));
+    const auto is_of_key = [&](const auto& list) { return list->is_signed_by(trusted.get()); };
+    const auto is_of_namesake = [&](const auto& list) {
+      return std::ranges::any_of(identity.trusted, [&](const auto& other) {
+        return X509_NAME_cmp(X509_get_subject_name(other.get()), name) == 0 && list->is_signed_by(other.get());
+      });
+    };
+    if (X509_check_ca(trusted.get()) != 0 && std::ranges::none_of(lists, is_of_key) &&
+        std::ranges::any_of(lists, is_of_namesake)) {
+      notes.push_back(
+          "one trusted key of " + authority_text(name) + " has no revocation list. As in Java, the list of " +
+          "another key with this name counts for its certificates. If each key has a list of its own, add " +
+          "the missing one to " + list_file);
+    }
     if (std::ranges::any_of(lists, revokes)) {
       notes.push_back("the certificate " + authority_text(name) + " is revoked, but as in Java, it can still be " +
                       "accepted because it is in the trust store. Remove it from there");
@@ -107,7 +120,8 @@ RevocationLists ListsInUse::lists_to_keep(const Revocations& next, std::int64_t 
     if (std::ranges::any_of(next.lists(), replaces) || std::ranges::any_of(before, follows)) continue;
     const auto signer = old->known_signer();
     const bool has_lost_trust =
-        signer != nullptr && !revocations_->chain_of(signer.get()).empty() && next.chain_of(signer.get()).empty();
+        signer != nullptr && next.chain_of(signer.get()).empty() &&
+        (X509_self_signed(signer.get(), 0) == 1 || !revocations_->chain_of(signer.get()).empty());
     if (!has_lost_trust && !revocations_->lacks_signer(*old)) kept.push_back(old);
   }
   // Delta lists and lists that are not valid now can have later revocations, so they stay as long as a usable list
@@ -134,7 +148,7 @@ std::vector<std::string> ListsInUse::renew(const net::tls::Identity& identity, s
   auto certificates = net::tls::share(file_.certificates);
   for (const auto& list : kept_)
     if (auto signer = list->known_signer()) certificates.push_back(std::move(signer));
-  revocations_ = std::make_shared<Revocations>(std::move(lists), certificates, identity);
+  revocations_ = std::make_shared<Revocations>(std::move(lists), certificates, identity, kept_.size());
   own_chains_.clear();
   for (const net::tls::KeyEntry* entry : identity.entries()) {
     std::vector<net::tls::CertificatePtr> chain;
@@ -153,8 +167,10 @@ std::vector<std::string> ListsInUse::warnings(std::int64_t now_s) const {
   std::map<std::string, const RevocationList*> last_to_end;  // of each series and key
   for (const auto& list : revocations_->lists()) {
     if (revocations_->lacks_signer(*list)) {
-      texts.push_back(list_text(*list) + " is not signed by a known key of this authority, so its revocations do not " +
-                      "count. Get the list again, or add the certificate of its signer to " + list_file);
+      texts.push_back(
+          list_text(*list) + " is not signed by a known key of this authority, so it counts only for peers " +
+          "that send the certificate of its signer. Get the list again, or add the certificate of its signer to " +
+          list_file);
     } else if (!list->is_understood()) {
       texts.push_back(list_text(*list) + " has an unknown critical extension, so it can only revoke. Ask the " +
                       "authority for a list without it");
@@ -201,7 +217,7 @@ std::vector<std::string> ListsInUse::errors(std::int64_t now_s) const {
                              net::tls::subject_name(own.front().get()) + " (" + X509_verify_cert_error_string(error);
     if (error == X509_V_ERR_CERT_REVOKED) texts.push_back(text + " by " + authority + "). Give this node a new one");
     else
-      texts.push_back(text + "), and so those of other nodes and clients. Add a current list of " + authority + " to " +
+      texts.push_back(text + "), and so all others of this authority. Add a current list of " + authority + " to " +
                       list_file);
   }
   return texts;

@@ -46,7 +46,8 @@ std::expected<std::vector<net::tls::CertificatePtr>, std::string> read_certifica
   for (FilePart& part : parts) {
     if (!part.lists.empty()) notes.push_back(describe(part) + std::string(misplaced_list));
     if (is_usual(part)) {
-      if (part.certificates.empty()) return std::unexpected("a certificate in the PEM text is damaged");
+      if (part.certificates.empty())
+        return std::unexpected("a certificate in the PEM text is damaged: " + describe(part));
       certificates.push_back(std::move(part.certificates.front()));
       const bool has_more = part.label == "TRUSTED CERTIFICATE" ? has_rejected_purposes(part) : part.has_unknown_bytes;
       if (has_more || part.certificates.size() > 1) {

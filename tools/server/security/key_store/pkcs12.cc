@@ -136,11 +136,11 @@ void note_unused_certificates(const Found& found, const Passwords& passwords, St
     const auto is_in_chain = [&](const net::tls::KeyEntry* entry) { return is_in(entry->chain); };
     if (is_in(content.trusted) || (passwords.reads_keys && std::ranges::any_of(content.entries(), is_in_chain)))
       continue;
-    content.notes.push_back("the certificate " + net::tls::subject_name(certificate.get()) +
-                            " is ignored, as in Java, " +
-                            (passwords.reads_keys ? "because it is not in the chain of a key. Remove it"
-                                                  : "because it is not marked as trusted. To trust it, add it with "
-                                                    "`keytool -importcert`"));
+    content.notes.push_back(
+        "the certificate " + net::tls::subject_name(certificate.get()) + " is ignored, as in Java, " +
+        (passwords.reads_keys ? "because it is not in the chain of a key. Remove it"
+                              : "because it is not marked as trusted. If it is a root that peers need, add it with "
+                                "`keytool -importcert`"));
   }
 }
 

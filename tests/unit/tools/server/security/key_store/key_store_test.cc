@@ -111,8 +111,8 @@ TEST(Pem, ReadsKeyAndChain) {
   EXPECT_EQ(error_of(read_pem_key(key, "", std::nullopt)), "No matching CERTIFICATE entries in PEM file");
   EXPECT_EQ(error_of(read_pem_key(chain, chain, std::nullopt)), "No matching PRIVATE KEY entries in PEM file");
   EXPECT_EQ(error_of(read_pem_key(key + key, chain, std::nullopt)), "Expected one PRIVATE KEY entry, but found 2");
-  EXPECT_EQ(error_of(read_pem_certificates(chain + "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")),
-            "a certificate in the PEM text is damaged");
+  EXPECT_EQ(error_of(read_pem_certificates("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n" + chain)),
+            "a certificate in the PEM text is damaged: the block CERTIFICATE at line 1");
   std::string one_line = test::to_pem(node.certificate.get());
   std::ranges::replace(one_line, '\n', ' ');
   EXPECT_EQ(read_pem_certificates(one_line)->trusted.size(), 1u);
