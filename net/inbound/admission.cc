@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::int64_t never_ns = INT64_MAX;
 constexpr std::int64_t longest_trial_ns = ms_to_ns(5000);  // of a client above a limit of its address
+constexpr std::int64_t time_to_identify_ns = ms_to_ns(1000);
+constexpr int connections_of_a_voter = 4;
 
 // A trial includes a login. So where clients log in, the rates hold for trials, too: they limit how fast somebody can
 // guess passwords.
@@ -52,7 +54,12 @@ std::int64_t Admission::quota_wait_ns(const std::string& address, std::int64_t n
 
 // A limit of 0 bars an address, so its clients get no trial.
 std::optional<Limit> Admission::arrived(Arrival arrival, std::int64_t now_ns) {
-  const std::int32_t from_address = addresses_.add(arrival.address);
+  arrival.arrived_ns = now_ns;
+  // Clients that only stay for their trial must not make each other, and all later ones, exceed the limit.
+  const auto is_only_on_trial = [&](const Arrival& other) {
+    return other.guarded && other.refusal && other.address.bytes == arrival.address.bytes;
+  };
+  const auto from_address = addresses_.add(arrival.address) - std::ranges::count_if(arrivals_, is_only_on_trial);
   const std::string address = to_text(arrival.address);
   const bool is_above_count = from_address > limits_.of_address(address);
   if (limits_.of_address(address) == 0 || limits_.rate_of_address(address) == 0.0) arrival.guarded = false;
@@ -69,6 +76,7 @@ std::optional<Limit> Admission::arrived(Arrival arrival, std::int64_t now_ns) {
     arrival.refusal = CloseReason::too_many_from_address;
     arrival.refuse_at_ns = now_ns;
   }
+  if (exceeded && !arrival.voter_is_missing) arrival.guarded = false;
   if (arrival.guarded) arrival.trial_ends_ns = now_ns + longest_trial_ns;
   if (arrival.guarded ? !skips_rates(arrival) : !exceeded) count(arrival.listener->name, now_ns);
   arrivals_.push_back(arrival);
@@ -99,7 +107,7 @@ std::optional<Arrival> Admission::next(std::uint64_t connections, std::int64_t n
     // The ring can accept several connections at once, and each needs a descriptor. So only max_waiting of them may
     // wait here, and the others are refused.
     if (arrivals_.size() <= max_waiting) return std::nullopt;
-    at = choose_surplus();
+    at = choose_surplus(now_ns);
     if (!at->refusal) at->refusal = CloseReason::too_many_connections;
   }
   Arrival found = *at;
@@ -109,17 +117,25 @@ std::optional<Arrival> Admission::next(std::uint64_t connections, std::int64_t n
   return found;
 }
 
-// The newest arrival goes, unless it may be a voter. Then the oldest client of the address with the most waiting
-// clients goes. Voters keep their places, but only half of all: their dead connections must not keep their new ones
-// out.
-std::list<Arrival>::iterator Admission::choose_surplus() {
-  if (!arrivals_.back().guarded) return std::prev(arrivals_.end());
+// The newest arrival goes, unless it may be a voter. Voters keep their places, but only half of all: their dead
+// connections must not keep their new ones out. A voter may need some time for its handshake, so a client that has
+// not said who it is only goes if it is slow, or if its address has more connections here than a voter needs.
+std::list<Arrival>::iterator Admission::choose_surplus(std::int64_t now_ns) {
+  const auto newest = std::prev(arrivals_.end());
+  if (!newest->guarded) return newest;
   if (static_cast<std::size_t>(std::ranges::count(arrivals_, true, &Arrival::is_voter)) > max_waiting / 2)
     return std::ranges::find(arrivals_, true, &Arrival::is_voter);
-  std::map<decltype(core::ClientAddress::bytes), int> waiting;
-  for (const Arrival& arrival : arrivals_) waiting[arrival.address.bytes] += arrival.is_voter ? 0 : 1;
-  return std::ranges::max_element(
-      arrivals_, {}, [&](const Arrival& arrival) { return arrival.is_voter ? 0 : waiting[arrival.address.bytes]; });
+  const auto oldest_unknown = std::ranges::find(arrivals_, false, &Arrival::is_identified);
+  if (oldest_unknown != arrivals_.end() && now_ns - oldest_unknown->arrived_ns >= time_to_identify_ns)
+    return oldest_unknown;
+  std::map<decltype(core::ClientAddress::bytes), int> unknown;
+  for (const Arrival& arrival : arrivals_) unknown[arrival.address.bytes] += arrival.is_identified ? 0 : 1;
+  const auto crowd_of = [&](const Arrival& each) { return each.is_identified ? 0 : unknown[each.address.bytes]; };
+  const auto oldest_of_crowd = std::ranges::max_element(arrivals_, {}, crowd_of);
+  if (crowd_of(*oldest_of_crowd) > connections_of_a_voter) return oldest_of_crowd;
+  const auto other_client =
+      std::ranges::find_if(arrivals_, [](const Arrival& each) { return each.is_identified && !each.is_voter; });
+  return other_client == arrivals_.end() ? newest : other_client;
 }
 
 std::optional<Arrival> Admission::next_trial() {
@@ -132,6 +148,7 @@ std::optional<Arrival> Admission::next_trial() {
 void Admission::identified(std::uint64_t trial, bool is_voter) {
   const auto at = std::ranges::find(arrivals_, trial, &Arrival::trial);
   if (at == arrivals_.end()) return;
+  at->is_identified = true;
   at->is_voter = is_voter;
   at->trial_ends_ns = is_voter ? never_ns : INT64_MIN;
 }
@@ -144,6 +161,14 @@ std::optional<Limit> Admission::obstacle(const std::string& listener, std::uint6
                                          std::int64_t now_ns) const {
   const std::optional<Limit> full = lacks_room(listener, connections);
   return full ? full : is_paused(listener, now_ns);
+}
+
+// Clients that already wait here go first. A rate counts them only when they are served.
+bool Admission::may_accept(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const {
+  const auto waits = [&](const Arrival& each) {
+    return each.guarded && !each.refusal && each.listener->name == listener;
+  };
+  return !obstacle(listener, connections, now_ns) && std::ranges::none_of(arrivals_, waits);
 }
 
 // A client that was pushed out keeps its descriptor for a moment.

@@ -6,8 +6,9 @@
 // Voters use the same listener as brokers and tools, and a voter in the backlog could neither vote nor fetch. So this
 // listener is *guarded*: it goes on accepting, and a connection that waits here is *on trial*. It does its handshake
 // and login, and its first request shows whether it comes from a voter. A voter is served, but keeps its place here, so
-// that the number of descriptors stays limited. A newcomer pushes an older client out. Owner: the Server. Runs on the
-// shard that accepts connections.
+// that the number of descriptors stays limited. A newcomer pushes an older client out, which then connects again. That
+// costs handshakes, so while all voters are connected, clients wait in the backlog as on any other listener.
+// Owner: the Server. Runs on the shard that accepts connections.
 #pragma once
 
 #include <cstdint>
@@ -33,12 +34,15 @@ struct Arrival {
   const OpenListener* listener = nullptr;
   core::ClientAddress address;
   bool guarded = false;  // it may come from a voter
+  bool voter_is_missing = true;
   // Admission sets the other fields.
+  std::int64_t arrived_ns = 0;
   std::optional<CloseReason> refusal{};  // nullopt: the connection is served as soon as the limits allow it
   std::int64_t refuse_at_ns = 0;
   std::uint64_t trial = 0;                 // the number of its trial; 0: the server has not begun to read from it
   std::int64_t trial_ends_ns = INT64_MIN;  // the refusal also waits for this time
   bool is_voter = false;
+  bool is_identified = false;  // it has sent a request
 };
 
 class Admission {
@@ -67,9 +71,7 @@ class Admission {
 
   // The limit for which a new client of this listener would have to wait.
   std::optional<Limit> obstacle(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const;
-  bool may_accept(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const {
-    return !obstacle(listener, connections, now_ns);
-  }
+  bool may_accept(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const;
   // Like may_accept(), for the guarded listener. `sockets` includes the connections on trial.
   bool may_accept_for_trial(const OpenListener& listener, std::uint64_t sockets, std::int64_t now_ns) const;
   // Returns the time at which the results of next() and may_accept() can change even if no connection closes.
@@ -85,7 +87,7 @@ class Admission {
   std::optional<Limit> is_paused(const std::string& listener, std::int64_t now_ns) const;
   void count(const std::string& listener, std::int64_t now_ns);
   std::int64_t quota_wait_ns(const std::string& address, std::int64_t now_ns);
-  std::list<Arrival>::iterator choose_surplus();
+  std::list<Arrival>::iterator choose_surplus(std::int64_t now_ns);
 
   ConnectionLimits limits_;
   std::shared_ptr<ListenerCounts> counts_;

@@ -84,6 +84,7 @@ void Server::Impl::on_timer() {
   resume_postponed();
   close_idle(now_ns);
   if (accept_again_ns <= now_ns) accept_again_ns = 0;
+  if (look_again_ns <= now_ns) look_again_ns = INT64_MAX;
   update_accepting();
   if (stop_by_ns <= now_ns) {
     stop_by_ns = INT64_MAX;
@@ -114,7 +115,7 @@ void Server::Impl::arm() {
   if (!by_activity.empty()) next_ns = std::min(next_ns, by_activity.front()->active_ns + ms_to_ns(config.idle_ms));
   if (accept_again_ns != 0) next_ns = std::min(next_ns, accept_again_ns);
   next_ns = std::min(next_ns, admission.next_change_ns(port.now_ns()));
-  timer.set(next_ns);
+  timer.set(std::min(next_ns, look_again_ns));
 }
 
 // --- stopping

@@ -58,8 +58,9 @@ struct ServerConfig {
 
 // How the server that accepts connections recognizes the other voters, which no limit may keep out (admission.h).
 struct Voters {
-  std::string listener{};         // to which they connect
-  std::function<bool()> exist{};  // false: this node is the only voter
+  std::string listener{};                 // to which they connect
+  std::function<bool()> exist{};          // false: this node is the only voter
+  std::function<bool()> are_connected{};  // true: none of them can be waiting in the backlog
   std::function<bool(const core::Request& request)> have_sent{};
 };
 

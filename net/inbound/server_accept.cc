@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::int64_t accept_retry_ns =
     ms_to_ns(100);  // pause after an error, for example when no file descriptor is free
+constexpr std::int64_t between_looks_for_voters_ns = ms_to_ns(100);
 
 }  // namespace
 
@@ -38,8 +39,11 @@ void Server::Impl::on_accepted(const Acceptor& acceptor, ring::Fd fd) {
   remote.ss_family = AF_UNSPEC;
   port.peer_address(fd, remote);
   const OpenListener& listener = acceptor.listener();
-  const Arrival arrival{
-      .fd = fd, .listener = &listener, .address = to_client_address(remote), .guarded = is_guarded(listener)};
+  const Arrival arrival{.fd = fd,
+                        .listener = &listener,
+                        .address = to_client_address(remote),
+                        .guarded = is_guarded(listener),
+                        .voter_is_missing = is_guarded(listener) && !voters.are_connected()};
   if (const auto limit = admission.arrived(arrival, port.now_ns()))
     limit_log->reached(*limit, port.now_ns(), arrival.address);
   update_accepting();
@@ -180,12 +184,13 @@ void Server::Impl::update_accepting() {
   for (const auto& acceptor : acceptors) {
     const OpenListener& listener = acceptor->listener();
     note_obstacle(listener.name);
-    const bool may = is_guarded(listener)
+    const bool may = is_guarded(listener) && !voters.are_connected()
                          ? admission.may_accept_for_trial(listener, connections_on_all_shards(), now_ns)
                          : admission.may_accept(listener.name, admitted_connections(), now_ns);
     may&& accept_again_ns == 0 ? acceptor->resume() : acceptor->pause();
+    if (!may && is_guarded(listener)) look_again_ns = std::min(look_again_ns, now_ns + between_looks_for_voters_ns);
   }
-  timer.set_if_earlier(admission.next_change_ns(now_ns));
+  timer.set_if_earlier(std::min(admission.next_change_ns(now_ns), look_again_ns));
 }
 
 // If too many connections are open, closes those that were inactive for the longest time. The number of open

@@ -92,6 +92,7 @@ struct Server::Impl final : ConnectionHost {
   std::list<Connection*> by_activity;         // the connection that was inactive for the longest time comes first
   std::vector<core::ConnectionId> postponed;  // connections whose next request waits for the next loop iteration
   std::int64_t accept_again_ns = 0;           // when to accept again after an error; 0: no error
+  std::int64_t look_again_ns = INT64_MAX;     // whether a voter is missing, while its listener does not accept
   std::int64_t stop_by_ns = INT64_MAX;
   std::function<void()> stopped;
   bool stopping = false;

@@ -13,6 +13,7 @@
 #include "schemas/records/frame.h"
 #include "schemas/records/zk_migration_state_record.h"
 #include "tools/check/dry_run_port.h"
+#include "tools/check/running_controller.h"
 #include "tools/recovery/copy.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/run/directories.h"
@@ -52,6 +53,11 @@ void require(const log::Result<T>& result, const config::LogSettings& settings) 
   struct stat status{};
   if (!error.found.contains("(EACCES)") || ::stat(error.path.c_str(), &status) != 0 || status.st_uid == ::geteuid())
     refuse("{}", error.to_line());
+  // Another owner would take the directory away from the controller that runs.
+  if (const RunningController running = find_running_controller(settings.metadata_dir);
+      running.exists && !running.process)
+    refuse("{}: {}. It belongs to user {}. Run this as the user of the controller that runs now, or as root",
+           error.path, error.found, status.st_uid);
   refuse(
       "{}: {}. It belongs to user {}. Run this as the controller's user, or, if that is user {}, run as root: "
       "chown -R {}:{} {}",

@@ -281,6 +281,15 @@ std::vector<ReachedLimit> Node::take_reached_limits() { return std::exchange(sta
 
 bool Node::has_other_voters() const { return !state_->raft.quorum.is_only_voter(); }
 
+bool Node::leads_all_voters(MonoTime now) const {
+  const raft::Leader* leader = state_->raft.quorum.as<raft::Leader>();
+  return leader != nullptr && std::ranges::all_of(state_->raft.voters.last().all(), [&](const Voter& voter) {
+           const raft::VoterProgress* progress = leader->voter(voter.id);
+           return progress == nullptr ||
+                  (progress->last_fetch_wall_ms >= 0 && now - progress->last_fetch < ms_to_ns(1000));
+         });
+}
+
 bool Node::is_from_voter(const Request& request) const { return core::is_from_voter(*state_, request); }
 
 NodeView Node::view() const {

@@ -103,7 +103,7 @@ def test_comments_about_blocks_and_blocks_in_comments_do_no_harm(both, roots, tm
         return [*commented_out, b"# one " + begin + b" block for each\n", b"# from " + begin + b" to " + end + b"\n", b"# no line break"]
     for comment in comments(pem(make_list(roots[1]))):
         file.write_bytes(comment + pem(make_list(roots[0])) + comment)
-        assert hayward.ask("lists", file) == ["1"], (comment, hayward.reason)
+        assert hayward.ask("lists", file) == ("1",), (comment, hayward.reason)
     good, other = (root.trust.read_bytes() for root in roots[:2])
     file.write_bytes(good)
     alone = hayward.ask("trusted", as_file(trusting(file)))
@@ -113,7 +113,7 @@ def test_comments_about_blocks_and_blocks_in_comments_do_no_harm(both, roots, tm
     for damaged in other[:40] + other[41:], b"-----BEGIN CERTIFICATE-----\nREPLACE ME\n-----END CERTIFICATE-----\n":
         file.write_bytes(good + damaged)
         trusted, note = hayward.ask("trusted", as_file(trusting(file)))
-        assert [trusted] == alone and "is damaged" in note
+        assert (trusted,) == alone and "is damaged" in note
 
 
 def test_a_key_store_in_utf_16_is_read(both, roots, tmp_path):

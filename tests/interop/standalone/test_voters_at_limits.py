@@ -2,9 +2,11 @@
 is killed, and must join the quorum again. The tests watch the quorum over HTTP, because they are clients themselves."""
 import collections
 import contextlib
+import select
 import socket
 import struct
 import threading
+import time
 
 import pytest
 
@@ -85,7 +87,9 @@ def test_the_quorum_elects_and_a_voter_returns_while_clients_fill_a_limit(cluste
 
 def test_only_voters_pass_a_limit_and_other_clients_wait_for_room(cluster):
     voters = Voters(cluster, {**login.login_settings("node"), "super.users": "User:node", "max.connections": 20})
-    node = voters.wait_for_commits()
+    leader = voters.wait_for_commits()
+    node = next(each for each in voters.quorum.nodes.values() if each is not leader)
+    leader.kill()  # so a voter is missing, whoever leads next
 
     def ask_as(user, client_id):
         connection = others.enter_context(login.Connection(node.port))
@@ -101,6 +105,28 @@ def test_only_voters_pass_a_limit_and_other_clients_wait_for_room(cluster):
             assert [connection.is_open(0.1) for connection in waiting] == [True] * 3
         assert all(connection.ask() != login.CLOSED for connection in waiting)
     assert node.log().count("reached the limit waiting_connections (") == 1
+
+
+def test_clients_wait_in_the_backlog_of_a_leader_until_a_voter_is_missing(cluster):
+    def is_closed(client):
+        return bool(select.select([client], [], [], 0)[0])
+    voters = Voters(cluster, {"max.connections": 20, "socket.listen.backlog.size": 500})
+    for _ in range(10):  # on a busy machine, a voter can seem to be missing
+        leader = voters.wait_for_commits()
+        with contextlib.ExitStack() as stack:
+            clients = []
+            for _ in range(CLIENTS):
+                clients.append(stack.enter_context(socket.create_connection((leader.host, leader.port), 60)))
+                time.sleep(0.002)
+            if voters.wait_for_commits() is not leader or any(map(is_closed, clients)):
+                continue
+            follower = next(node for node in voters.quorum.nodes.values() if node is not leader)
+            follower.kill()
+            voters.quorum.start(follower.node_id)
+            voters.wait_for_commits()
+            assert any(map(is_closed, clients)), "the voter was behind them"
+            return
+    pytest.fail("the leader disconnects clients although all voters fetch")
 
 
 @pytest.mark.parametrize("protocol", ["PLAINTEXT", "SSL", "SASL"] if LONG else ["SSL"])
@@ -126,7 +152,7 @@ def test_a_voter_returns_while_clients_keep_connecting(cluster, tmp_path, protoc
     clients.start()
     try:
         for node in voters.quorum.nodes.values():
-            node.wait_for_log("reached the limit waiting_connections (")
+            node.wait_for_log("reached the limit open_files (")
         leader.kill()
         voters.wait_for_commits()
         voters.quorum.start(leader.node_id)

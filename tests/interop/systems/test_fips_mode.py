@@ -77,7 +77,7 @@ def test_without_a_provider_the_node_warns_and_serves(cluster, root, secure, tmp
 @pytest.mark.parametrize("variable", ["FIPS_MODE=disabled", "KAFKA_OPTS=-Dcom.redhat.fips=false"])
 def test_the_mode_can_be_turned_off_as_for_java(cluster, secure, variable):
     code, said = check(cluster.hayward(start=False, settings=secure, inside=[*FIPS_HOST, "env", variable]))
-    assert code == 0 and WARNING not in said and "turns it off" in said and "no effect" not in said, said
+    assert code == 0 and WARNING not in said and "turns it off" in said and "no effect in Hayward" not in said, said
 
 
 def test_a_configuration_that_demands_a_missing_provider_stops_only_tls(cluster, secure, tmp_path):

@@ -18,7 +18,12 @@ class AdmissionTest : public ::testing::Test {
   AdmissionTest() { counts_->add_listener("CONTROLLER"), counts_->add_listener("OTHER"); }
   // A client connects at `now_ns_`. Returns the next connection to serve or to refuse, if any.
   std::optional<Arrival> arrive(std::uint8_t last = 1) {
-    admission_.arrived({.fd = ++fd_, .listener = &listener_, .address = address(last), .guarded = guarded_}, now_ns_);
+    admission_.arrived({.fd = ++fd_,
+                        .listener = &listener_,
+                        .address = address(last),
+                        .guarded = guarded_,
+                        .voter_is_missing = voter_is_missing_},
+                       now_ns_);
     return next();
   }
   std::optional<Arrival> next() {
@@ -39,6 +44,7 @@ class AdmissionTest : public ::testing::Test {
   std::uint64_t open_ = 0;
   int fd_ = 0;
   bool guarded_ = false;
+  bool voter_is_missing_ = true;
   std::int64_t now_ns_ = 100 * second_ns;
 };
 
@@ -125,6 +131,35 @@ TEST_F(AdmissionTest, ANewcomerPushesOutTheOldestClientOfTheBusiestAddressButNoV
   const Arrival pushed_out = arrive(3).value();
   EXPECT_EQ(pushed_out.trial, oldest_of_crowd);
   EXPECT_EQ(pushed_out.refusal, CloseReason::too_many_connections);
+}
+
+TEST_F(AdmissionTest, ASlowHandshakeOutlastsClientsThatKeepConnecting) {
+  guarded_ = true;
+  admission_.set_limits({.connections = 0});
+  const std::uint64_t slow = begin_trial(200), broker = begin_trial(201);
+  for (std::uint8_t i = 2; i < Admission::max_waiting; ++i) begin_trial(i);
+  EXPECT_EQ(arrive(100).value().trial, 0u) << "nobody has had time yet, so the newcomer goes before its handshake";
+  admission_.identified(broker, false);
+  EXPECT_EQ(arrive(101).value().trial, broker);
+  now_ns_ += second_ns;
+  EXPECT_EQ(arrive(102).value().trial, slow);
+}
+
+TEST_F(AdmissionTest, ClientsOnTrialDoNotKeepTheirAddressAboveItsLimit) {
+  guarded_ = true;
+  admission_.set_limits({.per_address = 1});
+  EXPECT_FALSE(arrive().value().refusal);
+  for (int i = 0; i < 10; ++i) begin_trial();
+  admission_.closed(address(1));
+  EXPECT_FALSE(arrive().value().refusal);
+}
+
+TEST_F(AdmissionTest, WhileNoVoterIsMissingAnAddressAboveItsLimitGetsNoTrial) {
+  guarded_ = true;
+  voter_is_missing_ = false;
+  admission_.set_limits({.per_address = 1});
+  EXPECT_FALSE(arrive().value().refusal);
+  EXPECT_EQ(arrive().value().refusal, CloseReason::too_many_from_address);
 }
 
 TEST_F(AdmissionTest, OldConnectionsOfVotersDoNotKeepNewOnesOut) {

@@ -250,6 +250,7 @@ class Controller {
     net_->listen(std::move(listeners_),
                  {.listener = node_config_.advertised.at(0).listener,
                   .exist = [this] { return node_->has_other_voters(); },
+                  .are_connected = [this] { return node_->leads_all_voters({port_->now_ns()}); },
                   .have_sent = [this](const core::Request& request) { return node_->is_from_voter(request); }});
     out_.line(Level::info, "running on " + std::to_string(shards_) + (shards_ == 1 ? " shard" : " shards"));
     return monitor_ ? serve_http(peers_config) : exit_ok;

@@ -11,7 +11,7 @@ from tests.harness.crypto_policies import POLICIES, files_of_jdks, policy_text
 from tests.harness.identity_provider import SigningKey
 from tests.harness.kubernetes_api import KubernetesApi
 from tests.harness.pki import AUTHORITY, Certificate, hosts, rsa_key
-from tests.harness.processes import HAYWARD, wait_until
+from tests.harness.processes import HAYWARD, listening, wait_until
 from tests.harness.web_server import WebServer
 
 POLICY_FILE = "/etc/crypto-policies/back-ends/java.config"
@@ -54,6 +54,7 @@ def speaks_old_tls(node, root):
         return False
     finally:
         node.kill()
+        wait_until("the kernel has closed the port", lambda: not listening(node.port))
 
 
 def with_provider(url, root):
