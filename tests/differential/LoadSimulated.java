@@ -5,6 +5,7 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.*;
 import java.util.*;
+import org.apache.kafka.common.metadata.RemoveUserScramCredentialRecord;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.image.*;
@@ -37,7 +38,21 @@ public class LoadSimulated {
         loader.resetToImage(image);
     }
 
+    // If one delta removes the last user of a SCRAM mechanism and adds another, Kafka's ScramDelta can lose the new user.
+    // So each removal gets a delta of its own.
     void load(Read batch) {
+        if (batch.records.stream().noneMatch(record -> record.message() instanceof RemoveUserScramCredentialRecord)) {
+            loadWhole(batch);
+            return;
+        }
+        publish();
+        for (int i = 0; i < batch.records.size(); i++) {
+            loadWhole(new Read(batch.base + i, batch.base + i + 1, batch.records.subList(i, i + 1)));
+            publish();
+        }
+    }
+
+    void loadWhole(Read batch) {
         if (!batch.records.isEmpty()) loader.loadBatch(Batch.data(batch.base, 1, 0, 0, batch.records), LEADER);
     }
 
