@@ -1,6 +1,7 @@
 // LimitLog: the one place that tells the operator of a limit that turns clients away. It counts every occurrence for
 // the metrics. A full limit can have thousands of victims, so the log gets one line for each episode: an episode ends
-// when the limit has not been reached for five minutes. Owner: the process. Any thread may call it.
+// when the limit has not been reached for five minutes.
+// Owner: the process. Any thread may call it.
 #pragma once
 
 #include <array>

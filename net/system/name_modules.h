@@ -1,7 +1,8 @@
 // The C library resolves host names with the modules that /etc/nsswitch.conf lists. The archive brings its own C
 // library, which cannot load the modules of a newer system. It then skips them without a word, and reports the error of
 // the next source, usually DNS. So Hayward answers for the module myhostname itself, and names the others in its
-// errors. Owner: the process. The functions block, and may be called on any thread.
+// errors.
+// Owner: the process. The functions block, and may be called on any thread.
 #pragma once
 
 #include <string>
