@@ -28,8 +28,8 @@ std::string other_metadata_version(std::int16_t level, std::int16_t lowest, std:
     return cluster + "the broker needs at least " + level_with_release(lowest) +
            ". Raise the level with `kafka-features.sh upgrade`, or run an older broker";
   }
-  const std::string text = cluster + "the broker supports at most " + level_with_release(highest) +
-                           ". Upgrade the broker to Kafka " + release_of(level) + " or later";
+  std::string text = cluster + "the broker supports at most " + level_with_release(highest) +
+                     ". Upgrade the broker to Kafka " + release_of(level) + " or later";
   const std::string release = release_of(highest);
   if (release.empty()) return text;
   if (!metadata_format_changes_between(MetadataVersion{highest}, MetadataVersion{level}))
