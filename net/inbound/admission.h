@@ -7,7 +7,7 @@
 // listener is *guarded*: it goes on accepting, and a connection that waits here is *on trial*. It does its handshake
 // and login, and its first request shows whether it comes from a voter. A voter is served, but keeps its place here, so
 // that the number of descriptors stays limited. A newcomer pushes an older client out, which then connects again. That
-// costs handshakes, so while all voters are connected, clients wait in the backlog as on any other listener.
+// costs handshakes, so while all voters are connected, clients wait in the backlog for most of the time.
 // Owner: the Server. Runs on the shard that accepts connections.
 #pragma once
 

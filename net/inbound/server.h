@@ -60,7 +60,7 @@ struct ServerConfig {
 struct Voters {
   std::string listener{};                 // to which they connect
   std::function<bool()> exist{};          // false: this node is the only voter
-  std::function<bool()> are_connected{};  // true: none of them can be waiting in the backlog
+  std::function<bool()> are_connected{};  // true: each of them has a working connection
   std::function<bool(const core::Request& request)> have_sent{};
 };
 

@@ -33,6 +33,13 @@ void Server::Impl::listen(OpenListener listener) {
   acceptors.back()->resume();
 }
 
+// A voter that fetches has further connections, which can break, too. So the server also looks for them now and then.
+bool Server::Impl::expects_voter(const OpenListener& listener) const {
+  constexpr std::int64_t period_ns = ms_to_ns(15'000);
+  constexpr std::int64_t open_ns = ms_to_ns(1500);  // a voter that was refused tries again within a second
+  return is_guarded(listener) && (port.now_ns() % period_ns < open_ns || !voters.are_connected());
+}
+
 void Server::Impl::on_accepted(const Acceptor& acceptor, ring::Fd fd) {
   ++stats.accepted;
   sockaddr_storage remote{};
@@ -43,7 +50,7 @@ void Server::Impl::on_accepted(const Acceptor& acceptor, ring::Fd fd) {
                         .listener = &listener,
                         .address = to_client_address(remote),
                         .guarded = is_guarded(listener),
-                        .voter_is_missing = is_guarded(listener) && !voters.are_connected()};
+                        .voter_is_missing = expects_voter(listener)};
   if (const auto limit = admission.arrived(arrival, port.now_ns()))
     limit_log->reached(*limit, port.now_ns(), arrival.address);
   update_accepting();
@@ -184,11 +191,12 @@ void Server::Impl::update_accepting() {
   for (const auto& acceptor : acceptors) {
     const OpenListener& listener = acceptor->listener();
     note_obstacle(listener.name);
-    const bool may = is_guarded(listener) && !voters.are_connected()
+    const bool may = expects_voter(listener)
                          ? admission.may_accept_for_trial(listener, connections_on_all_shards(), now_ns)
                          : admission.may_accept(listener.name, admitted_connections(), now_ns);
     may&& accept_again_ns == 0 ? acceptor->resume() : acceptor->pause();
-    if (!may && is_guarded(listener)) look_again_ns = std::min(look_again_ns, now_ns + between_looks_for_voters_ns);
+    if ((!may || obstacles[listener.name]) && is_guarded(listener))
+      look_again_ns = std::min(look_again_ns, now_ns + between_looks_for_voters_ns);
   }
   timer.set_if_earlier(std::min(admission.next_change_ns(now_ns), look_again_ns));
 }

@@ -47,6 +47,7 @@ struct Server::Impl final : ConnectionHost {
   void serve(const Arrival& arrival);
   void end_trial(const Arrival& arrival);
   bool is_guarded(const OpenListener& listener) const { return listener.name == voters.listener && voters.exist(); }
+  bool expects_voter(const OpenListener& listener) const;
   void note_obstacle(const std::string& listener);
   void set_limits(ConnectionLimits limits);
   void on_handshake_ended(NewConnection&& handshake);

@@ -59,12 +59,12 @@ fs::path folder_of_logs() {
 // the old file is kept. Each running controller has a lock on its file: a start that is repeated only appends to it.
 int open_output(const fs::path& path) {
   int log = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  if (log < 0) return log;
+  if (log < 0 && errno != EACCES) return log;  // a start as root may have left the file
   struct stat old{};
-  if (::flock(log, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
+  if (log < 0 || ::flock(log, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
     const bool is_kept = ::lstat(path.c_str(), &old) == 0 && S_ISREG(old.st_mode) && old.st_size > 0 &&
                          ::rename(path.c_str(), (path.string() + ".previous").c_str()) == 0;
-    ::close(log);
+    if (log >= 0) ::close(log);
     log =
         ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, is_kept ? old.st_mode & 0777 : 0644);
     if (log < 0) return log;

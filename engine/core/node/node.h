@@ -69,7 +69,7 @@ class Node {
   // For the limits of connections, which must not keep another voter out. A request is from a voter if its client id
   // names one, and its client has the rights of a controller.
   bool has_other_voters() const;
-  bool leads_all_voters(MonoTime now) const;  // each has fetched within the last second, so none needs to connect
+  bool leads_all_voters(MonoTime now) const;  // each has fetched within the last second
   bool is_from_voter(const Request& request) const;
 
   NodeView view() const;

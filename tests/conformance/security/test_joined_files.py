@@ -100,6 +100,7 @@ def test_comments_about_blocks_and_blocks_in_comments_do_no_harm(both, roots, tm
     def comments(block):
         begin, *_, end = block.splitlines()
         commented_out = [b"".join(sign + line for line in block.splitlines(True)) for sign in (b"# ", b"// ", b";")]
+        commented_out += [b"# old" + commented_out[0][1:], b"# ask ADMIN for a " + begin + b" block\n", b"\xef\xbb\xbf# one " + begin + b" each\n"]
         return [*commented_out, b"# one " + begin + b" block for each\n", b"# from " + begin + b" to " + end + b"\n", b"# no line break"]
     for comment in comments(pem(make_list(roots[1]))):
         file.write_bytes(comment + pem(make_list(roots[0])) + comment)

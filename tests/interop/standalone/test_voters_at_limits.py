@@ -129,6 +129,19 @@ def test_clients_wait_in_the_backlog_of_a_leader_until_a_voter_is_missing(cluste
     pytest.fail("the leader disconnects clients although all voters fetch")
 
 
+def test_a_voter_that_fetches_can_open_another_connection(cluster):
+    voters = Voters(cluster, {"max.connections": 20})
+    leader = voters.wait_for_commits()
+    follower = next(node for node in voters.quorum.voters if node != leader.node_id)
+    with contextlib.ExitStack() as clients:
+        for _ in range(30):
+            clients.enter_context(socket.create_connection((leader.host, leader.port), 60))
+        leader.wait_for_log("reached the limit connections (")
+        further = clients.enter_context(socket.create_connection((leader.host, leader.port), 60))
+        further.sendall(login.request(login.API_VERSIONS, 0, client_id=login.text(f"raft-client-{follower}")))
+        assert wire.receive(further, 4)
+
+
 @pytest.mark.parametrize("protocol", ["PLAINTEXT", "SSL", "SASL"] if LONG else ["SSL"])
 def test_a_voter_returns_while_clients_keep_connecting(cluster, tmp_path, protocol):
     voters = Voters(cluster, settings_of(protocol, tmp_path))

@@ -54,12 +54,10 @@ std::int64_t election_wait_ms(const Place& place) {
 void skip_pre_vote(Context& context, NodeId leader) {
   Quorum& quorum = context.quorum;
   if (quorum.leader() != leader || context.stopping || !may_start_election(context)) return;
-  if (quorum.as<Follower>() != nullptr) {
-    context.log_line(LogLevel::info, name_of(leader) + " hands over to this node; starting an election");
-    quorum.become_prospective(context.election_timeout());
-  }
+  if (quorum.as<Follower>() != nullptr) quorum.become_prospective(context.election_timeout());
   auto* prospective = quorum.as<Prospective>();
   if (prospective == nullptr) return;
+  context.log_line(LogLevel::info, name_of(leader) + " hands over to this node; starting an election");
   for (const Voter* voter : other_voters(context)) prospective->election.granted_by(voter->id);
 }
 

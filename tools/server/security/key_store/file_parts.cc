@@ -58,6 +58,7 @@ std::optional<Buffer> decode_body(std::string_view body) {
 }
 
 bool is_comment_line(std::string_view line) {
+  if (line.starts_with("\xEF\xBB\xBF")) line.remove_prefix(3);
   line = config::trim(line);
   return line.starts_with('#') || line.starts_with("//") || line.starts_with(';');
 }
@@ -76,7 +77,8 @@ bool is_mentioned(std::string_view text, std::size_t at) {
   line = line.substr(0, line.find_first_of("\r\n"));
   if (line.size() == longest_comment || !is_comment_line(line)) return false;
   // A line with nothing but the mark can begin or end a block that was commented out.
-  return std::ranges::any_of(line, [](unsigned char c) { return std::islower(c) != 0; }) && !line.contains("MI");
+  return std::ranges::any_of(line, [](unsigned char c) { return std::islower(c) != 0; }) && !line.contains("-MI") &&
+         !line.contains(" MII");
 }
 
 bool is_padded(std::string_view body) {
@@ -135,9 +137,10 @@ class TextSplitter {
   }
 
   // A file without a final line break can end with a comment, which `cat` joins with the first line of a block.
+  // And a note can stand before the mark of a block that is commented out.
   bool has_body_below(std::size_t at) const {
-    const std::size_t next_line = text_.find_first_not_of(" \t\r\n", text_.find_first_of("\r\n", at));
-    return next_line != nowhere && text_[next_line] == 'M';
+    const std::size_t next_line = text_.find_first_not_of(" \t\r\n#/;", text_.find_first_of("\r\n", at));
+    return next_line != nowhere && text_.compare(next_line, 2, "MI") == 0;
   }
 
   // Returns how much of the text belongs to the block.
