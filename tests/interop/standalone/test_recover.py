@@ -14,6 +14,7 @@ from tests.harness.quorum import Quorum, directory_id
 from tests.harness.recovery_guide import FollowingBackup, contents, flip_bit, follow_guide, hayward, interruptions, kill, log_bytes, lose, with_fault
 from tests.harness.security import login
 from tests.harness.single_voter import QUIET, SNAPSHOTS, create, refuse, register_broker, restore, succeed
+from tests.harness.slow_disk import FOR_EVER_MS, SlowDisks
 
 SEGMENT = "__cluster_metadata-0/00000000000000000000.log"
 
@@ -160,19 +161,25 @@ def test_slow_work_shows_its_progress(node):
 
 
 def test_a_static_quorum_gets_new_ids_and_addresses(cluster, tmp_path):
-    old = Quorum(cluster, None, ["hayward"] * 3, settings=QUIET)
+    """The two followers are a majority, so a topic can be acknowledged before the leader has written it. This is why the
+    guide collects the copies of all survivors."""
+    disks = SlowDisks(cluster.folder)
+    old = Quorum(cluster, None, ["hayward"] * 3, settings=QUIET, make=disks.make)
     register_broker(*old.addresses)
     creator = old.creator("kept")
+    leader = old.leader()
+    disks.delay(leader.node_id, FOR_EVER_MS)
     creator.create()
-    survivor = old.leader()
     kill(*old.nodes.values())
+    assert creator.acknowledged[0].encode() not in log_bytes(leader.data)
+    copies = [voter.data for voter in old.nodes.values()]
     ports = {node_id: free_port() for node_id in (7, 8, 9)}
     voters = {**QUIET, "controller.quorum.bootstrap.servers": "",
               "controller.quorum.voters": ",".join(f"{node_id}@127.0.0.1:{port}" for node_id, port in ports.items())}
     new = [cluster.hayward(start=False, format=False, name=f"new-{node_id}", node_id=node_id, port=port, settings=voters)
            for node_id, port in ports.items()]
     for voter in new:
-        plan = succeed("recover", "-c", voter.config, "--yes", "--from", survivor.data, "--without-brokers", 1, "--accept-torn-end")
+        plan = succeed("recover", "-c", voter.config, "--yes", "--from", *copies, "--without-brokers", 1, "--accept-torn-end")
         assert plan["voters"] == list(ports)
     for voter in new:
         voter.start()
