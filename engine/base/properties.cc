@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "engine/base/text.h"
+
 namespace hayward {
 namespace {
 
@@ -165,7 +167,7 @@ std::size_t value_start(std::string_view line, std::size_t i) {
 
 std::expected<Properties, PropertiesError> parse_properties(std::string_view text) {
   // Some editors begin a file with a byte order mark. Java would make it a part of the first key.
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  text = without_byte_order_mark(text);
   Properties properties;
   Lines lines(text);
   std::string line;

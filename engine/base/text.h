@@ -16,6 +16,12 @@ inline std::string_view trim(std::string_view text) {
   return text;
 }
 
+// Removes the byte order mark with which some editors begin a file in UTF-8.
+inline std::string_view without_byte_order_mark(std::string_view text) {
+  constexpr std::string_view mark = "\xEF\xBB\xBF";
+  return text.starts_with(mark) ? text.substr(mark.size()) : text;
+}
+
 // Returns whether `c` is an ASCII letter.
 inline bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 

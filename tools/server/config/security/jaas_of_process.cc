@@ -40,8 +40,9 @@ std::expected<JaasSections, std::string> read_jaas_file(const std::string& path,
   auto file = parse_jaas_file(*text);
   // For Java, a byte order mark is a part of the first name, so it hides that section. If Java then falls back to
   // KafkaServer, the same users must count here.
-  if (text->starts_with("\xEF\xBB\xBF") && !(file && file->sections.contains("KafkaServer"))) {
-    if (auto without_mark = parse_jaas_file(text->substr(3)); without_mark || !file) file = std::move(without_mark);
+  const std::string_view rest = without_byte_order_mark(*text);
+  if (rest.size() < text->size() && !(file && file->sections.contains("KafkaServer"))) {
+    if (auto without_mark = parse_jaas_file(rest); without_mark || !file) file = std::move(without_mark);
     lenient.push_back(path + ": it begins with a byte order mark");
   }
   if (!file) return std::unexpected(path + ": " + file.error());

@@ -44,8 +44,7 @@ std::size_t size_of_first_entry(std::string_view text) {
 bool load_security_file(const std::filesystem::path& path, JvmSecurity& jvm, int& files_left) {
   const auto content = --files_left < 0 ? std::nullopt : tools::read_file(path, std::size_t{16} << 20);
   if (!content) return false;
-  std::string_view text = *content;
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  std::string_view text = without_byte_order_mark(*content);
   while (!text.empty()) {
     const std::size_t size = size_of_first_entry(text);
     const auto entry = parse_properties(text.substr(0, size));

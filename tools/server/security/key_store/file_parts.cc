@@ -58,8 +58,7 @@ std::optional<Buffer> decode_body(std::string_view body) {
 }
 
 bool is_comment_line(std::string_view line) {
-  if (line.starts_with("\xEF\xBB\xBF")) line.remove_prefix(3);
-  line = config::trim(line);
+  line = config::trim(without_byte_order_mark(line));
   return line.starts_with('#') || line.starts_with("//") || line.starts_with(';');
 }
 
