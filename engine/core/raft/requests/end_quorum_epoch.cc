@@ -15,7 +15,6 @@ using messages::EndQuorumEpochResponse;
 using EndedPartition = EndQuorumEpochRequest::PartitionData;
 
 constexpr std::int64_t max_election_backoff_ms = 1000;  // controller.quorum.election.backoff.max.ms
-constexpr std::int64_t wait_per_unlisted_voter_ms = 40;
 
 // This node's place in the list of successors that the resigning leader proposes.
 struct Place {
@@ -77,7 +76,7 @@ ErrorCode handle_resignation(Context& context, const EndedPartition& p) {
   const Place place = find_place(context, p);
   // If the only successor has failed, the others must not all start their elections at the same moment.
   const std::int64_t turn_ms =
-      place.list_size == 0 ? rank_among_voters_except(context, p.leader_id) * wait_per_unlisted_voter_ms : 0;
+      place.list_size == 0 ? rank_among_voters_except(context, p.leader_id) * wait_per_rank_ms : 0;
   const MonoTime election_at = context.after_ms(election_wait_ms(place) + turn_ms);
   if (auto* follower = quorum.as<Follower>(); follower != nullptr && follower->leader == p.leader_id) {
     follower->leader_gone = true;

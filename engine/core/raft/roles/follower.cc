@@ -12,7 +12,6 @@ namespace {
 
 // The voters start their elections one after the other, at intervals of wait_per_rank_ms. If the leader has stopped
 // leading, each voter also waits for a random time of up to random_wait_ms.
-constexpr std::int64_t wait_per_rank_ms = 40;
 constexpr std::int64_t random_wait_ms = 20;
 // A leader that hands over refuses the fetches a moment before it names its successor.
 constexpr std::int64_t least_wait_ms = 5;

@@ -72,6 +72,8 @@ const Endpoint* endpoint_to_use(const Context& context, std::span<const Endpoint
 std::vector<const Voter*> other_voters(const Context& context);
 // The position of this node in the list of all voters except `leader`, in the order of their ids. The first is 0.
 int rank_among_voters_except(const Context& context, NodeId leader);
+// The time between the elections that two voters of neighboring ranks start.
+constexpr std::int64_t wait_per_rank_ms = 40;
 // Returns the name of a node for log lines, for example "controller 3".
 std::string name_of(NodeId node);
 
