@@ -27,6 +27,7 @@ struct Follower {
   bool leader_silent = false;               // the leader does not answer probes (leader_watch.h)
   MonoTime voter_request_at{INT64_MIN};     // earliest time for the next request about the voter set (voter_requests.h)
   bool has_updated = false;                 // the leader has accepted this voter's addresses (kraft.version 0 only)
+  bool update_was_refused = false;          // the leader has refused them at least once
   std::optional<SnapshotId> wanted_snapshot;  // must be loaded before the next fetch
 
   bool has_recent_leader(MonoTime now) const { return fetched && !leader_gone && now < fetch_deadline; }

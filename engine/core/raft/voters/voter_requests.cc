@@ -77,6 +77,20 @@ bool is_granted(Context& context, const PeerReply& reply, const std::string& ref
   return false;
 }
 
+// A new leader refuses until it has committed a record, so the first refusal is a normal part of an election.
+void update_answered(Context& context, const PeerReply& reply) {
+  auto* follower = context.quorum.as<Follower>();
+  if (follower == nullptr || follower->leader != reply.peer) return;
+  if (follower->update_was_refused) {
+    follower->has_updated =
+        is_granted<UpdateRaftVoterResponse>(context, reply, "does not store the addresses of this voter");
+    return;
+  }
+  const auto response = read_answer<UpdateRaftVoterResponse>(context, reply);
+  follower->has_updated = response && response->error_code == ErrorCode::none;
+  follower->update_was_refused = !follower->has_updated;
+}
+
 }  // namespace
 
 MonoTime poll_voter_requests(Context& context) {
@@ -107,12 +121,7 @@ void voter_request_answered(Context& context, const PeerReply& reply) {
     case ControllerRegistrationRequest::api_key:
       is_granted<ControllerRegistrationResponse>(context, reply, "does not register this controller");
       break;
-    default: {
-      const bool updated =
-          is_granted<UpdateRaftVoterResponse>(context, reply, "does not store the addresses of this voter");
-      auto* follower = context.quorum.as<Follower>();
-      if (follower != nullptr && follower->leader == reply.peer) follower->has_updated = updated;
-    }
+    default: update_answered(context, reply);
   }
 }
 

@@ -305,5 +305,23 @@ TEST_F(Follower, SendsItsAddressesAgainAfterARefusal) {
   EXPECT_TRUE(asks(UpdateRaftVoterRequest::api_key));
 }
 
+TEST_F(Follower, WarnsOnlyIfItsAddressesAreRefusedTwice) {
+  const auto refusal_is_logged = [&] {
+    UpdateRaftVoterResponse refused;
+    refused.error_code = ErrorCode::request_timed_out;
+    machine.send_response_from_peer(NodeId{2}, refused);
+    return std::ranges::any_of(machine.effects(), [](const Effect& effect) {
+      const auto* line = std::get_if<LogLine>(&effect);
+      return line != nullptr && line->text.contains("does not store the addresses");
+    });
+  };
+  follow();
+  EXPECT_FALSE(refusal_is_logged());
+  machine.advance_time_ms(1500);
+  fetched();
+  machine.advance_time_ms(600);
+  EXPECT_TRUE(refusal_is_logged());
+}
+
 }  // namespace
 }  // namespace hayward::core
