@@ -126,6 +126,7 @@ def test_the_own_name_is_found_if_only_myhostname_knows_it(host, cluster, addres
         host.log_in(node)
         assert f"{address}:{node.port} " in run(*host.network, "ss", "-Hltn")
         assert "cannot resolve" not in run(*host.hayward("check", "-c", node.config))
+        assert "invalid addresses" not in run(*host.hayward("check", "-c", node.config, "--override", "max.connections.per.ip.overrides=kafka-1:50"))
         if not (host.root / "package").exists():  # the package uses the system's own C library
             with pytest.raises(AssertionError, match=r"cannot resolve kafka-2: .*nsswitch.conf: mymachines \([^\n]*add it to /etc/hosts") as refusal:
                 run(*host.hayward("check", "-c", node.config, "--override", "hayward.http.listener=kafka-2:9404"))

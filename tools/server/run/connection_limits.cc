@@ -1,15 +1,12 @@
 #include "tools/server/run/connection_limits.h"
 
-#include <netdb.h>
-
 #include <algorithm>
-#include <cstring>
-#include <memory>
 #include <optional>
 #include <vector>
 
 #include "engine/core/authorizer/address_text.h"
 #include "net/system/address.h"
+#include "net/system/resolver.h"
 #include "tools/server/config/text.h"
 
 namespace hayward::tools {
@@ -28,23 +25,18 @@ std::expected<std::int32_t, std::string> read_limit(const std::string& key, cons
   return std::unexpected(key + ": expected a number of " + std::to_string(least) + " or more, found \"" + value + "\"");
 }
 
-// Returns the address of `host`. If `flags` is AI_NUMERICHOST, `host` must be an address, not a name. If a name has
-// several addresses, returns an IPv4 address, as Java does.
-std::optional<std::string> address_of(const std::string& host, int flags) {
-  if (const auto literal = core::parse_address(host)) return net::to_text(literal->address);
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = flags;
-  addrinfo* found = nullptr;
-  for (const int family : {AF_INET, AF_UNSPEC}) {
-    hints.ai_family = family;
-    if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) == 0) break;
-  }
-  if (found == nullptr) return std::nullopt;
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, &::freeaddrinfo);
-  sockaddr_storage address{};
-  std::memcpy(&address, found->ai_addr, found->ai_addrlen);
-  return net::to_text(net::to_client_address(address));
+// Returns nothing if `host` is a name.
+std::optional<std::string> address_in(const std::string& host) {
+  const auto literal = core::parse_address(host);
+  return literal ? std::optional(net::to_text(literal->address)) : std::nullopt;
+}
+
+// If a name has several addresses, returns an IPv4 address, as Java does.
+std::optional<std::string> address_of(const std::string& host) {
+  if (auto address = address_in(host)) return address;
+  const net::Addresses found = net::system_look_up(host, 0);
+  if (found.empty()) return std::nullopt;
+  return net::to_text(net::to_client_address(found.front().storage));
 }
 
 struct Override {
@@ -67,7 +59,7 @@ std::vector<Override> split_overrides(const std::string& value) {
 void read_overrides(const std::string& value, ReadLimits& read) {
   read.limits.per_address_overrides.clear();
   for (const auto& [host, text] : split_overrides(value)) {
-    const auto address = text ? address_of(host, AI_NUMERICHOST) : std::nullopt;
+    const auto address = text ? address_in(host) : std::nullopt;
     if (!address) {
       read.faults.push_back(std::string(overrides_key) + " contains invalid addresses : " + host);
     } else if (const auto limit = read_limit(std::string(overrides_key), *text, 0); !limit) {
@@ -101,7 +93,7 @@ Properties resolve_host_names(Properties file) {
   if (setting == file.end()) return file;
   std::string resolved;
   for (const auto& [host, limit] : split_overrides(setting->second)) {
-    resolved += (limit ? address_of(host, 0).value_or(host) + ":" + *limit : host) + ",";
+    resolved += (limit ? address_of(host).value_or(host) + ":" + *limit : host) + ",";
   }
   setting->second = resolved;
   return file;
@@ -128,7 +120,7 @@ ReadLimits read_connection_limits(const Properties& file, const NodeSettings& no
                           " property is set.");
   }
   for (const auto& [name, rate] : node.connection_rates) {
-    const auto address = name ? address_of(name == "localhost" ? "127.0.0.1" : *name, AI_NUMERICHOST) : std::nullopt;
+    const auto address = name ? address_in(name == "localhost" ? "127.0.0.1" : *name) : std::nullopt;
     if (address || !name) limits.address_rates[address] = rate;
   }
   limits.descriptors = most_clients;
