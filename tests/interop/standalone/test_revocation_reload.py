@@ -10,6 +10,7 @@ from tests.differential.listeners import answers
 from tests.harness import certificates
 from tests.harness.pki import hosts
 from tests.harness.processes import HAYWARD, wait_until
+from tests.harness.quorum import Quorum
 from tests.harness.revocation_lists import MINUTE, authority, issue, lists_at, make_list, pem, scope
 
 PLACE = "http://lists.invalid/root.crl"  # nobody downloads it
@@ -22,8 +23,8 @@ class Node:
     def __init__(self, cluster, folder):
         self.folder, self.root, self.lists = folder, authority(folder, "root"), folder / "lists"
         self.own = self.sign("node", hosts("127.0.0.1"))
-        settings = certificates.node(self.own.store, self.root.trust, **{"hayward.ssl.crl.location": self.lists})
-        self.controller = cluster.hayward(start=False, settings=settings)
+        self.settings = certificates.node(self.own.store, self.root.trust, **{"hayward.ssl.crl.location": self.lists})
+        self.controller = cluster.hayward(start=False, settings=self.settings)
 
     def sign(self, name, *extensions):
         return issue(self.folder, name, lists_at(PLACE), *extensions, issuer=self.root)
@@ -32,15 +33,16 @@ class Node:
         self.lists.write_bytes(content)
         self.controller.start().wait_for_log("active controller")
 
-    def publish(self, content, *logged):
-        since = len(self.controller.log())
+    def publish(self, content, *logged, to=None):
+        since = {controller: len(controller.log()) for controller in to or [self.controller]}
         (self.folder / "new").write_bytes(content)
         (self.folder / "new").replace(self.lists)
-        for text in "new connections use", *logged:
-            self.controller.wait_for_log(text, since=since)
+        for controller in since:
+            for text in "new connections use", *logged:
+                controller.wait_for_log(text, since=since[controller])
 
-    def serves(self, client):
-        with socket.create_connection(("127.0.0.1", self.controller.port), timeout=60) as plain:
+    def serves(self, client, controller=None):
+        with socket.create_connection(("127.0.0.1", (controller or self.controller).port), timeout=60) as plain:
             with certificates.context(client.store).wrap_socket(plain) as connection:
                 return answers(connection, 60)
 
@@ -68,6 +70,21 @@ def test_a_file_that_would_lock_out_everybody_keeps_the_old_list(node, tmp_path)
         node.publish(make_list(root, clients[-1], **options), "keeps the old revocation list")
         assert node.serves(good) and not any(node.serves(client) for client in [revoked, *clients]), options
     assert "own certificate" not in node.controller.log()
+
+
+def test_three_voters_elect_a_leader_after_a_wrong_file_and_obey_the_next_one(cluster, node, tmp_path):
+    """An election needs new connections, so it would fail if the wrong file had replaced the list."""
+    good, revoked = node.sign("good"), node.sign("revoked")
+    node.lists.write_bytes(make_list(node.root, days=(-2, 7)))
+    quorum = Quorum(cluster, None, ["hayward"] * 3, encrypted=True, settings=node.settings)
+    old = quorum.leader()
+    node.publish(make_list(authority(tmp_path, "other")), "keeps the old revocation list", to=quorum.nodes.values())
+    old.kill()
+    assert quorum.leader() is not old
+    survivors = quorum.living().values()
+    node.publish(make_list(node.root, revoked), to=survivors)
+    assert [(node.serves(good, voter), node.serves(revoked, voter)) for voter in survivors] == [(True, False)] * 2
+    quorum.start(old.node_id).wait_caught_up()
 
 
 def test_a_list_is_used_when_its_time_comes(node):

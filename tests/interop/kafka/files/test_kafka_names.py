@@ -141,3 +141,16 @@ def test_the_start_commands_of_container_platforms_work(bin, controller, name, s
         # The kernel closes the files of a process after its command line has gone.
         wait_until("the lock is free", lambda: not is_locked(bin, controller))
     assert run(bin, "kafka-server-stop.sh", f"--node-id={controller.node_id}").returncode == 1
+
+
+def test_a_daemon_starts_beside_a_log_that_it_may_not_write(bin, controller):
+    """A start as root leaves such a file. In a user namespace without a mapping, even root is bound by a file's mode."""
+    controller.format()
+    log = controller.folder / "logs/kafkaServer.out"
+    log.parent.mkdir()
+    log.write_text("the last words\n")
+    log.chmod(0o444)
+    subprocess.run(["unshare", "--user", bin / "kafka-server-start.sh", "-daemon", controller.config],
+                   env={**os.environ, "LOG_DIR": str(log.parent)}, check=True, timeout=120)
+    wait_until(log.read_text, lambda: "ready on" in log.read_text())
+    assert log.with_suffix(".out.previous").read_text() == "the last words\n"
