@@ -14,6 +14,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <expected>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -57,17 +58,27 @@ fs::path folder_of_logs() {
 
 // Scripts expect only the lines of this start in the file. But it is the only log, and says why the last run ended, so
 // the old file is kept. Each running controller has a lock on its file: a start that is repeated only appends to it.
-int open_output(const fs::path& path) {
+std::expected<int, std::string> open_output(const fs::path& path) {
+  const auto refusal = [](int error) {
+    return std::unexpected(std::string(std::strerror(error)) + "; set LOG_DIR to another folder");
+  };
   int log = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  if (log < 0 && errno != EACCES) return log;  // a start as root may have left the file
-  struct stat old{};
-  if (log < 0 || ::flock(log, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
-    const bool is_kept = ::lstat(path.c_str(), &old) == 0 && S_ISREG(old.st_mode) && old.st_size > 0 &&
-                         ::rename(path.c_str(), (path.string() + ".previous").c_str()) == 0;
-    if (log >= 0) ::close(log);
+  const bool is_foreign = log < 0 && errno == EACCES;  // a start as root may have left the file
+  if (is_foreign) log = ::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  if (log < 0) return refusal(is_foreign ? EACCES : errno);
+  if (::flock(log, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
+    struct stat old{};
+    const bool is_file = ::lstat(path.c_str(), &old) == 0 && S_ISREG(old.st_mode);
+    const bool is_kept =
+        is_file && old.st_size > 0 && ::rename(path.c_str(), (path.string() + ".previous").c_str()) == 0;
+    if (is_foreign && is_file && old.st_size == 0) ::unlink(path.c_str());
+    ::close(log);
     log =
         ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, is_kept ? old.st_mode & 0777 : 0644);
-    if (log < 0) return log;
+    if (log < 0) return refusal(errno);
+  } else if (is_foreign) {
+    ::close(log);
+    return std::unexpected("a controller of another user still writes to this file; stop it first");
   }
   ::flock(log, LOCK_SH | LOCK_NB);
   return log;
@@ -80,16 +91,16 @@ bool continue_in_background() {
   std::error_code error;
   fs::create_directories(folder, error);
   const fs::path path = folder / "kafkaServer.out";
-  const int log = open_output(path);
-  if (log < 0) std::exit(fail(path.string() + ": " + std::strerror(errno) + "; set LOG_DIR to another folder"));
+  const auto log = open_output(path);
+  if (!log) std::exit(fail(path.string() + ": " + log.error()));
   const int dev_null = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
   const pid_t child = ::fork();
   if (child < 0) std::exit(fail(std::string("cannot start a process: ") + std::strerror(errno)));
   if (child > 0) return false;
   ::setsid();
   ::dup2(dev_null, STDIN_FILENO);
-  ::dup2(log, STDOUT_FILENO);
-  ::dup2(log, STDERR_FILENO);
+  ::dup2(*log, STDOUT_FILENO);
+  ::dup2(*log, STDERR_FILENO);
   return true;
 }
 

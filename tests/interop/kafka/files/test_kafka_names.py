@@ -143,14 +143,21 @@ def test_the_start_commands_of_container_platforms_work(bin, controller, name, s
     assert run(bin, "kafka-server-stop.sh", f"--node-id={controller.node_id}").returncode == 1
 
 
-def test_a_daemon_starts_beside_a_log_that_it_may_not_write(bin, controller):
+@pytest.mark.parametrize("old", ["the last words\n", ""])
+def test_a_daemon_starts_beside_a_log_that_it_may_not_write(bin, controller, old):
     """A start as root leaves such a file. In a user namespace without a mapping, even root is bound by a file's mode."""
+    def start():
+        return subprocess.run(["unshare", "--user", bin / "kafka-server-start.sh", "-daemon", controller.config],
+                              env={**os.environ, "LOG_DIR": str(log.parent)}, capture_output=True, text=True, timeout=120)
     controller.format()
     log = controller.folder / "logs/kafkaServer.out"
     log.parent.mkdir()
-    log.write_text("the last words\n")
+    log.write_text(old)
     log.chmod(0o444)
-    subprocess.run(["unshare", "--user", bin / "kafka-server-start.sh", "-daemon", controller.config],
-                   env={**os.environ, "LOG_DIR": str(log.parent)}, check=True, timeout=120)
+    assert start().returncode == 0
     wait_until(log.read_text, lambda: "ready on" in log.read_text())
-    assert log.with_suffix(".out.previous").read_text() == "the last words\n"
+
+    log.chmod(0o444)  # now it is like the log of a controller that runs as root
+    beside = start()
+    assert beside.returncode == 1 and "still writes to this file" in beside.stderr and "ready on" in log.read_text(), beside
+    assert [path.read_text() for path in log.parent.glob("*.previous")] == ([old] if old else [])
