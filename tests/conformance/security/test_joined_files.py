@@ -101,6 +101,7 @@ def test_comments_about_blocks_and_blocks_in_comments_do_no_harm(both, roots, tm
         begin, *_, end = block.splitlines()
         commented_out = [b"".join(sign + line for line in block.splitlines(True)) for sign in (b"# ", b"// ", b";")]
         commented_out += [b"# old" + commented_out[0][1:], b"# ask ADMIN for a " + begin + b" block\n", b"\xef\xbb\xbf# one " + begin + b" each\n"]
+        commented_out += [b"# one " + begin + b" block each\n# MIND the order\n", b"# one " + begin + b" block for CA-MILAN\n"]
         return [*commented_out, b"# one " + begin + b" block for each\n", b"# from " + begin + b" to " + end + b"\n", b"# no line break"]
     for comment in comments(pem(make_list(roots[1]))):
         file.write_bytes(comment + pem(make_list(roots[0])) + comment)
@@ -115,6 +116,16 @@ def test_comments_about_blocks_and_blocks_in_comments_do_no_harm(both, roots, tm
         file.write_bytes(good + damaged)
         trusted, note = hayward.ask("trusted", as_file(trusting(file)))
         assert (trusted,) == alone and "is damaged" in note
+
+
+def test_a_short_key_may_follow_a_comment_without_a_line_break(both, roots, tmp_path):
+    """The JDK leaves the public part out of a private key, so its base64 does not begin with "MI"."""
+    curve = der(6, bytes.fromhex("2a8648ce3d0201")) + der(6, bytes.fromhex("2a8648ce3d030107"))
+    secret = der(0x30, der(2, b"\1") + der(4, roots[0].key.private_numbers().private_value.to_bytes(32, "big")))
+    key = pem(der(0x30, der(2, b"\0") + der(0x30, curve) + der(4, secret)), "PRIVATE KEY")
+    (tmp_path / "store").write_bytes(b"# the key of this node" + key + roots[0].trust.read_bytes())
+    for program in both:
+        assert program.ask("trusted", as_file(tls(tmp_path / "store", roots[0].trust))) == ("CN=root0",), program.reason
 
 
 def test_a_key_store_in_utf_16_is_read(both, roots, tmp_path):

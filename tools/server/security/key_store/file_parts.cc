@@ -67,6 +67,13 @@ bool is_commented_out(std::string_view body) {
   return lines.size() > 1 && std::ranges::all_of(lines, is_comment_line);
 }
 
+// In base64, each DER object begins with "M". A word of a comment can do so too, but it is shorter.
+bool begins_with_body(std::string_view text) {
+  constexpr std::size_t least_digits = 32;
+  return text.size() >= least_digits && text.starts_with('M') &&
+         text.substr(0, least_digits).find_first_not_of(base64_digits) == nowhere;
+}
+
 // Whether the mark at `at` is only a word in a sentence of a comment.
 bool is_mentioned(std::string_view text, std::size_t at) {
   constexpr std::size_t longest_comment = 200;  // so that the search stays short
@@ -75,9 +82,11 @@ bool is_mentioned(std::string_view text, std::size_t at) {
   std::string_view line = text.substr(begin, longest_comment);
   line = line.substr(0, line.find_first_of("\r\n"));
   if (line.size() == longest_comment || !is_comment_line(line)) return false;
+  for (std::size_t i = 1; i < line.size(); ++i) {
+    if ((line[i - 1] == '-' || line[i - 1] == ' ') && begins_with_body(line.substr(i))) return false;
+  }
   // A line with nothing but the mark can begin or end a block that was commented out.
-  return std::ranges::any_of(line, [](unsigned char c) { return std::islower(c) != 0; }) && !line.contains("-MI") &&
-         !line.contains(" MII");
+  return std::ranges::any_of(line, [](unsigned char c) { return std::islower(c) != 0; });
 }
 
 bool is_padded(std::string_view body) {
@@ -139,7 +148,7 @@ class TextSplitter {
   // And a note can stand before the mark of a block that is commented out.
   bool has_body_below(std::size_t at) const {
     const std::size_t next_line = text_.find_first_not_of(" \t\r\n#/;", text_.find_first_of("\r\n", at));
-    return next_line != nowhere && text_.compare(next_line, 2, "MI") == 0;
+    return next_line != nowhere && begins_with_body(std::string_view(text_).substr(next_line));
   }
 
   // Returns how much of the text belongs to the block.
