@@ -287,8 +287,15 @@ class Quorum:
     # Logs.
 
     def records(self, jvm, type=None):
-        """The leader's records; see MetadataReplica.records()."""
-        return self.leader().records(jvm, type)
+        """The leader's records; see MetadataReplica.records(). The followers can commit a record before the leader has
+        written it, so this waits until the leader's files have all that is committed now."""
+        committed, records = wait_until(self.logs, self.describe)["high_watermark"], []
+
+        def is_complete():
+            records[:] = self.leader().records(jvm)
+            return not records or records[-1]["offset"] >= committed - 1
+        wait_until(f"the leader's log reaches {committed}", is_complete, 60, 0.2)
+        return [r for r in records if type is None or r["type"] == type]
 
     def leaders(self, after_epoch):
         """The ids of the leaders of all later epochs that are in the log, in their order."""

@@ -8,7 +8,7 @@ import pytest
 from tests.harness import wire
 from tests.harness.processes import CLUSTER_ID, wait_until, write_properties
 from tests.harness.quorum import Quorum
-from tests.harness.recovery_guide import hayward
+from tests.harness.recovery_guide import hayward, log_bytes
 
 FIRST_BATCH_END = 3
 
@@ -52,6 +52,7 @@ def test_a_stray_standalone_controller_does_not_stop_the_voters(cluster, short_f
         wait_for_a_snapshot(stray)
     quorum = Quorum(cluster, None, ["hayward"] * 3, dynamic=True)
     wait_until("each voter has metadata", lambda: quorum.wait_caught_up()["high_watermark"] > FIRST_BATCH_END)
+    wait_until("the leader has written it too", lambda: all(b"metadata.version" in log_bytes(node.data) for node in quorum.nodes.values()))
 
     # The first voter to return finds no other node than the stray.
     quorum.extra["controller.quorum.bootstrap.servers"] = f"{quorum.bootstrap},{stray.bootstrap}"

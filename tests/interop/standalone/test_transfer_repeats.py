@@ -6,6 +6,7 @@ import threading
 import pytest
 
 from tests.harness import wire
+from tests.harness.processes import wait_until
 from tests.harness.recovery_guide import hayward
 from tests.harness.relay import RelayedQuorum, copy, sender, shut
 
@@ -59,7 +60,7 @@ def test_the_voter_leads_after_another_has_won_the_first_election(quorum):
         done = transfer_to_the_unheard_voter(quorum, told)
         ended.set()
         assert done.returncode == 0 and f"{chosen} is the leader" in done.stdout, done
-        assert count(quorum, ": handing over to") >= hand_overs + 2
+        wait_until(quorum.logs, lambda: count(quorum, ": handing over to") >= hand_overs + 2, 10)
     quorum.repeat_after_election(transfer, tries=3)
 
 
@@ -68,5 +69,5 @@ def test_a_voter_that_never_wins_costs_five_elections(quorum):
         hand_overs = count(quorum, ": handing over to")
         done = transfer_to_the_unheard_voter(quorum, told)
         assert done.returncode == 1 and "has won the election, the last of 5" in done.stderr, done
-        assert count(quorum, ": handing over to") == hand_overs + 5
+        wait_until(quorum.logs, lambda: count(quorum, ": handing over to") == hand_overs + 5, 10)
     quorum.repeat_after_election(transfer, tries=3)

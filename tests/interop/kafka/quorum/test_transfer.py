@@ -74,7 +74,7 @@ def test_a_java_voter_gets_the_leadership(with_brokers, dynamic):
         if told["leader"] == java:  # it has won an election by itself
             quorum.replace(java, "java", timeout=120)
         assert java in move(quorum, java)[1]
-        assert any(f"handing over to controller {java}" in node.log() for node in quorum.nodes.values())
+        wait_until(quorum.logs, lambda: any(f"handing over to controller {java}" in node.log() for node in quorum.nodes.values()), 10)
     quorum.repeat_after_election(hand_over)
     quorum.creator("by-java").create()
     assert quorum.check_logs(writer.stop()) > 0
