@@ -8,6 +8,7 @@ import time
 
 from tests.harness import model_brokers, wire
 from tests.harness.processes import CLUSTER_ID, HAYWARD, Hayward, write_properties
+from tests.harness.recovery_guide import kill
 
 USER = 65534
 AS_USER = ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups"]
@@ -43,7 +44,7 @@ class Trial(Hayward):
 
     def reset(self, template="used"):
         """Restores the settings, and the directory as it was when it was "new" or "used"."""
-        self.kill()
+        kill(self)
         for path in self.folder.glob("data*"):
             shutil.rmtree(path) if path.is_dir() and not path.is_symlink() else path.unlink()
         shutil.copytree(self.folder / template, self.data)
