@@ -69,5 +69,6 @@ def test_a_voter_that_never_wins_costs_five_elections(quorum):
         hand_overs = count(quorum, ": handing over to")
         done = transfer_to_the_unheard_voter(quorum, told)
         assert done.returncode == 1 and "has won the election, the last of 5" in done.stderr, done
-        wait_until(quorum.logs, lambda: count(quorum, ": handing over to") == hand_overs + 5, 10)
+        wait_until(quorum.logs, lambda: count(quorum, ": handing over to") >= hand_overs + 5, 10)
+        assert count(quorum, ": handing over to") == hand_overs + 5
     quorum.repeat_after_election(transfer, tries=3)
