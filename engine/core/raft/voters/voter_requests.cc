@@ -66,9 +66,10 @@ bool needs_update(const Context& context, const Follower& follower) {
 // Returns whether the leader has granted the request. If not, logs a line with the leader's name, `refusal` and the
 // reason.
 template <class Response>
-bool is_granted(Context& context, const PeerReply& reply, const std::string& refusal) {
+bool is_granted(Context& context, const PeerReply& reply, const std::string& refusal, bool warns = true) {
   const auto response = read_answer<Response>(context, reply);
   if (response && response->error_code == ErrorCode::none) return true;
+  if (!warns) return false;
   std::string why = response ? std::string(name(response->error_code)) : "its response cannot be decoded";
   if constexpr (requires { response->error_message; }) {
     if (response && response->error_message) why += ", " + std::string(*response->error_message);
@@ -81,14 +82,9 @@ bool is_granted(Context& context, const PeerReply& reply, const std::string& ref
 void update_answered(Context& context, const PeerReply& reply) {
   auto* follower = context.quorum.as<Follower>();
   if (follower == nullptr || follower->leader != reply.peer) return;
-  if (follower->update_was_refused) {
-    follower->has_updated =
-        is_granted<UpdateRaftVoterResponse>(context, reply, "does not store the addresses of this voter");
-    return;
-  }
-  const auto response = read_answer<UpdateRaftVoterResponse>(context, reply);
-  follower->has_updated = response && response->error_code == ErrorCode::none;
-  follower->update_was_refused = !follower->has_updated;
+  follower->has_updated = is_granted<UpdateRaftVoterResponse>(
+      context, reply, "does not store the addresses of this voter", /*warns=*/follower->update_was_refused);
+  if (!follower->has_updated) follower->update_was_refused = true;
 }
 
 }  // namespace
