@@ -289,12 +289,8 @@ class Quorum:
     def records(self, jvm, type=None):
         """The leader's records; see MetadataReplica.records(). The followers can commit a record before the leader has
         written it, so this waits until the leader's files have all that is committed now."""
-        committed, records = wait_until(self.logs, self.describe)["high_watermark"], []
-
-        def is_complete():
-            records[:] = self.leader().records(jvm)
-            return not records or records[-1]["offset"] >= committed - 1
-        wait_until(f"the leader's log reaches {committed}", is_complete, 60, 0.2)
+        committed = wait_until(self.logs, self.describe)["high_watermark"]
+        records = self.history(jvm, self.leader(), committed).values()
         return [r for r in records if type is None or r["type"] == type]
 
     def leaders(self, after_epoch):
@@ -302,14 +298,14 @@ class Quorum:
         self.wait_caught_up()
         return [r["data"]["leaderId"] for r in self.records(self.jvm, "LEADER_CHANGE") if r["epoch"] > after_epoch]
 
-    def history(self, process, end):
+    def history(self, jvm, process, end):
         """The records of a process by their offsets. If it runs, waits until its log reaches `end`, because observers
         and brokers get a record only some time after its commit."""
         history = {}
 
         def is_complete():
             history.clear()
-            history.update((r["offset"], r) for r in process.records(self.jvm))
+            history.update((r["offset"], r) for r in process.records(jvm))
             return max(history, default=end) >= end - 1 or not process.alive() or process.frozen
         wait_until(lambda: f"the log of {process.node_id} reaches {end}, not {max(history)}", is_complete, 60, 0.5)
         return history
@@ -320,7 +316,7 @@ class Quorum:
         snapshot's end on. If at least one log begins at offset 0, also checks that it has each acknowledged topic.
         Returns the number of compared offsets."""
         high_watermark = up_to if up_to is not None else self.wait_caught_up()["high_watermark"]
-        histories = {p.node_id: self.history(p, high_watermark) for p in (*self.nodes.values(), *observers)}
+        histories = {p.node_id: self.history(self.jvm, p, high_watermark) for p in (*self.nodes.values(), *observers)}
         reference = min(histories.values(), key=lambda h: min(h, default=high_watermark))
         compared = 0
         for node, history in histories.items():

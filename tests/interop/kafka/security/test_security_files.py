@@ -11,7 +11,8 @@ from tests.harness.crypto_policies import POLICIES, files_of_jdks, policy_text
 from tests.harness.identity_provider import SigningKey
 from tests.harness.kubernetes_api import KubernetesApi
 from tests.harness.pki import AUTHORITY, Certificate, hosts, rsa_key
-from tests.harness.processes import HAYWARD, listening, wait_until
+from tests.harness.processes import HAYWARD, wait_until
+from tests.harness.recovery_guide import kill
 from tests.harness.web_server import WebServer
 
 POLICY_FILE = "/etc/crypto-policies/back-ends/java.config"
@@ -53,8 +54,7 @@ def speaks_old_tls(node, root):
     except (ssl.SSLError, ConnectionError):
         return False
     finally:
-        node.kill()
-        wait_until("the kernel has closed the port", lambda: not listening(node.port))
+        kill(node)
 
 
 def with_provider(url, root):
