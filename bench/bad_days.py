@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Lets a catalogue of mishaps happen to a cluster with Hayward's controllers and to one with Java's, and compares the costs.
 
-    bench/bad_days.py --manual                              all mishaps; also writes the table into docs/bad-days.md
+    bench/bad_days.py --manual                              all mishaps; also writes the table into docs/reference/bad-days.md
     bench/bad_days.py --only broker-killed --repeats 5      --list has the names
     bench/bad_days.py --only disk-hangs --update --manual   replaces one row of the last results, and keeps the others
 
 Writes bad-days.{json,md} after each mishap, and the servers' logs to bad-days-logs (see --out). The exit code is 1 if a mishap
-could not be measured, or if a record with acks=all was lost. docs/bad-days.md explains the method and the columns.
+could not be measured, or if a record with acks=all was lost. docs/reference/bad-days.md explains the method and the columns.
 
 Needs root for its own namespaces and loop devices, a release build, and what the interop tests need.
 """
@@ -35,7 +35,7 @@ from bench.mishaps.outcome import Outcome  # noqa: E402
 from tests.harness import kafka_jars  # noqa: E402
 from tests.harness.jvm import Jvm  # noqa: E402
 
-MANUAL = ROOT / "docs/bad-days.md"
+MANUAL = ROOT / "docs/reference/bad-days.md"
 
 
 def say(text: str) -> None:
@@ -128,7 +128,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--repeats", type=int, default=1, help="each repeat has new clusters, and the kinds take turns; default: 1")
     parser.add_argument("--kinds", type=words, default="hayward,java", help="kinds of controllers; default: %(default)s")
     parser.add_argument("--update", action="store_true", help="keep the results in --out for all other mishaps and kinds")
-    parser.add_argument("--manual", action="store_true", help="write the table into docs/bad-days.md")
+    parser.add_argument("--manual", action="store_true", help="write the table into docs/reference/bad-days.md")
     results.add_options(parser, "bad-days")
     options = parser.parse_args()
     if unknown := sorted(set(options.only) - set(names)):

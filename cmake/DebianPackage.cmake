@@ -27,7 +27,7 @@ set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS /usr/lib/hayward)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, init-system-helpers (>= 1.52)")
-# The program loads these libraries with dlopen(), so SHLIBDEPS does not find them: see docs/decisions/0016.
+# The program loads these libraries with dlopen(), so SHLIBDEPS does not find them: see docs/internals/decisions/0016.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "libcurl4, libgssapi-krb5-2")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
   "${debian}/postinst;${debian}/prerm;${debian}/postrm;${debian}/conffiles")

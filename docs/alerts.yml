@@ -45,12 +45,12 @@ groups:
         expr: hayward_brokers_ahead > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} brokers have metadata that the leader lacks. Run `hayward quorum status`, and see docs/recovery.md."
+          summary: "{{ $value }} brokers have metadata that the leader lacks. Run `hayward quorum status`, and see docs/operating/recovery.md."
       - alert: TwoMetadataHistories
         expr: hayward_history_conflict > 0
         labels: {severity: critical}
         annotations:
-          summary: "The log of {{ $labels.instance }} contradicts that of a leader. See docs/recovery.md."
+          summary: "The log of {{ $labels.instance }} contradicts that of a leader. See docs/operating/recovery.md."
       - alert: ControllerDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(hayward_log_sync_seconds_bucket[5m]))) > 0.5
         for: 5m

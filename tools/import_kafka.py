@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Reads schemas, error codes, features and settings from the jars of a Kafka release, and updates this project's tables.
 
-It prints what has changed, and which decisions are open. docs/kafka-releases.md says how to follow a release.
+It prints what has changed, and which decisions are open. docs/internals/kafka-releases.md says how to follow a release.
 """
 import argparse
 import json
@@ -18,7 +18,7 @@ from tools.kafka_release import schemas, tables  # noqa: E402
 SERVED = "engine/core/node/requests/served_apis.cc"
 REPLAYED = "engine/core/image/image.cc"
 # Requests that Hayward does not handle. Kafka's controllers list them in ApiVersions, but cannot handle them either
-# (docs/differences.md).
+# (docs/reference/differences.md).
 UNSERVED = ("describe_delegation_token_request", "describe_user_scram_credentials_request")
 
 

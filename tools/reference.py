@@ -16,9 +16,9 @@ from tests.harness import processes, scrape  # noqa: E402
 FOLDER = ROOT / "docs/reference"
 NOTE = "`tools/reference.py` writes this page."
 USES = {
-    "honoured": ("Obeyed", "The defaults of Kafka's settings are listed as in Kafka. [A few differ](../differences.md) in Hayward."),
+    "honoured": ("Obeyed", "The defaults of Kafka's settings are listed as in Kafka. [A few differ](differences.md) in Hayward."),
     "security": ("Obeyed by listeners with TLS or SASL",
-                 "They may have the prefix of a listener. A class that Hayward cannot replace stops the start ([more](../security.md))."),
+                 "They may have the prefix of a listener. A class that Hayward cannot replace stops the start ([more](../operating/security.md))."),
     "refused": ("Refused", "A value other than the default stops the start."),
     "unused": ("Ignored", "These settings have no effect in Hayward. The log names them at start."),
     "broker": ("Ignored by every controller", "These settings are for brokers. The log names them at start."),
@@ -49,7 +49,7 @@ def help_texts(*command: str) -> Iterator[tuple[str, str]]:
 
 
 def settings_page() -> str:
-    lines = ["# Settings", "", f"{NOTE} [operations.md](../operations.md#settings) explains the settings that begin with `hayward.`.",
+    lines = ["# Settings", "", f"{NOTE} [operations.md](../operating/running.md#settings) explains the settings that begin with `hayward.`.",
              "The authorizer also reads `super.users` and `allow.everyone.if.no.acl.found`."]
     rows = settings()
     assert {row.use for row in rows} <= set(USES)

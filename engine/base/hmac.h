@@ -1,4 +1,4 @@
-// SHA-2 hashes and HMACs as pure functions, computed by OpenSSL's libcrypto (docs/decisions/0008).
+// SHA-2 hashes and HMACs as pure functions, computed by OpenSSL's libcrypto (docs/internals/decisions/0008).
 // Owner: engine/base. Runs on any shard.
 #pragma once
 

@@ -8,7 +8,8 @@
 namespace hayward::log {
 namespace {
 
-constexpr std::string_view advice = "Correct this file, and keep the log (docs/recovery.md#repair-a-single-file)";
+constexpr std::string_view advice =
+    "Correct this file, and keep the log (docs/operating/recovery.md#repair-a-single-file)";
 
 std::unexpected<LogError> meta_properties_fault(const std::string& path, std::string expected, std::string found,
                                                 LogError::Kind kind = LogError::Kind::format) {

@@ -193,13 +193,13 @@ Task<Result<void>> Recovery::check_snapshots() {
     out_.notes.push_back(error.to_line());
   }
   if (log_start > Offset{0} && covered < log_start)
-    co_return std::unexpected(
-        LogError{LogError::Kind::inconsistent, context_.directory,
-                 "a snapshot (.checkpoint file) that ends at offset " + std::to_string(log_start.value) +
-                     " or later, because the log begins there",
-                 "no such file",
-                 "If the quorum has no leader without this node, use `hayward recover` (docs/recovery.md). Otherwise "
-                 "follow docs/recovery.md#replace-one-voter"});
+    co_return std::unexpected(LogError{
+        LogError::Kind::inconsistent, context_.directory,
+        "a snapshot (.checkpoint file) that ends at offset " + std::to_string(log_start.value) +
+            " or later, because the log begins there",
+        "no such file",
+        "If the quorum has no leader without this node, use `hayward recover` (docs/operating/recovery.md). Otherwise "
+        "follow docs/operating/recovery.md#replace-one-voter"});
   co_return Result<void>();
 }
 
@@ -222,7 +222,7 @@ Result<void> Recovery::evaluate_scan() {
     else if (scan_.mark_fit != Scan::MarkFit::fits || out_.refetch_to > scan_.end)
       meaning =
           "This looks like an incomplete write, but the records may have been committed. If this log was copied here, "
-          "stop this node and use `hayward recover` (docs/recovery.md)";
+          "stop this node and use `hayward recover` (docs/operating/recovery.md)";
     out_.notes.push_back(damage + ". " + meaning);
   }
   if (newest) {
@@ -255,7 +255,8 @@ std::unexpected<LogError> Recovery::data_loss_error(Offset lost_end) const {
                  ". Nothing was changed";
   error.advice =
       "If this node is the only voter, or the other voters are lost, rebuild it from a broker's copy of the log with "
-      "`hayward recover` (docs/recovery.md); an older backup or --accept-data-loss can make the brokers delete data. "
+      "`hayward recover` (docs/operating/recovery.md); an older backup or --accept-data-loss can make the brokers "
+      "delete data. "
       "If the quorum has other voters, run this node once with --accept-data-loss: it sets these offsets aside "
       "and does not vote until it has fetched them from the leader";
   return std::unexpected(std::move(error));

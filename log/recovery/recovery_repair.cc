@@ -202,11 +202,12 @@ Task<Result<void>> Recovery::write_lost_data_file() {
 // Removes the file lost-data if the log contains the lost data again.
 Task<Result<void>> Recovery::remove_lost_data_file() {
   if (out_.refetch_to > out_.segments.flushed_end()) {
-    out_.notes.push_back(context_.path(lost_data_name) + ": this node has lost records below offset " +
-                         std::to_string(out_.refetch_to.value) +
-                         ". If it is the only voter, they do not come back by themselves: stop it, and use `hayward "
-                         "recover` with a broker's copy (docs/recovery.md). Otherwise it does not vote until it has "
-                         "fetched these records from the leader");
+    out_.notes.push_back(
+        context_.path(lost_data_name) + ": this node has lost records below offset " +
+        std::to_string(out_.refetch_to.value) +
+        ". If it is the only voter, they do not come back by themselves: stop it, and use `hayward "
+        "recover` with a broker's copy (docs/operating/recovery.md). Otherwise it does not vote until it has "
+        "fetched these records from the leader");
     co_return Result<void>();
   }
   if (out_.refetch_to == Offset{0}) co_return Result<void>();

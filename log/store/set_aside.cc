@@ -191,7 +191,7 @@ std::optional<std::string> SetAside::report() const {
   if (kept_files_ > 0)
     add("The " + std::to_string(kept_bytes_) + " bytes that left the log were set aside in " + last_path_ +
         (kept_files_ > 1 ? " and in " + std::to_string(kept_files_ - 1) + " more files" : "") +
-        ". If metadata is missing, see `hayward recover` (docs/recovery.md)");
+        ". If metadata is missing, see `hayward recover` (docs/operating/recovery.md)");
   const std::string limits = ", because of the limit of " + std::to_string(max_aside_files) +
                              " files and hayward.set.aside.bytes=" + std::to_string(context_.options.set_aside_bytes);
   if (refused_bytes_ > 0) add(std::to_string(refused_bytes_) + " bytes that left the log were erased" + limits);

@@ -67,12 +67,12 @@ class Checker {
   }
 
   std::unexpected<LogError> fault(const std::string& expected, const std::string& found) const {
-    return std::unexpected(
-        LogError{LogError::Kind::damaged, path_, "",
-                 "this snapshot is damaged at byte " + std::to_string(cursor_.position()) + " (expected " + expected +
-                     ", found " + found + ")",
-                 "If the quorum has no leader without this node, use `hayward recover` (docs/recovery.md). Otherwise "
-                 "follow docs/recovery.md#replace-one-voter"});
+    return std::unexpected(LogError{
+        LogError::Kind::damaged, path_, "",
+        "this snapshot is damaged at byte " + std::to_string(cursor_.position()) + " (expected " + expected +
+            ", found " + found + ")",
+        "If the quorum has no leader without this node, use `hayward recover` (docs/operating/recovery.md). Otherwise "
+        "follow docs/operating/recovery.md#replace-one-voter"});
   }
 
   BatchCursor cursor_;

@@ -10,7 +10,7 @@ namespace hayward {
 
 }  // namespace hayward
 
-// `note` describes the rule that is broken: the id of an invariant (docs/invariants.md) or a few words.
+// `note` describes the rule that is broken: the id of an invariant (docs/internals/invariants.md) or a few words.
 #define HAYWARD_ASSERT(expression, note)                                       \
   do {                                                                         \
     if (!(expression)) [[unlikely]]                                            \

@@ -1,4 +1,4 @@
-"""Scenarios about brokers with more partitions than one slice changes (docs/decisions/0007; see scenarios.py).
+"""Scenarios about brokers with more partitions than one slice changes (docs/internals/decisions/0007; see scenarios.py).
 
 Where Java writes one batch, Hayward writes several. Each partition must get the same records.
 """

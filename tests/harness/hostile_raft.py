@@ -1,4 +1,4 @@
-"""Raft requests that anybody can send and that must not harm a quorum (docs/cases.md row 97)."""
+"""Raft requests that anybody can send and that must not harm a quorum (tests/cases.md row 97)."""
 from tests.harness.processes import CLUSTER_ID
 
 NO_DIRECTORY, A_DIRECTORY = "AAAAAAAAAAAAAAAAAAAAAA", "AAAAAAAAAAAAAAAAAAAACQ"

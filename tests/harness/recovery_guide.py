@@ -1,4 +1,4 @@
-"""Runs the commands of docs/recovery.md, and other helpers for the tests of `hayward recover` and `hayward backup`."""
+"""Runs the commands of docs/operating/recovery.md, and other helpers for the tests of `hayward recover` and `hayward backup`."""
 import os
 import pty
 import re
@@ -17,7 +17,7 @@ def hayward(*arguments, before=(), **options):
 
 def commands_of(section, block, **words):
     """A block of commands, with the given values in place of its placeholders."""
-    text = (ROOT / "docs/recovery.md").read_text().split(f"\n## {section}\n")[1].split("\n## ")[0]
+    text = (ROOT / "docs/operating/recovery.md").read_text().split(f"\n## {section}\n")[1].split("\n## ")[0]
     script = re.findall(r"```sh\n(.*?)```", text, re.S)[block]
     return re.sub("|".join(map(re.escape, words)), lambda word: str(words[word[0]]), script)
 

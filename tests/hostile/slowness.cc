@@ -10,7 +10,7 @@
 namespace hayward::hostile {
 namespace {
 
-constexpr double usual_ms = 10;  // on the machine of docs/performance.md, when it is quiet
+constexpr double usual_ms = 10;  // on the machine of docs/reference/performance.md, when it is quiet
 
 // Like a large request, this work allocates many small objects, compares texts and follows pointers.
 double time_fixed_work_ms() {

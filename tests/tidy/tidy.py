@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Checks the rules of the project that a program can check: which folder may include which, the length and the format of
-files, the comment at the beginning of each file, forbidden calls, that docs/cases.md names existing tests, and what the table
+files, the comment at the beginning of each file, forbidden calls, that tests/cases.md names existing tests, and what the table
 of Kafka's keys says about each key.
 
 It runs with the tests. It prints one line for each violation, and its exit code is 1 if there is any. With paths as
@@ -62,7 +62,7 @@ CONFIG_KEYS = "engine/core/control/configs/broker_config_keys.inc"
 # The code contains the names of these settings, but they have no effect on a controller.
 NAMED_WITHOUT_USE = ("cordoned.log.dirs", "metric.reporters", "kafka.metrics.reporters")
 
-# The ids of the rows of docs/cases.md, in their order. The patterns find comments such as "cases.md row 5" in the tests.
+# The ids of the rows of tests/cases.md, in their order. The patterns find comments such as "cases.md row 5" in the tests.
 CASES = [*(str(n) for n in (
     1, 2, 4, 5, 7, 8, 10, 11, 13, 14, 16, 17, 19, 20, 22, 23, 25, 26, 28, 29, 31, 32, 34, 35, 37, 38, 40, 41, 43, 44, 46, 47, 49, 50,
     52, 53, 55, 56, 58, 59, 61, 62, 64, 65, 67, 68, 70, 71, 73, 74, 76, 77, 79, 80, 82, 83, 85, 86, 88, 89, 91, 92, 94, 95, 97)),
@@ -221,26 +221,26 @@ def find_test(name, files):
 
 
 def check_case_tests(row, shown_by, files, findings):
-    """Checks the tests that a row of docs/cases.md names. The form is: `file`: Test, Test; `file`: Test"""
+    """Checks the tests that a row of tests/cases.md names. The form is: `file`: Test, Test; `file`: Test"""
     for part in shown_by.split("; "):
         file, _, tests = part.partition(": ")
         path = find_test(file.strip("`"), files)
         if not tests or path is None:
-            findings.append(f"docs/cases.md: row {row}: expected the end of one test file's path, and tests, found {part!r}")
+            findings.append(f"tests/cases.md: row {row}: expected the end of one test file's path, and tests, found {part!r}")
             continue
         text = path.read_text()
         named = {row for found in NAMED_CASES.finditer(text) for row in re.findall(CASE, found.group(1))}
         if row not in named:
-            findings.append(f"{path.relative_to(ROOT)}: expected a comment 'cases.md row {row}', because docs/cases.md names this file there")
+            findings.append(f"{path.relative_to(ROOT)}: expected a comment 'cases.md row {row}', because tests/cases.md names this file there")
         for test in tests.split(", "):
             if not re.search(rf"^(def {test}\(|TEST(_F|_P)?\(\w+, {test}\))", text, re.M):
-                findings.append(f"docs/cases.md: row {row}: {file} has no test {test}")
+                findings.append(f"tests/cases.md: row {row}: {file} has no test {test}")
 
 
 def check_cases(files, findings):
-    rows = re.findall(r"^\| (\S+) \| .+ \| (.+) \|$", (ROOT / "docs/cases.md").read_text(), re.M)[1:]
+    rows = re.findall(r"^\| (\S+) \| .+ \| (.+) \|$", (ROOT / "tests/cases.md").read_text(), re.M)[1:]
     if [row for row, _ in rows] != CASES:
-        findings.append(f"docs/cases.md: missing or misplaced rows: {sorted(set(CASES) ^ {row for row, _ in rows})}")
+        findings.append(f"tests/cases.md: missing or misplaced rows: {sorted(set(CASES) ^ {row for row, _ in rows})}")
     for row, shown_by in rows:
         check_case_tests(row, shown_by, files, findings)
 

@@ -1,4 +1,4 @@
-// `hayward recover`, `hayward backup` and `hayward list-replicas`: the commands of docs/recovery.md.
+// `hayward recover`, `hayward backup` and `hayward list-replicas`: the commands of docs/operating/recovery.md.
 // Owner: tools. Runs on the main thread.
 #include <fcntl.h>
 #include <unistd.h>
@@ -26,7 +26,7 @@ constexpr const char* recover_footer =
     R"(Stop all controllers, and leave the brokers running. Copy meta.properties and __cluster_metadata-0 of every broker and
 every surviving controller into one folder each. Then run on each controller, before any of them starts:
   hayward recover -c server.properties --from copies/*
-docs/recovery.md has the other cases, and says what this command cannot check.
+docs/operating/recovery.md has the other cases, and says what this command cannot check.
 Exit codes: 0 done; 1 failed, and can be repeated; 2 wrong arguments or not confirmed; 3 refused, the log is unchanged.)";
 
 struct RecoverArguments {

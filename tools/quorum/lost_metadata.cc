@@ -90,7 +90,7 @@ std::vector<std::string> find_lost_metadata(const LeaderSearchOptions& options, 
     if (!both_lead) continue;
     lines.insert(fmt::format(
         "two histories: expected one leader, found {} at {} in epoch {}, and {} at {} in epoch {}. If both belong to "
-        "one cluster, stop the controllers whose history the brokers do not have; see docs/recovery.md",
+        "one cluster, stop the controllers whose history the brokers do not have; see docs/operating/recovery.md",
         first.leader.value, leader->address, first.epoch.value, second.leader.value, address, second.epoch.value));
   }
   return {lines.begin(), lines.end()};

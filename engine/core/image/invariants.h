@@ -1,4 +1,4 @@
-// Checks of the invariants in docs/invariants.md that are visible in the image. check() looks at one image;
+// Checks of the invariants in docs/internals/invariants.md that are visible in the image. check() looks at one image;
 // InvariantHistory compares the successive images of one node. Both read the whole image, so they are meant for tests
 // and the simulator. The controller itself calls check_change() for each partition that it writes.
 // check() covers C1-C4, C17, a part of C8, and the image's own indexes. InvariantHistory covers C5-C8 and C18.

@@ -167,10 +167,11 @@ std::string BrokersAhead::problem(const NodeState& node, MonoTime now) const {
   const std::string text =
       are_most(node, ids, now)
           ? "lost metadata: " + finding +
-                "Leave the brokers running, stop all controllers, and use `hayward recover`; see docs/recovery.md"
+                "Leave the brokers running, stop all controllers, and use `hayward recover`; see "
+                "docs/operating/recovery.md"
           : "broker ahead: " + finding +
                 "This does not show that the quorum has lost metadata. Keep this broker's copy, and check whether "
-                "another program uses its id, or a controller got an empty or old disk; see docs/recovery.md";
+                "another program uses its id, or a controller got an empty or old disk; see docs/operating/recovery.md";
   return in_doubt ? text + other_cause : text;
 }
 

@@ -16,7 +16,7 @@ std::string without_majority(const Report& report) {
   return text + "A leader needs a majority, " + std::to_string(report.voters.size() / 2 + 1) + " of " +
          std::to_string(report.voters.size()) +
          " voters. If this lasts, start the other voters or check the network: " + others +
-         ". If a majority is lost for good, do not format anything: use `hayward recover` (docs/recovery.md)";
+         ". If a majority is lost for good, do not format anything: use `hayward recover` (docs/operating/recovery.md)";
 }
 
 }  // namespace

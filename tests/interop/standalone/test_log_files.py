@@ -1,4 +1,4 @@
-"""An operator who comes from Java learns where the log is, and can rotate it as docs/migrate.md says."""
+"""An operator who comes from Java learns where the log is, and can rotate it as docs/operating/migrate.md says."""
 import gzip
 import re
 import subprocess
@@ -38,7 +38,7 @@ def test_logrotate_empties_the_file_of_kafkas_script(cluster, tmp_path):
     node.start().wait_for_log("ready on")
     assert [part for part in (*FILES, f"does not rotate {node.log_path}") if part not in node.log()] == []
 
-    advice = re.search(r"<!-- settings: logrotate -->\s*```\n(.*?)```", (ROOT / "docs/migrate.md").read_text(), re.S)[1]
+    advice = re.search(r"<!-- settings: logrotate -->\s*```\n(.*?)```", (ROOT / "docs/operating/migrate.md").read_text(), re.S)[1]
     (tmp_path / "rotation").write_text(advice.replace("LOG_DIR", str(logs)))
     (tmp_path / "rotation").chmod(0o644)
     subprocess.run(["/usr/sbin/logrotate", "--force", "--state", tmp_path / "state", tmp_path / "rotation"], check=True, timeout=120)

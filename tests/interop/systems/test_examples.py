@@ -173,7 +173,7 @@ def test_kubernetes_accepts_the_manifests(create):
     labels = {"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/warn": "restricted"}
     assert create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "kafka", "labels": labels}}, "")[0] == 201
     # A pod of the set, with the lines that Strimzi would add to its own pods.
-    lines = yaml.safe_load(re.search(r"```yaml\n(.*?)```", (ROOT / "docs/kubernetes.md").read_text(), re.S)[1])["template"]
+    lines = yaml.safe_load(re.search(r"```yaml\n(.*?)```", (ROOT / "docs/operating/kubernetes.md").read_text(), re.S)[1])["template"]
     spec = copy.deepcopy(STATEFUL_SET["spec"]["template"]["spec"])
     spec["volumes"] += [{"name": "data", "persistentVolumeClaim": {"claimName": "data-hayward-0"}}, *lines["pod"]["volumes"]]
     for key, added in lines["kafkaContainer"].items():

@@ -147,7 +147,7 @@ class BrokerBesideContainer(Broker):
 def test_the_broker_of_the_readme_joins_the_container_of_the_manual(loaded, cluster, jvm):
     """Both keep their addresses, in a network of their own. Only the places of their data differ from the documents."""
     name = f"hayward-{uuid.uuid4().hex[:8]}"
-    command = re.search(r"^podman run (.*)", (ROOT / "docs/operations.md").read_text().replace("\\\n", ""), re.M)[1]
+    command = re.search(r"^podman run (.*)", (ROOT / "docs/operating/installing.md").read_text().replace("\\\n", ""), re.M)[1]
     properties = re.search(r"^process.roles=broker\n[^`]*", (ROOT / "README.md").read_text(), re.M)[0]
     assert "-p 9093:9093 " in command
     words = shlex.split(re.sub(r"-p \S+", "", command).replace("-v hayward:", f"-v {name}:"))

@@ -1,4 +1,4 @@
-"""What controllers do when the operator starts them on empty or old disks (docs/recovery.md)."""
+"""What controllers do when the operator starts them on empty or old disks (docs/operating/recovery.md)."""
 import json
 import shutil
 

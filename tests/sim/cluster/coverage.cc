@@ -30,7 +30,7 @@ constexpr FaultText small_faults[] = {
     {"impossible length of a request", "negative, 0, or above the limit"},
     {"request that is sent again after a reconnect", "the controller may handle both"},
 };
-// The ids of docs/invariants.md.
+// The ids of docs/internals/invariants.md.
 constexpr std::string_view invariants[] = {
     "R1",  "R2",  "R3",  "R4",  "R5",  "R6",  "R7",  "R8",       "R9", "R10", "R11", "R12",     "R13", "R14", "R15",
     "R16", "R17", "R18", "S1",  "S2",  "S3",  "S4",  "S5",       "S6", "S7",  "S8",  "C1 - C8", "C9",  "C12", "C13",

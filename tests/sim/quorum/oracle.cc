@@ -1,4 +1,4 @@
-// See oracle.h. R1, C12, P3 and so on are the ids in docs/invariants.md and docs/cases.md.
+// See oracle.h. R1, C12, P3 and so on are the ids in docs/internals/invariants.md and tests/cases.md.
 #include "tests/sim/quorum/oracle.h"
 
 #include <algorithm>

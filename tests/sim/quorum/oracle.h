@@ -1,5 +1,5 @@
-// Checks the invariants of raft and of the controller (docs/invariants.md) from outside: with the content of the
-// simulated disks, the messages on the network, and the public state of each node. It uses no code of the engine
+// Checks the invariants of raft and of the controller (docs/internals/invariants.md) from outside: with the content of
+// the simulated disks, the messages on the network, and the public state of each node. It uses no code of the engine
 // except the schemas and the id types.
 // Owner: QuorumWorld, or the Judge of a ClusterWorld.
 #pragma once

@@ -1,6 +1,5 @@
-// The part of the oracle that checks the messages on the network. R3, P5 and so on are the ids in docs/invariants.md
-// and docs/cases.md.
-// Owner: Oracle.
+// The part of the oracle that checks the messages on the network. R3, P5 and so on are the ids in
+// docs/internals/invariants.md and tests/cases.md. Owner: Oracle.
 #include "schemas/messages/api_keys.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"
 #include "schemas/messages/begin_quorum_epoch_response.h"

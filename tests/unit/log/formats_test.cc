@@ -61,7 +61,7 @@ TEST(MetaProperties, ErrorsSayWhatIsWrongInMetaProperties) {
   };
   EXPECT_EQ(fault("version=2\n"),
             "/d/meta.properties: expected version=0 or version=1, found version=2. Correct this file, "
-            "and keep the log (docs/recovery.md#repair-a-single-file)");
+            "and keep the log (docs/operating/recovery.md#repair-a-single-file)");
   EXPECT_NE(fault("version=1\nnode.id=1\n").find("cluster.id"), std::string::npos);
   EXPECT_NE(fault("version=1\ncluster.id=x\n").find("node.id"), std::string::npos);
   EXPECT_NE(fault("version=1\ncluster.id=x\nnode.id=one\n").find("\"one\""), std::string::npos);

@@ -27,7 +27,7 @@ void read_identity(Settings& s, core::NodeConfig& node) {
   if (const auto roles = distinct_items(s.text("process.roles")); roles != std::vector<std::string>{"controller"}) {
     s.faults.push_back("process.roles: expected controller, found \"" + s.text("process.roles") +
                        "\"; Hayward is a controller only, brokers stay Kafka's. For a node with both roles, see "
-                       "docs/migrate.md#out-of-combined-mode");
+                       "docs/operating/migrate.md#out-of-combined-mode");
   }
   if (!s.given("node.id")) s.faults.push_back("node.id: expected a number of 0 or more, found nothing");
   s.integer("node.id", node.node_id.value);

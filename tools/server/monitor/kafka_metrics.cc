@@ -1,6 +1,6 @@
 // Writes metrics with the names that dashboards and alerts for Kafka's controllers use. These names come from three
 // sources: the JMX exporter with Strimzi's rules, the JMX exporter with Confluent's rules, and Strimzi's metrics
-// reporter. See docs/operations.md.
+// reporter. See docs/operating/monitoring.md.
 // Owner: the thread of the HTTP server.
 #include <algorithm>
 #include <cmath>

@@ -17,7 +17,7 @@ namespace hayward::tools {
 namespace {
 
 // Advice to format or to restore would bring back older metadata than the brokers have, and they would delete data.
-constexpr const char* repair_advice = "; keep the log, and follow docs/recovery.md#repair-a-single-file";
+constexpr const char* repair_advice = "; keep the log, and follow docs/operating/recovery.md#repair-a-single-file";
 
 std::string node_mismatch(const std::string& path, NodeId expected, NodeId found) {
   return path + ": expected node.id=" + std::to_string(expected.value) + " as in the configuration, found " +

@@ -15,7 +15,7 @@
 namespace hayward::tools {
 namespace {
 
-constexpr const char* advice_on_log = "See \"The log\" in docs/migrate.md";
+constexpr const char* advice_on_log = "See \"The log\" in docs/operating/migrate.md";
 
 bool is_open_file(int fd) {
   struct stat status{};

@@ -202,7 +202,7 @@ RequestResult HistoryGuard::outsider_answered(Context& context, const messages::
                      "ignoring " + name_of(outsider.id) + " at " + at.host + ":" + std::to_string(at.port) +
                          ", which leads epoch " + std::to_string(outsider.epoch.value) +
                          ": it is not among the voters of this node, and has another history. Stop the controllers "
-                         "whose history the brokers do not have; see docs/recovery.md");
+                         "whose history the brokers do not have; see docs/operating/recovery.md");
   return RequestResult::nothing;
 }
 
@@ -211,7 +211,7 @@ void HistoryGuard::stay_apart(Context& context, NodeId leader, const std::string
   conflict_ = "two histories: " + name_of(leader) + " leads epoch " + std::to_string(context.quorum.epoch().value) +
               ", but " + name_of(context.config.node_id) + " " + evidence +
               ". It keeps its log, and does not vote. Stop the controllers whose history the brokers do not have; see "
-              "docs/recovery.md";
+              "docs/operating/recovery.md";
   if (context.peer_requests.may_warn(no_node, messages::FetchRequest::api_key, context.now.mono) || is_news)
     context.log_line(LogLevel::error, conflict_);
   context.leader_search.note_answer(context.quorum.leader(), "has another history");

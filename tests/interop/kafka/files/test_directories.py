@@ -56,7 +56,7 @@ def test_a_log_without_a_metadata_version_is_refused_and_not_changed(cluster, jv
 
 
 def test_the_advice_for_a_damaged_file_keeps_the_log(cluster):
-    """Follows "Repair a single file" in docs/recovery.md."""
+    """Follows "Repair a single file" in docs/operating/recovery.md."""
     def start_and_stop():
         since = len(node.log())
         node.start().wait_for_log(ACTIVE, since=since)
@@ -74,12 +74,12 @@ def test_the_advice_for_a_damaged_file_keeps_the_log(cluster):
     assert CLUSTER_ID in refused("format", "-t", "AAAAAAAAAAAAAAAAAAAAAg", "--standalone")
     for damage in (lambda: meta.write_text("version=1\nnode.id=x"), lambda: meta.write_text(""), meta.unlink):
         damage()
-        assert "docs/recovery.md#repair-a-single-file" in refused("run")
+        assert "docs/operating/recovery.md#repair-a-single-file" in refused("run")
         voters = hayward("inspect", "--records", "--type", "KRAFT_VOTERS", node.data).stdout
         directory = re.findall(r"voterDirectoryId\W+?([\w-]{22})", voters)[-1]
     meta.write_text(f"version=1\nnode.id={node.node_id}\ncluster.id={CLUSTER_ID}\ndirectory.id={directory}\n")
     bootstrap.write_bytes(bootstrap.read_bytes()[:-1])
-    assert "docs/recovery.md#repair-a-single-file" in refused("run")
+    assert "docs/operating/recovery.md#repair-a-single-file" in refused("run")
     bootstrap.unlink()
     start_and_stop()
     assert node.segments()[0].read_bytes().startswith(log)

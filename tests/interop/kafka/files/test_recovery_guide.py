@@ -1,4 +1,4 @@
-"""Follows docs/recovery.md with real brokers. The cases follow each other in one cluster, because brokers start slowly."""
+"""Follows docs/operating/recovery.md with real brokers. The cases follow each other in one cluster, because brokers start slowly."""
 import json
 import shutil
 import subprocess

@@ -1,4 +1,4 @@
-"""Nodes with both roles become pure brokers of Hayward's controllers, by the steps of docs/migrate.md, while a producer writes.
+"""Nodes with both roles become pure brokers of Hayward's controllers, by the steps of docs/operating/migrate.md, while a producer writes.
 The short form has one old node, and the long form three."""
 import os
 import re
@@ -11,7 +11,7 @@ from tests.harness.migration_guide import STEPS
 from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, ROOT, Broker, free_port, wait_until, write_properties
 from tests.harness.trio import BROKER, Load, Trio
 
-GUIDE = (ROOT / "docs/migrate.md").read_text()
+GUIDE = (ROOT / "docs/operating/migrate.md").read_text()
 
 
 def changed_as_in_the_guide(settings, block, **values):
@@ -57,7 +57,7 @@ def test_combined_nodes_become_brokers_of_hayward(cluster, jvm, tell):
     ids = (1, 2, 3) if LONG else (1,)
     old = CombinedNodes(cluster, ids)
     refused = subprocess.run([HAYWARD, "check", "-c", old.controller.config], capture_output=True, text=True, timeout=60)
-    assert refused.returncode == 2 and "docs/migrate.md#out-of-combined-mode" in refused.stdout, refused
+    assert refused.returncode == 2 and "docs/operating/migrate.md#out-of-combined-mode" in refused.stdout, refused
 
     script = cluster.folder / "bin/kafka-features.sh"
     script.parent.mkdir()

@@ -14,7 +14,7 @@ from tests.harness.cpu_waits import CpuWaits
 MIB = 1 << 20
 BROKERS = 150
 HEARTBEATS_PER_S = 500
-# The limit is generous, and does not include the waits for a CPU on a busy machine. docs/decisions/0013 has exact figures.
+# The limit is generous, and does not include the waits for a CPU on a busy machine. docs/internals/decisions/0013 has exact figures.
 LONGEST_WAIT_MS = 250
 # The controller's memory may grow by three times the request's size and by this room, because the allocator keeps some
 # freed memory.

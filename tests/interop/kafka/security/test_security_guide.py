@@ -1,4 +1,4 @@
-"""Runs the commands of docs/security.md in a cluster of three Hayward controllers and a Java broker, while a client
+"""Runs the commands of docs/operating/security.md in a cluster of three Hayward controllers and a Java broker, while a client
 produces. No message may be lost."""
 import json
 import os
@@ -12,7 +12,7 @@ from tests.harness.jvm import TOOLS
 from tests.harness.processes import HAYWARD, ROOT, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum
 
-GUIDE = (ROOT / "docs/security.md").read_text()
+GUIDE = (ROOT / "docs/operating/security.md").read_text()
 SHELL = re.findall(r"^```sh\n(.*?)^```", GUIDE, re.M | re.S)
 FUNCTION = re.search(r"^certificate\(\) \{.*?^}\n", GUIDE, re.M | re.S).group()
 HOSTS = re.compile(r"DNS:\w+\.example\.com")

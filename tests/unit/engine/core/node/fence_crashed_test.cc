@@ -73,7 +73,7 @@ TEST_F(FenceCrashed, OnlyAProcessWithTheSameDirectoriesRegistersAtOnce) {
   EXPECT_EQ(register_broker(2, 52).error_code, ErrorCode::duplicate_broker_registration);
 }
 
-// Invariant L12 in docs/invariants.md.
+// Invariant L12 in docs/internals/invariants.md.
 TEST_F(FenceCrashed, TheLastReplicaInSyncIsLeftToItsLease) {
   create_topic("pair", 2, {1, 2});
   create_topic("single", 1, {1});

@@ -135,7 +135,7 @@ TEST_F(Crashes, ClosesThatTheControllerCausedDoNotCount) {
   EXPECT_EQ(run(9000, Result::refused), 0u) << "after an election";
 }
 
-// Invariant L12 in docs/invariants.md.
+// Invariant L12 in docs/internals/invariants.md.
 TEST_F(Crashes, IfThreePortsRefuseTheLeasesDecideEvenForTheLastToReturn) {
   for (std::int32_t id = 1; id <= 6; ++id) start(id);
   for (std::int32_t id = 1; id <= 6; ++id) disconnect(id);

@@ -1,4 +1,4 @@
-// Tests of LeaseTable. L1 to L9 are the lease invariants in docs/invariants.md.
+// Tests of LeaseTable. L1 to L9 are the lease invariants in docs/internals/invariants.md.
 #include "engine/core/shards/lease_table.h"
 
 #include <gtest/gtest.h>
@@ -26,7 +26,7 @@ Brokers run_until(LeaseTable& leases, MonoTime until) {
   return expired;
 }
 
-// Invariants L1 and L2 in docs/invariants.md.
+// Invariants L1 and L2 in docs/internals/invariants.md.
 TEST(LeaseTable, ALeaseExpiresAfterTheSessionAndAtMostOneTickLate) {
   LeaseTable leases(session, at(0));
   leases.grant(broker(1), no_offset, at(3));
@@ -44,7 +44,7 @@ TEST(LeaseTable, ALeaseThatHasLostTimeLastsLonger) {
   EXPECT_EQ(run_until(leases, at(10'720)), Brokers{broker(1)});
 }
 
-// Invariant L1 in docs/invariants.md.
+// Invariant L1 in docs/internals/invariants.md.
 TEST(LeaseTable, TheSessionStartsWhenTheHeartbeatArrived) {
   LeaseTable leases(session, at(0));
   leases.grant(broker(1), no_offset, at(0));
@@ -56,7 +56,7 @@ TEST(LeaseTable, TheSessionStartsWhenTheHeartbeatArrived) {
   EXPECT_EQ(run_until(leases, at(13'020)), Brokers{broker(1)});
 }
 
-// Invariant L5 in docs/invariants.md.
+// Invariant L5 in docs/internals/invariants.md.
 TEST(LeaseTable, AHeartbeatOfAnotherEpochRenewsNoLease) {
   LeaseTable leases(session, at(0));
   leases.grant(broker(1, 5), no_offset, at(0));
@@ -108,7 +108,7 @@ TEST(LeaseTable, ASecondGrantNeverShortensTheLease) {
   EXPECT_EQ(run_until(leases, at(10'000)), Brokers{});
 }
 
-// Invariant L1 in docs/invariants.md.
+// Invariant L1 in docs/internals/invariants.md.
 TEST(LeaseTable, AnEarlierHeartbeatExtendsANewLease) {
   LeaseTable leases(session, at(0));
   leases.touch(broker(1), Offset{5}, log_end, at(100));  // the controller has not handled this heartbeat yet
@@ -123,7 +123,7 @@ TEST(LeaseTable, AnEarlierHeartbeatExtendsANewLease) {
   EXPECT_EQ(leases.find(NodeId{2})->last_contact, at(100)) << "a lower offset than the recorded one";
 }
 
-// Invariant L1 in docs/invariants.md.
+// Invariant L1 in docs/internals/invariants.md.
 TEST(LeaseTable, AHeartbeatBeforeAResetExtendsTheNextLease) {
   LeaseTable leases(session, at(0));
   leases.grant(broker(2), no_offset, at(0));
@@ -142,7 +142,7 @@ TEST(LeaseTable, AHeartbeatBeforeAResetExtendsTheNextLease) {
   EXPECT_EQ(leases.find(NodeId{3})->last_contact, at(2400)) << "offsets from before the reset do not count";
 }
 
-// Invariant L5 in docs/invariants.md.
+// Invariant L5 in docs/internals/invariants.md.
 TEST(LeaseTable, AHeartbeatOfAnOlderEpochIsNotRemembered) {
   LeaseTable leases(session, at(0));
   leases.touch(broker(1, 6), Offset{42}, log_end, at(5000));
@@ -163,7 +163,7 @@ TEST(LeaseTable, ADroppedLeaseIsNotReportedAsExpired) {
   EXPECT_EQ(run_until(leases, at(20'000)), Brokers{broker(2)});
 }
 
-// Invariant L9 in docs/invariants.md.
+// Invariant L9 in docs/internals/invariants.md.
 TEST(LeaseTable, AResetRemovesAllLeasesAndSetsTheControllerEpoch) {
   LeaseTable leases(session, at(0));
   leases.reset(Epoch{3});
@@ -182,7 +182,7 @@ TEST(LeaseTable, ExpiredLeasesAreOrderedByBrokerId) {
   EXPECT_EQ(run_until(leases, at(9020)), (Brokers{broker(1), broker(3), broker(5)}));
 }
 
-// Invariant L8 in docs/invariants.md.
+// Invariant L8 in docs/internals/invariants.md.
 TEST(LeaseTable, LeasesWorkAtTheHighestPossibleTimes) {
   const std::int64_t far_ms = INT64_MAX / ms - 100'000;  // after 292 years of uptime
   LeaseTable leases(session, at(far_ms));

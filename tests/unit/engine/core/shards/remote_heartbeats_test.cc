@@ -17,7 +17,7 @@ MonoTime last_contact(const RemoteHeartbeats& heartbeats, BrokerIncarnation of, 
   return lease.last_contact;
 }
 
-// Invariant L1 in docs/invariants.md.
+// Invariant L1 in docs/internals/invariants.md.
 TEST(RemoteHeartbeats, ABrokerWithARecentHeartbeatKeepsItsLease) {
   RemoteHeartbeats heartbeats(9000);
   heartbeats.record(broker(2), Offset{5}, at(3000));
@@ -38,7 +38,7 @@ TEST(RemoteHeartbeats, RemembersALimitedNumberOfBrokers) {
   EXPECT_EQ(last_contact(heartbeats, broker(100'001), no_offset), at(20'000));
 }
 
-// Invariant L6 in docs/invariants.md.
+// Invariant L6 in docs/internals/invariants.md.
 TEST(ShardOfBroker, Shard0OwnsNoBrokerIfThereAreOtherShards) {
   for (std::int32_t id : {0, 1, 2, 17, 2147483647, -5}) {
     EXPECT_EQ(shard_of_broker(NodeId{id}, 1), 0);

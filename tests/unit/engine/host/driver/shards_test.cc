@@ -201,7 +201,7 @@ TEST_F(ShardsTest, AnExpiredLeaseWaitsUntilShard0HasReadItsInput) {
   EXPECT_EQ(iterations_waited, 1);
 }
 
-// Invariant L4 in docs/invariants.md.
+// Invariant L4 in docs/internals/invariants.md.
 TEST_F(ShardsTest, AfterAPauseAnExpiredLeaseWaitsUntilNoInputIsLeft) {
   run_controller(0);
   run_shard_1(session_ms + 1000);
