@@ -7,132 +7,37 @@ The controllers and three real brokers run on this machine, with default timeout
 second with acks=all to six partitions with three replicas. Each broker in turn gets SIGKILL. When the producer has recovered,
 the broker is started again and gets its leaderships back. At the end, every acknowledged record is read back.
 
-Writes broker-crash.{json,md,svg} (see --out). Needs a release build and what the interop tests need.
+Writes broker-crash.{json,md,svg} (see --out). Needs a release build, and the packages of `tools/install_dependencies.sh demo`.
 """
 import argparse
 import dataclasses
 import itertools
 import math
 import pathlib
-import random
 import statistics
-import subprocess
 import sys
 import tempfile
-import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from bench import controllers, results, svg  # noqa: E402
-from tests.conftest import Cluster  # noqa: E402
-from tests.harness import kafka_jars  # noqa: E402
+from bench.crash_trial import BEFORE_MS, Kill, Producer, Run, crash, measure, start_brokers  # noqa: E402
+from tests.harness.cluster import Cluster  # noqa: E402
 from tests.harness.jvm import Jvm  # noqa: E402
-from tests.harness.processes import wait_until  # noqa: E402
 from tests.harness.quorum import Quorum  # noqa: E402
-from tests.harness.trio import Trio, consume  # noqa: E402
-
-# Trio changes these to make tests faster.
-KAFKA_DEFAULTS = {"broker.heartbeat.interval.ms": 2000, "replica.high.watermark.checkpoint.interval.ms": 5000,
-                  "num.network.threads": 3, "num.io.threads": 8}
-INTERVAL_MS = 10
-BEFORE_MS = 1000  # the plot begins so long before the kill
-CALM_MS = 2000  # the producer has recovered when no record of this period was slow
-SLOW_MS = 500
-BUCKET_MS = 60  # one record for each partition
+from tests.harness.trio import Trio  # noqa: E402
 
 
-@dataclasses.dataclass
-class Kill:
-    broker: int
-    longest_wait_ms: int
-    curve: list[tuple[int, int]]  # ms since the kill, and the longest wait of the records that were due then
+def measure_kind(kind: str, cluster: Cluster, options: argparse.Namespace) -> Run:
+    trio = start_brokers(cluster, Quorum(cluster, cluster.jvm, [kind] * options.controllers), dict(options.broker_setting))
+    numbers = itertools.count(1)
 
-
-@dataclasses.dataclass
-class Run:
-    kills: list[Kill]
-    acknowledged: int
-    lost: int
-
-    def median_kill(self) -> Kill:
-        return sorted(self.kills, key=lambda kill: kill.longest_wait_ms)[len(self.kills) // 2]
-
-
-def now_ms() -> int:
-    return round(time.time() * 1000)
-
-
-class Producer:
-    """Runs PacedProducer.java. `records` has the due time and the wait of all records up to the first unanswered one."""
-
-    def __init__(self, trio: Trio, topic: str, out: pathlib.Path, acks: str = "all") -> None:
-        self.out, self.position = out, 0
-        self.records: list[tuple[int, int]] = []
-        self.ahead: dict[int, tuple[int, int]] = {}
-        command = kafka_jars.java(str(ROOT / "bench/PacedProducer.java"), trio.bootstrap, topic, INTERVAL_MS, acks, heap="256m",
-                                  options=["-Dlog4j2.level=OFF"])
-        with out.open("w") as file:
-            self.process = subprocess.Popen(command, stdout=file, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
-
-    def read(self) -> None:
-        with self.out.open("rb") as file:
-            file.seek(self.position)
-            lines = [line for line in file.read().splitlines(keepends=True) if line.endswith(b"\n")]
-        self.position += sum(map(len, lines))
-        if self.process.poll() is not None or any(line.startswith(b"failed ") for line in lines):
-            raise RuntimeError(f"the producer has failed: {self.out.read_text()[-2000:]}")
-        for number, due, wait in (map(int, line.split()[1:]) for line in lines if line.startswith(b"ack ")):
-            self.ahead[number] = (due, wait)
-        while len(self.records) in self.ahead:
-            self.records.append(self.ahead.pop(len(self.records)))
-
-    def is_calm(self, since_ms: int) -> bool:
-        self.read()
-        count = CALM_MS // INTERVAL_MS
-        return sum(due >= since_ms and wait < SLOW_MS for due, wait in self.records[-count:]) == count
-
-    def wait_calm(self) -> None:
-        begun = now_ms()
-        wait_until("the producer's records are acknowledged quickly", lambda: self.is_calm(begun), 180, 0.2)
-
-
-def crash(trio: Trio, producer: Producer, node: int) -> Kill:
-    killed = now_ms()
-    trio.kill(node)
-    producer.wait_calm()
-    around = [(due - killed, wait) for due, wait in producer.records if due >= killed - BEFORE_MS]
-    curve = [(bucket * BUCKET_MS, max(wait for _, wait in records))
-             for bucket, records in itertools.groupby(around, lambda record: record[0] // BUCKET_MS)]
-    return Kill(node, max(wait for due, wait in around if due + wait >= 0), curve)
-
-
-def restore(trio: Trio, topic: str) -> None:
-    trio.revive()
-    trio.wait_in_sync(topic)
-    trio.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions")
-    trio.wait_for(topic, lambda parts: all(part["leader"] == part["replicas"][0] for part in parts.values()))
-
-
-def measure(kind: str, cluster: Cluster, options: argparse.Namespace) -> Run:
-    quorum = Quorum(cluster, cluster.jvm, [kind] * options.controllers)
-    trio = Trio(cluster, cluster.jvm, quorum, {**KAFKA_DEFAULTS, **dict(options.broker_setting)})
-    topic = trio.create(list(itertools.permutations(trio.brokers)), "min.insync.replicas=2")
-    producer, chance = Producer(trio, topic, cluster.folder / "producer.out"), random.Random(1)
-    kills: list[Kill] = []
-    try:
-        for node in itertools.islice(itertools.cycle(trio.brokers), options.kills):
-            if kills:
-                restore(trio, topic)
-            producer.wait_calm()
-            time.sleep(chance.uniform(0, 2))  # so that the kill comes at any time between two heartbeats
-            kills.append(crash(trio, producer, node))
-            print(f"{kind}, kill {len(kills)} of {options.kills}: {kills[-1].longest_wait_ms} ms", file=sys.stderr, flush=True)
-    finally:
-        producer.process.kill()
-        producer.process.wait()
-    acknowledged = {*range(len(producer.records)), *producer.ahead}
-    return Run(kills, len(acknowledged), len(acknowledged - set(map(int, consume(trio, topic)))))
+    def crash_and_tell(trio: Trio, producer: Producer, node: int) -> Kill:
+        kill = crash(trio, producer, node)
+        print(f"{kind}, kill {next(numbers)} of {options.kills}: {kill.longest_wait_ms} ms", file=sys.stderr, flush=True)
+        return kill
+    return measure(trio, options.kills, crash_and_tell)
 
 
 def plot(runs: dict[str, Run]) -> str:
@@ -202,7 +107,7 @@ def main() -> int:
             with tempfile.TemporaryDirectory() as folder:
                 cluster = Cluster(pathlib.Path(folder), jvm)
                 try:
-                    runs[kind] = measure(kind, cluster, options)
+                    runs[kind] = measure_kind(kind, cluster, options)
                 finally:
                     cluster.end()
     finally:

@@ -34,9 +34,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from bench import controllers, results  # noqa: E402
-from tests.conftest import Cluster  # noqa: E402
 from tests.harness import islands, model_brokers, processes, quorum  # noqa: E402
 from tests.harness import jvm as jvm_module  # noqa: E402
+from tests.harness.cluster import Cluster  # noqa: E402
 
 FAULTS = {"kill": "killed (SIGKILL)", "freeze": "frozen (SIGSTOP)", "stop": "stopped (SIGTERM)",
           "unplug": "unplugged (packets dropped)"}

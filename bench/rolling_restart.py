@@ -22,8 +22,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from bench import controllers, results  # noqa: E402
-from tests.conftest import Cluster  # noqa: E402
 from tests.harness import jvm as jvm_module  # noqa: E402
+from tests.harness.cluster import Cluster  # noqa: E402
 from tests.harness.client_work import ClientWork  # noqa: E402
 from tests.harness.trio import REPLICAS_EVERYWHERE, Trio  # noqa: E402
 

@@ -23,8 +23,8 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
 from bench import controllers, results  # noqa: E402
-from tests.conftest import Cluster  # noqa: E402
 from tests.harness import model_brokers, processes, quorum, relay, slow_disk  # noqa: E402
+from tests.harness.cluster import Cluster  # noqa: E402
 
 PAUSE_S, JITTER_S, SYNC_MS = 0.1, 0.05, 300
 

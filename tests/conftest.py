@@ -1,9 +1,7 @@
 """Fixtures for every test that needs real Kafka. If Java or Maven is missing, the tests are skipped with a message."""
 import json
-import os
 import pathlib
 import random
-import shutil
 import sys
 
 import pytest
@@ -12,6 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
 from tests.harness import jvm as jvm_module  # noqa: E402
 from tests.harness import kafka_jars, processes  # noqa: E402
+from tests.harness.cluster import Cluster  # noqa: E402
 
 _left_out = []
 
@@ -83,46 +82,6 @@ def cluster(tmp_path, jvm):
     maker = Cluster(tmp_path, jvm)
     yield maker
     maker.end()
-
-
-class Cluster:
-    def __init__(self, folder, jvm):
-        self.folder, self.jvm, self.started = folder, jvm, []
-
-    def hayward(self, start=True, format=True, name="controller", **kwargs):
-        """The controller under test. HAYWARD_TEST_CONTROLLER=java uses Java's controller instead. If a test also fails
-        with Java's controller, the test is wrong, or it shows a place where Hayward is better on purpose."""
-        if os.environ.get("HAYWARD_TEST_CONTROLLER") == "java":
-            return self.java(start, format, name, **kwargs)
-        controller = processes.Hayward(self.folder / name, **kwargs)
-        if format:
-            controller.format()
-        self.started.append(controller)
-        return controller.start().wait_ready() if start else controller
-
-    def java(self, start=True, format=True, name="java", **kwargs):
-        controller = processes.JavaController(self.folder / name, **kwargs)
-        if format:
-            controller.format(jvm=self.jvm)
-        self.started.append(controller)
-        return controller.start().wait_ready() if start else controller
-
-    def broker(self, controller, node_id=1, start=True, name=None, **kwargs):
-        broker = processes.Broker(self.folder / (name or f"broker-{node_id}"), controller.bootstrap, node_id, **kwargs)
-        broker.format(self.jvm)
-        self.started.append(broker)
-        return broker.start().wait_running() if start else broker
-
-    def end(self):
-        for process in reversed(self.started):
-            if process.process:
-                try:
-                    process.resume()
-                except ProcessLookupError:
-                    pass
-                process.kill()
-        for data in self.folder.glob("*/data"):
-            shutil.rmtree(data, ignore_errors=True)
 
 
 def pytest_terminal_summary(terminalreporter):

@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # Installs the packages that Hayward needs on Debian 12. The argument `build` (default) installs what is needed to build
-# and run Hayward. `quick` adds what the quick form of the tests needs, and `test` what all tests need. If all packages are
-# installed, the script does nothing and needs neither root nor a network.
+# and run Hayward. `demo` adds what real brokers need, `quick` what the quick form of the tests needs, and `test` what all
+# tests need. If all packages are installed, the script does nothing and needs neither root nor a network.
 set -euo pipefail
 
 build=(g++ ccache cmake ninja-build pkg-config git ca-certificates dpkg-dev file python3
        liburing-dev libmimalloc-dev libsimdjson-dev libcli11-dev libspdlog-dev libfmt-dev libssl-dev
        libpcre2-dev libunistring-dev libcurl4-openssl-dev libkrb5-dev libmicrohttpd-dev)
+demo=(openjdk-17-jdk-headless maven kcat)
 quick=(lld-19 libgtest-dev libbenchmark-dev python3-pytest python3-pytest-xdist python3-cryptography python3-fusepy python3-yaml
-       openjdk-17-jdk-headless maven kcat)
+       "${demo[@]}")
 test=(clang-19 clang-format-19 libclang-rt-19-dev python3-autopep8 openssl procps strace krb5-kdc krb5-admin-server podman runc
       iproute2 iptables prometheus chromium systemd patch llvm-19 clang-tidy-22 libclang-rt-22-dev flake8 mypy shellcheck
       zsh groff-base logrotate)
@@ -16,9 +17,10 @@ test=(clang-19 clang-format-19 libclang-rt-19-dev python3-autopep8 openssl procp
 
 case "${1:-build}" in
   build) packages=("${build[@]}") ;;
+  demo) packages=("${build[@]}" "${demo[@]}") ;;
   quick) packages=("${build[@]}" "${quick[@]}") ;;
   test) packages=("${build[@]}" "${quick[@]}" "${test[@]}") ;;
-  *) echo "usage: $0 [build | quick | test]" >&2; exit 2 ;;
+  *) echo "usage: $0 [build | demo | quick | test]" >&2; exit 2 ;;
 esac
 
 if ! command -v apt-get >/dev/null; then

@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable
 
 from bench import failover
-from bench.broker_crash import now_ms
+from bench.crash_trial import now_ms
 from bench.mishaps import requests
 from bench.mishaps.observation import Observation
 from tests.harness import processes, wire

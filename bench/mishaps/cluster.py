@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from bench import failover
-from bench.broker_crash import Producer, now_ms
+from bench.crash_trial import Producer, now_ms
 from bench.mishaps.machine import Disk, Machine, in_group
-from tests.conftest import Cluster
 from tests.harness import processes, wire
+from tests.harness.cluster import Cluster
 from tests.harness.jvm import Jvm
 from tests.harness.processes import Controller, free_port, wait_until
 from tests.harness.quorum import Quorum

@@ -4,7 +4,7 @@ import random
 import threading
 import time
 
-from bench.broker_crash import CALM_MS, INTERVAL_MS, now_ms
+from bench.crash_trial import CALM_MS, INTERVAL_MS, now_ms
 from bench.mishaps import outcome, requests
 from bench.mishaps.cluster import RunningCluster
 from tests.harness import wire

@@ -70,9 +70,9 @@ class Trio:
     def revive(self):
         self.start(*(node for node, broker in self.brokers.items() if not broker.alive()))
 
-    def create(self, assignments, *configs):
+    def create(self, assignments, *configs, name=None):
         """Creates a topic with the given replicas of each partition. Returns when the brokers know the leaders."""
-        name = f"t-{uuid.uuid4().hex[:8]}"
+        name = name or f"t-{uuid.uuid4().hex[:8]}"
         assignment = ",".join(":".join(map(str, replicas)) for replicas in assignments)
         options = [o for config in configs for o in ("--config", config)]
         self.tool("topics", "--create", "--topic", name, "--replica-assignment", assignment, *options)
