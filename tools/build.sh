@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# Installs a set of packages (see install_dependencies.sh), and builds the program build/hayward, for run.sh and demo.sh.
+# If HAYWARD_BUILD names the folder of a finished build, nothing is built.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+if [ -z "${HAYWARD_BUILD:-}" ] && [ -e build ] && [ ! -w build ]; then
+  echo "error: build belongs to another user, perhaps after a run with sudo; delete it or change its owner" >&2
+  exit 1
+fi
+tools/install_dependencies.sh "${1:-build}"
+[ -z "${HAYWARD_BUILD:-}" ] || exit 0
+[ -f build/build.ninja ] || cmake --preset release -DHAYWARD_TESTS=OFF
+CCACHE_DEPEND=1 cmake --build build --target hayward  # CCACHE_DEPEND: ccache runs the preprocessor once, not twice
