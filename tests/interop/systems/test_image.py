@@ -144,11 +144,11 @@ class BrokerBesideContainer(Broker):
         return ["nsenter", "-t", self.container_pid, "-n", *(["-U", "--preserve-credentials"] if os.geteuid() else []), *super().command()]
 
 
-def test_the_broker_of_the_readme_joins_the_container_of_the_manual(loaded, cluster, jvm):
+def test_the_broker_of_the_start_page_joins_the_container_of_the_manual(loaded, cluster, jvm):
     """Both keep their addresses, in a network of their own. Only the places of their data differ from the documents."""
     name = f"hayward-{uuid.uuid4().hex[:8]}"
     command = re.search(r"^podman run (.*)", (ROOT / "docs/operating/installing.md").read_text().replace("\\\n", ""), re.M)[1]
-    properties = re.search(r"^process.roles=broker\n[^`]*", (ROOT / "README.md").read_text(), re.M)[0]
+    properties = re.search(r"^process.roles=broker\n[^`]*", (ROOT / "docs/start.md").read_text(), re.M)[0]
     assert "-p 9093:9093 " in command
     words = shlex.split(re.sub(r"-p \S+", "", command).replace("-v hayward:", f"-v {name}:"))
     try:
