@@ -6,38 +6,16 @@ import re
 import subprocess
 import sys
 import tempfile
-from typing import Iterator, NamedTuple
+from typing import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from tests.harness import processes, scrape  # noqa: E402
+from tools import settings_reference  # noqa: E402
 
 FOLDER = ROOT / "docs/reference"
 NOTE = "`tools/reference.py` writes this page."
-USES = {
-    "honoured": ("Obeyed", "The defaults of Kafka's settings are listed as in Kafka. [A few differ](differences.md) in Hayward."),
-    "security": ("Obeyed by listeners with TLS or SASL",
-                 "They may have the prefix of a listener. A class that Hayward cannot replace stops the start ([more](../operating/security.md))."),
-    "refused": ("Refused", "A value other than the default stops the start."),
-    "unused": ("Ignored", "These settings have no effect in Hayward. The log names them at start."),
-    "broker": ("Ignored by every controller", "These settings are for brokers. The log names them at start."),
-}
-
-
-class Setting(NamedTuple):
-    name: str
-    default: str
-    valid: str
-    use: str
-
-
-def settings(root: pathlib.Path = ROOT) -> list[Setting]:
-    text = r'"((?:[^"\\]|\\.)*)"'
-    kafka = re.findall(rf'^KEY\({text}, \w+, (?:none|{text}), \w+, {text}, (\w+)\)$',
-                       next(root.glob("engine/**/broker_config_keys.inc")).read_text(), re.M)
-    own = re.findall(rf'\{{{text},\s+Type::\w+,\s+{text},\s+{text},\s+Use::(\w+)', next(root.glob("tools/**/kafka_keys.cc")).read_text())
-    return sorted(Setting(*row) for row in kafka + own)
 
 
 def help_texts(*command: str) -> Iterator[tuple[str, str]]:
@@ -49,14 +27,7 @@ def help_texts(*command: str) -> Iterator[tuple[str, str]]:
 
 
 def settings_page() -> str:
-    lines = ["# Settings", "", f"{NOTE} [operations.md](../operating/running.md#settings) explains the settings that begin with `hayward.`.",
-             "The authorizer also reads `super.users` and `allow.everyone.if.no.acl.found`."]
-    rows = settings()
-    assert {row.use for row in rows} <= set(USES)
-    for use, (title, meaning) in USES.items():
-        lines += ["", f"## {title}", meaning, "", "| setting | default | valid values |", "|---|---|---|"]
-        lines += ["| " + " | ".join(cell and f"`{cell}`" for cell in row[:3]) + " |" for row in rows if row.use == use]
-    return "\n".join(lines) + "\n"
+    return settings_reference.page(NOTE)
 
 
 def commands_page() -> str:

@@ -16,7 +16,7 @@ import tempfile
 from tests.compatibility.directories import STORED
 from tests.harness import model_brokers, scrape, wire
 from tests.harness.processes import CLUSTER_ID, HAYWARD, Hayward, free_port, wait_until
-from tools import reference
+from tools import reference, settings_reference
 
 LIST = pathlib.Path(__file__).with_name("interface.txt")
 ROUTES = ("/", "/metrics", "/livez", "/readyz", "/may-stop", "/status.json")
@@ -61,7 +61,7 @@ def names(source):
         for flags in re.findall(r"^  (-[\w,-]+)", text.partition("Options:\n")[2].partition("\n\n")[0], re.M):
             yield from (f"flag {command} {flag}" for flag in flags.split(","))
     yield from (f"command {link.name}" for link in HAYWARD.parent.glob("kafka-*"))
-    for setting in reference.settings(source):
+    for setting in settings_reference.settings(source):
         if setting.use in ("honoured", "security"):
             yield f"setting {setting.name}"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "tools/server/config/settings.h"
 #include "tools/server/config/text.h"
 
 namespace hayward::config {
@@ -56,12 +57,10 @@ void read_authorizer(const Properties& properties, core::AuthorizerConfig& autho
 void read_tokens(const Properties& properties, core::NodeConfig& node) {
   const std::string secret_key = value_of(properties, "delegation.token.secret.key");
   if (!secret_key.empty()) node.delegation_token_secret_key = secret_key;
-  const auto read = [&](std::string_view key, std::int64_t& into) {
-    if (const auto value = parse_integer(value_of(properties, key))) into = *value;
-  };
-  read("delegation.token.max.lifetime.ms", node.delegation_token_max_lifetime_ms);
-  read("delegation.token.expiry.time.ms", node.delegation_token_expiry_time_ms);
-  read("delegation.token.expiry.check.interval.ms", node.delegation_token_expiry_check_interval_ms);
+  const Settings settings(properties);
+  settings.integer("delegation.token.max.lifetime.ms", node.delegation_token_max_lifetime_ms);
+  settings.integer("delegation.token.expiry.time.ms", node.delegation_token_expiry_time_ms);
+  settings.integer("delegation.token.expiry.check.interval.ms", node.delegation_token_expiry_check_interval_ms);
 }
 
 }  // namespace

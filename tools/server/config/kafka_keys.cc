@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/base/parse_double.h"
+#include "engine/core/control/configs/own_defaults.h"
 #include "tools/server/config/text.h"
 
 namespace hayward::config {
@@ -22,7 +23,8 @@ constexpr Type boolean = Type::boolean, integer = Type::int32, short_integer = T
 constexpr std::string_view none{};
 
 // Sorted by name.
-#define KEY(name, type, value, kind, valid, use) {name, type_of::type, value, valid, Use::use},
+#define KEY(name, type, value, kind, valid, use) \
+  {name, type_of::type, *core::default_in_hayward(name, value), valid, Use::use},
 constexpr Key keys[] = {
 #include "engine/core/control/configs/broker_config_keys.inc"
 };

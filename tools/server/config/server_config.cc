@@ -131,10 +131,6 @@ void read_log(Settings& s, LogSettings& log) {
     s.faults.push_back("metadata.log.dir: expected a directory, found none; name one, or remove the key");
   add_directory(log.log_dirs, log.metadata_dir);
   s.integer("metadata.log.segment.bytes", log.segment_bytes);
-  // Retention removes only whole segments, and a start checks all that remain. With Kafka's default, that can be a
-  // gigabyte of records that nobody needs.
-  constexpr std::int64_t default_segment_bytes = 128 << 20;
-  if (!s.given("metadata.log.segment.bytes")) log.segment_bytes = default_segment_bytes;
   if (s.given("internal.metadata.log.segment.bytes"))
     s.integer("internal.metadata.log.segment.bytes", log.segment_bytes);
   s.integer("metadata.log.segment.ms", log.segment_ms);
@@ -155,7 +151,7 @@ ring::Backend read_backend(const Settings& s) {
 }
 
 void read_sockets(Settings& s, NetSettings& net) {
-  if (s.given("socket.listen.backlog.size")) s.integer("socket.listen.backlog.size", net.backlog);
+  s.integer("socket.listen.backlog.size", net.backlog);
   s.integer("socket.send.buffer.bytes", net.send_buffer_bytes);
   s.integer("socket.receive.buffer.bytes", net.receive_buffer_bytes);
   s.integer("socket.request.max.bytes", net.request_max_bytes);

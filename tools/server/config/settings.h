@@ -1,4 +1,4 @@
-// Settings: looks up values of server.properties, and uses Kafka's default if a key is missing. Also collects the
+// Settings: looks up values of server.properties, and uses the default if a key is missing. Also collects the
 // errors that are found in the configuration.
 // Owner: tools/server/config. Runs at start-up.
 #pragma once
