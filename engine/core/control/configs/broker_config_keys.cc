@@ -3,11 +3,13 @@
 #include <array>
 
 #include "engine/core/control/configs/broker_configs.h"
+#include "engine/core/control/configs/own_defaults.h"
 
 namespace hayward::core {
 namespace {
 
-#define KEY(name, type, value, kind, valid, use) BrokerKey{name, ConfigType::type, value, BrokerKey::Kind::kind},
+#define KEY(name, type, value, kind, valid, use) \
+  BrokerKey{name, ConfigType::type, default_in_hayward(name, value), BrokerKey::Kind::kind},
 constexpr auto broker_keys = std::to_array<BrokerKey>({
 #include "engine/core/control/configs/broker_config_keys.inc"
 });
