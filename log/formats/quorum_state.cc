@@ -16,8 +16,8 @@ std::unexpected<LogError> quorum_state_fault(const std::string& path, std::strin
                                              LogError::Kind kind = LogError::Kind::format) {
   return std::unexpected(
       LogError{kind, path, std::move(expected), std::move(found),
-               "Do not use an older copy of this file, because the node could then vote twice. Replace this "
-               "controller, or rebuild it from the newest copy of the log (docs/operating/troubleshooting.md)"});
+               "Do not use an older copy of this file, because the node could then vote twice. Keep the log, and "
+               "follow docs/operating/recovery.md#repair-a-single-file"});
 }
 
 // Reads an int32 field. Sets `ok` to false if the field is missing, not an integer or out of range.

@@ -108,6 +108,14 @@ def test_damage_is_refused(node, tmp_path):
     assert create(node.start().wait_ready(), "old")
 
 
+def test_the_advice_for_a_damaged_quorum_state_repairs_the_only_voter(node, tmp_path):
+    (node.metadata_log / "quorum-state").write_text("damaged")
+    refused = hayward("run", "-c", node.config)
+    assert refused.returncode == 3 and "docs/operating/recovery.md#repair-a-single-file" in refused.stdout + refused.stderr
+    follow_guide(tmp_path, "Replace a damaged log", node=node)
+    assert create(node.start().wait_ready(), "newer")
+
+
 def test_running_controllers_are_refused(cluster, node):
     other = cluster.hayward(start=False, format=False, name="other", node_id=3001)
     recover = ("recover", "-c", other.config, "--yes", "--standalone", "--from", node.copy)

@@ -1,4 +1,4 @@
-"""Follows "Rebuild controllers from the newest copy" in docs/operating/troubleshooting.md, while a real broker keeps running."""
+"""Follows "Rebuild by hand" in docs/operating/recovery.md, while a real broker keeps running."""
 import re
 import shutil
 import subprocess
