@@ -1,5 +1,6 @@
 """Installs, upgrades, removes and purges the Debian package in a copy of this system's root. The copy is an overlay in
 a separate mount namespace, so the machine itself does not change."""
+import hashlib
 import os
 import pathlib
 import subprocess
@@ -108,6 +109,13 @@ def test_the_package_has_its_files_and_dependencies(package):
     assert "libssl" not in files and "libcrypto" not in files
     recommends = subprocess.run(["dpkg-deb", "-f", package, "Recommends"], check=True, capture_output=True, text=True).stdout
     assert "libcurl4" in recommends and "libgssapi-krb5-2" in recommends, recommends
+
+
+def test_the_configuration_file_is_that_of_the_releases():
+    """Nearly every administrator edits this file. If the package changes it too, even in a comment, dpkg stops the upgrade with a
+    question, and fails if nobody can answer."""
+    content = (ROOT / "packaging/debian/server.properties").read_bytes()
+    assert hashlib.sha256(content).hexdigest() == "e7d67ff790508846871c340bc85dce1dcc38ebbe7710213f73fc6f5d9c635edd"
 
 
 def test_install_upgrade_and_remove(package, tmp_path):
