@@ -58,7 +58,8 @@ def runtime(program: pathlib.Path) -> Tree:
 
 
 def documents() -> Tree:
-    pages = [*ROOT.glob("*.md"), *(path for path in ROOT.glob("docs/**/*") if path.is_file() and path.suffix != ".json")]
+    pages = [*ROOT.glob("*.md"), ROOT / "LICENSE", ROOT / "NOTICE", ROOT / "tests/cases.md",
+             *(path for path in ROOT.glob("docs/**/*") if path.is_file() and path.suffix != ".json")]
     return {f"share/doc/hayward/{path.relative_to(ROOT)}": path.read_bytes() for path in pages}
 
 

@@ -63,4 +63,5 @@ endforeach()
 foreach(file LICENSE NOTICE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md)
   install(FILES "${PROJECT_SOURCE_DIR}/${file}" DESTINATION "${CMAKE_INSTALL_DOCDIR}")
 endforeach()
+install(FILES "${PROJECT_SOURCE_DIR}/tests/cases.md" DESTINATION "${CMAKE_INSTALL_DOCDIR}/tests")  # the manual links to it
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/docs" DESTINATION "${CMAKE_INSTALL_DOCDIR}" PATTERN "*.json" EXCLUDE)

@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from tests.harness import certificates, name_server
+from tests.harness import certificates, links, name_server
 from tests.harness.identity_provider import IdentityProvider, SigningKey
 from tests.harness.kerberos import Realm
 from tests.harness.other_systems import copy_of_debian, on_request, run
@@ -184,6 +184,10 @@ def test_the_libraries_have_versions_and_licenses(unpacked):
     assert {"libc6", "libssl3", "libcurl4", "libkrb5-3", "libcli11-dev"} <= set(versions)
     assert set(versions) == {path.stem for path in folder.glob("*.copyright")}
     assert (folder / "common-licenses/LGPL-2.1").exists()
+
+
+def test_the_links_of_the_installed_manual_work(unpacked):
+    assert links.faults_of_installed_manual(unpacked / "share/doc/hayward") == []
 
 
 def complete(unpacked, shell, *words):

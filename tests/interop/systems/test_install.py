@@ -1,7 +1,7 @@
 """`cmake --install` copies the program and the documentation."""
-import re
 import subprocess
 
+from tests.harness import links
 from tests.harness.processes import HAYWARD
 
 
@@ -11,8 +11,5 @@ def test_the_installed_program_runs(tmp_path):
     version = subprocess.run([str(tmp_path / "bin/hayward"), "--version"], capture_output=True, text=True)
     assert version.returncode == 0 and version.stdout.strip(), version
     documentation = tmp_path / "share/doc/hayward"
-    for name in ("LICENSE", "README.md", "docs/operations.md"):
-        assert (documentation / name).is_file(), name
-    for page in documentation.rglob("*.md"):
-        for link in re.findall(r"\]\(([^)#\s]+)", page.read_text()):
-            assert "://" in link or (page.parent / link).exists(), f"{page.relative_to(documentation)} links to {link}"
+    assert (documentation / "LICENSE").is_file()
+    assert links.faults_of_installed_manual(documentation) == []

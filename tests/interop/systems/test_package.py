@@ -8,6 +8,7 @@ import warnings
 
 import pytest
 
+from tests.harness import links
 from tests.harness.processes import HAYWARD, ROOT
 
 # This script runs in its own mount, network and process namespaces.
@@ -109,6 +110,11 @@ def test_the_package_has_its_files_and_dependencies(package):
     assert "libssl" not in files and "libcrypto" not in files
     recommends = subprocess.run(["dpkg-deb", "-f", package, "Recommends"], check=True, capture_output=True, text=True).stdout
     assert "libcurl4" in recommends and "libgssapi-krb5-2" in recommends, recommends
+
+
+def test_the_links_of_the_installed_manual_work(package, tmp_path):
+    subprocess.run(["dpkg-deb", "-x", package, tmp_path], check=True)
+    assert links.faults_of_installed_manual(tmp_path / "usr/share/doc/hayward") == []
 
 
 def test_the_configuration_file_is_that_of_the_releases():
