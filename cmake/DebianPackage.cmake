@@ -1,21 +1,24 @@
 # `cpack --config build/CPackConfig.cmake` makes the Debian package: the program, the documentation, a systemd service and its
 # configuration.
 set(debian "${PROJECT_SOURCE_DIR}/packaging/debian")
+# Debian requires an address, but the project has no mailbox. The domain .invalid is reserved for saying so (RFC 2606).
+set(CPACK_PACKAGE_CONTACT "The Hayward project <no-mailbox@hayward.invalid>")
 install(FILES "${debian}/hayward.service" DESTINATION /usr/lib/systemd/system COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES "${debian}/server.properties" DESTINATION /etc/hayward COMPONENT service EXCLUDE_FROM_ALL)
-install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION /usr/share/doc/hayward RENAME copyright
-        COMPONENT service EXCLUDE_FROM_ALL)
+install(FILES "${debian}/copyright" DESTINATION /usr/share/doc/hayward COMPONENT service EXCLUDE_FROM_ALL)
 install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY WORKING_DIRECTORY \"${PROJECT_SOURCE_DIR}\"
-                COMMAND python3 packaging/debian_files.py \"$<TARGET_FILE:hayward>\" \"\$ENV{DESTDIR}/usr\")"
+                COMMAND python3 packaging/debian_files.py \"$<TARGET_FILE:hayward>\" \"\$ENV{DESTDIR}/usr\"
+                        \"${CPACK_PACKAGE_CONTACT}\")"
         COMPONENT service EXCLUDE_FROM_ALL)
 # That script puts some libraries into this folder.
 target_link_options(hayward PRIVATE LINKER:--enable-new-dtags,-rpath,/usr/lib/hayward)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME hayward)
-set(CPACK_PACKAGE_CONTACT "The Hayward project <hayward@localhost>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "controller for Apache Kafka clusters")
-set(CPACK_PACKAGE_DESCRIPTION "Hayward keeps the metadata of a Kafka cluster, in place of Kafka's own KRaft controller.")
+set(CPACK_PACKAGE_DESCRIPTION "Hayward keeps the metadata of a Kafka cluster, in place of Kafka's own KRaft
+controller. Brokers, clients and tools of Kafka stay as they are. This package
+has the program, its manual, and a systemd service.")
 set(CPACK_SET_DESTDIR ON)  # needed for the absolute paths in install()
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)

@@ -1,20 +1,32 @@
-"""Adds the generated files to the Debian package. CPack runs this with the program and the folder that becomes /usr."""
+"""Adds the generated files to the Debian package. CPack runs this with the program, the folder that becomes /usr, and the maintainer."""
+import email.utils
+import gzip
 import os
 import pathlib
 import sys
 
 import libraries
 import manual
+from build_archive import KAFKA_NAMES, ROOT
 
 # These libraries have another name in each release of Debian, so the package has its own copies. All others, and above all
 # OpenSSL, are the system's, and get its security updates.
 COPIED = ("libfmt.", "libmimalloc.", "libsimdjson.", "libspdlog.", "libunistring.")
 
 
+def changelog(version: str, maintainer: str) -> bytes:
+    """Debian's tools need a list of changes in their own format. It refers to the real one, so that there is only one to keep."""
+    date = email.utils.formatdate((ROOT / "CHANGELOG.md").stat().st_mtime).replace("-0000", "+0000")
+    return (f"hayward ({version}) unstable; urgency=medium\n\n  * The changes are listed in /usr/share/doc/hayward/CHANGELOG.md.\n\n"
+            f" -- {maintainer}  {date}\n").encode()
+
+
 def main() -> None:
-    program, prefix = map(pathlib.Path, sys.argv[1:])
+    program, prefix, maintainer = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2]), sys.argv[3]
     copied = [path for path in libraries.needed_by(program) if path.name.startswith(COPIED)]
     files = manual.files(program)
+    files.update({f"share/man/man1/{name}.1.gz": gzip.compress(b".so man1/hayward.1\n", mtime=0) for name in KAFKA_NAMES})
+    files["share/doc/hayward/changelog.gz"] = gzip.compress(changelog(libraries.output_of(program, "--version").strip(), maintainer), mtime=0)
     files.update({f"lib/hayward/{path.name}": path.read_bytes() for path in copied})
     files.update({f"share/doc/hayward/licenses/{name}": text for name, text in libraries.licenses(copied).items()})
     os.umask(0o022)

@@ -112,6 +112,11 @@ def test_the_package_has_its_files_and_dependencies(package):
     assert "libcurl4" in recommends and "libgssapi-krb5-2" in recommends, recommends
 
 
+def test_lintian_has_no_error_and_no_warning(package):
+    done = subprocess.run(["lintian", "--fail-on", "error,warning", package], capture_output=True, text=True, timeout=600)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
 def test_the_links_of_the_installed_manual_work(package, tmp_path):
     subprocess.run(["dpkg-deb", "-x", package, tmp_path], check=True)
     assert links.faults_of_installed_manual(tmp_path / "usr/share/doc/hayward") == []
