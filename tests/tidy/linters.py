@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Runs the standard linters on all files that exempt.txt does not name: flake8, mypy (outside tests/) and shellcheck, or
-with --clang-tidy BUILD the checks of C++ files. The exit code is 1 if a linter reports anything."""
+"""Runs the standard linters on all files that exempt.txt does not name: flake8, mypy (outside tests/), shellcheck and
+actionlint, or with --clang-tidy BUILD the checks of C++ files. The exit code is 1 if a linter reports anything."""
 import argparse
 import json
 import pathlib
@@ -11,6 +11,10 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT))
+
+from tests.tidy import actionlint  # noqa: E402
+
 EXEMPT = {line for line in (ROOT / "tests/tidy/exempt.txt").read_text().splitlines() if not line.startswith("#")}
 
 
@@ -23,6 +27,16 @@ def is_shell_script(path):
         return path.endswith(".sh") or re.match(rb"#!.*\b(ba)?sh\b", file.readline(100))
 
 
+def check_workflows(files):
+    workflows = [path for path in files if path.startswith(".github/workflows/")]
+    if not workflows:
+        return True
+    if program := actionlint.program():
+        return passes([program], workflows)
+    print("note: the workflows are not checked, because no actionlint is pinned for this processor; install one in the PATH")
+    return True
+
+
 def check_scripts(files):
     gone = sorted(path for path in EXEMPT if not (ROOT / path).exists())
     for path in gone:
@@ -30,7 +44,7 @@ def check_scripts(files):
     python = [path for path in files if path.endswith(".py")]
     return all([not gone, passes([sys.executable, "-m", "flake8"], python),
                 passes([sys.executable, "-m", "mypy"], [path for path in python if not path.startswith("tests/")]),
-                passes(["shellcheck"], list(filter(is_shell_script, files)))])
+                passes(["shellcheck"], list(filter(is_shell_script, files))), check_workflows(files)])
 
 
 def translation_units(build, files):
