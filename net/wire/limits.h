@@ -14,7 +14,7 @@ inline constexpr std::size_t address_rates_kept = 10'000;   // above this, the r
 inline constexpr std::size_t handshake_read_bytes = 16384;  // a client that has not logged in may always store this
 inline constexpr std::size_t handshakes_per_thread = 16;    // with more, the next thread helps
 inline constexpr std::size_t handshakes_begun_at_once = 4;  // then the running ones have their turn
-inline constexpr std::size_t crowd_of_handshakes = 64;      // see engine/host/driver/reconnect_grace.h
+inline constexpr std::size_t crowd_of_handshakes = 64;      // see engine/core/shards/deaf_time.h
 
 // --- open connections
 // How many bytes of a frame are stored if it is too large. This is enough for every request header.
