@@ -164,7 +164,9 @@ void Connection::response_sent() {
   if (!arrival_) return;
   ++host_.stats.replies;
   if (auto* metrics = host_.config.metrics) {
-    metrics->requests[metrics->api_index(api_key_)].record(host_.port.now_ns() - arrival_->ns);
+    const std::int64_t duration_ns = host_.port.now_ns() - arrival_->ns;
+    metrics->requests[metrics->api_index(api_key_)].record(duration_ns);
+    if (forwarded_key_) metrics->requests[metrics->api_index(*forwarded_key_)].record(duration_ns);
   }
 }
 

@@ -141,7 +141,8 @@ class Connection {
   core::ConnectionId id_;
   State state_ = State::free;
   bool awaiting_reply_ = false;
-  std::int16_t api_key_ = 0;  // of the current request
+  std::int16_t api_key_ = 0;                   // of the current request
+  std::optional<std::int16_t> forwarded_key_;  // of the request inside it, if it is an Envelope
   // When the last byte of the current request arrived. nullopt: the request belongs to a login, and the metrics do not
   // count it.
   std::optional<MonoTime> arrival_;

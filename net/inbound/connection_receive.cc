@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "engine/base/clear_buffer.h"
+#include "engine/core/node/requests/envelope.h"
 #include "net/inbound/connection.h"
 
 namespace hayward::net {
@@ -170,6 +171,7 @@ bool Connection::handle_frame(const Input::WaitingFrame& frame, bool reported) {
   if (!reported && host_.events.arrived) host_.events.arrived(request);
   awaiting_reply_ = true;
   api_key_ = request.api_key;
+  forwarded_key_ = core::forwarded_api_key(request);
   arrival_ = request.arrival;
   ++host_.stats.requests;
   host_.events.request(request);

@@ -29,7 +29,16 @@ constexpr ApiKey changes[] = {ApiKey::create_topics,
                               ApiKey::update_features,
                               ApiKey::broker_registration,
                               ApiKey::allocate_producer_ids,
-                              ApiKey::assign_replicas_to_dirs};
+                              ApiKey::assign_replicas_to_dirs,
+                              ApiKey::unregister_broker,
+                              ApiKey::controller_registration,
+                              ApiKey::unregister_controller,
+                              ApiKey::create_delegation_token,
+                              ApiKey::renew_delegation_token,
+                              ApiKey::expire_delegation_token,
+                              ApiKey::add_raft_voter,
+                              ApiKey::remove_raft_voter,
+                              ApiKey::update_raft_voter};
 
 const Histogram& times_of(const metrics::ShardMetrics& shard, ApiKey key) {
   return shard.requests[metrics::ShardMetrics::api_index(static_cast<std::int16_t>(key))];

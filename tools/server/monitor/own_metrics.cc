@@ -52,7 +52,8 @@ void add_requests(const Status& status, MetricsText& text) {
     by_name[api == nullptr ? "other" : api->name] = sum;
   }
   text.family("hayward_request_seconds", "histogram",
-              "From the arrival of a request until its response was sent. A Fetch may wait for new records.");
+              "From the arrival of a request until its response was sent. A Fetch may wait for new records. "
+              "A forwarded request counts as an Envelope and under its own name.");
   for (const auto& [name, distribution] : by_name) add_histogram(distribution, label("request", name), text);
   text.family("kafka_network_requestmetrics_requests_total", "counter", "Answered requests");
   for (const auto& [name, distribution] : by_name) text.sample(distribution.count(), label("request", name));

@@ -5,6 +5,8 @@
 // - INVALID_REQUEST: the client address is wrong, or brokers do not forward this API.
 // - UNSUPPORTED_VERSION: the client's request cannot be decoded, or its version is not supported.
 // - NOT_CONTROLLER: the client's request was refused with this error.
+#include "engine/core/node/requests/envelope.h"
+
 #include <algorithm>
 #include <iterator>
 #include <memory>
@@ -136,6 +138,15 @@ class ForwardedParts final : public RequestParts {
 };
 
 }  // namespace
+
+std::optional<std::int16_t> forwarded_api_key(const Request& request) {
+  if (request.api_key != EnvelopeRequest::api_key) return std::nullopt;
+  Reader reader(request.body);
+  const std::uint32_t size_plus_one = reader.read_uvarint();  // the client's request is the first field
+  const std::int16_t key = reader.read_i16();
+  if (!reader.ok() || size_plus_one <= sizeof key || !is_forwardable(key)) return std::nullopt;
+  return key;
+}
 
 Outcome handle_envelope(HandlerCall& call) {
   Outcome outcome = forward(call, [](HandlerCall& inner) { return find_handler(inner.context.api_key)(inner); });

@@ -4,7 +4,7 @@ import json
 import re
 import subprocess
 
-from tests.harness import wire
+from tests.harness import scrape, wire
 from tests.harness.http_quorum import Http
 from tests.harness.model_brokers import ModelBrokers, registration
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until
@@ -39,6 +39,10 @@ def test_a_day_with_two_brokers(cluster, jvm, tmp_path):
     line = change("topics --create --topic orders --replica-assignment 2:1", "topic orders ", "created with 1 partition; CreateTopics")
     shown = re.sub("; CreateTopics by .*;", ";", line)
     wait_until(f"the page has {shown}", lambda: shown in [event["text"] for event in page(http)["events"]], 60, 0.1)
+
+    def counted(api):
+        return scrape.metrics(http).get(f'hayward_request_seconds_count{{request="{api}"}}', 0)
+    wait_until("the forwarded request counts under both names", lambda: counted("CreateTopics") and counted("Envelope"), 60, 0.2)
     change("topics --alter --topic orders --partitions 3", "topic orders ", "grown to 3 partitions")
     may_stop(2, 0, "each of its 3 partitions keeps min.insync.replicas")
     change("configs --alter --topic orders --add-config min.insync.replicas=2", '"min.insync.replicas" of topic "orders" was set to "2"')
