@@ -9,6 +9,7 @@
 #include "schemas/records/partition_change_record.h"
 #include "schemas/records/partition_record.h"
 #include "tools/recovery/stop.h"
+#include "tools/server/monitor/topics/diagnosis.h"
 
 namespace hayward::tools::explain {
 namespace {
@@ -16,9 +17,9 @@ namespace {
 using core::Image;
 using core::Partition;
 
-std::string list_of(std::span<const NodeId> nodes, const char* separator = ",") {
+std::string list_of(std::span<const NodeId> nodes) {
   std::string text;
-  for (const NodeId node : nodes) text += (text.empty() ? "" : separator) + std::to_string(node.value);
+  for (const NodeId node : nodes) text += (text.empty() ? "" : ",") + std::to_string(node.value);
   return text.empty() ? "none" : text;
 }
 
@@ -47,42 +48,9 @@ std::string state_of(const core::BrokerRegistration* broker) {
                      broker->all_dirs_cordoned ? ", cordoned" : "", broker->epoch.value, broker->log_dirs.size());
 }
 
-// Why the replica on `node` cannot serve; nullptr if it can.
-const char* obstacle(const Image& image, const Partition& p, NodeId node) {
-  const auto* broker = image.cluster().broker(node);
-  const DirectoryId* directory = p.directory_of(node);
-  if (broker == nullptr) return "is not registered";
-  if (directory != nullptr && !broker->has_online_dir(*directory)) return "lacks the disk with this replica";
-  if (broker->fenced) return "is fenced";
-  return broker->in_controlled_shutdown ? "is shutting down" : nullptr;
-}
-
 Finding examine(const Image& image, const Partition& p) {
-  Finding finding{name_of(image, p), state_of(p), !p.has_leader(), {}, {}};
-  std::vector<NodeId> running;
-  for (const NodeId node : p.replicas()) {
-    const char* reason = obstacle(image, p, node);
-    if (reason != nullptr || !p.in_isr(node))
-      finding.advice.push_back(
-          fmt::format("Broker {} {}.", node.value, reason ? reason : "is active, but not in sync"));
-    if (reason == nullptr) running.push_back(node);
-    if (finding.offline && (p.in_isr(node) || p.in_elr(node))) finding.start.push_back(node);
-  }
-  if (!finding.offline) return finding;
-  if (!finding.start.empty()) {
-    finding.advice.push_back("Start broker " + list_of(finding.start, " or ") +
-                             " with its disks. It had all committed messages.");
-  } else if (image.features().elr_enabled() && p.last_known_elr().size() == 1) {
-    finding.start = {p.last_known_elr()[0]};
-    finding.advice.push_back("Start broker " + list_of(finding.start) +
-                             ", the last leader. No replica is sure to have all committed messages.");
-  } else {
-    finding.advice.emplace_back("No replica can be elected cleanly.");
-  }
-  finding.advice.push_back(running.empty() ? "An unclean election cannot help, because no replica is available."
-                                           : "An unclean election would choose " + name_of(running[0]) +
-                                                 ", and can lose all messages since it left the ISR.");
-  return finding;
+  const Diagnosis diagnosis = diagnose(image, p);
+  return {name_of(image, p), state_of(p), diagnosis.offline, diagnosis.remedy.start, advice_of(diagnosis)};
 }
 
 // The same log, to be replayed from the earliest point that it still has.
