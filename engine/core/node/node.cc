@@ -314,8 +314,8 @@ MonoTime Node::events_due() {
   return state_->events.due();
 }
 
-std::vector<LogLine> Node::take_events(MonoTime now, std::size_t most) {
-  return events_due() <= now ? state_->events.take(now, most) : std::vector<LogLine>{};
+std::vector<events::Line> Node::take_events(MonoTime now, std::size_t most) {
+  return events_due() <= now ? state_->events.take(now, most) : std::vector<events::Line>{};
 }
 
 }  // namespace hayward::core

@@ -13,6 +13,7 @@
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
 #include "engine/core/log_level.h"
+#include "engine/core/node/events/public_events.h"
 #include "engine/core/reached_limit.h"
 #include "engine/core/start.h"
 #include "schemas/runtime/bytes.h"
@@ -79,7 +80,7 @@ class Node {
 
   // The event log (event_log.h): from when on it has a line, and its next lines. With mono_never, no summary waits.
   MonoTime events_due();
-  std::vector<LogLine> take_events(MonoTime now, std::size_t most);
+  std::vector<events::Line> take_events(MonoTime now, std::size_t most);
 
  private:
   std::unique_ptr<NodeState> state_;

@@ -30,6 +30,8 @@ struct LogEvent {
   std::int64_t wall_ms = 0;
   std::string level;
   std::string text;
+  std::string_view subject = "node";  // see core::events::Line; the default is for all other lines
+  std::string_view kind = "log";
 };
 
 struct Status {
@@ -41,6 +43,7 @@ struct Status {
   std::vector<LogEvent> events;  // oldest first
   std::string_view version;      // of this program
   std::int64_t session_ms = 0;   // broker.session.timeout.ms
+  bool shows_topics = false;     // see TopicAccess
   std::int64_t now_ns = 0;
   std::int64_t now_wall_ms = 0;
 };

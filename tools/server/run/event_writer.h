@@ -35,7 +35,7 @@ class EventWriter {
     self.write(MonoTime{self.port_.now_ns()}, lines_per_turn);
   }
   void write(MonoTime now, std::size_t most) {
-    for (const core::LogLine& line : node_.take_events(now, most)) out_.event(line.level, line.text);
+    for (const core::events::Line& line : node_.take_events(now, most)) out_.event(line);
   }
 
   ring::Port& port_;

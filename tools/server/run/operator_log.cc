@@ -3,14 +3,13 @@
 #include <spdlog/async.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>
-#include <spdlog/sinks/ringbuffer_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
-#include <chrono>
-
 #include "engine/base/json.h"
 #include "engine/core/node/events/public_events.h"
+#include "engine/host/ring/wall_clock.h"
+#include "tools/server/monitor/recent_events.h"
 #include "tools/server/process/journal.h"
 #include "tools/server/process/printable.h"
 
@@ -18,7 +17,6 @@ namespace hayward::tools {
 namespace {
 
 constexpr std::size_t waiting_lines = 1024;
-constexpr std::size_t kept_lines = 200;
 
 class JournalPriority : public spdlog::custom_flag_formatter {
  public:
@@ -101,15 +99,41 @@ class QueueSink : public spdlog::sinks::base_sink<std::mutex> {
   std::shared_ptr<spdlog::logger> queue_;
 };
 
+LogEvent shown_event(spdlog::level::level_enum level, std::string text) {
+  const auto level_name = spdlog::level::to_string_view(level);
+  return {ring::system_wall_ms(), std::string(level_name.data(), level_name.size()), std::move(text)};
+}
+
+// Keeps lines for the status page.
+class PageSink : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  void add(LogEvent event) {
+    const std::lock_guard lock(mutex_);
+    recent_.add(std::move(event));
+  }
+  std::vector<LogEvent> all() {
+    const std::lock_guard lock(mutex_);
+    return recent_.all();
+  }
+
+ private:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    recent_.add(shown_event(message.level, std::string(message.payload.data(), message.payload.size())));
+  }
+  void flush_() override {}
+
+  RecentEvents recent_;
+};
+
 }  // namespace
 
-struct OperatorLog::Recent {
-  std::shared_ptr<spdlog::sinks::ringbuffer_sink_mt> sink =
-      std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(kept_lines);
+struct OperatorLog::Outputs {
+  std::shared_ptr<PageSink> page = std::make_shared<PageSink>();
+  std::shared_ptr<spdlog::logger> queue;  // to standard output
 };
 
 OperatorLog::OperatorLog(LogFormat format, NodeId node, bool only_public)
-    : only_public_(only_public), recent_(std::make_unique<Recent>()) {
+    : only_public_(only_public), outputs_(std::make_unique<Outputs>()) {
   spdlog::init_thread_pool(waiting_lines, 1);
   const auto pool = spdlog::thread_pool();
   auto queue = std::make_shared<spdlog::async_logger>("output", std::make_shared<OutputSink>(*pool), pool,
@@ -119,7 +143,8 @@ OperatorLog::OperatorLog(LogFormat format, NodeId node, bool only_public)
   queue->flush_on(spdlog::level::info);
   // The status page gets its lines before the queue, so that it stays current while the output is blocked.
   auto logger = std::make_shared<spdlog::logger>("hayward", std::make_shared<QueueSink>(queue));
-  if (!only_public) logger->sinks().insert(logger->sinks().begin(), recent_->sink);
+  if (!only_public) logger->sinks().insert(logger->sinks().begin(), outputs_->page);
+  outputs_->queue = queue;
   spdlog::set_default_logger(logger);
 }
 
@@ -127,29 +152,28 @@ OperatorLog::~OperatorLog() { spdlog::shutdown(); }
 
 void OperatorLog::line(core::LogLevel level, const std::string& text) { spdlog::log(same_level(level), text); }
 
-void OperatorLog::event(core::LogLevel level, const std::string& text) {
-  if (only_public_) {
-    if (const auto shown = core::events::public_text(text)) recent_->sink->log({"hayward", same_level(level), *shown});
+void OperatorLog::event(const core::events::Line& event) {
+  const auto level = same_level(event.level);
+  if (!spdlog::should_log(level)) return;
+  if (auto text = only_public_ ? core::events::public_text(event.text) : event.text) {
+    LogEvent shown = shown_event(level, std::move(*text));
+    shown.subject = event.subject;
+    shown.kind = event.kind;
+    outputs_->page->add(std::move(shown));
   }
-  line(level, text);
+  outputs_->queue->log(level, event.text);
 }
 
 void OperatorLog::set_level(core::LogLevel level) { spdlog::set_level(same_level(level)); }
 
 std::vector<LogEvent> OperatorLog::last() const {
-  std::vector<LogEvent> events;
-  for (const auto& line : recent_->sink->last_raw()) {
-    const auto since_1970 = line.time.time_since_epoch();
-    const auto level = spdlog::level::to_string_view(line.level);
-    events.push_back({std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count(),
-                      std::string(level.data(), level.size()), std::string(line.payload.data(), line.payload.size())});
-  }
+  std::vector<LogEvent> events = outputs_->page->all();
   if (only_public_) {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
     events.push_back(
-        {std::chrono::duration_cast<std::chrono::milliseconds>(now).count(), "info",
+        {ring::system_wall_ms(), "info",
          "This page has no password, so it shows only events of brokers, controllers, topics and partitions, without "
-         "callers. The log has the rest. To show everything here, set hayward.http.events=all."});
+         "callers. The log has the rest. To show everything here, set hayward.http.events=all.",
+         "node", "note"});
   }
   return events;
 }

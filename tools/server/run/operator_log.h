@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/core/log_level.h"
+#include "engine/core/node/events/public_events.h"
 #include "tools/server/monitor/status.h"
 
 namespace hayward::tools {
@@ -24,17 +25,17 @@ class OperatorLog {
   OperatorLog(LogFormat format, NodeId node, bool only_public);
   ~OperatorLog();  // writes the waiting lines
   void line(core::LogLevel level, const std::string& text);
-  void event(core::LogLevel level, const std::string& text);  // a line of the event log
+  void event(const core::events::Line& event);
   // From now on, only lines of this level and above are written.
   void set_level(core::LogLevel level);
 
-  // The most recent lines, the newest at the end.
+  // The lines that the status page shows (recent_events.h), the newest at the end.
   std::vector<LogEvent> last() const;
 
  private:
-  struct Recent;
+  struct Outputs;
   bool only_public_;
-  std::unique_ptr<Recent> recent_;
+  std::unique_ptr<Outputs> outputs_;
 };
 
 }  // namespace hayward::tools

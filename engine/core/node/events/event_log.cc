@@ -46,6 +46,40 @@ static_assert(std::ranges::is_sorted(kind_rows, {}, &KindRow::kind));
 
 const KindRow& row_of(Kind kind) { return kind_rows[static_cast<std::size_t>(kind)]; }
 
+Line line_of(Kind kind, std::string text) {
+  const auto named = [&](std::string_view subject, std::string_view kind_name) {
+    return Line{{row_of(kind).level, std::move(text)}, subject, kind_name};
+  };
+  switch (kind) {
+    case Kind::registered: return named("brokers", "registered");
+    case Kind::refused: return named("brokers", "refused");
+    case Kind::unfenced: return named("brokers", "unfenced");
+    case Kind::fenced: return named("brokers", "fenced");
+    case Kind::shutdown: return named("brokers", "shutdown");
+    case Kind::failed_directory: return named("brokers", "failed_directory");
+    case Kind::cordon: return named("brokers", "cordon");
+    case Kind::unregistered: return named("brokers", "unregistered");
+    case Kind::topic_created: return named("topics", "topic_created");
+    case Kind::topic_deleted: return named("topics", "topic_deleted");
+    case Kind::topic_grown: return named("topics", "topic_grown");
+    case Kind::offline: return named("partitions", "offline");
+    case Kind::online: return named("partitions", "online");
+    case Kind::unclean: return named("partitions", "unclean");
+    case Kind::elected: return named("partitions", "elected");
+    case Kind::reassignment: return named("partitions", "reassignment");
+    case Kind::config: return named("settings", "config");
+    case Kind::quota: return named("settings", "quota");
+    case Kind::feature: return named("settings", "feature");
+    case Kind::logger: return named("settings", "logger");
+    case Kind::acl: return named("security", "acl");
+    case Kind::credential: return named("security", "credential");
+    case Kind::token: return named("security", "token");
+    case Kind::quorum: return named("controllers", "quorum");
+    case Kind::count_: break;
+  }
+  std::unreachable();
+}
+
 // Begins each line whose kind is not public. No line begins with other people's text.
 constexpr std::string_view audit_label = "audit: ";
 
@@ -188,13 +222,13 @@ bool EventLog::is_new_refusal(NodeId broker, ErrorCode error) {
   return true;
 }
 
-std::vector<LogLine> EventLog::take(MonoTime now, std::size_t most) {
-  std::vector<LogLine> lines;
+std::vector<Line> EventLog::take(MonoTime now, std::size_t most) {
+  std::vector<Line> lines;
   for (; !ready_.empty() && lines.size() < most; ready_.pop_front()) {
     const Entry& entry = ready_.front();
     std::string text = label_of(entry.kind) + entry.text(entry.partitions) + caller_text(entry.by);
     if (entry.offset != no_offset) text += "; offset " + std::to_string(entry.offset.value);
-    lines.push_back({row_of(entry.kind).level, std::move(text)});
+    lines.push_back(line_of(entry.kind, std::move(text)));
   }
   if (!ready_.empty()) return lines;
   next_summary_ = mono_never;
@@ -205,7 +239,7 @@ std::vector<LogLine> EventLog::take(MonoTime now, std::size_t most) {
       std::string text = label_of(row.kind) + std::to_string(sum.events) + " more " + row.summary;
       if (sum.first != no_offset)
         text += "; offsets " + std::to_string(sum.first.value) + " to " + std::to_string(sum.offset.value);
-      lines.push_back({row.level, std::move(text)});
+      lines.push_back(line_of(row.kind, std::move(text)));
       period.summary_at = mono_never;
     }
     next_summary_ = std::min(next_summary_, period.summary_at);

@@ -16,6 +16,7 @@
 
 #include "engine/core/control/request/context.h"
 #include "engine/core/effect.h"
+#include "engine/core/node/events/public_events.h"
 #include "engine/core/raft/state/log_view.h"
 #include "schemas/runtime/error_code.h"
 
@@ -100,7 +101,7 @@ class EventLog {
   // From when on take() returns a line.
   MonoTime due() const { return ready_.empty() ? next_summary_ : MonoTime{0}; }
   // Returns at most `most` events. After the last one come the summaries of the periods that have ended at `now`.
-  std::vector<LogLine> take(MonoTime now, std::size_t most);
+  std::vector<Line> take(MonoTime now, std::size_t most);
 
   // The state of event_notes.cc.
   Caller caller;                           // of the present change

@@ -6,7 +6,15 @@
 #include <string>
 #include <string_view>
 
+#include "engine/core/effect.h"
+
 namespace hayward::core::events {
+
+// A line of the event log, with the names by which the status page sorts it. Both are constants.
+struct Line : LogLine {
+  std::string_view subject;  // for example "brokers"
+  std::string_view kind;     // for example "fenced"
+};
 
 // Returns a line of the event log without its caller, or nullopt if its kind is not public.
 std::optional<std::string> public_text(std::string_view line);
