@@ -65,7 +65,7 @@ class LargeCluster:
         listeners = f"CONTROLLER://127.0.0.1:{port},USERS://127.0.0.1:{free_port()}"
         own = {"hayward.http.listener": f"127.0.0.1:{self.http_ports[node_id]}", "listeners": listeners, "advertised.listeners": listeners,
                "controller.listener.names": "CONTROLLER,USERS", "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,USERS:SASL_PLAINTEXT",
-               "sasl.enabled.mechanisms": "SCRAM-SHA-256",
+               "sasl.enabled.mechanisms": "SCRAM-SHA-256", "hayward.http.topics": "all",
                "listener.name.users.scram-sha-256.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;"}
         return quorum.make(kind, folder, settings={**settings, **own}, node_id=node_id, port=port)
 

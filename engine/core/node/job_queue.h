@@ -28,6 +28,7 @@ enum class Job : std::uint8_t {
   unclean_elections,
   preferred_elections,
   expired_tokens,
+  survey,  // reads the image for the status page
   free_memory,
   count_,
 };

@@ -73,6 +73,11 @@ void write_snapshot_slice(NodeState& node, WalkBudget& budget, const Time& now, 
   node.snapshots.writer.release(node.raft.committed, out);
 }
 
+bool can_survey(const NodeState& node, const Time&) { return node.survey != nullptr && node.image_work.idle(); }
+void continue_survey(NodeState& node, WalkBudget& budget, const Time&, Effects&) {
+  if (node.survey->advance(node.image, budget)) node.survey.reset();
+}
+
 bool has_garbage(const NodeState& node, const Time&) { return node.image.has_garbage(); }
 void free_garbage(NodeState& node, WalkBudget& budget, const Time&, Effects&) { node.image.free_garbage(budget); }
 
@@ -93,6 +98,7 @@ constexpr std::array<JobRow, job_count> job_rows = {{
     {Job::preferred_elections, may_scan<Job::preferred_elections>, &WorkLimits::partitions_per_scan,
      scan_for_preferred_elections},
     {Job::expired_tokens, may_scan<Job::expired_tokens>, &WorkLimits::tokens_per_step, sweep_tokens},
+    {Job::survey, can_survey, &WorkLimits::partitions_per_scan, continue_survey},
     {Job::free_memory, has_garbage, &WorkLimits::freed_per_step, free_garbage},
 }};
 static_assert(std::ranges::is_sorted(job_rows, {}, &JobRow::job));

@@ -309,6 +309,11 @@ Report Node::report(const Time& now) const { return make_report(*state_, now); }
 
 const Image& Node::image() const { return state_->image; }
 
+void Node::begin_survey(std::shared_ptr<Survey> survey) {
+  HAYWARD_ASSERT(state_->survey == nullptr, "one survey runs at a time");
+  state_->survey = std::move(survey);
+}
+
 MonoTime Node::events_due() {
   state_->events.settle(state_->raft.committed, state_->raft.log);
   return state_->events.due();

@@ -21,6 +21,7 @@
 namespace hayward::core {
 
 class Image;
+class Survey;      // engine/core/node/survey.h
 struct NodeState;  // engine/core/node/node_state.h
 struct Report;     // engine/core/node/report.h
 
@@ -77,6 +78,8 @@ class Node {
   // Returns a copy of the state for operators (report.h). This takes about 0.1 ms with 300 brokers.
   Report report(const Time& now) const;
   const Image& image() const;
+  // Starts a walk over the image, which the next Ticks carry out. The previous survey must have ended.
+  void begin_survey(std::shared_ptr<Survey> survey);
 
   // The event log (event_log.h): from when on it has a line, and its next lines. With mono_never, no summary waits.
   MonoTime events_due();

@@ -31,6 +31,7 @@
 #include "engine/core/node/node_timers.h"
 #include "engine/core/node/requests/voter_probe.h"
 #include "engine/core/node/requests/waiting_requests.h"
+#include "engine/core/node/survey.h"
 #include "engine/core/raft/state/context.h"
 #include "engine/core/raft/state/log_view.h"
 #include "engine/core/raft/state/peer_requests.h"
@@ -144,6 +145,7 @@ struct NodeState {
   LeaderHistory leaders;
   ElectionCounts elections;
   events::EventLog events;
+  std::shared_ptr<Survey> survey;            // null: none in progress
   std::vector<ReachedLimit> reached_limits;  // until the host takes them
 
   Prng prng;  // for ids

@@ -84,7 +84,9 @@ Report::Broker describe(const NodeState& node, const BrokerRegistration& broker,
                      .lease_age_ms = {},
                      .metadata_offset = state.metadata_offset,
                      .leaders = topics.led_by(broker.id).size(),
-                     .replicas = topics.replica_of(broker.id).size()};
+                     .replicas = topics.replica_of(broker.id).size(),
+                     .in_sync = topics.in_isr_of(broker.id).size(),
+                     .offline = topics.leaderless_of(broker.id).size()};
   if (!broker.endpoints.empty()) row.address = address_of(broker.endpoints.front().host, broker.endpoints.front().port);
   if (state.leased) row.lease_age_ms = (now.mono - state.last_contact) / ms_to_ns(1);
   return row;

@@ -31,6 +31,8 @@ struct Report {
     Offset metadata_offset = no_offset;  // how far the broker has applied the log, according to its heartbeats
     std::size_t leaders = 0;
     std::size_t replicas = 0;
+    std::size_t in_sync = 0;  // of its replicas
+    std::size_t offline = 0;  // partitions without a leader that have a replica on it
   };
   // Only the leader knows the log end and the fetch times of a replica.
   struct Replica {

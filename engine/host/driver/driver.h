@@ -66,6 +66,8 @@ class Driver {
   bool run_once(bool wait);
   // Starts an orderly shutdown (for SIGTERM): first the controller stops, then the connections, then the log.
   void stop();
+  // Gives the controller a Tick in the next loop iteration. Call this after giving it work between two events.
+  void request_tick() { node_timer_.set_if_earlier(port_.now_ns()); }
 
   Outcome outcome() const { return outcome_; }
   // The reason of a failure. It has also been logged.

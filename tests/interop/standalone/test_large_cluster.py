@@ -92,7 +92,8 @@ def test_the_other_reads_at_their_largest_cost_no_election(large):
         assert body_of(unwrapped(large.ask(renewal))).take("h") == TOKEN_NOT_FOUND
         assert b"127.0.0.1" in large.ask(request(DESCRIBE_CLUSTER, b"\1\2"))
         for port in large.http_ports.values():
-            assert [scrape.get(port, path)[0] for path in ("/metrics", "/status.json")] == [200, 200]
+            paths = ("/metrics", "/status.json", "/offline.json", "/topics.json?show=offline", "/topic.json?name=large-0")
+            assert [scrape.get(port, path)[0] for path in paths] == [200] * len(paths)
 
 
 def hostile_apis():

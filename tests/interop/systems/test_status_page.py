@@ -97,7 +97,8 @@ def test_http_clients_do_not_disturb_the_brokers(busy):
             s.connect_ex(("127.0.0.1", port))
             sockets.append(s)
             request = (b"", b"GET /" + b"x" * 70_000, b"POST / HTTP/1.1\r\nContent-Length: 99999999\r\n\r\n", b"\0" * 100,
-                       b"GET /status.json HTTP/1.1\r\nHost: x\r\n\r\n", b"GET /../../etc/passwd HTTP/1.1\r\nHost: x\r\n\r\n")[i % 6]
+                       b"GET /status.json HTTP/1.1\r\nHost: x\r\n\r\n", b"GET /../../etc/passwd HTTP/1.1\r\nHost: x\r\n\r\n",
+                       b"GET /topics.json?search=%d HTTP/1.1\r\nHost: x\r\n\r\n" % i)[i % 7]
             try:
                 s.send(request)
             except OSError:
@@ -111,6 +112,7 @@ def test_http_clients_do_not_disturb_the_brokers(busy):
     assert report["failures"] == 0 and steady["ok"] == 15_000, steady
     assert steady["latency_us"]["p99"] / 1e6 < 0.5 + 2 * stalls.longest_stall_s, steady  # much shorter than a lease
     wait_until("the page answers again", lambda: scrape.get(port, "/livez") == (200, "alive\n"))
+    wait_until("topics can be listed again", lambda: scrape.get(port, "/topics.json")[0] == 200)
     assert scrape.get(port, "/%2e%2e/etc/passwd")[0] == scrape.get(port, "/metrics/x")[0] == 404
 
 

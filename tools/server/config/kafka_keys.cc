@@ -33,6 +33,7 @@ constexpr Key own_keys[] = {
     {"hayward.broker.crash.detection", Type::text, "refused", "[off, refused, disconnected]", Use::honoured},
     {"hayward.http.events", Type::text, "auto", "[auto, all]", Use::honoured},
     {"hayward.http.listener", Type::text, "", "", Use::honoured},
+    {"hayward.http.topics", Type::text, "auto", "[auto, all, off]", Use::honoured},
     {"hayward.io.backend", Type::text, "auto", "[auto, io_uring, epoll]", Use::honoured},
     {"hayward.jvm.options.ignore", Type::list, "", "", Use::honoured},
     {"hayward.leader.election.spread", Type::boolean, "false", "", Use::honoured},

@@ -88,14 +88,36 @@ Pending begin(std::function<HttpResponse()> work) {
   return pending;
 }
 
+HttpResponse too_late() { return {503, "text/plain", "this takes too long\n"}; }
+
 HttpResponse result_of(Pending& pending) {
   constexpr const char* text = "text/plain";
-  if (Clock::now() >= pending.deadline) return {503, text, "this takes too long\n"};
+  if (Clock::now() >= pending.deadline) return too_late();
   try {
     return pending.response.get();
   } catch (const std::exception& error) {
     return {503, text, std::string(error.what()) + "\n"};
   }
+}
+
+// A query that could not be answered at once. Its connection is suspended until there is a response.
+struct OpenQuery {
+  HttpAnswer answer;
+  Clock::time_point deadline;
+  std::optional<HttpResponse> response{};
+};
+
+MHD_Result add_argument(void* query, MHD_ValueKind, const char* key, std::size_t key_size, const char* value,
+                        std::size_t value_size) {
+  static_cast<HttpQuery*>(query)->arguments.emplace(std::string(key, key_size),
+                                                    value == nullptr ? std::string() : std::string(value, value_size));
+  return MHD_YES;
+}
+
+// Sends a response that is not kept for other clients.
+MHD_Result send_once(MHD_Connection* connection, const HttpResponse& response) {
+  const Prepared prepared = prepare(response);
+  return MHD_queue_response(connection, prepared.status, prepared.response.get());
 }
 
 }  // namespace
@@ -112,6 +134,9 @@ class HttpServer::Daemon {
       thread_.join();
     }
     for (const auto& [path, pending] : pending_) resume(pending);
+    for (const auto& [connection, query] : queries_) {
+      if (!query.response) MHD_resume_connection(connection);
+    }
     if (daemon_ != nullptr) MHD_stop_daemon(daemon_);
     if (wake_ >= 0) ::close(wake_);
   }
@@ -140,8 +165,9 @@ class HttpServer::Daemon {
 
   static void on_connection(void* self, MHD_Connection* connection, void**, MHD_ConnectionNotificationCode code) {
     auto& daemon = *static_cast<Daemon*>(self);
-    if (code == MHD_CONNECTION_NOTIFY_STARTED) daemon.on_started(connection);
-    else daemon.begun_.erase(connection);
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) return daemon.on_started(connection);
+    daemon.begun_.erase(connection);
+    daemon.queries_.erase(connection);
   }
 
   // The library does not tell whom it turns away. So a limit is reported when its last place is taken.
@@ -160,10 +186,13 @@ class HttpServer::Daemon {
   // The library microhttpd calls this function for each request. If the response is not ready yet, the library calls it
   // again for the same request later, when the response is ready.
   MHD_Result answer(MHD_Connection* connection, const std::string& path, const std::string& method) {
-    if (method != "GET" && method != "HEAD") {
-      const Prepared refusal = prepare({405, "text/plain", "expected GET\n"});
-      return MHD_queue_response(connection, refusal.status, refusal.response.get());
+    if (method != "GET" && method != "HEAD") return send_once(connection, {405, "text/plain", "expected GET\n"});
+    if (const auto open = queries_.extract(connection)) {
+      return send_once(connection, open.mapped().response.value_or(too_late()));
     }
+    HttpQuery query{.path = path, .arguments = {}, .client = begun_[connection].client};
+    MHD_get_connection_values_n(connection, MHD_GET_ARGUMENT_KIND, add_argument, &query);
+    if (HttpAnswer result = handlers_.query(query)) return begin_query(connection, std::move(result));
     if (const auto at = pending_.find(path); at != pending_.end()) return wait_for(at->second, connection);
     auto at = prepared_.find(path);
     if (at == prepared_.end()) {
@@ -172,12 +201,26 @@ class HttpServer::Daemon {
         return wait_for(pending_.emplace(path, begin(std::move(response.later))).first->second, connection);
       }
       if (response.status == 404) {  // not kept in memory, because clients can ask for any number of wrong paths
-        const Prepared unknown = prepare(response);
-        return MHD_queue_response(connection, unknown.status, unknown.response.get());
+        return send_once(connection, response);
       }
       at = prepared_.emplace(path, prepare(response)).first;
     }
     return MHD_queue_response(connection, at->second.status, at->second.response.get());
+  }
+
+  MHD_Result begin_query(MHD_Connection* connection, HttpAnswer result) {
+    if (const auto response = result()) return send_once(connection, *response);
+    MHD_suspend_connection(connection);
+    queries_.emplace(connection, OpenQuery{std::move(result), Clock::now() + longest_work});
+    return MHD_YES;
+  }
+
+  void finish_queries() {
+    for (auto& [connection, query] : queries_) {
+      if (query.response) continue;
+      query.response = Clock::now() >= query.deadline ? too_late() : query.answer();
+      if (query.response) MHD_resume_connection(connection);
+    }
   }
 
   static MHD_Result wait_for(Pending& pending, MHD_Connection* connection) {
@@ -216,8 +259,10 @@ class HttpServer::Daemon {
         handlers_.tick();
       }
       pollfd ready[] = {{epoll, POLLIN, 0}, {wake_, POLLIN, 0}};
-      ::poll(ready, 2, pending_.empty() ? wait_ms(next_tick) : std::min(wait_ms(next_tick), check_pending_ms));
+      const bool is_idle = pending_.empty() && queries_.empty();
+      ::poll(ready, 2, is_idle ? wait_ms(next_tick) : std::min(wait_ms(next_tick), check_pending_ms));
       finish_pending();
+      finish_queries();
       MHD_run(daemon_);
     }
   }
@@ -253,6 +298,7 @@ class HttpServer::Daemon {
   std::atomic<bool> stopped_ = false;
   std::map<std::string, Prepared, std::less<>> prepared_;  // the responses that were made since the last tick
   std::map<std::string, Pending, std::less<>> pending_;
+  std::map<MHD_Connection*, OpenQuery> queries_;
   std::map<MHD_Connection*, Begun> begun_;
   std::thread thread_;
 };

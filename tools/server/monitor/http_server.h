@@ -1,12 +1,14 @@
 // A small read-only HTTP server for operators. It runs on a thread of its own with a low priority, so that its clients
 // cannot slow down the requests of brokers. It creates the response for each path at most once per tick, and sends the
-// same bytes to all clients until the next tick.
+// same bytes to all clients until the next tick. Only the answers to queries are made for each request.
 // Owner: the server (tools/server). The functions in `Handlers` run on the thread of the HTTP server.
 #pragma once
 
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,6 +25,15 @@ struct HttpResponse {
   std::function<HttpResponse()> later{};
 };
 
+// A request whose answer depends on the arguments in its URL.
+struct HttpQuery {
+  std::string path;
+  std::map<std::string, std::string, std::less<>> arguments;  // decoded
+  core::ClientAddress client;
+};
+// Returns the response to a query, or nullopt if it is not ready. Then the server calls it again a little later.
+using HttpAnswer = std::function<std::optional<HttpResponse>()>;
+
 class HttpServer {
  public:
   struct Handlers {
@@ -30,6 +41,8 @@ class HttpServer {
     std::function<void()> tick;  // called once a second, even if no client is connected
     std::function<void(core::Limit limit, const core::ClientAddress& client)> reached =
         [](core::Limit, const core::ClientAddress&) {};
+    // Gets each request first. If it returns an empty function, the request is no query, and goes to `get`.
+    std::function<HttpAnswer(const HttpQuery& query)> query = [](const HttpQuery&) { return HttpAnswer{}; };
   };
 
   // Takes over the listening socket. The error message is a single line.

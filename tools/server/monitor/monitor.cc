@@ -40,11 +40,11 @@ HttpResponse metrics_page(const Status& status, const net::LimitLog& limits) {
 }  // namespace
 
 std::expected<void, std::string> Monitor::start(const HttpSettings& settings, ring::Port& port, net::Resolver& resolver,
-                                                const net::PeersConfig& peers, std::function<core::Report()> report) {
+                                                const net::PeersConfig& peers, Source source) {
   const net::ListenerSpec spec{.name = "hayward.http.listener", .host = settings.host, .port = settings.port};
   const auto listeners = net::open_listeners({&spec, 1});
   if (!listeners) return std::unexpected(listeners.error());
-  report_ = std::move(report);
+  source_ = std::move(source);
   quorum_watch_ = std::make_unique<QuorumWatch>(port, resolver, peers);
   wake_ = [&port] { port.wake(); };
   snapshot_ = make_snapshot();
@@ -53,7 +53,8 @@ std::expected<void, std::string> Monitor::start(const HttpSettings& settings, ri
       {.get = [this](std::string_view path) { return get(path); },
        .tick = [this] { tick(); },
        .reached = [this](core::Limit limit,
-                         const core::ClientAddress& client) { facts_.limit_log->reached(limit, mono_ns(), client); }});
+                         const core::ClientAddress& client) { facts_.limit_log->reached(limit, mono_ns(), client); },
+       .query = [this](const HttpQuery& asked) { return query(asked); }});
   if (!server) return std::unexpected(server.error());
   server_ = std::move(*server);
   return {};
@@ -61,10 +62,11 @@ std::expected<void, std::string> Monitor::start(const HttpSettings& settings, ri
 
 void Monitor::update() {
   if (wanted_.load(std::memory_order_relaxed) && wanted_.exchange(false)) snapshots_.push(make_snapshot());
+  surveys_.serve(source_.begin_survey);
 }
 
 std::shared_ptr<const Snapshot> Monitor::make_snapshot() {
-  core::Report report = report_();
+  core::Report report = source_.report();
   std::optional<QuorumView> quorum = quorum_watch_->update(report);
   return std::make_shared<const Snapshot>(Snapshot{std::move(report), std::move(quorum)});
 }
@@ -73,6 +75,7 @@ void Monitor::tick() {
   while (snapshots_.pop(snapshot_)) {
   }
   history_.update(mono_ns(), ring::system_wall_ms(), snapshot_->report.log_end.value);
+  surveys_.update(mono_ns());
   if (!wanted_.exchange(true)) wake_();
 }
 
@@ -85,6 +88,7 @@ HttpResponse Monitor::get(std::string_view path) const {
                       .events = path == "/status.json" ? facts_.last_events() : std::vector<LogEvent>{},
                       .version = facts_.version,
                       .session_ms = facts_.session_ms,
+                      .shows_topics = facts_.topics == TopicAccess::all,
                       .now_ns = mono_ns(),
                       .now_wall_ms = ring::system_wall_ms()};
   if (path == "/metrics") return metrics_page(status, *facts_.limit_log);
@@ -93,7 +97,22 @@ HttpResponse Monitor::get(std::string_view path) const {
   if (path == "/may-stop") return may_stop_page(status);
   if (path == "/") return {.type = "text/html; charset=utf-8", .body = std::string(web::status_page())};
   if (path == "/status.json") return {.type = "application/json", .body = status_json(status)};
-  return {.status = 404, .body = "not found; there are: / /status.json /metrics /livez /readyz /may-stop\n"};
+  return {.status = 404,
+          .body =
+              "not found; there are: / /status.json /offline.json /topics.json /topic.json /metrics /livez /readyz "
+              "/may-stop\n"};
+}
+
+HttpAnswer Monitor::query(const HttpQuery& query) {
+  auto page = topic_page(query, facts_.topics, snapshot_->report);
+  if (!page) return {};
+  if (!page->has_value()) return [refusal = std::move(page->error())] { return refusal; };
+  const auto ticket = surveys_.ask(std::move(**page), query.client);
+  if (ticket == nullptr) return [] { return json_error(503, "Too many views are being made. Try again in a moment."); };
+  return [this, ticket] {
+    surveys_.update(mono_ns());
+    return ticket->response;
+  };
 }
 
 }  // namespace hayward::tools

@@ -1,6 +1,6 @@
 // Monitor: the status page, the health checks and the metrics of a running controller. Once a second, the HTTP thread
 // asks for a copy of the controller's state, and the main loop makes this copy between two events. Neither thread waits
-// for the other.
+// for the other. The views of topics need more than this copy: see survey_queue.h.
 // Owner: the server (tools/server). The comments below say which thread may call each function.
 #pragma once
 
@@ -21,6 +21,8 @@
 #include "tools/server/monitor/http_settings.h"
 #include "tools/server/monitor/quorum_watch.h"
 #include "tools/server/monitor/status.h"
+#include "tools/server/monitor/survey_queue.h"
+#include "tools/server/monitor/topic_pages.h"
 
 namespace hayward::tools {
 
@@ -31,6 +33,12 @@ class Monitor {
     std::int64_t session_ms = 0;                         // broker.session.timeout.ms
     std::function<std::vector<LogEvent>()> last_events;  // called on the HTTP thread
     std::shared_ptr<net::LimitLog> limit_log;
+    TopicAccess topics = TopicAccess::off;
+  };
+  // How the monitor reads the controller, on shard 0.
+  struct Source {
+    std::function<core::Report()> report;  // copies the present state
+    SurveyQueue::Begin begin_survey;
   };
 
   Monitor(std::size_t shards, Facts facts) : shard_metrics(shards), facts_(std::move(facts)) {}
@@ -42,10 +50,9 @@ class Monitor {
   metrics::ControllerMetrics controller_metrics;
 
   // --- Only shard 0 may call these functions.
-  // Starts the HTTP server. `report` copies the present state of the controller, and `peers` says how to connect to the
-  // leader. The error message is a single line.
+  // Starts the HTTP server. `peers` says how to connect to the leader. The error message is a single line.
   std::expected<void, std::string> start(const HttpSettings& settings, ring::Port& port, net::Resolver& resolver,
-                                         const net::PeersConfig& peers, std::function<core::Report()> report);
+                                         const net::PeersConfig& peers, Source source);
   // Call this after every loop iteration.
   void update();
   // Ends the HTTP server. Call this before the ring::Port is destroyed.
@@ -57,11 +64,13 @@ class Monitor {
   // --- Only the HTTP thread may call these functions.
   void tick();
   HttpResponse get(std::string_view path) const;
+  HttpAnswer query(const HttpQuery& query);
 
   const Facts facts_;
   std::atomic<bool> wanted_ = false;
   shard::Mailbox<std::shared_ptr<const Snapshot>> snapshots_{2};
-  std::function<core::Report()> report_;
+  Source source_;
+  SurveyQueue surveys_{[this] { wake_(); }};
   std::unique_ptr<QuorumWatch> quorum_watch_;
   std::function<void()> wake_;                // wakes the main loop, which then calls update()
   std::shared_ptr<const Snapshot> snapshot_;  // never null

@@ -6,6 +6,7 @@
 #include "engine/base/json.h"
 #include "engine/core/node/problems.h"
 #include "engine/core/raft/guards/disk_watch.h"
+#include "tools/server/monitor/topics/phrases.h"
 
 namespace hayward::tools {
 namespace {
@@ -17,42 +18,70 @@ class Problems {
   Problems(const Problems&) = delete;
   Problems& operator=(const Problems&) = delete;
 
-  void add(bool condition, bool severe, const std::string& text) {
+  // `kind` tells the page which view has the details.
+  void add(bool condition, bool severe, const std::string& text, std::string_view kind = "quorum") {
     if (!condition) return;
-    json_.begin_object().key("severe").value(severe).key("text").value(text).end_object();
+    json_.begin_object().key("severe").value(severe).key("text").value(text).key("kind").value(kind).end_object();
   }
 
  private:
   Json& json_;
 };
 
-// Returns a number with its noun, for example "1,800 partitions".
-std::string of(std::size_t count, std::string_view word) {
-  std::string digits = std::to_string(count);
-  for (std::size_t at = digits.size(); at > 3; at -= 3) digits.insert(at - 3, ",");
-  return fmt::format("{} {}{}", digits, word, count == 1 ? "" : "s");
+template <class Condition>
+std::vector<NodeId> brokers_that(const core::Report& report, Condition condition) {
+  std::vector<NodeId> ids;
+  for (const core::Report::Broker& broker : report.brokers) {
+    if (std::invoke(condition, broker)) ids.push_back(broker.id);
+  }
+  return ids;
+}
+
+// Names some topics of the report's partitions in trouble, for example ", in topics such as orders and payments".
+std::string example_topics(const core::Report& report, bool offline) {
+  constexpr std::size_t most = 3;
+  std::vector<std::string> names;
+  for (const core::Report::Partition& partition : report.troubled) {
+    const bool fits = offline == (partition.leader == no_node);
+    if (fits && names.size() < most && std::ranges::count(names, partition.topic) == 0)
+      names.push_back(partition.topic);
+  }
+  return names.empty() ? "" : ", for example in " + enumeration(names, names.size());
+}
+
+void add_metadata_problems(const core::Report& report, Problems& problems) {
+  const auto fenced = brokers_that(report, &core::Report::Broker::fenced);
+  const auto behind = brokers_that(report, [](const auto& broker) { return broker.in_sync < broker.replicas; });
+  problems.add(report.offline > 0, true,
+               readable_count(report.offline, "partition") + " without a leader" + example_topics(report, true),
+               "offline");
+  problems.add(report.unclean_elections > 0, false,
+               readable_count(report.unclean_elections, "partition") + " may have lost records by an unclean election",
+               "unclean");
+  problems.add(!fenced.empty(), false,
+               broker_names(fenced) + (fenced.size() == 1 ? " is" : " are") + " fenced: stopped or unreachable",
+               "fenced");
+  problems.add(report.missing_replicas > 0, false,
+               readable_count(report.missing_replicas, "replica") + " not in sync" +
+                   (behind.empty() ? "" : " on " + broker_names(behind)) + example_topics(report, false),
+               "not_in_sync");
 }
 
 void add_problems(const Status& status, Json& json) {
   const core::Report& report = *status.report;
   const std::int64_t silent_ns = status.now_ns - report.at.mono.ns;
-  const std::size_t fenced = report.fenced_brokers();
   Problems problems(json);
   problems.add(silent_ns > stuck_after_ns, true,
                fmt::format("the controller of this node has not answered for {} s", silent_ns / ms_to_ns(1000)));
   problems.add(report.open_write_ms >= core::raft::stalled_write_ms, true,
                fmt::format("a write to the disk of this node has taken {} s so far", report.open_write_ms / 1000));
   for (const std::string& text : core::quorum_problems(report)) problems.add(true, true, text);
-  problems.add(
-      report.unapplied_records > 0, false,
-      "topics and brokers are not known yet: " + of(static_cast<std::size_t>(report.unapplied_records), "record") +
-          " of the log will be applied when a leader has confirmed them");
+  problems.add(report.unapplied_records > 0, false,
+               "topics and brokers are not known yet: " +
+                   readable_count(static_cast<std::size_t>(report.unapplied_records), "record") +
+                   " of the log will be applied when a leader has confirmed them");
   if (report.unapplied_records > 0) return;
-  problems.add(report.offline > 0, true, of(report.offline, "partition") + " without a leader");
-  problems.add(report.unclean_elections > 0, false,
-               of(report.unclean_elections, "partition") + " may have lost records by an unclean election");
-  problems.add(fenced > 0, false, of(fenced, "broker") + " fenced: stopped or unreachable");
-  problems.add(report.missing_replicas > 0, false, of(report.missing_replicas, "replica") + " not in sync");
+  add_metadata_problems(report, problems);
   if (!status.quorum || !report.leader_answers) return;
   for (const ReplicaView& voter : status.quorum->voters) {
     problems.add(voter.is_stalled_leader() && voter.id != report.node, false,
@@ -116,6 +145,10 @@ void add_brokers(const core::Report& report, Json& json) {
         .value(broker.leaders)
         .key("replicas")
         .value(broker.replicas)
+        .key("in_sync")
+        .value(broker.in_sync)
+        .key("offline")
+        .value(broker.offline)
         .end_object();
   }
   json.end_array();
@@ -190,6 +223,8 @@ std::string status_json(const Status& status) {
       .value(report.live_leader().value)
       .key("metadata_known")
       .value(report.unapplied_records == 0)
+      .key("shows_topics")
+      .value(status.shows_topics)
       .key("epoch")
       .value(report.epoch.value)
       .key("uptime_ms")
@@ -211,6 +246,10 @@ std::string status_json(const Status& status) {
         .value(event.level)
         .key("text")
         .value(event.text)
+        .key("subject")
+        .value(event.subject)
+        .key("kind")
+        .value(event.kind)
         .end_object();
   }
   json.end_array().end_object();

@@ -131,10 +131,12 @@ class Controller {
 
   void prepare_monitor() {
     if (!http_) return;
-    monitor_ = std::make_unique<Monitor>(shards_, Monitor::Facts{.version = HAYWARD_VERSION,
-                                                                 .session_ms = config_.node.broker_session_timeout_ms,
-                                                                 .last_events = [this] { return out_.last(); },
-                                                                 .limit_log = limit_log_});
+    monitor_ = std::make_unique<Monitor>(
+        shards_, Monitor::Facts{.version = HAYWARD_VERSION,
+                                .session_ms = config_.node.broker_session_timeout_ms,
+                                .last_events = [this] { return out_.last(); },
+                                .limit_log = limit_log_,
+                                .topics = topic_access(config_.node.static_configs, config_.node.authorizer.enabled)});
   }
 
   int open_ring() {
@@ -257,8 +259,12 @@ class Controller {
   }
 
   int serve_http(const net::PeersConfig& peers_config) {
-    const auto started =
-        monitor_->start(*http_, *port_, *resolver_, peers_config, [this] { return node_->report(now()); });
+    const auto begin_survey = [this](std::shared_ptr<core::Survey> survey) {
+      node_->begin_survey(std::move(survey));
+      driver_->request_tick();
+    };
+    const auto started = monitor_->start(*http_, *port_, *resolver_, peers_config,
+                                         {[this] { return node_->report(now()); }, begin_survey});
     if (!started) return report_error(exit_unavailable, started.error());
     out_.line(Level::info, "status page and metrics on http://" + http_->host + ":" + std::to_string(http_->port));
     return exit_ok;

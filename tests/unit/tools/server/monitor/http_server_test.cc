@@ -89,5 +89,28 @@ TEST_F(HttpServerTest, TheServerStopsWithoutWaitingForASlowResponse) {
   finish_.set_value();
 }
 
+TEST(HttpQueries, GetTheirOwnArgumentsAndDelayNeitherOthersNorTheStop) {
+  const net::ListenerSpec spec{.name = "HTTP", .host = "127.0.0.1"};
+  const auto listener = net::open_listeners({&spec, 1})->front();
+  std::promise<void> stuck;
+  const auto query = [&](const HttpQuery& asked) -> HttpAnswer {
+    if (asked.path == "/other") return {};
+    if (asked.path == "/never") stuck.set_value();
+    return [asked, calls = 0]() mutable -> std::optional<HttpResponse> {
+      if (asked.path == "/never" || ++calls < 3) return std::nullopt;
+      return HttpResponse{.body = asked.arguments.at("text")};
+    };
+  };
+  const auto other = [](std::string_view) { return HttpResponse{.body = "other"}; };
+  auto server = std::move(*HttpServer::start(listener.fd, {.get = other, .tick = [] {}, .query = query}));
+  const int waiting = send_request(listener.port, "/never");
+  stuck.get_future().wait();
+  EXPECT_TRUE(get(listener.port, "/echo?text=a+b%26c&flag").ends_with("a b&c"));
+  EXPECT_TRUE(get(listener.port, "/echo?text=second").ends_with("second"));
+  EXPECT_TRUE(get(listener.port, "/other?text=x").ends_with("other"));
+  server.reset();
+  EXPECT_FALSE(receive_all(waiting).contains("200"));
+}
+
 }  // namespace
 }  // namespace hayward::tools

@@ -1,0 +1,185 @@
+// See topic_pages.h.
+#include "tools/server/monitor/topic_pages.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "engine/base/json.h"
+#include "engine/base/parse_number.h"
+#include "tools/server/config/settings.h"
+#include "tools/server/monitor/topics/offline_causes.h"
+#include "tools/server/monitor/topics/topic_details.h"
+#include "tools/server/monitor/topics/topic_list.h"
+
+namespace hayward::tools {
+namespace {
+
+using TopicPage = std::expected<SurveyRequest, HttpResponse>;
+
+HttpResponse json_response(const Json& json) { return {.type = "application/json", .body = json.text()}; }
+
+void add_ids(std::string_view key, std::span<const NodeId> ids, Json& json) {
+  json.key(key).begin_array();
+  for (const NodeId id : ids) json.value(id.value);
+  json.end_array();
+}
+
+void add_texts(std::string_view key, const std::vector<std::string>& texts, Json& json) {
+  json.key(key).begin_array();
+  for (const std::string& text : texts) json.value(text);
+  json.end_array();
+}
+
+void add_counts(const PartitionCounts& counts, Json& json) {
+  json.key("partitions").value(counts.all).key("offline").value(counts.offline);
+  json.key("under_replicated").value(counts.under_replicated).key("reassigning").value(counts.reassigning);
+}
+
+template <class MayName>
+void add_causes(const OfflineCauses& causes, const MayName& may_name, Json& json) {
+  json.key("causes").begin_array();
+  for (const auto& [obstacle, cause] : causes.all()) {
+    std::vector<std::string> names = cause.first_topics;
+    std::erase_if(names, [&](const std::string& topic) { return !may_name(topic); });
+    json.begin_object().key("text").value(cause.text());
+    json.key("partitions").value(cause.partitions).key("topics").value(cause.topics.size());
+    add_ids("brokers", std::vector(cause.brokers.begin(), cause.brokers.end()), json);
+    add_texts("some_topics", names, json);
+    add_texts("advice", cause.advice(), json);
+    json.end_object();
+  }
+  json.end_array();
+}
+
+HttpResponse list_json(const TopicList& list) {
+  Json json;
+  json.begin_object().key("total").value(list.total()).key("matches").value(list.matches());
+  json.key("skipped").value(list.skipped()).key("topics").begin_array();
+  for (const auto& [topic, row] : list.rows()) {
+    json.begin_object().key("name").value(topic).key("replication_factor").value(row.replication_factor);
+    add_counts(row.counts, json);
+    json.end_object();
+  }
+  return json_response(json.end_array().end_object());
+}
+
+HttpResponse details_json(const TopicDetails& details) {
+  if (!details.id()) return json_error(404, "There is no topic with this name.");
+  Json json;
+  json.begin_object().key("id").value(details.id()->to_string());
+  add_counts(details.counts(), json);
+  add_causes(details.causes(), [](const std::string&) { return true; }, json);
+  json.key("matches").value(details.matches()).key("skipped").value(details.skipped());
+  json.key("page_size").value(TopicDetails::page_size).key("rows").begin_array();
+  for (const TopicDetails::Row& row : details.rows()) {
+    json.begin_object().key("index").value(row.index.value).key("leader").value(row.leader.value);
+    add_ids("replicas", row.replicas, json);
+    add_ids("isr", row.isr, json);
+    add_ids("elr", row.elr, json);
+    add_ids("adding", row.adding, json);
+    add_ids("removing", row.removing, json);
+    add_texts("advice", advice_of(row.diagnosis), json);
+    json.end_object();
+  }
+  return json_response(json.end_array().end_object());
+}
+
+std::string argument(const HttpQuery& query, std::string_view key) {
+  const auto at = query.arguments.find(key);
+  return at == query.arguments.end() ? std::string() : at->second;
+}
+
+std::string question_of(const HttpQuery& query) {
+  Json json;
+  json.value(query.path);
+  for (const auto& [key, value] : query.arguments) json.key(key).value(value);
+  return json.take();
+}
+
+std::optional<PartitionFilter> filter_of(const HttpQuery& query) {
+  const std::string show = argument(query, "show");
+  if (show.empty() || show == "all") return PartitionFilter::all;
+  if (show == "troubled") return PartitionFilter::troubled;
+  if (show == "offline") return PartitionFilter::offline;
+  return std::nullopt;
+}
+
+TopicPage offline_page(const HttpQuery& query, TopicAccess access, const core::Report& report) {
+  std::set<std::string> public_names;
+  for (const core::Report::Partition& partition : report.troubled) public_names.insert(partition.topic);
+  const auto survey = std::make_shared<OfflineSurvey>();
+  const auto respond = [survey, access, public_names] {
+    const auto may_name = [&](const std::string& topic) {
+      return access == TopicAccess::all || public_names.contains(topic);
+    };
+    Json json;
+    add_causes(survey->causes(), may_name, json.begin_object());
+    return json_response(json.end_object());
+  };
+  return SurveyRequest{query.path, survey, respond};
+}
+
+TopicPage list_page(const HttpQuery& query, PartitionFilter filter) {
+  TopicList::Question question{.search = argument(query, "search"),
+                               .filter = filter,
+                               .after = argument(query, "after"),
+                               .before = argument(query, "before")};
+  if (const std::string broker = argument(query, "broker"); !broker.empty()) {
+    const auto id = parse_integer(broker, 0, INT32_MAX);
+    if (!id) return std::unexpected(json_error(400, "broker: expected the id of a broker."));
+    question.broker = NodeId{static_cast<std::int32_t>(*id)};
+  }
+  if (!question.after.empty() && !question.before.empty())
+    return std::unexpected(json_error(400, "Expected either after or before, found both."));
+  const auto survey = std::make_shared<TopicList>(std::move(question));
+  return SurveyRequest{question_of(query), survey, [survey] { return list_json(*survey); }};
+}
+
+TopicPage details_page(const HttpQuery& query, PartitionFilter filter) {
+  const std::string page = argument(query, "page");
+  const auto number = page.empty() ? 1 : parse_integer(page, 1, INT32_MAX);
+  if (!number) return std::unexpected(json_error(400, "page: expected a number from 1 on."));
+  const auto survey =
+      std::make_shared<TopicDetails>(argument(query, "name"), filter, static_cast<std::size_t>(*number));
+  return SurveyRequest{question_of(query), survey, [survey] { return details_json(*survey); }};
+}
+
+HttpResponse hidden_topics(TopicAccess access) {
+  const char* reason = access == TopicAccess::off ? "hayward.http.topics is off"
+                                                  : "this cluster has an authorizer, and the page has no password";
+  return json_error(403, fmt::format("Topics are hidden, because {}. To show them to everyone who can reach this port, "
+                                     "set hayward.http.topics=all and restart the controller. With your own rights, "
+                                     "use `hayward explain TOPIC`.",
+                                     reason));
+}
+
+}  // namespace
+
+TopicAccess topic_access(const std::map<std::string, std::string>& properties, bool has_authorizer) {
+  const std::string value = config::Settings(properties).text("hayward.http.topics");
+  if (value == "auto") return has_authorizer ? TopicAccess::hidden_by_authorizer : TopicAccess::all;
+  return value == "all" ? TopicAccess::all : TopicAccess::off;
+}
+
+std::optional<TopicPage> topic_page(const HttpQuery& query, TopicAccess access, const core::Report& report) {
+  const bool is_list = query.path == "/topics.json", is_details = query.path == "/topic.json";
+  if (!is_list && !is_details && query.path != "/offline.json") return std::nullopt;
+  // This comes before the arguments are read, so that neither the answer nor its time tells which topics exist.
+  if ((is_list || is_details) && access != TopicAccess::all) return std::unexpected(hidden_topics(access));
+  if (report.unapplied_records > 0)
+    return std::unexpected(json_error(503, "Topics are not known until a leader has confirmed the log of this node."));
+  if (!is_list && !is_details) return offline_page(query, access, report);
+  const auto filter = filter_of(query);
+  if (!filter) return std::unexpected(json_error(400, "show: expected all, troubled or offline."));
+  return is_list ? list_page(query, *filter) : details_page(query, *filter);
+}
+
+HttpResponse json_error(unsigned status, std::string_view text) {
+  Json json;
+  HttpResponse response = json_response(json.begin_object().key("error").value(text).end_object());
+  response.status = status;
+  return response;
+}
+
+}  // namespace hayward::tools

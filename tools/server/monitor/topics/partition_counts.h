@@ -1,0 +1,44 @@
+// What the surveys of topics have in common: which partitions are in trouble, and what it costs to look at one.
+// Owner: pure functions. Runs on shard 0.
+#pragma once
+
+#include <cstdint>
+
+#include "engine/core/image/partition.h"
+
+namespace hayward::tools {
+
+enum class PartitionFilter : std::uint8_t {
+  all,
+  troubled,  // offline, or a replica is not in sync
+  offline,
+};
+
+// As in Kafka, a replica that a reassignment is still adding does not count.
+inline bool is_under_replicated(const core::Partition& partition) {
+  return partition.isr().size() + partition.adding_replicas().size() < partition.replicas().size();
+}
+
+inline bool passes(const core::Partition& partition, PartitionFilter filter) {
+  if (filter == PartitionFilter::all || !partition.has_leader()) return true;
+  return filter == PartitionFilter::troubled && partition.isr().size() < partition.replicas().size();
+}
+
+// In the units of a WalkBudget. A usual partition costs one.
+inline std::size_t cost_of(const core::Partition& partition) { return 1 + partition.replicas().size() / 4; }
+
+struct PartitionCounts {
+  std::size_t all = 0;
+  std::size_t offline = 0;
+  std::size_t under_replicated = 0;  // of those that have a leader
+  std::size_t reassigning = 0;
+
+  void add(const core::Partition& partition) {
+    ++all;
+    if (!partition.has_leader()) ++offline;
+    else if (is_under_replicated(partition)) ++under_replicated;
+    if (partition.is_reassigning()) ++reassigning;
+  }
+};
+
+}  // namespace hayward::tools

@@ -1,0 +1,39 @@
+// Numbers and lists in English sentences.
+// Owner: pure functions. Runs on any thread.
+#pragma once
+
+#include <algorithm>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "schemas/runtime/ids.h"
+
+namespace hayward::tools {
+
+// Returns a number with its noun, for example "1,800 partitions".
+inline std::string readable_count(std::size_t count, std::string_view word) {
+  std::string text = std::to_string(count);
+  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, ",");
+  return text.append(" ").append(word).append(count == 1 ? "" : "s");
+}
+
+// Returns "a, b and c", or "a, b, c and 7 others" if `names` are only the first of `total`.
+inline std::string enumeration(std::vector<std::string> names, std::size_t total) {
+  if (total > names.size()) names.push_back(readable_count(total - names.size(), "other"));
+  std::string text;
+  for (std::size_t i = 0; i < names.size(); ++i)
+    text.append(i == 0 ? "" : i + 1 == names.size() ? " and " : ", ").append(names[i]);
+  return text;
+}
+
+// Returns "broker 1" or "brokers 1, 2 and 3". A long list is cut.
+inline std::string broker_names(std::span<const NodeId> ids) {
+  constexpr std::size_t most = 10;
+  std::vector<std::string> names;
+  for (const NodeId id : ids.first(std::min(ids.size(), most))) names.push_back(std::to_string(id.value));
+  return (ids.size() == 1 ? "broker " : "brokers ") + enumeration(std::move(names), ids.size());
+}
+
+}  // namespace hayward::tools
