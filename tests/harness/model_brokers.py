@@ -13,11 +13,12 @@ FEATURES = (("metadata.version", 7, 40), ("kraft.version", 0, 1), ("transaction.
 RETRY_S = 0.05
 
 
-def registration(node_id, cluster_id, host="127.0.0.1", port=None, directory=None):
+def registration(node_id, cluster_id, host="127.0.0.1", port=None, directory=None, rack=None):
     listener = wire.text("PLAINTEXT") + wire.text(host) + struct.pack(">Hh", port or 1024 + node_id % 60000, 0) + b"\0"
     features = b"".join(wire.text(name) + struct.pack(">hh", low, high) + b"\0" for name, low, high in FEATURES)
     body = struct.pack(">i", node_id) + wire.text(cluster_id) + os.urandom(16) + b"\2" + listener
-    body += bytes([len(FEATURES) + 1]) + features + b"\0" + b"\0" + b"\2" + (directory or os.urandom(16)) + struct.pack(">q", -1) + b"\0"
+    body += bytes([len(FEATURES) + 1]) + features + (wire.text(rack) if rack else b"\0")
+    body += b"\0" + b"\2" + (directory or os.urandom(16)) + struct.pack(">q", -1) + b"\0"
     return wire.frame(REGISTER, body)
 
 

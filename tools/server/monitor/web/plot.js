@@ -54,7 +54,9 @@ function drawPlot(element, times, lines, axis) {
     line.values.forEach((value, i) => {
       if (!(value > 0)) { pen = 'M'; return; }
       path += `${pen}${x(times[i]).toFixed(1)},${y(value).toFixed(1)}`;
-      if (pen === 'M') path += 'h1.5';  // a single value is a dot
+      if (pen === 'M' && !(line.values[i + 1] > 0)) {  // a single value is a dot
+        svg += `<circle cx="${x(times[i]).toFixed(1)}" cy="${y(value).toFixed(1)}" r="2.5" fill="${line.color}"/>`;
+      }
       pen = 'L';
     });
     svg += `<path d="${path}" fill="none" stroke="${line.color}" stroke-width="2" stroke-linejoin="round" stroke-linecap="round"/>`;
