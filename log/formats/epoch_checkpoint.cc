@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "engine/base/counted.h"
 #include "engine/base/parse_number.h"
 
 namespace hayward::log {
@@ -56,7 +57,7 @@ Result<std::vector<core::EpochStart>> parse_epoch_checkpoint(std::string_view te
     epochs.push_back(*entry);
   }
   if (static_cast<std::int64_t>(epochs.size()) != *count)
-    return format_error(path, std::to_string(*count) + " entries", std::to_string(epochs.size()), checkpoint_advice);
+    return format_error(path, counted(*count, "entry", "entries"), std::to_string(epochs.size()), checkpoint_advice);
   return epochs;
 }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/base/counted.h"
 #include "schemas/batch/batch_reader.h"
 
 namespace hayward::log {
@@ -25,7 +26,7 @@ BatchCheck need_more(BatchCheck check, std::size_t needed) {
 BatchCheck check_file_batch(Bytes available, std::uint64_t remaining) {
   BatchCheck check;
   if (remaining < batch_format::records_at)
-    return bad(std::move(check), "a batch header of 61 bytes", std::to_string(remaining) + " bytes");
+    return bad(std::move(check), "a batch header of 61 bytes", counted(remaining, "byte"));
   if (available.size() < batch_format::records_at) return need_more(std::move(check), batch_format::records_at);
   const auto header = parse_batch_header(available);
   if (!header) return bad(std::move(check), "a batch header", std::string(name(header.error())));
@@ -33,8 +34,7 @@ BatchCheck check_file_batch(Bytes available, std::uint64_t remaining) {
   // Accept any size that fits into the rest of the file, even above max_batch_bytes, because older versions of Hayward
   // wrote such large batches.
   const std::size_t size = header->size();
-  if (size > remaining)
-    return bad(std::move(check), "a batch of " + std::to_string(size) + " bytes", std::to_string(remaining) + " bytes");
+  if (size > remaining) return bad(std::move(check), "a batch of " + counted(size, "byte"), counted(remaining, "byte"));
   if (size > available.size()) return need_more(std::move(check), size);
   check.skippable = true;
   if (const auto whole = hayward::check_batch(available.first(size)); !whole)

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/counted.h"
 #include "log/formats/aside_name.h"
 #include "log/io/files.h"
 #include "schemas/runtime/assert.h"
@@ -67,8 +68,7 @@ void AsideExpiry::adopt_new_files() {
   const auto names = std::exchange(context_.newly_set_aside, {});
   if (names.empty()) return;
   for (const std::string& name : names) ages_ms_[name] = 0;
-  note(context_.path(*names.begin()) +
-       (names.size() > 1 ? " and " + std::to_string(names.size() - 1) + " more files" : "") +
+  note(context_.path(*names.begin()) + (names.size() > 1 ? " and " + counted(names.size() - 1, "more file") : "") +
        " will be erased when this node has worked in a quorum for hayward.set.aside.ms=" +
        std::to_string(context_.options.set_aside_ms) + ". To keep what was set aside, copy the directory");
 }

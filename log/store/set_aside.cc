@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/counted.h"
 #include "log/io/copy_range.h"
 #include "log/io/files.h"
 #include "log/store/trash.h"
@@ -46,7 +47,8 @@ Result<std::vector<AsideFile>> list_aside_files(Context& context) {
 bool means_full_disk(std::int32_t result) { return result == -ENOSPC || result == -EDQUOT; }
 
 std::string erased_for_space(std::int64_t bytes) {
-  return std::to_string(bytes) + " bytes that were set aside earlier were erased, because the disk is full";
+  return counted(bytes, "byte that was set aside earlier was", "bytes that were set aside earlier were") +
+         " erased, because the disk is full";
 }
 
 }  // namespace
@@ -178,7 +180,7 @@ Task<Result<void>> SetAside::copy_end(std::string name, std::int64_t position, O
   if (result == 0) co_return co_await keep(temporary, path, bytes);
   disk_was_full_ = means_full_disk(result);
   if (disk_was_full_ && on_full_disk == OnFullDisk::go_on) co_return Result<void>();
-  auto error = io_error(source, "set aside its last " + std::to_string(bytes) + " bytes", result);
+  auto error = io_error(source, "set aside its last " + counted(bytes, "byte"), result);
   if (disk_was_full_)
     error.error().advice += ", or set hayward.set.aside.bytes=0 to erase everything that leaves the log";
   if (freed_bytes_ > 0) error.error().advice += ". " + erased_for_space(freed_bytes_);
@@ -189,14 +191,16 @@ std::optional<std::string> SetAside::report() const {
   std::string line;
   const auto add = [&line](const std::string& sentence) { line += (line.empty() ? "" : ". ") + sentence; };
   if (kept_files_ > 0)
-    add("The " + std::to_string(kept_bytes_) + " bytes that left the log were set aside in " + last_path_ +
-        (kept_files_ > 1 ? " and in " + std::to_string(kept_files_ - 1) + " more files" : "") +
+    add("The " + counted(kept_bytes_, "byte that left the log was", "bytes that left the log were") + " set aside in " +
+        last_path_ + (kept_files_ > 1 ? " and in " + counted(kept_files_ - 1, "more file") : "") +
         ". If metadata is missing, see `hayward recover` (docs/operating/recovery.md)");
-  const std::string limits = ", because of the limit of " + std::to_string(max_aside_files) +
-                             " files and hayward.set.aside.bytes=" + std::to_string(context_.options.set_aside_bytes);
-  if (refused_bytes_ > 0) add(std::to_string(refused_bytes_) + " bytes that left the log were erased" + limits);
+  const std::string limits = ", because of the limit of " + counted(max_aside_files, "file") +
+                             " and hayward.set.aside.bytes=" + std::to_string(context_.options.set_aside_bytes);
+  if (refused_bytes_ > 0)
+    add(counted(refused_bytes_, "byte that left the log was", "bytes that left the log were") + " erased" + limits);
   if (deleted_bytes_ > 0)
-    add(std::to_string(deleted_bytes_) + " bytes that were set aside earlier were erased" + limits);
+    add(counted(deleted_bytes_, "byte that was set aside earlier was", "bytes that were set aside earlier were") +
+        " erased" + limits);
   if (freed_bytes_ > 0) add(erased_for_space(freed_bytes_));
   if (disk_was_full_) add("The removed end of the log was not set aside, because the disk is full");
   if (line.empty()) return std::nullopt;

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "engine/base/counted.h"
 #include "engine/base/time.h"
 #include "net/system/address.h"
 
@@ -50,7 +51,7 @@ void Report::line(RateLimit& limit, std::int64_t now_ns, std::string text) {
   }
   limit.next_line_ns = now_ns + interval_ns;
   if (const std::uint64_t suppressed = std::exchange(limit.suppressed, 0); suppressed > 0) {
-    text += "; suppressed " + std::to_string(suppressed) + " similar lines before this one";
+    text += "; suppressed " + counted(suppressed, "similar line") + " before this one";
   }
   if (log_) log_(core::LogLevel::warn, std::move(text));
 }

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "engine/base/base64.h"
+#include "engine/base/counted.h"
 #include "engine/base/text.h"
 #include "net/sasl/scram.h"
 #include "net/sasl/scram_messages.h"
@@ -33,7 +34,7 @@ class ScramClientExchange final : public Exchange {
     const auto first = parse_server_first(message);
     if (!first || !first->nonce.starts_with(nonce_)) return fail("malformed answer from the server");
     if (first->iterations < min_scram_iterations || first->iterations > max_scram_iterations) {
-      return fail("the server asks for " + std::to_string(first->iterations) + " iterations");
+      return fail("the server asks for " + counted(first->iterations, "iteration"));
     }
     const Buffer salted = salted_password(hash_, password_, first->salt, first->iterations);
     const std::string without_proof = "c=biws,r=" + std::string(first->nonce);  // biws is "n,," in base64

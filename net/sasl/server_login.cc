@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/base/counted.h"
 #include "engine/core/encode_response.h"
 #include "engine/core/node/requests/api_versions.h"
 #include "engine/core/node/requests/served_apis.h"
@@ -58,7 +59,7 @@ ServerLogin::State ServerLogin::receive(Buffer& received, Buffer& to_send, std::
     if (size < 0 || size > rules_->max_request_bytes) {
       const char* protocol = guess_protocol(rest);
       got_too_large_request_ = size > 0 && protocol == nullptr;
-      refuse(std::nullopt, "a request of " + std::to_string(size) + " bytes before the login" +
+      refuse(std::nullopt, "a request of " + counted(size, "byte") + " before the login" +
                                (protocol == nullptr ? "" : std::string("; the client seems to use ") + protocol));
       break;
     }

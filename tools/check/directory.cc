@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "engine/base/counted.h"
 #include "engine/core/node/node.h"
 #include "log/io/files.h"
 #include "log/io/names.h"
@@ -110,10 +111,9 @@ void rehearse_later_writes(DryRunPort& port, const core::LogState& state, const 
     require(log::wait(port, log::replace_file(port, folder, std::string(name), Buffer(1))), settings);
   const std::int64_t wanted = settings.segment_bytes + (state.snapshots.empty() ? 0 : state.snapshots.back().size);
   if (port.free_bytes() < wanted) {
-    findings.note("directory",
-                  fmt::format("only {} bytes are free, and the next segment and snapshot can take {}. Hayward stops "
-                              "when the disk is full, so free some space",
-                              port.free_bytes(), wanted));
+    findings.note("directory", fmt::format("only {} free, and the next segment and snapshot can take {}. Hayward stops "
+                                           "when the disk is full, so free some space",
+                                           counted(port.free_bytes(), "byte is", "bytes are"), wanted));
   }
   int ignored = 0;
   for (const std::string& name : port.list_directory(folder.c_str(), ignored)) {

@@ -10,6 +10,7 @@
 #include <system_error>
 #include <thread>
 
+#include "engine/base/counted.h"
 #include "engine/host/shard/shard_thread.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/run/shard_count.h"
@@ -59,8 +60,8 @@ std::expected<ring::Backend, std::string> start_shards(const config::ServerConfi
   }
   if (!can_open_descriptors(for_log_and_first_clients + settings.net.listeners.size() +
                             (has_tls ? for_handshakes_of_shard * shards : 0))) {
-    return std::unexpected(
-        fmt::format("the limit of {} open files is too low; raise it to 1024 or more (ulimit -n)", descriptor_limit()));
+    return std::unexpected(fmt::format("the limit of {} is too low; raise it to 1024 or more (ulimit -n)",
+                                       counted(descriptor_limit(), "open file")));
   }
   return first->backend;
 }
@@ -77,9 +78,9 @@ void check_resources(const config::ServerConfig& settings, Findings& findings) {
   rlimit file_size{};
   if (::getrlimit(RLIMIT_FSIZE, &file_size) == 0 && std::cmp_less(file_size.rlim_cur, settings.log.segment_bytes)) {
     findings.problem(exit_usage, "environment",
-                     fmt::format("a file may have only {} bytes, and a segment of the log has up to {}; remove the "
+                     fmt::format("a file may have only {}, and a segment of the log has up to {}; remove the "
                                  "limit (ulimit -f)",
-                                 file_size.rlim_cur, settings.log.segment_bytes));
+                                 counted(file_size.rlim_cur, "byte"), settings.log.segment_bytes));
   }
 }
 

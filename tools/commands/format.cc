@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "engine/base/counted.h"
 #include "engine/base/prng.h"
 #include "engine/host/ring/backend.h"
 #include "log/io/names.h"
@@ -39,8 +40,7 @@ log::FormatRequest make_request(const FormatOptions& options, const config::Serv
 }
 
 void print_plan(const FormatPlan& plan, const log::FormatWork& work, bool dry_run) {
-  terminal::print("cluster {}, metadata.version {} ({})\n", plan.cluster_id, plan.metadata_version.level,
-                  plan.metadata_version.name());
+  terminal::print("cluster {}, metadata.version {}\n", plan.cluster_id, plan.metadata_version.name());
   for (const auto& [name, level] : plan.features)
     if (name != core::metadata_version_feature) terminal::print("  {}={}\n", name, level);
   terminal::print("  kraft.version={}\n", plan.kraft_version);
@@ -58,8 +58,8 @@ void print_plan(const FormatPlan& plan, const log::FormatWork& work, bool dry_ru
         directory.formatted ? "already formatted, not changed" : "directory id " + directory.id.to_string());
   }
   for (const auto& file : work.files)
-    terminal::print("{} {}/{}, {} bytes\n", dry_run ? "would write" : "wrote", file.directory, file.name,
-                    file.content.size());
+    terminal::print("{} {}/{}, {}\n", dry_run ? "would write" : "wrote", file.directory, file.name,
+                    counted(file.content.size(), "byte"));
   const std::string_view level = plan.metadata_version.name();
   if (!work.files.empty() && plan.metadata_version == core::latest_metadata_version(false)) {
     terminal::print(

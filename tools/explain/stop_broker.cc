@@ -1,6 +1,7 @@
 // See stop_broker.h.
 #include "tools/explain/stop_broker.h"
 
+#include "engine/base/counted.h"
 #include "engine/base/parse_number.h"
 #include "engine/base/text.h"
 #include "tools/explain/private_copy.h"
@@ -59,13 +60,15 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
   }
   if (harmed > 0) {
     return {false,
-            fmt::format("{} of its {} partitions would fall below min.insync.replicas, and {} would go offline: {}{}",
-                        harmed, served, offline, examples, harmed > most_examples ? ", and others" : ""),
+            fmt::format("{} of its {} would fall below min.insync.replicas, and {} would go offline: {}{}", harmed,
+                        counted(served, "partition"), offline, examples, harmed > most_examples ? ", and others" : ""),
             lacks_replicas ? "give such partitions more replicas, or move them, with kafka-reassign-partitions"
                            : "start the other replicas, and wait until they are in sync"};
   }
   if (served == 0) return {true, "no partition that is online has it in its ISR", {}};
-  return {true, fmt::format("each of its {} partitions keeps min.insync.replicas", served),
+  return {true,
+          (served == 1 ? "its only partition" : "each of its " + counted(served, "partition")) +
+              " keeps min.insync.replicas",
           assumed ? "the metadata has no default for it, so 1 was assumed; if the brokers' files set more, add "
                     "--min-insync-replicas"
                   : ""};

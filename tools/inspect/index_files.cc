@@ -1,6 +1,7 @@
 // Checks .index and .timeindex files: their entries must ascend, and only zeros may follow the last entry.
 #include <algorithm>
 
+#include "engine/base/counted.h"
 #include "tools/inspect/small_files.h"
 
 namespace hayward::tools {
@@ -64,7 +65,7 @@ std::vector<typename Format::Entry> inspect_entries(Printer& printer, const std:
     const std::size_t odd = content->size() % Format::bytes;
     if (odd != 0)
       printer.fault({path, static_cast<std::int64_t>(content->size() - odd),
-                     "entries of " + std::to_string(Format::bytes) + " bytes", std::to_string(odd) + " bytes"});
+                     "entries of " + counted(Format::bytes, "byte"), counted(odd, "byte")});
     facts.add("entries", entries.size());
     if (room > entries.size()) facts.add("unused_entries", room - entries.size());
     if (list) {

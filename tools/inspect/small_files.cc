@@ -5,6 +5,7 @@
 
 #include <cerrno>
 
+#include "engine/base/counted.h"
 #include "log/formats/epoch_checkpoint.h"
 #include "log/formats/meta_properties.h"
 #include "log/formats/quorum_state.h"
@@ -48,7 +49,7 @@ std::optional<Buffer> read_whole(Printer& printer, const std::string& path) {
     return std::nullopt;
   }
   if (file->size() > largest_small_file) {
-    printer.fault({path, 0, "at most 64 MiB", std::to_string(file->size()) + " bytes"});
+    printer.fault({path, 0, "at most 64 MiB", counted(file->size(), "byte")});
     return std::nullopt;
   }
   const Bytes bytes = file->at(0, static_cast<std::size_t>(file->size()));
@@ -112,7 +113,7 @@ void inspect_producer_snapshot(Printer& printer, const std::string& path) {
     const std::uint32_t crc = reader.read_u32();
     const Bytes covered = reader.rest();
     const std::int32_t producers = reader.read_i32();
-    if (!reader.ok()) printer.fault({path, 0, "10 bytes or more", std::to_string(content->size()) + " bytes"});
+    if (!reader.ok()) printer.fault({path, 0, "10 bytes or more", counted(content->size(), "byte")});
     else if (version != 1) printer.fault({path, 0, "version 1", "version " + std::to_string(version)});
     else if (crc != crc32c(covered))
       printer.fault({path, 2, "checksum " + std::to_string(crc32c(covered)), std::to_string(crc)});

@@ -5,6 +5,7 @@
 
 #include <ctime>
 
+#include "engine/base/counted.h"
 #include "tools/inspect/report.h"
 #include "tools/server/process/terminal.h"
 
@@ -28,8 +29,8 @@ class TextPrinter final : public Printer {
   void begin_file(const std::string& path, std::string_view kind) override { print("{} ({})\n", path, kind); }
 
   void batch(const BatchHeader& header, std::int64_t position, const std::vector<RecordLine>& records) override {
-    print("  batch at byte {}: offsets {} to {}, epoch {}, {}, {} bytes{}\n", position, header.base_offset.value,
-          header.last_offset().value, header.epoch.value, utc(header.max_timestamp_ms), header.size(),
+    print("  batch at byte {}: offsets {} to {}, epoch {}, {}, {}{}\n", position, header.base_offset.value,
+          header.last_offset().value, header.epoch.value, utc(header.max_timestamp_ms), counted(header.size(), "byte"),
           header.is_control() ? ", control" : "");
     for (const RecordLine& record : records) {
       const std::string version = record.version < 0 ? "" : fmt::format(" v{}", record.version);
@@ -46,14 +47,16 @@ class TextPrinter final : public Printer {
       for (char& c : words)
         if (c == '_') c = ' ';
       const bool quoted = json.size() >= 2 && json.front() == '"';
-      line += (line.empty() ? "  " : ", ") + words + " " + (quoted ? json.substr(1, json.size() - 2) : json);
+      const std::string value = quoted ? json.substr(1, json.size() - 2) : json;
+      const char* absent = name == "leader" || name == "voted" ? "none" : "unknown";
+      line += (line.empty() ? "  " : ", ") + words + " " + (json == "-1" ? absent : value);
     }
     if (!line.empty()) print("{}\n", line);
   }
 
   bool end() override {
     if (faults() == 0) print("{}\n", is_complete() ? "no damage found" : "not everything could be inspected");
-    else print("{} found\n", faults() == 1 ? std::string("1 fault") : std::to_string(faults()) + " faults");
+    else print("{} found\n", counted(faults(), "fault"));
     return std::fflush(out_) == 0 && !std::ferror(out_);
   }
 

@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "engine/base/counted.h"
 #include "log/io/error.h"
 #include "schemas/batch/batch_reader.h"
 #include "tools/inspect/record_line.h"
@@ -37,7 +38,7 @@ Walked Walk::file(FileBytes& file, const std::string& path, LogPosition& log, co
       continue;
     }
     const std::int64_t next = next_after(position, check);
-    const std::string skipped = "; " + std::to_string(next - position) + " bytes skipped";
+    const std::string skipped = "; " + counted(next - position, "byte") + " skipped";
     fault(position, check.expected, check.found + skipped);
     log.next = std::nullopt;
     position = next;

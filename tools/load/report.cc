@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "engine/base/counted.h"
 #include "engine/base/json.h"
 #include "engine/host/ring/wall_clock.h"
 #include "tools/server/monitor/web/pages.h"
@@ -108,9 +109,9 @@ std::string generator_warning(const PhaseResult& r) {
 
 std::string phase_text(const PhaseResult& r) {
   const std::string offered = r.offered_per_s > 0 ? fmt::format(" of {:.0f}/s intended", r.offered_per_s) : "";
-  std::string text = fmt::format("{}: {} responses in {:.3f} s, {:.0f}/s{}; {} ok, {} errors, {} unanswered\n", r.name,
-                                 r.latency.count() - r.unanswered, r.seconds(), r.rate_per_s(), offered, r.ok,
-                                 r.error_count(), r.unanswered);
+  std::string text = fmt::format("{}: {} in {:.3f} s, {:.0f}/s{}; {} ok, {}, {} unanswered\n", r.name,
+                                 counted(r.latency.count() - r.unanswered, "response"), r.seconds(), r.rate_per_s(),
+                                 offered, r.ok, counted(r.error_count(), "error"), r.unanswered);
   for (const auto& [name, count] : r.errors) text += fmt::format("    {} {}\n", name, count);
   if (!r.details.empty()) {
     text += "   ";
@@ -124,9 +125,9 @@ std::string phase_text(const PhaseResult& r) {
 
 std::string progress_text(const PhaseResult& now, const PhaseResult& before, double elapsed_s) {
   const Histogram recent = now.latency.since(before.latency);
-  return fmt::format("{:>5.0f} s  {}: {}/s, p50 {}, p99 {}, max {}; total {} ok, {} errors", elapsed_s, now.name,
+  return fmt::format("{:>5.0f} s  {}: {}/s, p50 {}, p99 {}, max {}; total {} ok, {}", elapsed_s, now.name,
                      recent.count(), duration_text(recent.percentile_ns(50)), duration_text(recent.percentile_ns(99)),
-                     duration_text(recent.max_ns()), now.ok, now.error_count());
+                     duration_text(recent.max_ns()), now.ok, counted(now.error_count(), "error"));
 }
 
 std::string report_text(const LoadOutcome& outcome) {

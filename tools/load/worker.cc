@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "engine/base/counted.h"
+
 namespace hayward::tools {
 namespace {
 
@@ -111,7 +113,7 @@ void LoadWorker::connect(Phase::Connections connections) {
   };
   if (wait_for(all_ready, port_.now_ns() + connect_timeout_ns)) return;
   const auto ready = std::ranges::count_if(connections, [](const auto& connection) { return connection->ready(); });
-  fail("expected " + std::to_string(connections.size()) + " connections within 10 s, found " + std::to_string(ready) +
+  fail("expected " + counted(connections.size(), "connection") + " within 10 s, found " + std::to_string(ready) +
        " (the other connections were refused or broke)");
 }
 

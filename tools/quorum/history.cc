@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "engine/base/counted.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/control.h"
 #include "schemas/messages/fetch_response.h"
@@ -119,13 +120,12 @@ std::string why_changed(const QuorumView& view, const std::vector<LeaderChange>&
   const LeaderChange& before = history[1];
   if (now.epoch.value - before.epoch.value > recovery_epoch_gap)
     return "the quorum was probably rebuilt by `hayward recover`";
-  const std::string failed =
-      now.epoch.value - before.epoch.value > 1
-          ? fmt::format(", after {} without a winner",
-                        now.epoch.value - before.epoch.value - 1 == 1
-                            ? "an election"
-                            : fmt::format("{} elections", now.epoch.value - before.epoch.value - 1))
-          : std::string();
+  const std::string failed = now.epoch.value - before.epoch.value > 1
+                                 ? fmt::format(", after {} without a winner",
+                                               now.epoch.value - before.epoch.value - 1 == 1
+                                                   ? "an election"
+                                                   : counted(now.epoch.value - before.epoch.value - 1, "election"))
+                                 : std::string();
   if (before.leader == now.leader)
     return "it also led before: it was restarted, or had lost the connection to a majority" + failed;
   const ReplicaView* former = view.find(before.leader);

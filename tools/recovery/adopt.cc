@@ -5,6 +5,7 @@
 #include <limits>
 #include <map>
 
+#include "engine/base/counted.h"
 #include "engine/core/image/record_list.h"
 #include "schemas/batch/batch_writer.h"
 #include "schemas/records/abort_transaction_record.h"
@@ -140,9 +141,9 @@ class Adoption {
       last = found.partitions.rbegin()->second;
     }
     if (const auto absent = count - std::ssize(found.partitions); absent > 0)
-      plan_.warnings.push_back(fmt::format(
-          "{} of {} partitions of {} are in no listing. They come back empty, or wait for a broker that was left out.",
-          absent, count, topic));
+      plan_.warnings.push_back(
+          fmt::format("{} of {} of {} {} in no listing. They come back empty, or wait for a broker that was left out.",
+                      absent, counted(count, "partition"), topic, absent == 1 ? "is" : "are"));
     for (std::int32_t index = 0; index < count; ++index)
       write_partition(found.id, PartitionIndex{index}, found.partitions[index], last);
   }

@@ -3,6 +3,7 @@
 
 #include <ctime>
 
+#include "engine/base/counted.h"
 #include "engine/base/json.h"
 #include "tools/server/process/terminal.h"
 
@@ -22,8 +23,8 @@ void print_plan(const Plan& plan, const config::ServerConfig& config) {
     terminal::print("  {} {}: epoch {}, end offset {}, last record at {}, {}\n", &copy == &plan.newest() ? "*" : " ",
                     copy.node == no_node ? "backup" : "node " + std::to_string(copy.node.value), copy.epoch.value,
                     copy.end.value, utc_text(copy.time_ms), copy.folder.string());
-  terminal::print("Plan for node {}:\n  Write the newest copy (*), with {} topics, to {}.\n", config.node.node_id.value,
-                  plan.topics, config.log.metadata_dir.string());
+  terminal::print("Plan for node {}:\n  Write the newest copy (*), with {}, to {}.\n", config.node.node_id.value,
+                  counted(plan.topics, "topic"), config.log.metadata_dir.string());
   if (plan.old_log) terminal::print("  Keep the present log in {}.\n", *plan.old_log);
   for (const auto& topic : plan.adopted) terminal::print("  Adopt the topic {}, with unlimited retention.\n", topic);
   terminal::print("  Continue after epoch {}, as a {} quorum of:\n", plan.epoch.value,

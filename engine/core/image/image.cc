@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "engine/base/counted.h"
 #include "engine/core/image/frozen_image.h"
 #include "engine/core/image/replay.h"
 #include "schemas/records/abort_transaction_record.h"
@@ -97,7 +98,7 @@ std::string describe_frame(Bytes value) {
   const std::uint32_t frame = reader.read_uvarint();
   const std::uint32_t type = reader.read_uvarint();
   const std::uint32_t version = reader.read_uvarint();
-  if (!reader.ok()) return std::to_string(value.size()) + " bytes";
+  if (!reader.ok()) return counted(value.size(), "byte");
   return "frame " + std::to_string(frame) + ", type " + std::to_string(type) + ", version " + std::to_string(version);
 }
 

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "engine/base/counted.h"
+
 namespace hayward::core {
 namespace {
 
@@ -61,7 +63,7 @@ Broken check_elr_is_needed(const Image& image, const Topic& topic, const Partiti
   const std::optional<std::int32_t> least = min_isr(image.configs(), topic);
   if (least && p.isr().size() >= std::min(static_cast<std::size_t>(std::max(*least, 0)), p.replicas().size())) {
     return "C2: " + place(topic, p) + "ELR " + text(p.elr()) + " although the ISR " + text(p.isr()) + " has at least " +
-           std::to_string(*least) + " members";
+           counted(*least, "member");
   }
   return std::nullopt;
 }
@@ -97,7 +99,7 @@ bool has_directories(const Partition& p) {
 // The image must not contain anything that requires a higher metadata.version than the finalized one.
 Broken check_level(const Image& image) {
   const MetadataVersion version = image.features().metadata_version().value_or(minimum_metadata_version);
-  const std::string suffix = " at metadata.version " + std::to_string(version.level);
+  const std::string suffix = " at metadata.version " + std::string(version.name());
   if (!version.scram() && !image.scram().all().empty()) return "C17: SCRAM credentials" + suffix;
   if (!version.delegation_tokens() && !image.delegation_tokens().all().empty())
     return "C17: delegation tokens" + suffix;
@@ -112,7 +114,7 @@ Broken check_level(const Image& image) {
 
 Broken check_level(const Image& image, const Topic& topic, const Partition& p) {
   const MetadataVersion version = image.features().metadata_version().value_or(minimum_metadata_version);
-  const std::string suffix = " at metadata.version " + std::to_string(version.level);
+  const std::string suffix = " at metadata.version " + std::string(version.name());
   if (!version.directory_assignment() && has_directories(p)) return "C17: " + place(topic, p) + "directories" + suffix;
   if (!version.elr() && !(p.elr().empty() && p.last_known_elr().empty()))
     return "C17: " + place(topic, p) + "ELR" + suffix;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "engine/base/counted.h"
 #include "engine/core/image/election_counts.h"
 #include "engine/core/image/invariants.h"
 #include "engine/core/image/replay.h"
@@ -33,8 +34,8 @@ std::expected<void, Mismatch> set_directories(std::span<SharedDirectory> places,
                                               std::span<const DirectoryId> directories, DirectoryPool* pool) {
   const bool migrating = std::ranges::all_of(directories, [](DirectoryId d) { return d == directory_migrating; });
   if (!migrating && directories.size() != places.size()) {
-    return mismatch("one directory for each of " + std::to_string(places.size()) + " replicas",
-                    std::to_string(directories.size()) + " directories");
+    return mismatch("one directory for each of " + counted(places.size(), "replica"),
+                    counted(directories.size(), "directory", "directories"));
   }
   for (std::size_t i = 0; i < places.size(); ++i) {
     const DirectoryId id = migrating ? directory_migrating : directories[i];
@@ -141,8 +142,8 @@ Applied apply(ReplayContext& context, const records::PartitionRecord& record) {
       partition.set_lists({record.replicas, record.isr, record.eligible_leader_replicas, record.last_known_elr,
                            record.removing_replicas, record.adding_replicas});
   if (!record.directories.empty() && record.directories.size() != record.replicas.size()) {
-    return mismatch("one directory for each of " + std::to_string(record.replicas.size()) + " replicas",
-                    std::to_string(record.directories.size()) + " directories");
+    return mismatch("one directory for each of " + counted(record.replicas.size(), "replica"),
+                    counted(record.directories.size(), "directory", "directories"));
   }
   if (auto set = set_directories(places, record.directories, &context.parts.directories); !set) return set;
   if (Applied valid = check_rules(context, **topic, nullptr, partition); !valid) return valid;
@@ -160,8 +161,8 @@ Applied apply(ReplayContext& context, const records::PartitionChangeRecord& reco
   }
   if (!record.replicas.is_null() && !record.directories.empty() &&
       record.directories.size() != record.replicas.size()) {
-    return mismatch("one directory for each of " + std::to_string(record.replicas.size()) + " replicas",
-                    std::to_string(record.directories.size()) + " directories");
+    return mismatch("one directory for each of " + counted(record.replicas.size(), "replica"),
+                    counted(record.directories.size(), "directory", "directories"));
   }
   auto next = merge(*before, record, &context.parts.directories);
   if (!next) return std::unexpected(std::move(next.error()));

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/counted.h"
 #include "engine/core/control/brokers/complete_unfinished_changes.h"
 #include "engine/core/control/quorum/self_registration.h"
 #include "engine/core/node/append.h"
@@ -21,7 +22,7 @@ void abort_open_transaction(NodeState& node, const Time& now, Effects& out) {
   const auto version = node.image.features().metadata_version();
   if (version && !version->transactions()) {
     node.fail("a metadata transaction is open at offset " + std::to_string(node.image.transaction_start().value) +
-                  ", but metadata.version " + std::to_string(version->level) + " has no transactions",
+                  ", but metadata.version " + std::string(version->name()) + " has no transactions",
               out);
     return;
   }
@@ -48,7 +49,7 @@ void write_bootstrap_records(NodeState& node, const Time& now, Effects& out) {
   const std::vector<Bytes> frames(bootstrap->begin(), bootstrap->end());
   append_own_records(node, frames, now, out);
   out.push_back(LogLine{LogLevel::info,
-                        "the metadata log is empty: wrote " + std::to_string(frames.size()) + " bootstrap records of " +
+                        "the metadata log is empty: wrote " + counted(frames.size(), "bootstrap record") + " of " +
                             (node.bootstrap_records.empty() ? "the default" : node.config.bootstrap_source)});
 }
 

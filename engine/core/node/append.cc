@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/counted.h"
 #include "engine/core/image/invariants.h"
 #include "engine/core/node/events/event_notes.h"
 #include "engine/core/node/replay.h"
@@ -53,8 +54,8 @@ std::expected<void, Unstorable> check_sizes(std::span<const Bytes> frames) {
     if (BatchBuilder::can_hold(frame.size())) continue;
     const records::RecordInfo* type =
         records::find_record_type(static_cast<std::int32_t>(records::parse_frame(frame)->type));
-    return std::unexpected(Unstorable{"a " + std::string(type->name) + "Record takes " + std::to_string(frame.size()) +
-                                          " bytes, and a batch may take " + std::to_string(max_batch_bytes),
+    return std::unexpected(Unstorable{"a " + std::string(type->name) + "Record takes " + counted(frame.size(), "byte") +
+                                          ", and a batch may take " + std::to_string(max_batch_bytes),
                                       false});
   }
   return {};

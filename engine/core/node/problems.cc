@@ -1,6 +1,8 @@
 // See problems.h.
 #include "engine/core/node/problems.h"
 
+#include "engine/base/counted.h"
+
 namespace hayward::core {
 namespace {
 
@@ -14,8 +16,8 @@ std::string without_majority(const Report& report) {
   }
   if (others.empty()) return text + "It is the only voter. If this lasts, check its disk";
   return text + "A leader needs a majority, " + std::to_string(report.voters.size() / 2 + 1) + " of " +
-         std::to_string(report.voters.size()) +
-         " voters. If this lasts, start the other voters or check the network: " + others +
+         counted(report.voters.size(), "voter") +
+         ". If this lasts, start the other voters or check the network: " + others +
          ". If a majority is lost for good, do not format anything: use `hayward recover` (docs/operating/recovery.md)";
 }
 

@@ -13,6 +13,7 @@
 #include <memory>
 #include <utility>
 
+#include "engine/base/counted.h"
 #include "net/wire/limits.h"
 
 namespace hayward::net::sasl {
@@ -235,7 +236,7 @@ std::expected<JsonWebKeys, std::string> JsonWebKeys::parse(std::string_view json
                             "\" is ignored: " + added.error());
   }
   if (unusable > max_ignored_lines)
-    keys.ignored_.push_back(std::to_string(unusable - max_ignored_lines) + " more keys are ignored");
+    keys.ignored_.push_back(counted(unusable - max_ignored_lines, "more key is", "more keys are") + " ignored");
   if (keys.keys_.empty()) keys.ignored_.emplace_back("there is no key for signatures, so every token is refused");
   return keys;
 }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/base/counted.h"
 #include "net/system/shared_library.h"
 
 namespace hayward::net {
@@ -208,8 +209,7 @@ std::expected<HttpResponse, HttpError> send_once(const Curl& curl, const HttpReq
   if (!set.error.empty()) return failure(set.error);
 
   const CURLcode result = curl.easy_perform(handle.get());
-  if (receiver.too_long)
-    return failure("the response is longer than " + std::to_string(request.max_response_bytes) + " bytes");
+  if (receiver.too_long) return failure("the response is longer than " + counted(request.max_response_bytes, "byte"));
   if (result != CURLE_OK) return failure(*reason != '\0' ? reason : curl.easy_strerror(result), !is_permanent(result));
   HttpResponse response;
   const char* redirect = nullptr;
@@ -241,7 +241,7 @@ std::expected<HttpResponse, HttpError> send_http_request(const HttpRequest& requ
     next.url = response->redirect;
     if (response->status != 307 && response->status != 308) next.body.reset();
   }
-  return failure("the server redirects more than " + std::to_string(max_redirects) + " times");
+  return failure("the server redirects more than " + counted(max_redirects, "time"));
 }
 
 }  // namespace hayward::net

@@ -6,6 +6,7 @@
 #include <future>
 #include <vector>
 
+#include "engine/base/counted.h"
 #include "tools/server/security/channel.h"
 
 namespace hayward::tools {
@@ -31,7 +32,7 @@ std::string why_not_ready(const Status& status) {
   if (report.leader == no_node || !report.has_recent_leader) return "no leader of the quorum answers";
   const ReplicaView* self = status.quorum ? status.quorum->find(report.node) : nullptr;
   if (self != nullptr && self->state != ReplicaState::current) {
-    return fmt::format("{} records of the leader's log are missing", self->lag);
+    return counted(self->lag, "record of the leader's log is", "records of the leader's log are") + " missing";
   }
   if (report.applied < report.high_watermark || report.unapplied_records > 0)
     return "committed records are still being applied";

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <string>
 
+#include "engine/base/counted.h"
 #include "engine/host/ring/transfer.h"
 #include "log/store/options.h"
 #include "net/inbound/admission.h"
@@ -42,8 +43,8 @@ std::int32_t max_client_connections(const config::ServerConfig& config, const ne
                        static_cast<int>(net::Admission::max_waiting) +
                        (http && http->has_value() ? max_http_connections(limit) : 0);
   const std::int32_t clients = std::max(limit - reserved, fewest_clients);
-  const std::string subject = "the limit of " + std::to_string(limit) + " open files ";
-  log_line(core::LogLevel::info, subject + "allows " + std::to_string(clients) + " connections");
+  const std::string subject = "the limit of " + counted(limit, "open file") + " ";
+  log_line(core::LogLevel::info, subject + "allows " + counted(clients, "connection"));
   if (limit - reserved < fewest_clients) {
     log_line(core::LogLevel::warn,
              subject + "is too low to keep enough of them for the log; raise it to 1024 or more (ulimit -n)");

@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "engine/base/counted.h"
 #include "engine/core/image/configs.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/records/remove_access_control_entry_record.h"
@@ -65,9 +66,10 @@ void LogDoubts::loaded(std::size_t most) {
     if (subjects.size() > most) report_(!mild, fmt::format("{} more like this: {}", subjects.size() - most, reason));
   }
   if (reported < groups.size()) {
-    report_(false, fmt::format("{} more keys of configs are not obeyed. To see all keys, run: hayward inspect --type "
-                               "ConfigRecord DIRECTORY",
-                               groups.size() - reported));
+    report_(false,
+            fmt::format("{} not obeyed. To see all keys, run: hayward inspect --type "
+                        "ConfigRecord DIRECTORY",
+                        counted(groups.size() - reported, "more key of a config is", "more keys of configs are")));
   }
   loading_ = false;
   doubts_.clear();

@@ -6,6 +6,7 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include "engine/base/counted.h"
 #include "engine/base/json.h"
 #include "engine/core/node/events/public_events.h"
 #include "engine/host/ring/wall_clock.h"
@@ -70,7 +71,8 @@ class OutputSink : public spdlog::sinks::base_sink<std::mutex> {
   void sink_it_(const spdlog::details::log_msg& message) override {
     if (const std::size_t lost = pool_.overrun_counter() - reported_; lost > 0) {
       reported_ += lost;
-      const std::string text = std::to_string(lost) + " lines were lost, because the output of the log was blocked";
+      const std::string text =
+          counted(lost, "line was", "lines were") + " lost, because the output of the log was blocked";
       output_.log({message.time, {}, message.logger_name, spdlog::level::warn, text});
     }
     output_.log(message);

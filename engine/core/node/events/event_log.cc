@@ -14,33 +14,34 @@ namespace {
 struct KindRow {
   Kind kind;
   LogLevel level;
+  const char* summary_of_one;
   const char* summary;
 };
 constexpr std::array<KindRow, static_cast<std::size_t>(Kind::count_)> kind_rows = {{
-    {Kind::registered, LogLevel::info, "brokers registered"},
-    {Kind::refused, LogLevel::warn, "registrations were refused"},
-    {Kind::unfenced, LogLevel::info, "brokers were unfenced"},
-    {Kind::fenced, LogLevel::warn, "brokers were fenced"},
-    {Kind::shutdown, LogLevel::info, "shutdowns of brokers began or ended"},
-    {Kind::failed_directory, LogLevel::warn, "brokers lost log directories"},
-    {Kind::cordon, LogLevel::info, "cordons were changed"},
-    {Kind::unregistered, LogLevel::info, "brokers were unregistered"},
-    {Kind::topic_created, LogLevel::info, "topics were created"},
-    {Kind::topic_deleted, LogLevel::info, "topics were deleted"},
-    {Kind::topic_grown, LogLevel::info, "topics got new partitions"},
-    {Kind::offline, LogLevel::warn, "partitions went offline"},
-    {Kind::online, LogLevel::info, "partitions came online"},
-    {Kind::unclean, LogLevel::warn, "partitions had an unclean election"},
-    {Kind::elected, LogLevel::info, "leaders were elected on request"},
-    {Kind::reassignment, LogLevel::info, "reassignments began or ended"},
-    {Kind::config, LogLevel::info, "configs were changed"},
-    {Kind::quota, LogLevel::info, "quotas were changed"},
-    {Kind::acl, LogLevel::info, "ACLs were created or deleted"},
-    {Kind::credential, LogLevel::info, "SCRAM credentials were changed"},
-    {Kind::token, LogLevel::info, "delegation tokens were changed"},
-    {Kind::feature, LogLevel::info, "features were changed"},
-    {Kind::quorum, LogLevel::info, "changes of controllers were made"},
-    {Kind::logger, LogLevel::info, "loggers were changed"},
+    {Kind::registered, LogLevel::info, "broker registered", "brokers registered"},
+    {Kind::refused, LogLevel::warn, "registration was refused", "registrations were refused"},
+    {Kind::unfenced, LogLevel::info, "broker was unfenced", "brokers were unfenced"},
+    {Kind::fenced, LogLevel::warn, "broker was fenced", "brokers were fenced"},
+    {Kind::shutdown, LogLevel::info, "shutdown of a broker began or ended", "shutdowns of brokers began or ended"},
+    {Kind::failed_directory, LogLevel::warn, "broker lost log directories", "brokers lost log directories"},
+    {Kind::cordon, LogLevel::info, "cordon was changed", "cordons were changed"},
+    {Kind::unregistered, LogLevel::info, "broker was unregistered", "brokers were unregistered"},
+    {Kind::topic_created, LogLevel::info, "topic was created", "topics were created"},
+    {Kind::topic_deleted, LogLevel::info, "topic was deleted", "topics were deleted"},
+    {Kind::topic_grown, LogLevel::info, "topic got new partitions", "topics got new partitions"},
+    {Kind::offline, LogLevel::warn, "partition went offline", "partitions went offline"},
+    {Kind::online, LogLevel::info, "partition came online", "partitions came online"},
+    {Kind::unclean, LogLevel::warn, "partition had an unclean election", "partitions had an unclean election"},
+    {Kind::elected, LogLevel::info, "leader was elected on request", "leaders were elected on request"},
+    {Kind::reassignment, LogLevel::info, "reassignment began or ended", "reassignments began or ended"},
+    {Kind::config, LogLevel::info, "config was changed", "configs were changed"},
+    {Kind::quota, LogLevel::info, "quota was changed", "quotas were changed"},
+    {Kind::acl, LogLevel::info, "ACL was created or deleted", "ACLs were created or deleted"},
+    {Kind::credential, LogLevel::info, "SCRAM credential was changed", "SCRAM credentials were changed"},
+    {Kind::token, LogLevel::info, "delegation token was changed", "delegation tokens were changed"},
+    {Kind::feature, LogLevel::info, "feature was changed", "features were changed"},
+    {Kind::quorum, LogLevel::info, "change of a controller was made", "changes of controllers were made"},
+    {Kind::logger, LogLevel::info, "logger was changed", "loggers were changed"},
 }};
 static_assert(std::ranges::is_sorted(kind_rows, {}, &KindRow::kind));
 
@@ -236,7 +237,8 @@ std::vector<Line> EventLog::take(MonoTime now, std::size_t most) {
     Period& period = periods_[static_cast<std::size_t>(row.kind)];
     if (period.left_out.events > 0 && period.summary_at <= now) {
       const Count sum = std::exchange(period.left_out, {});
-      std::string text = label_of(row.kind) + std::to_string(sum.events) + " more " + row.summary;
+      std::string text = label_of(row.kind) + std::to_string(sum.events) + " more " +
+                         (sum.events == 1 ? row.summary_of_one : row.summary);
       if (sum.first != no_offset)
         text += "; offsets " + std::to_string(sum.first.value) + " to " + std::to_string(sum.offset.value);
       lines.push_back(line_of(row.kind, std::move(text)));

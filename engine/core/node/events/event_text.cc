@@ -1,10 +1,12 @@
 // See event_text.h.
 #include "engine/core/node/events/event_text.h"
 
+#include "engine/base/counted.h"
 #include "engine/core/authorizer/acl_codes.h"
 #include "engine/core/control/brokers/registration_checks.h"
 #include "engine/core/control/configs/config_definition.h"
 #include "engine/core/control/configs/secret_configs.h"
+#include "engine/core/metadata_version_text.h"
 #include "engine/core/node/events/unsupported_levels.h"
 #include "schemas/records/access_control_entry_record.h"
 #include "schemas/records/broker_registration_change_record.h"
@@ -48,9 +50,6 @@ std::string node_list(const std::vector<NodeId>& nodes) {
 std::string directory_list(std::span<const DirectoryId> directories) {
   return listed(directories, [](DirectoryId id) { return id.to_string(); });
 }
-std::string partition_count(std::size_t count) {
-  return to_string(count) + (count == 1 ? " partition" : " partitions");
-}
 std::string broker_name(NodeId id, BrokerEpoch epoch) {
   return "broker " + to_string(id.value) + " (epoch " + to_string(epoch.value) + ")";
 }
@@ -90,7 +89,9 @@ std::string sentence(const UnregisterControllerRecord& r) {
   return "controller " + to_string(r.controller_id.value) + " was unregistered";
 }
 std::string sentence(const FeatureLevelRecord& r) {
-  return "feature " + quote(r.name) + " was set to level " + to_string(r.feature_level);
+  const bool has_name = r.name == metadata_version_feature;
+  return "feature " + quote(r.name) + " was set to " +
+         (has_name ? metadata_version_text(r.feature_level) : "level " + to_string(r.feature_level));
 }
 std::string sentence(const AccessControlEntryRecord& r) { return acl_name(r) + " was created"; }
 std::string sentence(const UserScramCredentialRecord& r) { return credential_name(r) + " was set"; }
@@ -138,7 +139,7 @@ Text deferred(const Frame& frame, std::string (*show)(const Frame&)) {
 
 Text topic_text(std::string_view topic, TopicId id, const char* what, std::size_t old_partitions) {
   return [own = std::string(topic), id, what, old_partitions](std::size_t added) {
-    return "topic " + own + " (id " + id.to_string() + ") " + what + partition_count(old_partitions + added);
+    return "topic " + own + " (id " + id.to_string() + ") " + what + counted(old_partitions + added, "partition");
   };
 }
 Text topic_text(const Image& image, TopicId id, const char* what) {

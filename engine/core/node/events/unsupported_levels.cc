@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "engine/core/metadata_version.h"
+#include "engine/core/metadata_version_text.h"
 #include "engine/core/node/events/event_log.h"
 
 namespace hayward::core::events {
@@ -17,18 +18,13 @@ std::string release_of(std::int16_t level) {
   return version ? std::string(version->name().substr(0, version->name().find('-'))) : "";
 }
 
-std::string level_with_release(std::int16_t level) {
-  const std::string release = release_of(level);
-  return std::to_string(level) + (release.empty() ? "" : " (Kafka " + release + ")");
-}
-
 std::string other_metadata_version(std::int16_t level, std::int16_t lowest, std::int16_t highest) {
-  const std::string cluster = "the cluster has level " + level_with_release(level) + " of metadata.version, but ";
+  const std::string cluster = "the cluster has metadata.version " + metadata_version_text(level) + ", but ";
   if (level < lowest) {
-    return cluster + "the broker needs at least " + level_with_release(lowest) +
+    return cluster + "the broker needs at least " + metadata_version_text(lowest) +
            ". Raise the level with `kafka-features.sh upgrade`, or run an older broker";
   }
-  std::string text = cluster + "the broker supports at most " + level_with_release(highest) +
+  std::string text = cluster + "the broker supports at most " + metadata_version_text(highest) +
                      ". Upgrade the broker to Kafka " + release_of(level) + " or later";
   const std::string release = release_of(highest);
   if (release.empty()) return text;

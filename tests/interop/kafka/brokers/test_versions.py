@@ -57,7 +57,7 @@ def test_a_broker_too_old_for_the_metadata_version_is_refused(cluster, jvm):
     old.start()
     wait_until("the broker says why", lambda: "UNSUPPORTED_VERSION" in old.log() or "UnsupportedVersion" in old.log(), 180, 0.2)
     assert not controller.records(jvm, "RegisterBrokerRecord")
-    controller.wait_for_log("(Kafka 4.4) of metadata.version, but the broker supports at most 30 (Kafka 4.3). Upgrade the broker to Kafka 4.4")
+    controller.wait_for_log("has metadata.version 4.4-IV2, but the broker supports at most 4.3-IV0. Upgrade the broker to Kafka 4.4")
     advice = re.search(r"format them again with `(.*)`", controller.log())[1].split()
     for node in (old, controller):
         node.kill()

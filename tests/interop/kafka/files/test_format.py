@@ -182,7 +182,7 @@ def test_dry_run_changes_nothing(tmp_path):
     before = side.state()
     assert side.format("--initial-controllers", INITIAL, "--add-scram", SALTED, "--dry-run") == 0, side.said
     assert side.state() == before
-    for told in ("voter 3000 at 127.0.0.1:19093", f"directory {DIRECTORY}", "voter 3001 at 127.0.0.1:19094", "metadata.version 33",
+    for told in ("voter 3000 at 127.0.0.1:19093", f"directory {DIRECTORY}", "voter 3001 at 127.0.0.1:19094", "metadata.version 4.4-IV2",
                  "kraft.version=1", "would write", "0000000000.checkpoint", "meta.properties", "bob"):
         assert told in side.said, side.said
     assert "pass word" not in side.said

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "engine/base/counted.h"
 #include "engine/core/raft/guards/disk_watch.h"
 
 namespace hayward::tools {
@@ -53,7 +54,7 @@ std::string problem(const ReplicaView& r) {
   if (r.is_stalled_leader()) {
     return fmt::format("{} has waited for its disk for {} ms", r.id.value, r.caught_up_ago_ms.value_or(0));
   }
-  if (r.state == ReplicaState::behind) return fmt::format("{} is {} records behind", r.id.value, r.lag);
+  if (r.state == ReplicaState::behind) return fmt::format("{} is {} behind", r.id.value, counted(r.lag, "record"));
   if (r.state != ReplicaState::silent) return fmt::format("{} does not answer at {}", r.id.value, r.address);
   if (!r.fetched_ago_ms) return fmt::format("{} has never fetched from this leader", r.id.value);
   return fmt::format("{} has not fetched for {:.1f} s", r.id.value, static_cast<double>(*r.fetched_ago_ms) / 1000);
@@ -153,14 +154,17 @@ Verdict may_stop(const QuorumView& view, NodeId id) {
   const std::size_t stay = view.up_to_date(id), needed = view.majority();
   if (stay < needed) {
     return {false,
-            fmt::format("only {} of {} voters would be up to date, and {} are needed: {}", stay, view.voters.size(),
-                        needed, problems(view, id).empty() ? "too few" : problems(view, id)),
+            fmt::format("only {} of {} would be up to date, and {} are needed: {}", stay,
+                        counted(view.voters.size(), "voter"), needed,
+                        problems(view, id).empty() ? "too few" : problems(view, id)),
             ids_with_problems(view, id).empty()
                 ? std::string()
                 : fmt::format("bring {} up to date first", ids_with_problems(view, id))};
   }
   Verdict verdict{
-      true, fmt::format("{} of {} voters stay up to date, and {} are needed", stay, view.voters.size(), needed), {}};
+      true,
+      fmt::format("{} of {} stay up to date, and {} are needed", stay, counted(view.voters.size(), "voter"), needed),
+      {}};
   if (id == view.leader) verdict.advice = "it is the leader; stop it with SIGTERM, so that it hands over immediately";
   else if (stay == needed) verdict.advice = "no other voter can fail while it is stopped";
   return verdict;
@@ -171,12 +175,15 @@ Verdict may_remove(const QuorumView& view, NodeId id) {
   const std::size_t left = view.voters.size() - 1, needed = left / 2 + 1, stay = view.up_to_date(id);
   if (stay < needed) {
     return {false,
-            fmt::format("only {1} of the {0} remaining voters would be up to date, and {2} are needed: {3}", left, stay,
-                        needed, problems(view, id)),
+            fmt::format("only {1} of the {0} would be up to date, and {2} needed: {3}",
+                        counted(left, "remaining voter"), stay, counted(needed, "is", "are"), problems(view, id)),
             fmt::format("bring {} up to date first", ids_with_problems(view, id))};
   }
   Verdict verdict{
-      true, fmt::format("{1} of the {0} remaining voters are up to date, and {2} are needed", left, stay, needed), {}};
+      true,
+      fmt::format("{1} of the {0} up to date, and {2} needed",
+                  counted(left, "remaining voter is", "remaining voters are"), stay, counted(needed, "is", "are")),
+      {}};
   if (id == view.leader)
     verdict.advice = "it is the leader; after the removal there is an election, which takes about a second";
   return verdict;

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "engine/base/counted.h"
 #include "net/tls/revocations.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/text.h"
@@ -78,7 +79,7 @@ void add_store_notes(const StoreContent& content, const std::string& store, cons
     if (++count <= most_notes) identity.notes.push_back(prefix + note);
   }
   if (count > most_notes)
-    identity.notes.push_back(prefix + std::to_string(count - most_notes) + " more parts are ignored");
+    identity.notes.push_back(prefix + counted(count - most_notes, "more part is", "more parts are") + " ignored");
 }
 
 }  // namespace

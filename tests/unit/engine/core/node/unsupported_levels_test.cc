@@ -36,7 +36,7 @@ std::string refusal_at(std::int16_t metadata_version, const std::vector<BrokerRa
 
 TEST(UnsupportedLevels, TheReleasesAreNamedEvenIfAnotherFeatureComesFirst) {
   EXPECT_EQ(refusal_at(33, {{"group.version", 0, 0}, {"metadata.version", 7, 30}}),
-            "the cluster has level 33 (Kafka 4.4) of metadata.version, but the broker supports at most 30 (Kafka 4.3). "
+            "the cluster has metadata.version 4.4-IV2, but the broker supports at most 4.3-IV0. "
             "Upgrade the broker to Kafka 4.4 or later. The level cannot be lowered. Only if the cluster is new and has "
             "no data, you can instead empty the directories of all controllers and brokers, and format them again with "
             "`--release-version 4.3`");
@@ -45,12 +45,12 @@ TEST(UnsupportedLevels, TheReleasesAreNamedEvenIfAnotherFeatureComesFirst) {
 TEST(UnsupportedLevels, ADowngradeIsAdvisedOnlyIfNoFormatHasChanged) {
   EXPECT_TRUE(refusal_at(29, {{"metadata.version", 7, 27}}).ends_with("downgrade --release-version 4.1`"));
   EXPECT_FALSE(refusal_at(30, {{"metadata.version", 7, 27}}).contains("downgrade"));
-  EXPECT_TRUE(
-      refusal_at(33, {{"metadata.version", 1, 2}}).ends_with("at most 2. Upgrade the broker to Kafka 4.4 or later"));
+  EXPECT_TRUE(refusal_at(33, {{"metadata.version", 1, 2}})
+                  .ends_with("at most level 2. Upgrade the broker to Kafka 4.4 or later"));
 }
 
 TEST(UnsupportedLevels, ABrokerCanAlsoBeTooNew) {
-  EXPECT_TRUE(refusal_at(7, {{"metadata.version", 21, 99}}).contains("needs at least 21 (Kafka 3.9). Raise the level"));
+  EXPECT_TRUE(refusal_at(7, {{"metadata.version", 21, 99}}).contains("needs at least 3.9-IV0. Raise the level"));
 }
 
 TEST(UnsupportedLevels, OtherFeaturesHaveTheirOwnCure) {
