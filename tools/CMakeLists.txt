@@ -19,7 +19,7 @@ hayward_library(hayward_key_store RUNS_RARELY DIRS server/security/key_store LIN
 # Makes the SASL mechanisms of clients and servers from their settings.
 hayward_library(hayward_login RUNS_RARELY DIRS server/security server/security/sasl
                 LINKS hayward_key_store hayward_net hayward_oauth hayward_kerberos spdlog::spdlog)
-hayward_library(hayward_client RUNS_RARELY DIRS client LINKS hayward_login hayward_key_store hayward_messages)
+hayward_library(hayward_client RUNS_RARELY DIRS client LINKS hayward_login hayward_key_store hayward_messages fmt::fmt)
 hayward_library(hayward_server DIRS server/run
                 LINKS hayward_http hayward_login hayward_key_store hayward_core hayward_driver hayward_log hayward_net
                       hayward_messages spdlog::spdlog)
@@ -41,13 +41,14 @@ hayward_library(hayward_check RUNS_RARELY DIRS check LINKS hayward_recovery hayw
 # The base class of this port is compiled without type information.
 set_source_files_properties(check/dry_run_port.cc PROPERTIES COMPILE_OPTIONS -fno-rtti SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 hayward_library(hayward_launcher RUNS_RARELY DIRS launcher LINKS hayward_config hayward_log)
+hayward_library(hayward_status RUNS_RARELY DIRS status LINKS hayward_recovery)
 
 file(GLOB commands CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cc")
 add_executable(hayward main.cc ${commands})
 hayward_group_sources(hayward ${commands})
 target_link_libraries(hayward PRIVATE
   hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect hayward_recovery fmt::fmt CLI11::CLI11
-  hayward_check hayward_launcher $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
+  hayward_check hayward_launcher hayward_status $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
 target_compile_options(hayward PRIVATE ${HAYWARD_RUNS_RARELY})
 set_target_properties(hayward PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 

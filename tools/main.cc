@@ -2,6 +2,7 @@
 // Owner: tools. Runs on the main thread.
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cstdio>
 #include <string>
 #include <vector>
 
@@ -21,14 +22,21 @@ namespace {
 
 constexpr const char* description =
     "Hayward, a drop-in replacement for Apache Kafka's controller (process.roles=controller).\n"
-    "First use: hayward format -t $(hayward random-uuid) -c server.properties --standalone\n"
-    "           hayward run -c server.properties\n"
-    "           hayward status --controller 127.0.0.1:9093";
+    "\n"
+    "Look at a cluster, Hayward or Java:  hayward status --controller 127.0.0.1:9093\n"
+    "Can a Java controller switch?        hayward check -c server.properties\n"
+    "Start a new cluster:                 hayward format -t $(hayward random-uuid) -c server.properties --standalone\n"
+    "                                     hayward run -c server.properties\n";
+constexpr const char* about_addresses =
+    "status, quorum, explain, backup and load find the controllers by --controller HOST:PORT,... or "
+    "$HAYWARD_CONTROLLER\n"
+    "(default: 127.0.0.1:9093), and the settings for TLS and SASL by --command-config FILE or "
+    "$HAYWARD_COMMAND_CONFIG.\n\n";
 constexpr const char* footer =
     "Exit codes: 0 success; 1 the command started and failed; 2 wrong arguments or configuration, nothing was done;\n"
     "            3 the log directory cannot be used (not formatted, already formatted, locked, damaged), nothing was\n"
     "            changed; 4 the port is in use, io_uring is not available, or no controller answers.\n"
-    "`hayward COMMAND --help` explains each command.";
+    "`hayward help COMMAND` explains each command.";
 
 using namespace hayward::tools;
 
@@ -38,24 +46,29 @@ int run_hayward(const std::vector<std::string>& given) {
   app.set_version_flag("--version", HAYWARD_VERSION);
   app.require_subcommand(1);
   Command chosen;
-  add_run(app, chosen);
-  add_format(app, chosen);
-  add_check(app, chosen);
   add_status(app, chosen);
   add_quorum(app, chosen);
   add_explain(app, chosen);
-  add_recover(app, chosen);
+  add_check(app, chosen);
+  add_format(app, chosen);
+  add_run(app, chosen);
+  add_container(app, chosen);
   add_backup(app, chosen);
+  add_recover(app, chosen);
   add_list_replicas(app, chosen);
-  add_load(app, chosen);
   add_inspect(app, chosen);
   add_info(app, chosen);
-  add_container(app, chosen);
+  add_load(app, chosen);
   add_random_uuid(app, chosen);
-  const auto commands = app.get_subcommands([](CLI::App*) { return true; });
-  const auto named = [&](const CLI::App* command) { return command->get_name() == given[0]; };
-  if (!given.empty() && !given[0].starts_with('-') && std::ranges::none_of(commands, named)) {
-    return report_error(exit_usage, "expected a command (`hayward --help` lists them), found \"" + given[0] + "\"");
+  add_version(app, chosen);
+  add_help(app, chosen);
+  app.footer(std::string(about_addresses) + footer);  // only now, because a new command inherits the footer
+  if (given.empty()) {
+    std::fputs(app.help().c_str(), stderr);
+    return exit_usage;
+  }
+  if (!given[0].starts_with('-') && find_command(app, given[0]) == nullptr) {
+    return report_error(exit_usage, "expected a command (`hayward help` lists them), found \"" + given[0] + "\"");
   }
   try {
     std::vector<std::string> arguments = read_arguments(app, given);

@@ -85,10 +85,13 @@ void check_voters(const config::ServerConfig& settings, const Stored& stored, co
     else findings.problem(exit_unavailable, "voters", answer.error());
     if (answer && *answer != ErrorCode::cluster_authorization_failed) usable.push_back(address);
   }
-  if (usable.empty())
-    return findings.note("quorum", "no voter has described it to this node; ask `hayward quorum may-stop` as an admin");
   LeaderSearchOptions search;
-  search.servers = config::joined(usable);
+  search.servers = config::joined(usable.empty() ? others : usable);
+  if (usable.empty()) {
+    const std::string command = search.advise("quorum may-stop", std::to_string(settings.node.node_id.value));
+    return findings.note(
+        "quorum", "no voter has described it to this node; ask " + command + " with the --command-config of an admin");
+  }
   search.timeout_ms = timeout_ms;
   search.security = security;
   check_quorum(search, settings.node.node_id, stored.cluster_id, findings);

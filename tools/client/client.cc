@@ -5,6 +5,8 @@
 
 #include "engine/base/parse_number.h"
 #include "engine/host/ring/wall_clock.h"
+#include "schemas/messages/api_keys.h"
+#include "schemas/messages/api_versions_request.h"
 #include "schemas/messages/sasl_authenticate_request.h"
 #include "schemas/messages/sasl_authenticate_response.h"
 #include "schemas/messages/sasl_handshake_request.h"
@@ -47,7 +49,7 @@ std::expected<void, std::string> Client::log_in() {
   };
   messages::SaslHandshakeRequest handshake;
   handshake.mechanism = mechanism;
-  const auto offered = call<messages::SaslHandshakeResponse>(handshake, 1);
+  const auto offered = send<messages::SaslHandshakeResponse>(handshake, 1);
   if (!offered) return std::unexpected(offered.error());
   if (offered->error_code == ErrorCode::illegal_sasl_state) return failed("the listener needs no login");
   if (offered->error_code != ErrorCode::none) {
@@ -63,7 +65,7 @@ std::expected<void, std::string> Client::log_in() {
     if (step.state == net::sasl::Step::State::complete && step.token.empty()) return {};
     messages::SaslAuthenticateRequest request;
     request.auth_bytes = step.token;
-    const auto answer = call<messages::SaslAuthenticateResponse>(request, 2);
+    const auto answer = send<messages::SaslAuthenticateResponse>(request, 2);
     if (!answer) return std::unexpected(answer.error());
     if (answer->error_code != ErrorCode::none) return failed(std::string(answer->error_message.value_or("refused")));
     if (step.state == net::sasl::Step::State::complete) return {};
@@ -71,9 +73,31 @@ std::expected<void, std::string> Client::log_in() {
   }
 }
 
+std::expected<Peer, std::string> Client::peer() {
+  if (peer_) return *peer_;
+  messages::ApiVersionsRequest request;
+  request.client_software_name = "hayward";
+  request.client_software_version = "1";
+  const auto answer = send<messages::ApiVersionsResponse>(request, 3);
+  if (!answer) return std::unexpected(answer.error());
+  if (answer->error_code != ErrorCode::none)
+    return std::unexpected(fault(address_, std::string(name(answer->error_code))));
+  return peer_.emplace(*answer);
+}
+
+std::expected<void, std::string> Client::check_known(std::int16_t api_key, std::int16_t version) {
+  if (!peer_) {
+    if (const auto asked = peer(); !asked) return std::unexpected(asked.error());
+  }
+  if (peer_->knows(api_key, version)) return {};
+  return std::unexpected(address_ +
+                         ": expected a controller of Kafka 4.0 or later, found a server that does not know version " +
+                         std::to_string(version) + " of " + std::string(messages::find_api(api_key)->name));
+}
+
 std::expected<void, std::string> Client::exchange(const Buffer& frame) {
   if (!failure_.empty()) return std::unexpected(failure_);
-  const bool first = correlation_id_ == 1;
+  const bool first = !is_accepted_;
   Buffer size(4);
   if (!channel_.send_frame(frame) || !channel_.receive(size)) {
     failure_ = first ? no_response() : fault(address_, "a closed connection");
@@ -95,8 +119,9 @@ std::string Client::no_response() const {
   const std::string error = channel_.tls_error();
   const int timeout_ms = std::min(timeout_ms_, probe_ms);
   if (channel_.closed_by_peer() || !error.empty()) {
-    if (security_.tls == nullptr && uses_tls(address_, timeout_ms)) return fault(address_, needs_tls);
-    if (security_.tls != nullptr && probe_login_needed(address_, timeout_ms, nullptr))
+    // A server that has answered ApiVersions agrees about TLS. Java would log a stack trace for a probe.
+    if (!peer_ && security_.tls == nullptr && uses_tls(address_, timeout_ms)) return fault(address_, needs_tls);
+    if (!peer_ && security_.tls != nullptr && probe_login_needed(address_, timeout_ms, nullptr))
       return fault(address_, has_no_tls);
     if (security_.login == nullptr && probe_login_needed(address_, timeout_ms, security_.tls) == Login::needed)
       return fault(address_, needs_login);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "schemas/runtime/reader.h"
 #include "schemas/runtime/writer.h"
 #include "tools/client/client_security.h"
+#include "tools/client/peer.h"
 #include "tools/server/security/channel.h"
 
 namespace hayward::tools {
@@ -30,7 +32,9 @@ class Client {
         address_(std::move(other.address_)),
         timeout_ms_(other.timeout_ms_),
         security_(std::move(other.security_)),
-        correlation_id_(other.correlation_id_) {}
+        correlation_id_(other.correlation_id_),
+        is_accepted_(other.is_accepted_),
+        peer_(std::move(other.peer_)) {}
   Client& operator=(Client&&) = delete;
   // After a failure, every call() returns the same error.
   bool usable() const { return failure_.empty(); }
@@ -38,9 +42,20 @@ class Client {
   socklen_t peer_address(sockaddr_storage& out) const { return channel_.peer_address(out); }
   std::vector<key_store::CertificateInfo> certificates() const { return channel_.certificates(); }
 
+  // Asks the server what it is, once for each connection.
+  std::expected<Peer, std::string> peer();
+
   // Sends `request` and waits for the response. The strings and arrays in the response are valid until the next call.
+  // A request that the server does not know is not sent, and gives an error.
   template <class Response, class Request>
   std::expected<Response, std::string> call(const Request& request, std::int16_t version) {
+    if (auto known = check_known(Request::api_key, version); !known) return std::unexpected(known.error());
+    return send<Response>(request, version);
+  }
+
+ private:
+  template <class Response, class Request>
+  std::expected<Response, std::string> send(const Request& request, std::int16_t version) {
     const bool flexible = version >= Request::first_flexible_version;
     messages::RequestHeader header;
     header.request_api_key = Request::api_key;
@@ -60,16 +75,17 @@ class Client {
     arena_.reset();
     Response response;
     if (!matches || !decode(reader, version, arena_, response)) return std::unexpected(malformed_response());
+    is_accepted_ = is_accepted_ || Request::api_key != api_versions;
     return response;
   }
 
- private:
   Client(Channel channel, std::string address, int timeout_ms, ClientSecurity security)
       : channel_(std::move(channel)),
         address_(std::move(address)),
         timeout_ms_(timeout_ms),
         security_(std::move(security)) {}
   std::expected<void, std::string> log_in();
+  std::expected<void, std::string> check_known(std::int16_t api_key, std::int16_t version);
   // Sends one frame and receives one frame into response_.
   std::expected<void, std::string> exchange(const Buffer& frame);
   // Why the first request got no response.
@@ -81,6 +97,8 @@ class Client {
   int timeout_ms_;
   ClientSecurity security_;
   std::int32_t correlation_id_ = 0;
+  bool is_accepted_ = false;  // a request other than ApiVersions, which needs no login, was answered
+  std::optional<Peer> peer_;
   std::string failure_;
   Buffer response_;
   Arena arena_;

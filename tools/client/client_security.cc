@@ -12,11 +12,11 @@
 
 namespace hayward::tools {
 
-std::expected<ClientSecurity, std::string> load_client_security(const std::string& path) {
+std::expected<ClientSecurity, std::string> load_client_security(const std::string& path, const std::string& source) {
   if (path.empty()) return ClientSecurity{};
-  const auto fault = [&](const std::string& text) { return std::unexpected("--command-config " + path + ": " + text); };
+  const auto fault = [&](const std::string& text) { return std::unexpected(source + " " + path + ": " + text); };
   const auto properties = config::load_properties(path, {});
-  if (!properties) return std::unexpected("--command-config " + properties.error().front());
+  if (!properties) return std::unexpected(source + " " + properties.error().front());
   const auto resolved = config::resolve_variables(*properties, config::make_config_provider);
   if (!resolved) return fault(resolved.error());
   const auto settings = read_client_security(resolved->values);

@@ -18,8 +18,9 @@ struct ClientSecurity {
 };
 
 // `path` is the value of --command-config. If the option was not given, `path` is empty, and connections are not
-// encrypted. The error is one line.
-std::expected<ClientSecurity, std::string> load_client_security(const std::string& path);
+// encrypted. The error is one line, and begins with `source`: the option or variable that has named the file.
+std::expected<ClientSecurity, std::string> load_client_security(const std::string& path,
+                                                                const std::string& source = "--command-config");
 
 // The description of the option for --help.
 inline constexpr const char* command_config_help =

@@ -6,11 +6,6 @@
 namespace hayward::tools {
 namespace {
 
-const CLI::App* find_command(const CLI::App& app, const std::string& name) {
-  const auto commands = app.get_subcommands([&](const CLI::App* command) { return command->get_name() == name; });
-  return commands.empty() ? nullptr : commands.front();
-}
-
 // Splits "-t=ID" into "-t" and "ID", and "-st=ID" into "-st" and "ID". Otherwise, CLI11 would read the value as "=ID".
 void add_short(const CLI::App& command, const std::string& argument, std::vector<std::string>& out) {
   for (std::size_t i = 1; i < argument.size(); ++i) {
@@ -36,10 +31,18 @@ std::string complete_name(const CLI::App& command, const std::string& argument) 
       if (known.starts_with(name)) candidates.push_back(known);
     }
   }
+  // Most commands got --controller after their release, so `--con` must still mean --config, and `--co`
+  // --command-config.
+  if (candidates.size() > 1) std::erase(candidates, "controller");
   return candidates.size() == 1 ? "--" + candidates.front() + argument.substr(2 + name.size()) : argument;
 }
 
 }  // namespace
+
+const CLI::App* find_command(const CLI::App& app, const std::string& name) {
+  const auto commands = app.get_subcommands([&](const CLI::App* command) { return command->get_name() == name; });
+  return commands.empty() ? nullptr : commands.front();
+}
 
 std::vector<std::string> read_arguments(const CLI::App& app, const std::vector<std::string>& given) {
   std::vector<std::string> out;

@@ -10,6 +10,9 @@
 
 namespace hayward::tools {
 
+// The command directly below `app` that has this name; nullptr if there is none.
+const CLI::App* find_command(const CLI::App& app, const std::string& name);
+
 // `app` must already have all commands and options. The result is in the order of the command line, in the form that
 // CLI11 expects.
 std::vector<std::string> read_arguments(const CLI::App& app, const std::vector<std::string>& given);

@@ -3,6 +3,7 @@
 #include "tools/check/check.h"
 
 #include "engine/base/json.h"
+#include "tools/client/controller_access.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/container_directory.h"
 #include "tools/commands/steps.h"
@@ -22,16 +23,6 @@ struct CheckArguments {
   check::Options options;
   bool json = false;
 };
-
-std::string as_shell_word(const std::string& text) {
-  const auto plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("/._-=:,@").contains(c);
-  };
-  if (std::ranges::all_of(text, plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
 
 // The values of overrides are left out, because they can be passwords.
 std::string command_after_check(const CheckArguments& arguments) {

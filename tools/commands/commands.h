@@ -25,5 +25,7 @@ void add_status(CLI::App& app, Command& chosen);
 void add_info(CLI::App& app, Command& chosen);
 void add_container(CLI::App& app, Command& chosen);
 void add_random_uuid(CLI::App& app, Command& chosen);
+void add_help(CLI::App& app, Command& chosen);
+void add_version(CLI::App& app, Command& chosen);
 
 }  // namespace hayward::tools

@@ -4,7 +4,9 @@
 
 #include <cstdlib>
 
+#include "engine/base/counted.h"
 #include "engine/base/json.h"
+#include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/steps.h"
 #include "tools/explain/private_copy.h"
@@ -19,8 +21,8 @@ namespace {
 struct ExplainArguments {
   explain::Question question;
   recovery::BackupOptions source;
-  std::string command_config;
-  bool json = false;
+  AccessFlags access;
+  bool has_from = false, json = false;
 };
 
 void print_answer(const recovery::Copy& copy, const explain::Answer& answer) {
@@ -32,7 +34,7 @@ void print_answer(const recovery::Copy& copy, const explain::Answer& answer) {
   terminal::print("History{}:\n", answer.history_start > Offset{0} ? fmt::format(", from the snapshot at offset {} on",
                                                                                  answer.history_start.value - 1)
                                                                    : "");
-  if (answer.omitted > 0) terminal::print("  ({} earlier events; --history shows more)\n", answer.omitted);
+  if (answer.omitted > 0) terminal::print("  ({}; --history shows more)\n", counted(answer.omitted, "earlier event"));
   for (const auto& event : answer.events)
     terminal::print("  {}  offset {}  {}: {}\n", recovery::utc_text(event.time_ms), event.offset.value, event.subject,
                     event.state);
@@ -77,13 +79,14 @@ void run_explain(ExplainArguments& arguments) {
   auto& source = arguments.source;
   if (arguments.question.topic.empty() == (arguments.question.broker == no_node))
     throw recovery::Stop(exit_usage, "expected either TOPIC[-PARTITION] or --broker ID");
-  if (source.directory.empty() == source.search.servers.empty())
-    throw recovery::Stop(exit_usage, "expected either --bootstrap-controller or --from DIRECTORY");
+  if (!source.directory.empty() && !arguments.access.controller.value_or("").empty())
+    throw recovery::Stop(exit_usage, "expected either --controller or --from DIRECTORY, found both");
+  if (arguments.has_from && source.directory.empty() && !arguments.access.controller)
+    throw recovery::Stop(exit_usage, "--from: expected a directory, found an empty name");
   std::unique_ptr<explain::PrivateCopy> temporary;
   if (source.directory.empty()) {
-    auto security = load_client_security(arguments.command_config);
-    if (!security) throw recovery::Stop(exit_usage, security.error());
-    source.search.security = std::move(*security);
+    if (const auto resolved = resolve_access(arguments.access, source.search); !resolved)
+      throw recovery::Stop(exit_usage, resolved.error());
     source.older_records = arguments.question.most_events > 0;
     temporary = std::make_unique<explain::PrivateCopy>();
   }
@@ -98,15 +101,15 @@ void run_explain(ExplainArguments& arguments) {
 
 void add_explain(CLI::App& app, Command& chosen) {
   auto* command =
-      app.add_subcommand("explain", "Show the state and history of a topic or broker, and why a partition is offline");
+      app.add_subcommand("explain", "Say why a partition is offline, and show the history of a topic or broker");
   auto arguments = std::make_shared<ExplainArguments>();
   auto& source = arguments->source;
   command->add_option("topic", arguments->question.topic, "TOPIC or TOPIC-PARTITION");
   command->add_option("--broker", arguments->question.broker.value, "the id of a broker")
       ->check(CLI::Range(0, INT32_MAX));
-  command->add_option("--from", source.directory, "the log directory of a controller or broker, or a backup");
-  command->add_option("--bootstrap-controller", source.search.servers, "host:port,... of one or more controllers");
-  command->add_option("--command-config", arguments->command_config, command_config_help);
+  command->add_option("--from", source.directory,
+                      "ask no controller, but read the log directory of a controller or broker, or a backup");
+  add_access_flags(*command, arguments->access);
   command->add_option("-t,--cluster-id", source.cluster_id, "needed if the controllers do not tell it to this user")
       ->excludes("--from");
   command->add_option("--timeout-ms", source.search.timeout_ms, "how long to try without progress")
@@ -116,7 +119,8 @@ void add_explain(CLI::App& app, Command& chosen) {
       ->check(CLI::Range(0, INT32_MAX))
       ->capture_default_str();
   command->add_flag("--json", arguments->json, "print one JSON object instead of text");
-  command->callback([&chosen, arguments] {
+  command->callback([&chosen, command, arguments] {
+    arguments->has_from = command->count("--from") > 0;
     chosen = [arguments] { return run_until_stop(arguments->json, [&] { run_explain(*arguments); }); };
   });
 }

@@ -47,10 +47,9 @@ int inspect(InspectOptions options) {
 }  // namespace
 
 void add_inspect(CLI::App& app, Command& chosen) {
-  auto* command = app.add_subcommand(
-      "inspect",
-      "Show and check the files that a controller wrote, Hayward or Java: a log directory, __cluster_metadata-0,\n"
-      "or a single file. It changes nothing and can run while the controller runs. Exit code 1: damage was found");
+  auto* command = app.add_subcommand("inspect", "Show and check the files that a controller wrote, Hayward or Java");
+  command->footer("It changes nothing and can run while the controller runs. Exit code 1: damage was found.\n" +
+                  app.get_footer());
   auto options = std::make_shared<InspectOptions>();
   command->add_option("path", options->paths, "a log directory, __cluster_metadata-0, or a file in them")->required();
   command->add_flag("--records", options->records,

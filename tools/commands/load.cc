@@ -8,12 +8,15 @@
 #include <cstdio>
 #include <expected>
 #include <optional>
+#include <utility>
 
+#include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
 #include "tools/load/report.h"
 #include "tools/load/runner.h"
 #include "tools/load/target.h"
 #include "tools/load/threshold.h"
+#include "tools/quorum/find_leader.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/read_file.h"
@@ -23,10 +26,12 @@
 namespace hayward::tools {
 namespace {
 
-constexpr const char* description =
-    "Test a controller, Hayward or Java, with model brokers: they register, send heartbeats, stop and return, while\n"
-    "topics are created and in-sync replicas change. Reports the latency of every kind of request";
-constexpr const char* footer = R"(Phases, in the order given by --phases:
+constexpr const char* description = "Measure a controller of a test cluster, Hayward or Java, with model brokers";
+constexpr const char* footer =
+    R"(The model brokers register, send heartbeats, stop and return, while topics are created and in-sync replicas change.
+The report has the latency of every kind of request.
+
+Phases, in the order given by --phases:
   register, unfence  every broker registers, then sends heartbeats until it is unfenced; always the first two
   steady             heartbeats for --duration seconds: at --rate per second, or in a closed loop
   create             --clients connections create --topics topics
@@ -45,6 +50,7 @@ METRIC: p50 p90 p99 p99.9 p99.99 max mean (with unit us, ms or s), errors unansw
 With thresholds, only they decide between exit codes 0 and 1. Without, any error or missing response gives exit code 1.
 
 Works with any Kafka controller from 4.0 on. Brokers and topics that it has created stay in the cluster.
+So if the address is from HAYWARD_CONTROLLER, it refuses a cluster in which other brokers run.
 
 Examples:
   300 brokers send 10,000 heartbeats per second for 30 s; fails if more than 1 of 1,000 takes longer than 5 ms:
@@ -60,8 +66,8 @@ Examples:
 Exit codes: 0 passed; 1 failed (see above); 2 wrong arguments; 4 no controller answers.)";
 
 struct LoadCommandOptions {
-  std::string controller = "127.0.0.1:9093";
-  std::string command_config;
+  AccessFlags access;
+  LeaderSearchOptions search;
   std::string phases = "register,unfence,steady";
   std::string json;     // file for the JSON report; "-" prints it instead of the text report
   std::string page;     // file for the report as a web page
@@ -136,6 +142,27 @@ int report(const LoadOutcome& outcome, const LoadCommandOptions& options, const 
   return failed ? exit_failed : exit_ok;
 }
 
+// HAYWARD_CONTROLLER may have been set for another command, and name a production cluster. Model brokers would get
+// replicas of its new topics. Returns an ExitCode.
+int protect_inherited_cluster(const LoadCommandOptions& options) {
+  if (options.search.servers_source != ValueSource::variable) return exit_ok;
+  const auto leader = find_leader(options.search);
+  if (!leader) return report_error(exit_unavailable, leader.error());
+  const LoadOptions& load = options.run.load;
+  for (const ReplicaView& observer : leader->view.observers) {
+    const bool is_controller = !observer.address.empty();
+    const bool is_model =
+        observer.id.value >= load.first_id && std::cmp_less(observer.id.value - load.first_id, load.brokers);
+    if (is_controller || is_model) continue;
+    return report_error(
+        exit_usage,
+        fmt::format("expected a test cluster in {}, found one with broker {}. Model brokers and their topics would "
+                    "stay in it. If you want that, add --controller {}",
+                    controller_variable, observer.id.value, as_shell_word(options.search.servers)));
+  }
+  return exit_ok;
+}
+
 int run_load_command(LoadCommandOptions options) {
   LoadOptions& load = options.run.load;
   auto phases = parse_phases(options.phases);
@@ -149,8 +176,8 @@ int run_load_command(LoadCommandOptions options) {
   }
   if (const std::string wrong = conflict(load, options.run.threads); !wrong.empty())
     return report_error(exit_usage, wrong);
-  const auto security = load_client_security(options.command_config);
-  if (!security) return report_error(exit_usage, security.error());
+  if (const auto resolved = resolve_access(options.access, options.search); !resolved)
+    return report_error(exit_usage, resolved.error());
   std::string earlier;
   if (!options.compare.empty()) {
     auto text = read_report(options.compare);
@@ -158,8 +185,10 @@ int run_load_command(LoadCommandOptions options) {
     if (options.page.empty()) return report_error(exit_usage, "--compare needs --report FILE");
     earlier = std::move(*text);
   }
-  const auto found = find_controller(options.controller, *security);
+  const auto found = find_controller(options.search);
   if (!found) return report_error(exit_unavailable, found.error());
+  announce_cluster(options.search, found->cluster_id, found->address);
+  if (const int code = protect_inherited_cluster(options); code != exit_ok) return code;
   raise_descriptor_limit();
   if (load.cluster_id.empty()) load.cluster_id = found->cluster_id;
   load.fetch_version = found->fetch_version;
@@ -180,9 +209,11 @@ int run_load_command(LoadCommandOptions options) {
 
 void add_broker_options(CLI::App& command, LoadCommandOptions& options) {
   LoadOptions& load = options.run.load;
-  command.add_option("--controller,--bootstrap-controller", options.controller, "host:port of a controller's listener")
+  add_access_flags(command, options.access);
+  options.search.timeout_ms = 5000;
+  command.add_option("--timeout-ms", options.search.timeout_ms, "how long to search for the active controller")
+      ->check(CLI::Range(1, 600000))
       ->capture_default_str();
-  command.add_option("--command-config", options.command_config, command_config_help);
   command.add_option("--phases", options.phases, "comma-separated list of phases (see below)")->capture_default_str();
   command.add_option("--cluster-id", load.cluster_id,
                      "the cluster id that the brokers send; default: the controller's");

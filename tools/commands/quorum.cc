@@ -5,6 +5,7 @@
 
 #include <cstdio>
 
+#include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/steps.h"
 #include "tools/explain/stop_broker.h"
@@ -24,23 +25,23 @@ namespace hayward::tools {
 namespace {
 
 constexpr const char* quorum_description =
-    "Show the state of a quorum of Hayward and Java controllers: the leader, how far each voter is behind, and which\n"
-    "nodes can be stopped safely. Add and remove voters, and move the leadership";
+    "Show and change the voters and the leader, and say which nodes can be stopped";
 constexpr const char* quorum_footer =
-    R"(--bootstrap-controller can name any controllers of the quorum; the tool finds the leader, also after a change of leader.
+    R"(--controller can name any controllers of the quorum, Hayward or Java; the tool finds the leader, also after a change of leader.
+Without this flag, may-stop, add, remove and transfer say on standard error which cluster they use.
 Examples:
   Is the quorum healthy, who leads, since when and why, and which nodes can be stopped now?
-    hayward quorum status --bootstrap-controller 10.0.0.1:9093,10.0.0.2:9093
+    hayward quorum status --controller 10.0.0.1:9093,10.0.0.2:9093
   Restart a node only if the quorum can work without it:
-    hayward quorum may-stop 3002 --bootstrap-controller 10.0.0.1:9093 && systemctl restart hayward
+    hayward quorum may-stop 3002 --controller 10.0.0.1:9093 && systemctl restart hayward
   Stop a broker only if all its partitions keep min.insync.replicas:
-    hayward quorum may-stop 1 --bootstrap-controller 10.0.0.1:9093 && systemctl stop kafka
+    hayward quorum may-stop 1 --controller 10.0.0.1:9093 && systemctl stop kafka
   Make a new controller a voter. First format it with --no-initial-controllers and start it, then run on its machine:
-    hayward quorum add --config server.properties --bootstrap-controller 10.0.0.1:9093
+    hayward quorum add --config server.properties --controller 10.0.0.1:9093
   Remove a voter, then stop it:
-    hayward quorum remove 3001 --bootstrap-controller 10.0.0.1:9093
+    hayward quorum remove 3001 --controller 10.0.0.1:9093
   Let another voter lead, without a restart:
-    hayward quorum transfer 3002 --bootstrap-controller 10.0.0.1:9093
+    hayward quorum transfer 3002 --controller 10.0.0.1:9093
 States of a voter: "current" has fetched the whole log within the last --patience-ms; "behind" fetches, but does not have the
 whole log; "silent" does not fetch. All times are by the leader's clock. A voter that does not answer this tool ("no answer")
 counts as not up to date, even if the leader has not noticed yet. The leader needs a majority of the voters to commit anything.
@@ -48,13 +49,13 @@ Exit codes: 0 healthy, yes, or done; 1 a voter is not up to date, no, or refused
 4 no controller answers, or there is no leader. `status` also exits with 1 if it finds a broker ahead or two histories.)";
 
 struct QuorumOptions {
-  ChangeOptions change{{"127.0.0.1:9093"}};
+  AccessFlags access;
+  ChangeOptions change;
   bool json = false;
   bool programs = false;
   std::size_t history = 3;
   std::int32_t node = -1;
   std::string config, directory, endpoint;
-  std::string command_config;
   bool broker = false, quorum_only = false;
   int min_insync_replicas = 0;
   std::string cluster_id;
@@ -77,7 +78,8 @@ int quorum_status(const QuorumOptions& options) {
   if (!history) report_error(0, "cannot read when the leader changed: " + history.error());
   const auto changes = history.value_or(std::vector<LeaderChange>{});
   const auto alarms = find_lost_metadata(options.change.search, &*leader);
-  print(options.json ? status_json(leader->view, changes, alarms) : status_text(leader->view, changes));
+  print(options.json ? status_json(leader->view, changes, alarms)
+                     : status_text(leader->view, changes, options.change.search));
   if (report_lost_metadata(alarms)) return exit_failed;
   return leader->view.healthy() ? exit_ok : exit_failed;
 }
@@ -92,6 +94,13 @@ int replication(const QuorumOptions& options) {
 int may_stop_command(const QuorumOptions& options) {
   auto leader = find_leader(options.change.search);
   if (!leader) return report_error(exit_unavailable, leader.error());
+  const std::string& cluster_id = leader->view.cluster_id;
+  announce_cluster(options.change.search, cluster_id, leader->address);
+  if (!options.cluster_id.empty() && !cluster_id.empty() && cluster_id != options.cluster_id) {
+    terminal::print("{} must not be stopped now: expected the cluster {}, found {} at {}; correct the address\n",
+                    options.node, options.cluster_id, cluster_id, leader->address);
+    return exit_failed;
+  }
   if (options.change.search.probe) probe(leader->view, options.change.search.security, false);
   const NodeId id{options.node};
   const ReplicaView* node = leader->view.find(id);
@@ -126,10 +135,8 @@ int may_stop_command(const QuorumOptions& options) {
                    "--broker and --cluster-id");
   }
   if (node == nullptr && !of_broker) {
-    return report_error(
-        exit_usage,
-        fmt::format("expected a voter or observer of this quorum, found {} (`hayward quorum status` lists them)",
-                    id.value));
+    return report_error(exit_usage, fmt::format("expected a voter or observer of this quorum, found {} ({} lists them)",
+                                                id.value, options.change.search.advise("quorum status")));
   }
   Verdict verdict = of_broker ? *of_broker : may_stop(leader->view, id);
   if (of_broker && verdict.allowed && is_controller) {
@@ -198,20 +205,16 @@ int transfer(const QuorumOptions& options) {
 
 using Run = int (*)(const QuorumOptions&);
 
-int run_with_security(QuorumOptions& options, Run run) {
-  auto security = load_client_security(options.command_config);
-  if (!security) return report_error(exit_usage, security.error());
-  options.change.search.security = std::move(*security);
-  return run(options);
+int run_with_access(QuorumOptions& options, Run run) {
+  const auto resolved = resolve_access(options.access, options.change.search);
+  return resolved ? run(options) : report_error(exit_usage, resolved.error());
 }
 
 CLI::App* add_sub(CLI::App& quorum, Command& chosen, const char* name, const char* text,
                   const std::shared_ptr<QuorumOptions>& options, Run run) {
   auto* sub = quorum.add_subcommand(name, text);
   auto& search = options->change.search;
-  sub->add_option("--bootstrap-controller", search.servers, "host:port,... of one or more controllers of the quorum")
-      ->capture_default_str();
-  sub->add_option("--command-config", options->command_config, command_config_help);
+  add_access_flags(*sub, options->access);
   sub->add_option("--timeout-ms", search.timeout_ms,
                   "how long to search for the leader, and how long a change may take")
       ->check(CLI::Range(1, 600000))
@@ -221,8 +224,8 @@ CLI::App* add_sub(CLI::App& quorum, Command& chosen, const char* name, const cha
       ->capture_default_str();
   sub->add_flag("!--no-probe", search.probe,
                 "do not check whether every voter answers; rely on what the leader reports");
-  sub->footer("hayward quorum --help has examples, states and exit codes.");
-  sub->callback([&chosen, options, run] { chosen = [options, run] { return run_with_security(*options, run); }; });
+  sub->footer("`hayward help quorum` has examples, states and exit codes.");
+  sub->callback([&chosen, options, run] { chosen = [options, run] { return run_with_access(*options, run); }; });
   return sub;
 }
 
@@ -246,8 +249,7 @@ void add_quorum(CLI::App& app, Command& chosen) {
   status_sub->add_option("--history", options->history, "how many changes of the leader to show")
       ->check(CLI::Range(0, 100))
       ->capture_default_str();
-  status_sub->add_flag("--programs", options->programs,
-                       "show which controllers are Hayward's (a Java controller logs an error for this request)");
+  status_sub->add_flag("--programs", options->programs, "also show the release of each Hayward controller");
   status_sub->add_flag("--json", options->json, "print one JSON object instead of text");
   auto* replication_sub = add_sub(*quorum, chosen, "replication",
                                   "show log end, lag and last fetch of every voter and observer", options, replication);
@@ -265,7 +267,8 @@ void add_quorum(CLI::App& app, Command& chosen) {
       ->add_option("--min-insync-replicas", options->min_insync_replicas,
                    "the value in the brokers' files; only used where the metadata has none")
       ->check(CLI::Range(1, INT32_MAX));
-  stop_sub->add_option("-t,--cluster-id", options->cluster_id, "needed if the controllers do not tell it to this user");
+  stop_sub->add_option("-t,--cluster-id", options->cluster_id,
+                       "answer no if the leader names another cluster; needed if it does not tell the id to this user");
   auto* add_command =
       add_sub(*quorum, chosen, "add",
               "make a running controller a voter, once it has caught up (needs kraft.version 1)", options, add);

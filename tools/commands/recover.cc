@@ -7,6 +7,7 @@
 
 #include "engine/base/json.h"
 #include "log/io/names.h"
+#include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/container_directory.h"
 #include "tools/commands/steps.h"
@@ -124,7 +125,8 @@ void add_recover(CLI::App& app, Command& chosen) {
       ->add_option("--assume-down", arguments->assumed_down,
                    "host:port,... that accept connections but are no controllers")
       ->delimiter(',');
-  command->add_option("--command-config", arguments->command_config, command_config_help);
+  command->add_option("--command-config", arguments->command_config,
+                      std::string(command_config_help) + ";\ndefault: the file of --config");
   command->add_flag("--yes", arguments->yes, "carry out the plan without asking");
   command->add_flag("--dry-run", arguments->dry_run, "show the plan, but change nothing");
   command->add_flag("--json", arguments->json, "print one JSON object instead of text; needs --yes or --dry-run");
@@ -134,15 +136,12 @@ void add_recover(CLI::App& app, Command& chosen) {
 }
 
 void add_backup(CLI::App& app, Command& chosen) {
-  auto* command =
-      app.add_subcommand("backup", "Copy the metadata log of a running quorum of Hayward or Java controllers");
+  auto* command = app.add_subcommand("backup", "Copy the metadata log of a running quorum, Hayward or Java");
   auto options = std::make_shared<recovery::BackupOptions>();
-  auto file = std::make_shared<std::string>();
+  auto access = std::make_shared<AccessFlags>();
   command->add_option("directory", options->directory, "a new or empty directory, or a backup to bring up to date")
       ->required();
-  command->add_option("--bootstrap-controller", options->search.servers, "host:port,... of one or more controllers")
-      ->required();
-  command->add_option("--command-config", *file, command_config_help);
+  add_access_flags(*command, *access);
   command->add_option("-t,--cluster-id", options->cluster_id, "refuse any other cluster");
   command->add_flag("--follow", options->follow, "stay current until SIGTERM, also across changes of the leader");
   command->add_option("--timeout-ms", options->search.timeout_ms, "how long to try without progress")
@@ -155,13 +154,12 @@ void add_backup(CLI::App& app, Command& chosen) {
       ->capture_default_str();
   command->add_flag("--dry-run", options->dry_run, "show the plan, but change nothing");
   command->add_flag("--json", options->json, "print a JSON object instead of text; with --follow, one for each leader");
-  command->callback([&chosen, options, file] {
-    chosen = [options, file] {
+  command->callback([&chosen, options, access] {
+    chosen = [options, access] {
       return run_until_stop(options->json, [&] {
         if (options->directory.empty()) throw recovery::Stop(exit_usage, "expected a directory, found an empty name");
-        auto security = load_client_security(*file);
-        if (!security) throw recovery::Stop(exit_usage, security.error());
-        options->search.security = std::move(*security);
+        if (const auto resolved = resolve_access(*access, options->search); !resolved)
+          throw recovery::Stop(exit_usage, resolved.error());
         recovery::back_up(*options);
       });
     };

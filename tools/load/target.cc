@@ -5,10 +5,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <thread>
 
-#include "schemas/messages/api_versions_request.h"
-#include "schemas/messages/api_versions_response.h"
 #include "schemas/messages/describe_cluster_request.h"
 #include "schemas/messages/describe_cluster_response.h"
 #include "schemas/messages/fetch_request.h"
@@ -17,7 +16,6 @@
 namespace hayward::tools {
 namespace {
 
-constexpr int timeout_ms = 5000;
 constexpr std::int16_t oldest_fetch = 17, newest_fetch = 18;
 
 // Asks the controller behind `client` which controller is active.
@@ -38,32 +36,37 @@ std::expected<FoundController, std::string> find_active(Client& client, const st
 }
 
 std::int16_t fetch_version(Client& client) {
-  messages::ApiVersionsRequest request;
-  request.client_software_name = "hayward-load";
-  request.client_software_version = "1";
-  const auto answer = client.call<messages::ApiVersionsResponse>(request, 3);
-  if (!answer) return oldest_fetch;
-  for (const auto& api : answer->api_keys) {
-    if (api.api_key == messages::FetchRequest::api_key) return std::clamp(api.max_version, oldest_fetch, newest_fetch);
-  }
-  return oldest_fetch;
+  const auto peer = client.peer();
+  return peer && peer->knows(messages::FetchRequest::api_key, newest_fetch) ? newest_fetch : oldest_fetch;
+}
+
+std::expected<FoundController, std::string> ask_in_turn(const ControllerAccess& access) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(access.timeout_ms);
+  std::map<std::string, std::string> problems;
+  std::vector<std::string> addresses = access.addresses();
+  do {
+    for (const std::string& address : std::exchange(addresses, {})) {
+      auto client = Client::connect(address, access.timeout_of_one_ms(), access.security);
+      auto found = client ? find_active(*client, address) : std::unexpected(client.error());
+      if (found) return found;
+      problems[address] = found.error();
+      if (client && client->usable()) addresses.push_back(address);
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  } while (!addresses.empty() && std::chrono::steady_clock::now() < deadline);
+  std::string text;
+  for (const auto& [address, problem] : problems) text += (text.empty() ? "" : ". ") + problem;
+  return std::unexpected(text);
 }
 
 }  // namespace
 
-std::expected<FoundController, std::string> find_controller(const std::string& address,
-                                                            const ClientSecurity& security) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
-  auto client = Client::connect(address, timeout_ms, security);
-  if (!client) return std::unexpected(client.error());
-  auto found = find_active(*client, address);
-  while (!found && client->usable() && std::chrono::steady_clock::now() < deadline) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    found = find_active(*client, address);
-  }
-  if (!found) return found;
-  auto active = Client::connect(found->address, timeout_ms, security);
-  if (!active) return std::unexpected(active.error());
+std::expected<FoundController, std::string> find_controller(const ControllerAccess& access) {
+  const ClientSecurity& security = access.security;
+  auto found = ask_in_turn(access);
+  if (!found) return std::unexpected(access.with_sources(found.error()));
+  auto active = Client::connect(found->address, access.timeout_ms, security);
+  if (!active) return std::unexpected(access.with_sources(active.error()));
   found->fetch_version = fetch_version(*active);
   found->target.length = active->peer_address(found->target.address);
   found->target.tls = security.tls;

@@ -1,13 +1,12 @@
-// Finds the active controller of a cluster: asks the controller that was named on the command line. Works with Hayward
-// and with Java's controller.
-// Owner: `hayward load`. Runs on the main thread.
+// Finds the active controller of a cluster: asks the controllers that were named on the command line. Works with
+// Hayward and with Java's controller. Owner: `hayward load`. Runs on the main thread.
 #pragma once
 
 #include <cstdint>
 #include <expected>
 #include <string>
 
-#include "tools/client/client_security.h"
+#include "tools/client/controller_access.h"
 #include "tools/load/options.h"
 
 namespace hayward::tools {
@@ -19,7 +18,8 @@ struct FoundController {
   LoadTarget target;
 };
 
-// Retries for 5 s, because a controller that has just started refuses the question until it has read its metadata.
-std::expected<FoundController, std::string> find_controller(const std::string& address, const ClientSecurity& security);
+// Retries until the timeout, because a controller that has just started refuses the question until it has read its
+// metadata. An address that does not answer is not asked again.
+std::expected<FoundController, std::string> find_controller(const ControllerAccess& access);
 
 }  // namespace hayward::tools

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <thread>
 
+#include "engine/base/counted.h"
 #include "schemas/messages/add_raft_voter_request.h"
 #include "schemas/messages/add_raft_voter_response.h"
 #include "schemas/messages/remove_raft_voter_request.h"
@@ -28,22 +29,24 @@ constexpr const char* configured_voters =
     "the voters are configured by controller.quorum.voters (kraft.version 0) and cannot be changed at run time; to "
     "change that, upgrade first: kafka-features upgrade --feature kraft.version=1";
 
-std::string advice_for(ErrorCode error) {
+std::string advice_for(ErrorCode error, const ControllerAccess& access) {
   switch (error) {
     case ErrorCode::unsupported_version: return configured_voters;
     case ErrorCode::request_timed_out:
       return "another change is not committed yet, or the leader cannot reach the new controller, or it has not caught "
              "up; try again";
     case ErrorCode::duplicate_voter: return "it is already a voter; to change its directory, remove it first";
-    case ErrorCode::voter_not_found: return "`hayward quorum replication` shows the ids and directories of the voters";
+    case ErrorCode::voter_not_found:
+      return access.advise("quorum replication") + " shows the ids and directories of the voters";
     case ErrorCode::cluster_authorization_failed: return "this needs the right to ALTER the cluster";
     default: return "nothing was changed";
   }
 }
 
-std::unexpected<Refusal> refused_by(const Leader& leader, ErrorCode error, std::optional<std::string_view> message) {
+std::unexpected<Refusal> refused_by(const Leader& leader, ErrorCode error, std::optional<std::string_view> message,
+                                    const ControllerAccess& access) {
   return refuse(fmt::format("{}: the leader refused: {}{}{} ({})", leader.address, name(error), message ? ", " : "",
-                            message.value_or(""), advice_for(error)));
+                            message.value_or(""), advice_for(error, access)));
 }
 
 // Opens a new connection for a change. It needs a longer timeout than the search for the leader, because the leader
@@ -61,8 +64,8 @@ std::expected<QuorumView, Refusal> wait_until(const ChangeOptions& options, Cond
     auto leader = find_leader(options.search);
     if (leader && condition(leader->view)) return std::move(leader->view);
     if (std::chrono::steady_clock::now() > deadline) {
-      return refuse(
-          "the leader accepted the change, but it is not visible in the quorum yet; check `hayward quorum status`");
+      return refuse("the leader accepted the change, but it is not visible in the quorum yet; check " +
+                    options.search.advise("quorum status"));
     }
     std::this_thread::sleep_for(retry_pause);
   }
@@ -93,7 +96,7 @@ std::string objection_to_adding(const QuorumView& view, const core::Voter& voter
   if (known->state == ReplicaState::silent)
     return fmt::format("{} has stopped fetching; check that it runs and can reach the leader", voter.id.value);
   if (known->state == ReplicaState::behind) {
-    return fmt::format("{} is {} records behind; wait until it has caught up", voter.id.value, known->lag);
+    return fmt::format("{} is {} behind; wait until it has caught up", voter.id.value, counted(known->lag, "record"));
   }
   return {};
 }
@@ -103,6 +106,7 @@ std::string objection_to_adding(const QuorumView& view, const core::Voter& voter
 std::expected<QuorumView, Refusal> add_voter(const ChangeOptions& options, const core::Voter& voter) {
   auto leader = find_leader(options.search);
   if (!leader) return unavailable(leader.error());
+  announce_cluster(options.search, leader->view.cluster_id, leader->address);
   const auto is_added = [&voter](const QuorumView& view) {
     const ReplicaView* r = view.find(voter.id);
     return r != nullptr && r->voter && r->directory == voter.directory;
@@ -131,7 +135,7 @@ std::expected<QuorumView, Refusal> add_voter(const ChangeOptions& options, const
   if (!answer) return unavailable(answer.error());
   const bool has_joined = answer->error_code == ErrorCode::duplicate_voter && !options.force;
   if (answer->error_code != ErrorCode::none && !has_joined)
-    return refused_by(*leader, answer->error_code, answer->error_message);
+    return refused_by(*leader, answer->error_code, answer->error_message, options.search);
   return wait_until(options, is_added);
 }
 
@@ -139,6 +143,7 @@ std::expected<QuorumView, Refusal> remove_voter(const ChangeOptions& options, No
                                                 std::optional<DirectoryId> directory) {
   auto leader = find_leader(options.search);
   if (!leader) return unavailable(leader.error());
+  announce_cluster(options.search, leader->view.cluster_id, leader->address);
   if (options.search.probe) probe(leader->view, options.search.security, false);
   if (are_configured(leader->view)) return refuse(configured_voters);
   std::vector<const ReplicaView*> matching;
@@ -166,7 +171,8 @@ std::expected<QuorumView, Refusal> remove_voter(const ChangeOptions& options, No
   if (!client) return unavailable(client.error());
   const auto answer = client->call<messages::RemoveRaftVoterResponse>(request, 0);
   if (!answer) return unavailable(answer.error());
-  if (answer->error_code != ErrorCode::none) return refused_by(*leader, answer->error_code, answer->error_message);
+  if (answer->error_code != ErrorCode::none)
+    return refused_by(*leader, answer->error_code, answer->error_message, options.search);
   return wait_until(options, [&](const QuorumView& view) {
     return std::ranges::none_of(view.voters, [&](const ReplicaView& v) { return v.id == id && v.directory == chosen; });
   });

@@ -8,15 +8,12 @@
 #include <thread>
 #include <utility>
 
-#include "schemas/messages/api_versions_request.h"
-#include "schemas/messages/api_versions_response.h"
 #include "schemas/messages/describe_cluster_request.h"
 #include "schemas/messages/describe_cluster_response.h"
 #include "schemas/messages/describe_quorum_request.h"
 #include "schemas/messages/describe_quorum_response.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/hayward_status_response.h"
-#include "tools/server/config/text.h"
 
 namespace hayward::tools {
 namespace {
@@ -28,25 +25,6 @@ constexpr int probe_ms = 1000;
 constexpr int describe_cluster_ms = 300;  // short: Hayward does not answer DescribeCluster until it knows a leader
 constexpr auto round_pause = std::chrono::milliseconds(100);
 constexpr std::int8_t controllers = 2;  // the endpoint type with which DescribeCluster returns controllers
-
-std::expected<QuorumView, ErrorCode> describe(Client& client, std::int64_t patience_ms, std::string& fault) {
-  Arena arena;
-  messages::DescribeQuorumRequest request;
-  auto& topic = request.topics.push_back(arena);
-  topic.topic_name = "__cluster_metadata";
-  topic.partitions.push_back(arena);
-  const auto answer = client.call<messages::DescribeQuorumResponse>(request, 2);
-  if (!answer) {
-    fault = answer.error();
-    return std::unexpected(ErrorCode::network_exception);
-  }
-  if (answer->error_code != ErrorCode::none) return std::unexpected(answer->error_code);
-  if (answer->topics.size() != 1 || answer->topics[0].partitions.size() != 1)
-    return std::unexpected(ErrorCode::unknown_server_error);
-  if (const auto error = answer->topics[0].partitions[0].error_code; error != ErrorCode::none)
-    return std::unexpected(error);
-  return make_view(*answer, patience_ms);
-}
 
 // What one controller knows about the quorum.
 struct Cluster {
@@ -81,18 +59,20 @@ void add_cluster(Client& client, QuorumView& view) {
 
 class Search {
  public:
-  explicit Search(const LeaderSearchOptions& options)
-      : options_(options), candidates_(config::split_list(options.servers)) {}
+  explicit Search(const LeaderSearchOptions& options) : options_(options), candidates_(options.addresses()) {}
 
   std::expected<Leader, std::string> run() {
-    if (candidates_.empty())
-      return std::unexpected("--bootstrap-controller: expected host:port[,host:port...], found nothing");
+    if (candidates_.empty()) return std::unexpected("--controller: expected host:port[,host:port...], found nothing");
     const auto deadline = Clock::now() + std::chrono::milliseconds(options_.timeout_ms);
     do {
       for (std::size_t i = 0; i < candidates_.size(); ++i) {
         const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now()).count();
         if (left <= 0 || (left < last_attempt_ms && problems_.contains(candidates_[i]))) break;
-        if (auto leader = ask(candidates_[i], static_cast<int>(std::min<std::int64_t>(left, one_controller_ms))))
+        // An address that hangs must leave time for those that were never asked.
+        const auto unasked =
+            std::ranges::count_if(candidates_, [this](const std::string& other) { return !problems_.contains(other); });
+        const std::int64_t share = left / std::max<std::int64_t>(unasked, 1);
+        if (auto leader = ask(candidates_[i], static_cast<int>(std::clamp<std::int64_t>(share, 1, one_controller_ms))))
           return std::move(*leader);
         if (not_authorized_) return std::unexpected(error_text());
       }
@@ -110,7 +90,7 @@ class Search {
       return std::nullopt;
     }
     std::string fault;
-    auto view = describe(*client, options_.patience_ms, fault);
+    auto view = describe_quorum(*client, options_.patience_ms, fault);
     if (view) {
       add_cluster(*client, *view);
       return Leader{std::move(*client), address, std::move(*view)};
@@ -143,7 +123,7 @@ class Search {
                                  options_.timeout_ms);
     // An error is one line, because report_error() escapes line breaks.
     for (const auto& [address, line] : problems_) text += ". " + line;
-    return text;
+    return options_.with_sources(text);
   }
 
   const LeaderSearchOptions& options_;
@@ -153,33 +133,49 @@ class Search {
   bool not_authorized_ = false;
 };
 
-bool answers_at(const std::string& address, const ClientSecurity& security) {
-  auto client = Client::connect(address, probe_ms, security);
-  if (!client) return false;
-  messages::ApiVersionsRequest request;
-  request.client_software_name = "hayward-quorum";
-  request.client_software_version = "1";
-  return client->call<messages::ApiVersionsResponse>(request, 3).has_value();
-}
-
-std::string program_at(const std::string& address, const ClientSecurity& security) {
-  auto client = Client::connect(address, probe_ms, security);
-  if (!client) return {};
-  const auto answer = client->call<messages::HaywardStatusResponse>(messages::HaywardStatusRequest{}, 0);
+std::string release_of_hayward(Client& client) {
+  const auto answer = client.call<messages::HaywardStatusResponse>(messages::HaywardStatusRequest{}, 0);
   return answer ? "Hayward " + std::string(answer->version) : "other";
 }
 
+void probe_replica(ReplicaView& replica, const ClientSecurity& security, bool programs) {
+  replica.answers = false;
+  auto client = Client::connect(replica.address, probe_ms, security);
+  if (!client) return;
+  const auto peer = client->peer();
+  if (!peer) return;
+  replica.answers = true;
+  replica.implementation = json_name(peer->implementation());
+  if (programs) replica.program = release_of_hayward(*client);
+}
+
 }  // namespace
+
+std::expected<QuorumView, ErrorCode> describe_quorum(Client& client, std::int64_t patience_ms, std::string& fault) {
+  Arena arena;
+  messages::DescribeQuorumRequest request;
+  auto& topic = request.topics.push_back(arena);
+  topic.topic_name = "__cluster_metadata";
+  topic.partitions.push_back(arena);
+  const auto answer = client.call<messages::DescribeQuorumResponse>(request, 2);
+  if (!answer) {
+    fault = answer.error();
+    return std::unexpected(ErrorCode::network_exception);
+  }
+  if (answer->error_code != ErrorCode::none) return std::unexpected(answer->error_code);
+  if (answer->topics.size() != 1 || answer->topics[0].partitions.size() != 1)
+    return std::unexpected(ErrorCode::unknown_server_error);
+  if (const auto error = answer->topics[0].partitions[0].error_code; error != ErrorCode::none)
+    return std::unexpected(error);
+  return make_view(*answer, patience_ms);
+}
 
 std::expected<Leader, std::string> find_leader(const LeaderSearchOptions& options) { return Search(options).run(); }
 
 void probe(QuorumView& view, const ClientSecurity& security, bool programs) {
   for (auto* group : {&view.voters, &view.observers})
-    for (auto& r : *group) {
-      if (r.address.empty()) continue;
-      r.answers = answers_at(r.address, security);
-      if (programs && *r.answers) r.program = program_at(r.address, security);
-    }
+    for (auto& r : *group)
+      if (!r.address.empty()) probe_replica(r, security, programs);
 }
 
 }  // namespace hayward::tools

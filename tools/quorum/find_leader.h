@@ -8,16 +8,14 @@
 #include <vector>
 
 #include "tools/client/client.h"
+#include "tools/client/controller_access.h"
 #include "tools/server/monitor/quorum/view.h"
 
 namespace hayward::tools {
 
-struct LeaderSearchOptions {
-  std::string servers;     // host:port,...
-  int timeout_ms = 10000;  // for the whole search; one controller that does not answer takes only a part of this time
+struct LeaderSearchOptions : ControllerAccess {
   std::int64_t patience_ms = 3000;  // see make_view()
   bool probe = true;                // see probe()
-  ClientSecurity security{};
 };
 
 struct Leader {
@@ -26,12 +24,16 @@ struct Leader {
   QuorumView view;
 };
 
+// Only the leader describes the quorum; the others answer with an error code. If there is no response, the error is
+// network_exception, and `fault` says why.
+std::expected<QuorumView, ErrorCode> describe_quorum(Client& client, std::int64_t patience_ms, std::string& fault);
+
 // The error has one line for each controller that was asked, with its problem.
 std::expected<Leader, std::string> find_leader(const LeaderSearchOptions& options);
 
 // Checks whether each replica answers at its address, and stores the result in `view`. This finds a node that has just
-// stopped, even if the leader does not know it yet. With `programs`, also finds out which controllers are Hayward's:
-// this uses Hayward's private status request, which Java's controllers log as an error.
+// stopped, even if the leader does not know it yet. It also finds out which controllers are Java's, and
+// with `programs`, which release each of Hayward's has.
 void probe(QuorumView& view, const ClientSecurity& security, bool programs);
 
 }  // namespace hayward::tools

@@ -25,9 +25,14 @@ std::string list(const std::vector<NodeId>& ids) {
 
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
 
+// Empty if the node was not asked, or has not answered.
+std::string program_text(const ReplicaView& r) {
+  if (r.implementation == "hayward") return r.program.starts_with("Hayward") ? r.program : "Hayward";
+  return r.implementation == "java" ? "Java" : r.implementation;
+}
+
 std::string answer_text(const ReplicaView& r) {
-  if (!r.answers) return "-";
-  return !*r.answers ? "no answer" : r.program.empty() ? "answers" : r.program;
+  return r.answers.value_or(true) ? or_dash(program_text(r)) : "no answer";
 }
 
 std::string verdict_text(const Verdict& verdict) {
@@ -45,9 +50,9 @@ std::string summary(const QuorumView& view) {
 
 std::string leader_lines(const QuorumView& view, const std::vector<LeaderChange>& history) {
   const ReplicaView* leader = view.find(view.leader);
-  std::string text =
-      terminal::format("leader     {}{} in epoch {}", view.leader.value,
-                       leader && !leader->program.empty() ? " (" + leader->program + ")" : "", view.epoch.value);
+  const std::string program = leader != nullptr ? program_text(*leader) : "";
+  std::string text = terminal::format("leader     {}{} in epoch {}", view.leader.value,
+                                      program.empty() ? "" : " (" + program + ")", view.epoch.value);
   if (history.empty()) return text + "\n";
   const LeaderChange& now = history[0];
   text += fmt::format(", for {}, since {}", duration_text(std::max<std::int64_t>(0, view.now_ms - now.time_ms)),
@@ -65,6 +70,7 @@ void add_replica(Json& json, const QuorumView& view, const ReplicaView& r) {
   json.key("voter").value(r.voter).key("state").value(name(r.state)).key("address").value(r.address);
   json.key("program").value(r.program).key("answers").value(r.answers).key("log_end").value(r.log_end).key("lag").value(
       r.lag);
+  json.key("implementation").value(r.implementation.empty() ? std::string("unknown") : r.implementation);
   json.key("fetched_ago_ms").value(r.fetched_ago_ms).key("caught_up_ago_ms").value(r.caught_up_ago_ms);
   const Verdict verdict = may_stop(view, r.id);
   json.key("may_stop").begin_object().key("allowed").value(verdict.allowed).key("reason").value(verdict.reason);
@@ -111,13 +117,15 @@ std::string duration_text(std::int64_t ms) {
   return fmt::format("{} d {} h", s / 86400, s / 3600 % 24);
 }
 
-std::string status_text(const QuorumView& view, const std::vector<LeaderChange>& history) {
-  std::string text = terminal::format("cluster    {}\n", or_dash(view.cluster_id)) + leader_lines(view, history);
+std::string status_text(const QuorumView& view, const std::vector<LeaderChange>& history,
+                        const ControllerAccess& access) {
+  std::string text = terminal::format("cluster    {}\n", view.cluster_id.empty() ? "unknown" : view.cluster_id) +
+                     leader_lines(view, history);
   text += view.high_watermark < 0
               ? fmt::format("committed  nothing in this epoch yet; the leader's log ends at {}\n", view.log_end)
               : fmt::format("committed  up to {}; the leader's log ends at {}\n", view.high_watermark, view.log_end);
   text += fmt::format("voters     {}\n", summary(view));
-  text += fmt::format("{:>11}  {:<13} {:<22} {:<8} {:>7}  {:<13} {}\n", "node", "answers", "address", "state", "behind",
+  text += fmt::format("{:>11}  {:<13} {:<22} {:<8} {:>7}  {:<13} {}\n", "node", "program", "address", "state", "behind",
                       "fetched", "can be stopped");
   for (const auto* group : {&view.voters, &view.observers})
     for (const auto& r : *group)
@@ -125,7 +133,7 @@ std::string status_text(const QuorumView& view, const std::vector<LeaderChange>&
           "{:>11}  {:<13} {:<22} {:<8} {:>7}  {:<13} {}\n", fmt::format("{}{}", r.id.value, r.voter ? "" : " (obs.)"),
           answer_text(r), or_dash(r.address), name(r.state), r.lag, ago_text(r.fetched_ago_ms),
           r.voter || !r.address.empty() ? verdict_text(may_stop(view, r.id))
-                                        : fmt::format("ask `hayward quorum may-stop {}`", r.id.value));
+                                        : "ask " + access.advise("quorum may-stop", std::to_string(r.id.value)));
   return text;
 }
 
@@ -156,8 +164,9 @@ std::string replication_text(const QuorumView& view) {
   for (const auto* group : {&view.voters, &view.observers})
     for (const auto& r : *group)
       text += terminal::format("{:>8} {:<9} {:<8} {:<22} {:>12} {:>8}  {:<14} {:<14} {}\n", r.id.value,
-                               r.voter ? "voter" : "observer", name(r.state), r.directory.to_string(), r.log_end, r.lag,
-                               ago_text(r.fetched_ago_ms), ago_text(r.caught_up_ago_ms), or_dash(r.address));
+                               r.voter ? "voter" : "observer", name(r.state), r.directory.to_string(),
+                               terminal::or_unknown(r.log_end), r.lag, ago_text(r.fetched_ago_ms),
+                               ago_text(r.caught_up_ago_ms), or_dash(r.address));
   return text;
 }
 

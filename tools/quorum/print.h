@@ -5,13 +5,16 @@
 #include <string>
 #include <vector>
 
+#include "tools/client/controller_access.h"
 #include "tools/quorum/history.h"
 #include "tools/server/monitor/quorum/view.h"
 
 namespace hayward::tools {
 
-// The output of `hayward quorum status`. `history` has the newest change first and may be empty.
-std::string status_text(const QuorumView& view, const std::vector<LeaderChange>& history);
+// The output of `hayward quorum status`. `history` has the newest change first and may be empty. `access` is for the
+// commands that the text advises.
+std::string status_text(const QuorumView& view, const std::vector<LeaderChange>& history,
+                        const ControllerAccess& access = {});
 std::string status_json(const QuorumView& view, const std::vector<LeaderChange>& history,
                         const std::vector<std::string>& alarms = {});
 

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <thread>
 
+#include "engine/base/counted.h"
 #include "schemas/messages/hayward_transfer_request.h"
 #include "schemas/messages/hayward_transfer_response.h"
 #include "tools/server/process/exit_code.h"
@@ -22,30 +23,41 @@ std::unexpected<Refusal> not_transferred(std::string line, int exit_code = exit_
 
 // Why this follower should not lead; empty if it can.
 std::string objection_to_leading(const ReplicaView& voter) {
-  if (voter.state == ReplicaState::behind) return fmt::format("it is {} records behind", voter.lag);
+  if (voter.state == ReplicaState::behind) return fmt::format("it is {} behind", counted(voter.lag, "record"));
   if (voter.state == ReplicaState::silent) return "it does not fetch";
   return voter.answers.value_or(true) ? "" : "it does not answer at " + voter.address;
 }
 
-std::expected<NodeId, Refusal> best_successor(const QuorumView& view) {
+std::expected<NodeId, Refusal> best_successor(const QuorumView& view, const ControllerAccess& access) {
   const ReplicaView* best = nullptr;
   for (const ReplicaView& voter : view.voters) {
     if (voter.id == view.leader || !objection_to_leading(voter).empty()) continue;
     if (best == nullptr || voter.lag < best->lag) best = &voter;
   }
   if (best != nullptr) return best->id;
-  return not_transferred("expected another voter that is up to date, found none; check `hayward quorum status`");
+  return not_transferred("expected another voter that is up to date, found none; check " +
+                         access.advise("quorum status"));
 }
 
-std::expected<NodeId, Refusal> check_successor(const QuorumView& view, NodeId id, bool force) {
+std::expected<NodeId, Refusal> check_successor(const QuorumView& view, NodeId id, const ChangeOptions& options) {
   const ReplicaView* voter = view.find(id);
   if (voter == nullptr || !voter->voter) {
-    return not_transferred(fmt::format("expected a voter, found {} (`hayward quorum status` lists them)", id.value));
+    return not_transferred(
+        fmt::format("expected a voter, found {} ({} lists them)", id.value, options.search.advise("quorum status")));
   }
   const std::string objection = objection_to_leading(*voter);
-  if (objection.empty() || force) return id;
+  if (objection.empty() || options.force) return id;
   return not_transferred(
       fmt::format("{} cannot lead: {}; bring it up to date first (nothing was changed)", id.value, objection));
+}
+
+std::optional<Refusal> refusal_of_java(Leader& leader) {
+  const auto peer = leader.client.peer();
+  if (!peer || peer->implementation() != Implementation::java) return std::nullopt;
+  return Refusal{
+      exit_failed,
+      leader.address +
+          ": the leader is Java's controller, which cannot be asked to hand over; restart it with SIGTERM instead"};
 }
 
 struct NoHandOver {
@@ -62,7 +74,7 @@ std::expected<void, NoHandOver> ask_to_hand_over(const Leader& leader, NodeId to
   const auto answer = client->call<messages::HaywardTransferResponse>(request, 0);
   if (!answer) {
     std::string line = fmt::format(
-        "{}: the leader did not answer the request to hand over. Java's controllers and older releases of "
+        "{}: the leader did not answer the request to hand over. Older releases of "
         "Hayward do not know it; restart such a leader with SIGTERM instead",
         leader.address);
     return std::unexpected(NoHandOver{{exit_failed, std::move(line)}});
@@ -95,6 +107,7 @@ std::expected<QuorumView, Refusal> hand_over_again(NodeId to, const LeaderSearch
     auto leader = find_leader(options);
     if (!leader) return not_transferred(leader.error(), exit_unavailable);
     if (leader->view.leader == to) return std::move(leader->view);
+    if (const auto refusal = refusal_of_java(*leader)) return std::unexpected(*refusal);
     const auto asked = ask_to_hand_over(*leader, to, options);
     if (asked) return wait_for_successor(leader->view, options);
     if (!asked.error().may_pass || std::chrono::steady_clock::now() >= deadline)
@@ -125,11 +138,13 @@ std::expected<Transferred, Refusal> repeat_until_leading(NodeId wanted, QuorumVi
 std::expected<Transferred, Refusal> transfer_leadership(const ChangeOptions& options, std::optional<NodeId> wanted) {
   auto leader = find_leader(options.search);
   if (!leader) return not_transferred(leader.error(), exit_unavailable);
+  announce_cluster(options.search, leader->view.cluster_id, leader->address);
   QuorumView& before = leader->view;
   if (wanted == before.leader) return Transferred{before.leader, before};
   if (options.search.probe) probe(before, options.search.security, false);
-  const auto to = wanted ? check_successor(before, *wanted, options.force) : best_successor(before);
+  const auto to = wanted ? check_successor(before, *wanted, options) : best_successor(before, options.search);
   if (!to) return std::unexpected(to.error());
+  if (const auto refusal = refusal_of_java(*leader)) return std::unexpected(*refusal);
   if (options.dry_run) return Transferred{*to, before};
   if (const auto asked = ask_to_hand_over(*leader, *to, options.search); !asked)
     return std::unexpected(asked.error().refusal);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <cstdint>
 #include <cstdio>
 #include <string>
 #include <string_view>
@@ -18,6 +19,9 @@ auto shown(const T& value) {
   if constexpr (std::is_convertible_v<T, std::string_view>) return printable(value);
   else return value;
 }
+
+// The protocol has -1 for an offset, an id or an epoch that is not known.
+inline std::string or_unknown(std::int64_t number) { return number < 0 ? "unknown" : std::to_string(number); }
 
 template <class... T>
 std::string format(fmt::format_string<T...> pattern, T&&... values) {

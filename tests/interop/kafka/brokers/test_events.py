@@ -70,7 +70,8 @@ def test_a_day_with_two_brokers(cluster, jvm, tmp_path):
         assert "forwarded" not in logged(controller, f'ACL that allows "User:carol" from "*" to READ TOPIC "orders" was {done}')
     change(f"configs --alter --broker 1 --add-config cordoned.log.dirs={first.data}", '"cordoned.log.dirs" of broker "1"')
     logged(controller, "broker 1 ", "changed its cordoned log directories")
-    eventually(controller, ("status",), 0, "1 of 1 directories cordoned")
+    eventually(controller, ("status",), 0, "1 of 1 directory cordoned")
+    assert "found a broker's" in hayward(first, "status").stderr and "Unexpected api key" not in first.log()
 
     second.stop(120)
     logged(controller, "broker 2 ", "began a controlled shutdown")

@@ -1,13 +1,17 @@
 """`hayward quorum` with quorums of three: its output, its exit codes, and voters that it adds and removes."""
+import contextlib
 import itertools
 import json
+import re
 import subprocess
 import time
 
 import pytest
 
+from tests.harness import commands
 from tests.harness import quorum as quorums
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
+from tests.harness.single_voter import register_broker
 
 KINDS = ["hayward", "java"]
 VOTERS_CHANGE = KINDS
@@ -39,6 +43,42 @@ def wait_until_healthy(where):
         [str(HAYWARD), "quorum", "status", "--bootstrap-controller", where], capture_output=True).returncode == 0, 60, 0.2)
 
 
+def check_status_of_java(quorum, leader, standby, temporary):
+    """`hayward status` shows what Java can tell, and no command makes Java log a stack trace."""
+    register_broker(*quorum.addresses)
+    with contextlib.closing(quorum.creator("orders")) as creator:
+        creator.create()
+    logged = {node: len(node.log()) for node in quorum.nodes.values()}
+    temporary.mkdir()
+    text = commands.run_until(0, "1 topic, 1 partition", "status", "--controller", standby.bootstrap, TMPDIR=temporary).stdout
+    for part in (f"node {standby.node_id} of cluster {CLUSTER_ID}, Java's controller", "role:      standby", f"leader {leader.node_id}, epoch",
+                 f"voter {leader.node_id} at {leader.bootstrap}", "metadata.version=4.4-IV2", "brokers:   1"):
+        assert part in text
+    commands.run_until(0, " 1 fenced ", "status", "--controller", leader.bootstrap, TMPDIR=temporary)  # its lease has ended
+    check = ("status", "--fail-if-offline", "--json", "--controller", standby.bootstrap)
+    told = json.loads(commands.run_until(1, "1 partition is offline", *check, TMPDIR=temporary).stdout)
+    assert (told["implementation"], told["node"], told["active"], told["features"]["metadata.version"]) == ("java", leader.node_id, True, 33)
+    assert told["metadata"]["offline_partitions"] == [f"{creator.acknowledged[0]}-0"]
+    commands.run_until(4, "offline partitions is unknown: cannot read the metadata log", *check, TMPDIR=temporary / "missing")
+    with subprocess.Popen([HAYWARD, "status", "--watch", "--json", "--interval-ms", "100", "--controller", quorum.bootstrap],
+                          env={"TMPDIR": temporary}, stdout=subprocess.PIPE) as watch:
+        try:
+            for _ in range(2):
+                wait_until("the watch shows it", lambda: b'"offline":1' in watch.stdout.readline())
+        finally:
+            watch.terminate()
+    assert list(temporary.iterdir()) == []
+
+    where = ("--controller", standby.bootstrap)
+    commands.run_until(0, f"leader     {leader.node_id} (Java)", "quorum", "status", "--programs", *where)
+    commands.run_until(1, "the leader is Java's controller", "quorum", "transfer", *where)
+    commands.run_until(0, "1 can be stopped", "quorum", "may-stop", 1, *where)
+    commands.run_until(0, "offline, replicas 1", "explain", creator.acknowledged[0], *where)
+    for node, since in logged.items():
+        assert not re.search(r"^\tat ", node.log()[since:], re.M), node.log()[since:]
+        assert "Unexpected api key" not in node.log()
+
+
 @pytest.mark.parametrize("kind", KINDS)
 def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     """With static voters, `status` needs the address of only one voter, and `remove` is refused. After the leader is
@@ -54,6 +94,8 @@ def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     assert told["healthy"] and told["leader"] == first.node_id and told["cluster"] == CLUSTER_ID and told["spare"] == 1
     programs = {v["program"].split()[0] for v in json.loads(run("status", "--json", "--programs", "--bootstrap-controller", one_follower))["voters"]}
     assert programs == {"other" if isinstance(first, quorums.processes.JavaController) else "Hayward"}
+    is_java = isinstance(first, quorums.processes.JavaController)
+    assert {v["implementation"] for v in told["voters"]} == {"java" if is_java else "hayward"}
     assert [v["address"] for v in told["voters"]] == [p.bootstrap for p in quorum.nodes.values()]
     newest = told["changes"][0]
     assert newest["leader"] == first.node_id and newest["epoch"] == told["epoch"] and newest["offset"] == 0
@@ -64,6 +106,8 @@ def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     run("may-stop", 99, "--bootstrap-controller", one_follower, exit_code=2)
     refused = run("remove", others[0], "--bootstrap-controller", one_follower, exit_code=1)
     assert "kraft.version 0" in refused and "upgrade first" in refused
+    if is_java:
+        check_status_of_java(quorum, first, quorum.nodes[others[0]], cluster.folder / "temporary")
 
     first.kill()
     second = quorum.leader(90)
@@ -94,6 +138,7 @@ def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     wait_until("it gives up leading", lambda: quorum.describe() is None, 60)
     nobody = run("status", "--timeout-ms", 2000, "--bootstrap-controller", quorum.bootstrap, exit_code=4)
     assert "found none" in nobody and "refused" in nobody and "NOT_LEADER_OR_FOLLOWER" in nobody, nobody
+    commands.run_until(0, "quorum:    no leader", "status", "--timeout-ms", 1000, "--controller", quorum.bootstrap)
 
 
 @pytest.mark.parametrize("kind", VOTERS_CHANGE)

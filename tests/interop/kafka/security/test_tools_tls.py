@@ -44,8 +44,7 @@ def test_tools_with_a_tls_listener(cluster, authority, config, kind):
                    "--json", "-")
     assert load.returncode == 0, load
     assert [phase["ok"] for phase in json.loads(load.stdout)["phases"] if phase["name"] == "steady"] == [200]
-    if kind == "hayward":
-        assert "active controller" in hayward("status", *where, *PATIENT, "--command-config", config).stdout
+    assert "active controller" in hayward("status", *where, *PATIENT, "--command-config", config).stdout
     for command in (("status",), ("quorum", "status", "--timeout-ms", 1500), ("load", "--quiet")):
         refused = wait_for_error("found one that uses TLS; name a file with the TLS settings: --command-config FILE", *command, *where)
         assert refused.returncode == 4, refused
@@ -94,8 +93,10 @@ def test_tools_log_in(cluster, tmp_path):
     write_properties(config, login("admin"))
     wait_until("the quorum is healthy", lambda: hayward(*where, "--command-config", config).returncode == 0, 60, 0.2)
     wait_for_error("found one that needs a login", *where)
+    wait_for_error("found one that needs a login", "status", "--controller", controller.bootstrap)
     load = hayward("load", "--bootstrap-controller", controller.bootstrap, "--command-config", config, "--brokers", 5, "--rate", 100,
                    "--duration", 1, "--quiet", "--json", "-")
     assert [phase["ok"] for phase in json.loads(load.stdout)["phases"] if phase["name"] == "steady"] == [100], load
     write_properties(config, login("stranger"))
     wait_for_error("Invalid username or password", *where, "--command-config", config)
+    assert "InvalidReceiveException" not in controller.log(), "a tool has tried TLS"

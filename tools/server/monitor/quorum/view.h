@@ -33,6 +33,7 @@ struct ReplicaView {
   ReplicaState state = ReplicaState::silent;
   std::string address;          // host:port of its first listener; empty if not known
   std::string program;          // "Hayward 0.1.0" or "other"; empty if not asked
+  std::string implementation;   // "hayward", "java" or "other"; empty if it has not answered
   std::optional<bool> answers;  // whether it answers this tool; nullopt if not asked
 
   // Whether this is a leader that has waited for its disk since `caught_up_ago_ms`. Only Hayward reports this.

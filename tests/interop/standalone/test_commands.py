@@ -1,0 +1,180 @@
+"""All commands find the controllers in the same ways, and the commands that their messages advise work."""
+import os
+import re
+import socket
+import subprocess
+
+import pytest
+
+from tests.harness import wire
+from tests.harness.commands import assert_plain_words, run, run_until, unregister_broker
+from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT, free_port, wait_until, write_properties
+from tests.harness.reports import PATIENT
+from tests.harness.security import LOGIN, login
+from tests.harness.single_voter import create, register_broker
+from tools import reference
+
+OTHER_ID = "anotherClusterAAAAAAAA"
+# For each command: arguments, and its exit code and a part of its output if it reaches a single voter.
+COMMANDS = {
+    "status": ((), 0, "active controller"),
+    "quorum status": ((), 0, "leader     3000 (Hayward)"),
+    "quorum replication": ((), 0, "leader"),
+    "quorum may-stop": ((3000,), 1, "it is the only voter"),
+    "quorum add": (("--id", 7, "--directory-id", OTHER_ID[:-1] + "Q", "--endpoint", "CONTROLLER://127.0.0.1:1"), 1, "7 does not fetch"),
+    "quorum remove": ((3000,), 1, "it is the only voter"),
+    "quorum transfer": ((3000,), 0, "3000 is the leader"),
+    "explain": (("unknown",), 2, "found nothing about it"),
+    "backup": (("backup",), 0, "The backup is complete"),
+    "load": (("--phases", "register", "--brokers", 1, "--quiet"), 0, "register: 1 response in"),
+}
+NAME_THEIR_CLUSTER = ("quorum may-stop", "quorum add", "quorum remove", "quorum transfer", "load")
+# A model broker registers again as soon as its earlier session has ended.
+SHORT_SESSIONS = {"broker.session.timeout.ms": 100}
+
+
+def words(command):
+    return (*command.split(), *COMMANDS[command][0])
+
+
+def reach(command, *flags, **options):
+    return run_until(*COMMANDS[command][1:], *words(command), *flags, **options)
+
+
+def with_login(cluster, settings):
+    """A controller whose second listener needs a login. Returns it, the address of that listener, and a client's file."""
+    port, address = free_port(), f"127.0.0.1:{free_port()}"
+    listeners = f"CONTROLLER://127.0.0.1:{port},TOOLS://{address}"
+    node = cluster.hayward(port=port, settings={
+        **settings, "listeners": listeners, "advertised.listeners": listeners, "controller.listener.names": "CONTROLLER,TOOLS",
+        "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,TOOLS:SASL_PLAINTEXT", "sasl.enabled.mechanisms": "PLAIN",
+        "listener.name.tools.plain.sasl.jaas.config": f"{LOGIN.format('admin')} user_admin=\"admin-pw\";"})
+    config = cluster.folder / "the admin's $file"
+    write_properties(config, login("admin"))
+    return node, address, config
+
+
+@pytest.fixture
+def own_network():
+    """The words that run a command in a network namespace, where the default address belongs to the test."""
+    keeper = subprocess.Popen(["unshare", "--map-root-user", "--net", "sh", "-c", "ip link set lo up && echo ready && exec cat"],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    with keeper:
+        assert keeper.stdout.readline() == "ready\n"
+        yield ["nsenter", f"--target={keeper.pid}", "--user", "--net", "--preserve-credentials"]
+
+
+def test_the_help_of_all_commands_has_the_same_flags_for_the_address():
+    helps = dict(reference.help_texts())
+    shared = re.search(r"  --controller,--bootstrap-controller .*?\$HAYWARD_COMMAND_CONFIG\n", helps["hayward status"], re.S)[0]
+    assert "$HAYWARD_CONTROLLER, or else 127.0.0.1:9093" in shared
+    connecting = {name: text for name, text in helps.items() if re.search(r"^  \S*(--command-config|--controller\b|--bootstrap)", text, re.M)}
+    del connecting["hayward recover"]  # takes the addresses from the copies of the log
+    assert set(connecting) == {f"hayward {command}" for command in COMMANDS}
+    assert [name for name, text in connecting.items() if shared not in text or "\n  --timeout-ms " not in text] == []
+
+
+def test_help_and_version_are_also_commands():
+    for name, text in reference.help_texts():
+        assert subprocess.check_output([HAYWARD, "help", *name.split()[1:]], text=True) == text
+    assert run("version").stdout == run("--version").stdout
+    unknown, nothing = run("help", "quorum", "nothing"), run()
+    assert unknown.returncode == 2 and "`hayward help quorum` lists them" in unknown.stderr
+    assert nothing.returncode == 2 and nothing.stderr == run("help").stdout
+
+
+def test_the_variables_count_unless_a_flag_is_given(cluster, tmp_path):
+    _, address, config = with_login(cluster, SHORT_SESSIONS)
+    dead = f"127.0.0.1:{free_port()}"
+    for command in COMMANDS:
+        inherited = reach(command, cwd=tmp_path, HAYWARD_CONTROLLER=address, HAYWARD_COMMAND_CONFIG=config)
+        announced = re.search("using (cluster \\w+|a cluster with an unknown id), .* The address is from HAYWARD_CONTROLLER", inherited.stderr)
+        assert bool(announced) == (command in NAME_THEIR_CLUSTER), inherited
+        given = reach(command, "--bootstrap-controller", address, "--command-config", config, cwd=tmp_path,
+                      HAYWARD_CONTROLLER=dead, HAYWARD_COMMAND_CONFIG="missing")
+        assert "HAYWARD_" not in given.stderr, given
+        run_until(4, "The address is from HAYWARD_CONTROLLER", *words(command), "--timeout-ms", 50, cwd=tmp_path, HAYWARD_CONTROLLER=dead)
+        run_until(2, "HAYWARD_COMMAND_CONFIG missing", *words(command), cwd=tmp_path, HAYWARD_CONTROLLER=dead, HAYWARD_COMMAND_CONFIG="missing")
+
+
+def test_a_dead_and_a_hanging_address_are_skipped(cluster, tmp_path):
+    node = cluster.hayward(settings=SHORT_SESSIONS)
+    with socket.create_server(("127.0.0.1", free_port())) as hanging:
+        addresses = f"127.0.0.1:{hanging.getsockname()[1]}, 127.0.0.1:{free_port()},{node.bootstrap}"
+        for command in COMMANDS:
+            reach(command, "--controller", addresses, "--timeout-ms", 900, cwd=tmp_path)
+
+
+def test_all_commands_have_the_same_default_address(cluster, tmp_path, own_network):
+    options = {"inside": own_network, "cwd": tmp_path, "HAYWARD_CONTROLLER": "", "HAYWARD_COMMAND_CONFIG": ""}
+    for command in COMMANDS:
+        failed = run_until(4, "127.0.0.1:9093: ", *words(command), "--timeout-ms", 50, **options)
+        assert "The address is the default; name another with --controller or HAYWARD_CONTROLLER" in failed.stderr
+    cluster.hayward(start=False, port=9093, inside=own_network, settings=SHORT_SESSIONS).start()
+    for command in COMMANDS:
+        assert ("The address is the default" in reach(command, **options).stderr) == (command in NAME_THEIR_CLUSTER)
+        # The variable of a script is not set.
+        run_until(2, "--controller: expected host:port", *words(command), "--controller", "", **options)
+    run_until(2, "--from: expected a directory", "explain", "orders", "--from", "", **options)
+
+
+def test_an_inherited_address_does_no_harm(cluster):
+    node = cluster.hayward(settings=PATIENT)
+    inherited = {"HAYWARD_CONTROLLER": node.bootstrap}
+    register_broker((node.host, node.port))
+    create(node, "orders")
+    run_until(0, "orders-0: leader 1", "explain", "orders", "--from", node.data, **inherited, HAYWARD_COMMAND_CONFIG="missing")
+    run_until(2, "found both", "explain", "orders", "--from", node.data, "--controller", node.bootstrap)
+    run_until(1, f"expected the cluster {OTHER_ID}, found {CLUSTER_ID}", "quorum", "may-stop", 3000, "--cluster-id", OTHER_ID, **inherited)
+    for flag in ("-c", "--config", "--con"):
+        run_until(0, "3000 (directory", "quorum", "add", flag, node.config, **inherited)
+    run_until(2, "--command-config missing", "quorum", "status", "--co", "missing", **inherited)
+
+    fetch_as_broker(node, 1)
+    run_until(2, "expected a test cluster in HAYWARD_CONTROLLER, found one with broker 1", *words("load"), **inherited)
+    run_until(0, "brokers:   1\n", "status", **inherited)
+    reach("load", "--controller", node.bootstrap, **inherited)
+
+
+def fetch_as_broker(node, broker):
+    told = wait_until("the node leads", lambda: wire.described(wire.ask(node.port, wire.describe_quorum(), 60)))
+    assert wire.ask(node.port, wire.fetch(broker, told["epoch"], told["high_watermark"], 0), 60)
+    run_until(0, f" {broker} observer ", "quorum", "replication", "--controller", node.bootstrap)
+
+
+@pytest.mark.parametrize("topic", ["orders", "--json"])
+def test_the_commands_that_messages_advise_work_in_another_shell(cluster, topic):
+    node, address, config = with_login(cluster, PATIENT)
+    register_broker((node.host, node.port))
+    create(node, topic)
+    unregister_broker([node.port], 1)
+    fetch_as_broker(node, 2)
+    situations = [(("status",), 0, f"{topic}-0: offline"),
+                  (("status", "--fail-if-offline"), 1, f"{topic}-0: offline"),
+                  (("quorum", "status"), 0, "2 can be stopped now"),
+                  (("quorum", "may-stop", 99), 2, "leader     3000"),
+                  (("quorum", "transfer"), 1, "leader     3000"),
+                  (("quorum", "transfer", 99), 1, "leader     3000")]
+    for command, exit_code, result in situations:
+        done = run_until(exit_code, "`hayward ", *command, HAYWARD_CONTROLLER=address, HAYWARD_COMMAND_CONFIG=config)
+        for advice in re.findall("`(hayward .*?)`", done.stdout + done.stderr):
+            assert f"--controller {address} " in advice
+
+            def follow():
+                shell = subprocess.run(["sh", "-c", advice], env={"PATH": f"{HAYWARD.parent}:{os.defpath}"}, capture_output=True, text=True)
+                return shell.returncode == 0 and result in shell.stdout
+            wait_until(f"{advice} prints {result}", follow, 60, 0.2)
+    assert_plain_words(node.log())
+
+
+def test_every_command_that_a_message_names_exists():
+    """A command that connects must advise through ControllerAccess::advise(), which adds the address."""
+    helps = dict(reference.help_texts())
+    sources = [path for folder in ("engine", "log", "net", "tools") for path in (ROOT / folder).rglob("*.cc")]
+    for path in sources:
+        code = re.sub(r'^\s*//.*|R"\(.*?\)";', "", path.read_text(), flags=re.M)
+        for line in re.findall(r'(?:`|run: )(hayward [a-z][^`"]*)', code) + ["hayward " + name for name in re.findall(r'advise\("(.*?)"', code)]:
+            command = max((name for name in helps if f"{line} ".startswith(f"{name} ")), key=len)
+            assert command != "hayward" and all(flag in helps[command] for flag in re.findall(r" (--?[a-z-]+)", line)), f"{path}: {line}"
+        if path.parent.name in ("check", "client", "commands", "explain", "quorum", "status") and "server" not in path.relative_to(ROOT).parts:
+            assert re.findall(r"`hayward (?:status|quorum|explain|backup).*", code) == [], path

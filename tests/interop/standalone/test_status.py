@@ -1,0 +1,109 @@
+"""`hayward status`: its words, --fail-if-offline and --watch."""
+import contextlib
+import fcntl
+import json
+import os
+import pty
+import signal
+import struct
+import subprocess
+import termios
+
+import pytest
+
+from tests.harness.commands import assert_plain_words, run, run_until, unregister_broker
+from tests.harness.processes import HAYWARD, free_port, wait_until
+from tests.harness.quorum import Quorum
+from tests.harness.reports import PATIENT
+from tests.harness.single_voter import register_broker
+
+
+@contextlib.contextmanager
+def watching(address, *flags, **options):
+    command = [HAYWARD, "status", "--watch", "--interval-ms", "100", "--controller", address, *flags]
+    with subprocess.Popen(command, text=True, stderr=subprocess.PIPE, **{"stdout": subprocess.PIPE, **options}) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+@pytest.mark.parametrize("text", ["has 1 topics", "log end -1, directory", "metadata:  version 33, 2", "metadata.version 33 (4.4-IV2)"])
+def test_the_check_of_the_words_finds_them(text):
+    with pytest.raises(AssertionError):
+        assert_plain_words(text)
+
+
+def test_offline_partitions_are_an_exit_code_only_if_the_active_controller_tells_their_number(cluster):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, settings=PATIENT)
+    register_broker(*quorum.addresses)
+    with contextlib.closing(quorum.creator("orders")) as creator:
+        creator.create()
+    for node in quorum.nodes.values():
+        shown = run_until(0, "metadata:  version 4.4-IV2, 1 topic, 1 partition\n", "status", "--controller", node.bootstrap)
+        assert "leads 1 of 1 replica," in shown.stdout
+        run_until(0, "active controller", "status", "--fail-if-offline", "--controller", node.bootstrap)
+    standby = next(node for node in quorum.nodes.values() if node is not quorum.leader())
+    run_until(0, "active controller", "status", "--controller", f"{standby.bootstrap},{quorum.bootstrap}")
+
+    unregister_broker(list(quorum.ports.values()), 1)
+    check = ("status", "--fail-if-offline", "--controller", standby.bootstrap)
+    run_until(1, "1 partition is offline; `hayward explain orders-", *check)
+    told = json.loads(run_until(1, "offline", *check, "--json").stdout)
+    assert (told["metadata"]["version"], told["metadata"]["offline"], told["implementation"]) == (33, 1, "hayward")
+    run_until(0, "offline:   1 of 1 partition;", "status", "--controller", standby.bootstrap)
+
+    for node in quorum.nodes.values():
+        node.kill()
+        assert_plain_words(node.log())
+    run_until(4, "the number of offline partitions is unknown", *check, "--timeout-ms", 200)
+    standby.start()
+    run_until(0, "metadata:  not known yet", "status", "--controller", standby.bootstrap)
+    run_until(4, "the number of offline partitions is unknown: expected a leader", *check, "--timeout-ms", 500)
+    run_until(0, "no damage found", "inspect", standby.data)
+
+
+def test_a_watch_goes_on_while_the_controller_restarts(cluster):
+    node = cluster.hayward()
+    with watching(node.bootstrap, "--json") as watch:
+        def wait_for(key):
+            return wait_until(f"a line has {key}", lambda: (line := json.loads(watch.stdout.readline())).get(key) and line)
+        before = wait_for("active")
+        node.kill()
+        assert node.bootstrap in wait_for("error")["error"]
+        node.start()
+        after = wait_until("it leads again", lambda: (line := wait_for("active"))["quorum"]["epoch"] > before["quorum"]["epoch"] and line)
+        assert after["time_ms"] > before["time_ms"]
+
+
+@pytest.mark.parametrize("handler, exit_code", [(signal.SIG_DFL, -signal.SIGPIPE), (signal.SIG_IGN, 0)], ids=["default", "ignored"])
+def test_a_closed_pipe_ends_a_watch(handler, exit_code):
+    with watching(f"127.0.0.1:{free_port()}", preexec_fn=lambda: signal.signal(signal.SIGPIPE, handler)) as watch:
+        time, problem, gap = (watch.stdout.readline() for _ in range(3))
+        assert time[0].isdigit() and time.endswith(" UTC\n") and problem.startswith("PROBLEM:") and gap == "\n"
+        watch.stdout.close()
+        assert (watch.wait(60), watch.stderr.read()) == (exit_code, "")
+
+
+def test_a_watch_redraws_a_terminal_until_ctrl_c(cluster):
+    node = cluster.hayward()
+    run_until(0, "active controller", "status", "--controller", node.bootstrap)
+    rows = 7
+    screen, terminal = pty.openpty()
+    fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("4H", rows, 200, 0, 0))
+    with open(screen, "rb", buffering=0) as output, watching(node.bootstrap, stdout=terminal, env={**os.environ, "TERM": "xterm"},
+                                                             preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as watch:
+        os.close(terminal)
+        received = bytearray()
+
+        def whole_frames():
+            received.extend(output.read(4096))
+            return [frame for frame in received.decode().split("\x1b[H\x1b[J")[1:-1] if "active controller" in frame]
+        frame = wait_until("the terminal is redrawn", whole_frames)[0]
+        assert frame.count("\n") == rows - 1 and frame.endswith(" more lines)\r\n")
+        watch.send_signal(signal.SIGINT)
+        assert watch.wait(60) == -signal.SIGINT
+
+
+def test_a_watch_has_no_exit_code_for_offline_partitions():
+    assert run("status", "--watch", "--fail-if-offline", "--controller", f"127.0.0.1:{free_port()}").returncode == 2

@@ -1,0 +1,50 @@
+// See access_flags.h.
+#include "tools/commands/access_flags.h"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <tuple>
+#include <utility>
+
+namespace hayward::tools {
+namespace {
+
+std::pair<std::string, ValueSource> flag_or_variable(const std::optional<std::string>& flag, const char* variable,
+                                                     const char* built_in) {
+  if (flag) return {*flag, ValueSource::given};
+  if (const char* value = std::getenv(variable); value != nullptr && *value != '\0')
+    return {value, ValueSource::variable};
+  return {built_in, ValueSource::built_in};
+}
+
+}  // namespace
+
+void add_access_flags(CLI::App& command, AccessFlags& flags) {
+  command.add_option_function<std::string>(
+      "--controller,--bootstrap-controller", [&flags](const std::string& value) { flags.controller = value; },
+      fmt::format("host:port,... of one or more controllers; default: ${}, or else {}", controller_variable,
+                  default_controller));
+  command.add_option_function<std::string>(
+      "--command-config", [&flags](const std::string& value) { flags.command_config = value; },
+      fmt::format("{};\ndefault: ${}", command_config_help, command_config_variable));
+}
+
+std::expected<void, std::string> resolve_access(const AccessFlags& flags, ControllerAccess& access) {
+  std::tie(access.servers, access.servers_source) =
+      flag_or_variable(flags.controller, controller_variable, default_controller);
+  // An empty flag is usually a mistake in a script, so it must not lead to some other cluster.
+  if (access.addresses().empty()) {
+    return std::unexpected(fmt::format("{}: expected host:port[,host:port...], found nothing",
+                                       flags.controller ? "--controller" : controller_variable));
+  }
+  std::tie(access.command_config, access.command_config_source) =
+      flag_or_variable(flags.command_config, command_config_variable, "");
+  auto security =
+      load_client_security(access.command_config, flags.command_config ? "--command-config" : command_config_variable);
+  if (!security) return std::unexpected(security.error());
+  access.security = std::move(*security);
+  return {};
+}
+
+}  // namespace hayward::tools

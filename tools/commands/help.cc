@@ -1,0 +1,47 @@
+// `hayward help` and `hayward version`: the same as the flags --help and --version.
+// Owner: tools. Runs on the main thread.
+#include <cstdio>
+
+#include "tools/commands/arguments.h"
+#include "tools/commands/commands.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/report_error.h"
+
+namespace hayward::tools {
+namespace {
+
+int print_help(const CLI::App& app, const std::vector<std::string>& words) {
+  const CLI::App* command = &app;
+  std::string path;
+  for (const std::string& word : words) {
+    command = find_command(*command, word);
+    if (command == nullptr)
+      return report_error(exit_usage,
+                          "expected a command (`hayward help" + path + "` lists them), found \"" + word + "\"");
+    path += " " + word;
+  }
+  // App::help() would print the help of the command that runs, which is this one.
+  const std::string text = command->get_formatter()->make_help(command, "hayward" + path, CLI::AppFormatMode::Normal);
+  std::fputs(text.c_str(), stdout);
+  return exit_ok;
+}
+
+}  // namespace
+
+void add_help(CLI::App& app, Command& chosen) {
+  auto* command = app.add_subcommand("help", "Explain a command, for example `hayward help quorum add`");
+  auto words = std::make_shared<std::vector<std::string>>();
+  command->add_option("command", *words, "the command to explain; without it, all commands are listed");
+  command->callback([&app, &chosen, words] { chosen = [&app, words] { return print_help(app, *words); }; });
+}
+
+void add_version(CLI::App& app, Command& chosen) {
+  app.add_subcommand("version", "Print the version of this program")->callback([&chosen] {
+    chosen = [] {
+      std::puts(HAYWARD_VERSION);
+      return exit_ok;
+    };
+  });
+}
+
+}  // namespace hayward::tools
