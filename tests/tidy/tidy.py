@@ -58,6 +58,11 @@ UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX)\b")
 OPTIONAL_ATTRIBUTE = re.compile(r"getattr\([^()]*, \"\w+\", ")  # a getattr() that has a default value
 IMPORT_OF_A_TEST = re.compile(r"^\s*(from|import) .*\btest_\w+")
 
+# A number before a plural, as "{} topics" or as + " topics". It reads "1 topics" for one of them.
+FIXED_PLURAL = re.compile(r'(?:\{\d*\}|\)\s*\+\s*") (?:(?:more|other|earlier|similar|remaining|open|new|offline|fenced) )?'
+                          r"(?:batche|broker|byte|client|connection|controller|directorie|election|entrie|error|event|fault|file|key|line|"
+                          r"observer|part|partition|record|replica|request|response|segment|snapshot|topic|voter)s\b")
+
 CONFIG_KEYS = "engine/core/control/configs/broker_config_keys.inc"
 # The code contains the names of these settings, but they have no effect on a controller.
 NAMED_WITHOUT_USE = ("cordoned.log.dirs", "metric.reporters", "kafka.metrics.reporters")
@@ -190,6 +195,14 @@ def check_random_arguments(path, text, findings):
                     findings.append(f"{path}:{number}: two arguments of one call use random numbers")
 
 
+def check_plurals(path, text, findings):
+    """The texts in engine/core/control are Kafka's own, which clients must see unchanged."""
+    if path.startswith(("engine/", "log/", "net/", "tools/")) and path.endswith((".cc", ".h")) and not path.startswith("engine/core/control/"):
+        for found in FIXED_PLURAL.finditer(text):
+            number = text.count("\n", 0, found.end()) + 1
+            findings.append(f"{path}:{number}: this plural is wrong for 1; use counted() of engine/base/counted.h")
+
+
 def check(path, findings):
     if not path.endswith((".h", ".cc", ".inc", ".py", ".java", ".sh", ".txt", ".cmake")):
         return
@@ -210,6 +223,7 @@ def check(path, findings):
     check_folder_order(path, text, findings)
     check_head(path, text, findings)
     check_pure(path, text, findings)
+    check_plurals(path, text, findings)
     if path.startswith("tests/sim/") and path.endswith((".cc", ".h")):
         check_random_arguments(path, text, findings)
 
