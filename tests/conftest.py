@@ -31,8 +31,6 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_configure(config):
-    for variable in ("HAYWARD_CONTROLLER", "HAYWARD_COMMAND_CONFIG"):  # they would lead the commands of a test to a real cluster
-        os.environ.pop(variable, None)
     config.addinivalue_line("markers", "alone: a busy machine disturbs this test, so the long form does not run it at the same time as others")
 
 

@@ -15,6 +15,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 HAYWARD = pathlib.Path(os.environ.get("HAYWARD_BUILD", ROOT / "build")) / "hayward"
 CLUSTER_ID = "hAywardTestsCluster000"  # 22 characters of base64url
 LONG = bool(os.environ.get("HAYWARD_LONG"))
+# These would lead the commands of a test or benchmark to the user's real cluster.
+os.environ.pop("HAYWARD_CONTROLLER", None)
+os.environ.pop("HAYWARD_COMMAND_CONFIG", None)
 
 LOG4J = """rootLogger.level=INFO
 rootLogger.appenderRef.c.ref=C
