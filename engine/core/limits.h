@@ -58,6 +58,8 @@ struct WorkLimits {
   std::size_t resources_per_step = 10;        // described by DescribeConfigs; one broker has 230 configs
   std::size_t tokens_per_step = 1000;         // removed because they have expired
   std::size_t freed_per_step = 4096;          // entries whose memory is given back
+  // Topics or partitions that a step reads for the status page. Anybody can open it, so these steps are much shorter.
+  std::size_t surveyed_per_step = 200;
 
   // A job that could have run in this many steps, but had to leave them to others, goes first.
   std::size_t max_skipped_steps = 8;

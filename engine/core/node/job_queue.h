@@ -39,6 +39,7 @@ class JobSet {
   bool has(Job job) const { return bits_[static_cast<std::size_t>(job)]; }
   void set(Job job, bool is_member = true) { bits_[static_cast<std::size_t>(job)] = is_member; }
   bool empty() const { return bits_.none(); }
+  bool has_only(Job job) const { return has(job) && bits_.count() == 1; }
 
  private:
   std::bitset<job_count> bits_;

@@ -98,7 +98,7 @@ constexpr std::array<JobRow, job_count> job_rows = {{
     {Job::preferred_elections, may_scan<Job::preferred_elections>, &WorkLimits::partitions_per_scan,
      scan_for_preferred_elections},
     {Job::expired_tokens, may_scan<Job::expired_tokens>, &WorkLimits::tokens_per_step, sweep_tokens},
-    {Job::survey, can_survey, &WorkLimits::partitions_per_scan, continue_survey},
+    {Job::survey, can_survey, &WorkLimits::surveyed_per_step, continue_survey},
     {Job::free_memory, has_garbage, &WorkLimits::freed_per_step, free_garbage},
 }};
 static_assert(std::ranges::is_sorted(job_rows, {}, &JobRow::job));

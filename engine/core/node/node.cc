@@ -314,6 +314,8 @@ void Node::begin_survey(std::shared_ptr<Survey> survey) {
   state_->survey = std::move(survey);
 }
 
+bool Node::only_surveys() const { return state_->jobs.waiting.has_only(Job::survey); }
+
 MonoTime Node::events_due() {
   state_->events.settle(state_->raft.committed, state_->raft.log);
   return state_->events.due();

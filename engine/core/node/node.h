@@ -80,6 +80,8 @@ class Node {
   const Image& image() const;
   // Starts a walk over the image, which the next Ticks carry out. The previous survey must have ended.
   void begin_survey(std::shared_ptr<Survey> survey);
+  // Whether a survey is the only job that waits for a Tick.
+  bool only_surveys() const;
 
   // The event log (event_log.h): from when on it has a line, and its next lines. With mono_never, no summary waits.
   MonoTime events_due();

@@ -163,13 +163,13 @@ void Driver::report_expired(Epoch controller_epoch) {
 }
 
 // Short steps of jobs follow each other directly, so that a queue of cheap requests does not need an iteration for
-// each.
+// each. But no heartbeat should wait for the status page, so the input is read after each step of a survey.
 void Driver::on_node_timer() {
   const std::int64_t until_ns = port_.now_ns() + limits_.job_ns_per_iteration;
   for (std::size_t steps = 0; steps < limits_.steps_per_iteration; ++steps) {
     wants_tick_ = false;
     post(core::Tick{});
-    if (!wants_tick_ || port_.now_ns() >= until_ns) break;
+    if (!wants_tick_ || controller_.only_surveys() || port_.now_ns() >= until_ns) break;
   }
 }
 

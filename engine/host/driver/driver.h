@@ -33,6 +33,7 @@ struct Controller {
   std::function<void(const Time& now, core::Effects& out)> start;
   std::function<void(const Time& now, const core::Event& event, core::Effects& out)> step;
   std::function<bool()> queue_is_full = [] { return false; };
+  std::function<bool()> only_surveys = [] { return false; };
 };
 
 class Driver {

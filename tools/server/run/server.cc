@@ -216,6 +216,7 @@ class Controller {
                                       limit_log_->reached(refusal, now.mono.ns);
                                   }};
     controller.queue_is_full = [this] { return node_->queue_is_full(); };
+    controller.only_surveys = [this] { return node_->only_surveys(); };
     settings_ = {.session_timeout_ms = node_config_.broker_session_timeout_ms,
                  .fetch_timeout_ms = node_config_.fetch_timeout_ms,
                  .shards = shards_,

@@ -19,7 +19,8 @@ class DriverTest : public ::testing::Test {
                                                     expired_.push_back(*expired);
                                                   if (on_event_) on_event_(event, out);
                                                 },
-                                            .queue_is_full = [this] { return queue_is_full_; }},
+                                            .queue_is_full = [this] { return queue_is_full_; },
+                                            .only_surveys = [this] { return only_surveys_; }},
                                  [this](core::LogLevel, const std::string& text) { lines_.push_back(text); });
     events_ = driver_->net_events();
     log_events_ = driver_->log_events();
@@ -85,6 +86,7 @@ class DriverTest : public ::testing::Test {
   static core::ConnectionId connection(std::uint32_t slot) { return {.slot = slot, .generation = 1, .shard = 0}; }
 
   bool queue_is_full_ = false;
+  bool only_surveys_ = false;
   FakePort port_;
   std::vector<std::string> calls_;
   FakeLog log_;
@@ -230,6 +232,18 @@ TEST_F(DriverTest, TheTimerTicksOnceAtTheTimeThatWasSetLast) {
   ASSERT_EQ(events_handled_, std::vector<std::size_t>{kind<core::Tick>});
   EXPECT_EQ(event_times_[0].mono.ns, begun + ms_to_ns(50));
   idle(1000);
+  EXPECT_EQ(events_handled_.size(), 1u);
+}
+
+TEST_F(DriverTest, ShortStepsFollowEachOtherUnlessTheyAreOnlyForTheStatusPage) {
+  start_ = {core::ArmTimer{.at = MonoTime{port_.now}}};
+  on_event_ = [this](const core::Event&, core::Effects& out) { run({core::ArmTimer{.at = MonoTime{port_.now}}}, out); };
+  driver_->start();
+  run_iteration(1);
+  EXPECT_EQ(events_handled_.size(), core::WorkLimits{}.steps_per_iteration);
+  events_handled_.clear();
+  only_surveys_ = true;
+  run_iteration(1);
   EXPECT_EQ(events_handled_.size(), 1u);
 }
 

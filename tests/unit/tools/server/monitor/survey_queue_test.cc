@@ -74,7 +74,7 @@ TEST_F(SurveyQueueTest, OneAddressCannotFillTheQueueAndEqualQuestionsAreShared) 
 class SurveyInANode : public core::BrokerSlices {
  protected:
   SurveyInANode() {
-    machine.config.partitions_per_scan = machine.config.records_per_step = 10;
+    machine.config.partitions_per_scan = machine.config.records_per_step = machine.config.surveyed_per_step = 10;
     machine.restart_and_start();
     start_brokers(2);
     create_topic("orders", 300, {1, 2});
@@ -88,6 +88,7 @@ class SurveyInANode : public core::BrokerSlices {
 
 TEST_F(SurveyInANode, EachStepDoesALittleAndRequestsAreAnsweredInBetween) {
   EXPECT_EQ(survey->counts().all, 10u);
+  EXPECT_TRUE(machine.node().only_surveys());
   EXPECT_EQ(beat(1).error_code, ErrorCode::none);
   create_topic("payments", 1, {1});
   EXPECT_FALSE(survey->is_complete());
@@ -98,6 +99,7 @@ TEST_F(SurveyInANode, EachStepDoesALittleAndRequestsAreAnsweredInBetween) {
 
 TEST_F(SurveyInANode, AFenceGoesFirst) {
   expire({1});
+  EXPECT_FALSE(machine.node().only_surveys());
   for (int step = 0; step < 100 && !broker(1).fenced; ++step) {
     machine.step(core::Tick{});
     machine.flush();
