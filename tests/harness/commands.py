@@ -40,6 +40,16 @@ def run_until(exit_code: int, text: str, *arguments: Any, **options: Any) -> sub
     return attempts[-1]
 
 
+def create_topic(ports: Sequence[int], topic: str) -> None:
+    """Each attempt has the same name, so that a lost response does not leave two topics."""
+    already_exists = 36
+
+    def is_done(port: int) -> bool:
+        answer = wire.ask(port, wire.create_topics(topic), 10)
+        return answer is not None and wire.created(answer) in (0, already_exists)
+    wait_until(f"{topic} is created", lambda: any(map(is_done, ports)))
+
+
 def unregister_broker(ports: Sequence[int], broker: int) -> None:
     """The partitions that have no other replica go offline."""
     request = wire.frame((64, 0), struct.pack(">ib", broker, 0))

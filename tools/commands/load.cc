@@ -8,7 +8,6 @@
 #include <cstdio>
 #include <expected>
 #include <optional>
-#include <utility>
 
 #include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
@@ -16,12 +15,12 @@
 #include "tools/load/runner.h"
 #include "tools/load/target.h"
 #include "tools/load/threshold.h"
-#include "tools/quorum/find_leader.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/read_file.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/run/random_seed.h"
+#include "tools/status/reader.h"
 
 namespace hayward::tools {
 namespace {
@@ -50,7 +49,7 @@ METRIC: p50 p90 p99 p99.9 p99.99 max mean (with unit us, ms or s), errors unansw
 With thresholds, only they decide between exit codes 0 and 1. Without, any error or missing response gives exit code 1.
 
 Works with any Kafka controller from 4.0 on. Brokers and topics that it has created stay in the cluster.
-So if the address is from HAYWARD_CONTROLLER, it refuses a cluster in which other brokers run.
+So if the address is from HAYWARD_CONTROLLER, it refuses a cluster that has real brokers.
 
 Examples:
   300 brokers send 10,000 heartbeats per second for 30 s; fails if more than 1 of 1,000 takes longer than 5 ms:
@@ -146,19 +145,20 @@ int report(const LoadOutcome& outcome, const LoadCommandOptions& options, const 
 // replicas of its new topics. Returns an ExitCode.
 int protect_inherited_cluster(const LoadCommandOptions& options) {
   if (options.search.servers_source != ValueSource::variable) return exit_ok;
-  const auto leader = find_leader(options.search);
-  if (!leader) return report_error(exit_unavailable, leader.error());
-  const LoadOptions& load = options.run.load;
-  for (const ReplicaView& observer : leader->view.observers) {
-    const bool is_controller = !observer.address.empty();
-    const bool is_model =
-        observer.id.value >= load.first_id && std::cmp_less(observer.id.value - load.first_id, load.brokers);
-    if (is_controller || is_model) continue;
+  const std::string way_out = "add --controller " + as_shell_word(options.search.servers);
+  const auto report = status::StatusReader(options.search).read_active();
+  if (!report || !report->why_no_metadata.empty()) {
+    return report_error(exit_unavailable,
+                        fmt::format("cannot tell whether {} names a test cluster: {}. If it does, {}",
+                                    controller_variable, report ? report->why_no_metadata : report.error(), way_out));
+  }
+  for (const auto& broker : report->values.brokers) {
+    if (broker.port == 0) continue;  // only model brokers have no listener
     return report_error(
         exit_usage,
         fmt::format("expected a test cluster in {}, found one with broker {}. Model brokers and their topics would "
-                    "stay in it. If you want that, add --controller {}",
-                    controller_variable, observer.id.value, as_shell_word(options.search.servers)));
+                    "stay in it. If you want that, {}",
+                    controller_variable, broker.id.value, way_out));
   }
   return exit_ok;
 }

@@ -94,7 +94,10 @@ int replication(const QuorumOptions& options) {
 int may_stop_command(const QuorumOptions& options) {
   auto leader = find_leader(options.change.search);
   if (!leader) return report_error(exit_unavailable, leader.error());
-  const std::string& cluster_id = leader->view.cluster_id;
+  const NodeId id{options.node};
+  std::string cluster_id = leader->view.cluster_id;
+  if (cluster_id.empty() && !options.cluster_id.empty())
+    cluster_id = find_role(options.change.search, *leader, id).cluster_id;
   announce_cluster(options.change.search, cluster_id, leader->address);
   if (!options.cluster_id.empty() && !cluster_id.empty() && cluster_id != options.cluster_id) {
     terminal::print("{} must not be stopped now: expected the cluster {}, found {} at {}; correct the address\n",
@@ -102,7 +105,6 @@ int may_stop_command(const QuorumOptions& options) {
     return exit_failed;
   }
   if (options.change.search.probe) probe(leader->view, options.change.search.security, false);
-  const NodeId id{options.node};
   const ReplicaView* node = leader->view.find(id);
   const bool is_controller = node != nullptr && (node->voter || !node->address.empty());
   std::optional<Verdict> of_broker;
@@ -138,6 +140,10 @@ int may_stop_command(const QuorumOptions& options) {
     return report_error(exit_usage, fmt::format("expected a voter or observer of this quorum, found {} ({} lists them)",
                                                 id.value, options.change.search.advise("quorum status")));
   }
+  if (!options.cluster_id.empty() && cluster_id.empty() && !of_broker)
+    report_error(
+        0,
+        "warning: --cluster-id was not checked, because Java's leader tells the id only to users with the right ALTER");
   Verdict verdict = of_broker ? *of_broker : may_stop(leader->view, id);
   if (of_broker && verdict.allowed && is_controller) {
     const Verdict of_quorum = may_stop(leader->view, id);

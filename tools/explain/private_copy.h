@@ -10,7 +10,8 @@
 
 namespace hayward::tools::explain {
 
-// The copy contains credentials, so SIGINT, SIGTERM, SIGHUP and SIGPIPE remove it too. Only one may exist at a time.
+// The copy contains credentials, so SIGINT, SIGTERM, SIGHUP, SIGQUIT and SIGPIPE remove it too. Only one may exist at a
+// time.
 class PrivateCopy {
  public:
   PrivateCopy();

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -32,16 +33,29 @@ struct Cluster {
   std::string active;  // address of the active controller; empty if there is none
   std::map<NodeId, std::string> addresses;
 };
-std::optional<Cluster> describe_cluster(Client& client) {
+std::expected<Cluster, ErrorCode> describe_cluster(Client& client) {
   messages::DescribeClusterRequest request;
   request.endpoint_type = controllers;
   const auto answer = client.call<messages::DescribeClusterResponse>(request, 1);
-  if (!answer || answer->error_code != ErrorCode::none) return std::nullopt;
+  if (!answer) return std::unexpected(ErrorCode::network_exception);
+  if (answer->error_code != ErrorCode::none) return std::unexpected(answer->error_code);
   Cluster cluster{std::string(answer->cluster_id), {}, {}};
   for (const auto& node : answer->brokers) {
     const std::string address = fmt::format("{}:{}", node.host, node.port);
     cluster.addresses[node.broker_id] = address;
     if (node.broker_id == answer->controller_id) cluster.active = address;
+  }
+  return cluster;
+}
+
+// DescribeCluster needs the right ALTER, but Hayward's status names the leader with DESCRIBE alone. Java has no status.
+std::optional<Cluster> leader_from_status(Client& client) {
+  const auto status = client.call<messages::HaywardStatusResponse>(messages::HaywardStatusRequest{}, 0);
+  if (!status || status->error_code != ErrorCode::none) return std::nullopt;
+  Cluster cluster;
+  for (const auto& voter : status->voters) {
+    if (voter.id == status->leader_id)
+      cluster.active = cluster.addresses[voter.id] = fmt::format("{}:{}", voter.host, voter.port);
   }
   return cluster;
 }
@@ -105,9 +119,26 @@ class Search {
     return std::nullopt;
   }
 
-  void read_addresses(const std::string& address) {
+  std::optional<Cluster> ask_for_others(const std::string& address) {
     auto client = Client::connect(address, describe_cluster_ms, options_.security);
-    const auto cluster = client ? describe_cluster(*client) : std::nullopt;
+    if (!client) return std::nullopt;
+    if (!denied_.contains(address)) {
+      const auto cluster = describe_cluster(*client);
+      if (cluster) return *cluster;
+      if (cluster.error() != ErrorCode::cluster_authorization_failed) return std::nullopt;
+      denied_.insert(address);
+    }
+    const auto peer = client->peer();
+    if (peer && peer->implementation() == Implementation::java) withholding_.insert(address);
+    return leader_from_status(*client);
+  }
+
+  void read_addresses(const std::string& address) {
+    const auto cluster = withholding_.contains(address) ? std::nullopt : ask_for_others(address);
+    if (withholding_.contains(address)) {
+      problems_[address] += ", and names the leader only to users with the right ALTER on the cluster";
+      return;
+    }
     if (!cluster || cluster->active.empty()) problems_[address] += ", and it knows no other leader";
     if (!cluster) return;
     for (const auto& [id, other] : cluster->addresses)
@@ -121,6 +152,8 @@ class Search {
                                  "expected a leader of the quorum within {} ms, found none (start more voters, or give "
                                  "more addresses; if a majority is lost for good, see `hayward recover`)",
                                  options_.timeout_ms);
+    if (!not_authorized_ && !withholding_.empty())
+      text = "expected the leader among these addresses, found none (give the addresses of all controllers)";
     // An error is one line, because report_error() escapes line breaks.
     for (const auto& [address, line] : problems_) text += ". " + line;
     return options_.with_sources(text);
@@ -130,6 +163,8 @@ class Search {
   std::vector<std::string> candidates_;
   std::vector<std::string> followers_;  // controllers that were not the leader in this round
   std::map<std::string, std::string> problems_;
+  std::set<std::string> denied_;       // have denied DescribeCluster; they log each denial, so they are not asked again
+  std::set<std::string> withholding_;  // those of them that have no other way to name the leader
   bool not_authorized_ = false;
 };
 

@@ -15,6 +15,8 @@
 namespace hayward::tools::recovery {
 namespace {
 
+bool progress_is_hidden = false;
+
 [[noreturn]] void fail_to(const char* action, const fs::path& path) {
   const char* reason = std::strerror(errno);
   throw Stop(exit_failed, fmt::format("{}: cannot {}: {}", path.string(), action, reason));
@@ -131,10 +133,12 @@ void finish_stage(const fs::path& directory, std::string_view identity) {
   sync_path(directory);
 }
 
+void hide_progress() { progress_is_hidden = true; }
+
 void show_progress(std::string_view verb, const fs::path& path, std::int64_t done, std::int64_t total) {
   const auto now = std::chrono::steady_clock::now();
   static auto last = now;
-  if (now - last < std::chrono::seconds(2)) return;
+  if (progress_is_hidden || now - last < std::chrono::seconds(2)) return;
   last = now;
   std::fputs(terminal::format("{} {}: {} of {}\n", verb, path.string(), done, total).c_str(), stderr);
 }

@@ -54,5 +54,7 @@ void finish_stage(const fs::path& directory, std::string_view identity);
 
 // Prints a line on standard error, at most every two seconds.
 void show_progress(std::string_view verb, const fs::path& path, std::int64_t done, std::int64_t total);
+// From now on, show_progress() prints nothing.
+void hide_progress();
 
 }  // namespace hayward::tools::recovery

@@ -98,7 +98,10 @@ void JavaReader::complete(Report& report, const LeaderSearchOptions& options) {
     report.values.metadata_version = at->second;
   recovery::BackupOptions source;
   source.search = options;
-  source.search.servers = report.address + "," + options.servers;
+  source.search.servers = report.address;
+  for (const std::string& other : options.addresses()) {
+    if (other != report.address) source.search.servers += "," + other;
+  }
   const auto leader = find_leader(source.search);
   if (!leader) {
     report.values.is_active = false;

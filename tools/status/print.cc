@@ -33,8 +33,11 @@ std::string node_lines(const Report& report) {
   return text;
 }
 
-std::string quorum_lines(const Values& s) {
-  const std::string leader = s.leader_id == no_node ? "no leader" : fmt::format("leader {}", s.leader_id.value);
+std::string quorum_lines(const Report& report) {
+  const Values& s = report.values;
+  const char* nobody =
+      report.is_java() ? "leader unknown" : "no leader";  // Java's standby does not describe the quorum
+  const std::string leader = s.leader_id == no_node ? nobody : fmt::format("leader {}", s.leader_id.value);
   std::string text = fmt::format("quorum:    {}, epoch {}\n", leader, or_unknown(s.epoch.value));
   for (const auto& v : s.voters) {
     text += terminal::format("           voter {} at {}:{}, log end {}, directory {}\n", v.id.value, v.host, v.port,
@@ -83,8 +86,9 @@ std::string offline_lines(const Report& report, const ControllerAccess& access) 
 }
 
 std::string broker_line(const Report& report, const Values::Broker& b) {
-  std::string text = terminal::format("           {:>6} {:<13} {}:{}  epoch {}", b.id.value, broker_state(b), b.host,
-                                      b.port, b.epoch.value);
+  const std::string address = b.port == 0 ? "no listener" : fmt::format("{}:{}", b.host, b.port);
+  std::string text =
+      terminal::format("           {:>6} {:<13} {}  epoch {}", b.id.value, broker_state(b), address, b.epoch.value);
   if (!report.is_java()) text += ", last heartbeat " + ago(b.lease_age_ms);
   text += fmt::format(", leads {} of {}", b.leader_count, counted(b.replica_count, "replica"));
   if (!report.is_java()) text += ", metadata offset " + or_unknown(b.metadata_offset.value);
@@ -165,7 +169,7 @@ std::string offline_advice(const Report& report, const ControllerAccess& access)
 }
 
 std::string as_text(const Report& report, const ControllerAccess& access) {
-  std::string text = node_lines(report) + quorum_lines(report.values) + log_lines(report) + feature_line(report) +
+  std::string text = node_lines(report) + quorum_lines(report) + log_lines(report) + feature_line(report) +
                      metadata_lines(report, access);
   for (const auto& certificate : report.certificates) {
     text += terminal::format("certificate: {}, {}\n", certificate.subject,

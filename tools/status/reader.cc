@@ -9,6 +9,7 @@
 
 #include "engine/base/counted.h"
 #include "schemas/messages/hayward_status_request.h"
+#include "tools/quorum/lost_metadata.h"
 
 namespace hayward::tools::status {
 namespace {
@@ -97,12 +98,13 @@ std::expected<Report, std::string> StatusReader::read() {
 }
 
 std::expected<Report, std::string> StatusReader::read_active() {
-  auto report = choose();
-  if (report && !report->values.is_active) {
-    const auto leader = find_leader(options_);
-    if (!leader) return std::unexpected(leader.error());
-    report = ask_controller(leader->address, options_.timeout_ms, options_.security);
+  auto leader = find_leader(options_);
+  if (!leader) return std::unexpected(leader.error());
+  probe(leader->view, options_.security, false);  // only the controllers that answer are asked for alarms
+  for (const std::string& alarm : find_lost_metadata(options_, &*leader)) {
+    if (!is_about_few_brokers(alarm)) return std::unexpected(alarm);
   }
+  auto report = ask_controller(leader->address, options_.timeout_ms, options_.security);
   if (!report) return report;
   if (!report->values.is_active)
     return std::unexpected(report->address + ": expected the active controller, found a standby; try again");

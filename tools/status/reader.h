@@ -20,7 +20,8 @@ class StatusReader {
 
   // May be called again and again. The error names the problem of each address.
   std::expected<Report, std::string> read();
-  // Like read(), but finds the active controller also if its address was not given. Fails if there is none.
+  // Like read(), but finds the active controller also if its address was not given. Fails if there is none, or if
+  // the quorum has lost metadata, because its brokers and topics are then not the real ones.
   std::expected<Report, std::string> read_active();
 
  private:

@@ -15,6 +15,7 @@
 #include "engine/base/counted.h"
 #include "engine/host/ring/wall_clock.h"
 #include "tools/recovery/describe.h"
+#include "tools/recovery/disk.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
 #include "tools/status/print.h"
@@ -71,6 +72,7 @@ std::string next_output(StatusReader& reader, const ControllerAccess& access, bo
 }  // namespace
 
 int watch(const LeaderSearchOptions& options, int interval_ms, bool json) {
+  recovery::hide_progress();  // its lines would come between the updates
   StatusReader reader(options);
   while (std::fputs(next_output(reader, options, json).c_str(), stdout) >= 0 && std::fflush(stdout) == 0)
     std::this_thread::sleep_for(std::chrono::milliseconds(interval_ms));

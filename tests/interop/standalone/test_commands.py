@@ -130,7 +130,6 @@ def test_an_inherited_address_does_no_harm(cluster):
         run_until(0, "3000 (directory", "quorum", "add", flag, node.config, **inherited)
     run_until(2, "--command-config missing", "quorum", "status", "--co", "missing", **inherited)
 
-    fetch_as_broker(node, 1)
     run_until(2, "expected a test cluster in HAYWARD_CONTROLLER, found one with broker 1", *words("load"), **inherited)
     run_until(0, "brokers:   1\n", "status", **inherited)
     reach("load", "--controller", node.bootstrap, **inherited)

@@ -11,7 +11,7 @@ import termios
 
 import pytest
 
-from tests.harness.commands import assert_plain_words, run, run_until, unregister_broker
+from tests.harness.commands import assert_plain_words, create_topic, run, run_until, unregister_broker
 from tests.harness.processes import HAYWARD, free_port, wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.reports import PATIENT
@@ -37,8 +37,7 @@ def test_the_check_of_the_words_finds_them(text):
 def test_offline_partitions_are_an_exit_code_only_if_the_active_controller_tells_their_number(cluster):
     quorum = Quorum(cluster, None, ["hayward"] * 3, settings=PATIENT)
     register_broker(*quorum.addresses)
-    with contextlib.closing(quorum.creator("orders")) as creator:
-        creator.create()
+    create_topic(list(quorum.ports.values()), "orders")
     for node in quorum.nodes.values():
         shown = run_until(0, "metadata:  version 4.4-IV2, 1 topic, 1 partition\n", "status", "--controller", node.bootstrap)
         assert "leads 1 of 1 replica," in shown.stdout

@@ -145,6 +145,8 @@ def test_a_broker_that_is_ahead_keeps_its_copy(cluster, jvm):
         where = ("--bootstrap-controller", node.bootstrap, "--timeout-ms", 60000)
         verdict = hayward("quorum", "may-stop", 1, *where)
         assert verdict.returncode == 1 and "must not be stopped now: lost metadata" in verdict.stdout, verdict
+        offline = hayward("status", "--fail-if-offline", *where)
+        assert offline.returncode == 4 and "is unknown: lost metadata" in offline.stderr, offline
         for command in (("backup", cluster.folder / f"backup-{topic}"), ("explain", topic)):
             wait_until(f"{command} warns", lambda: "It reports lost metadata" in hayward(*command, *where).stderr, 60, 0.2)
 

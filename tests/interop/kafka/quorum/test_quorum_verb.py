@@ -1,5 +1,4 @@
 """`hayward quorum` with quorums of three: its output, its exit codes, and voters that it adds and removes."""
-import contextlib
 import itertools
 import json
 import re
@@ -10,8 +9,8 @@ import pytest
 
 from tests.harness import commands
 from tests.harness import quorum as quorums
+from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
-from tests.harness.single_voter import register_broker
 
 KINDS = ["hayward", "java"]
 VOTERS_CHANGE = KINDS
@@ -45,9 +44,11 @@ def wait_until_healthy(where):
 
 def check_status_of_java(quorum, leader, standby, temporary):
     """`hayward status` shows what Java can tell, and no command makes Java log a stack trace."""
-    register_broker(*quorum.addresses)
-    with contextlib.closing(quorum.creator("orders")) as creator:
-        creator.create()
+    broker = ModelBrokers(quorum.addresses, [1], CLUSTER_ID).start_and_wait()
+    try:
+        commands.create_topic(list(quorum.ports.values()), "orders")
+    finally:
+        broker.stop()
     logged = {node: len(node.log()) for node in quorum.nodes.values()}
     temporary.mkdir()
     text = commands.run_until(0, "1 topic, 1 partition", "status", "--controller", standby.bootstrap, TMPDIR=temporary).stdout
@@ -58,22 +59,23 @@ def check_status_of_java(quorum, leader, standby, temporary):
     check = ("status", "--fail-if-offline", "--json", "--controller", standby.bootstrap)
     told = json.loads(commands.run_until(1, "1 partition is offline", *check, TMPDIR=temporary).stdout)
     assert (told["implementation"], told["node"], told["active"], told["features"]["metadata.version"]) == ("java", leader.node_id, True, 33)
-    assert told["metadata"]["offline_partitions"] == [f"{creator.acknowledged[0]}-0"]
+    assert told["metadata"]["offline_partitions"] == ["orders-0"]
     commands.run_until(4, "offline partitions is unknown: cannot read the metadata log", *check, TMPDIR=temporary / "missing")
-    with subprocess.Popen([HAYWARD, "status", "--watch", "--json", "--interval-ms", "100", "--controller", quorum.bootstrap],
-                          env={"TMPDIR": temporary}, stdout=subprocess.PIPE) as watch:
+    with subprocess.Popen([HAYWARD, "status", "--watch", "--json", "--interval-ms", "2100", "--controller", quorum.bootstrap],
+                          env={"TMPDIR": temporary}, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as watch:
         try:
             for _ in range(2):
                 wait_until("the watch shows it", lambda: b'"offline":1' in watch.stdout.readline())
         finally:
             watch.terminate()
+        assert watch.stderr.read() == b"", "no line of progress comes between the updates"
     assert list(temporary.iterdir()) == []
 
     where = ("--controller", standby.bootstrap)
     commands.run_until(0, f"leader     {leader.node_id} (Java)", "quorum", "status", "--programs", *where)
     commands.run_until(1, "the leader is Java's controller", "quorum", "transfer", *where)
     commands.run_until(0, "1 can be stopped", "quorum", "may-stop", 1, *where)
-    commands.run_until(0, "offline, replicas 1", "explain", creator.acknowledged[0], *where)
+    commands.run_until(0, "offline, replicas 1", "explain", "orders", *where)
     for node, since in logged.items():
         assert not re.search(r"^\tat ", node.log()[since:], re.M), node.log()[since:]
         assert "Unexpected api key" not in node.log()

@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 from tests.harness import wire
+from tests.harness.commands import run, run_until
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 from tests.harness.reports import PATIENT, eventually, hayward, logged, page
 from tests.harness.single_voter import create, register_broker
@@ -53,7 +54,7 @@ def test_status_names_only_topics_that_the_caller_may_describe(cluster):
 def test_may_stop_without_the_right_to_alter(cluster, kind, may_fetch):
     node = getattr(cluster, kind)(settings=OPEN_UNTIL_ACL)
     register_broker((node.host, node.port))
-    observer = cluster.hayward(start=False, format=False, name="observer", node_id=3001, settings=node.quorum_properties)
+    observer = cluster.hayward(start=False, format=False, name="observer", node_id=3001, settings={**OPEN_UNTIL_ACL, **node.quorum_properties})
     subprocess.run([HAYWARD, "format", "-t", CLUSTER_ID, "-c", observer.config, "--no-initial-controllers"], check=True)
     observer.start()
     status = json.loads(eventually(node, ("quorum", "status", "--json", "--no-probe"), 0, '"id":3001'))
@@ -63,6 +64,10 @@ def test_may_stop_without_the_right_to_alter(cluster, kind, may_fetch):
     eventually(node, ("quorum", "replication", "--json"), 0, '"cluster":""')  # the ACLs apply
     done = hayward(node, "quorum", "may-stop", 3001)
     assert done.returncode == 0 and ("partitions were not checked" in done.stderr) == (kind == "java"), done
+    done = hayward(node, "quorum", "may-stop", 3001, "--cluster-id", "anotherClusterAAAAAAAA")
+    assert (done.returncode, "--cluster-id was not checked" in done.stderr) == ((0, True) if kind == "java" else (1, False)), done
+    if kind == "hayward" and may_fetch:
+        run_until(0, f"active controller, at {node.bootstrap}", "status", "--fail-if-offline", "--controller", observer.bootstrap)
     if may_fetch:
         eventually(node, ("quorum", "may-stop", 1), 0, "no partition that is online")
     elif kind == "hayward":
@@ -72,6 +77,21 @@ def test_may_stop_without_the_right_to_alter(cluster, kind, may_fetch):
             assert done.returncode != 0
             return "cannot check the partitions of this broker" in done.stderr
         wait_until("a broker that cannot be checked is an error", refused, 120)
+
+
+def test_a_java_standby_that_may_not_name_the_leader_is_asked_only_once(cluster, jvm):
+    node = cluster.hayward(settings=OPEN_UNTIL_ACL)
+    register_broker((node.host, node.port))
+    allow_only(node, CLUSTER, "kafka-cluster", "User:ANONYMOUS", DESCRIBE, CLUSTER_ACTION)
+    standby = cluster.java(start=False, format=False, node_id=3001, settings={**OPEN_UNTIL_ACL, **node.quorum_properties})
+    jvm.tool("storage", "format", "-t", CLUSTER_ID, "-c", standby.config, "--no-initial-controllers")
+    standby.start()
+    status = ("status", "--controller", standby.bootstrap)
+    run_until(0, "only to users with the right ALTER", *status)
+    before = standby.log().count("request = DescribeCluster")
+    shown = run(*status).stdout
+    assert "leader unknown" in shown and "recover" not in shown
+    assert 0 < before and standby.log().count("request = DescribeCluster") - before <= 2
 
 
 def test_a_transfer_needs_the_right_to_alter_the_cluster(cluster):
@@ -87,14 +107,14 @@ def test_a_transfer_needs_the_right_to_alter_the_cluster(cluster):
     wait_until(lambda: f"the request is denied, not {error()}", lambda: error() == CLUSTER_AUTHORIZATION_FAILED, 60)
 
 
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT])
 def test_a_signal_removes_the_copy_of_the_log(cluster, tmp_path, number):
     """The leader refuses each fetch, so the command is still trying when the signal comes."""
     node = cluster.hayward(settings=OPEN_UNTIL_ACL)
     register_broker((node.host, node.port))
     allow_only(node, CLUSTER, "kafka-cluster", "User:ANONYMOUS", DESCRIBE)
     eventually(node, ("quorum", "replication", "--json"), 0, '"cluster":""')
-    command = subprocess.Popen(["env", "--default-signal", f"TMPDIR={tmp_path}", HAYWARD, "quorum", "may-stop", "1",
+    command = subprocess.Popen(["prlimit", "--core=0", "env", "--default-signal", f"TMPDIR={tmp_path}", HAYWARD, "quorum", "may-stop", "1",
                                 "--timeout-ms", "600000", "--bootstrap-controller", node.bootstrap])
     try:
         copy = wait_until("the copy has begun", lambda: list(tmp_path.glob("hayward-*/backup.properties")), 120)[0].parent
