@@ -18,6 +18,18 @@ std::optional<Obstacle> why_unavailable(const core::Image& image, const core::Pa
   return std::nullopt;
 }
 
+void consider_lost_disks(Diagnosis& diagnosis) {
+  Remedy& remedy = diagnosis.remedy;
+  std::size_t lost = 0;
+  NodeId stopped = no_node;
+  for (const auto& [broker, obstacle] : diagnosis.obstacles) {
+    if (obstacle != Obstacle::lost_disk && stopped == no_node) stopped = broker;
+    if (obstacle == Obstacle::lost_disk && core::Partition::contains(remedy.start, broker)) ++lost;
+  }
+  remedy.needs_disk = lost > 0 && lost == remedy.start.size();
+  if (remedy.needs_disk && diagnosis.unclean_choice == no_node) remedy.spare = stopped;
+}
+
 }  // namespace
 
 Diagnosis diagnose(const core::Image& image, const core::Partition& partition) {
@@ -34,6 +46,7 @@ Diagnosis diagnose(const core::Image& image, const core::Partition& partition) {
   const bool knows_last_leader = image.features().elr_enabled() && partition.last_known_elr().size() == 1;
   if (diagnosis.offline && diagnosis.remedy.start.empty() && knows_last_leader)
     diagnosis.remedy = {.start = {partition.last_known_elr()[0]}, .is_last_leader = true};
+  consider_lost_disks(diagnosis);
   return diagnosis;
 }
 
@@ -50,11 +63,14 @@ std::string_view predicate_of(Obstacle obstacle, bool plural) {
 
 std::string advice_of(const Remedy& remedy) {
   if (remedy.start.empty()) return "No replica can be elected cleanly.";
+  const char* action = remedy.needs_disk ? "Bring back the disk of broker " : "Start broker ";
   std::string text;
-  for (const NodeId node : remedy.start)
-    text.append(text.empty() ? "Start broker " : " or ").append(std::to_string(node.value));
-  return text + (remedy.is_last_leader ? ", the last leader. No replica is sure to have all committed messages."
-                                       : " with its disks. It had all committed messages.");
+  for (const NodeId node : remedy.start) text.append(text.empty() ? action : " or ").append(std::to_string(node.value));
+  if (remedy.is_last_leader) text += ", the last leader. No replica is sure to have all committed messages.";
+  else text.append(remedy.needs_disk ? "" : " with its disks").append(". It had all committed messages.");
+  if (remedy.spare == no_node) return text;
+  return text + " If the disk is lost for good, start broker " + std::to_string(remedy.spare.value) +
+         ", so that an unclean election can choose its older copy.";
 }
 
 std::string unclean_advice(NodeId choice) {

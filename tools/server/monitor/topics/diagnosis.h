@@ -18,6 +18,8 @@ enum class Obstacle : std::uint8_t { unregistered, lost_disk, fenced, shutting_d
 struct Remedy {
   std::vector<NodeId> start;    // any of these brokers brings it back; empty: none does
   bool is_last_leader = false;  // `start` is only the last leader, and may lack committed messages
+  bool needs_disk = false;      // all of `start` have lost their disks, so starting them is not enough
+  NodeId spare = no_node;       // then: a stopped broker with an older copy, if no other replica is available
 
   friend auto operator<=>(const Remedy&, const Remedy&) = default;
 };

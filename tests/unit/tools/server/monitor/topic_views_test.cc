@@ -75,6 +75,24 @@ TEST_F(TopicViews, OfflinePartitionsAreGroupedByWhatKeepsTheirBestReplicaAway) {
   EXPECT_EQ(causes.at(Obstacle::not_in_sync).advice().front(), "No replica can be elected cleanly.");
 }
 
+TEST_F(TopicViews, ABrokerThatRunsWithoutItsDiskIsNotToBeStarted) {
+  const auto advice = [&](const std::string& topic_name, std::int32_t other, Ids isr) {
+    apply(topic(topic_name, ++topics_));
+    auto record = partition(topics_, 0, {4, other}, -1);
+    record.isr = ids(isr);
+    record.directories = dirs({99, static_cast<std::uint64_t>(other)});
+    apply(record);
+    return advice_of(diagnose(image_, at(topics_, 0)).remedy);
+  };
+  const std::string disk = "Bring back the disk of broker 4. It had all committed messages.";
+  EXPECT_EQ(advice("other-runs", 5, {4}), disk);
+  EXPECT_EQ(
+      advice("other-is-fenced", 1, {4}),
+      disk + " If the disk is lost for good, start broker 1, so that an unclean election can choose its older copy.");
+  EXPECT_EQ(advice("other-is-in-sync", 1, {4, 1}),
+            "Start broker 4 or 1 with its disks. It had all committed messages.");
+}
+
 TEST_F(TopicViews, ACauseWithAThousandBrokersStaysShort) {
   for (std::int32_t id = 100; id < 1100; ++id) add("on-" + std::to_string(id), 1, {id}, {id}, -1);
   OfflineSurvey survey;
