@@ -30,6 +30,8 @@ std::expected<void, std::string> ask_hayward(Report& report) {
     report.why_no_metadata =
         counted(answer->unapplied_records, "record of the log is applied when a leader has confirmed it",
                 "records of the log are applied when a leader has confirmed them");
+  } else if (answer->log_end_offset == Offset{0}) {
+    report.why_no_metadata = "the log of this node is empty";
   }
   return {};
 }

@@ -111,6 +111,7 @@ void add_missing_replicas(const Topics& topics, Report& report) {
   for (const auto& [id, broker] : topics.indexes().brokers()) {
     const std::size_t missing = broker.replica.size() - broker.in_isr.size();
     report.missing_replicas += missing;
+    if (missing > 0) report.behind.insert(std::ranges::upper_bound(report.behind, id), id);
     if (missing == 0 || searched >= max_searched) continue;
     for (const Partition& partition : topics.replica_of(id)) {
       if (++searched > max_searched || report.troubled.size() >= 2 * max_listed) break;

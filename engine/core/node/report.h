@@ -92,6 +92,7 @@ struct Report {
   std::size_t partitions = 0;
   std::size_t offline = 0;           // partitions without a leader
   std::size_t missing_replicas = 0;  // replicas that are not in sync
+  std::vector<NodeId> behind;        // the brokers of these replicas, also unregistered ones, in ascending order
   std::size_t imbalanced = 0;        // partitions whose leader is not the first replica
   std::size_t reassigning = 0;
   std::vector<Partition> troubled;  // some partitions that are offline, and some whose replicas are not in sync
@@ -100,6 +101,8 @@ struct Report {
   std::vector<std::pair<std::string, std::int16_t>> features;  // finalized levels
 
   std::size_t fenced_brokers() const;
+  // A node with a new disk has no record to wait for, but it does not know the brokers and topics either.
+  bool knows_metadata() const { return unapplied_records == 0 && applied > Offset{0}; }
   NodeId live_leader() const { return leader_answers ? leader : no_node; }
 };
 

@@ -220,6 +220,7 @@ def test_storms_leave_their_cause_and_earlier_events_on_the_page(cluster, browse
                      "200 recent lines")
     take_picture(browser, "events")
     browser.follow("#filters", "Brokers")
+    browser.wait_for("#filters [aria-current]", "Brokers")
     browser.follow("#filters", "Only warnings")
     wait_until("the filters are in the address", lambda: browser.value("location.hash") == "#/events?subject=brokers&level=warning")
     browser.reload()
@@ -240,6 +241,14 @@ def test_the_advice_brings_the_partitions_back(cluster, browser):
     browser.wait_for("#banner", "Everything is fine")
     node.kill()
     browser.wait_for("#banner", "This node does not answer")
+
+
+def test_the_banner_names_an_unregistered_broker_whose_replicas_are_missing(cluster):
+    node, port = single_node(cluster, {})
+    ModelBrokers([(node.host, node.port)], [1, 2], CLUSTER_ID).start_and_wait().stop()
+    assert wire.ask(node.port, creation({"orders": [[2, 1]] * 3}), 60)
+    assert wire.ask(node.port, wire.frame((64, 0), struct.pack(">ib", 1, 0)), 60)  # UnregisterBroker
+    wait_until("broker 1 is named", lambda: "3 replicas not in sync on broker 1, for example in orders" in str(page(port)["problems"]))
 
 
 def test_five_thousand_brokers(cluster, browser):
@@ -310,13 +319,18 @@ def test_hidden_topics_cannot_be_listed_or_guessed(cluster, browser, settings, i
         assert (right[0], right != wrong) == ((200, True) if is_open else (403, False))
 
 
-def test_a_voter_without_a_leader_says_that_it_does_not_know_the_topics(cluster, browser):
+@pytest.mark.parametrize("has_new_disk", [False, True])
+def test_a_voter_without_a_leader_says_that_it_does_not_know_the_topics(cluster, browser, has_new_disk):
     day = BadDay(cluster)
     day.quorum.wait_caught_up()
     for node in day.quorum.nodes.values():
         node.kill()
+    if has_new_disk:
+        shutil.rmtree(node.data)
+        day.quorum.format(node, "--no-initial-controllers")
     node.start().wait_ready()
     assert not page(day.ports[node.node_id])["metadata_known"]
+    assert "metadata:  not known yet" in hayward(node, "status").stdout
     for view in ("", "brokers", "topics", "topics/orders"):
         browser.open(f"{day.address(node.node_id)}#/{view}")
         browser.wait_for("main", "There is no leader that this node can reach", "Not known until a leader has confirmed the log")

@@ -28,11 +28,10 @@ class Problems {
   Json& json_;
 };
 
-template <class Condition>
-std::vector<NodeId> brokers_that(const core::Report& report, Condition condition) {
+std::vector<NodeId> fenced_brokers(const core::Report& report) {
   std::vector<NodeId> ids;
   for (const core::Report::Broker& broker : report.brokers) {
-    if (std::invoke(condition, broker)) ids.push_back(broker.id);
+    if (broker.fenced) ids.push_back(broker.id);
   }
   return ids;
 }
@@ -50,8 +49,7 @@ std::string example_topics(const core::Report& report, bool offline) {
 }
 
 void add_metadata_problems(const core::Report& report, Problems& problems) {
-  const auto fenced = brokers_that(report, &core::Report::Broker::fenced);
-  const auto behind = brokers_that(report, [](const auto& broker) { return broker.in_sync < broker.replicas; });
+  const auto fenced = fenced_brokers(report);
   problems.add(report.offline > 0, true,
                readable_count(report.offline, "partition") + " without a leader" + example_topics(report, true),
                "offline");
@@ -62,8 +60,8 @@ void add_metadata_problems(const core::Report& report, Problems& problems) {
                broker_names(fenced) + (fenced.size() == 1 ? " is" : " are") + " fenced: stopped or unreachable",
                "fenced");
   problems.add(report.missing_replicas > 0, false,
-               readable_count(report.missing_replicas, "replica") + " not in sync" +
-                   (behind.empty() ? "" : " on " + broker_names(behind)) + example_topics(report, false),
+               readable_count(report.missing_replicas, "replica") + " not in sync on " + broker_names(report.behind) +
+                   example_topics(report, false),
                "not_in_sync");
 }
 
@@ -80,7 +78,7 @@ void add_problems(const Status& status, Json& json) {
                "topics and brokers are not known yet: " +
                    readable_count(static_cast<std::size_t>(report.unapplied_records), "record") +
                    " of the log will be applied when a leader has confirmed them");
-  if (report.unapplied_records > 0) return;
+  if (!report.knows_metadata()) return;
   add_metadata_problems(report, problems);
   if (!status.quorum || !report.leader_answers) return;
   for (const ReplicaView& voter : status.quorum->voters) {
@@ -222,7 +220,7 @@ std::string status_json(const Status& status) {
       .key("leader")
       .value(report.live_leader().value)
       .key("metadata_known")
-      .value(report.unapplied_records == 0)
+      .value(report.knows_metadata())
       .key("shows_topics")
       .value(status.shows_topics)
       .key("epoch")

@@ -167,7 +167,7 @@ std::optional<TopicPage> topic_page(const HttpQuery& query, TopicAccess access, 
   if (!is_list && !is_details && query.path != "/offline.json") return std::nullopt;
   // This comes before the arguments are read, so that neither the answer nor its time tells which topics exist.
   if ((is_list || is_details) && access != TopicAccess::all) return std::unexpected(hidden_topics(access));
-  if (report.unapplied_records > 0)
+  if (!report.knows_metadata())
     return std::unexpected(json_error(503, "Topics are not known until a leader has confirmed the log of this node."));
   if (!is_list && !is_details) return offline_page(query, access, report);
   const auto filter = filter_of(query);
