@@ -237,6 +237,10 @@ def test_the_advice_brings_the_partitions_back(cluster, browser):
     assert wire.ask(node.port, wire.frame((63, 1), struct.pack(">iqq??b", 7, brokers.epochs[7], brokers.offset, True, False, 0)), 60)  # fence me
     browser.follow("nav", "Overview")
     browser.wait_for("#banner", "1 partition of 1 topic is offline because broker 7 is fenced.", "Start broker 7")
+    browser.value("(window.realFetch = fetch, window.fetch = (url, options) => "
+                  "url === 'offline.json' ? Promise.resolve({status: 503}) : realFetch(url, options), true)")
+    wait_until("the causes could not be renewed", lambda: browser.value("offline.isOld"))
+    browser.wait_for("#banner", "Start broker 7")
     wait_until("the broker is back", lambda: brokers.beat(7))
     browser.wait_for("#banner", "Everything is fine")
     node.kill()

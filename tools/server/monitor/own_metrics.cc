@@ -55,7 +55,8 @@ void add_requests(const Status& status, MetricsText& text) {
               "From the arrival of a request until its response was sent. A Fetch may wait for new records. "
               "A forwarded request counts as an Envelope and under its own name.");
   for (const auto& [name, distribution] : by_name) add_histogram(distribution, label("request", name), text);
-  text.family("kafka_network_requestmetrics_requests_total", "counter", "Answered requests");
+  text.family("kafka_network_requestmetrics_requests_total", "counter",
+              "Answered requests. A forwarded request counts as an Envelope and under its own name.");
   for (const auto& [name, distribution] : by_name) text.sample(distribution.count(), label("request", name));
 }
 

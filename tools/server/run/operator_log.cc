@@ -156,14 +156,15 @@ void OperatorLog::line(core::LogLevel level, const std::string& text) { spdlog::
 
 void OperatorLog::event(const core::events::Line& event) {
   const auto level = same_level(event.level);
-  if (!spdlog::should_log(level)) return;
+  const bool is_logged = spdlog::should_log(level);
+  if (!is_logged && !only_public_) return;
   if (auto text = only_public_ ? core::events::public_text(event.text) : event.text) {
     LogEvent shown = shown_event(level, std::move(*text));
     shown.subject = event.subject;
     shown.kind = event.kind;
     outputs_->page->add(std::move(shown));
   }
-  outputs_->queue->log(level, event.text);
+  if (is_logged) outputs_->queue->log(level, event.text);
 }
 
 void OperatorLog::set_level(core::LogLevel level) { spdlog::set_level(same_level(level)); }

@@ -26,7 +26,7 @@ function showBanner() {
   };
   if (!answers) return banner('bad', 'This node does not answer', status && 'The numbers below are old.');
   if (!status) return;
-  const {problems, brokers, partitions} = status, causes = offline.isOld ? [] : offline.data?.causes ?? [];
+  const {problems, brokers, partitions} = status, causes = offline.data?.causes ?? [];
   if (problems.length === 0) {
     return banner('', 'Everything is fine', `${count(brokers.length, 'broker')}, ${count(partitions.topics, 'topic')}, ${count(partitions.total, 'partition')}`);
   }
@@ -41,17 +41,18 @@ function showBanner() {
 
 function why(change) {
   const before = `node ${change.before}`;
-  if (change.reason === 'first') return 'it was the leader when this node started';
-  if (change.reason === 'stopped') return `${before} had stopped`;
+  if (change.reason === 'first') return 'it is the first leader that this node has seen';
+  if (change.reason === 'stopped' && change.before === status.node) return 'this node had resigned, for example because it had no majority';
+  if (change.reason === 'stopped') return `${before} had stopped or resigned`;
   if (change.reason === 'silent') return `${before} did not answer any more`;
   return `another voter noticed that ${before} was gone`;
 }
 
 function showQuorum(s) {
   const last = s.leader_changes[s.leader_changes.length - 1];
-  const since = last ? ` since ${when(last.at)}${last.reason === 'first' ? '' : `: ${why(last)}`}` : '';
+  const since = last && (last.reason === 'first' ? `, at least since ${when(last.at)}` : ` since ${when(last.at)}: ${why(last)}`);
   put('leader', s.leader < 0 ? html`<p class="bad">There is no leader.</p>` :
-    html`<p>Node <b>${s.leader}</b>${s.leader === s.node && ' (this node)'} leads epoch ${s.epoch}${since}.</p>`);
+    html`<p>Node <b>${s.leader}</b>${s.leader === s.node && ' (this node)'} leads epoch ${s.epoch}${since ?? ''}.</p>`);
   const styles = {leader: 'good', current: 'good', behind: 'warn', silent: 'bad'};
   put('voters', table([
     ['voter', '', v => v.id],

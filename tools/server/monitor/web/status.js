@@ -93,8 +93,10 @@ class Source {
     if (!this.url || this.#request) return;
     const request = this.#request = new AbortController();
     const failed = {error: 'This node is busy or does not answer. The page keeps trying.'};
-    const answer = await fetch(this.url, {signal: AbortSignal.any([request.signal, AbortSignal.timeout(15000)])})
+    const timer = setTimeout(() => request.abort(), 15000);
+    const answer = await fetch(this.url, {signal: request.signal})
       .then(response => response.status === 503 ? failed : response.json()).catch(() => failed);
+    clearTimeout(timer);
     if (request !== this.#request) return;
     this.#request = null;
     this.isOld = answer === failed && this.data !== null && this.#dataUrl === this.url;
