@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "engine/base/counted.h"
 #include "engine/base/parse_number.h"
 #include "log/io/names.h"
 #include "schemas/records/frame.h"
@@ -41,11 +42,12 @@ std::string state_of(const Partition& p) {
 
 std::string state_of(const core::BrokerRegistration* broker) {
   if (broker == nullptr) return "not registered";
-  return fmt::format("{}{}, broker epoch {}, online directories {}",
+  return fmt::format("{}{}, broker epoch {}, {}",
                      broker->fenced                   ? "fenced"
                      : broker->in_controlled_shutdown ? "shutting down"
                                                       : "active",
-                     broker->all_dirs_cordoned ? ", cordoned" : "", broker->epoch.value, broker->log_dirs.size());
+                     broker->all_dirs_cordoned ? ", cordoned" : "", broker->epoch.value,
+                     counted(broker->log_dirs.size(), "online directory", "online directories"));
 }
 
 Finding examine(const Image& image, const Partition& p) {

@@ -36,6 +36,7 @@ void add_quorum_view(Report& report, const QuorumView& view) {
     row.host = arena.copy(voter.address.substr(0, colon));
     row.port = parse_number<std::uint16_t>(voter.address.substr(colon + 1)).value_or(0);
     row.log_end_offset = Offset{voter.log_end};
+    if (voter.id != view.leader) row.last_fetch_age_ms = voter.fetched_ago_ms.value_or(-1);
   }
   for (const ReplicaView& observer : view.observers) {
     auto& row = values.observers.push_back(arena);

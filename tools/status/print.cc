@@ -8,6 +8,7 @@
 #include "engine/base/counted.h"
 #include "engine/core/metadata_version_text.h"
 #include "tools/quorum/print.h"
+#include "tools/server/monitor/topics/phrases.h"
 #include "tools/server/process/terminal.h"
 
 namespace hayward::tools::status {
@@ -31,6 +32,26 @@ std::string node_lines(const Report& report) {
   text += terminal::format("role:      {}, at {}\n", s.is_active ? "active controller" : "standby", report.address);
   for (const auto& problem : s.problems) text += terminal::format("PROBLEM:   {}\n", problem);
   return text;
+}
+
+// These lines come early, because a watch cuts off what does not fit into the window.
+std::string warning_lines(const Report& report) {
+  constexpr std::int64_t silent_after_ms = 3000;  // as in `hayward quorum`
+  const Values& s = report.values;
+  std::string text;
+  for (const auto& v : s.voters) {
+    if (v.last_fetch_age_ms > silent_after_ms)
+      text +=
+          fmt::format("WARNING:   voter {} has not fetched for {}\n", v.id.value, duration_text(v.last_fetch_age_ms));
+    else if (s.is_active && v.log_end_offset == no_offset)
+      text += fmt::format("WARNING:   voter {} has not fetched from this leader\n", v.id.value);
+  }
+  std::vector<NodeId> fenced;
+  for (const auto& broker : s.brokers) {
+    if (broker.fenced) fenced.push_back(broker.id);
+  }
+  if (fenced.empty() || !report.why_no_metadata.empty()) return text;
+  return text + fmt::format("WARNING:   {} {} fenced\n", broker_names(fenced), fenced.size() == 1 ? "is" : "are");
 }
 
 std::string quorum_lines(const Report& report) {
@@ -129,7 +150,8 @@ void add_quorum(Json& json, const Values& s) {
   json.key("voters").begin_array();
   for (const auto& v : s.voters) {
     json.begin_object().key("id").value(v.id.value).key("directory_id").value(v.directory_id.to_string());
-    json.key("host").value(v.host).key("port").value(v.port).key("log_end").value(v.log_end_offset.value).end_object();
+    json.key("host").value(v.host).key("port").value(v.port).key("log_end").value(v.log_end_offset.value);
+    json.key("last_fetch_age_ms").value(v.last_fetch_age_ms).end_object();
   }
   json.end_array().key("observers").begin_array();
   for (const auto& o : s.observers) {
@@ -169,8 +191,8 @@ std::string offline_advice(const Report& report, const ControllerAccess& access)
 }
 
 std::string as_text(const Report& report, const ControllerAccess& access) {
-  std::string text = node_lines(report) + quorum_lines(report) + log_lines(report) + feature_line(report) +
-                     metadata_lines(report, access);
+  std::string text = node_lines(report) + warning_lines(report) + quorum_lines(report) + log_lines(report) +
+                     feature_line(report) + metadata_lines(report, access);
   for (const auto& certificate : report.certificates) {
     text += terminal::format("certificate: {}, {}\n", certificate.subject,
                              key_store::expiry_text(certificate.expires_s, std::time(nullptr)));

@@ -11,8 +11,10 @@ import termios
 
 import pytest
 
+from tests.harness import wire
 from tests.harness.commands import assert_plain_words, create_topic, run, run_until, unregister_broker
-from tests.harness.processes import HAYWARD, free_port, wait_until
+from tests.harness.model_brokers import registration
+from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.reports import PATIENT
 from tests.harness.single_voter import register_broker
@@ -60,6 +62,23 @@ def test_offline_partitions_are_an_exit_code_only_if_the_active_controller_tells
     run_until(0, "metadata:  not known yet", "status", "--controller", standby.bootstrap)
     run_until(4, "the number of offline partitions is unknown: expected a leader", *check, "--timeout-ms", 500)
     run_until(0, "no damage found", "inspect", standby.data)
+
+
+def test_a_dead_voter_and_a_fenced_broker_come_first(cluster):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, settings=PATIENT)
+    status = ("status", "--controller", quorum.bootstrap)
+    wait_until("a healthy quorum has no warning", lambda: "WARNING" not in run_until(0, "active controller", *status).stdout)
+    leader = quorum.leader()
+    dead = next(node for node in quorum.nodes.values() if node is not leader)
+    dead.kill()
+    assert wire.ask(leader.port, registration(5, CLUSTER_ID), 60)
+    lines = run_until(0, f"WARNING:   voter {dead.node_id} has not fetched for ", *status).stdout.splitlines()
+    assert "WARNING:   broker 5 is fenced" in lines[:5]
+    voters = json.loads(run(*status, "--json").stdout)["quorum"]["voters"]
+    assert next(voter for voter in voters if voter["id"] == dead.node_id)["last_fetch_age_ms"] > 3000
+    leader.stop()
+    leader.start()
+    run_until(0, f"WARNING:   voter {dead.node_id} has not fetched from this leader", *status)
 
 
 def test_a_watch_goes_on_while_the_controller_restarts(cluster):

@@ -33,7 +33,7 @@ HaywardStatusResponse::Broker broker_status(const NodeState& node, const BrokerR
   return row;
 }
 
-HaywardStatusResponse::Voter voter_status(const RaftState& raft, const Voter& voter) {
+HaywardStatusResponse::Voter voter_status(const RaftState& raft, const Voter& voter, const Time& now) {
   HaywardStatusResponse::Voter row;
   row.id = voter.id;
   row.directory_id = voter.directory;
@@ -45,11 +45,13 @@ HaywardStatusResponse::Voter voter_status(const RaftState& raft, const Voter& vo
   const raft::VoterProgress* progress = leader == nullptr ? nullptr : leader->voter(voter.id);
   if (voter.id == raft.quorum.self().id) row.log_end_offset = raft.log.end();
   else if (progress != nullptr) row.log_end_offset = progress->end;
+  if (progress != nullptr && progress->last_fetch_wall_ms >= 0)
+    row.last_fetch_age_ms = age_ms(progress->last_fetch, now);
   return row;
 }
 
 void add_quorum(const RaftState& raft, const Time& now, Arena& arena, HaywardStatusResponse& response) {
-  for (const Voter& voter : raft.voters.last().all()) response.voters.push_back(arena, voter_status(raft, voter));
+  for (const Voter& voter : raft.voters.last().all()) response.voters.push_back(arena, voter_status(raft, voter, now));
   const raft::Leader* leader = raft.quorum.leading();
   if (leader == nullptr) return;
   for (const auto& [key, progress] : leader->observers(now.mono)) {
