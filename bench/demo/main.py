@@ -12,6 +12,8 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+# Ctrl+C can come during the imports, and is no error.
+sys.excepthook = lambda kind, *details: None if kind is KeyboardInterrupt else sys.__excepthook__(kind, *details)
 
 from bench import crash_trial  # noqa: E402
 from bench.demo import display, guard, playground  # noqa: E402

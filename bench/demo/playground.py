@@ -7,6 +7,7 @@ import json
 import pathlib
 import shlex
 import socket
+import subprocess
 import sys
 import time
 from typing import Any, NoReturn
@@ -20,6 +21,7 @@ from tests.harness.trio import Trio
 
 PAGE_KEY = "hayward.http.listener"
 FRAGILE_TOPIC = "clicks"
+MIGRATED = 3003  # the controller that docs/start.md moves to Java and back
 SCRIPTS = {f"kafka-{name}.sh": TOOLS[name] for name in (
     "topics", "configs", "features", "metadata-quorum", "leader-election", "console-producer", "console-consumer", "consumer-groups")}
 SCRIPTS["kafka-producer-perf-test.sh"] = TOOLS["producer-perf"]
@@ -68,15 +70,23 @@ class Playground:
         self.trio.jvm.stop()
         with contextlib.chdir(self.folder):  # the path of a socket must be short
             listener = socket.create_server(remote.SOCKET, family=socket.AF_UNIX)
-        leader = self.quorum.leader()
+        leader = processes.wait_until(f"node {MIGRATED} is a follower", self.lasting_leader, 60, 0.5)
         display.heading("Hayward's cluster is yours")
         print(NEXT_STEPS.format(page=page(leader), env=shlex.quote(str(self.write_env())), fragile=FRAGILE_TOPIC,
-                                follower=max(node for node in self.quorum.nodes if node != leader.node_id)))
+                                follower=MIGRATED))
         while True:
             connection, _ = listener.accept()
             with connection, contextlib.suppress(OSError, ValueError):  # the user may interrupt the command
                 connection.settimeout(10)
                 connection.sendall(json.dumps(self.answer(**json.loads(connection.makefile().readline()))).encode())
+
+    def lasting_leader(self) -> Controller | None:
+        """The user watches the leader's page, so the tutorial must not stop that node."""
+        leader: Controller = self.quorum.leader()
+        if leader.node_id != MIGRATED:
+            return leader
+        subprocess.run([processes.HAYWARD, "quorum", "transfer", "--controller", self.quorum.bootstrap], capture_output=True, env={})
+        return None
 
     def write_env(self) -> pathlib.Path:
         commands = {name: kafka_jars.java(main, heap="256m", options=[f"-Dlog4j2.configurationFile={SOURCES}/log4j2.properties"])
@@ -146,7 +156,7 @@ class Playground:
         new = self.quorum.nodes[node] = self.quorum.new(node, kind or old.kind)
         new.start().wait_ready()
         program = "hayward run -c" if isinstance(new, Hayward) else "kafka-server-start.sh"
-        return f"Node {node} runs, as after: {program} {shlex.quote(str(new.config))}"
+        return f"Node {node} runs. It was started with: {program} {shlex.quote(str(new.config))}"
 
     def start_broker(self, node: int) -> str:
         """A broker waits for the controllers. If they have no leader, the user must be able to start one meanwhile."""

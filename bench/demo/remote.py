@@ -18,7 +18,7 @@ def main(folder: str, arguments: list[str]) -> int:
     start = actions.add_parser("start", help="start NODE [hayward|java]: start it on its old directory")
     start.add_argument("node", type=int)
     start.add_argument("kind", nargs="?", choices=("hayward", "java"), help="the program of a controller (default: the same as before)")
-    request = vars(parser.parse_args(arguments or ["list"]))
+    request = vars(parser.parse_args(["--help"] if arguments == ["help"] else arguments or ["list"]))
     try:
         os.chdir(folder)
         with socket.socket(socket.AF_UNIX) as connection:
