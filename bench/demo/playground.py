@@ -85,7 +85,7 @@ class Playground:
         leader: Controller = self.quorum.leader()
         if leader.node_id != MIGRATED:
             return leader
-        subprocess.run([processes.HAYWARD, "quorum", "transfer", "--controller", self.quorum.bootstrap], capture_output=True, env={})
+        subprocess.run([processes.HAYWARD, "quorum", "transfer", "--controller", self.quorum.bootstrap], capture_output=True)
         return None
 
     def write_env(self) -> pathlib.Path:

@@ -36,7 +36,7 @@ std::string node_lines(const Report& report) {
 
 // These lines come early, because a watch cuts off what does not fit into the window.
 std::string warning_lines(const Report& report) {
-  constexpr std::int64_t silent_after_ms = 3000;  // as in `hayward quorum`
+  constexpr std::int64_t silent_after_ms = 3000;  // the default of the option --patience-ms
   const Values& s = report.values;
   std::string text;
   for (const auto& v : s.voters) {

@@ -140,7 +140,8 @@ def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     wait_until("it gives up leading", lambda: quorum.describe() is None, 60)
     nobody = run("status", "--timeout-ms", 2000, "--bootstrap-controller", quorum.bootstrap, exit_code=4)
     assert "found none" in nobody and "refused" in nobody and "NOT_LEADER_OR_FOLLOWER" in nobody, nobody
-    commands.run_until(0, "quorum:    no leader", "status", "--timeout-ms", 1000, "--controller", quorum.bootstrap)
+    without_leader = "leader unknown" if kind == "java" else "no leader"
+    commands.run_until(0, f"quorum:    {without_leader}", "status", "--timeout-ms", 1000, "--controller", quorum.bootstrap)
 
 
 @pytest.mark.parametrize("kind", VOTERS_CHANGE)
