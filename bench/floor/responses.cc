@@ -1,6 +1,8 @@
 // See responses.h.
 #include "bench/floor/responses.h"
 
+#include <utility>
+
 #include "schemas/messages/api_versions_response.h"
 #include "schemas/messages/broker_heartbeat_response.h"
 #include "schemas/messages/broker_registration_response.h"
@@ -33,6 +35,20 @@ void append_frame(Buffer& out, std::int32_t correlation_id, const Response& resp
   writer.write_i32(static_cast<std::int32_t>(size));
   encode(writer, header, header_version);
   encode(writer, response, version);
+}
+
+// The load tool sends only the requests that a server lists here.
+messages::ApiVersionsResponse supported_versions(Arena& arena) {
+  constexpr std::pair<std::int16_t, std::int16_t> versions[] = {{api_versions, 3},    {create_topics, 7},
+                                                                {describe_quorum, 2}, {describe_cluster, 1},
+                                                                {registration, 4},    {heartbeat, 2}};
+  messages::ApiVersionsResponse response;
+  for (const auto& [api_key, version] : versions) {
+    auto& api = response.api_keys.push_back(arena);
+    api.api_key = api_key;
+    api.min_version = api.max_version = version;
+  }
+  return response;
 }
 
 }  // namespace
@@ -85,7 +101,7 @@ bool Responses::append_rare(Buffer& out, Bytes request, std::int16_t api_key, st
     node.port = port_;
     append_frame(out, correlation_id, response, 1);
   } else if (api_key == api_versions) {
-    append_frame(out, correlation_id, messages::ApiVersionsResponse{}, 3);
+    append_frame(out, correlation_id, supported_versions(arena_), 3);
   } else {
     return false;
   }
