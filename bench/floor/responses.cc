@@ -1,6 +1,7 @@
 // See responses.h.
 #include "bench/floor/responses.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "schemas/messages/api_versions_response.h"
@@ -22,8 +23,17 @@ constexpr std::int16_t api_versions = 18, create_topics = 19, describe_quorum = 
                        registration = 62, heartbeat = 63;
 constexpr std::size_t correlation_at = 4;  // position of the correlation id in a frame, after the 4-byte size
 
+// Each API that this server answers, with its only version.
+using Version = std::pair<std::int16_t, std::int16_t>;
+constexpr Version versions[] = {{api_versions, 3},     {create_topics, 7}, {describe_quorum, 2},
+                                {describe_cluster, 1}, {registration, 4},  {heartbeat, 2}};
+
+template <std::int16_t api_key>
+constexpr std::int16_t version_of = std::ranges::find(versions, api_key, &Version::first)->second;
+
 template <class Response>
-void append_frame(Buffer& out, std::int32_t correlation_id, const Response& response, std::int16_t version) {
+void append_frame(Buffer& out, std::int32_t correlation_id, const Response& response) {
+  constexpr std::int16_t version = version_of<Response::api_key>;
   // The header of an ApiVersions response never has tagged fields.
   const std::int16_t header_version = Response::api_key == api_versions ? 0 : 1;
   messages::ResponseHeader header;
@@ -39,15 +49,8 @@ void append_frame(Buffer& out, std::int32_t correlation_id, const Response& resp
 
 // The load tool sends only the requests that a server lists here.
 messages::ApiVersionsResponse supported_versions(Arena& arena) {
-  constexpr std::pair<std::int16_t, std::int16_t> versions[] = {{api_versions, 3},    {create_topics, 7},
-                                                                {describe_quorum, 2}, {describe_cluster, 1},
-                                                                {registration, 4},    {heartbeat, 2}};
   messages::ApiVersionsResponse response;
-  for (const auto& [api_key, version] : versions) {
-    auto& api = response.api_keys.push_back(arena);
-    api.api_key = api_key;
-    api.min_version = api.max_version = version;
-  }
+  for (const auto& [api_key, version] : versions) response.api_keys.push_back(arena, {api_key, version, version});
   return response;
 }
 
@@ -57,7 +60,7 @@ Responses::Responses(std::uint16_t port) : port_(port) {
   messages::BrokerHeartbeatResponse response;
   response.is_caught_up = true;
   response.is_fenced = false;
-  append_frame(heartbeat_, 0, response, 2);
+  append_frame(heartbeat_, 0, response);
 }
 
 bool Responses::append(Buffer& out, Bytes request) {
@@ -78,19 +81,19 @@ bool Responses::append_rare(Buffer& out, Bytes request, std::int16_t api_key, st
   if (api_key == registration) {
     messages::BrokerRegistrationResponse response;
     response.broker_epoch = BrokerEpoch{++log_end_};
-    append_frame(out, correlation_id, response, 4);
+    append_frame(out, correlation_id, response);
   } else if (api_key == create_topics) {
     messages::RequestHeader header;
     messages::CreateTopicsRequest asked;
     Reader reader(request);
-    if (!decode(reader, 2, arena_, header) || !decode(reader, 7, arena_, asked)) return false;
+    if (!decode(reader, 2, arena_, header) || !decode(reader, version_of<create_topics>, arena_, asked)) return false;
     messages::CreateTopicsResponse response;
     for (const auto& topic : asked.topics) response.topics.push_back(arena_).name = topic.name;
-    append_frame(out, correlation_id, response, 7);
+    append_frame(out, correlation_id, response);
   } else if (api_key == describe_quorum) {
     messages::DescribeQuorumResponse response;
     response.topics.push_back(arena_).partitions.push_back(arena_).high_watermark = Offset{log_end_ + 1};
-    append_frame(out, correlation_id, response, 2);
+    append_frame(out, correlation_id, response);
   } else if (api_key == describe_cluster) {
     messages::DescribeClusterResponse response;
     response.cluster_id = "floor";
@@ -99,9 +102,9 @@ bool Responses::append_rare(Buffer& out, Bytes request, std::int16_t api_key, st
     node.broker_id = NodeId{3000};
     node.host = "127.0.0.1";
     node.port = port_;
-    append_frame(out, correlation_id, response, 1);
+    append_frame(out, correlation_id, response);
   } else if (api_key == api_versions) {
-    append_frame(out, correlation_id, supported_versions(arena_), 3);
+    append_frame(out, correlation_id, supported_versions(arena_));
   } else {
     return false;
   }
