@@ -86,6 +86,11 @@ enum class Mutant : std::uint8_t {
   lists_acls_at_once,           // DescribeAcls sorts and lists all ACLs in one step
   follows_outsider,             // a voter takes the epoch of a leader outside its voters without a comparison
   believes_one_fetch,           // one Fetch beyond the end of the log raises the alarm that a broker is ahead
+  ignores_start_of_epoch,       // a broker's last record may have an epoch that begins later in the leader's log
+  keeps_broker_at_follower,     // a follower does not send on a broker that knows a higher epoch
+  names_second_leader,          // a follower tells a broker that is ahead of another leader of its epoch
+  grows_past_broker,            // a leader that reuses a broker's epoch writes no-ops past its offset
+  empty_voters_go_ahead,        // empty voters elect each other although a broker has records
   count_,
 };
 

@@ -17,32 +17,44 @@ constexpr std::int64_t suspect_silence_ns = ms_to_ns(raft::Leader::observer_sess
 constexpr std::int64_t broker_silence_ns = ms_to_ns(10'000);
 constexpr std::int64_t suspect_repeat_ns = ms_to_ns(60'000);
 
-// Brokers let their fetches wait. Tools and controllers that compare logs do not, and need the true answer.
-bool fetches_like_a_broker(const NodeState& node, const raft::FetchParameters& call) {
-  return node.raft.quorum.leading() != nullptr && call.replica.id >= NodeId{0} && call.max_wait_ms > 0 &&
-         !node.raft.voters.last().has(call.replica);
-}
+// A follower registers as soon as it has fetched, and tries again after a second.
+constexpr std::int64_t registration_time_ns = ms_to_ns(3'000);
 
-// If the sender has records that the leader lacks: an offset from which on all its records are of that kind.
-std::optional<Offset> start_of_surplus(const NodeState& node, const raft::FetchParameters& call,
-                                       const raft::FetchOutcome& outcome) {
-  if (outcome.position.kind == raft::FetchPosition::Kind::diverging) return outcome.position.diverging.end;
-  if (outcome.position.kind != raft::FetchPosition::Kind::snapshot) return std::nullopt;
+// If the sender has records that this node lacks: an offset from which on all its records are of that kind.
+std::optional<Offset> start_of_surplus(const NodeState& node, const raft::FetchParameters& call) {
+  if (call.fetch_offset == Offset{0}) return std::nullopt;
+  const raft::FetchPosition position = node.raft.log.check(call.fetch_offset, call.last_fetched_epoch);
+  if (position.kind == raft::FetchPosition::Kind::diverging) return position.diverging.end;
+  if (position.kind != raft::FetchPosition::Kind::snapshot) return std::nullopt;
   const SnapshotId oldest = node.raft.log.snapshots().front().id;
   if (call.last_fetched_epoch < oldest.epoch && call.fetch_offset > oldest.end) return oldest.end;
+  if (call.last_fetched_epoch > oldest.epoch && call.fetch_offset <= oldest.end)
+    return Offset{call.fetch_offset.value - 1};
   return std::nullopt;
+}
+
+// Whether the sender's last record has an epoch that begins later in this log. Kafka's check only asks where an epoch
+// ends, because in one history it has only one beginning.
+bool has_epoch_too_early(const NodeState& node, const raft::FetchParameters& call) {
+  const raft::LogView& log = node.raft.log;
+  const auto own = log.epochs().at(Offset{call.fetch_offset.value - 1});
+  return own && *own < call.last_fetched_epoch &&
+         log.check(call.fetch_offset, call.last_fetched_epoch).kind == raft::FetchPosition::Kind::valid;
 }
 
 bool sends_high_watermark(const raft::FetchParameters& call) {
   return call.known_high_watermark >= Offset{0} && call.known_high_watermark != raft::FetchParameters::not_sent;
 }
 
-bool only_hayward_is_registered(const NodeState& node) {
-  const auto& controllers = node.image.cluster().controllers();
-  const auto is_registered = [&](const Voter& voter) { return node.image.cluster().controller(voter.id) != nullptr; };
-  const auto is_hayward = [](const auto& entry) { return is_hayward_incarnation(entry.second.incarnation_id); };
-  return std::ranges::all_of(node.raft.voters.last().all(), is_registered) &&
-         std::ranges::all_of(controllers, is_hayward);
+// In old metadata versions, controllers do not register, so any other voter may be Java's.
+bool has_java_voter(const NodeState& node) {
+  const auto version = node.image.features().metadata_version();
+  return std::ranges::any_of(node.raft.voters.last().all(), [&](const Voter& voter) {
+    if (voter.id == node.config.node_id) return false;
+    const ControllerRegistration* known = node.image.cluster().controller(voter.id);
+    return known != nullptr ? !is_hayward_incarnation(known->incarnation_id)
+                            : version && !version->controller_registration();
+  });
 }
 
 // The number of registered brokers that follow this leader. `ahead` is sorted.
@@ -60,11 +72,26 @@ std::size_t count_agreeing(const NodeState& node, const std::vector<NodeId>& ahe
 
 }  // namespace
 
-void BrokersAhead::activate(const NodeState& node, MonoTime now) {
+bool fetches_like_a_broker(const NodeState& node, const raft::FetchParameters& call) {
+  return call.replica.id >= NodeId{0} && call.max_wait_ms > 0 && !node.raft.voters.last().has(call.replica);
+}
+
+bool must_send_to_leader(const NodeState& node, const raft::FetchParameters& call) {
+  const raft::Quorum& quorum = node.raft.quorum;
+  if (quorum.leading() != nullptr || call.current_leader_epoch < quorum.epoch()) return false;
+  return fetches_like_a_broker(node, call) && (start_of_surplus(node, call) || has_epoch_too_early(node, call));
+}
+
+LostMetadata lost_metadata(const NodeState& node, MonoTime now) {
+  if (node.active) return {node.brokers.ahead.brokers(now).size(), node.brokers.ahead.problem(node, now)};
+  const raft::EmptyStart& start = node.raft.empty_start;
+  return {start.brokers(node.raft.quorum, now).size(), start.problem(node.raft.quorum, now)};
+}
+
+void BrokersAhead::activate(MonoTime now) {
   all_heard_at_ = now + broker_silence_ns;
-  for (const auto& entry : node.image.cluster().controllers()) {
-    if (!is_hayward_incarnation(entry.second.incarnation_id)) java_before_ = node.raft.quorum.epoch();
-  }
+  voters_known_at_ = now + registration_time_ns;
+  knows_voters_ = false;
 }
 
 BrokersAhead::Position BrokersAhead::position_of(const raft::FetchParameters& call) {
@@ -81,13 +108,20 @@ bool BrokersAhead::has_committed_beyond(const NodeState& node, const raft::Fetch
   if (call.last_fetched_epoch == node.raft.quorum.epoch()) return true;  // a leader has all records of its epoch
   const Offset committed = call.known_high_watermark;
   if (sends_high_watermark(call)) return committed > end || committed >= call.fetch_offset;
-  return call.last_fetched_epoch >= java_before_ && only_hayward_is_registered(node);
+  return node.active && !has_java_voter(node);
 }
 
-void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters& call,
-                              const raft::FetchOutcome& outcome, MonoTime now, Effects& out) {
-  if (!node.active || !fetches_like_a_broker(node, call)) return;
+// A quorum with an empty or old log may know none of the running brokers, and they do not register again.
+bool BrokersAhead::is_reported(const NodeState& node, NodeId id, MonoTime now) const {
+  const auto& registered = node.image.cluster().brokers();
+  if (registered.empty() || registered.contains(id)) return true;
+  return now >= all_heard_at_ && node.image.cluster().controller(id) == nullptr && count_agreeing(node, {}, now) == 0;
+}
+
+void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters& call, MonoTime now, Effects& out) {
   const Epoch epoch = node.raft.quorum.epoch();
+  if (node.raft.quorum.leading() == nullptr || !fetches_like_a_broker(node, call)) return;
+  knows_voters_ = now >= voters_known_at_;
   auto known = suspects_.find(call.replica.id);
   if (known != suspects_.end() &&
       (known->second.position != position_of(call) || (!known->second.proven && known->second.leader_epoch != epoch))) {
@@ -96,9 +130,11 @@ void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters
     known = suspects_.end();
   }
   if (known == suspects_.end()) {
-    const auto surplus = start_of_surplus(node, call, outcome);
-    const bool proven = surplus && has_committed_beyond(node, call, *surplus);
-    if (!proven && call.last_fetched_epoch <= epoch) return;
+    const auto surplus = start_of_surplus(node, call);
+    const bool contradicts = has_epoch_too_early(node, call);
+    const bool has_more = contradicts || (surplus && has_committed_beyond(node, call, *surplus));
+    if (!has_more && call.last_fetched_epoch <= epoch) return;
+    const bool proven = has_more && call.current_leader_epoch <= epoch;
     if (suspects_.size() >= max_observers && now >= next_cleanup_) {
       next_cleanup_ = now + suspect_repeat_ns;
       std::erase_if(suspects_, [&](const auto& entry) {
@@ -107,7 +143,7 @@ void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters
       std::erase_if(brokers_, [&](NodeId id) { return !suspects_.contains(id); });
     }
     if (suspects_.size() >= max_observers) return;
-    const bool may_be_from_java = call.last_fetched_epoch < epoch && !sends_high_watermark(call);
+    const bool may_be_from_java = !contradicts && call.last_fetched_epoch < epoch && !sends_high_watermark(call);
     const Suspect found{position_of(call), epoch, node.raft.log.end(), now, proven, may_be_from_java};
     known = suspects_.emplace(call.replica.id, found).first;
   } else {
@@ -117,10 +153,9 @@ void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters
   suspect.last_fetch = now;
   // Records of a higher epoch can mean that this leader has been replaced. But then it could commit nothing new.
   if (node.raft.high_watermark() > suspect.leader_end) suspect.proven = true;
-  // A quorum that has lost everything knows no broker, and running brokers do not register again.
-  const auto& registered = node.image.cluster().brokers();
-  if (registered.empty() || registered.contains(call.replica.id)) brokers_.insert(call.replica.id);
-  if (!suspect.proven || !suspect.repeats || !brokers_.contains(call.replica.id) || now < next_log_) return;
+  if (!node.active || !suspect.proven) return;
+  if (!brokers_.contains(call.replica.id) && is_reported(node, call.replica.id, now)) brokers_.insert(call.replica.id);
+  if (!suspect.repeats || !brokers_.contains(call.replica.id) || now < next_log_) return;
   const bool may_change = now < all_heard_at_ && !are_most(node, brokers(now), now);
   next_log_ = may_change ? all_heard_at_ : now + suspect_repeat_ns;
   out.push_back(LogLine{LogLevel::error, problem(node, now)});
@@ -132,12 +167,29 @@ void BrokersAhead::note_broker(NodeId id) {
 
 bool BrokersAhead::withholds(const NodeState& node, const raft::FetchParameters& call,
                              const raft::FetchOutcome& outcome) const {
-  if (outcome.error == ErrorCode::fenced_leader_epoch || !fetches_like_a_broker(node, call)) return false;
+  if (outcome.error == ErrorCode::fenced_leader_epoch || node.raft.quorum.leading() == nullptr ||
+      !fetches_like_a_broker(node, call))
+    return false;
   const auto known = suspects_.find(call.replica.id);
   if (known != suspects_.end() && known->second.proven && known->second.position == position_of(call)) return true;
-  const auto surplus = start_of_surplus(node, call, outcome);
-  // The registrations are known only when this leader is active.
-  return surplus && (!node.active || has_committed_beyond(node, call, *surplus));
+  if (outcome.error != ErrorCode::none) return false;
+  if (has_epoch_too_early(node, call)) return true;
+  const auto surplus = start_of_surplus(node, call);
+  // The registrations are known only when this leader is active. An old disk can bring back outdated ones.
+  const bool is_too_soon = !node.active || (!knows_voters_ && !sends_high_watermark(call));
+  return surplus && (is_too_soon || has_committed_beyond(node, call, *surplus));
+}
+
+bool BrokersAhead::wants_short_log(const NodeState& node, MonoTime now) const {
+  const Epoch epoch = node.raft.quorum.epoch();
+  std::vector<NodeId> ahead;
+  for (const auto& [id, suspect] : suspects_) {
+    if (!suspect.proven && suspect.leader_epoch == epoch) return false;  // its proof needs a commit
+    const bool may_be_passed =
+        std::get<Epoch>(suspect.position) == epoch && std::get<Offset>(suspect.position) > node.raft.log.end();
+    if (suspect.proven && may_be_passed) ahead.push_back(id);
+  }
+  return !ahead.empty() && ahead.size() > count_agreeing(node, ahead, now);
 }
 
 std::vector<NodeId> BrokersAhead::brokers(MonoTime now) const {

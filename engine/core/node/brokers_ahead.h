@@ -3,8 +3,10 @@
 //
 // A diverging log alone proves nothing, because Java's leaders also send uncommitted records to brokers. The records
 // count as committed if the broker's high watermark says so. Old and restarted brokers send none; then the records
-// count if only Hayward can have sent them. The registrations do not show who led an old epoch, so only the first
-// leader after Java's knows of it. Later ones protect the records, and tell the operator of the doubt.
+// count unless one of the present voters is Java's. They may still be from an earlier leader that was Java's, so the
+// operator is told of the doubt.
+//
+// Only a leader can judge, but a broker stays with the leader that it knows. So other nodes send it on.
 //
 // The quorum itself goes on, so a false claim only harms its sender. A broker fetches before it registers, so every
 // observer is protected, but strangers are not reported.
@@ -25,17 +27,33 @@ namespace hayward::core {
 
 struct NodeState;
 
+// Brokers let their fetches wait. Tools and controllers that compare logs do not, and need the true answer.
+bool fetches_like_a_broker(const NodeState& node, const raft::FetchParameters& call);
+
+// Whether this node does not lead, and the sender has records that it lacks. Raft's answer could then harm a broker: it
+// ignores a lower epoch and asks the same node for ever, and it exits if it hears of another leader of its epoch.
+bool must_send_to_leader(const NodeState& node, const raft::FetchParameters& call);
+
+// What this node reports in any role: the number of brokers that are ahead, and a sentence if there are any.
+struct LostMetadata {
+  std::size_t brokers = 0;
+  std::string problem;
+};
+LostMetadata lost_metadata(const NodeState& node, MonoTime now);
+
 class BrokersAhead {
  public:
-  // Called when this node becomes the active controller, before it registers itself.
-  void activate(const NodeState& node, MonoTime now);
-  // Called when a fetch arrives. `outcome` is Raft's answer to it.
-  void note_fetch(const NodeState& node, const raft::FetchParameters& call, const raft::FetchOutcome& outcome,
-                  MonoTime now, Effects& out);
+  // Called when this node becomes the active controller.
+  void activate(MonoTime now);
+  // Called when a fetch arrives.
+  void note_fetch(const NodeState& node, const raft::FetchParameters& call, MonoTime now, Effects& out);
   // Called when a broker tries to register, or sends a heartbeat.
   void note_broker(NodeId id);
   // Whether the sender must not get `outcome`.
   bool withholds(const NodeState& node, const raft::FetchParameters& call, const raft::FetchOutcome& outcome) const;
+  // Whether the log must not grow without need. If the leader has reused the epoch of such brokers and passes their
+  // offsets, the logs seem to match, and only this process knows better.
+  bool wants_short_log(const NodeState& node, MonoTime now) const;
 
   // The brokers that may be ahead. Their fetches must come here, and not be answered by a shard.
   const std::set<NodeId>& suspected_brokers() const { return brokers_; }
@@ -64,12 +82,14 @@ class BrokersAhead {
   };
   static Position position_of(const raft::FetchParameters& call);
   bool are_most(const NodeState& node, const std::vector<NodeId>& ahead, MonoTime now) const;
+  bool is_reported(const NodeState& node, NodeId id, MonoTime now) const;
   bool has_committed_beyond(const NodeState& node, const raft::FetchParameters& call, Offset end) const;
 
-  std::map<NodeId, Suspect> suspects_;  // at most max_observers
-  std::set<NodeId> brokers_;            // the suspects that are no strangers
-  Epoch java_before_{0};                // Java's controller may have led the epochs below this one
-  MonoTime all_heard_at_{INT64_MIN};    // by then, all running brokers have found this leader
+  std::map<NodeId, Suspect> suspects_;   // at most max_observers
+  std::set<NodeId> brokers_;             // the suspects that are no strangers
+  MonoTime voters_known_at_{INT64_MIN};  // by then, the running voters have replaced their old registrations
+  bool knows_voters_ = false;            // that time had come at the last fetch
+  MonoTime all_heard_at_{INT64_MIN};     // by then, all running brokers have found this leader
   MonoTime next_log_{INT64_MIN};
   MonoTime next_cleanup_{INT64_MIN};
 };

@@ -51,7 +51,7 @@ void process_commits(NodeState& node, const Time& now, Effects& out) {
   if (has_risen) node.snapshots.writer.release(committed, out);
   if (!leads || node.active || node.stopping) return;
   if (node.raft.high_watermark() == no_offset || !image_is_ready(node)) return;
-  node.brokers.ahead.activate(node, now.mono);
+  node.brokers.ahead.activate(now.mono);
   activate(node, now, out);
 }
 

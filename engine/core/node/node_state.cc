@@ -14,6 +14,7 @@ RaftState::RaftState(const NodeConfig& config, const LogState& recovered)
     : log(recovered),
       voters(config.static_voters),
       quorum({config.node_id, config.directory_id}, voters, recovered.quorum_state, log.last_epoch()),
+      empty_start(log.end() == Offset{0}),
       prng(config.random_seed ^ raft_seed) {}
 
 Offset RaftState::high_watermark() const {
@@ -40,6 +41,7 @@ raft::Context NodeState::raft_context(const Time& now, Effects& out) {
           raft.peer_requests,
           raft.leader_search,
           raft.history,
+          raft.empty_start,
           raft.uncommitted,
           raft.committed,
           raft.prng,

@@ -59,6 +59,7 @@ struct RaftState {
   raft::PeerRequests peer_requests;
   raft::LeaderSearch leader_search;
   raft::HistoryGuard history;
+  raft::EmptyStart empty_start;
   raft::UncommittedBatches uncommitted;  // the batches from `committed` on
   Offset committed{0};                   // records below it are known to be committed; never decreases (invariant R7)
   bool knows_high_watermark = false;     // the high watermark came from a leader, or from this node as the leader

@@ -148,10 +148,9 @@ Report make_report(const NodeState& node, const Time& now) {
   report.started = node.started;
   add_quorum(node, now, report);
   report.history_conflict = node.raft.history.conflict();
-  if (node.active) {
-    report.lost_metadata = node.brokers.ahead.problem(node, now.mono);
-    report.brokers_ahead = node.brokers.ahead.brokers(now.mono).size();
-  }
+  LostMetadata lost = lost_metadata(node, now.mono);
+  report.lost_metadata = std::move(lost.problem);
+  report.brokers_ahead = lost.brokers;
   report.applied = node.image_end;
   if (!node.has_applied_commits) report.unapplied_records = report.log_end.value - node.image_end.value;
   report.last_applied_wall_ms = node.last_append_wall_ms;

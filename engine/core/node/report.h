@@ -75,7 +75,7 @@ struct Report {
   bool static_voters_ignored = false;
   std::string history_conflict;   // why this node stays apart (raft/guards/history_guard.h); empty: it does not
   std::string lost_metadata;      // describes brokers_ahead
-  std::size_t brokers_ahead = 0;  // only on the active controller
+  std::size_t brokers_ahead = 0;  // on the active controller, and on empty voters that wait
   std::vector<Replica> voters;
   std::vector<Replica> observers;            // known only on the leader
   std::vector<LeaderChange> leader_changes;  // the newest is the last one

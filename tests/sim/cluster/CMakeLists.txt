@@ -18,6 +18,9 @@ hayward_sources(harmless harmless)
 target_sources(hayward_sim_cluster PRIVATE ${harmless})
 list(FILTER harmless EXCLUDE REGEX "/work_meter\\.cc$")  # it replaces operator new, which must not be inlined
 set_source_files_properties(${harmless} PROPERTIES UNITY_GROUP harmless)
+hayward_sources(lost lost)
+target_sources(hayward_sim_cluster PRIVATE ${lost})
+set_source_files_properties(${lost} PROPERTIES UNITY_GROUP harmless)
 set_target_properties(hayward_sim_cluster PROPERTIES UNITY_BUILD_MODE GROUP)
 target_link_libraries(hayward_sim_cluster PUBLIC hayward_flags hayward_core hayward_driver hayward_log hayward_net hayward_sim
   hayward_sim_core hayward_sim_oracle)

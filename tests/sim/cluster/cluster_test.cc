@@ -9,6 +9,7 @@
 #include "tests/sim/cluster/abort_note.h"
 #include "tests/sim/cluster/coverage.h"
 #include "tests/sim/cluster/harmless/harmless_world.h"
+#include "tests/sim/cluster/lost/lost_world.h"
 #include "tests/sim/cluster/mutants.h"
 #include "tests/sim/cluster/shrink.h"
 #include "tests/sim/seeds.h"
@@ -89,6 +90,18 @@ TEST(Harmless, TheSameSeedGivesTheSameRun) {
   EXPECT_NE(run(4), first);
 }
 
+TEST(LostDisks, TheAlarmComesAndTheBrokersKeepTheirCopies) {
+  const Seeds seeds = Seeds::scaled(60);
+  Tally all;
+  for (const std::uint64_t seed : seeds) {
+    LostWorld world({.seed = seed});
+    ASSERT_EQ(world.run(), std::nullopt) << "To see the story, run: hayward-sim --lost-disks --seed " << seed;
+    for (const auto& [what, times] : world.tally()) all[what] += times;
+  }
+  if (!seeds.are_enough()) return;
+  EXPECT_EQ(cases_that_never_occurred(all), std::vector<std::string>{});
+}
+
 #ifdef HAYWARD_MUTANTS
 class Mutants : public testing::TestWithParam<KnownMutant> {};
 
@@ -102,6 +115,7 @@ TEST_P(Mutants, TheSimulationDetectsTheMutant) {
     for (std::uint64_t i = 0; i < max_seeds; ++i) {
       const std::uint64_t seed = GetParam().seed + i;
       const auto violation = GetParam().needs_harmless_world() ? HarmlessWorld({.seed = seed}).run()
+                             : GetParam().needs_lost_world()   ? LostWorld({.seed = seed}).run()
                                                                : ClusterWorld(GetParam().options(seed)).run();
       if (!violation || !violation->contains(std::string(GetParam().found_by) + ":")) continue;
       std::fprintf(stderr, "seed %d: %s", static_cast<int>(seed), violation->c_str());

@@ -21,6 +21,7 @@
 #include "tests/sim/cluster/abort_note.h"
 #include "tests/sim/cluster/coverage.h"
 #include "tests/sim/cluster/harmless/harmless_world.h"
+#include "tests/sim/cluster/lost/lost_world.h"
 #include "tests/sim/cluster/mutants.h"
 #include "tests/sim/cluster/shrink.h"
 
@@ -34,6 +35,7 @@ constexpr std::string_view usage =
     "  --seconds N  run seeds for this time, also after a violation\n"
     "  --processes N  how many simulations run at the same time (1)\n"
     "  --harmless   only harmless events, which must cause no fence, no election and no alarm\n"
+    "  --lost-disks  voters get empty or old disks, which must raise the alarm and harm no broker\n"
     "  --story      print what happens, even if nothing fails\n"
     "  --report=F   write the numbers of faults and checks to this file, as Markdown tables\n"
     "  --save=D     save the committed log and the snapshots of one seed in this folder\n"
@@ -52,6 +54,7 @@ struct Arguments {
   std::uint64_t processes = 1;
   bool tell = false;
   bool harmless = false;
+  bool lost_disks = false;
   const KnownMutant* mutant = nullptr;
   std::string report;
   std::string save_to;
@@ -115,6 +118,10 @@ bool parse(int count, char** words, Arguments& out) {
       (word == "--story" ? out.tell : out.harmless) = true;
       continue;
     }
+    if (word == "--lost-disks") {
+      out.lost_disks = true;
+      continue;
+    }
     if (word.starts_with("--report=") || word.starts_with("--save=")) {
       (word.starts_with("--save=") ? out.save_to : out.report) = word.substr(word.find('=') + 1);
       continue;
@@ -124,6 +131,7 @@ bool parse(int count, char** words, Arguments& out) {
       out.mutant = activate_mutant(words[i]);
       if (out.mutant == nullptr) return false;
       out.harmless = out.harmless || out.mutant->needs_harmless_world();
+      out.lost_disks = out.mutant->needs_lost_world();
       continue;
     }
     char* end = nullptr;
@@ -157,11 +165,15 @@ void explain(const ClusterWorld::Options& options, const std::string& violation)
 // Prints how often each fault occurred and each invariant was checked. Returns false if one of these numbers is still 0
 // after many simulations.
 bool report(const Arguments& arguments, std::uint64_t seeds, const std::string& summary, const Tally& all) {
-  const std::string tables = arguments.harmless ? harmless_table(all) : coverage_tables(all);
+  const auto table_of = arguments.lost_disks ? lost_disks_table : arguments.harmless ? harmless_table : coverage_tables;
+  const auto missing_in = arguments.lost_disks ? cases_that_never_occurred
+                          : arguments.harmless ? mishaps_that_never_occurred
+                                               : never_reached;
+  const std::string tables = table_of(all);
   std::printf("%s\n%s\n", tables.c_str(), summary.c_str());
   if (!arguments.report.empty()) std::ofstream(arguments.report) << report_head << summary << "\n\n" << tables;
   if (seeds < seeds_of_a_long_run || arguments.mutant != nullptr) return true;
-  const std::vector<std::string> missing = arguments.harmless ? mishaps_that_never_occurred(all) : never_reached(all);
+  const std::vector<std::string> missing = missing_in(all);
   for (const std::string& what : missing) std::printf("NEVER REACHED: %s\n", what.c_str());
   return missing.empty();
 }
@@ -212,7 +224,10 @@ Result run_seeds(const Arguments& arguments, std::uint64_t process) {
     const std::uint64_t seed = arguments.first + i;
     const bool tell = arguments.tell && arguments.mutant == nullptr;
     note_seed(seed, arguments.harmless);
-    if (arguments.harmless) {
+    if (arguments.lost_disks) {
+      note_on_abort("To see the story, run: hayward-sim --lost-disks --story --seed " + std::to_string(seed) + "\n");
+      run_world<LostWorld>({.seed = seed, .tell = tell}, lost_disks_in, result.short_lived, result);
+    } else if (arguments.harmless) {
       run_world<HarmlessWorld>({.seed = seed, .tell = tell}, mishaps_in, result.short_lived, result);
     } else {
       ClusterWorld::Options options = options_of(arguments, seed);
@@ -314,7 +329,8 @@ int run(const Arguments& arguments) {
   const bool complete = report(arguments, result.done, summary, result.all);
   if (!result.violations.empty() && arguments.seconds == 0 && arguments.save_to.empty()) {
     const auto& [seed, violation] = *result.violations.begin();
-    if (!arguments.harmless) explain(options_of(arguments, seed), violation);
+    if (arguments.lost_disks) LostWorld({.seed = seed, .tell = !arguments.tell}).run();
+    else if (!arguments.harmless) explain(options_of(arguments, seed), violation);
     else if (!arguments.tell || arguments.mutant != nullptr) HarmlessWorld({.seed = seed, .tell = true}).run();
   }
   return good && complete ? 0 : 1;

@@ -23,6 +23,7 @@ struct KnownMutant {
 
   // The invariants H1, H2, ... are checked in a HarmlessWorld, which needs only the seed.
   bool needs_harmless_world() const { return found_by.starts_with('H'); }
+  bool needs_lost_world() const { return found_by.starts_with('G'); }
   ClusterWorld::Options options(std::uint64_t for_seed) const {
     // None of the bugs is in the probes of fast failover, and a simulation without them is faster.
     return {.seed = for_seed, .often = often, .work = work, .fast_failover = for_seed % 5 == 4};
@@ -108,6 +109,11 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::lists_acls_at_once, "lists_acls_at_once", "H2", 46},
     KnownMutant{Mutant::follows_outsider, "follows_outsider", "H4", 5},
     KnownMutant{Mutant::believes_one_fetch, "believes_one_fetch", "H4", 3},
+    KnownMutant{Mutant::ignores_start_of_epoch, "ignores_start_of_epoch", "G1", 1},
+    KnownMutant{Mutant::keeps_broker_at_follower, "keeps_broker_at_follower", "G2", 1},
+    KnownMutant{Mutant::names_second_leader, "names_second_leader", "G1", 1},
+    KnownMutant{Mutant::grows_past_broker, "grows_past_broker", "G1", 1},
+    KnownMutant{Mutant::empty_voters_go_ahead, "empty_voters_go_ahead", "G3", 1},
 };
 
 }  // namespace hayward::sim

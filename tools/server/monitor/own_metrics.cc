@@ -93,7 +93,8 @@ void add_quorum(const Status& status, MetricsText& text) {
     text.sample(report.leader_change_counts[i],
                 label("reason", core::name(static_cast<core::LeaderChange::Reason>(i))));
   }
-  text.gauge("hayward_brokers_ahead", "Brokers with committed metadata that the active controller lacks",
+  text.gauge("hayward_brokers_ahead",
+             "Brokers with committed metadata that the active controller lacks, or that empty voters wait for",
              report.brokers_ahead);
   text.gauge("hayward_history_conflict", "1 if the log of a leader contradicts the log of this node",
              report.history_conflict.empty() ? 0 : 1);

@@ -69,7 +69,8 @@ FetchResponse::PartitionData partition_response(const RaftState& raft, const Fet
 
 void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::FetchOutcome& outcome, Effects& out) {
   FetchResponse response;
-  if (must_send_away(node.raft, call.replica.id)) {
+  const bool sends_on = must_send_to_leader(node, call);
+  if (must_send_away(node.raft, call.replica.id) || (sends_on && outcome.error == ErrorCode::unknown_leader_epoch)) {
     response.error_code = ErrorCode::broker_not_available;
     return node.reply_without_epoch({call.connection, encode_response(call.correlation_id, call.version, response)},
                                     out);
@@ -84,6 +85,9 @@ void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::
     partition = partition_response(node.raft, call, refusal);
     partition.current_leader.leader_id = no_node;  // the broker may know another leader of this epoch (case P3)
   }
+  // After this error, a broker follows the named leader only if it knows none. Otherwise it asks another controller.
+  if (sends_on && outcome.error == ErrorCode::not_leader_or_follower)
+    partition.error_code = ErrorCode::broker_not_available;
   response.responses.push_back(node.arena, topic);
   const bool names_leader = call.version >= first_with_node_endpoints && partition.current_leader.leader_id != no_node;
   if (names_leader && !add_leader_endpoint(node.raft_view(), {call.version, call.listener, node.arena}, response)) {
@@ -138,7 +142,8 @@ void handle_fetch(NodeState& node, const Request& request, Decision access, cons
     raft::Context context = node.raft_context(now, out);
     node.raft.history.note_log_of(context, call.replica.id);
   }
-  node.brokers.ahead.note_fetch(node, call, outcome, now.mono, out);
+  if (fetches_like_a_broker(node, call)) node.raft.empty_start.note_fetch(call, now.mono);
+  node.brokers.ahead.note_fetch(node, call, now.mono, out);
   const bool withheld = node.brokers.ahead.withholds(node, call, outcome);
   if (!withheld) note_progress(node.raft, call, outcome, now);
   // The fetch may have raised the high watermark, so build the response again.

@@ -73,8 +73,8 @@ Outcome handle_describe_quorum(HandlerCall& call) {
   const auto describe = [&] {
     auto response = describe_quorum(call.node.raft_view(), call.raft(), request, call.now);
     // `hayward quorum status` shows this text. Kafka's tools ignore it, because there is no error code.
-    const std::string problem = call.node.active ? call.node.brokers.ahead.problem(call.node, call.now.mono)
-                                                 : call.node.raft.history.conflict();
+    std::string problem = lost_metadata(call.node, call.now.mono).problem;
+    if (problem.empty() && !call.node.active) problem = call.node.raft.history.conflict();
     if (!problem.empty() && response.error_code == ErrorCode::none) response.error_message = problem;
     return outcome_with(call, response, WaitFor::nothing);
   };

@@ -219,6 +219,12 @@ void HistoryGuard::stay_apart(Context& context, NodeId leader, const std::string
 
 MonoTime poll_guarded_prospective(Context& context) {
   Prospective& prospective = *context.quorum.as<Prospective>();
+  const EpochEnd own{context.log.last_epoch(), context.log.end()};
+  if (prospective.election.won(context.voters.last()) && !context.quorum.is_only_voter() &&
+      context.empty_start.refuses(context, context.config.node_id, own)) {
+    give_up_pre_vote(context);
+    return context.now.mono;
+  }
   const auto is_silent = [&](const Voter* voter) { return !prospective.election.answered(voter->id); };
   const bool waits = context.log.end() == Offset{0} && context.now.mono < prospective.timeout_at &&
                      may_start_election(context) && prospective.election.won(context.voters.last()) &&

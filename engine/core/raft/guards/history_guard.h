@@ -93,6 +93,7 @@ class HistoryGuard {
 };
 
 // Like poll_prospective(), but with an empty log, a majority of pre-votes is enough only at the timeout.
+// It is never enough while a broker has records that an emptied node lacks (R29).
 MonoTime poll_guarded_prospective(Context& context);
 
 }  // namespace hayward::core::raft

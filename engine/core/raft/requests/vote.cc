@@ -104,7 +104,9 @@ VoteResponse vote(Context& context, const RequestInfo& call, const VoteRequest& 
   if (p->last_offset > Offset{0}) context.history.note_log_of(context, candidate.id);
   // A node that yields still grants pre-votes, because an empty candidate takes a refusal as the sign of a log (R23).
   const bool yields = !p->pre_vote && p->last_offset == Offset{0} && context.history.yields(context);
-  const bool granted = !yields && context.history.conflict().empty() &&
+  const bool lacks_records = (!p->pre_vote || p->last_offset > Offset{0}) &&
+                             context.empty_start.refuses(context, candidate.id, {p->last_offset_epoch, p->last_offset});
+  const bool granted = !yields && !lacks_records && context.history.conflict().empty() &&
                        (p->pre_vote ? grants_pre_vote(context, *p) : grants_vote(context, candidate, *p));
   VoteResponse response = answer(ErrorCode::none);
   response.topics[0].partitions[0].vote_granted = granted;

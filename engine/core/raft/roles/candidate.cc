@@ -13,6 +13,7 @@ MonoTime poll_candidate(Context& context) {
   if (!context.quorum.durable()) return mono_never;
   const VoterSet& voters = context.voters.last();
   if (candidate.election.won(voters)) {
+    context.empty_start.end();
     context.quorum.become_leader(context.log.end(), context.log.flushed(), context.now, context.out);
     return context.now.mono;
   }

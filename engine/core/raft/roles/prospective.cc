@@ -8,7 +8,6 @@
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core::raft {
-namespace {
 
 // Ends the pre-vote without success and returns to the previous role. The next election starts later.
 void give_up_pre_vote(Context& context) {
@@ -28,8 +27,6 @@ void give_up_pre_vote(Context& context) {
   follower->leader_gone = true;
   follower->early_election_at = context.after_ms(50, 150);
 }
-
-}  // namespace
 
 MonoTime poll_prospective(Context& context) {
   Prospective& prospective = *context.quorum.as<Prospective>();

@@ -27,5 +27,7 @@ struct Prospective {
 
 // Asks for pre-votes and counts them. Returns when to call it again.
 MonoTime poll_prospective(Context& context);
+// Ends the pre-vote without an election.
+void give_up_pre_vote(Context& context);
 
 }  // namespace hayward::core::raft

@@ -14,6 +14,7 @@
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
 #include "engine/core/limits.h"
+#include "engine/core/raft/guards/empty_start.h"
 #include "engine/core/raft/guards/history_guard.h"
 #include "engine/core/raft/state/leader_search.h"
 #include "engine/core/raft/state/log_view.h"
@@ -37,6 +38,7 @@ struct Context {
   PeerRequests& peer_requests;
   LeaderSearch& leader_search;
   HistoryGuard& history;
+  EmptyStart& empty_start;
   UncommittedBatches& uncommitted;
   Offset& committed;  // all records below this offset are committed; it never falls
   Prng& prng;

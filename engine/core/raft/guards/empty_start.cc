@@ -1,0 +1,90 @@
+// See empty_start.h.
+#include "engine/core/raft/guards/empty_start.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/core/limits.h"
+#include "engine/core/raft/state/context.h"
+
+namespace hayward::core::raft {
+namespace {
+
+// A broker without a leader asks the controllers several times a second.
+constexpr std::int64_t copy_lifetime_ns = ms_to_ns(10'000);
+// Time for another voter, which has the records, to win the election.
+constexpr std::int64_t refusals_before_alarm_ns = ms_to_ns(1'000);
+constexpr std::int64_t between_refusal_logs_ns = ms_to_ns(60'000);
+
+bool is_behind(EpochEnd one, EpochEnd other) {
+  return std::pair(one.epoch, one.end) < std::pair(other.epoch, other.end);
+}
+
+// Java's leaders also send uncommitted records. Then the epoch of the last committed record is unknown.
+EpochEnd committed_end(const FetchParameters& call) {
+  const Offset committed = call.known_high_watermark;
+  if (committed >= Offset{0} && committed < call.fetch_offset) return {Epoch{0}, committed};
+  return {call.last_fetched_epoch, call.fetch_offset};
+}
+
+}  // namespace
+
+void EmptyStart::note_fetch(const FetchParameters& call, MonoTime now) {
+  if (!applies_) return;
+  if (call.fetch_offset == Offset{0}) copies_.erase(call.replica.id);
+  else if (copies_.size() < max_observers || copies_.contains(call.replica.id))
+    copies_.insert_or_assign(call.replica.id, Copy{committed_end(call), now});
+}
+
+void EmptyStart::end() {
+  applies_ = false;
+  copies_.clear();
+}
+
+std::vector<NodeId> EmptyStart::brokers_beyond(EpochEnd end, MonoTime now) const {
+  std::vector<NodeId> ids;
+  for (const auto& [id, copy] : copies_) {
+    if (now - copy.last_fetch <= copy_lifetime_ns && is_behind(end, copy.end)) ids.push_back(id);
+  }
+  return ids;
+}
+
+bool EmptyStart::refuses(Context& context, NodeId candidate, EpochEnd end) {
+  const MonoTime now = context.now.mono;
+  if (brokers_beyond(end, now).empty()) return false;
+  const std::int64_t series_gap_ns = copy_lifetime_ns + 4 * ms_to_ns(context.config.election_timeout_ms);
+  if (now - last_refusal_ > series_gap_ns) {
+    first_refusal_ = now;
+    longest_ = end;
+  }
+  // This node asks for itself only after a majority has said that it has no more records, which leaves no doubt.
+  if (candidate == context.config.node_id) first_refusal_ = std::min(first_refusal_, now + -refusals_before_alarm_ns);
+  last_refusal_ = now;
+  longest_ = std::max(longest_, end, is_behind);
+  if (now < next_log_) return true;
+  if (std::string text = problem(context.quorum, now); !text.empty()) {
+    next_log_ = now + between_refusal_logs_ns;
+    context.log_line(LogLevel::error, std::move(text));
+  }
+  return true;
+}
+
+std::vector<NodeId> EmptyStart::brokers(const Quorum& quorum, MonoTime now) const {
+  if (last_refusal_ - first_refusal_ < refusals_before_alarm_ns || quorum.has_recent_leader(now)) return {};
+  return brokers_beyond(longest_, now);
+}
+
+std::string EmptyStart::problem(const Quorum& quorum, MonoTime now) const {
+  const std::vector<NodeId> ids = brokers(quorum, now);
+  if (ids.empty()) return {};
+  const EpochEnd end = copies_.at(ids.front()).end;
+  // `hayward quorum` reads the first two words.
+  return "lost metadata: broker " + std::to_string(ids.front().value) + " has records up to offset " +
+         std::to_string(end.end.value) + ", but " + name_of(quorum.self().id) +
+         " has started with an empty log, and no candidate has them (brokers ahead: " + std::to_string(ids.size()) +
+         "). So it elects no leader. Leave the brokers running, and start a controller that has the metadata. If none "
+         "has it, stop all controllers, and use `hayward recover`. For a new cluster, stop these brokers and empty "
+         "their disks; see docs/operating/recovery.md";
+}
+
+}  // namespace hayward::core::raft

@@ -1,0 +1,55 @@
+// R29: a voter that has started with an empty log may have lost records that it had acknowledged, so a majority with
+// its vote proves nothing. But every broker has a copy of the committed records, and names its end in each fetch. So
+// until this voter has caught up with a leader, it helps to elect nobody whose log is behind a broker's, not even
+// itself. Empty voters then wait for the one that was recovered, instead of beginning a second history.
+//
+// A broker of a new cluster has no records, and the leader of a healthy quorum has all of them. So neither is delayed.
+// Owner: the node. Runs on shard 0.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "engine/base/time.h"
+#include "engine/core/raft/requests/fetch.h"
+#include "engine/core/raft/state/epochs.h"
+
+namespace hayward::core::raft {
+
+struct Context;
+
+class EmptyStart {
+ public:
+  explicit EmptyStart(bool log_is_empty) : applies_(log_is_empty) {}
+
+  // Called for each fetch of a broker.
+  void note_fetch(const FetchParameters& call, MonoTime now);
+  // Called when this node has all committed records, or leads.
+  void end();
+  // Whether this node must not help `candidate`, whose log ends at `end`.
+  bool refuses(Context& context, NodeId candidate, EpochEnd end);
+
+  // The brokers because of which the quorum has no leader, and a sentence for the operator. Both are empty after a
+  // single refusal, because another candidate may have the records.
+  std::vector<NodeId> brokers(const Quorum& quorum, MonoTime now) const;
+  std::string problem(const Quorum& quorum, MonoTime now) const;
+
+ private:
+  struct Copy {
+    EpochEnd end;
+    MonoTime last_fetch;
+  };
+  std::vector<NodeId> brokers_beyond(EpochEnd end, MonoTime now) const;
+
+  bool applies_;
+  std::map<NodeId, Copy> copies_;  // at most max_observers
+  // The present series of refusals, and the longest log among its candidates.
+  MonoTime first_refusal_{INT64_MIN / 2};
+  MonoTime last_refusal_{INT64_MIN / 2};
+  EpochEnd longest_;
+  MonoTime next_log_{INT64_MIN};
+};
+
+}  // namespace hayward::core::raft

@@ -1,0 +1,236 @@
+// See lost_world.h. This file builds the cluster and makes its events; lost_rules.cc judges them.
+#include "tests/sim/cluster/lost/lost_world.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "log/io/names.h"
+#include "schemas/records/feature_level_record.h"
+#include "schemas/records/frame.h"
+#include "tests/sim/quorum/network.h"
+
+namespace hayward::sim {
+namespace {
+
+constexpr std::string_view lost_cluster_id = "kVZkUoYoQ2q1n0xq1m0Pxw";
+
+std::vector<core::Voter> numbered_voters(std::size_t count, bool with_directories) {
+  std::vector<core::Voter> voters;
+  for (Id id = 1; std::cmp_less_equal(id, count); ++id) {
+    const core::Endpoint at{"CONTROLLER", std::string(host_prefix) + std::to_string(id), Machine::tcp_port, 0};
+    voters.push_back({NodeId{id}, with_directories ? directory_of(id) : DirectoryId{}, {at}, 0, 1});
+  }
+  return voters;
+}
+
+// A copy of the whole SimDisk would also have the locks of the running process.
+SimDisk image_of(SimDisk& disk) {
+  const std::string folder = log::join_path("/m", log::partition_directory_name);
+  SimDisk image(1);
+  image.put_directory("/m");
+  std::vector<std::string> names;
+  disk.list(folder, names);
+  for (const std::string& name : names) {
+    const std::string path = log::join_path(folder, name);
+    image.put(path, disk.content(path));
+  }
+  return image;
+}
+
+}  // namespace
+
+LostWorld::LostWorld(const Options& options)
+    : prng_(options.seed), network_(clock_, prng_.next()), story_(clock_, options.tell) {
+  build();
+}
+
+std::int64_t LostWorld::pick(std::int64_t low, std::int64_t high) {
+  return low + static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(high - low + 1)));
+}
+
+void LostWorld::build() {
+  constexpr std::size_t sizes[] = {3, 3, 3, 3, 5, 1};
+  const std::vector<core::Voter> all = numbered_voters(sizes[prng_.below(std::size(sizes))], false);
+  const auto shards = static_cast<std::uint16_t>(pick(1, 2));
+  dynamic_ = prng_.chance(1, 2);
+  std::vector<Host> hosts;
+  for (const core::Voter& voter : all) {
+    core::NodeConfig config;
+    config.node_id = voter.id;
+    config.cluster_id = lost_cluster_id;
+    config.directory_id = directory_of(voter.id.value);
+    config.advertised = voter.endpoints;
+    if (!dynamic_) config.static_voters = all;
+    if (dynamic_) {
+      for (const core::Voter& server : all) config.bootstrap_servers.push_back(server.endpoints.front());
+    }
+    records::FeatureLevelRecord level;
+    level.name = "metadata.version";
+    level.feature_level = 33;
+    records::append_frame(config.bootstrap_records.emplace_back(), level, 0);
+    config.bootstrap_source = "bootstrap.checkpoint";
+    MachineWatch& watch = *this;
+    voters_.push_back(
+        std::make_unique<Machine>(clock_, network_, config, log::LogOptions{}, shards, prng_.next(), watch));
+    hosts.push_back(static_cast<Host>(voter.id.value));
+  }
+  for (const auto& voter : voters_) format(*voter);
+  for (std::int64_t left = pick(1, 3); left > 0; --left) {
+    JavaObserver::Options broker{
+        .id = NodeId{20 + static_cast<std::int32_t>(left)},
+        .cluster_id = std::string(lost_cluster_id),
+        .controllers = hosts,
+        .sends_high_watermark = prng_.chance(3, 4),
+        .continues = [this](Host controller, const History& copy) { return continues(controller, copy); },
+        .harmed = [this](JavaObserver& who, Host controller, auto harm) { judge_harm(who, controller, harm); }};
+    brokers_.push_back(std::make_unique<JavaObserver>(clock_, network_, no_disk_, std::move(broker), prng_.next()));
+  }
+}
+
+void LostWorld::format(Machine& voter) {
+  voter.empty_disk();
+  if (dynamic_) voter.format(numbered_voters(voters_.size(), true));
+}
+
+Machine* LostWorld::active_controller() const {
+  const auto found =
+      std::ranges::find_if(voters_, [](const auto& voter) { return voter->serves() && voter->node().view().active; });
+  return found == voters_.end() ? nullptr : found->get();
+}
+
+std::optional<std::string> LostWorld::run() {
+  story_.tell(std::to_string(voters_.size()) + (dynamic_ ? " dynamic" : " static") + " voters, " +
+              std::to_string(brokers_.size()) + " brokers");
+  live();
+  check_that_brokers_follow();
+  if (prng_.chance(1, 5)) {
+    keep_only_the_newest_disk();
+    check_that_brokers_follow();
+    return violation_;
+  }
+  lose_disks();
+  for (std::int64_t rounds = pick(1, 5); rounds > 0 && !violation_; --rounds) {
+    for (std::int64_t left = pick(0, 3); left > 0; --left) restart_something();
+    check_alarm();
+  }
+  return violation_;
+}
+
+// Some brokers join late, so that the older images do not know them.
+void LostWorld::live() {
+  brokers_.front()->start();
+  start_in_any_order(1000);
+  for (std::int64_t left = pick(2, 7); left > 0; --left) {
+    run_for(pick(0, 12'000));
+    images_.emplace_back();
+    for (const auto& voter : voters_) images_.back().push_back(image_of(voter->disk()));
+    story_.tell("image " + std::to_string(images_.size()) + " is taken");
+    run_for(pick(0, 3000));
+    brokers_[prng_.below(brokers_.size())]->start();
+    if (prng_.chance(2, 3)) restart_something();
+  }
+  for (const auto& broker : brokers_) broker->start();
+}
+
+void LostWorld::lose_disks() {
+  has_lost_disks_ = true;
+  were_stopped_.clear();
+  const std::int64_t kind = pick(0, 3);
+  const std::uint64_t common_image = prng_.below(images_.size());
+  for (const auto& broker : brokers_) {
+    if (!prng_.chance(1, 8)) continue;
+    broker->kill();
+    were_stopped_.insert(broker->id());
+  }
+  for (std::size_t i = 0; i < voters_.size(); ++i) {
+    Machine& voter = *voters_[i];
+    voter.end(Machine::Loss::process);
+    const bool is_mixed = kind == 3;
+    if (is_mixed && prng_.chance(1, 4)) continue;
+    if (kind == 0 || (is_mixed && prng_.chance(1, 2))) {
+      story_.tell("FAULT: " + text(voter.id()) + " gets an empty disk");
+      story_.count("empty disk");
+      format(voter);
+    } else {
+      const std::uint64_t image = is_mixed ? prng_.below(images_.size()) : common_image;
+      story_.tell("FAULT: " + text(voter.id()) + " goes back to image " + std::to_string(image + 1));
+      story_.count("old disk");
+      voter.disk() = images_[image][i];
+    }
+  }
+  start_in_any_order(prng_.chance(1, 2) ? 200 : 5000);
+}
+
+// This is the state after `hayward recover` on one voter. That voter may also fail while the others copy its log.
+void LostWorld::keep_only_the_newest_disk() {
+  Machine* newest = active_controller();
+  if (newest == nullptr) return;
+  has_lost_disks_ = true;
+  story_.count("one recovered voter");
+  story_.tell("FAULT: only " + text(newest->id()) + " keeps its disk");
+  for (const auto& voter : voters_) {
+    voter->end(Machine::Loss::process);
+    if (voter.get() != newest) format(*voter);
+  }
+  start_in_any_order(10'000);
+  if (prng_.chance(1, 2)) return;
+  run_for(pick(0, 3000));
+  newest->end(Machine::Loss::process);
+  run_for(pick(0, 8000));
+  newest->start({});
+}
+
+void LostWorld::start_in_any_order(std::int64_t longest_gap_ms) {
+  for (std::size_t left = voters_.size(); left > 0;) {
+    Machine& voter = *voters_[prng_.below(voters_.size())];
+    if (voter.exists()) continue;
+    run_for(pick(0, longest_gap_ms));
+    story_.tell(text(voter.id()) + " starts");
+    voter.start({});
+    --left;
+  }
+}
+
+void LostWorld::restart_something() {
+  run_for(pick(0, 6000));
+  const std::int64_t what = pick(0, 5);
+  if (what == 0) {
+    JavaObserver& broker = *brokers_[prng_.below(brokers_.size())];
+    story_.tell("broker " + std::to_string(broker.id().value) + " restarts");
+    were_stopped_.insert(broker.id());
+    broker.kill();
+    run_for(pick(0, 5000));
+    return broker.start();
+  }
+  Machine* one = what < 4 ? active_controller() : nullptr;
+  if (one == nullptr) one = voters_[prng_.below(voters_.size())].get();
+  for (const auto& voter : voters_) {
+    if (what != 5 && voter.get() != one) continue;
+    story_.tell(text(voter->id()) + " is killed");
+    voter->end(Machine::Loss::process);
+  }
+  if (what == 5) return start_in_any_order(1000);
+  run_for(pick(0, 2000));
+  one->start({});
+}
+
+void LostWorld::run_for(std::int64_t length_ms) {
+  const std::int64_t until_ns = clock_.now_ns() + length_ms * ms;
+  while (clock_.now_ns() < until_ns && !violation_) step(until_ns);
+}
+
+// Runs the process that is due first.
+void LostWorld::step(std::int64_t until_ns) {
+  ++events_;
+  const auto due_ns = [](const auto& process) { return process->next_due_ns(); };
+  const auto& voter = *std::ranges::min_element(voters_, {}, due_ns);
+  const auto& broker = *std::ranges::min_element(brokers_, {}, due_ns);
+  const std::int64_t voter_ns = due_ns(voter);
+  const std::int64_t next_ns = std::min({voter_ns, due_ns(broker), until_ns});
+  clock_.advance_to(std::max(next_ns, clock_.now_ns()));
+  if (next_ns == until_ns) return;
+  if (next_ns != voter_ns) return broker->run();
+  if (voter->run() != Machine::Outcome::running) report("G1: " + text(voter->id()) + " fails: " + voter->failure());
+}
+
+}  // namespace hayward::sim
