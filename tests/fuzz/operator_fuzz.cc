@@ -171,7 +171,8 @@ void plan_recovery(const Parts& parts, bool from_aside) {
     const auto is_slow = [](const recovery::Replica& replica) { return replica.partition > 1000; };
     if (std::ranges::any_of(recovery::read_listing("listing").replicas, is_slow)) return;
   }
-  const recovery::Plan plan = recovery::make_plan(options, settings.value());
+  const auto ask_nobody = [](const auto&, const auto&) { return std::vector<recovery::BrokerAnswer>{}; };
+  const recovery::Plan plan = recovery::make_plan(options, settings.value(), ask_nobody);
   HAYWARD_ASSERT(plan.epoch > plan.newest().epoch && plan.end > plan.newest().end, "a plan continues the copy");
   // The recovered controller must be able to replay its log.
   if (from_aside || plan.newest().segments.empty() || plan.newest().torn) return;

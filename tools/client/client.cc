@@ -73,12 +73,16 @@ std::expected<void, std::string> Client::log_in() {
   }
 }
 
-std::expected<Peer, std::string> Client::peer() {
-  if (peer_) return *peer_;
-  messages::ApiVersionsRequest request;
+std::expected<messages::ApiVersionsResponse, std::string> Client::api_versions(messages::ApiVersionsRequest request,
+                                                                               std::int16_t version) {
   request.client_software_name = "hayward";
   request.client_software_version = "1";
-  const auto answer = send<messages::ApiVersionsResponse>(request, 3);
+  return send<messages::ApiVersionsResponse>(request, version);
+}
+
+std::expected<Peer, std::string> Client::peer() {
+  if (peer_) return *peer_;
+  const auto answer = api_versions({}, 3);
   if (!answer) return std::unexpected(answer.error());
   if (answer->error_code != ErrorCode::none)
     return std::unexpected(fault(address_, std::string(name(answer->error_code))));

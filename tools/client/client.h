@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "schemas/messages/api_versions_request.h"
 #include "schemas/messages/request_header.h"
 #include "schemas/runtime/arena.h"
 #include "schemas/runtime/bytes.h"
@@ -44,6 +45,9 @@ class Client {
 
   // Asks the server what it is, once for each connection.
   std::expected<Peer, std::string> peer();
+  // Sends this ApiVersions request, with the name of the tools in it. An unknown version can give an error.
+  std::expected<messages::ApiVersionsResponse, std::string> api_versions(messages::ApiVersionsRequest request,
+                                                                         std::int16_t version);
 
   // Sends `request` and waits for the response. The strings and arrays in the response are valid until the next call.
   // A request that the server does not know is not sent, and gives an error.

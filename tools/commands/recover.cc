@@ -24,9 +24,10 @@ namespace hayward::tools {
 namespace {
 
 constexpr const char* recover_footer =
-    R"(Stop all controllers, and leave the brokers running. Copy meta.properties and __cluster_metadata-0 of every broker and
-every surviving controller into one folder each. Then run on each controller, before any of them starts:
-  hayward recover -c server.properties --from copies/*
+    R"(Stop all controllers, and leave the brokers running. Take a backup, or a copy of meta.properties and
+__cluster_metadata-0 of one broker. The command asks the brokers whether it is current. Run it on one controller, with
+--standalone if the quorum is dynamic. Then start that controller, and the others with empty, formatted directories.
+  hayward recover -c server.properties --from COPY
 docs/operating/recovery.md has the other cases, and says what this command cannot check.
 Exit codes: 0 done; 1 failed, and can be repeated; 2 wrong arguments or not confirmed; 3 refused, the log is unchanged.)";
 
@@ -61,10 +62,14 @@ void recover(RecoverArguments& arguments) {
   arguments.options.unclean_by_default = unclean != properties->end() && config::upper(unclean->second) != "FALSE";
   const auto& directory = settings->log.metadata_dir;
   auto lock = recovery::lock_if_used(directory);
-  recovery::Plan plan = recovery::make_plan(arguments.options, *settings);
-  plan.warnings.insert(plan.warnings.end(), notes.begin(), notes.end());
   const std::string& security = arguments.command_config.empty() ? arguments.config : arguments.command_config;
-  recovery::check_controllers_stopped(plan, arguments.assumed_down, security);
+  // The answers of the brokers are final only if no controller runs.
+  const auto ask_brokers = [&](const recovery::Plan& begun, const auto& brokers) {
+    recovery::check_controllers_stopped(begun, arguments.assumed_down, security);
+    return recovery::ask_brokers(brokers, begun.cluster_id, security);
+  };
+  recovery::Plan plan = recovery::make_plan(arguments.options, *settings, ask_brokers);
+  plan.warnings.insert(plan.warnings.end(), notes.begin(), notes.end());
   if (!arguments.json) recovery::print_plan(plan, *settings);
   std::fflush(stdout);
   if (!arguments.dry_run) {
@@ -110,17 +115,19 @@ void add_recover(CLI::App& app, Command& chosen) {
   command->add_option("-c,--config", arguments->config, "the controller's server.properties");
   command->add_flag("--container", arguments->container, "read the settings as `hayward container` does");
   command->add_option("--from", options.copies,
-                      "log directories of brokers and controllers, copies of them, or backups");
+                      "backups, log directories of brokers and controllers, copies of them, or a folder of copies");
   command->add_option("-t,--cluster-id", options.cluster_id, "refuse copies of any other cluster");
   command->add_flag("--standalone", options.standalone, "make this node the only voter of a dynamic quorum");
   command->add_option("--replicas", options.listings,
-                      "if only an old copy is left: the files from `hayward list-replicas`");
+                      "if only an old copy is left: the files from `hayward list-replicas`, or their folder");
   command
       ->add_option("--without-brokers", options.without_brokers,
-                   "ID,... or all: go on without a copy or listing from these brokers; this can lose data")
+                   "ID,... or all: go on although these brokers are silent or ahead of the copies; this can lose data")
       ->delimiter(',');
   command->add_flag("--ignore-own-log", options.ignore_own_log, "set the log of this node aside without using it");
   command->add_flag("--accept-torn-end", options.accept_torn_end, "use copies whose last batch is incomplete");
+  command->add_flag("--accept-break", options.accept_break,
+                    "use a broker's copy only up to the place where another history was appended to it");
   command
       ->add_option("--assume-down", arguments->assumed_down,
                    "host:port,... that accept connections but are no controllers")

@@ -106,6 +106,47 @@ void read_files(Copy& copy, const std::optional<log::FlushMark>& mark) {
   }
 }
 
+// No checksum covers the epoch of a batch. But one wrong epoch is no break, because the next batch goes back to the
+// right one: directly, if the epoch was too low, and after the first batch of a leader, if it was too high.
+std::optional<Offset> find_break(const fs::path& folder) {
+  std::optional<BatchHeader> previous;
+  std::optional<Offset> found;
+  bool is_damage = false;
+  const auto visit = [&](const BatchHeader& header, Bytes) {
+    if (previous && !log::check_epoch(header, previous->epoch, std::nullopt).valid) {
+      is_damage = is_damage || header.epoch > previous->epoch || header.epoch < Epoch{1} || previous->is_control();
+      if (!found) found = header.base_offset;
+    }
+    is_damage = is_damage || (previous && header.base_offset != log::end_of(*previous));
+    previous = header;
+  };
+  for (const Segment& segment : list_segments(folder)) visit_batches(segment.path, true, visit);
+  return is_damage ? std::nullopt : found;
+}
+
+Copy read_log_up_to_break(const fs::path& folder) {
+  try {
+    return read_log(folder);
+  } catch (const Stop&) {
+    const auto end = fs::exists(folder / log::flush_mark_name) ? std::nullopt : find_break(folder);
+    if (!end) throw;
+    Copy copy;
+    copy.folder = folder;
+    for (const auto& entry : fs::directory_iterator(folder)) {
+      const auto id = log::parse_snapshot_file_name(entry.path().filename().string());
+      if (id && id->end <= *end) copy.snapshot = std::max(copy.snapshot, id);
+    }
+    copy.segments = list_segments(folder);
+    std::erase_if(copy.segments, [&](const Segment& segment) { return segment.base >= *end; });
+    if (copy.segments.empty()) throw;
+    copy.segments.back().until = *end;
+    read_files(copy, std::nullopt);
+    copy.torn = false;
+    copy.has_break = true;
+    return copy;
+  }
+}
+
 // The end of a batch or of a snapshot. Copies with the same history have the same batches.
 struct Landmark {
   Offset end;
@@ -187,7 +228,7 @@ Copy read_log(const fs::path& folder) {
   return copy;
 }
 
-Copy read_copy(const fs::path& path) {
+Copy read_copy(const fs::path& path, AtBreak at_break) {
   fs::path directory = fs::weakly_canonical(path);
   const auto aside =
       fs::is_regular_file(directory) ? log::parse_aside_name(directory.filename().string()) : std::nullopt;
@@ -199,7 +240,8 @@ Copy read_copy(const fs::path& path) {
   if (!cluster_id)
     refuse("{}: expected a backup, or meta.properties with a cluster id, found neither", directory.string());
   const fs::path folder = directory / log::partition_directory_name;
-  Copy copy = aside ? files_before_cut(folder, aside->cut) : read_log(folder);
+  const auto read = at_break == AtBreak::end ? read_log_up_to_break : read_log;
+  Copy copy = aside ? files_before_cut(folder, aside->cut) : read(folder);
   if (aside) read_files(copy, std::nullopt);
   if (copy.end == Offset{0}) refuse("{}: expected a metadata log, found no records", copy.folder.string());
   copy.cluster_id = *cluster_id;

@@ -36,7 +36,8 @@ struct Copy {
   Epoch epoch{0};                         // of the last record
   std::int64_t time_ms = 0;               // of the last record
   std::optional<std::uint32_t> last_crc;  // of the last batch in a segment
-  bool torn = false;  // it ends with an incomplete batch, and no flush mark shows that this is harmless
+  bool torn = false;       // it ends with an incomplete batch, and no flush mark shows that this is harmless
+  bool has_break = false;  // the files go on after `end`, with the records of another history
   std::map<core::SnapshotId, fs::path> renamed_snapshots;
 
   fs::path path_of(core::SnapshotId id) const;
@@ -53,7 +54,9 @@ std::int64_t check_snapshot_file(const fs::path& path);
 Copy read_log(const fs::path& folder);
 // `path` is a log directory, a backup, or the partition folder in one of them. A file that was set aside stands for
 // the whole log as it was before that cut.
-Copy read_copy(const fs::path& path);
+// If a leader has appended another history to a broker's log, the epoch falls. Such a break is normally damage.
+enum class AtBreak : std::uint8_t { refuse, end };
+Copy read_copy(const fs::path& path, AtBreak at_break = AtBreak::refuse);
 
 // What the small files say, as far as they are intact: the highest epoch that the node has heard of, and the offset
 // that it has flushed.

@@ -1,6 +1,7 @@
 // See describe.h.
 #include "tools/recovery/describe.h"
 
+#include <algorithm>
 #include <ctime>
 
 #include "engine/base/counted.h"
@@ -23,6 +24,13 @@ void print_plan(const Plan& plan, const config::ServerConfig& config) {
     terminal::print("  {} {}: epoch {}, end offset {}, last record at {}, {}\n", &copy == &plan.newest() ? "*" : " ",
                     copy.node == no_node ? "backup" : "node " + std::to_string(copy.node.value), copy.epoch.value,
                     copy.end.value, utc_text(copy.time_ms), copy.folder.string());
+  const auto has_answered = [](const BrokerAnswer& answer) { return answer.end.has_value(); };
+  if (const auto answers = std::ranges::count_if(plan.brokers, has_answered); answers > 0) {
+    const BrokerAnswer& furthest = *std::ranges::max_element(plan.brokers, {}, &BrokerAnswer::end);
+    terminal::print("Answers from {} of {}. Broker {} has the most, up to end offset {}.\n", answers,
+                    counted(plan.brokers.size(), "broker"), furthest.broker.value,
+                    furthest.end.value_or(no_offset).value);
+  }
   terminal::print("Plan for node {}:\n  Write the newest copy (*), with {}, to {}.\n", config.node.node_id.value,
                   counted(plan.topics, "topic"), config.log.metadata_dir.string());
   if (plan.old_log) terminal::print("  Keep the present log in {}.\n", *plan.old_log);
@@ -43,6 +51,13 @@ std::string plan_json(const Plan& plan, bool done) {
     json.key("epoch").value(copy.epoch.value).key("end_offset").value(copy.end.value);
     json.key("time_ms").value(copy.time_ms).key("chosen").value(&copy == &plan.newest()).end_object();
   }
+  json.end_array().key("brokers").begin_array();
+  for (const BrokerAnswer& answer : plan.brokers) {
+    json.begin_object().key("id").value(answer.broker.value).key("answers").value(answer.end.has_value());
+    if (answer.end) json.key("address").value(answer.address).key("end_offset").value(answer.end->value);
+    else json.key("error").value(answer.error);
+    json.end_object();
+  }
   json.end_array().key("topics").value(plan.topics).key("dynamic").value(plan.dynamic);
   json.key("epoch").value(plan.epoch.value).key("old_log").value(plan.old_log).key("voters").begin_array();
   for (const auto& voter : plan.voters) json.value(voter.id.value);
@@ -54,11 +69,18 @@ std::string plan_json(const Plan& plan, bool done) {
 }
 
 std::string next_step(const Plan& plan) {
+  if (!plan.dynamic && plan.voters.size() > 1)
+    return "Start this controller. Give each other voter an empty directory, format it with this cluster id, and start "
+           "it. A voter must not start on its old log, unless you have recovered it, too.";
   if (plan.copy_to_others)
     return "Recover every other voter --from a copy of this directory, with --without-brokers all. Then start them "
            "all.";
-  if (plan.voters.size() > 1) return "Run this command with the same copies on every other voter. Then start them all.";
-  return plan.dynamic ? "Start this controller. Add others with empty directories and `hayward quorum add`."
+  if (plan.voters.size() > 1)
+    return "Run this command with the same copies on every other voter. Then start them all. Or repeat it here with "
+           "--standalone, so that the others can start empty.";
+  return plan.dynamic ? "Start this controller. Give each other one an empty directory, format it with "
+                        "--no-initial-controllers, and start it. With controller.quorum.auto.join.enable=true, it "
+                        "becomes a voter by itself. Otherwise, use `hayward quorum add`."
                       : "Start this controller.";
 }
 

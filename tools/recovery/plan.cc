@@ -14,15 +14,46 @@
 #include "tools/quorum/history.h"
 #include "tools/recovery/adopt.h"
 #include "tools/recovery/stop.h"
+#include "tools/recovery/witnesses.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/run/random_seed.h"
 
 namespace hayward::tools::recovery {
 namespace {
 
-std::string address_of(const core::Endpoint& endpoint) {
-  return (endpoint.host.contains(':') ? "[" + endpoint.host + "]" : endpoint.host) + ":" +
-         std::to_string(endpoint.port);
+// The container image has no shell that could expand `folder/*`.
+std::vector<std::string> entries_of(const fs::path& folder, fs::file_type type) {
+  std::vector<std::string> paths;
+  for (const auto& entry : fs::directory_iterator(folder)) {
+    const std::string name = entry.path().filename().string();
+    if (!name.starts_with('.') && name != "lost+found" && entry.status().type() == type) paths.push_back(entry.path());
+  }
+  std::ranges::sort(paths);
+  return paths;
+}
+
+// A folder that is no copy itself stands for the folders in it.
+std::vector<std::string> copies_in(const std::vector<std::string>& paths) {
+  const auto is_copy = [](const fs::path& path) {
+    return fs::weakly_canonical(path).filename() == log::partition_directory_name ||
+           fs::exists(path / log::partition_directory_name) || fs::exists(path / log::meta_properties_name) ||
+           fs::exists(path / backup_properties_name);
+  };
+  std::vector<std::string> copies;
+  for (const std::string& path : paths) {
+    std::vector<std::string> inner;
+    if (fs::is_directory(path) && !is_copy(path)) inner = entries_of(path, fs::file_type::directory);
+    if (inner.empty()) copies.push_back(path);
+    copies.insert(copies.end(), inner.begin(), inner.end());
+  }
+  return copies;
+}
+
+std::vector<std::string> listings_in(const std::string& path) {
+  if (!fs::is_directory(path)) return {path};
+  std::vector<std::string> files = entries_of(path, fs::file_type::regular);
+  if (files.empty()) refuse("{}: expected listings, found no file", path);
+  return files;
 }
 
 class Planner {
@@ -33,7 +64,7 @@ class Planner {
         log_(config.log),
         own_folder_(log_.metadata_dir / log::partition_directory_name) {}
 
-  Plan run() {
+  Plan run(const AskBrokers& ask) {
     plan_.cluster_id = options_.cluster_id;
     check_own_directories();
     read_copies();
@@ -44,11 +75,18 @@ class Planner {
     plan_.voters = plan_.dynamic ? metadata.voters : node_.static_voters;
     collect_addresses(metadata.image);
     std::vector<Listing> listings;
-    for (const std::string& path : options_.listings) {
-      listings.push_back(read_listing(path));
-      check_cluster(path, listings.back().cluster_id);
+    for (const std::string& named : options_.listings) {
+      for (const std::string& path : listings_in(named)) {
+        listings.push_back(read_listing(path));
+        check_cluster(path, listings.back().cluster_id);
+      }
     }
-    check_witnesses(metadata.image, listings);
+    std::vector<const core::BrokerRegistration*> brokers;  // those with listings are stopped
+    for (const auto& entry : metadata.image.cluster().brokers())
+      if (listings.empty()) brokers.push_back(&entry.second);
+    plan_.brokers = ask(plan_, brokers);
+    check_witnesses(metadata.image, listings, options_.without_brokers, plan_);
+    warn_of_other_voters();
     if (options_.standalone) become_only_voter();
     else keep_voters();
     choose_epoch();
@@ -103,9 +141,9 @@ class Planner {
     } catch (const Stop& stop) {
       refuse("{}. Add --ignore-own-log to set this log aside, and to use only the other copies", stop.what());
     }
-    for (const std::string& path : options_.copies) {
+    for (const std::string& path : copies_in(options_.copies)) {
       try {
-        plan_.copies.push_back(read_copy(path));
+        plan_.copies.push_back(read_copy(path, AtBreak::end));
       } catch (const Stop& stop) {
         refuse("{}. Copy it again, or leave it out", stop.what());
       }
@@ -114,6 +152,7 @@ class Planner {
     if (plan_.copies.empty() || plan_.cluster_id.empty())
       refuse("expected a copy of the metadata log with its cluster id, found none. Name the copies with --from");
     for (const Copy& copy : plan_.copies) {
+      if (copy.has_break) accept_break(copy);
       if (!copy.torn) continue;
       const std::string text =
           fmt::format("{} has an incomplete batch at offset {}", copy.folder.string(), copy.end.value);
@@ -121,6 +160,17 @@ class Planner {
         refuse("{}. Copy it again. If the original ends in the same way, add --accept-torn-end", text);
       plan_.warnings.push_back(text + ". This batch is not used.");
     }
+  }
+
+  void accept_break(const Copy& copy) {
+    const std::string text = fmt::format("{} has a break at offset {}, where records of another history follow",
+                                         copy.folder.string(), copy.end.value);
+    if (!options_.accept_break)
+      refuse("{}. Controllers on empty or old disks have sent them. To use the copy up to there, add --accept-break",
+             text);
+    plan_.warnings.push_back(text +
+                             ". They are not used. Before you start a controller, stop each broker that has them, and "
+                             "move its __cluster_metadata-0 away.");
   }
 
   void choose_newest() {
@@ -154,28 +204,9 @@ class Planner {
     for (const auto& entry : image.cluster().controllers()) add(entry.second.endpoints);
   }
 
-  // Any node without a copy here may know more than the newest copy.
-  void check_witnesses(const core::Image& image, const std::vector<Listing>& listings) {
+  void warn_of_other_voters() {
     const auto has_copy = [&](NodeId id) { return std::ranges::count(plan_.copies, id, &Copy::node) > 0; };
-    const auto waived = [&](const std::string& word) { return std::ranges::count(options_.without_brokers, word) > 0; };
-    std::vector<std::int32_t> missing, left_out, voters;
-    for (const auto& entry : image.cluster().brokers()) {
-      const NodeId id = entry.first;
-      if (listings.empty() ? has_copy(id) : std::ranges::count(listings, id, &Listing::broker) > 0) continue;
-      (waived("all") || waived(std::to_string(id.value)) ? left_out : missing).push_back(id.value);
-    }
-    const char* kind = listings.empty() ? "copy" : "listing";
-    if (!missing.empty())
-      refuse(
-          "expected a {0} from every registered broker, found none from {1}. A broker that knows more than the "
-          "recovered log stops or loses data. If these brokers are gone for good, add --without-brokers {1}",
-          kind, fmt::format("{}", fmt::join(missing, ",")));
-    if (!left_out.empty())
-      plan_.warnings.push_back(
-          fmt::format("There is no {} from the brokers {}. If one knows more than this log, it stops or loses data.",
-                      kind, fmt::join(left_out, ",")));
-    if (image.cluster().brokers().empty() && listings.empty())
-      plan_.warnings.emplace_back("The newest copy has no brokers. If the cluster had any, do not continue.");
+    std::vector<std::int32_t> voters;
     for (const auto& voter : plan_.voters)
       if (voter.id != node_.node_id && !has_copy(voter.id)) voters.push_back(voter.id.value);
     if (!voters.empty())
@@ -255,8 +286,8 @@ class Planner {
 
 }  // namespace
 
-Plan make_plan(const RecoverOptions& options, const config::ServerConfig& config) {
-  return Planner(options, config).run();
+Plan make_plan(const RecoverOptions& options, const config::ServerConfig& config, const AskBrokers& ask) {
+  return Planner(options, config).run(ask);
 }
 
 }  // namespace hayward::tools::recovery

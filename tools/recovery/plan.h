@@ -1,13 +1,16 @@
 // Decides how a controller is rebuilt after the quorum was lost.
 //
 // Every broker has a copy of the metadata log. If the new quorum continues the newest copy, the brokers see only a
-// change of the leader. If it continues an older one, they stop or delete data. So the plan needs a copy from every
-// broker, and all copies must have one history. The log of this node counts as one more copy. This is why the command
-// can be repeated: the result of an earlier run continues all other copies. Owner: tools. Runs on the main thread.
+// change of the leader. If it continues an older one, they stop or delete data. So the plan needs an answer or a
+// copy from every broker, and all copies must have one history. The log of this node counts as one more copy. This is
+// why the command can be repeated: the result of an earlier run continues all other copies. Owner: tools. Runs on the
+// main thread.
 #pragma once
 
+#include <functional>
 #include <set>
 
+#include "tools/recovery/ask_brokers.h"
 #include "tools/recovery/copy.h"
 #include "tools/server/config/server_config.h"
 
@@ -21,13 +24,15 @@ struct RecoverOptions {
   bool standalone = false;
   bool ignore_own_log = false;
   bool accept_torn_end = false;
+  bool accept_break = false;
   bool unclean_by_default = false;  // unclean.leader.election.enable in the settings
 };
 
 struct Plan {
   std::string cluster_id;
   std::vector<Copy> copies;  // the newest is the first
-  std::size_t topics = 0;    // in the newest copy
+  std::vector<BrokerAnswer> brokers;
+  std::size_t topics = 0;  // in the newest copy
   bool dynamic = false;
   bool copy_to_others = false;  // the other voters need the result of this node
   std::vector<core::Voter> voters;
@@ -43,7 +48,11 @@ struct Plan {
   const Copy& newest() const { return copies.front(); }
 };
 
-// Only reads files.
-Plan make_plan(const RecoverOptions& options, const config::ServerConfig& config);
+// Asks these brokers. It is called once, when the plan has its cluster id and its addresses.
+using AskBrokers =
+    std::function<std::vector<BrokerAnswer>(const Plan&, const std::vector<const core::BrokerRegistration*>&)>;
+
+// Changes no file.
+Plan make_plan(const RecoverOptions& options, const config::ServerConfig& config, const AskBrokers& ask);
 
 }  // namespace hayward::tools::recovery

@@ -1,0 +1,118 @@
+// See witnesses.h.
+#include "tools/recovery/witnesses.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "engine/base/counted.h"
+#include "tools/recovery/stop.h"
+
+namespace hayward::tools::recovery {
+namespace {
+
+using BrokerIds = std::vector<std::int32_t>;
+
+bool is_waived(const std::vector<std::string>& waived, NodeId id) {
+  return std::ranges::count(waived, "all") + std::ranges::count(waived, std::to_string(id.value)) > 0;
+}
+
+const BrokerAnswer* answer_of(const Plan& plan, NodeId id) {
+  const auto found = std::ranges::find(plan.brokers, id, &BrokerAnswer::broker);
+  return found == plan.brokers.end() ? nullptr : &*found;
+}
+
+// The offset of a broker whose copy has a break belongs to another history.
+bool has_comparable_offset(const Plan& plan, const BrokerAnswer& answer) {
+  const auto is_its_broken_copy = [&](const Copy& copy) { return copy.node == answer.broker && copy.has_break; };
+  return answer.end && std::ranges::none_of(plan.copies, is_its_broken_copy);
+}
+
+void check_brokers_ahead(const std::vector<std::string>& waived, Plan& plan) {
+  const Offset end = plan.newest().end;
+  BrokerIds ahead;
+  const BrokerAnswer* furthest = nullptr;
+  bool is_confirmed = true;
+  for (const BrokerAnswer& answer : plan.brokers) {
+    if (!has_comparable_offset(plan, answer) || answer.end <= end) continue;
+    ahead.push_back(answer.broker.value);
+    is_confirmed = is_confirmed && is_waived(waived, answer.broker);
+    if (furthest == nullptr || answer.end > furthest->end) furthest = &answer;
+  }
+  if (furthest == nullptr) return;
+  const Offset needed = furthest->end.value_or(end);
+  const std::string loss = counted(static_cast<std::size_t>(needed.value - end.value), "record");
+  if (!is_confirmed)
+    refuse(
+        "the newest copy is behind: it ends at offset {}, but broker {} at {} has applied {} more. Copy "
+        "meta.properties and __cluster_metadata-0 of that broker, and add the copy to --from. To lose these records "
+        "instead, see \"Only a backup is left\" in docs/operating/recovery.md (--replicas), or add --without-brokers "
+        "{}",
+        end.value, furthest->broker.value, furthest->address, loss, fmt::format("{}", fmt::join(ahead, ",")));
+  plan.warnings.push_back(fmt::format(
+      "This loses {} that broker {} has applied. Before you start a controller, stop the brokers {}, and move their "
+      "__cluster_metadata-0 away. They can then lose data, such as newer topics.",
+      loss, furthest->broker.value, fmt::join(ahead, ",")));
+}
+
+// Controllers on old or empty disks write a history of their own, which can be longer than that of the brokers.
+void warn_if_no_broker_has_followed(Plan& plan) {
+  constexpr std::int64_t records_of_an_election = 3;
+  const Copy& newest = plan.newest();
+  const auto has_more_than_an_election = [&](const core::EpochStart& epoch) {
+    return newest.end.value - epoch.start.value > records_of_an_election;
+  };
+  const auto last = std::ranges::find_if(newest.epochs.rbegin(), newest.epochs.rend(), has_more_than_an_election);
+  const auto furthest = std::ranges::max_element(plan.brokers, {}, &BrokerAnswer::end);
+  if (last == newest.epochs.rend() || furthest == plan.brokers.end() || !furthest->end || furthest->end > last->start)
+    return;
+  plan.warnings.push_back(fmt::format(
+      "No broker that answers has a record of epoch {} of the newest copy. If controllers have run on old or empty "
+      "disks, this copy has the wrong history. Add the copy of broker {} to compare them.",
+      last->epoch.value, furthest->broker.value));
+}
+
+void check_silent_brokers(const core::Image& image, const std::vector<Listing>& listings,
+                          const std::vector<std::string>& waived, Plan& plan) {
+  BrokerIds missing, left_out;
+  for (const auto& entry : image.cluster().brokers()) {
+    const NodeId id = entry.first;
+    const BrokerAnswer* answer = answer_of(plan, id);
+    const bool is_known =
+        listings.empty() ? (answer != nullptr && answer->end) || std::ranges::count(plan.copies, id, &Copy::node) > 0
+                         : std::ranges::count(listings, id, &Listing::broker) > 0;
+    if (!is_known) (is_waived(waived, id) ? left_out : missing).push_back(id.value);
+  }
+  const char* kind = listings.empty() ? "copy" : "listing";
+  if (!missing.empty()) {
+    const BrokerAnswer* first = answer_of(plan, NodeId{missing.front()});
+    const std::string advice =
+        first == nullptr ? ""
+                         : fmt::format(
+                               " A running broker needs no copy, but broker {} does not answer ({}). If the brokers "
+                               "have lost their metadata logs, stop them, and add --replicas with the output of "
+                               "`hayward list-replicas`.",
+                               missing.front(), first->error);
+    refuse(
+        "expected a {0} from every registered broker, found none from {1}. A broker that knows more than the "
+        "recovered log stops or loses data.{2} If these brokers are gone for good, add --without-brokers {1}",
+        kind, fmt::format("{}", fmt::join(missing, ",")), advice);
+  }
+  if (!left_out.empty())
+    plan.warnings.push_back(
+        fmt::format("There is no {} from the brokers {}. If one knows more than this log, it stops or loses data.",
+                    kind, fmt::join(left_out, ",")));
+}
+
+}  // namespace
+
+void check_witnesses(const core::Image& image, const std::vector<Listing>& listings,
+                     const std::vector<std::string>& waived, Plan& plan) {
+  check_brokers_ahead(waived, plan);
+  check_silent_brokers(image, listings, waived, plan);
+  warn_if_no_broker_has_followed(plan);
+  if (image.cluster().brokers().empty() && listings.empty())
+    plan.warnings.emplace_back("The newest copy has no brokers. If the cluster had any, do not continue.");
+}
+
+}  // namespace hayward::tools::recovery

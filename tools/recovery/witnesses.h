@@ -1,0 +1,16 @@
+// A broker that knows more than the recovered log stops or loses data. So each registered broker must show that it
+// knows no more: by its answer, or else by its copy or listing. Owner: tools. Runs on the main thread.
+#pragma once
+
+#include <vector>
+
+#include "tools/recovery/listing.h"
+#include "tools/recovery/plan.h"
+
+namespace hayward::tools::recovery {
+
+// Refuses, or adds warnings to the plan. `image` is that of the newest copy, and `waived` has ids or "all".
+void check_witnesses(const core::Image& image, const std::vector<Listing>& listings,
+                     const std::vector<std::string>& waived, Plan& plan);
+
+}  // namespace hayward::tools::recovery
