@@ -48,7 +48,10 @@ Task<Result<void>> Recovery::lock_directory() {
   const std::int32_t directory = co_await open_file(context_.port, parent, O_RDONLY | O_DIRECTORY);
   if (directory < 0) {
     auto error = io_error(parent, "open the metadata log directory", directory);
-    if (directory == -ENOENT) error.error().advice = "Create it with `hayward format`, or correct metadata.log.dir";
+    if (directory == -ENOENT)
+      error.error().advice =
+          "Correct metadata.log.dir, or use `hayward format` for a new node. After the loss of a disk, see "
+          "docs/operating/recovery.md";
     co_return error;
   }
   co_await close_file(context_.port, directory);

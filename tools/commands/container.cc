@@ -77,6 +77,8 @@ int run_container(FormatOptions first_start, bool accept_data_loss) {
     first_start.arguments.cluster_id = cluster_id;
     first_start.ignore_formatted = true;
     if (const int code = format(first_start, properties); code != exit_ok) return code;
+    notes.push_back(settings->log.metadata_dir.string() + " has been formatted for a new node. " +
+                    advice_for_lost_disk);
   }
   const auto identity = read_identity(settings->log, settings->node.node_id);
   if (has_cluster_id && identity && identity->cluster_id != cluster_id)

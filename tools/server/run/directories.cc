@@ -45,7 +45,8 @@ std::expected<Identity, std::string> read_identity(const config::LogSettings& lo
       return std::unexpected(
           path +
           ": expected a formatted directory, found no such file; mount its disk, or, for a new node, run: "
-          "hayward format -t CLUSTER_ID -c CONFIG");
+          "`hayward format -t CLUSTER_ID -c CONFIG`. " +
+          advice_for_lost_disk);
     }
     if (!text) continue;
     auto meta = log::parse_meta_properties(*text, path);
