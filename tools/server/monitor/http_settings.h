@@ -19,5 +19,7 @@ struct HttpSettings {
 // is a single line.
 std::expected<std::optional<HttpSettings>, std::string> read_http_settings(
     const std::map<std::string, std::string>& properties);
+// The same for one value. `key` is the setting or flag that the error names.
+std::expected<std::optional<HttpSettings>, std::string> parse_http_listener(const char* key, const std::string& value);
 
 }  // namespace hayward::tools

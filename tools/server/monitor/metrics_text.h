@@ -8,6 +8,8 @@
 
 namespace hayward::tools {
 
+inline constexpr const char* metrics_content_type = "text/plain; version=0.0.4; charset=utf-8";
+
 class MetricsText {
  public:
   // Begins a metric family. `type` is gauge, counter, histogram or untyped. The samples of the family must follow

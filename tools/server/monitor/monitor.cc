@@ -29,12 +29,13 @@ void add_limits(const net::LimitLog& limits, MetricsText& text) {
   }
 }
 
-HttpResponse metrics_page(const Status& status, const net::LimitLog& limits) {
+HttpResponse metrics_page(const Status& status, const net::LimitLog& limits, const DiskSpace& disk) {
   MetricsText text;
   add_kafka_metrics(status, text);
   add_own_metrics(status, text);
   add_limits(limits, text);
-  return {200, "text/plain; version=0.0.4; charset=utf-8", text.take()};
+  disk.add_metrics(text);
+  return {200, metrics_content_type, text.take()};
 }
 
 }  // namespace
@@ -48,6 +49,7 @@ std::expected<void, std::string> Monitor::start(const HttpSettings& settings, ri
   quorum_watch_ = std::make_unique<QuorumWatch>(port, resolver, peers);
   wake_ = [&port] { port.wake(); };
   snapshot_ = make_snapshot();
+  disk_.emplace(facts_.metadata_dir);
   auto server = HttpServer::start(
       listeners->front().fd,
       {.get = [this](std::string_view path) { return get(path); },
@@ -91,7 +93,7 @@ HttpResponse Monitor::get(std::string_view path) const {
                       .shows_topics = facts_.topics == TopicAccess::all,
                       .now_ns = mono_ns(),
                       .now_wall_ms = ring::system_wall_ms()};
-  if (path == "/metrics") return metrics_page(status, *facts_.limit_log);
+  if (path == "/metrics") return metrics_page(status, *facts_.limit_log, *disk_);
   if (path == "/livez") return livez(status);
   if (path == "/readyz") return readyz(status);
   if (path == "/may-stop") return may_stop_page(status);

@@ -7,8 +7,10 @@
 #include <atomic>
 #include <cstdint>
 #include <expected>
+#include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +18,7 @@
 #include "engine/host/metrics/metrics.h"
 #include "engine/host/shard/mailbox.h"
 #include "net/inbound/limit_log.h"
+#include "tools/server/monitor/disk_space.h"
 #include "tools/server/monitor/history.h"
 #include "tools/server/monitor/http_server.h"
 #include "tools/server/monitor/http_settings.h"
@@ -34,6 +37,7 @@ class Monitor {
     std::function<std::vector<LogEvent>()> last_events;  // called on the HTTP thread
     std::shared_ptr<net::LimitLog> limit_log;
     TopicAccess topics = TopicAccess::off;
+    std::filesystem::path metadata_dir;
   };
   // How the monitor reads the controller, on shard 0.
   struct Source {
@@ -75,6 +79,7 @@ class Monitor {
   std::function<void()> wake_;                // wakes the main loop, which then calls update()
   std::shared_ptr<const Snapshot> snapshot_;  // never null
   History history_{{shard_metrics, controller_metrics}};
+  std::optional<DiskSpace> disk_;
   std::unique_ptr<HttpServer> server_;  // destroyed first, because its thread uses the other members
 };
 

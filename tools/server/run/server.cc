@@ -136,7 +136,8 @@ class Controller {
                                 .session_ms = config_.node.broker_session_timeout_ms,
                                 .last_events = [this] { return out_.last(); },
                                 .limit_log = limit_log_,
-                                .topics = topic_access(config_.node.static_configs, config_.node.authorizer.enabled)});
+                                .topics = topic_access(config_.node.static_configs, config_.node.authorizer.enabled),
+                                .metadata_dir = config_.log.metadata_dir});
   }
 
   int open_ring() {
