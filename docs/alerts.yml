@@ -62,9 +62,32 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "On {{ $labels.instance }}, a write has taken {{ $value }} s so far. This controller stores nothing."
+      - alert: MetadataDiskAlmostFull
+        expr: 100 * hayward_disk_free_bytes / hayward_disk_size_bytes < 15
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "On {{ $labels.instance }}, only {{ $value | humanize }}% of the disk is free. Hayward stops when it is full."
       - alert: ControllerStuck
         expr: hayward_report_age_seconds > 10
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "The controller {{ $labels.instance }} has handled nothing for {{ $value }} s."
+  - name: backup
+    rules:
+      - alert: BackupBehind
+        expr: hayward_backup_lag_seconds > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup {{ $labels.instance }} was last current {{ $value | humanizeDuration }} ago. Its log says why."
+      - alert: BackupDown
+        # The second part is for a target that is no longer discovered. A new pod with another address is no such case.
+        expr: |
+          (up == 0 and on (job, instance) last_over_time(hayward_backup_lag_seconds[1d])) or on (job)
+          (count by (job) (last_over_time(hayward_backup_lag_seconds[1d])) unless count by (job) (hayward_backup_lag_seconds))
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A backup of the job {{ $labels.job }} does not answer. Keep its directory, and read its log: it stops if the quorum has lost metadata."

@@ -36,7 +36,8 @@ hayward_library(hayward_http RUNS_RARELY DIRS server/monitor
                 LINKS hayward_web hayward_quorum_view hayward_topic_view hayward_login hayward_core hayward_net hayward_messages fmt::fmt
                       PkgConfig::MICROHTTPD)
 hayward_library(hayward_inspect RUNS_RARELY DIRS inspect LINKS hayward_config hayward_control hayward_record_json hayward_log fmt::fmt)
-hayward_library(hayward_recovery RUNS_RARELY DIRS recovery explain LINKS hayward_inspect hayward_quorum hayward_topic_view hayward_core fmt::fmt)
+hayward_library(hayward_recovery RUNS_RARELY DIRS recovery explain
+                LINKS hayward_http hayward_inspect hayward_quorum hayward_topic_view hayward_core fmt::fmt)
 hayward_library(hayward_check RUNS_RARELY DIRS check LINKS hayward_recovery hayward_server)
 # The base class of this port is compiled without type information.
 set_source_files_properties(check/dry_run_port.cc PROPERTIES COMPILE_OPTIONS -fno-rtti SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)

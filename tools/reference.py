@@ -37,6 +37,23 @@ def commands_page() -> str:
     return "\n\n".join(["# Commands", NOTE, *sections]) + "\n"
 
 
+def metrics_table(text: str) -> list[str]:
+    meanings = dict(re.findall(r"^# HELP (\S+) (.*)$", text, re.M))
+    rows = [f"| `{name}` | {kind} | {meanings[name]} |" for name, kind in sorted(scrape.names(text).items())]
+    return ["| name | type | meaning |", "|---|---|---|", *rows]
+
+
+def metrics_of_backup(directory: str, controller: str) -> str:
+    port = processes.free_port()
+    command = [str(processes.HAYWARD), "backup", directory, "--follow", "--controller", controller, "--http-listener", f"127.0.0.1:{port}"]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as backup:
+        try:
+            scrape.metrics(port)  # waits until they are served
+            return scrape.get(port, "/metrics")[1]
+        finally:
+            backup.kill()
+
+
 def metrics_page() -> str:
     with tempfile.TemporaryDirectory() as folder:
         port = processes.free_port()
@@ -47,13 +64,13 @@ def metrics_page() -> str:
             processes.wait_until("the controller is active", lambda: scrape.get(port, "/readyz")[0] == 200
                                  and scrape.metrics(port).get("kafka_controller_kafkacontroller_activecontrollercount"), 90)
             text = scrape.get(port, "/metrics", 60)[1]
+            of_backup = metrics_of_backup(f"{folder}/backup", controller.bootstrap)
         finally:
             controller.kill()
-    meanings = dict(re.findall(r"^# HELP (\S+) (.*)$", text, re.M))
-    rows = [f"| `{name}` | {kind} | {meanings[name]} |" for name, kind in sorted(scrape.names(text).items())]
     return "\n".join(["# Metrics", "", f"{NOTE} It lists what `/metrics` of an active controller has.",
                       "Many of Kafka's metrics have several names, one for each kind of dashboard.", "",
-                      "| name | type | meaning |", "|---|---|---|", *rows]) + "\n"
+                      *metrics_table(text), "", "## Backup", "", "`hayward backup --follow --http-listener HOST:PORT` serves these.", "",
+                      *metrics_table(of_backup)]) + "\n"
 
 
 PAGES = {"settings.md": settings_page, "commands.md": commands_page, "metrics.md": metrics_page}

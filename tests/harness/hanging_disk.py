@@ -18,6 +18,12 @@ class FileSystem(VolatileDisk):
             (self.synced / f"hangs-{path.removeprefix(self.files).split('/')[1]}").touch()
             time.sleep(0.1)
 
+    def statfs(self, path):
+        while (self.synced / "pattern").read_text() == "statfs":
+            (self.synced / f"hangs-{path.removeprefix(self.files).split('/')[1]}").touch()
+            time.sleep(0.1)
+        return {}  # the size is unknown
+
 
 class HangingDisks:
     """Pass `make` to a Quorum. The files of each node are in a folder that is named node-ID."""
@@ -30,7 +36,7 @@ class HangingDisks:
         return quorum.make(kind, folder, settings=settings, node_id=node_id, **options)
 
     def hang(self, pattern):
-        """From now on, exactly the syncs of the paths that match this pattern hang."""
+        """From now on, exactly the syncs of the paths that match this pattern hang. With "statfs", the question for free space hangs."""
         (self.folder / "next-pattern").write_text(pattern)
         (self.folder / "next-pattern").replace(self.folder / "pattern")
 

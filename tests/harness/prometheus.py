@@ -17,7 +17,7 @@ class Prometheus(Process):
     """Scrapes a controller and evaluates the rules twice a second. Alerts fire immediately, without their `for`
     time."""
 
-    def __init__(self, folder, controller):
+    def __init__(self, folder, controller, backup=None):
         super().__init__("prometheus", folder)
         self.port = free_port()
         rules = (ROOT / "docs" / "alerts.yml").read_text()
@@ -27,7 +27,8 @@ class Prometheus(Process):
             "global": {"scrape_interval": "500ms", "scrape_timeout": "500ms", "evaluation_interval": "500ms"},
             "rule_files": ["alerts.yml", "strimzi.yml"],
             "scrape_configs": [{"job_name": "kafka-controller", "static_configs": [{"targets": [f"127.0.0.1:{controller}"], "labels": {
-                "namespace": "kafka", "strimzi_io_name": "controllers", "pod": "controller-0"}}]}]}))
+                "namespace": "kafka", "strimzi_io_name": "controllers", "pod": "controller-0"}}]},
+                {"job_name": "hayward-backup", "static_configs": [{"targets": [f"127.0.0.1:{backup}"]}] if backup else []}]}))
 
     def command(self):
         return ["prometheus", f"--config.file={self.folder}/prometheus.yml", f"--storage.tsdb.path={self.folder}/data",

@@ -107,9 +107,9 @@ def interruptions(arguments, prepare):
 class FollowingBackup(Process):
     def __init__(self, cluster, controllers, *options):
         super().__init__("backup", cluster.folder / "following")
-        self.data = self.folder / "data"
-        self.arguments = ["backup", str(self.data), "--follow", "--timeout-ms", "30000", "--bootstrap-controller", controllers, *options]
+        self.data, self.inside = self.folder / "data", []
+        self.arguments = ["backup", str(self.data), "--follow", "--bootstrap-controller", controllers, *options]
         cluster.started.append(self)
 
     def command(self):
-        return [str(HAYWARD), *self.arguments]
+        return [*self.inside, str(HAYWARD), *self.arguments]

@@ -151,22 +151,36 @@ void add_backup(CLI::App& app, Command& chosen) {
   add_access_flags(*command, *access);
   command->add_option("-t,--cluster-id", options->cluster_id, "refuse any other cluster");
   command->add_flag("--follow", options->follow, "stay current until SIGTERM, also across changes of the leader");
-  command->add_option("--timeout-ms", options->search.timeout_ms, "how long to try without progress")
-      ->check(CLI::Range(1, 600000))
-      ->capture_default_str();
+  auto listener = std::make_shared<std::string>();
+  command->add_option("--http-listener", *listener, "host:port at which to serve /metrics; empty: nowhere")
+      ->needs("--follow");
+  const auto* timeout = command
+                            ->add_option("--timeout-ms", options->search.timeout_ms,
+                                         "how long to try without progress; --follow gives up only if this flag "
+                                         "is\ngiven, and only before its first leader")
+                            ->check(CLI::Range(1, 600000))
+                            ->capture_default_str();
   command
       ->add_option("--segment-bytes", options->segment_bytes,
                    "after so many bytes, replace old records by the leader's snapshot")
       ->check(CLI::Range(1, 1 << 30))
       ->capture_default_str();
+  options->heed_alarms = true;
+  command->add_flag_callback(
+      "--ignore-alarms", [options] { options->heed_alarms = false; },
+      "copy a log although the controllers show lost metadata or two histories");
   command->add_flag("--dry-run", options->dry_run, "show the plan, but change nothing");
   command->add_flag("--json", options->json, "print a JSON object instead of text; with --follow, one for each leader");
-  command->callback([&chosen, options, access] {
-    chosen = [options, access] {
+  command->callback([&chosen, options, access, listener, timeout] {
+    options->patient = timeout->count() == 0 && !options->dry_run;
+    chosen = [options, access, listener] {
       return run_until_stop(options->json, [&] {
         if (options->directory.empty()) throw recovery::Stop(exit_usage, "expected a directory, found an empty name");
         if (const auto resolved = resolve_access(*access, options->search); !resolved)
           throw recovery::Stop(exit_usage, resolved.error());
+        const auto http = parse_http_listener("--http-listener", *listener);
+        if (!http) throw recovery::Stop(exit_usage, http.error());
+        options->http = *http;
         recovery::back_up(*options);
       });
     };

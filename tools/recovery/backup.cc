@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <csignal>
@@ -18,6 +19,8 @@
 #include "schemas/messages/fetch_snapshot_response.h"
 #include "tools/client/metadata_fetch.h"
 #include "tools/quorum/lost_metadata.h"
+#include "tools/recovery/backup_metrics.h"
+#include "tools/recovery/backup_source.h"
 #include "tools/recovery/copy.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/process/report_error.h"
@@ -33,6 +36,13 @@ using Fetched = messages::FetchResponse::PartitionData;
 using Clock = std::chrono::steady_clock;
 
 std::atomic<bool> stop_requested{false};
+std::atomic<bool> is_writing{false};
+
+// A search for the leader, or a request to one that hangs, can take longer than a service manager waits.
+void request_stop(int) {
+  if (!is_writing) ::_exit(exit_ok);
+  stop_requested = true;
+}
 
 // A problem that another attempt or another leader can solve.
 [[noreturn]] void unavailable(const std::string& line) { throw Stop(exit_unavailable, line); }
@@ -67,6 +77,7 @@ class Backup {
 
   void run() {
     read_directory();
+    if (options_.http) metrics_.emplace(*options_.http, directory_, copy_);
     progress_at_ = Clock::now();
     std::string last_problem;
     while (!stop_requested) {
@@ -74,16 +85,19 @@ class Backup {
         copy_from_leader();
         return;
       } catch (const Stop& stop) {
-        if (stop.exit_code != exit_unavailable || (!(options_.follow && prepared_) && overdue())) throw;
+        is_writing = false;
+        if (stop.exit_code != exit_unavailable || (!never_gives_up() && overdue())) throw;
+        const bool lasts = never_gives_up() && last_problem == stop.what();
         if (std::exchange(current_, false) || last_problem != stop.what())
           report_error(0, std::string("trying again: ") + stop.what());
         last_problem = stop.what();
-        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+        std::this_thread::sleep_for(std::chrono::milliseconds(lasts ? 500 : 100));
       }
     }
   }
 
  private:
+  bool never_gives_up() const { return options_.follow && (prepared_ || options_.patient); }
   bool overdue() const { return Clock::now() - progress_at_ >= std::chrono::milliseconds(search_.timeout_ms); }
 
   void read_directory() {
@@ -109,8 +123,8 @@ class Backup {
     if (id != cluster_id_) refuse("{}: expected the cluster id {}, found {}", directory_.string(), cluster_id_, id);
   }
 
-  void copy_from_leader() {
-    const auto leader = find_leader(search_);
+  Leader find_source() {
+    auto leader = find_leader(search_);
     if (!leader) unavailable(leader.error());
     const QuorumView& view = leader->view;
     if (!view.cluster_id.empty()) check_cluster(view.cluster_id);
@@ -119,16 +133,32 @@ class Backup {
     search_.servers = options_.search.servers;
     for (const auto& voter : view.voters)
       if (!voter.address.empty()) search_.servers += "," + voter.address;
-    auto client = Client::connect(leader->address, search_.timeout_ms + fetch_wait_ms, search_.security);
+    if (!options_.heed_alarms) return std::move(*leader);
+    BackupSource source = choose_source(search_, std::move(*leader));
+    for (const std::string& alarm : source.alarms) {
+      if (is_about_few_brokers(alarm)) continue;
+      // A service waits, because a recovery ends the alarm.
+      throw Stop(never_gives_up() ? exit_unavailable : exit_refused,
+                 "nothing is copied, because the leader's log may be the wrong one. The controllers show " + alarm +
+                     ". To copy a log anyway, name only its leader, use a new directory, and add --ignore-alarms");
+    }
+    return std::move(source.leader);
+  }
+
+  void copy_from_leader() {
+    const Leader leader = find_source();
+    const QuorumView& view = leader.view;
+    auto client = Client::connect(leader.address, search_.timeout_ms + fetch_wait_ms, search_.security);
     if (!client) unavailable(client.error());
     leader_epoch_ = view.epoch;
     check_history(*client);
-    warn_of_lost_metadata(*leader);
+    warn_of_lost_metadata(leader);
     if (!options_.json && !options_.quiet)
       terminal::print("Cluster {}, leader {}: bring {} from offset {} to {}.\n", cluster_id_, view.leader.value,
                       directory_.string(), copy_.end.value, view.high_watermark);
     if (options_.dry_run) return report(false, view.high_watermark);
     if (!prepared_) prepare_directory();
+    if (metrics_) metrics_->update(copy_.end, Offset{view.high_watermark});
     while (copy_.end.value < view.high_watermark) {
       if (stop_requested) return;
       if (!step(*client) && overdue()) unavailable("the leader sends no committed records");
@@ -143,7 +173,7 @@ class Backup {
     while (options_.follow && !stop_requested) step(*client);
   }
 
-  // This is no refusal, because the alarm can be false, and because a copy of the wrong history helps to compare.
+  // For the alarms that do not stop the copy: an alarm can be false, and a copy of the wrong history helps to compare.
   void warn_of_lost_metadata(const Leader& leader) {
     LeaderSearchOptions only_leader = search_;
     only_leader.probe = false;
@@ -195,6 +225,7 @@ class Backup {
   }
 
   void prepare_directory() {
+    is_writing = true;
     make_directories(directory_);
     if (!lock_) lock_.emplace(directory_ / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
     write_whole(directory_ / backup_properties_name,
@@ -208,6 +239,7 @@ class Backup {
       sync_path(files.back().path);
     }
     prepared_ = true;
+    is_writing = false;
   }
 
   Fetched fetch(Client& client, Offset offset, Epoch last_epoch) {
@@ -226,9 +258,31 @@ class Backup {
   // Returns whether the backup has grown.
   bool step(Client& client) {
     const Fetched fetched = fetch(client, copy_.end, copy_.epoch);
+    is_writing = true;
+    const bool has_grown = store(client, fetched);
+    is_writing = false;
+    if (metrics_) metrics_->update(copy_.end, fetched.high_watermark);
+    return has_grown;
+  }
+
+  // The leader's log begins after the backup, so no batch can be compared. But the metadata itself can be.
+  void check_successor(const fs::path& staged) const {
+    if (copy_.end == Offset{0}) return;
+    const std::string reason = why_no_successor(Metadata(copy_).image, Metadata(read_log(staged)).image);
+    if (reason.empty()) return;
+    fs::remove_all(directory_ / stage_name);
+    refuse(
+        "{}: expected a leader that continues the backup, found different histories: its snapshot has {}. The quorum "
+        "may have lost metadata. Keep this backup, and use another directory for a new one",
+        directory_.string(), reason);
+  }
+
+  bool store(Client& client, const Fetched& fetched) {
     if (const auto id = offered_snapshot(fetched)) {
       if (id->end <= copy_.end || id->epoch < copy_.epoch) refuse_history();
-      download(client, *id, begin_stage(directory_));
+      const fs::path staged = begin_stage(directory_);
+      download(client, *id, staged);
+      check_successor(staged);
       if (copy_.end > Offset{0})
         report_error(0, "the leader's log begins after the backup. The old backup is kept in " +
                             place_for_old_log(directory_).string());
@@ -379,6 +433,7 @@ class Backup {
   std::optional<File> lock_;
   std::string cluster_id_, last_alarm_;
   Copy copy_;
+  std::optional<BackupMetrics> metrics_;
   Epoch leader_epoch_{0};
   Clock::time_point progress_at_;
   bool prepared_ = false;  // a leader was accepted, and the directory is ready for its batches
@@ -396,7 +451,7 @@ void back_up(const BackupOptions& options) {
         options.directory);
   ::umask(077);  // the log contains credentials
   if (options.follow)
-    for (const int number : {SIGTERM, SIGINT}) std::signal(number, [](int) { stop_requested = true; });
+    for (const int number : {SIGTERM, SIGINT}) std::signal(number, request_stop);
   Backup(options).run();
 }
 

@@ -5,7 +5,10 @@
 // Owner: tools. Runs on the main thread.
 #pragma once
 
+#include <optional>
+
 #include "tools/quorum/find_leader.h"
+#include "tools/server/monitor/http_settings.h"
 
 namespace hayward::tools::recovery {
 
@@ -19,9 +22,12 @@ struct BackupOptions {
   bool json = false;
   bool quiet = false;          // print nothing on standard output
   bool older_records = false;  // also fetch what the leader has before its newest snapshot; only for a temporary copy
+  bool heed_alarms = false;    // ask all controllers, and copy nothing if they show lost metadata or two histories
+  bool patient = false;        // with `follow`: the timeout does not end the wait for the first leader either
+  std::optional<HttpSettings> http{};  // where to serve metrics
 };
 
-// With `follow`, it returns after SIGTERM or SIGINT.
+// With `follow`, SIGTERM or SIGINT makes it return, or ends the process with exit_ok if nothing is being written.
 void back_up(const BackupOptions& options);
 
 }  // namespace hayward::tools::recovery

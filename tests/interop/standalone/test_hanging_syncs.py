@@ -1,9 +1,10 @@
 """Syncs that hang in the kernel: those of the leader's log on io_uring, and those of snapshots during an election."""
 import pytest
 
-from tests.harness import model_brokers, wire
+from tests.harness import model_brokers, scrape, wire
 from tests.harness.hanging_disk import HangingDisks
-from tests.harness.processes import wait_until
+from tests.harness.processes import free_port, wait_until
+from tests.harness.single_voter import create, single_voter
 
 
 @pytest.fixture
@@ -35,6 +36,16 @@ def test_a_leader_whose_disk_hangs_hands_over_and_sends_brokers_away(disks, with
     disks.hang("")
     old.wait_for_log("the slow write has ended")
     quorum.wait_caught_up()
+
+
+def test_nobody_waits_for_the_measurement_of_free_space(cluster, disks):
+    http = free_port()
+    node = single_voter(cluster, {"log.dirs": disks.mounted / "node-1", "hayward.http.listener": f"127.0.0.1:{http}"})
+    disks.hang("statfs")
+    wait_until("the measurement hangs", lambda: disks.has_hung(1))
+    assert not create(node, "meanwhile")
+    wait_until("the metrics are renewed", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_globaltopiccount"] == 1)
+    assert "hayward_disk_free_bytes" not in scrape.metrics(http), "this file system tells no size, which must not look like a full disk"
 
 
 @pytest.mark.parametrize("backend", ["io_uring", "epoll"])

@@ -7,7 +7,7 @@ import socket
 import pytest
 
 from tests.conftest import Cluster
-from tests.harness import certificates, wire
+from tests.harness import certificates, scrape, wire
 from tests.harness.login import login_settings
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum, directory_id
@@ -49,6 +49,12 @@ def node(cluster, past):
     (node.copy / "__cluster_metadata-0/flush-mark").unlink()
     node.recover = ("recover", "-c", node.config, "--yes", "--from", node.copy)
     return node
+
+
+def test_an_empty_disk_leads_to_the_recovery_guide(node):
+    lose(node)
+    done = hayward("run", "-c", node.config)
+    assert done.returncode == 3 and all(text in done.stderr for text in ("hayward format", "hayward recover", "operating/recovery.md")), done
 
 
 def test_nothing_changes_without_consent(node, tmp_path):
@@ -345,6 +351,43 @@ def test_backup_follows_a_new_leader_over_tls(cluster, tmp_path):
     for voter in quorum.nodes.values():
         assert succeed("recover", "-c", voter.config, *source)["topics"] > 0
     quorum.start().wait_caught_up()
+
+
+def test_a_following_backup_outlives_the_quorum_and_restores_it(cluster, tmp_path):
+    node, http = cluster.hayward(start=False, settings=QUIET), free_port()
+    command = ("backup", tmp_path / "other", "--bootstrap-controller", node.bootstrap, "--follow")
+    backup = FollowingBackup(cluster, node.bootstrap, "--http-listener", f"127.0.0.1:{http}").start()
+
+    def metric(name):
+        return scrape.metrics(http)[f"hayward_backup_{name}"]
+
+    def wait_for_topic(topic):
+        create(node, topic)
+        wait_until(backup.log, lambda: topic.encode() in log_bytes(backup.data) and metric("lag_seconds") < 1.5)
+
+    assert metric("end_offset") == 0
+    refuse(node.data, "expected a leader", *command, "--timeout-ms", 100, code=4)
+    refuse(node.data, "--http-listener: expected host:port", *command, "--http-listener", 9405, code=2)
+    node.start().wait_for_log("active controller")
+    node.stop()  # so the backup gets a higher epoch than an empty controller has
+    node.start().wait_ready()
+    register_broker((node.host, node.port))
+    wait_for_topic("precious")
+    lose(node)
+    before = contents(backup.data)
+    node.format()
+    node.start()
+    backup.wait_for_log("trying again: expected a leader in epoch")
+    wait_until("the empty leader does not count", lambda: metric("lag_seconds") > 2)
+    assert metric("end_offset") > 0 and contents(backup.data) == before
+    assert backup.stop() == 0
+    backup.start()
+    assert metric("lag_seconds") > 2, "a restart does not make the backup look current"
+    lose(node)
+    succeed("recover", "-c", node.config, "--yes", "--from", backup.data, "--without-brokers", "all")
+    assert create(node.start().wait_ready(), "precious")
+    wait_for_topic("later")
+    assert metric("lag_records") == 0 and not (backup.data / "replaced.1").exists()
 
 
 def test_backup_logs_in_with_sasl(node, tmp_path):

@@ -70,6 +70,10 @@ def test_a_survivor_that_comes_too_late_keeps_its_log(cluster):
     create("foreign", *others)
     quorum.start(3001)
     wait_for_alarm("two histories", quorum.bootstrap)
+    backup = ("backup", cluster.folder / "backup", "--controller", others[0].bootstrap, "--timeout-ms", 60000)
+    refused = hayward(*backup)
+    assert refused.returncode == 3 and "two histories" in refused.stderr and not backup[1].exists(), refused
+    assert hayward(*backup, "--ignore-alarms").returncode == 0 and b"foreign" in log_bytes(backup[1])
     assert b"precious" in log_bytes(survivor.data) and b"foreign" not in log_bytes(survivor.data)
     assert not any(b"precious" in log_bytes(node.data) for node in others)
 
@@ -147,7 +151,10 @@ def test_a_broker_that_is_ahead_keeps_its_copy(cluster, jvm):
         assert verdict.returncode == 1 and "must not be stopped now: lost metadata" in verdict.stdout, verdict
         offline = hayward("status", "--fail-if-offline", *where)
         assert offline.returncode == 4 and "is unknown: lost metadata" in offline.stderr, offline
-        for command in (("backup", cluster.folder / f"backup-{topic}"), ("explain", topic)):
+        backup = ("backup", cluster.folder / f"backup-{topic}")
+        refused = hayward(*backup, *where)
+        assert refused.returncode == 3 and "show lost metadata" in refused.stderr and not backup[1].exists(), refused
+        for command in ((*backup, "--ignore-alarms"), ("explain", topic)):
             wait_until(f"{command} warns", lambda: "It reports lost metadata" in hayward(*command, *where).stderr, 60, 0.2)
 
     def recover():

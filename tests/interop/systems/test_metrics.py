@@ -1,6 +1,8 @@
 """The HTTP pages of a controller. A Java controller votes in the same quorum and shows the same cluster through the JMX
 exporter; Prometheus scrapes Hayward and evaluates the rules of docs/alerts.yml, and those of Strimzi."""
 import ctypes
+import json
+import pathlib
 import subprocess
 import time
 
@@ -9,8 +11,9 @@ import pytest
 from tests.conftest import Cluster
 from tests.harness import quorum, scrape
 from tests.harness.model_brokers import ModelBrokers
-from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
+from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT, free_port, wait_until
 from tests.harness.prometheus import Prometheus
+from tests.harness.recovery_guide import FollowingBackup
 
 SESSION_MS = 3000  # the tests wait until a simulated broker is fenced
 # Gauges that describe the cluster. Every controller must show the same values.
@@ -156,23 +159,58 @@ def test_a_scrape_of_a_large_cluster_is_fast(cluster):
     assert min(times) < 0.005, times
 
 
+def on_small_disk(folder):
+    """The words before a command that gets a copy of `folder` on a file system of 64 MiB, in a mount namespace of its own."""
+    folder.mkdir(parents=True, exist_ok=True)
+    return ["unshare", "-rm", "sh", "-ec", 'cd "$0"; mount -t tmpfs -o size=64m none "$0"; cp -r . "$0"; cd /; exec "$@"', str(folder)]
+
+
 def test_alerts_fire_when_they_should(cluster):
-    http = free_port()
-    controller = cluster.hayward(settings={"hayward.http.listener": f"127.0.0.1:{http}", "broker.session.timeout.ms": SESSION_MS})
+    """Both processes have a disk of their own, so the room on this machine does not matter."""
+    http, backup_http = free_port(), free_port()
+    controller = cluster.hayward(start=False, settings={"hayward.http.listener": f"127.0.0.1:{http}", "broker.session.timeout.ms": SESSION_MS})
+    backup = FollowingBackup(cluster, controller.bootstrap, "--http-listener", f"127.0.0.1:{backup_http}")
+    controller.inside, backup.inside = on_small_disk(controller.data), on_small_disk(backup.data)
+    backup.start()
+    controller.start().wait_ready()
     addresses = [(controller.host, controller.port)]
     brokers = ModelBrokers(addresses, [1, 2], CLUSTER_ID, 0.5).start_and_wait()
     quorum.wire.Creator(addresses).create()
-    prometheus = Prometheus(cluster.folder / "prometheus", http).start()
+    prometheus = Prometheus(cluster.folder / "prometheus", http, backup_http).start()
     cluster.started.append(prometheus)
     wait_until(prometheus.log, lambda: "ready to receive web requests" in prometheus.log())
-    wait_until(lambda: f"a scrape: {prometheus.targets()}", lambda: prometheus.targets() == [("up", "")], 60, 0.2)
+    wait_until(lambda: f"a scrape: {prometheus.targets()}", lambda: prometheus.targets() == [("up", "")] * 2, 60, 0.2)
     time.sleep(3)  # enough time to evaluate the alert rules several times
     # On a busy machine, a scrape can time out. Alerts then fire until the next one.
     wait_until(lambda: f"no alert, found {prometheus.firing()} {prometheus.targets()}",
-               lambda: prometheus.targets() == [("up", "")] and prometheus.firing() == set(), 60, 0.2)
+               lambda: prometheus.targets() == [("up", "")] * 2 and prometheus.firing() == set(), 60, 0.2)
+    assert scrape.metrics(http)["hayward_disk_size_bytes"] == scrape.metrics(backup_http)["hayward_disk_size_bytes"] == 64 << 20
+    pathlib.Path(f"/proc/{controller.process.pid}/root{controller.data}/ballast").write_bytes(bytes(56 << 20))
     brokers.stop()
-    expected = {"OfflinePartitions", "StrimziOffline", "BrokersFenced"}
+    backup.kill()
+    expected = {"OfflinePartitions", "StrimziOffline", "BrokersFenced", "MetadataDiskAlmostFull", "BackupDown"}
     wait_until(lambda: f"{expected}, found {prometheus.firing()}", lambda: prometheus.firing() == expected, 60, 0.2)
+    assert 0 < scrape.metrics(http)["hayward_disk_free_bytes"] <= 8 << 20
     controller.kill()
     wait_until(lambda: f"ControllerDown and NoActiveController, found {prometheus.firing()}",
-               lambda: prometheus.firing() == {"ControllerDown", "NoActiveController"}, 60, 0.2)
+               lambda: prometheus.firing() == {"ControllerDown", "NoActiveController", "BackupDown"}, 60, 0.2)
+
+
+@pytest.mark.parametrize("series, expected", [
+    ({("a", "lag"): "0.5x60", ("a", "up"): "1x60"}, None),
+    ({("a", "lag"): "0.5x10 15+15x5 0.5x43", ("a", "up"): "1x60"}, None),  # no leader for 90 s
+    ({("a", "lag"): "0+15x60", ("a", "up"): "1x60"}, "BackupBehind"),
+    ({("a", "lag"): "0.5x10 stale", ("a", "up"): "1x10 0x49", ("b", "lag"): "0.5x60", ("b", "up"): "1x60"}, "BackupDown"),
+    ({("a", "lag"): "0.5x10 stale", ("a", "up"): "1x10 stale"}, "BackupDown"),  # the target is no longer discovered
+    ({("a", "lag"): "0.5x10 stale", ("a", "up"): "1x10 stale", ("b", "lag"): "_x14 0.5x46", ("b", "up"): "_x14 1x46"}, None),  # a new pod
+])
+def test_the_alerts_of_a_backup_over_a_quarter_of_an_hour(tmp_path, series, expected):
+    names = {"lag": "hayward_backup_lag_seconds", "up": "up"}
+    (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(ROOT / "docs/alerts.yml")], "evaluation_interval": "15s", "tests": [{
+        "interval": "15s",
+        "input_series": [{"series": f'{names[name]}{{job="backup",instance="{instance}"}}', "values": values}
+                         for (instance, name), values in series.items()],
+        "promql_expr_test": [{"expr": 'count by (alertname) (last_over_time(ALERTS{alertstate="firing"}[15m]))', "eval_time": "15m",
+                              "exp_samples": [{"labels": f'{{alertname="{expected}"}}', "value": 1}] if expected else []}]}]}))
+    done = subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
