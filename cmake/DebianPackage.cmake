@@ -1,9 +1,11 @@
-# `cpack --config build/CPackConfig.cmake` makes the Debian package: the program, the documentation, a systemd service and its
+# `cpack --config build/CPackConfig.cmake` makes the Debian package: the program, the documentation, two systemd services and their
 # configuration.
 set(debian "${PROJECT_SOURCE_DIR}/packaging/debian")
 # Debian requires an address, but the project has no mailbox. The domain .invalid is reserved for saying so (RFC 2606).
 set(CPACK_PACKAGE_CONTACT "The Hayward project <no-mailbox@hayward.invalid>")
-install(FILES "${debian}/hayward.service" DESTINATION /usr/lib/systemd/system COMPONENT service EXCLUDE_FROM_ALL)
+install(FILES "${debian}/hayward.service" "${debian}/hayward-backup.service" DESTINATION /usr/lib/systemd/system
+        COMPONENT service EXCLUDE_FROM_ALL)
+install(FILES "${debian}/hayward-backup" DESTINATION /etc/default COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES "${debian}/server.properties" DESTINATION /etc/hayward COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES "${debian}/copyright" DESTINATION /usr/share/doc/hayward COMPONENT service EXCLUDE_FROM_ALL)
 install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY WORKING_DIRECTORY \"${PROJECT_SOURCE_DIR}\"
@@ -18,7 +20,8 @@ set(CPACK_PACKAGE_NAME hayward)
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "controller for Apache Kafka clusters")
 set(CPACK_PACKAGE_DESCRIPTION "Hayward keeps the metadata of a Kafka cluster, in place of Kafka's own KRaft
 controller. Brokers, clients and tools of Kafka stay as they are. This package
-has the program, its manual, and a systemd service.")
+has the program, its manual, and systemd services
+for a controller and a backup.")
 set(CPACK_SET_DESTDIR ON)  # needed for the absolute paths in install()
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)

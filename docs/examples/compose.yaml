@@ -1,4 +1,5 @@
-# Three Hayward controllers and three Kafka brokers, without TLS or logins. Load Hayward's image, then: docker compose up
+# Three Hayward controllers, a backup of their log, and three Kafka brokers, without TLS or logins.
+# Load Hayward's image, then: docker compose up
 # Clients connect to 127.0.0.1:19092. The first controller's status page is http://127.0.0.1:19404.
 name: hayward-example
 
@@ -59,6 +60,13 @@ services:
       KAFKA_ADVERTISED_LISTENERS: CONTROLLER://controller-3:9093
     ports: ["127.0.0.1:19406:9404"]
     volumes: ["controller-3:/var/lib/kafka/data"]
+  backup:
+    <<: *controller
+    command: [hayward, backup, /var/lib/kafka/data/backup, --follow, --http-listener, "0.0.0.0:9404"]
+    environment:
+      HAYWARD_CONTROLLER: controller-1:9093,controller-2:9093,controller-3:9093
+    ports: ["127.0.0.1:19407:9404"]
+    volumes: ["backup:/var/lib/kafka/data"]
   broker-1:
     <<: *broker
     environment:
@@ -88,6 +96,7 @@ volumes:
   controller-1:
   controller-2:
   controller-3:
+  backup:
   broker-1:
   broker-2:
   broker-3:

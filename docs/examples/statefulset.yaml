@@ -1,4 +1,5 @@
-# Three Hayward controllers for Kubernetes 1.28 or newer, without TLS or logins. Set the image and CLUSTER_ID, then:
+# Three Hayward controllers and a backup of their log, for Kubernetes 1.28 or newer, without TLS or logins.
+# Set both images and CLUSTER_ID, then:
 #   kubectl apply -f statefulset.yaml
 # Brokers in the same namespace need the same cluster id and voters, and node ids from 3 on.
 apiVersion: v1
@@ -87,6 +88,67 @@ spec:
             - {name: temporary, mountPath: /var/tmp}  # for `hayward explain`, and for Kerberos
       volumes:
         - {name: temporary, emptyDir: {}}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: hayward-backup
+spec:
+  clusterIP: None
+  selector: {app: hayward-backup}
+  ports:
+    - {name: http, port: 9404}
+---
+# The backup has its own pod and volume, so that it remains when those of the controllers are lost.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: hayward-backup
+spec:
+  replicas: 1
+  serviceName: hayward-backup
+  selector:
+    matchLabels: {app: hayward-backup}
+  template:
+    metadata:
+      labels: {app: hayward-backup}
+    spec:
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 1000  # remove this line on OpenShift, which chooses the ids
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app: hayward}
+      containers:
+        - name: backup
+          image: registry.example/hayward:0.1.0
+          command: [hayward, backup, /var/lib/kafka/data/backup, --follow, --http-listener, "0.0.0.0:9404"]
+          env:
+            - name: HAYWARD_CONTROLLER
+              value: hayward-0.hayward:9093,hayward-1.hayward:9093,hayward-2.hayward:9093
+          ports:
+            - {name: http, containerPort: 9404}
+          resources:
+            requests: {cpu: 50m, memory: 512Mi}
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/kafka/data}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Replaces systemctl where systemd does not run. It starts and stops the service of the Debian package as the unit file
-says, and waits for the notifications of the service. test_package.py installs it into a copy of the system."""
+"""Replaces systemctl where systemd does not run. It starts and stops the services of the Debian package as their unit files
+say, and waits for their notifications. test_package.py installs it into a copy of the system."""
 import os
 import pathlib
 import pwd
@@ -8,18 +8,23 @@ import select
 import shlex
 import signal
 import socket
+import string
 import subprocess
 import sys
 import time
 
-UNIT = pathlib.Path("/usr/lib/systemd/system/hayward.service")
-WANTED = pathlib.Path("/etc/systemd/system/multi-user.target.wants/hayward.service")
-PID = pathlib.Path("/run/hayward.pid")
-LOG = open("/var/log/hayward.log", "a")
+command, *names = [word.removesuffix(".service") for word in sys.argv[1:] if not word.startswith("-")]
+for other in names[1:]:
+    subprocess.run([sys.argv[0], command, other], check=True)
+NAME = names[0] if names else "hayward"
+UNIT = pathlib.Path(f"/usr/lib/systemd/system/{NAME}.service")
+WANTED = pathlib.Path(f"/etc/systemd/system/multi-user.target.wants/{NAME}.service")
+PID = pathlib.Path(f"/run/{NAME}.pid")
+LOG = open(f"/var/log/{NAME}.log", "a")
 
 
-def settings():
-    return dict(line.split("=", 1) for line in UNIT.read_text().splitlines() if "=" in line and not line.startswith("#"))
+def settings(file=UNIT):
+    return dict(line.split("=", 1) for line in file.read_text().splitlines() if "=" in line and not line.startswith("#"))
 
 
 def active():
@@ -35,6 +40,11 @@ def start():
     notified = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
     notified.bind("\0hayward-test")
     options = {"user": user.pw_uid, "group": user.pw_gid, "extra_groups": [], "stdout": LOG, "stderr": LOG, "start_new_session": True}
+    if unit["Type"] == "exec":
+        variables = settings(pathlib.Path(unit["EnvironmentFile"]))
+        words = [string.Template(word).substitute(variables) for word in shlex.split(unit["ExecStart"])]
+        PID.write_text(str(subprocess.Popen(words, **options, env=variables).pid))
+        return
     process = subprocess.Popen(shlex.split(unit["ExecStart"]), **options, env={
         **os.environ, "NOTIFY_SOCKET": "@hayward-test", "WATCHDOG_USEC": "200000"})
     while not select.select([notified], [], [], 0.05)[0]:
@@ -53,17 +63,18 @@ def stop():
         time.sleep(0.01)
 
 
-command = next(word for word in sys.argv[1:] if not word.startswith("-"))
 if command == "try-restart" and active():
     command = "restart"
 if command in ("stop", "restart"):
     stop()
-if command in ("start", "restart"):
+if command in ("start", "restart") or "--now" in sys.argv:
     start()
-if command == "preset":
+if command in ("preset", "enable"):
     WANTED.parent.mkdir(parents=True, exist_ok=True)
     WANTED.symlink_to(UNIT)
-if command == "is-enabled" and WANTED.is_symlink():
+if command == "is-enabled":
+    if not WANTED.is_symlink():
+        sys.exit(1)
     print("enabled")
 if command == "is-active":
     sys.exit(0 if active() else 3)

@@ -2,6 +2,7 @@
 import copy
 import http.client
 import json
+import pathlib
 import re
 import ssl
 
@@ -11,11 +12,11 @@ import yaml
 from tests.harness import certificates, scrape
 from tests.harness.other_systems import cluster_tools, on_request, run
 from tests.harness.processes import HAYWARD, ROOT, Broker, Process, free_port, listening, wait_until, write_properties
-from tests.harness.recovery_guide import hayward
+from tests.harness.recovery_guide import hayward, log_bytes
 from tests.harness.single_voter import create as create_topic, single_voter
 
 EXAMPLES = ROOT / "docs/examples"
-SERVICE, BUDGET, STATEFUL_SET = yaml.safe_load_all((EXAMPLES / "statefulset.yaml").read_text())
+SERVICE, BUDGET, STATEFUL_SET, BACKUP_SERVICE, BACKUP_SET = yaml.safe_load_all((EXAMPLES / "statefulset.yaml").read_text())
 
 
 def start(cluster, name, *command):
@@ -34,8 +35,19 @@ class Engine:
 
     def mapped(self, host, variables, volume):
         assert variables["KAFKA_LOG_DIRS"].startswith(volume), "the data must outlive the container"
-        return {name: re.sub(r"([\w.-]*)(:\d+)", lambda found: f"127.0.0.1:{self.ports[(found[1] or host) + found[2]]}", str(value))
-                .replace(volume, f"{self.cluster.folder}/{host}/data") for name, value in variables.items()}
+        return {name: self.map_text(host, value, volume) for name, value in variables.items()}
+
+    def map_text(self, host, text, volume):
+        text = re.sub(r"([\w.-]*)(:\d+)", lambda found: f"127.0.0.1:{self.ports[(found[1] or host) + found[2]]}", str(text).replace("0.0.0.0", ""))
+        return text.replace(volume, f"{self.cluster.folder}/{host}/data")
+
+    def backup(self, host, command, variables, volume):
+        """Returns the directory of the backup."""
+        assert command[0] == "hayward" and command[2].startswith(volume), "the data must outlive the container"
+        arguments = [self.map_text(host, word, volume) for word in command[1:]]
+        start(self.cluster, host, "env", "-i", *(f"{name}={self.map_text(host, value, volume)}" for name, value in variables.items()),
+              HAYWARD, *arguments)
+        return pathlib.Path(arguments[1])
 
     def controller(self, host, variables, volume):
         variables = self.mapped(host, {"KAFKA_HAYWARD_HTTP_LISTENER": ":9404", **variables}, volume)
@@ -60,7 +72,9 @@ def test_the_compose_file_makes_a_working_cluster(cluster, jvm):
         outside, _, inside = service["ports"][0].rpartition(":")
         engine.ports[outside] = engine.ports[f"{host}:{inside}"]
         arguments = host, service["environment"], service["volumes"][0].removeprefix(f"{host}:")
-        if service["image"].startswith("hayward:"):
+        if "command" in service:
+            backup = engine.backup(host, service["command"], *arguments[1:])
+        elif service["image"].startswith("hayward:"):
             engine.controller(*arguments)
         else:
             brokers.append(engine.broker(*arguments))
@@ -74,6 +88,8 @@ def test_the_compose_file_makes_a_working_cluster(cluster, jvm):
         wait_until("the broker has a replica", (broker.data / "orders-0").exists, 90)
     run(*kcat, "-P", "-X", "acks=all", input="a record\n", timeout=120)
     assert run(*kcat, "-C", "-o", "beginning", "-c", 1, timeout=120) == "a record\n"
+    wait_until("the backup has the topic", lambda: b"orders" in log_bytes(backup))
+    engine.wait_for_page("127.0.0.1:19407", "/metrics")
 
 
 def test_the_pods_of_the_stateful_set_pass_their_probes_through_a_rolling_restart(cluster):
@@ -83,7 +99,12 @@ def test_the_pods_of_the_stateful_set_pass_their_probes_through_a_rolling_restar
     container, = spec["template"]["spec"]["containers"]
     ports = {port["name"]: port["containerPort"] for port in container["ports"]}
     hosts = [f"{STATEFUL_SET['metadata']['name']}-{index}.{spec['serviceName']}" for index in range(spec["replicas"])]
-    engine, pods = Engine(cluster, hosts), {}
+    engine, pods = Engine(cluster, [*hosts, "backup"]), {}
+    template = BACKUP_SET["spec"]["template"]
+    assert BACKUP_SERVICE["spec"]["selector"] == template["metadata"]["labels"] != SERVICE["spec"]["selector"]
+    backup, = template["spec"]["containers"]
+    copy_of_log = engine.backup("backup", backup["command"], {each["name"]: each["value"] for each in backup["env"]},
+                                backup["volumeMounts"][0]["mountPath"])
     for index, host in enumerate(hosts):
         variables, fields = {}, {"metadata.labels['apps.kubernetes.io/pod-index']": str(index)}
         for each in container["env"]:
@@ -102,6 +123,10 @@ def test_the_pods_of_the_stateful_set_pass_their_probes_through_a_rolling_restar
         probe_running_pods(away=pod)
         pod.start()
         probe_running_pods()
+        assert pod.log().count("has been formatted for a new node. If this controller has lost its disk") == 1
+    so_far = len(log_bytes(copy_of_log))
+    wait_until("the backup grows", lambda: len(log_bytes(copy_of_log)) > so_far)
+    assert scrape.metrics(engine.ports[f"backup:{BACKUP_SERVICE['spec']['ports'][0]['port']}"])["hayward_backup_end_offset"] > 0
 
 
 def in_read_only_root(data, mounts):
@@ -136,7 +161,7 @@ def test_the_commands_work_in_the_read_only_root_of_the_examples(cluster):
 def test_compose_accepts_the_file(tmp_path):
     services = run(cluster_tools() / "docker-compose", "-f", EXAMPLES / "compose.yaml", "config", "--services",
                    env={"HOME": str(tmp_path), "DOCKER_HOST": f"unix://{tmp_path}/no-engine"})
-    assert len(services.split()) == 6
+    assert len(services.split()) == 7
 
 
 @pytest.fixture
@@ -178,7 +203,8 @@ def test_kubernetes_accepts_the_manifests(create):
     spec["volumes"] += [{"name": "data", "persistentVolumeClaim": {"claimName": "data-hayward-0"}}, *lines["pod"]["volumes"]]
     for key, added in lines["kafkaContainer"].items():
         spec["containers"][0][key] += added
-    for thing in (SERVICE, BUDGET, STATEFUL_SET, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "hayward-0"}, "spec": spec}):
+    for thing in (SERVICE, BUDGET, STATEFUL_SET, BACKUP_SERVICE, BACKUP_SET,
+                  {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "hayward-0"}, "spec": spec}):
         status, warning, answer = create(thing)
         assert (status, warning) == (201, None), answer
     assert create({**BUDGET, "spec": {"maxUnavailabel": 1}})[0] == 400, "the server finds mistakes"

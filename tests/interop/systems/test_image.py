@@ -13,6 +13,7 @@ import uuid
 import warnings
 
 import pytest
+import yaml
 
 from tests.harness import scrape
 from tests.harness.identity_provider import IdentityProvider, SigningKey
@@ -203,6 +204,27 @@ def test_kerberos(loaded, tmp_path):
             assert "hAywardTestsCluster000" in status.stdout
     finally:
         realm.kill()
+
+
+def test_the_backup_of_the_compose_file_restores_a_controller_while_it_runs(loaded):
+    service = yaml.safe_load((ROOT / "docs/examples/compose.yaml").read_text())["services"]["backup"]
+    port, http, name = free_port(), free_port(), f"hayward-{uuid.uuid4().hex[:8]}"
+    command = [word.replace("0.0.0.0:9404", f"127.0.0.1:{http}") for word in service["command"]]
+    settings = {"controller.quorum.voters": f"1@127.0.0.1:{port}", "log.dirs": "/var/lib/kafka/data"}
+    try:
+        podman(*RUN[1:], "-d", "--name", name, "-v", service["volumes"][0].replace("backup", name), "-e", f"HAYWARD_CONTROLLER=127.0.0.1:{port}",
+               loaded, *command)
+        with running(loaded, port, {}):
+            wait_until(lambda: log_of(name), lambda: scrape.metrics(http)["hayward_backup_end_offset"] > 0)
+        wait_until("the port is closed", lambda: not listening(port))
+        environment = [word for variable in variables(port, settings) for word in ("-e", variable)]
+        podman(*RUN[1:], "--rm", "-v", f"{name}:/copy:ro", *environment, loaded,
+               "hayward", "recover", "--container", "--from", "/copy/backup", "--yes")
+        podman("stop", "-t", 90, name)
+        assert podman("inspect", "-f", "{{.State.ExitCode}}", name).stdout.strip() == "0"
+    finally:
+        podman("rm", "-f", "-v", "-t", 0, name, check=False)
+        podman("volume", "rm", "-f", name, check=False)
 
 
 def test_recover_fills_an_empty_volume(loaded):

@@ -34,7 +34,7 @@ mkdir -p "$folder/root/run/systemd/system"
 chroot "$folder/root" /bin/sh -eux <<'INSIDE'
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 dpkg -i /old.deb
-trap 'cat /var/log/hayward.log' EXIT
+trap 'cat /var/log/hayward*.log' EXIT
 hayward status --timeout-ms 60000 | grep "Hayward"
 livez="import urllib.request as web; web.urlopen('http://127.0.0.1:9404/livez')"
 timeout 60 sh -c 'until python3 -c "$0"; do sleep 0.2; done' "$livez"
@@ -44,7 +44,20 @@ test "$(stat -c %U:%a /etc/hayward/server.properties)" = root:640
 id=$(grep cluster.id /var/lib/hayward/meta.properties)
 echo "# changed by the administrator" >> /etc/hayward/server.properties
 
+# The backup is off, and copies no cluster that the administrator has not named.
+if systemctl is-enabled hayward-backup || systemctl is-active hayward-backup; then exit 1; fi
+systemctl start hayward-backup
+timeout 60 sh -c 'until grep "controller: expected host:port" /var/log/hayward-backup.log; do sleep 0.1; done'
+sed -i 's/^HAYWARD_CONTROLLER=/&127.0.0.1:9093/' /etc/default/hayward-backup
+systemctl enable --now hayward-backup
+timeout 60 sh -c 'until grep "backup is complete" /var/log/hayward-backup.log; do sleep 0.1; done'
+python3 -c "import urllib.request as web; print(web.urlopen('http://127.0.0.1:9405/metrics').read())" | grep hayward_backup_lag_seconds
+backup=$(cat /run/hayward-backup.pid)
+test "$(stat -c %U /proc/$backup)" = hayward
+
 dpkg -i /new.deb
+systemctl is-active hayward-backup
+test "$(cat /run/hayward-backup.pid)" != "$backup"
 hayward status --timeout-ms 60000
 test "$(cat /run/hayward.pid)" != "$first"
 grep -c " stopped" /var/log/hayward.log
@@ -61,6 +74,10 @@ mount -t tmpfs none /var/lib/hayward
 if systemctl start hayward; then exit 1; fi
 grep "mount its disk" /var/log/hayward.log
 test -z "$(ls /var/lib/hayward)"
+chown hayward /var/lib/hayward
+runuser -u hayward -- hayward recover -c /etc/hayward/server.properties --from /var/lib/hayward-backup --yes
+test "$(grep cluster.id /var/lib/hayward/meta.properties)" = "$id"
+systemctl is-active hayward-backup
 umount /var/lib/hayward
 
 # The administrator has deleted the configuration.
@@ -74,14 +91,18 @@ test "$(grep cluster.id /var/lib/hayward/meta.properties)" = "$id"
 dpkg -r hayward
 dpkg -i /new.deb
 hayward status --timeout-ms 60000
+systemctl is-active hayward-backup
 
 dpkg -r hayward
+if systemctl is-active hayward-backup; then exit 1; fi
 test ! -e /proc/$(cat /run/hayward.pid)
 test ! -e /usr/bin/hayward
 test -e /etc/hayward/server.properties
 dpkg -P hayward
 test ! -e /etc/hayward/server.properties
 test -e /var/lib/hayward/meta.properties
+test -e /var/lib/hayward-backup/backup.properties
+if systemctl is-enabled hayward-backup; then exit 1; fi
 INSIDE
 """
 
@@ -120,6 +141,15 @@ def test_lintian_has_no_error_and_no_warning(package):
 def test_the_links_of_the_installed_manual_work(package, tmp_path):
     subprocess.run(["dpkg-deb", "-x", package, tmp_path], check=True)
     assert links.faults_of_installed_manual(tmp_path / "usr/share/doc/hayward") == []
+
+
+def test_systemd_accepts_the_units(package, tmp_path):
+    subprocess.run(["dpkg-deb", "-x", package, tmp_path], check=True)
+    units = list(tmp_path.glob("usr/lib/systemd/system/*.service"))
+    for unit in units:
+        unit.write_text(unit.read_text().replace("/usr/bin/hayward", str(HAYWARD)))
+    done = subprocess.run(["systemd-analyze", "verify", *units], capture_output=True, text=True, timeout=120)
+    assert len(units) == 2 and done.returncode == 0 and "hayward" not in done.stderr, done
 
 
 def test_the_configuration_file_is_that_of_the_releases():
