@@ -1,6 +1,7 @@
 # The simulator: a simulated machine (ring/), model brokers (brokers/), a controller that runs with them (core/), crash
 # tests of the log (log/), a quorum (quorum/) and whole clusters (cluster/). The *.cc files in this folder are tests that run
 # real code on the simulated machine.
+add_subdirectory(advice)
 add_subdirectory(ring)
 add_subdirectory(brokers)
 add_subdirectory(core)

@@ -52,7 +52,9 @@ std::string answer_json(const recovery::Copy& copy, const explain::Answer& answe
   for (const auto& finding : answer.findings) {
     json.begin_object().key("subject").value(finding.subject).key("state").value(finding.state);
     json.key("offline").value(finding.offline).key("start").begin_array();
-    for (const NodeId node : finding.start) json.value(node.value);
+    for (const NodeId node : finding.remedy.start) json.value(node.value);
+    json.end_array().key("needs_all").value(finding.remedy.needs_all).key("enough_if_clean").begin_array();
+    for (const NodeId node : finding.remedy.enough_if_clean) json.value(node.value);
     json.end_array().key("advice").begin_array();
     for (const auto& line : finding.advice) json.value(line);
     json.end_array().end_object();

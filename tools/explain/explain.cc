@@ -52,7 +52,7 @@ std::string state_of(const core::BrokerRegistration* broker) {
 
 Finding examine(const Image& image, const Partition& p) {
   const Diagnosis diagnosis = diagnose(image, p);
-  return {name_of(image, p), state_of(p), diagnosis.offline, diagnosis.remedy.start, advice_of(diagnosis)};
+  return {name_of(image, p), state_of(p), diagnosis.offline, diagnosis.remedy, advice_of(diagnosis)};
 }
 
 // The same log, to be replayed from the earliest point that it still has.

@@ -8,6 +8,7 @@
 #include <deque>
 
 #include "tools/recovery/copy.h"
+#include "tools/server/monitor/topics/diagnosis.h"
 
 namespace hayward::tools::explain {
 
@@ -26,7 +27,7 @@ struct Event {
 struct Finding {
   std::string subject, state;
   bool offline = false;
-  std::vector<NodeId> start;  // any of these brokers brings an offline partition back
+  Remedy remedy;  // only for an offline partition
   std::vector<std::string> advice;
 };
 

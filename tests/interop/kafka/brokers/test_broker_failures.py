@@ -2,6 +2,7 @@
 and restart one after the other."""
 from tests.harness.leases import check_fence_after_session
 from tests.harness.processes import wait_until
+from tests.harness.single_voter import succeed
 from tests.harness.trio import Load
 
 EVERYWHERE = [(1, 2, 3), (2, 3, 1), (3, 1, 2)]
@@ -52,6 +53,22 @@ def test_two_brokers_killed_together_do_not_become_leaders(trio):
         load.goes_on()
 
 
+def follow_the_advice_of_explain(trio, topic):
+    """After a crash of all brokers, the first partition needs every broker that `explain` names, and no other."""
+    def finding():
+        return succeed("explain", f"{topic}-0", "--bootstrap-controller", trio.controller.bootstrap)["findings"][0]
+
+    told = finding()
+    *others, last = told["start"]
+    assert told["needs_all"] and others and told["enough_if_clean"] == told["start"], told
+    assert told["advice"][-2].startswith(f"Start brokers {', '.join(map(str, others))} and {last} with their disks."), told
+    trio.start(*others)
+    told = finding()
+    assert told["offline"] and told["start"] == [last] and not told["needs_all"], told
+    trio.start(last)
+    wait_until("the partition has a leader", lambda: not finding()["offline"], 60, 0.2)
+
+
 def test_all_brokers_are_killed_and_return(trio):
     """Every partition has a leader again, and that leader has all acknowledged records."""
     topic = trio.create(EVERYWHERE, "min.insync.replicas=2")
@@ -59,7 +76,8 @@ def test_all_brokers_are_killed_and_return(trio):
         since = trio.end_offset()
         trio.kill(1, 2, 3)
         wait_until("all are fenced", lambda: set(trio.fences(since)) == {1, 2, 3}, 60, 0.3)
-        trio.start(3, 1, 2)
+        follow_the_advice_of_explain(trio, topic)
+        trio.revive()
         trio.wait_in_sync(topic)
         load.goes_on(60)
 

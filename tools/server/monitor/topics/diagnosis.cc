@@ -1,11 +1,18 @@
 // See diagnosis.h.
 #include "tools/server/monitor/topics/diagnosis.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
+#include "engine/core/control/configs/topic_configs.h"
+#include "tools/server/monitor/topics/phrases.h"
+
 namespace hayward::tools {
 namespace {
+
+using Nodes = std::vector<NodeId>;
+using Outcome = Remedy::Outcome;
 
 // Why the replica on `node` cannot serve; nullopt if it can.
 std::optional<Obstacle> why_unavailable(const core::Image& image, const core::Partition& partition, NodeId node) {
@@ -18,16 +25,154 @@ std::optional<Obstacle> why_unavailable(const core::Image& image, const core::Pa
   return std::nullopt;
 }
 
-void consider_lost_disks(Diagnosis& diagnosis) {
-  Remedy& remedy = diagnosis.remedy;
-  std::size_t lost = 0;
-  NodeId stopped = no_node;
-  for (const auto& [broker, obstacle] : diagnosis.obstacles) {
-    if (obstacle != Obstacle::lost_disk && stopped == no_node) stopped = broker;
-    if (obstacle == Obstacle::lost_disk && core::Partition::contains(remedy.start, broker)) ++lost;
+// Finds the remedy for an offline partition. It follows the rules of PartitionChangeBuilder::elect() and of
+// remove_old_incarnation(); tests/sim/advice checks that they agree.
+class OfflinePartition {
+ public:
+  OfflinePartition(const core::Image& image, const core::Partition& partition)
+      : image_(image), partition_(partition), elr_enabled_(image.features().elr_enabled()) {}
+
+  Remedy remedy() const {
+    Remedy remedy = allows_unclean_election() ? first_available() : clean_election();
+    remedy.needs_all = remedy.needs_all && remedy.start.size() > 1;
+    remedy.without_disk = replicas([&](NodeId node) { return lacks_disk(node) && contains(remedy.start, node); });
+    if (remedy.without_disk == remedy.start && unclean_choice() == no_node) remedy.spare = spare(remedy);
+    std::ranges::sort(remedy.start);
+    std::ranges::sort(remedy.enough_if_clean);
+    std::ranges::sort(remedy.without_disk);
+    return remedy;
   }
-  remedy.needs_disk = lost > 0 && lost == remedy.start.size();
-  if (remedy.needs_disk && diagnosis.unclean_choice == no_node) remedy.spare = stopped;
+
+  NodeId unclean_choice() const {
+    const Nodes available = replicas([&](NodeId node) { return is_available(node); });
+    if (const auto best = std::ranges::find_if(available, [&](NodeId node) { return is_electable(node); });
+        best != available.end())
+      return *best;
+    if (partition_.isr().empty() && partition_.elr().empty() && is_available(last_leader())) return last_leader();
+    return available.empty() ? no_node : available.front();
+  }
+
+ private:
+  static bool contains(const Nodes& nodes, NodeId node) { return core::Partition::contains(nodes, node); }
+
+  template <class Predicate>
+  Nodes replicas(Predicate&& wanted) const {
+    Nodes found;
+    for (const NodeId node : partition_.replicas())
+      if (wanted(node)) found.push_back(node);
+    return found;
+  }
+
+  bool is_available(NodeId node) const { return node != no_node && !why_unavailable(image_, partition_, node); }
+  bool lacks_disk(NodeId node) const { return why_unavailable(image_, partition_, node) == Obstacle::lost_disk; }
+  bool is_complete(NodeId node) const { return partition_.in_isr(node) || partition_.in_elr(node); }
+  bool is_electable(NodeId node) const {
+    return partition_.isr().empty() ? partition_.in_elr(node) : partition_.in_isr(node);
+  }
+
+  // A broker proves a clean shutdown with the epoch of its registration, which it must find on all of its disks.
+  bool can_prove_clean_shutdown(NodeId node) const {
+    return image_.cluster().broker(node) != nullptr && !lacks_disk(node);
+  }
+
+  // Who is elected when the ISR and the ELR have become empty; no_node if nobody is.
+  NodeId last_leader() const {
+    const auto known = partition_.last_known_elr().empty() ? partition_.isr() : partition_.last_known_elr();
+    return elr_enabled_ && known.size() == 1 && partition_.is_replica(known[0]) ? known[0] : no_node;
+  }
+
+  // A setting of a single controller is left out, because `explain` knows neither its file nor who will be active.
+  bool allows_unclean_election() const {
+    const core::Configs& configs = image_.configs();
+    const core::ElectionConfigs elections({nullptr, &configs.of(core::ConfigResourceType::broker, ""), nullptr});
+    const std::string& topic = image_.topics().topic_of(partition_).name;
+    return elections.unclean_election_enabled(&configs.of(core::ConfigResourceType::topic, topic));
+  }
+
+  // Any replica brings the partition back, so the remedy names the best ones.
+  Remedy first_available() const {
+    Nodes best = replicas([&](NodeId node) { return is_complete(node); });
+    if (best.empty()) best = replicas([&](NodeId node) { return node == last_leader(); });
+    if (best.empty()) best = replicas([](NodeId) { return true; });
+    if (std::ranges::any_of(best, [&](NodeId node) { return is_available(node); })) best.clear();
+    return {.start = std::move(best), .outcome = Outcome::first_available};
+  }
+
+  Remedy clean_election() const {
+    const Nodes electable = replicas([&](NodeId node) { return is_electable(node); });
+    const bool has_isr = !partition_.isr().empty();
+    // Without ELR, a crash costs no replica its right to lead, but a restart removes all members of an ISR but the
+    // last. An eligible replica that is available only waits until the ISR is empty.
+    const bool one_waits = std::ranges::any_of(partition_.elr(), [&](NodeId node) { return is_available(node); });
+    if (!electable.empty() && (!elr_enabled_ || one_waits))
+      return {.start = electable, .needs_all = has_isr, .outcome = Outcome::complete_copy};
+
+    const NodeId last = last_leader();
+    Remedy remedy{.needs_all = true, .outcome = last == no_node ? Outcome::nobody : Outcome::last_leader};
+    remedy.start = replicas([&](NodeId node) { return is_complete(node) || (node == last && !is_available(node)); });
+    if (remedy.start.empty()) return {};
+    if (remedy.start == Nodes{last} && is_complete(last)) {
+      remedy.outcome = Outcome::complete_copy;
+    } else if (partition_.isr().size() <= 1) {
+      remedy.enough_if_clean =
+          replicas([&](NodeId node) { return is_electable(node) && can_prove_clean_shutdown(node); });
+    }
+    return remedy;
+  }
+
+  NodeId spare(const Remedy& remedy) const {
+    const Nodes stopped = replicas([&](NodeId node) { return !lacks_disk(node); });
+    if (!stopped.empty()) return stopped.front();
+    return remedy.start.empty() && !partition_.replicas().empty() ? partition_.replicas().front() : no_node;
+  }
+
+  const core::Image& image_;
+  const core::Partition& partition_;
+  const bool elr_enabled_;
+};
+
+// Returns "broker 1 or 3".
+std::string any_of_brokers(const Nodes& nodes) {
+  std::string text;
+  for (const NodeId node : nodes) text.append(text.empty() ? "broker " : " or ").append(std::to_string(node.value));
+  return text;
+}
+
+std::string action_of(const Remedy& remedy) {
+  const auto with = [&](const Nodes& nodes, const char* one, const char* several) {
+    return remedy.needs_all && nodes.size() > 1 ? broker_names(nodes, nodes.size()) + several
+                                                : any_of_brokers(nodes) + one;
+  };
+  Nodes stopped;
+  std::ranges::set_difference(remedy.start, remedy.without_disk, std::back_inserter(stopped));
+  const std::string restart = with(remedy.without_disk, " with its missing disk.", " with their missing disks.");
+  if (stopped.empty()) return "Restart " + restart;
+  const std::string start = "Start " + with(stopped, " with its disks", " with their disks");
+  if (remedy.without_disk.empty()) return start + ".";
+  return start + (remedy.needs_all ? ", and restart " : ", or restart ") + restart;
+}
+
+std::string best_case_of(const Remedy& remedy) {
+  if (!remedy.needs_all) return "If it has not crashed, it leads with all committed messages.";
+  const bool is_any = remedy.enough_if_clean == remedy.start;
+  return "If " + (is_any ? "one of them" : any_of_brokers(remedy.enough_if_clean)) +
+         " has not crashed, it alone is enough, and has all committed messages.";
+}
+
+std::string outcome_of(const Remedy& remedy) {
+  const std::string lead_in = remedy.enough_if_clean.empty() ? "Then " : best_case_of(remedy) + " Otherwise ";
+  switch (remedy.outcome) {
+    case Outcome::complete_copy:
+      return std::string(remedy.needs_all ? "They" : "It") +
+             " had all committed messages, but a crash can lose the last writes.";
+    case Outcome::last_leader:
+      return lead_in + "the last leader is elected" + (remedy.needs_all ? " when all of them are back" : "") +
+             ", and messages can be lost.";
+    case Outcome::first_available:
+      return "The topic allows unclean elections, so the first available replica will lead, and messages can be lost.";
+    case Outcome::nobody: return lead_in + "an unclean election may be needed.";
+  }
+  std::unreachable();
 }
 
 }  // namespace
@@ -37,16 +182,13 @@ Diagnosis diagnose(const core::Image& image, const core::Partition& partition) {
   diagnosis.offline = !partition.has_leader();
   for (const NodeId node : partition.replicas()) {
     const std::optional<Obstacle> obstacle = why_unavailable(image, partition, node);
-    const bool in_isr = partition.in_isr(node);
-    if (obstacle || !in_isr) diagnosis.obstacles.push_back({node, obstacle.value_or(Obstacle::not_in_sync)});
-    if (!diagnosis.offline) continue;
-    if (!obstacle && diagnosis.unclean_choice == no_node) diagnosis.unclean_choice = node;
-    if (in_isr || partition.in_elr(node)) diagnosis.remedy.start.push_back(node);
+    if (obstacle || !partition.in_isr(node))
+      diagnosis.obstacles.push_back({node, obstacle.value_or(Obstacle::not_in_sync)});
   }
-  const bool knows_last_leader = image.features().elr_enabled() && partition.last_known_elr().size() == 1;
-  if (diagnosis.offline && diagnosis.remedy.start.empty() && knows_last_leader)
-    diagnosis.remedy = {.start = {partition.last_known_elr()[0]}, .is_last_leader = true};
-  consider_lost_disks(diagnosis);
+  if (!diagnosis.offline) return diagnosis;
+  const OfflinePartition offline(image, partition);
+  diagnosis.remedy = offline.remedy();
+  diagnosis.unclean_choice = offline.unclean_choice();
   return diagnosis;
 }
 
@@ -62,15 +204,14 @@ std::string_view predicate_of(Obstacle obstacle, bool plural) {
 }
 
 std::string advice_of(const Remedy& remedy) {
-  if (remedy.start.empty()) return "No replica can be elected cleanly.";
-  const char* action = remedy.needs_disk ? "Bring back the disk of broker " : "Start broker ";
-  std::string text;
-  for (const NodeId node : remedy.start) text.append(text.empty() ? action : " or ").append(std::to_string(node.value));
-  if (remedy.is_last_leader) text += ", the last leader. No replica is sure to have all committed messages.";
-  else text.append(remedy.needs_disk ? "" : " with its disks").append(". It had all committed messages.");
-  if (remedy.spare == no_node) return text;
-  return text + " If the disk is lost for good, start broker " + std::to_string(remedy.spare.value) +
-         ", so that an unclean election can choose its older copy.";
+  const std::string spare = "broker " + std::to_string(remedy.spare.value) +
+                            " with its disks, so that an unclean election can choose its older copy.";
+  if (!remedy.start.empty()) {
+    return action_of(remedy) + " " + outcome_of(remedy) +
+           (remedy.spare == no_node ? "" : " If the disk is lost for good, start " + spare);
+  }
+  if (remedy.outcome == Outcome::first_available) return outcome_of(remedy);
+  return "No replica can be elected cleanly." + (remedy.spare == no_node ? "" : " Start " + spare);
 }
 
 std::string unclean_advice(NodeId choice) {

@@ -14,12 +14,27 @@ namespace hayward::tools {
 // Why a replica does not count as a working copy.
 enum class Obstacle : std::uint8_t { unregistered, lost_disk, fenced, shutting_down, not_in_sync };
 
-// How an offline partition gets a leader without an unclean election.
+// How an offline partition gets a leader again.
+//
+// The metadata does not show whether a fenced broker has crashed; only its next registration does. After a crash, that
+// registration removes the broker from the eligible leader replicas (ELR). The last leader is elected only when no
+// eligible replica is left. So the remedy names all brokers that the worst case needs, and those that can be enough.
 struct Remedy {
-  std::vector<NodeId> start;    // any of these brokers brings it back; empty: none does
-  bool is_last_leader = false;  // `start` is only the last leader, and may lack committed messages
-  bool needs_disk = false;      // all of `start` have lost their disks, so starting them is not enough
-  NodeId spare = no_node;       // then: a stopped broker with an older copy, if no other replica is available
+  // Who leads in the worst case.
+  enum class Outcome : std::uint8_t {
+    complete_copy,    // a replica that had all committed messages
+    last_leader,      // the last leader, which may lack some
+    first_available,  // any replica, because the topic allows unclean elections
+    nobody,           // the operator must start an unclean election
+  };
+
+  // All lists are in ascending order, and the other two are parts of `start`.
+  std::vector<NodeId> start{};            // the brokers to start or restart; empty: none helps
+  std::vector<NodeId> enough_if_clean{};  // each of these avoids the worst case alone, if it has not crashed
+  std::vector<NodeId> without_disk{};     // these need the disk with the replica back
+  bool needs_all = false;                 // false: any one of `start` is enough
+  Outcome outcome = Outcome::nobody;
+  NodeId spare = no_node;  // a broker to start for an unclean election, if no other replica can become available
 
   friend auto operator<=>(const Remedy&, const Remedy&) = default;
 };

@@ -68,7 +68,6 @@ void OfflineCauses::add(const core::Topic& topic, Diagnosis diagnosis) {
   }
   if (cause.topics.insert(topic.ordinal) && cause.first_topics.size() < OfflineCause::most_named_topics)
     cause.first_topics.push_back(topic.name);
-  std::ranges::sort(diagnosis.remedy.start);
   if (cause.remedies.size() < OfflineCause::most_counted_remedies || cause.remedies.contains(diagnosis.remedy))
     ++cause.remedies[std::move(diagnosis.remedy)];
   if (diagnosis.unclean_choice == no_node) return;

@@ -29,8 +29,7 @@ inline std::string enumeration(std::vector<std::string> names, std::size_t total
 }
 
 // Returns "broker 1" or "brokers 1, 2 and 3". A long list is cut.
-inline std::string broker_names(std::span<const NodeId> ids) {
-  constexpr std::size_t most = 10;
+inline std::string broker_names(std::span<const NodeId> ids, std::size_t most = 10) {
   std::vector<std::string> names;
   for (const NodeId id : ids.first(std::min(ids.size(), most))) names.push_back(std::to_string(id.value));
   return (ids.size() == 1 ? "broker " : "brokers ") + enumeration(std::move(names), ids.size());

@@ -1,0 +1,1 @@
+hayward_test(test_sim_advice LINKS hayward_topic_view hayward_node_machine)
