@@ -109,11 +109,11 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::lists_acls_at_once, "lists_acls_at_once", "H2", 46},
     KnownMutant{Mutant::follows_outsider, "follows_outsider", "H4", 5},
     KnownMutant{Mutant::believes_one_fetch, "believes_one_fetch", "H4", 3},
-    KnownMutant{Mutant::ignores_start_of_epoch, "ignores_start_of_epoch", "G1", 1},
-    KnownMutant{Mutant::keeps_broker_at_follower, "keeps_broker_at_follower", "G2", 1},
-    KnownMutant{Mutant::names_second_leader, "names_second_leader", "G1", 1},
-    KnownMutant{Mutant::grows_past_broker, "grows_past_broker", "G1", 1},
-    KnownMutant{Mutant::empty_voters_go_ahead, "empty_voters_go_ahead", "G3", 1},
+    KnownMutant{Mutant::ignores_start_of_epoch, "ignores_start_of_epoch", "G1", 22},
+    KnownMutant{Mutant::keeps_broker_at_follower, "keeps_broker_at_follower", "G2", 13},
+    KnownMutant{Mutant::names_second_leader, "names_second_leader", "G1", 4},
+    KnownMutant{Mutant::grows_past_broker, "grows_past_broker", "G1", 37},
+    KnownMutant{Mutant::empty_voters_go_ahead, "empty_voters_go_ahead", "G3", 3},
 };
 
 }  // namespace hayward::sim

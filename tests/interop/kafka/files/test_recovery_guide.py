@@ -3,6 +3,7 @@ import json
 import shutil
 import subprocess
 
+from tests.harness import one_step
 from tests.harness.processes import wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import FollowingBackup, check_that_java_starts, flip_bit, follow_guide, hayward, kill, log_bytes, lose
@@ -125,6 +126,27 @@ def lose_two_voters(site):
     site.quorum.replace(lost[0].node_id, "hayward")
 
 
+def recover_in_one_step(site, from_backup):
+    """The guide's first section. A backup can lack the brokers' last record; the operator then takes the advice of the command."""
+    quorum = site.quorum
+    copy = site.folder / "following/data"
+    if from_backup:
+        service = FollowingBackup(site.cluster, quorum.bootstrap).start()
+        service.wait_for_log("is complete")
+    lose(*quorum.nodes.values())
+    site.produce("first", idempotent=False)
+    if not from_backup or "is behind" in hayward("recover", "-c", quorum.nodes[3001].config, "--from", copy, "--dry-run").stderr:
+        copy = one_step.take_copy(site.folder, max(site.brokers, key=lambda broker: len(log_bytes(broker.data))))
+    assert f"Answers from {len(site.brokers)} of {len(site.brokers)}" in one_step.recover(quorum, copy)
+    one_step.start_all(quorum)
+    site.check("after-one-step")
+    wait_until(quorum.logs, lambda: hayward("quorum", "status", "--bootstrap-controller", quorum.bootstrap).returncode == 0, 60, 0.2)
+    if from_backup:
+        wait_until(service.log, lambda: b"after-one-step" in log_bytes(service.data), 60)
+        service.stop()
+        shutil.rmtree(service.folder)
+
+
 def lose_all_voters(site):
     """Java's controller is needed for the new majority."""
     lose(*site.quorum.nodes.values())
@@ -216,6 +238,7 @@ def test_dynamic_quorum(cluster, jvm):
     site.create("moved", 1)
     lose_one_voter(site)
     lose_two_voters(site)
+    recover_in_one_step(site, from_backup=False)
     lose_all_voters(site)
     voter = move_to_a_new_voter(site)
     voter = damage_the_only_voter(site, voter)
@@ -227,6 +250,7 @@ def test_static_quorum_without_eligible_leader_replicas(cluster, jvm):
     follow_guide(site.folder, "Make a backup", controllers=site.quorum.bootstrap)  # it has no producer ids yet
     site.create("first")
     lose_two_voters(site)
+    recover_in_one_step(site, from_backup=True)
     first, *others = site.quorum.nodes.values()
     lose(first, *others)
     site.list_replicas()

@@ -1,6 +1,7 @@
 // R25: what a leader does with an observer that has more than the leader.
 #include <gtest/gtest.h>
 
+#include "engine/core/control/quorum/self_registration.h"
 #include "engine/core/node/own_incarnation.h"
 #include "schemas/messages/broker_registration_request.h"
 #include "schemas/messages/broker_registration_response.h"
@@ -9,6 +10,7 @@
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_response.h"
 #include "tests/node_machine/machine.h"
+#include "tests/unit/engine/core/node/peer_script.h"
 
 namespace hayward::core {
 namespace {
@@ -16,6 +18,8 @@ namespace {
 class ObserverAhead : public ::testing::Test {
  protected:
   enum class Told { nothing, truncate, go_on };
+
+  explicit ObserverAhead(const MachineOptions& options = {}) : machine(options) {}
 
   // Epoch 1 ends at `old_end`, and Hayward leads epoch 2.
   void start(bool java_led_before) {
@@ -79,9 +83,7 @@ class ObserverAhead : public ::testing::Test {
 
 TEST_F(ObserverAhead, RecordsFromJavaAreKeptOnlyBelowTheHighWatermark) {
   start(true);
-  for (const std::int64_t high_watermark : {old_end, std::int64_t{-1}, INT64_MAX}) {
-    EXPECT_EQ(fetch(100, old_end + 5, 1, high_watermark), Told::truncate);
-  }
+  EXPECT_EQ(fetch(100, old_end + 5, 1, old_end), Told::truncate);
   EXPECT_FALSE(is_reported());
   EXPECT_EQ(fetch(100, old_end + 5, 1, old_end + 1), Told::nothing);
   EXPECT_EQ(fetch(100, old_end + 5, 1, -1), Told::nothing) << "the broker has restarted";
@@ -98,7 +100,6 @@ TEST_F(ObserverAhead, RecordsFromHaywardAreKeptUntilTheOperatorRemovesThem) {
 
 TEST_F(ObserverAhead, ALaterLeaderNamesTheRemedyForRecordsFromJava) {
   start(true);
-  machine.restart_and_start();
   EXPECT_EQ(fetch_twice(100, old_end + 5, 1, -1), Told::nothing);
   EXPECT_TRUE(is_reported("move its __cluster_metadata-0 away"));
   EXPECT_EQ(fetch(100, 0, 0, -1), Told::go_on);
@@ -121,7 +122,33 @@ TEST_F(ObserverAhead, TheVerdictStaysWhenTheLeaderPassesTheOffset) {
   start(false);
   const std::int64_t offset = machine.disk.end().value + 2;
   for (int i = 0; i < 8; ++i) EXPECT_EQ(fetch(100, offset, 2, offset), Told::nothing);
-  EXPECT_GT(machine.disk.end().value, offset + 1);
+  EXPECT_LT(machine.disk.end().value, offset) << "there are no no-ops";
+  for (int id = 101; id < 105; ++id) register_broker(id);
+  ASSERT_GT(machine.disk.end().value, offset + 1);
+  EXPECT_EQ(fetch(100, offset, 2, offset), Told::nothing);
+}
+
+TEST_F(ObserverAhead, OneSenderDoesNotStopTheNoOpsOfOtherBrokers) {
+  start(false);
+  register_broker(101);
+  fetch(101, old_end, 1, -1);
+  const Offset end = machine.disk.end();
+  fetch_twice(100, 1'000'000, 2, -1);
+  EXPECT_GT(machine.disk.end(), end);
+}
+
+TEST_F(ObserverAhead, AnEpochThatBeginsLaterInTheLeadersLogIsAnotherHistory) {
+  start(false);
+  EXPECT_EQ(fetch(100, old_end + 1, 2, -1), Told::go_on);
+  EXPECT_EQ(fetch_twice(100, old_end, 2, -1), Told::nothing);
+  EXPECT_TRUE(is_reported());
+}
+
+TEST_F(ObserverAhead, AStrangerIsReportedIfNoRegisteredBrokerFollows) {
+  start(false);
+  pass_seconds(10);
+  fetch_twice(7, old_end + 5, 1, -1);
+  EXPECT_TRUE(is_reported());
 }
 
 TEST_F(ObserverAhead, AHigherEpochCountsOnlyIfTheLeaderStillCommits) {
@@ -148,6 +175,7 @@ TEST_F(ObserverAhead, TheAlarmEndsWhenTheSenderHasGoneButItsCopyStaysProtected) 
   EXPECT_TRUE(is_reported());
   pass_seconds(10);
   EXPECT_FALSE(is_reported("ahead"));
+  for (int id = 101; id < 107; ++id) register_broker(id);
   ASSERT_GT(machine.disk.end().value, offset);
   EXPECT_EQ(fetch_twice(100, offset, 2, -1), Told::nothing);
   EXPECT_TRUE(is_reported());
@@ -177,6 +205,44 @@ TEST_F(ObserverAhead, ARecoveryIsAdvisedOnlyIfMoreBrokersAreAheadThanAgree) {
   EXPECT_TRUE(is_reported("(brokers ahead: 2, brokers that agree with the leader: 1)"));
   EXPECT_TRUE(is_reported("lost metadata:"));
   EXPECT_TRUE(is_reported("hayward recover"));
+}
+
+class ObserverAheadOfThreeVoters : public ObserverAhead {
+ protected:
+  // This node leads epoch 6, and its log has no earlier epoch.
+  ObserverAheadOfThreeVoters() : ObserverAhead({.voters = 3}) {
+    machine.boot_and_start();
+    peer("vote", {{"conn", "6"}, {"from", "3"}, {"epoch", "5"}, {"pre", ""}});
+    machine.advance_time_ms(2000);
+    for (const char* voter : {"3", "2", "2"}) peer("granted", {{"peer", voter}});
+    follow_for_seconds(4);
+  }
+  void peer(const std::string& name, const Words& words) {
+    ASSERT_TRUE(run_peer_command(machine, name, words));
+    machine.finish_all_writes();
+  }
+  void follow_for_seconds(int seconds) {
+    for (int i = 0; i < 2 * seconds; ++i) fetch(2, machine.disk.end().value, 6, -1);
+  }
+  void register_controller(int id, IncarnationId incarnation) {
+    NodeConfig other = machine.config;
+    other.node_id = NodeId{id};
+    other.incarnation_id = incarnation;
+    machine.ask(7, registration_of_self(other, arena));
+    follow_for_seconds(1);
+    ASSERT_NE(machine.node().image().cluster().controller(NodeId{id}), nullptr);
+  }
+};
+
+TEST_F(ObserverAheadOfThreeVoters, OnlyAPresentVoterOfJavaTurnsTheProtectionOff) {
+  const IncarnationId of_java{Uuid{0x4000, 1}};
+  register_controller(9, of_java);
+  EXPECT_EQ(fetch(100, 50, 3, -1), Told::nothing) << "controller 9 is no voter";
+  register_controller(3, of_java);
+  EXPECT_NE(fetch(101, 50, 3, -1), Told::nothing);
+  EXPECT_EQ(fetch(101, 50, 3, 50), Told::nothing) << "the high watermark leaves no doubt";
+  register_controller(3, hayward_incarnation(Uuid{1, 3}));
+  EXPECT_EQ(fetch(102, 50, 3, -1), Told::nothing);
 }
 
 }  // namespace

@@ -1,0 +1,143 @@
+"""What `hayward recover` makes of the brokers' answers, of folders, and of a copy with two histories. The brokers are imitations."""
+import shutil
+import socketserver
+import struct
+import threading
+
+import pytest
+
+from tests.harness import model_brokers, one_step, wire
+from tests.harness.processes import CLUSTER_ID, wait_until, write_properties
+from tests.harness.quorum import Quorum
+from tests.harness.recovery_guide import flip_bit, hayward, kill, log_bytes, lose
+from tests.harness.single_voter import QUIET, create, refuse, register_broker, succeed
+
+SEGMENT = "__cluster_metadata-0/00000000000000000000.log"
+UNSUPPORTED_VERSION, REBOOTSTRAP_REQUIRED = 35, 129
+
+
+class Brokers(socketserver.ThreadingTCPServer):
+    """One port for any number of brokers, which answer ApiVersions with the offset before `end`."""
+    daemon_threads, request_queue_size = True, 500
+    end, error, highest_version = 0, 0, 5
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), None)
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def finish_request(self, connection, _):
+        request = wire.receive(connection, struct.unpack(">i", wire.receive(connection, 4))[0])
+        _, version, correlation = struct.unpack_from(">hhi", request)
+        body = struct.pack(">hBiBBBq", self.error, 1, 0, 1, 1, 8, self.end - 1)
+        if version > self.highest_version:
+            body = struct.pack(">hihhh", UNSUPPORTED_VERSION, 1, 18, 0, self.highest_version)
+        connection.sendall(struct.pack(">ii", 4 + len(body), correlation) + body)
+
+
+@pytest.fixture
+def brokers():
+    with Brokers() as server:
+        yield server
+        server.shutdown()
+
+
+def register(node, brokers, ids):
+    for broker in ids:
+        request = model_brokers.registration(broker, CLUSTER_ID, port=brokers.server_address[1])
+        wait_until(node.log, lambda sent=request: (answer := wire.ask(node.port, sent, 30)) and wire.error_after_throttle_time(answer) == 0)
+
+
+def lost_voter(cluster, brokers, count):
+    """Returns a voter without a disk, and the command that recovers it from a backup."""
+    node, backup = cluster.hayward(settings=QUIET), cluster.folder / "copies/backup"
+    register(node, brokers, range(1, count + 1))
+    brokers.end = succeed("backup", backup, "--bootstrap-controller", node.bootstrap)["end_offset"]
+    lose(node)
+    return node, ("recover", "-c", node.config, "--yes", "--from", backup)
+
+
+def batches_of(data):
+    while data:
+        size = 12 + int.from_bytes(data[8:12], "big")
+        yield data[:size]
+        data = data[size:]
+
+
+def test_one_backup_is_enough_for_300_brokers(cluster, brokers):
+    _, recover = lost_voter(cluster, brokers, 300)
+    plan = succeed(*recover)
+    assert [answer["end_offset"] for answer in plan["brokers"]] == [brokers.end] * 300 and not plan["warnings"]
+
+
+def test_a_broker_must_answer_and_know_no_more(cluster, brokers, tmp_path):
+    _, recover = lost_voter(cluster, brokers, 2)
+    brokers.error = REBOOTSTRAP_REQUIRED
+    refuse(tmp_path, "belongs to another broker or cluster", *recover)
+    refuse(tmp_path, "--replicas", *recover)
+    brokers.error, brokers.highest_version = 0, 4
+    brokers.end += 3
+    refuse(tmp_path, "has applied 3 records more", *recover)
+    refuse(tmp_path, "--without-brokers 1,2", *recover, "--without-brokers", 1)
+    assert "This loses 3 records" in str(succeed(*recover, "--without-brokers", "1,2", "--dry-run")["warnings"])
+    brokers.end = 0
+    refuse(tmp_path, "names no offset", *recover)
+
+
+def test_a_history_that_no_broker_has_followed_gets_a_warning(cluster, brokers):
+    node, recover = lost_voter(cluster, brokers, 1)
+    succeed(*recover)
+    register(node.start().wait_ready(), brokers, (2, 3, 4))
+    kill(node)
+    assert "No broker that answers has a record of epoch" in str(succeed(*recover, "--dry-run")["warnings"])
+
+
+def test_a_folder_stands_for_its_copies(cluster, brokers, tmp_path):
+    _, (*recover, backup) = lost_voter(cluster, brokers, 1)
+    shutil.copytree(backup, backup.parent / "second copy")
+    (backup.parent / "lost+found").mkdir()
+    (backup.parent / "notes.txt").touch()
+    assert len(succeed(*recover, backup.parent, "--dry-run")["copies"]) == 2
+    refuse(tmp_path, "expected listings, found no file", *recover, backup, "--replicas", backup.parent / "lost+found")
+    (backup.parent / "not copied yet").mkdir()
+    refuse(tmp_path, "not copied yet: expected a backup", *recover, backup.parent)
+
+
+def test_a_copy_is_used_up_to_its_break(cluster, tmp_path):
+    """A broker in epoch 2 has got records of epoch 1 from an emptied controller. No checksum covers an offset or an epoch."""
+    node, copy = cluster.hayward(settings=QUIET), tmp_path / "copy"
+    register_broker((node.host, node.port))
+    kill(node)
+    create(node.start().wait_ready(), "kept")
+    kill(node)
+    whole = log_bytes(node.data)
+    shutil.copytree(node.data, copy)
+    lose(node)
+    (copy / "__cluster_metadata-0/flush-mark").unlink()
+    write_properties(copy / "meta.properties", {"version": 1, "cluster.id": CLUSTER_ID, "node.id": 1})
+    recover = ("recover", "-c", node.config, "--yes", "--from", copy)
+    end = succeed(*recover, "--dry-run")["copies"][0]["end_offset"]
+
+    *before, _, last = batches_of(whole)
+    epoch_at = sum(map(len, before)) + 15
+    flip_bit(copy / SEGMENT, epoch_at)
+    refuse(tmp_path, "is damaged", *recover, "--accept-break")
+    (copy / SEGMENT).write_bytes(whole + struct.pack(">q", end) + last[8:12] + struct.pack(">i", 1) + last[16:])
+    refuse(tmp_path, f"has a break at offset {end}", *recover)
+    assert "move its __cluster_metadata-0 away" in str(succeed(*recover, "--accept-break")["warnings"])
+    assert log_bytes(node.data) == whole and create(node.start().wait_ready(), "kept")
+
+
+def test_empty_voters_follow_a_recovered_one_in_a_very_high_epoch(cluster):
+    """Each recovery adds more than a thousand epochs, and a voter refuses a request that adds ten thousand."""
+    quorum = Quorum(cluster, None, ["hayward"] * 3, settings=QUIET)
+    register_broker(*quorum.addresses)
+    creator = quorum.creator("kept")
+    creator.create()
+    copy = cluster.folder / "backup"
+    succeed("backup", copy, "--bootstrap-controller", quorum.bootstrap)
+    lose(*quorum.nodes.values())
+    for _ in range(7):
+        hayward("recover", "-c", quorum.nodes[3001].config, "--from", copy, "--without-brokers", 1, "--yes", check=True)
+    one_step.start_all(quorum)
+    assert quorum.describe()["epoch"] > 10000
+    assert all(creator.acknowledged[0].encode() in log_bytes(node.data) for node in quorum.nodes.values())
