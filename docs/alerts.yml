@@ -45,7 +45,7 @@ groups:
         expr: hayward_brokers_ahead > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} brokers have metadata that the leader lacks. Run `hayward quorum status`, and see docs/operating/recovery.md."
+          summary: "{{ $value }} brokers have metadata that the controllers lack. Run `hayward quorum status`, and see docs/operating/recovery.md."
       - alert: TwoMetadataHistories
         expr: hayward_history_conflict > 0
         labels: {severity: critical}
