@@ -79,6 +79,15 @@ def log_bytes(directory):
     return b"".join(path.read_bytes() for path in sorted(directory.glob("__cluster_metadata-0/*.log")))
 
 
+def stop_after_bootstrap(node):
+    """Stops a new single voter when its log has the first records."""
+    node.wait_ready()
+    wait_until(node.log, lambda: b"metadata.version" in log_bytes(node.data), 60)
+    node.stop()
+    kill(node)
+    return node
+
+
 def flip_bit(path, position):
     data = bytearray(path.read_bytes())
     data[position] ^= 1

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <tuple>
 
 #include "engine/base/counted.h"
 #include "engine/core/image/record_list.h"
@@ -40,6 +41,16 @@ struct FoundTopic {
   TopicId id;
   std::map<std::int32_t, Holders> partitions;
 };
+
+// Returns nullptr if there is no replica. One that retention has emptied has no epoch, so only its end counts: all
+// records below it were deleted on purpose, and their offsets must not be used again.
+const Replica* newest_replica(const Holders& holders) {
+  const auto by_epoch = [](const Replica* one) { return std::tuple(one->epoch, one->end, !one->gap); };
+  const Replica* newest = holders.empty() ? nullptr : std::ranges::max(holders, {}, by_epoch);
+  for (const Replica* replica : holders)
+    if (replica->epoch < 0 && replica->end > newest->end) newest = replica;
+  return newest;
+}
 
 class Adoption {
  public:
@@ -107,6 +118,11 @@ class Adoption {
       if (std::ranges::count(holders, listing.broker, &Replica::broker) > 0)
         refuse("expected one replica of {}-{} on broker {}, found two", replica.topic, replica.partition, broker);
       holders.push_back(&replica);
+      if (replica.gap)
+        plan_.warnings.push_back(fmt::format(
+            "On broker {}, records of {}-{} from offset {} on are missing or damaged, and the broker will not notice. "
+            "Unless compaction removed them, move that folder away if another broker has them, and list again.",
+            broker, replica.topic, replica.partition, *replica.gap));
       producer_id_ = std::max(producer_id_, replica.producer_id);
     }
   }
@@ -174,7 +190,7 @@ class Adoption {
     records::PartitionRecord record;
     record.topic_id = topic;
     record.partition_id = index;
-    const Replica* newest = nullptr;
+    Holders in_order;  // among equal replicas, the preferred leader wins
     NodeId leader = nodes.front();
     for (const NodeId node : nodes) {
       const auto at = std::ranges::find(holders, node, &Replica::broker);
@@ -182,10 +198,10 @@ class Adoption {
       record.replicas.push_back(arena, node);
       if (records_.metadata_version().directory_assignment())
         record.directories.push_back(arena, replica ? replica->directory : directory_unassigned);
-      if (replica && (!newest || std::pair(replica->epoch, replica->end) > std::pair(newest->epoch, newest->end)))
-        newest = replica;
+      if (replica) in_order.push_back(replica);
       if (!listed_.contains(node)) leader = node;  // it may have the data that no other broker has
     }
+    const Replica* newest = newest_replica(in_order);
     if (newest) leader = newest->broker;
     // This is what a controller writes when the last member of the ISR is fenced.
     if (records_.elr_enabled()) {

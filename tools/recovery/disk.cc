@@ -44,13 +44,22 @@ void File::sync() {
   if (::fsync(fd_) != 0) fail_to("sync", path_);
 }
 
-void File::lock() {
+// Refuses if another process has the lock. After any other error, it returns false.
+bool File::try_lock(short type) {
   struct flock whole{};
-  whole.l_type = F_WRLCK;
+  whole.l_type = type;
   whole.l_whence = SEEK_SET;
-  if (::fcntl(fd_, F_OFD_SETLK, &whole) == 0) return;
-  if (errno != EAGAIN && errno != EACCES) fail_to("lock", path_);
+  if (::fcntl(fd_, F_OFD_SETLK, &whole) == 0) return true;
+  if (errno != EAGAIN && errno != EACCES) return false;
   refuse("{}: another process uses this directory. Stop it first", path_.parent_path().string());
+}
+
+void File::lock() {
+  if (!try_lock(F_WRLCK)) fail_to("lock", path_);
+}
+
+void File::lock_for_reading() {
+  if (!try_lock(F_RDLCK) && errno != ENOLCK && errno != EOPNOTSUPP) fail_to("lock", path_);
 }
 
 std::optional<File> lock_if_used(const fs::path& directory) {

@@ -25,8 +25,12 @@ class File {
   void sync();
   // Takes the lock that controllers and brokers hold while they run.
   void lock();
+  // Conflicts with that lock, but needs no right to write. Does nothing on a file system without locks.
+  void lock_for_reading();
 
  private:
+  bool try_lock(short type);
+
   fs::path path_;
   int fd_;
 };

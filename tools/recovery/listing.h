@@ -2,7 +2,9 @@
 //   hayward-replicas 1 CLUSTER BROKER TIME_MS
 //   directory ID
 //   replica TOPIC PARTITION TOPIC_ID LAST_EPOCH END_OFFSET HIGHEST_PRODUCER_ID     (in the directory above it)
+//   gap OFFSET                                                                     (if the replica above it has one)
 //   end CRC32C                                                                     (of all lines above it)
+// If the cluster id is not printable ASCII, the version is 2, and the id is escaped as in a properties file.
 // Owner: tools. Runs on the main thread.
 #pragma once
 
@@ -10,18 +12,16 @@
 #include <vector>
 
 #include "schemas/runtime/ids.h"
+#include "tools/recovery/broker_disk.h"
 
 namespace hayward::tools::recovery {
 
-struct Replica {
+struct Replica : LoadedLog {
   NodeId broker;
   DirectoryId directory;
   std::string topic;
   std::int32_t partition = 0;
   TopicId topic_id;
-  std::int32_t epoch = -1;  // the leader epoch of its last batch
-  std::int64_t end = 0;
-  std::int64_t producer_id = -1;  // the highest in its last segment
 };
 
 struct Listing {
