@@ -86,12 +86,27 @@ class Adoption {
     plan_.warnings.emplace_back(
         "Configs, ACLs, quotas, credentials, tokens and feature levels are those of the copy. "
         "If a retention was raised or an access was revoked since, do it again before the brokers start.");
+    if (!plan_.adopted.empty()) warn_of_lost_configs();
     if (records_.elr_enabled())
       plan_.warnings.emplace_back(
           "With Java's controllers, change min.insync.replicas only after all partitions have a leader.");
   }
 
  private:
+  // A broker's disk does not have the configs of its topics.
+  void warn_of_lost_configs() {
+    const std::string* min_isr = image_.configs().value(core::ConfigResourceType::broker, "", "min.insync.replicas");
+    plan_.warnings.push_back(fmt::format(
+        "Adopted topics have {}. If a topic had a higher value, set it again, or acks=all waits for fewer replicas "
+        "than before.",
+        min_isr ? "min.insync.replicas=" + *min_isr + ", the default of the cluster"
+                : "min.insync.replicas=1, unless the brokers' own settings have another value"));
+    plan_.warnings.emplace_back(
+        "If an adopted topic used tiered storage, set remote.storage.enable=true on it before the brokers start. "
+        "Otherwise they move its start past all records that are only in remote storage. The controllers accept this "
+        "config only with remote.log.storage.system.enable=true.");
+  }
+
   void add_listing(const Listing& listing) {
     const std::int32_t broker = listing.broker.value;
     if (!listed_.insert(listing.broker).second)

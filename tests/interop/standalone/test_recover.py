@@ -312,6 +312,19 @@ def test_any_cluster_id_is_restored(cluster, tmp_path, cluster_id):
     assert succeed("backup", tmp_path / "again", "--bootstrap-controller", node.bootstrap)["cluster_id"] == cluster_id
 
 
+@pytest.mark.parametrize("elr, warning", [(1, "min.insync.replicas=2, the default of the cluster"),
+                                          (0, "min.insync.replicas=1, unless the brokers' own settings")])
+def test_the_plan_says_which_configs_an_adopted_topic_lacks(cluster, tmp_path, elr, warning):
+    node = cluster.hayward(start=False, format=False, settings={**QUIET, "min.insync.replicas": 2})
+    hayward("format", "-t", CLUSTER_ID, "-c", node.config, "--standalone", "--feature", f"eligible.leader.replicas.version={elr}", check=True)
+    stop_after_bootstrap(node.start())
+    recover = ("recover", "-c", node.config, "--dry-run", "--replicas")
+    warnings = "\n".join(succeed(*recover, listing(tmp_path, 1, found=directory_id()))["warnings"])
+    assert warning in warnings and "remote.storage.enable=true on it before the brokers start" in warnings
+    (tmp_path / "disk-2").mkdir()
+    assert "dopted" not in str(succeed(*recover, listing(tmp_path, 2))["warnings"])
+
+
 @pytest.mark.parametrize("survivor", [True, False], ids=["survivor", "new-voter-with-listing"])
 def test_recover_can_be_repeated_after_a_crash_at_any_step(node, tmp_path, survivor):
     extra = () if survivor else ("--standalone", "--replicas", listing(tmp_path, 1, found=directory_id()))

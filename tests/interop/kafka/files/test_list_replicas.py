@@ -259,3 +259,19 @@ def test_compaction_leaves_no_gap_in_the_listing(start_broker, tmp_path):
     assert "\ngap 0\n" in hayward("list-replicas", disk, check=True).stdout
     (disk / "cleaner-offset-checkpoint").write_text("0\n1\norders 0 10\n")
     assert "\ngap " not in hayward("list-replicas", disk, check=True).stdout
+
+
+def test_the_configs_that_the_plan_names_can_be_set_before_the_brokers_start(start_broker, cluster, jvm, tmp_path):
+    node = stop_after_bootstrap(cluster.hayward(settings={**QUIET, "remote.log.storage.system.enable": "true"}))
+    disk, listing = new_disk(tmp_path / "disk"), tmp_path / "listing"
+    start_broker(disk, {"orders": [{"do": "follow-tiered", "epoch": 2, "end": 30}, append(2)]}, tiered=True)
+    listing.write_text(hayward("list-replicas", disk, check=True).stdout)
+    plan = succeed("recover", "-c", node.config, "--yes", "--replicas", listing)
+    assert "min.insync.replicas=1, the default of the cluster" in str(plan["warnings"])
+    node.start().wait_ready()
+    jvm.tool("configs", "--bootstrap-controller", node.bootstrap, "--alter", "--entity-type", "topics", "--entity-name", "orders",
+             "--add-config", "remote.storage.enable=true,min.insync.replicas=2")
+    partition, = succeed("explain", "orders-0", "--bootstrap-controller", node.bootstrap)["findings"]
+    assert partition["start"] == [1]
+    assert start_broker(disk, tiered=True)["orders"]["start"] == 0
+    assert start_broker(disk, tiered=False)["orders"]["start"] == 30  # without the config, the remote records are out of reach
