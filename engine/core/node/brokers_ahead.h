@@ -4,12 +4,10 @@
 // A diverging log alone proves nothing, because Java's leaders also send uncommitted records to brokers. The records
 // count as committed if the broker's high watermark says so. Old and restarted brokers send none; then the records
 // count unless one of the present voters is Java's. They may still be from an earlier leader that was Java's, so the
-// operator is told of the doubt.
-//
-// Only a leader can judge, but a broker stays with the leader that it knows. So other nodes send it on.
+// operator is told of the doubt. Only a leader can judge, so other nodes send such a broker on.
 //
 // The quorum itself goes on, so a false claim only harms its sender. A broker fetches before it registers, so every
-// observer is protected, but strangers are not reported.
+// observer is protected, but strangers are reported only if no registered broker follows the leader.
 // Owner: the node. Runs on shard 0.
 #pragma once
 

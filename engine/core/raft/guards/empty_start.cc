@@ -20,10 +20,16 @@ bool is_behind(EpochEnd one, EpochEnd other) {
   return std::pair(one.epoch, one.end) < std::pair(other.epoch, other.end);
 }
 
+constexpr Epoch unknown_epoch{-1};
+
+bool lacks_records_of(EpochEnd log, EpochEnd copy) {
+  return copy.epoch == unknown_epoch ? log.end < copy.end : is_behind(log, copy);
+}
+
 // Java's leaders also send uncommitted records. Then the epoch of the last committed record is unknown.
 EpochEnd committed_end(const FetchParameters& call) {
   const Offset committed = call.known_high_watermark;
-  if (committed >= Offset{0} && committed < call.fetch_offset) return {Epoch{0}, committed};
+  if (committed >= Offset{0} && committed < call.fetch_offset) return {unknown_epoch, committed};
   return {call.last_fetched_epoch, call.fetch_offset};
 }
 
@@ -44,7 +50,7 @@ void EmptyStart::end() {
 std::vector<NodeId> EmptyStart::brokers_beyond(EpochEnd end, MonoTime now) const {
   std::vector<NodeId> ids;
   for (const auto& [id, copy] : copies_) {
-    if (now - copy.last_fetch <= copy_lifetime_ns && is_behind(end, copy.end)) ids.push_back(id);
+    if (now - copy.last_fetch <= copy_lifetime_ns && lacks_records_of(end, copy.end)) ids.push_back(id);
   }
   return ids;
 }

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/core/control/quorum/self_registration.h"
+#include "engine/core/image/image.h"
 #include "engine/core/node/own_incarnation.h"
 #include "schemas/messages/broker_registration_request.h"
 #include "schemas/messages/broker_registration_response.h"
@@ -9,6 +10,7 @@
 #include "schemas/messages/describe_quorum_response.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_response.h"
+#include "schemas/messages/vote_response.h"
 #include "tests/node_machine/machine.h"
 #include "tests/unit/engine/core/node/peer_script.h"
 
@@ -243,6 +245,35 @@ TEST_F(ObserverAheadOfThreeVoters, OnlyAPresentVoterOfJavaTurnsTheProtectionOff)
   EXPECT_EQ(fetch(101, 50, 3, 50), Told::nothing) << "the high watermark leaves no doubt";
   register_controller(3, hayward_incarnation(Uuid{1, 3}));
   EXPECT_EQ(fetch(102, 50, 3, -1), Told::nothing);
+}
+
+// R29
+TEST(EmptyVoter, VotesOnlyForALogWithTheCommittedRecordsOfABroker) {
+  const auto gets_vote = [](std::int64_t high_watermark, std::int64_t candidate_end) {
+    Machine machine({.voters = 3});
+    machine.boot_and_start();
+    Arena arena;
+    messages::FetchRequest fetch;
+    fetch.replica_state.replica_id = NodeId{100};
+    fetch.max_wait_ms = 500;
+    auto& topic = fetch.topics.push_back(arena);
+    topic.topic_id = metadata_topic_id;
+    auto& partition = topic.partitions.push_back(arena);
+    partition.current_leader_epoch = partition.last_fetched_epoch = Epoch{1};
+    partition.fetch_offset = Offset{100};
+    partition.high_watermark = Offset{high_watermark};
+    machine.ask(1, fetch);
+    const std::string offset = std::to_string(candidate_end);
+    EXPECT_TRUE(run_peer_command(
+        machine, "vote", {{"conn", "6"}, {"from", "3"}, {"epoch", "2"}, {"offset", offset}, {"last-epoch", "1"}}));
+    machine.finish_all_writes();
+    return machine.answer<messages::VoteResponse>(6).value().topics[0].partitions[0].vote_granted;
+  };
+  EXPECT_TRUE(gets_vote(100, 100));
+  EXPECT_FALSE(gets_vote(100, 99));
+  EXPECT_FALSE(gets_vote(-1, 99));
+  EXPECT_TRUE(gets_vote(90, 90)) << "Java's leader has sent uncommitted records";
+  EXPECT_FALSE(gets_vote(90, 89));
 }
 
 }  // namespace

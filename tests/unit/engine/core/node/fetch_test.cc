@@ -218,7 +218,7 @@ TEST_F(Fetch, AReplicaWithADivergingLogGetsTheDivergingEpoch) {  // cases.md row
   EXPECT_EQ(answered()->diverging_epoch.epoch, epoch());
   EXPECT_EQ(answered()->diverging_epoch.end_offset.value, end());
 
-  FetchRequest unknown_epoch = request(5);
+  FetchRequest unknown_epoch = request(5, 0);
   partition_of(unknown_epoch).last_fetched_epoch = Epoch{0};
   machine.ask(1, unknown_epoch);
   EXPECT_EQ(answered()->diverging_epoch.epoch, Epoch{0});

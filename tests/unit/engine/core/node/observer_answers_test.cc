@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "engine/core/control/quorum/self_registration.h"
 #include "engine/core/shards/observer_fetches.h"
 #include "schemas/messages/fetch_request.h"
 #include "tests/node_machine/machine.h"
@@ -118,7 +119,12 @@ class ObserverAnswers : public ::testing::Test {
 TEST_F(ObserverAnswers, ABrokerThatWasAheadIsLeftToTheController) {
   const std::int64_t ahead = end() + 2;
   EXPECT_FALSE(ask(1, request(ahead, ahead)));
-  for (int i = 0; i < 4; ++i) write();
+  for (int id = 5; id < 9; ++id) {  // there are no no-ops now
+    NodeConfig other = machine.config;
+    other.node_id = NodeId{id};
+    machine.ask(9, registration_of_self(other, arena));
+    write();
+  }
   ASSERT_GT(last_news.high_watermark, Offset{ahead});
   EXPECT_FALSE(ask_shard(2, request(ahead, ahead)));
   ask(3, request(0, -1));  // the operator has removed the broker's copy
