@@ -15,7 +15,7 @@ namespace {
 
 constexpr int broker_patience_ms = 3000;
 constexpr std::size_t brokers_asked_at_once = 64;
-// From this version on, a broker refuses a request that names another cluster or node.
+// From this version on, a broker refuses a request that names another cluster or node, except before a login.
 constexpr std::int16_t first_with_identity = 5;
 constexpr std::int16_t first_with_features = 3;
 

@@ -55,21 +55,18 @@ void check_brokers_ahead(const std::vector<std::string>& waived, Plan& plan) {
       loss, furthest->broker.value, fmt::join(ahead, ",")));
 }
 
-// Controllers on old or empty disks write a history of their own, which can be longer than that of the brokers.
+// A running broker is normally at the end of the log. Controllers on old or empty disks can have written a longer
+// history of their own. And before a login, a broker does not check that it is the one that was asked for.
 void warn_if_no_broker_has_followed(Plan& plan) {
   constexpr std::int64_t records_of_an_election = 3;
-  const Copy& newest = plan.newest();
-  const auto has_more_than_an_election = [&](const core::EpochStart& epoch) {
-    return newest.end.value - epoch.start.value > records_of_an_election;
-  };
-  const auto last = std::ranges::find_if(newest.epochs.rbegin(), newest.epochs.rend(), has_more_than_an_election);
   const auto furthest = std::ranges::max_element(plan.brokers, {}, &BrokerAnswer::end);
-  if (last == newest.epochs.rend() || furthest == plan.brokers.end() || !furthest->end || furthest->end > last->start)
-    return;
+  if (furthest == plan.brokers.end() || !furthest->end) return;
+  const std::int64_t gap = plan.newest().end.value - furthest->end.value_or(no_offset).value;
+  if (gap <= records_of_an_election) return;
   plan.warnings.push_back(fmt::format(
-      "No broker that answers has a record of epoch {} of the newest copy. If controllers have run on old or empty "
-      "disks, this copy has the wrong history. Add the copy of broker {} to compare them.",
-      last->epoch.value, furthest->broker.value));
+      "No broker that answers has the last {} of the newest copy. The copy may be from controllers that have run on "
+      "old or empty disks, or {} may belong to another cluster. Add the copy of broker {} to compare them.",
+      counted(static_cast<std::size_t>(gap), "record"), furthest->address, furthest->broker.value));
 }
 
 void check_silent_brokers(const core::Image& image, const std::vector<Listing>& listings,

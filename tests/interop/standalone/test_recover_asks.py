@@ -88,7 +88,7 @@ def test_a_history_that_no_broker_has_followed_gets_a_warning(cluster, brokers):
     succeed(*recover)
     register(node.start().wait_ready(), brokers, (2, 3, 4))
     kill(node)
-    assert "No broker that answers has a record of epoch" in str(succeed(*recover, "--dry-run")["warnings"])
+    assert "No broker that answers has the last" in str(succeed(*recover, "--dry-run")["warnings"])
 
 
 def test_a_folder_stands_for_its_copies(cluster, brokers, tmp_path):
