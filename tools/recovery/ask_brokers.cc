@@ -31,7 +31,7 @@ class Asker {
   BrokerAnswer ask(const core::BrokerRegistration& broker) {
     BrokerAnswer answer{broker.id, std::nullopt, {}, {}};
     std::vector<core::Endpoint> endpoints = broker.endpoints;
-    std::ranges::stable_partition(endpoints, [](const core::Endpoint& each) { return !is_encrypted(each); });
+    std::ranges::partition(endpoints, [](const core::Endpoint& each) { return !is_encrypted(each); });
     for (const core::Endpoint& endpoint : endpoints) {
       if (config::is_wildcard(endpoint.host)) continue;
       const auto end = ask_at(broker.id, endpoint);
