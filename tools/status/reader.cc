@@ -85,7 +85,8 @@ std::expected<Report, std::string> StatusReader::choose() {
     if (is_active) break;
   }
   if (!chosen) return std::unexpected(options_.with_sources(problems));
-  std::ranges::stable_partition(addresses_, [&](const std::string& address) { return address == chosen->address; });
+  if (const auto found = std::ranges::find(addresses_, chosen->address); found != addresses_.end())
+    std::rotate(addresses_.begin(), found, found + 1);
   return std::move(*chosen);
 }
 
