@@ -1,39 +1,113 @@
-// A hash table of pointers that grows without a long pause. A std::unordered_map moves all its entries when it grows.
-// This table consists of many of them, so that one insertion moves only a small share of the entries. It cannot be
-// iterated, because its order is not deterministic. Owner: engine/core/image. Runs on shard 0.
+// A hash table of pointers to objects that contain their own key. With a large table, a lookup mostly waits for memory,
+// so the entries are in flat arrays (linear probing), and each has the hash of its key: a lookup then needs one cache
+// line, and reads an object only if the hashes are equal. To grow without a long pause, the table consists of many
+// arrays, so that one insertion moves only a small share of the entries.
+// It cannot be iterated, because its order is not deterministic. Owner: engine/core/image. Runs on shard 0.
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
-#include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "engine/core/image/garbage.h"
 
 namespace hayward::core {
 
-template <class Key, class Value>
+// `key_of` is the member of Value that has the key. It must not change while the value is in the table.
+template <class Key, class Value, auto key_of>
 class LookupTable {
  public:
   // Returns nullptr if there is no such key.
   Value* find(const Key& key) const {
-    const auto& part = parts_[part_of(key)];
-    const auto at = part.find(key);
-    return at == part.end() ? nullptr : at->second;
+    const std::uint64_t hash = hash_of(key);
+    const Part& part = parts_[hash % part_count];
+    if (part.entries.empty()) return nullptr;
+    for (std::size_t at = part.home(hash);; at = part.after(at)) {
+      const Entry& entry = part.entries[at];
+      if (entry.value == nullptr || (entry.hash == hash && Key(entry.value->*key_of) == key)) return entry.value;
+    }
   }
-  void insert(const Key& key, Value* value) { parts_[part_of(key)][key] = value; }
-  void erase(const Key& key) { parts_[part_of(key)].erase(key); }
+
+  // No value in the table may have the same key.
+  void insert(Value* value) {
+    const std::uint64_t hash = hash_of(Key(value->*key_of));
+    Part& part = parts_[hash % part_count];
+    if (4 * ++part.size > 3 * part.entries.size()) part.grow();
+    part.put({hash, value});
+  }
+
+  // The value must be in the table.
+  void erase(const Value* value) {
+    const std::uint64_t hash = hash_of(Key(value->*key_of));
+    Part& part = parts_[hash % part_count];
+    std::size_t at = part.home(hash);
+    while (part.entries[at].value != value) at = part.after(at);
+    part.close_gap(at);
+    --part.size;
+  }
 
   void discard(Garbage& garbage) {
-    for (std::size_t i = 0; i < part_count; ++i) garbage.add(std::exchange(parts_[i], {}));
+    constexpr std::size_t entries_per_unit = 256;
+    for (Part& part : parts_) {
+      const std::size_t cost = part.entries.size() / entries_per_unit + 1;
+      std::vector<Part> alone;
+      if (!part.entries.empty()) alone.push_back(std::exchange(part, {}));
+      garbage.add(std::move(alone), cost);
+    }
+  }
+
+  std::size_t heap_bytes() const {
+    std::size_t bytes = 0;
+    for (const Part& part : parts_) bytes += part.entries.size() * sizeof(Entry);
+    return bytes;
   }
 
  private:
   static constexpr std::size_t part_count = 128;
-  static std::size_t part_of(const Key& key) { return std::hash<Key>{}(key) % part_count; }
 
-  std::array<std::unordered_map<Key, Value*>, part_count> parts_;
+  struct Entry {
+    std::uint64_t hash = 0;
+    Value* value = nullptr;  // nullptr: the place is free
+  };
+
+  struct Part {
+    std::vector<Entry> entries;  // a power of two of them, of which at least a quarter is free
+    std::size_t size = 0;
+
+    std::size_t home(std::uint64_t hash) const { return hash >> (std::countl_zero(entries.size()) + 1); }
+    std::size_t after(std::size_t at) const { return (at + 1) & (entries.size() - 1); }
+    std::size_t distance(std::size_t from, std::size_t to) const { return (to - from) & (entries.size() - 1); }
+
+    void put(Entry entry) {
+      std::size_t at = home(entry.hash);
+      while (entries[at].value != nullptr) at = after(at);
+      entries[at] = entry;
+    }
+    void grow() {
+      std::vector<Entry> old(std::max<std::size_t>(4, 2 * entries.size()));
+      old.swap(entries);
+      for (const Entry& entry : old) {
+        if (entry.value != nullptr) put(entry);
+      }
+    }
+    // A lookup ends at the first free place. So each later entry that had to pass the gap moves into it.
+    void close_gap(std::size_t gap) {
+      for (std::size_t at = after(gap); entries[at].value != nullptr; at = after(at)) {
+        if (distance(home(entries[at].hash), at) >= distance(gap, at)) entries[std::exchange(gap, at)] = entries[at];
+      }
+      entries[gap] = {};
+    }
+  };
+
+  // The low bits choose the part, and the high bits the place. The factor is 2^64 divided by the golden ratio.
+  static std::uint64_t hash_of(const Key& key) { return std::hash<Key>{}(key) * 0x9E3779B97F4A7C15ULL; }
+
+  std::array<Part, part_count> parts_;
 };
 
 }  // namespace hayward::core

@@ -93,12 +93,15 @@ bool SlotSet::erase(std::uint32_t slot) {
 bool SlotSet::contains(std::uint32_t slot) const { return at_or_after(slot) == slot; }
 
 std::optional<std::uint32_t> SlotSet::at_or_after(std::uint32_t slot) const {
-  if (chunks_.empty()) return std::nullopt;
+  const Iterator found = lower_bound(slot);
+  return found == end() ? std::nullopt : std::optional(*found);
+}
+
+SlotSet::Iterator SlotSet::lower_bound(std::uint32_t slot) const {
+  if (chunks_.empty()) return end();
   const std::size_t at = chunk_of(slot);
   const std::size_t position = chunks_[at].position(slot);
-  if (position < chunks_[at].lows.size()) return chunks_[at][position];
-  if (at + 1 == chunks_.size()) return std::nullopt;
-  return chunks_[at + 1][0];
+  return position < chunks_[at].lows.size() ? Iterator(&chunks_, at, position) : Iterator(&chunks_, at + 1);
 }
 
 std::size_t SlotSet::heap_bytes() const {

@@ -56,13 +56,16 @@ class SlotSet {
 
    private:
     friend class SlotSet;
-    Iterator(const std::vector<Chunk>* chunks, std::size_t chunk) : chunks_(chunks), chunk_(chunk) {}
+    Iterator(const std::vector<Chunk>* chunks, std::size_t chunk, std::size_t at = 0)
+        : chunks_(chunks), chunk_(chunk), at_(at) {}
     const std::vector<Chunk>* chunks_ = nullptr;
     std::size_t chunk_ = 0;
     std::size_t at_ = 0;
   };
   Iterator begin() const { return {&chunks_, 0}; }
   Iterator end() const { return {&chunks_, chunks_.size()}; }
+  // The position of the lowest member that is not below `slot`.
+  Iterator lower_bound(std::uint32_t slot) const;
 
   std::size_t heap_bytes() const;
 

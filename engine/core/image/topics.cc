@@ -7,17 +7,6 @@
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core {
-namespace {
-
-bool may_collide(std::string_view name) { return name.find_first_of("._") != std::string_view::npos; }
-
-std::string unified(std::string_view name) {
-  std::string text(name);
-  std::ranges::replace(text, '.', '_');
-  return text;
-}
-
-}  // namespace
 
 const Topic* Topics::find(TopicId id) const {
   if (recent_ == nullptr || recent_->id != id) recent_ = by_id_.find(id);
@@ -52,12 +41,6 @@ const Partition* Topics::partition(const Topic& topic, PartitionIndex index) con
 const Partition* Topics::partition(TopicId id, PartitionIndex index) const {
   const Topic* topic = find(id);
   return topic ? partition(*topic, index) : nullptr;
-}
-
-const std::string* Topics::colliding_name(std::string_view name) const {
-  if (!may_collide(name)) return nullptr;
-  const auto at = collisions_.find(unified(name));
-  return at == collisions_.end() ? nullptr : &*at->second.begin();
 }
 
 std::uint32_t Topics::add_partition(Partition&& partition) {
@@ -101,9 +84,9 @@ void Topics::attach(TopicOrdinal ordinal, DetachedTopic&& from) {
   topic.id = from.id;
   topic.name = std::move(from.name);
   topic.ordinal = ordinal;
-  by_id_.insert(topic.id, &topic);
-  by_name_.insert(topic.name, &topic);
-  if (may_collide(topic.name)) collisions_[unified(topic.name)].insert(topic.name);
+  by_id_.insert(&topic);
+  by_name_.insert(&topic);
+  collisions_.add(topic);
   next_ordinal_ = std::max(next_ordinal_, ordinal + 1);
 }
 
@@ -114,13 +97,9 @@ std::unique_ptr<DetachedTopic> Topics::detach(TopicOrdinal ordinal) {
   auto taken = std::make_unique<DetachedTopic>();
   taken->id = topic.id;
   HAYWARD_ASSERT(topic.slots.empty(), "the partitions are removed before their topic");
-  by_id_.erase(topic.id);
-  by_name_.erase(topic.name);
-  if (may_collide(topic.name)) {
-    const auto names = collisions_.find(unified(topic.name));
-    names->second.erase(topic.name);
-    if (names->second.empty()) collisions_.erase(names);
-  }
+  by_id_.erase(&topic);
+  by_name_.erase(&topic);
+  collisions_.remove(topic);
   taken->name = std::move(topic.name);
   recent_ = nullptr;
   topics_.erase(at);
@@ -147,8 +126,8 @@ void Topics::exchange_partition(TopicOrdinal ordinal, PartitionIndex index, std:
 
 void Topics::discard(Garbage& garbage) {
   garbage.add(std::move(chunks_), chunk_size);
-  garbage.add(std::move(topics_));  // freed after by_name_, whose keys point into it
-  garbage.add(std::move(collisions_));
+  garbage.add(std::move(topics_));
+  collisions_.discard(garbage);
   by_id_.discard(garbage);
   by_name_.discard(garbage);
 }
@@ -156,11 +135,12 @@ void Topics::discard(Garbage& garbage) {
 std::size_t Topics::memory_bytes() const {
   constexpr std::size_t map_node = 40;  // estimated bytes per map entry for pointers, hash and allocator overhead
   std::size_t bytes = chunks_.size() * chunk_size * sizeof(Partition) + chunks_.capacity() * sizeof(chunks_[0]) +
-                      free_slots_.size() * sizeof(std::uint32_t) + indexes_.heap_bytes();
+                      free_slots_.size() * sizeof(std::uint32_t) + indexes_.heap_bytes() + by_id_.heap_bytes() +
+                      by_name_.heap_bytes();
   for (std::uint32_t slot = 0; slot < slots_used_; ++slot) bytes += at_slot(slot).heap_bytes();
   for (const auto& [ordinal, topic] : topics_) {
     bytes += sizeof(ordinal) + sizeof(topic) + topic.name.capacity() + topic.slots.capacity() * sizeof(std::uint32_t) +
-             3 * map_node + sizeof(TopicId) + sizeof(std::string_view);
+             map_node;
   }
   return bytes;
 }

@@ -18,16 +18,11 @@
 #include "engine/core/image/partition.h"
 #include "engine/core/image/partition_index.h"
 #include "engine/core/image/slot_set.h"
+#include "engine/core/image/topic.h"
+#include "engine/core/image/topic_collisions.h"
 #include "schemas/runtime/ids.h"
 
 namespace hayward::core {
-
-struct Topic {
-  TopicId id;
-  std::string name;
-  TopicOrdinal ordinal = 0;
-  std::vector<std::uint32_t> slots;  // the partitions in ascending order of index; use Topics::partition for lookups
-};
 
 // A topic without partitions while it is not in the image: before the topic is added, or after it was removed.
 struct DetachedTopic {
@@ -74,6 +69,7 @@ class PartitionRange {
   // Returns the first slot in this range that is not below `slot`. Work that is done in slices creates a new range for
   // each slice, and calls this function to continue where the previous slice ended.
   std::optional<std::uint32_t> next_slot(std::uint32_t slot) const { return slots_->at_or_after(slot); }
+  const SlotSet& slots() const { return *slots_; }
 
  private:
   const Topics* topics_;
@@ -114,7 +110,7 @@ class Topics {
 
   // Returns the name of a topic that has the same metric name as `name`, or nullptr. Metric names contain '_' instead
   // of '.'.
-  const std::string* colliding_name(std::string_view name) const;
+  const std::string* colliding_name(std::string_view name) const { return collisions_.find(name); }
 
   const PartitionIndexes& indexes() const { return indexes_; }
   // The approximate memory use of topics, partitions and indexes.
@@ -145,10 +141,9 @@ class Topics {
   std::map<TopicOrdinal, Topic> topics_;
   // The topic of the last lookup, or nullptr. Records and partitions of one topic mostly follow each other.
   mutable Topic* recent_ = nullptr;
-  LookupTable<TopicId, Topic> by_id_;
-  LookupTable<std::string_view, Topic> by_name_;  // the keys point to Topic::name
-  // The topic names that contain '.' or '_', grouped by metric name. The metric name has '_' instead of each '.'.
-  std::map<std::string, std::set<std::string>, std::less<>> collisions_;
+  LookupTable<TopicId, Topic, &Topic::id> by_id_;
+  LookupTable<std::string_view, Topic, &Topic::name> by_name_;
+  TopicCollisions collisions_;
   std::vector<std::unique_ptr<Partition[]>> chunks_;
   std::deque<std::uint32_t> free_slots_;
   std::uint32_t slots_used_ = 0;
