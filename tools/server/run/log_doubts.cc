@@ -74,6 +74,7 @@ void LogDoubts::loaded(std::size_t most) {
   loading_ = false;
   doubts_.clear();
   topic_names_.clear();
+  unsorted_topics_ = {};
 }
 
 void LogDoubts::follow(MonoTime now, const core::Effects& effects) {
@@ -143,7 +144,8 @@ void LogDoubts::read_record(const records::Frame& frame) {
             doubt_about(r, scope_));
       });
     case topic:
-      if (loading_) with(type_identity<TopicRecord>{}, [&](const auto& r) { topic_names_[r.topic_id] = r.name; });
+      if (loading_)
+        with(type_identity<TopicRecord>{}, [&](const auto& r) { unsorted_topics_.emplace_back(r.topic_id, r.name); });
       return;
     case remove_topic:
       return with(type_identity<RemoveTopicRecord>{}, [&](const auto& r) { forget_topic(r.topic_id); });
@@ -153,6 +155,10 @@ void LogDoubts::read_record(const records::Frame& frame) {
 
 // The configs of a topic go with it, without records of their own.
 void LogDoubts::forget_topic(TopicId id) {
+  const std::string any_topic = config_resource(std::to_underlying(core::ConfigResourceType::topic), "");
+  const auto first = doubts_.lower_bound({records::RecordType::config, any_topic, ""});
+  if (first == doubts_.end() || !std::get<1>(first->first).starts_with(any_topic)) return;
+  for (auto& [topic, topic_name] : std::exchange(unsorted_topics_, {})) topic_names_[topic] = std::move(topic_name);
   const auto name = topic_names_.extract(id);
   if (!name) return;
   const std::string resource = config_resource(std::to_underlying(core::ConfigResourceType::topic), name.mapped());

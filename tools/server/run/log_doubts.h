@@ -8,10 +8,12 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "engine/base/time.h"
@@ -56,6 +58,8 @@ class LogDoubts {
   bool loading_ = true;
   std::map<Place, Doubt> doubts_;               // only while loading
   std::map<TopicId, std::string> topic_names_;  // only while loading
+  // Sorting all names would take a third of a start. They move to topic_names_ only if a deletion can end a doubt.
+  std::deque<std::pair<TopicId, std::string>> unsorted_topics_;
 
   Buffer snapshot_rest_;  // the beginning of a batch whose end is in the next part of the leader's snapshot
   MonoTime hour_began_{0};

@@ -147,6 +147,18 @@ TEST_F(LogDoubtsTest, WhatWasDeletedIsNotNamed) {
   EXPECT_TRUE(text.contains("kept") && !text.contains("gone")) << text;
 }
 
+TEST_F(LogDoubtsTest, ADeletionEndsOnlyTheDoubtsOfItsOwnTopic) {
+  const auto created = [](std::string_view name, std::uint64_t id) {
+    return records::TopicRecord{name, TopicId{Uuid{1, id}}};
+  };
+  const auto removed = [](std::uint64_t id) { return records::RemoveTopicRecord{TopicId{Uuid{1, id}}}; };
+  // The first deletion comes before any doubt, and its name and id are used again.
+  const std::string text =
+      named(created("t", 1), removed(1), created("t", 2), setting(topic, "t", "kept"), created("u", 1),
+            setting(topic, "u", "gone"), removed(1), created("v", 3), setting(topic, "v", "gone"), removed(3));
+  EXPECT_TRUE(text.contains("kept") && !text.contains("gone")) << text;
+}
+
 TEST_F(LogDoubtsTest, ManyRecordsGiveFewLinesAndHideNoSevereOne) {
   for (std::uint64_t id = 0; id < 1000; ++id) doubts.load_batch(batch_of(deny(id, "name")));
   doubts.loaded(5);
