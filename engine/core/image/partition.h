@@ -76,6 +76,12 @@ class Partition {
     if (is_large_) free_large();
   }
 
+  // Asks the processor to load this object into its cache.
+  void prefetch() const {
+    __builtin_prefetch(&topic);
+    __builtin_prefetch(&directories_.back());
+  }
+
   // The memory that this partition uses on the heap. The size of the object itself is not included.
   std::size_t heap_bytes() const;
 

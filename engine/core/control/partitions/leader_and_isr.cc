@@ -1,10 +1,10 @@
 #include "engine/core/control/partitions/leader_and_isr.h"
 
 #include <algorithm>
-#include <functional>
-#include <queue>
 #include <utility>
 #include <vector>
+
+#include "engine/core/image/slot_union.h"
 
 namespace hayward::core {
 namespace {
@@ -20,35 +20,6 @@ std::vector<PartitionRange> affected_partitions(const ChangedBrokers& brokers, c
   for (NodeId broker : brokers.to_add) ranges.push_back(topics.leaderless_of(broker));
   return ranges;
 }
-
-// Iterates over all partitions that are in at least one of several ranges. Visits each partition once, in ascending
-// order of slot (the position of a partition in the image).
-class UnionIterator {
- public:
-  UnionIterator(std::vector<PartitionRange> ranges, std::uint32_t from) : ranges_(std::move(ranges)) {
-    for (std::size_t i = 0; i < ranges_.size(); ++i) push(i, from);
-  }
-  // The slot of the current partition; nullopt after the last one.
-  std::optional<std::uint32_t> slot() const {
-    return next_.empty() ? std::nullopt : std::optional(static_cast<std::uint32_t>(next_.top() >> 32));
-  }
-  void advance() {
-    for (const std::uint32_t current = *slot(); slot() == current;) {
-      const auto range = static_cast<std::uint32_t>(next_.top());
-      next_.pop();
-      push(range, current + 1);
-    }
-  }
-
- private:
-  void push(std::size_t range, std::uint32_t from) {
-    if (const auto next = ranges_[range].next_slot(from)) next_.push(std::uint64_t{*next} << 32 | range);
-  }
-
-  std::vector<PartitionRange> ranges_;
-  // For each range that has partitions left: the next slot in the upper half, and the number of the range below it.
-  std::priority_queue<std::uint64_t, std::vector<std::uint64_t>, std::greater<>> next_;
-};
 
 // Returns the member that stays in the ISR when one operation would remove all members. Without ELR an ISR is never
 // empty (invariant C3). The leader stays, because it may have records that the other members lack.
@@ -67,14 +38,19 @@ void elect(const Partition& partition, Election election, PartitionChanges& chan
 // Calls `visit` for at most `max_partitions` of the partitions in `ranges`, beginning at slot `from` of the image.
 // Returns the slot of the next partition, or nullopt after the last one.
 template <class Visit>
-std::optional<std::uint32_t> visit_slice(std::vector<PartitionRange> ranges, std::uint32_t from,
+std::optional<std::uint32_t> visit_slice(const std::vector<PartitionRange>& ranges, std::uint32_t from,
                                          std::size_t max_partitions, const PartitionChanges& changes, Visit&& visit) {
-  UnionIterator partitions(std::move(ranges), from);
-  for (std::size_t visited = 0; partitions.slot() && visited < max_partitions; ++visited) {
-    visit(changes.topics().at_slot(*partitions.slot()));
-    partitions.advance();
+  SlotUnion slots;
+  for (const PartitionRange& range : ranges) slots.add(range.slots(), from);
+  std::optional<std::uint32_t> slot = slots.next();
+  for (std::size_t visited = 0; slot && visited < max_partitions; ++visited) {
+    const Partition& partition = changes.topics().at_slot(*slot);
+    slot = slots.next();
+    // The partitions of a few brokers are far apart in memory, so the next one is loaded while this one is decided.
+    if (slot) changes.topics().at_slot(*slot).prefetch();
+    visit(partition);
   }
-  return partitions.slot();
+  return slot;
 }
 
 }  // namespace
@@ -100,7 +76,7 @@ std::optional<std::uint32_t> replace_leaders(const ChangedBrokers& group, const 
                                              PartitionChanges& changes) {
   std::vector<PartitionRange> led;
   for (NodeId broker : group.to_remove) led.push_back(changes.topics().led_by(broker));
-  return visit_slice(std::move(led), from, max_partitions, changes,
+  return visit_slice(led, from, max_partitions, changes,
                      [&](const Partition& partition) { update_leader_and_isr(partition, brokers, changes); });
 }
 

@@ -7,6 +7,13 @@
 #include "engine/core/image/replay.h"
 
 namespace hayward::core {
+namespace {
+
+bool has_room_in_epochs(const Partition& partition) {
+  return partition.partition_epoch.value < INT32_MAX && partition.leader_epoch.value < INT32_MAX;
+}
+
+}  // namespace
 
 PartitionChanges::PartitionChanges(const HandlerContext& context, RecordList& records)
     : context_(context), records_(records), configs_(broker_layers(context)) {}
@@ -44,6 +51,10 @@ std::int64_t PartitionChanges::leaderships(NodeId broker) const {
 bool PartitionChanges::add(const Partition& partition, PartitionChangeBuilder& builder) {
   const records::PartitionChangeRecord* record = builder.build();
   if (record == nullptr) return false;
+  if (!keeps_changes_ && !context_.config.spread_leaders && has_room_in_epochs(partition)) {
+    records_.add(*record);
+    return true;
+  }
   auto after = merge(now(partition), *record);
   if (!after) return false;  // an epoch of the partition has reached its maximum: no change is possible any more
   records_.add(*record);
