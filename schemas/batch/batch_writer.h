@@ -31,6 +31,9 @@ class BatchBuilder {
     end_record(writer);
   }
 
+  // Makes room for a batch of this size, so that adding records does not move the earlier ones.
+  void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
+
   bool empty() const { return count_ == 0; }
   std::int32_t count() const { return count_; }
   // The number of bytes of the batch so far, including the header.

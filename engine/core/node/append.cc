@@ -96,10 +96,19 @@ std::expected<bool, Unstorable> begin_replay(NodeState& node, std::span<const By
   return complete;
 }
 
+std::size_t usual_batch_size(std::span<const Bytes> frames) {
+  constexpr std::size_t usual_overhead = 10;  // enough for a record below 8 KiB
+  std::size_t bytes = batch_format::records_at;
+  for (const Bytes frame : frames.first(std::min(frames.size(), max_records_per_batch)))
+    bytes += frame.size() + usual_overhead;
+  return bytes;
+}
+
 void append_replayed(NodeState& node, std::span<const Bytes> frames, bool atomic, const Time& now, Effects& out) {
   if (frames.empty()) return;
   node.events.appended();
   BatchBuilder batch(node.raft.log.end(), node.raft.quorum.epoch(), now.wall_ms);
+  batch.reserve(std::min(usual_batch_size(frames), largest_batch(node)));
   for (const Bytes frame : frames) {
     const bool full = static_cast<std::size_t>(batch.count()) == max_records_per_batch ||
                       batch.size() + batch.size_of_next(frame.size()) > largest_batch(node);

@@ -40,7 +40,9 @@ void SnapshotBatches::make_room(std::size_t size) {
                  batch_->size() + batch_->size_of_next(size) > max_batch_bytes)) {
     finish_batch();
   }
-  if (!batch_) batch_.emplace(next_offset_, meta_.epoch, meta_.now_wall_ms);
+  if (batch_) return;
+  batch_.emplace(next_offset_, meta_.epoch, meta_.now_wall_ms);
+  if (!batches_.empty()) batch_->reserve(batches_.back().size());  // neighbouring batches mostly have the same size
 }
 
 void SnapshotBatches::finish_batch() {

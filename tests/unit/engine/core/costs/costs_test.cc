@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include "engine/core/shards/shard_leases.h"
+#include "schemas/records/topic_record.h"
 #include "tests/hostile/meter.h"
 #include "tests/unit/engine/core/node/broker_slices.h"
 
@@ -62,6 +63,40 @@ TEST_P(Costs, FencingAllBrokers) {
             image().topics().partition_count() + all.size());
   EXPECT_LE(per_partition(hostile::cost().allocations), 6U);
   EXPECT_LE(per_partition(image().topics().memory_bytes()), 145U);
+}
+
+TEST_P(Costs, LoadingATopic) {
+  const auto count = 50 * static_cast<std::uint64_t>(GetParam());
+  Image loaded;
+  loaded.set_committed(Offset{INT64_MAX});
+  hostile::reset_meter();
+  for (std::uint64_t i = 0; i < count; ++i) {
+    const std::string name = "a.b_" + std::to_string(i);  // such a name can also collide with others
+    Buffer frame;
+    records::append_frame(frame, records::TopicRecord{name, TopicId{Uuid{7, i}}}, 0);
+    hostile::begin_measuring();
+    const bool replayed = loaded.replay(frame, Offset{0}, ReplaySource::snapshot).has_value();
+    hostile::end_measuring();
+    ASSERT_TRUE(replayed);
+  }
+  EXPECT_LE(hostile::cost().allocations / count, 2U);
+}
+
+TEST_P(Costs, NoSnapshotBeginsUntilTheBrokersAreFenced) {
+  fill(3);
+  machine.config.snapshot_bytes = 1;
+  machine.config.static_configs["metadata.log.max.record.bytes.between.snapshots"] = "1";
+  machine.restart_and_start();
+  finish();
+  const std::size_t before = machine.disk.snapshots.size();
+  std::vector<std::int32_t> all(static_cast<std::size_t>(GetParam()));
+  std::iota(all.begin(), all.end(), 1);
+  expire(all);
+  finish();
+  finish();
+  ASSERT_TRUE(broker(1).fenced);
+  ASSERT_EQ(machine.disk.snapshots.size(), before + 1);
+  EXPECT_EQ(machine.disk.snapshots.back().id.end, machine.disk.end());
 }
 
 TEST_P(Costs, FourReplicasNeedNoHeap) {
