@@ -20,9 +20,8 @@ def resident_mb(pid) -> float:
 
 
 def cpu_s(pid) -> float:
-    """User and system time of all threads; /proc counts in ticks of 10 ms."""
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / TICKS_PER_S
+    """Reads the CPU clock of the process, whose id Linux derives from the pid. /proc has only steps of 10 ms."""
+    return time.clock_gettime(~pid << 3 | 2)
 
 
 class CpuClock:
@@ -38,11 +37,11 @@ class CpuClock:
         return used / seconds
 
 
-def wait_idle(pid: int, timeout_s: int = 30) -> None:
+def wait_idle(pid: int, timeout_s: int = 30, window_s: float = 0.5) -> None:
     """Waits until a process has finished its background work, for example until Java has compiled its code."""
-    for _ in range(2 * timeout_s):
+    for _ in range(round(timeout_s / window_s)):
         clock = CpuClock(pid)
-        time.sleep(0.5)
+        time.sleep(window_s)
         if clock.share() < 0.2:
             return
 

@@ -4,6 +4,7 @@ import math
 import time
 from typing import Any
 
+from bench import watch
 from bench.scaling import crowd, lab, messages
 from bench.scaling.lab import Lab
 from tests.harness import wire
@@ -96,3 +97,27 @@ def acls(at: Lab, size: int) -> None:
         at.note("ACLs.create", size, 1000 * (time.monotonic() - begun))
         lab.settle(server)
         at.restart(server, "ACLs", size)
+
+
+def describe_acls(at: Lab, size: int) -> None:
+    """One client asks for all ACLs, again and again. Java's first ten answers are a warm-up."""
+    def describe() -> crowd.Script:
+        begun = time.monotonic()
+        found.append(messages.described_resources((yield messages.describe_acls())))
+        took_ms.append(1000 * (time.monotonic() - begun))
+
+    found: list[int] = []
+    took_ms: list[float] = []
+    with at.server(AUTHORIZER) as server:
+        for answer in crowd.ask_all(server.port, map(messages.acls, in_thousands(size)), 2):
+            messages.first_succeeded(answer)
+        while found.count(size) < (10 if at.kind == "java" else 1):  # Java's authorizer learns of an ACL after the response
+            crowd.run(server.port, [describe()], kept_bytes=200)
+        lab.settle(server)
+        watch.wait_idle(server.process.pid, 5, 0.2)
+        count, cpu_s = 2 * at.sizes.repeats - 1, lab.cpu_s(server)
+        for _ in range(count):
+            crowd.run(server.port, [describe()], kept_bytes=200)
+        at.note("ACLs.describe_cpu", size, 1000 * (lab.cpu_s(server) - cpu_s) / count, count)
+        assert found[-count:] == [size] * count, f"expected {size} ACLs in each response, found {found[-count:]}"
+        at.note_percentile("ACLs.describe", size, took_ms[-count:])

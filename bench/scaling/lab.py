@@ -33,9 +33,11 @@ class Sizes:
     repeats: int = 3
     seconds: float = 4
     minutes: float = 0.1
+    crashed_replicas: int = 50_000
+    described_acls: int = 150_000
 
 
-TINY = Sizes((200, 400), (5, 20), (100,), (100,), 200, 1000, 10, 10, 1, 0.5, 0.02)
+TINY = Sizes((200, 400), (5, 20), (100,), (100,), 200, 1000, 10, 10, 1, 0.5, 0.02, 300, 100)
 
 
 class Build(processes.Hayward):
@@ -132,8 +134,7 @@ class Lab:
 
 
 def cpu_s(server: Any) -> float:
-    """Reads the CPU clock of the process, whose id Linux derives from the pid. /proc has only steps of 10 ms."""
-    return time.clock_gettime(~server.process.pid << 3 | 2)
+    return watch.cpu_s(server.process.pid)
 
 
 def proc_number(server: Any, file: str, key: str) -> int:

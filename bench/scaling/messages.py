@@ -87,6 +87,18 @@ def acls(numbers: Iterable[int], delete: bool = False) -> bytes:
     return wire.frame((31 if delete else 30, 3), array(entries) + b"\0")
 
 
+def describe_acls() -> bytes:
+    """The filter matches all ACLs."""
+    return wire.frame((29, 3), b"\1\0\1\0\0\1\1\0")
+
+
+def described_resources(answer: bytes) -> int:
+    """The number of resources with ACLs. The beginning of the response is enough."""
+    reader = succeeded(body(answer))
+    reader.text()
+    return reader.varint() - 1
+
+
 def alter_partitions(topic: bytes, partitions: int, isr: list[tuple[int, int]], partition_epoch: int) -> bytes:
     """`isr` has the ids and epochs of brokers, the leader first."""
     change = struct.pack(">i", 0) + array(struct.pack(">iq", *member) for member in isr) + struct.pack(">bi", 0, partition_epoch)

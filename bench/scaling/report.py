@@ -2,14 +2,19 @@
 import json
 import math
 import pathlib
+import statistics
 from typing import Any
 
-from bench import results, svg
+from bench import busy, results, svg
 
 KINDS = {"hayward": "Hayward", "baseline": "baseline", "java": "Java, linger 0", "floor": "floor"}
 RESTART = {"restart": "restart (ms)", "restart_cpu": "restart (ms of CPU)", "resident": "resident after the restart (MB)"}
 FENCE = {"fence": "fence all brokers (ms)", "fence_cpu": "fence all brokers (ms of CPU)", "peak": "peak while all are fenced (MB)"}
 FILL = {"create": "create them (ms)", **RESTART}
+CRASH_PARTS = {"leaders": "new leaders", "all": "all records"}
+CRASH = {"": "until committed (ms)", "_work": "the same without the detector's wait of 50 ms", "_floor": "floor for the same bytes (ms)",
+         "_ratio": "time without that wait, divided by the floor", "_from_first": "from the first record until committed (ms)",
+         "_size": "size (MB)"}
 BY_UNIT = {
     "partitions": {**FILL, "written": "written to create them (MB)", **FENCE, "heartbeats": "others' heartbeats meanwhile, p99.9 (ms)",
                    "quorum_p50": "three voters: CreateTopics, p50 (ms)", "quorum_p99_9": "three voters: CreateTopics, p99.9 (ms)",
@@ -21,12 +26,18 @@ BY_UNIT = {
                 "fetch_heartbeats_p99": "all fetch, 200 topics/s: heartbeats, p99 (ms)",
                 "fetch_create": "all fetch, 200 topics/s: CreateTopics, p50 (ms)", "fetch_cpu": "all fetch, 200 topics/s: CPU (% of a core)",
                 "download_memory": "all download a snapshot: added memory (MB)", "download_rate": "all download a snapshot (MB/s)",
+                "download_cpu": "all download a snapshot: CPU (us per MB)",
+                "download_client": "all download a snapshot: the client's CPU (% of a core)",
                 "download_size": "size of that snapshot (MB)", "tls_fenced": "failover with mutual TLS: fenced brokers",
                 "tls_connected": "failover with mutual TLS: all connected (ms)", "tls_cpu": "failover with mutual TLS (ms of CPU)",
                 "tls_peak": "failover with mutual TLS: peak (MB)"},
-    "topics": FILL, "ACLs": FILL,
+    "topics": FILL, "ACLs": {**FILL, "describe": "DescribeAcls of all (ms)", "describe_cpu": "DescribeAcls of all (ms of CPU)"},
+    "replicas": {"first": "crash: until the first record is in the leader's log (ms)",
+                 **{part + name: f"crash, {what}: {title}" for part, what in CRASH_PARTS.items() for name, title in CRASH.items()}},
     "sixths": {"leader": "mixed load: the leader's memory (MB)", "follower": "mixed load: a follower's memory (MB)"}}
 TITLES = {"create_one": "CreateTopics, one client, p50 (ms)", "create_many": "CreateTopics, 16 clients (partitions/s)",
+          "create_many_cpu": "CreateTopics, 16 clients: CPU (us per partition)",
+          "create_many_generator": "CreateTopics, 16 clients: the generator's CPU (% of a core)",
           **{f"{unit}.{name}": title for unit, titles in BY_UNIT.items() for name, title in titles.items()}}
 PLOTS = {"partitions": ("create", "restart", "fence", "quorum_p99_9", "resident", "peak"), "brokers": ("create", "fence_cpu", "resident", "peak")}
 WIDTH, HEIGHT, LEFT, RIGHT, TOP, BOTTOM, LEGEND = 400, 230, 65, 45, 30, 45, 30
@@ -38,9 +49,24 @@ def number(value: float) -> str:
     return f"{value:,.0f}" if abs(value) >= 100 else f"{value:.3g}"
 
 
+def of_all_rounds(figures: Figures) -> Figures:
+    """One figure for each name, size and kind. Its value is the median of the rounds."""
+    groups: dict[tuple[str, int, str], Figures] = {}
+    for figure in figures:
+        groups.setdefault((figure["name"], figure["size"], figure["kind"]), []).append(figure)
+    return [{**group[0], "value": statistics.median(f["value"] for f in group), "samples": sum(f["samples"] for f in group),
+             "rounds": [f["value"] for f in group]} for group in groups.values()]
+
+
+def cell(figure: dict[str, Any]) -> str:
+    rounds = figure.get("rounds", [])
+    spread = f"{number(min(rounds))} to {number(max(rounds))}; " if len(rounds) > 1 else ""
+    return f"{number(figure['value'])} ({spread}{figure['samples']:,})"
+
+
 def table(figures: Figures) -> list[str]:
     kinds = [kind for kind in KINDS if any(f["kind"] == kind for f in figures)]
-    cells = {(f["name"], f["size"], f["kind"]): f"{number(f['value'])} ({f['samples']:,})" for f in figures}
+    cells = {(f["name"], f["size"], f["kind"]): cell(f) for f in figures}
     lines = [f"| what | size | {' | '.join(KINDS[kind] for kind in kinds)} |", "|---|--:|" + "--:|" * len(kinds)]
     for name, title in TITLES.items():
         unit = name.rpartition(".")[0]
@@ -94,11 +120,14 @@ def write(out: pathlib.Path, result: dict[str, Any]) -> str:
     """Writes all files, and returns the Markdown text."""
     out.parent.mkdir(parents=True, exist_ok=True)
     sizes = result["conditions"]["sizes"]
-    head = (f"{results.conditions_text('bench/scale.py', result['conditions'])} The number of samples is in brackets. The replication "
+    head = (f"{results.conditions_text('bench/scale.py', result['conditions'])} The number of samples is in brackets. "
+            "After several rounds, a figure is their median, and the brackets also have their range. The replication "
             f"factor is 3. While the brokers vary, there are {sizes['fenced_partitions']:,} partitions. Failovers and the mixed load "
-            f"({sizes['minutes']} minutes) have three voters. Java has a heap of up to 4 GB. It is warmed up for topics and AlterPartition, "
-            "but not for ACLs, downloads, TLS, an empty quorum's failover, or the fencing, which follows a restart.")
-    lines = ["# Time and memory as the cluster grows", "", results.paragraph(head), "", *table(result["figures"]), ""]
+            f"({sizes['minutes']} minutes) have three voters. Java has a heap of up to 4 GB. It is warmed up for topics, AlterPartition, "
+            "DescribeAcls, downloads and the crash, but not for creating ACLs, TLS, an empty quorum's failover, or the fencing, "
+            "which follows a restart.")
+    lines = ["# Time and memory as the cluster grows", "", results.paragraph(busy.notice(result.get("busy", []))), "",
+             results.paragraph(head), "", *table(result["figures"]), ""]
     lines += [f"- Incomplete: {step}: {reason}" for step, reason in result["incomplete"].items()]
     for unit in PLOTS:
         if drawing := plot(result["figures"], unit):

@@ -1,4 +1,5 @@
 """One voter under requests: writes, brokers that follow the log, and brokers that download a snapshot. Also the floor."""
+import os
 import time
 from typing import Any
 
@@ -18,9 +19,16 @@ def writes(at: Lab, _: int) -> None:
         watch.wait_idle(server.process.pid, 5)
         phase = at.create(server, count, 1, 1)
         at.note("create_one", 0, phase["latency_us"]["p50"] / 1000, phase["ok"])
+        cpu_s = lab.cpu_s(server)
         phase = at.create(server, 8 * count, 10, 16)
-        at.note("create_many", 0, 10 * phase["rate_per_s"], phase["ok"])
+        at.note("create_many_cpu", 0, 1e6 * (lab.cpu_s(server) - cpu_s) / (10 * phase["ok"]), phase["ok"])
+        note_create_many(at, phase)
         alter_in_bulk(at, server, isr, count)
+
+
+def note_create_many(at: Lab, phase: dict[str, Any]) -> None:
+    at.note("create_many", 0, 10 * phase["rate_per_s"], phase["ok"])
+    at.note("create_many_generator", 0, 100 * phase["generator"]["cpu_share"])
 
 
 def alter_in_bulk(at: Lab, server: Any, isr: list[tuple[int, int]], partitions: int) -> None:
@@ -74,7 +82,8 @@ def fetches(at: Lab, size: int) -> None:
 
 
 def downloads(at: Lab, size: int) -> None:
-    """Loopback is faster than any network. So the brokers read nothing in the first second, which the rate does not count."""
+    """Loopback is faster than any network. So in the first download, which shows the memory and warms Java up, the brokers read
+    nothing for a second. The rate is that of the later downloads. The client can be their limit, so they also note the CPU times."""
     with at.server({"metadata.log.max.record.bytes.between.snapshots": 30 * at.sizes.snapshot_partitions}) as server:
         at.create(server, at.sizes.snapshot_partitions // 100, 100, 1, brokers=3)
         watch.wait_idle(server.process.pid, 3)
@@ -92,9 +101,16 @@ def downloads(at: Lab, size: int) -> None:
         first = messages.fetch_snapshot(20_000, epoch, (end, snapshot_epoch), 0)
         processes.wait_until("the snapshot is served", lambda: len(crowd.ask_all(server.port, [first])[0]) > 1000, lab.LONG_S)
         lab.reset_peak(server)
-        begun, before = time.monotonic() + 1, watch.resident_mb(server.process.pid)
-        crowd.run(server.port, map(download, range(20_000, 20_000 + size)), kept_bytes=200, read_from=begun)
-        at.note("brokers.download_rate", size, size * length / 2**20 / (time.monotonic() - begun))
+        brokers, before = range(20_000, 20_000 + size), watch.resident_mb(server.process.pid)
+        crowd.run(server.port, map(download, brokers), kept_bytes=200, read_from=time.monotonic() + 1)
+        samples, megabytes = [], size * length / 2**20
+        for _ in range(at.sizes.repeats * (3 if at.kind == "java" else 1)):  # Java has only one round
+            server_cpu, client_cpu = watch.CpuClock(server.process.pid), watch.CpuClock(os.getpid())
+            crowd.run(server.port, map(download, brokers), kept_bytes=200)
+            cpu_s, seconds = server_cpu.used()
+            samples.append((megabytes / seconds, 1e6 * cpu_s / megabytes, 100 * client_cpu.share()))
+        for name, values in zip(("rate", "cpu", "client"), zip(*samples)):
+            at.note_percentile(f"brokers.download_{name}", size, list(values))
         at.note("brokers.download_memory", size, lab.peak_mb(server) - before)
         at.note("brokers.download_size", size, length / 2**20)
 
@@ -111,6 +127,7 @@ def floor(at: Lab, _: int) -> None:
         sync_us = min(watch.measure_sync_time(at.folder, at.sizes.requests).values())
         phase = at.create(server, at.sizes.requests, 1, 1)
         at.note("create_one", 0, (phase["latency_us"]["p50"] + sync_us) / 1000, phase["ok"])
+        note_create_many(at, at.create(server, 8 * at.sizes.requests, 10, 16))
         probe = lab.Probe(server.port)
         crowd.run(server.port, [wait()], probe.scripts())
         at.note_percentile("brokers.fetch_heartbeats", at.sizes.observers, probe.ms())

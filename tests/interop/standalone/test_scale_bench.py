@@ -20,8 +20,8 @@ def scale(folder, *arguments):
 def test_each_row_has_its_figures(tmp_path):
     expected, rows = set(report.TITLES), []
     if not os.environ.get("HAYWARD_LONG"):
-        expected = {name for name in expected if not any(word in name for word in ("quorum", "failover", "tls", "sixths"))}
-        rows = ["--rows", "writes,partitions,brokers,fetches,downloads,topics,acls"]
+        expected = {name for name in expected if not any(word in name for word in ("quorum", "failover", "tls", "sixths", "replicas"))}
+        rows = ["--rows", "writes,partitions,brokers,fetches,downloads,topics,acls,describe"]
     done, result = scale(tmp_path, "--kinds", "hayward,floor", "--partitions", "200", "--brokers", "5", *rows)
     assert done.returncode == 0, done.stderr
     assert {figure["name"] for figure in result["figures"] if figure["kind"] == "hayward"} == expected
@@ -31,7 +31,11 @@ def test_each_row_has_its_figures(tmp_path):
 
 
 def test_a_failing_row_does_not_end_the_run(tmp_path):
-    done, result = scale(tmp_path, "--kinds", "hayward,baseline", "--baseline", shutil.which("false"), "--rows", "topics,acls")
+    done, result = scale(tmp_path, "--kinds", "hayward,baseline", "--baseline", shutil.which("false"), "--rows", "topics,acls",
+                         "--largest", "--rounds", "2")
     assert done.returncode == 1
     assert set(result["incomplete"]) == {"topics 100, baseline", "acls 100, baseline"}
-    assert "ACLs.restart" in {figure["name"] for figure in result["figures"]}
+    restart, = (figure for figure in result["figures"] if figure["name"] == "ACLs.restart")
+    shorter, longer = sorted(restart["rounds"])
+    assert restart["value"] == (shorter + longer) / 2
+    assert f"({report.number(shorter)} to {report.number(longer)}; 2)" in done.stdout
