@@ -37,12 +37,12 @@ std::optional<EarlyFence> CrashSuspect::decide(const HandlerContext& context, co
   if (std::exchange(begun_at_, broker_changes) != broker_changes) next_slot_ = 0;
 
   const Topics& topics = context.image.topics();
-  const PartitionRange partitions = topics.replica_of(evidence_.broker.id);
+  const SlotSet& slots = topics.replica_of(evidence_.broker.id).slots();
   const ElectionConfigs configs(broker_layers(context));
   const Eligibility eligibility(context);
   const Topic* topic = nullptr;
   bool unclean = false;
-  while (const std::optional<std::uint32_t> slot = partitions.next_slot(next_slot_)) {
+  for (SlotSet::Iterator slot = slots.lower_bound(next_slot_); slot != slots.end(); ++slot) {
     if (budget.spent()) return std::nullopt;
     budget.charge(1);
     next_slot_ = *slot + 1;
