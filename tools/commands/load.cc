@@ -5,12 +5,20 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <expected>
 #include <optional>
+#include <thread>
 
+#include "engine/base/counted.h"
+#include "engine/base/text.h"
 #include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
+#include "tools/load/brokers.h"
+#include "tools/load/clean_up.h"
 #include "tools/load/report.h"
 #include "tools/load/runner.h"
 #include "tools/load/target.h"
@@ -35,8 +43,8 @@ Phases, in the order given by --phases:
   steady             heartbeats for --duration seconds: at --rate per second, or in a closed loop
   create             --clients connections create --topics topics
   alter-partition    --alter-partitions changes of in-sync replicas, as partition leaders send them
-  kill               the last --kill brokers stop sending heartbeats. Measures, from the metadata log, how long after the
-                     end of their sessions each partition that they led has a new leader (or none)
+  kill               the last --kill brokers fall silent, or crash with --crash. Measures the outage in the metadata log:
+                     the time from the kill until they are fenced, and their partitions have a new leader (or none)
   return             the killed brokers register again and are unfenced
 During create, alter-partition, kill and return, the other brokers send a heartbeat every --heartbeat-interval seconds.
 The report lists these heartbeats as phases of their own: create/heartbeats and so on.
@@ -46,10 +54,11 @@ was late. Without --rate (closed loop), each broker sends its next heartbeat whe
 
 A threshold has the form [PHASE.]METRIC>VALUE or [PHASE.]METRIC<VALUE; without PHASE it applies to every phase.
 METRIC: p50 p90 p99 p99.9 p99.99 max mean (with unit us, ms or s), errors unanswered ok sent rate.
+The phase kill also has outage (with unit) and leaderless. Its other times count from the end of the brokers' sessions.
 With thresholds, only they decide between exit codes 0 and 1. Without, any error or missing response gives exit code 1.
 
-Works with any Kafka controller from 4.0 on. Brokers and topics that it has created stay in the cluster.
-So if the address is from HAYWARD_CONTROLLER, it refuses a cluster that has real brokers.
+Works with any Kafka controller from 4.0 on. Without --clean-up, the brokers and topics that it has created stay in the
+cluster. It warns if the cluster has real brokers, and refuses such a cluster if the address is from HAYWARD_CONTROLLER.
 
 Examples:
   300 brokers send 10,000 heartbeats per second for 30 s; fails if more than 1 of 1,000 takes longer than 5 ms:
@@ -59,6 +68,9 @@ Examples:
   40 of 340 brokers with 200,000 partitions stop; a third of the partitions has a replica on another broker:
     hayward load --phases register,unfence,create,kill,return --brokers 340 --kill 40 --survivors 33 --topics 2000 \
       --partitions 100 --replication-factor 3 --clients 4 --fail-if 'kill/heartbeats.errors>0' --fail-if 'kill.max>2s'
+  One of 6 brokers crashes; fails if the outage is longer than 1 s. Afterwards, the brokers and topics are removed:
+    hayward load --phases register,unfence,create,kill --brokers 6 --kill 1 --crash --replication-factor 3 \
+      --fail-if 'kill.outage>1s' --clean-up
   Compare two controllers, or two versions, in one page:
     hayward load --controller OLD:9093 --json old.json
     hayward load --controller NEW:9093 --report new.html --compare old.json
@@ -71,6 +83,9 @@ struct LoadCommandOptions {
   std::string json;     // file for the JSON report; "-" prints it instead of the text report
   std::string page;     // file for the report as a web page
   std::string compare;  // file with the JSON report of an earlier run
+  std::string name;     // of the controller in the report; empty: what the controller says about itself
+  std::string compare_name;
+  bool clean_up = false;
   bool quiet = false;
   std::vector<std::string> fail_if;
   RunOptions run;
@@ -82,6 +97,7 @@ std::string conflict(const LoadOptions& load, std::size_t threads) {
   if (load.kill > load.brokers) return "--kill: expected at most the value of --brokers";
   if (has(PhaseKind::kill) && load.kill == 0) return "--phases: the phase kill needs --kill N";
   if (load.survivors_percent >= 0 && load.kill == 0) return "--survivors needs --kill N";
+  if (load.crash && !has(PhaseKind::kill)) return "--crash needs the phase kill in --phases";
   if (threads > load.brokers) return "--threads: expected at most the value of --brokers";
   return {};
 }
@@ -95,9 +111,11 @@ bool write_file(const std::string& path, const std::string& text) {
 
 // Reads a report that --json has written.
 std::expected<std::string, std::string> read_report(const std::string& path) {
-  const auto text = read_file(path);
-  if (text && is_report_json(*text)) return *text;
-  const std::string found = text ? "something else in " : "no file ";
+  const auto file = read_file(path);
+  const std::string text(file ? without_byte_order_mark(*file) : "");
+  const std::string fault = fault_in_report_json(text);
+  if (fault.empty()) return text;
+  const std::string found = file ? fault + " in " : "no file ";
   return std::unexpected("--compare: expected a file that `hayward load --json` has written, found " + found + path);
 }
 
@@ -132,13 +150,24 @@ int report(const LoadOutcome& outcome, const LoadCommandOptions& options, const 
   if (!options.json.empty() && !write_file(options.json, json)) {
     return report_error(exit_failed, "--json: cannot write " + options.json);
   }
-  if (!options.page.empty() && !write_file(options.page, report_page(json, earlier))) {
+  if (!options.page.empty() && !write_file(options.page, report_page(json, earlier, options.compare_name))) {
     return report_error(exit_failed, "--report: cannot write " + options.page);
   }
   if (!outcome.problem.empty()) return report_error(exit_failed, address + ": " + outcome.problem);
   for (const std::string& line : outcome.missed) report_error(exit_failed, line);
   const bool failed = options.fail_if.empty() ? failures(outcome) > 0 : !outcome.missed.empty();
   return failed ? exit_failed : exit_ok;
+}
+
+using BrokerIds = std::vector<std::int32_t>;
+
+BrokerIds real_brokers_in(const status::Report& report) {
+  BrokerIds ids;
+  for (const auto& broker : report.values.brokers) {
+    // Only model brokers have no listener.
+    if (broker.port != 0 && broker.host != model_broker_host) ids.push_back(broker.id.value);
+  }
+  return ids;
 }
 
 // HAYWARD_CONTROLLER may have been set for another command, and name a production cluster. Model brokers would get
@@ -152,15 +181,90 @@ int protect_inherited_cluster(const LoadCommandOptions& options) {
                         fmt::format("cannot tell whether {} names a test cluster: {}. If it does, {}",
                                     controller_variable, report ? report->why_no_metadata : report.error(), way_out));
   }
-  for (const auto& broker : report->values.brokers) {
-    if (broker.port == 0) continue;  // only model brokers have no listener
+  const BrokerIds real = real_brokers_in(*report);
+  if (real.empty()) return exit_ok;
+  return report_error(
+      exit_usage,
+      fmt::format("expected a test cluster in {}, found one with broker {}. Model brokers and their topics would "
+                  "stay in it. If you want that, {}",
+                  controller_variable, real.front(), way_out));
+}
+
+// Every running broker fetches the log, so the leader lists it as an observer.
+bool may_have_running_brokers(const std::string& address, const LeaderSearchOptions& search) {
+  constexpr std::int64_t recently_ms = 10'000;
+  auto client = Client::connect(address, search.timeout_ms, search.security);
+  if (!client) return true;
+  std::string fault;
+  const auto view = describe_quorum(*client, 0, fault);
+  return !view || std::ranges::any_of(view->observers, [](const ReplicaView& observer) {
+    return observer.fetched_ago_ms.value_or(0) < recently_ms;
+  });
+}
+
+std::expected<BrokerIds, std::string> find_real_brokers(const LoadCommandOptions& options,
+                                                        const FoundController& found) {
+  // Java lists its brokers only in its log. A copy of that takes time, and disturbs the controller before it is
+  // measured. So for a mere warning, the copy is made only if a broker may be running.
+  if (found.identity.implementation != "hayward" && !options.clean_up &&
+      !may_have_running_brokers(found.address, options.search))
+    return {};
+  LeaderSearchOptions search = options.search;
+  search.servers = found.address;
+  const auto report = status::StatusReader(search).read();
+  if (!report) return std::unexpected(report.error());
+  if (!report->why_no_metadata.empty()) return std::unexpected(report->why_no_metadata);
+  return real_brokers_in(*report);
+}
+
+// A model broker would replace the registration of a stopped broker with the same id, and the clean-up would then
+// remove it. Returns an ExitCode.
+int protect_real_ids(const LoadOptions& load, const std::expected<BrokerIds, std::string>& real) {
+  if (!real) return report_error(exit_unavailable, "--clean-up: cannot tell which brokers are real: " + real.error());
+  for (const std::int32_t id : *real) {
+    if (id < load.first_id || static_cast<std::size_t>(id - load.first_id) >= load.brokers) continue;
     return report_error(
         exit_usage,
-        fmt::format("expected a test cluster in {}, found one with broker {}. Model brokers and their topics would "
-                    "stay in it. If you want that, {}",
-                    controller_variable, broker.id.value, way_out));
+        fmt::format("--clean-up: expected unused ids, found the real broker {}; choose another --first-id", id));
   }
   return exit_ok;
+}
+
+// Prints the warnings, and returns them for the report. A person at a terminal gets time to stop the run.
+std::vector<std::string> warn_about_real_brokers(const std::expected<BrokerIds, std::string>& real) {
+  if (real && real->empty()) return {};
+  const std::string warning =
+      !real ? "cannot tell whether the cluster has real brokers: " + real.error()
+            : fmt::format(
+                  "the cluster has {} (id {}{}). Real topics can get replicas on model brokers, which store "
+                  "nothing, and the topics of this test can get replicas on real brokers",
+                  counted(real->size(), "real broker"), real->front(), real->size() > 1 ? " and others" : "");
+  std::fprintf(stderr, "hayward: warning: %s\n", printable(warning).c_str());
+  if (::isatty(STDERR_FILENO) == 1) {
+    std::fputs("The test starts in 5 s. Press Ctrl+C to leave the cluster as it is.\n", stderr);
+    std::this_thread::sleep_for(std::chrono::seconds(5));
+  }
+  return {warning};
+}
+
+std::atomic<bool> load_interrupted = false;
+
+// The first signal only ends the phases, so that the clean-up can follow. The second one ends the process.
+void catch_first_interruption() {
+  struct sigaction action{};
+  action.sa_handler = [](int) { load_interrupted = true; };
+  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
+  for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &action, nullptr);
+}
+
+void clean_up_after(LoadOutcome& outcome, const LoadCommandOptions& options, const FoundController& found) {
+  if (load_interrupted)
+    std::fputs("Removing the brokers and topics of this run. A second Ctrl+C leaves them.\n", stderr);
+  const Removed& removed = outcome.removed.emplace(clean_up(options.search, found.cluster_id, outcome.footprint));
+  if (removed.problem.empty()) return;
+  outcome.problem += fmt::format(
+      "{}the clean-up is incomplete: {}. The topics of this run begin with {}, and its brokers with id {}",
+      outcome.problem.empty() ? "" : "; ", removed.problem, options.run.load.topic_prefix, options.run.load.first_id);
 }
 
 int run_load_command(LoadCommandOptions options) {
@@ -185,10 +289,19 @@ int run_load_command(LoadCommandOptions options) {
     if (options.page.empty()) return report_error(exit_usage, "--compare needs --report FILE");
     earlier = std::move(*text);
   }
+  if (!options.compare_name.empty() && options.compare.empty())
+    return report_error(exit_usage, "--compare-name needs --compare FILE");
   const auto found = find_controller(options.search);
   if (!found) return report_error(exit_unavailable, found.error());
   announce_cluster(options.search, found->cluster_id, found->address);
   if (const int code = protect_inherited_cluster(options); code != exit_ok) return code;
+  const auto real = find_real_brokers(options, *found);
+  if (const int code = options.clean_up ? protect_real_ids(load, real) : exit_ok; code != exit_ok) return code;
+  const std::vector<std::string> cautions = warn_about_real_brokers(real);
+  if (options.clean_up) {
+    catch_first_interruption();
+    load.interrupted = &load_interrupted;
+  }
   raise_descriptor_limit();
   if (load.cluster_id.empty()) load.cluster_id = found->cluster_id;
   load.fetch_version = found->fetch_version;
@@ -203,6 +316,10 @@ int run_load_command(LoadCommandOptions options) {
   auto outcome = run_load(options.run);
   progress.reset();
   if (!outcome) return report_error(exit_unavailable, outcome.error());
+  if (options.clean_up) clean_up_after(*outcome, options, *found);
+  outcome->cautions = cautions;
+  outcome->controller = found->identity;
+  if (!options.name.empty()) outcome->controller.name = options.name;
   outcome->missed = describe_missed_thresholds(thresholds, outcome->phases);
   return report(*outcome, options, found->address, earlier);
 }
@@ -271,6 +388,9 @@ void add_topic_options(CLI::App& command, LoadOptions& load) {
   command.add_option("--kill", load.kill, "kill: number of brokers to stop, from the end of the list")
       ->check(CLI::Range(0, 100000))
       ->capture_default_str();
+  command.add_flag("--crash", load.crash,
+                   "kill: like kill -9. These brokers fetch the log and listen on a free port, which closes with\n"
+                   "their connections; default: they only fall silent, and their sessions must end");
   command
       .add_option("--give-up", load.give_up_s,
                   "seconds to wait for registrations, for unfencing, and for new leaders after kill")
@@ -296,7 +416,13 @@ void add_load(CLI::App& app, Command& chosen) {
   command->add_option("--report", options->page,
                       "write the report as a web page with plots to this file; it needs no other files");
   command->add_option("--compare", options->compare,
-                      "with --report: also show an earlier run; FILE is what --json has written");
+                      "with --report: also show an earlier run, and the ratios; FILE is what --json has written");
+  command->add_option("--name", options->name,
+                      "the controller's name in the report; default: Hayward or Java, and its version");
+  command->add_option("--compare-name", options->compare_name,
+                      "the name of the earlier run; default: the name in its file");
+  command->add_flag("--clean-up", options->clean_up,
+                    "at the end, remove the brokers and topics of this run, also after a failure or Ctrl+C");
   command->add_flag("--quiet", options->quiet, "do not print the progress every second");
   command->footer(footer);
   command->callback([&chosen, options] { chosen = [options] { return run_load_command(*options); }; });

@@ -57,7 +57,8 @@ Bytes RegisterWork::request(std::size_t slot) {
   request.broker_id = broker.id;
   request.cluster_id = cluster_id_;
   request.incarnation_id = broker.incarnation;
-  // Nothing listens for these brokers. With a listener, the controller would probe a port of some other program.
+  // Only a port that is really ours is registered. Otherwise the controller would probe a port of some other program.
+  if (broker.port != 0) request.listeners.push_back(arena_, {"LOAD", model_broker_host, broker.port, 0});
   const auto add_feature = [&](std::string_view name) {
     const core::FeatureInfo range = core::supported_feature(name, false);
     request.features.push_back(arena_, {range.name, range.min, range.max});
@@ -78,7 +79,7 @@ std::optional<ErrorCode> RegisterWork::handle_response(std::size_t slot, Bytes b
   if (!decode(reader, registration_version, arena_, response)) return std::nullopt;
   if (response.error_code == ErrorCode::none) {
     LoadBroker& broker = brokers_.all[slot];
-    broker.epoch = response.broker_epoch;
+    broker.epoch = broker.last_epoch = response.broker_epoch;
     broker.heartbeat = heartbeat_frame(broker);
     broker.fenced = true;
   }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "engine/base/prng.h"
@@ -17,11 +18,17 @@ namespace hayward::tools {
 
 class Observer;
 
+// The host that a model broker registers if it has a port. Hayward probes the address from which the heartbeats come,
+// so the name need not resolve. It keeps clients away, and tells model brokers from real ones.
+inline constexpr std::string_view model_broker_host = "hayward-load.invalid";
+
 struct LoadBroker {
   NodeId id;
   IncarnationId incarnation;
   DirectoryId directory;
-  BrokerEpoch epoch{-1};  // -1: not registered yet
+  BrokerEpoch epoch{-1};       // -1: not registered yet
+  BrokerEpoch last_epoch{-1};  // like `epoch`, but is kept while the broker registers again
+  std::uint16_t port = 0;      // 0: it does not listen
   bool fenced = true;
   const Observer* observer = nullptr;  // fetches the metadata log for this broker; may be null
   Buffer heartbeat;                    // the request frame, encoded once at registration

@@ -48,6 +48,8 @@ class LoadConnection {
   void close();
   bool closed() const { return state_ == State::closed; }
   bool ready() const { return state_ == State::open && !busy_; }
+  // The address from which the controller sees this connection come, unless there is NAT. Returns 0 or -errno.
+  int local_address(sockaddr_storage& out) const { return port_.local_address(fd_, out); }
   // Sends a copy of `frame` with `correlation_id` in its header. The frame must begin with its size. Call this only
   // when ready() is true.
   void send(Bytes frame, std::int32_t correlation_id);

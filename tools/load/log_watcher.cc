@@ -44,6 +44,7 @@ void LogWatcher::count(const ClusterView::Change& change, std::int64_t seen_ns) 
   if (seen_ns < first_expiry_ns_) ++failover_.too_early;
   if (change.what == What::fenced) {
     ++failover_.fenced;
+    if (seen_ns < first_expiry_ns_) ++failover_.fenced_early;
     failover_.last_fenced_ns = seen_ns;
     return;
   }
@@ -52,6 +53,7 @@ void LogWatcher::count(const ClusterView::Change& change, std::int64_t seen_ns) 
   --failover_.waiting;
   ++(change.after == no_node ? failover_.leaderless : failover_.moved);
   failover_.after_expiry.record(seen_ns - expiry_ns_);
+  failover_.after_kill.record(seen_ns - failover_.kill_ns);
   if (failover_.first_ns == 0) failover_.first_ns = seen_ns;
   failover_.last_ns = seen_ns;
 }
@@ -65,6 +67,11 @@ void LogWatcher::expect_failover(std::vector<NodeId> brokers, std::int64_t first
   failover_ = {};
   failover_.led = failover_.waiting = view_.led_by(killed_);
   completed_.store(false, std::memory_order_release);
+}
+
+void LogWatcher::note_kill(std::int64_t kill_ns) {
+  const std::lock_guard lock(mutex_);
+  failover_.kill_ns = kill_ns;
 }
 
 Failover LogWatcher::failover() const {

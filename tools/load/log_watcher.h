@@ -24,9 +24,12 @@ struct Failover {
   std::uint64_t leaderless = 0;  // partitions without a leader, because no replica could take over
   std::uint64_t waiting = 0;     // partitions that still have a killed broker as leader
   Histogram after_expiry;        // for each leader change: the time since the sessions of all killed brokers ended
-  std::uint64_t fenced = 0;      // killed brokers that are fenced
-  std::uint64_t too_early = 0;   // fencings and leader changes before the first session of a killed broker ended
-  std::int64_t first_ns = 0;     // time of the first change of a leader, by the port's clock; 0: none yet
+  Histogram after_kill;          // the same, since the kill
+  std::int64_t kill_ns = 0;
+  std::uint64_t fenced_early = 0;  // killed brokers that were fenced before the first session ended
+  std::uint64_t fenced = 0;        // killed brokers that are fenced
+  std::uint64_t too_early = 0;     // fencings and leader changes before the first session of a killed broker ended
+  std::int64_t first_ns = 0;       // time of the first change of a leader, by the port's clock; 0: none yet
   std::int64_t last_ns = 0;
   std::int64_t last_fenced_ns = 0;
 };
@@ -42,6 +45,8 @@ class LogWatcher final : public ObserverSink {
   // Starts the measurement. `brokers` have stopped sending heartbeats. The first of their sessions ends at
   // first_expiry_ns, the last one at expiry_ns.
   void expect_failover(std::vector<NodeId> brokers, std::int64_t first_expiry_ns, std::int64_t expiry_ns);
+  // Call this after expect_failover(), and before the brokers close their connections.
+  void note_kill(std::int64_t kill_ns);
   // Whether every killed broker is fenced and leads no partition.
   bool finished() const { return completed_.load(std::memory_order_acquire); }
   Failover failover() const;

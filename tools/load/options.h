@@ -4,6 +4,7 @@
 
 #include <sys/socket.h>
 
+#include <atomic>
 #include <cstdint>
 #include <expected>
 #include <memory>
@@ -39,9 +40,11 @@ struct LoadOptions {
   int survivors_percent = -1;
   std::uint64_t alter_partitions = 1000;
   std::size_t kill = 0;  // number of brokers to stop
+  bool crash = false;    // these brokers fetch the log and listen on a port, which closes when they stop
   double session_timeout_s = 9;
   double give_up_s = 30;                   // longest wait for registrations, unfencing, or the end of a failover
   std::int64_t drain_ns = 10'000'000'000;  // how long a phase waits for its last responses
+  const std::atomic<bool>* interrupted = nullptr;  // ends the run early when it becomes true; may be null
 };
 
 inline std::int64_t give_up_ns(const LoadOptions& options) {

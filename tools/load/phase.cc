@@ -28,6 +28,11 @@ double PhaseResult::rate_per_s() const {
   return seconds() > 0 ? static_cast<double>(latency.count() - unanswered) / seconds() : 0;
 }
 
+double PhaseResult::cpu_share() const {
+  const double available_s = seconds() * static_cast<double>(threads);
+  return available_s > 0 ? static_cast<double>(cpu_ns) / 1e9 / available_s : 0;
+}
+
 void PhaseResult::add(const PhaseResult& other) {
   latency.add(other.latency);
   if (timeline.size() < other.timeline.size()) timeline.resize(other.timeline.size());

@@ -66,6 +66,8 @@ struct PhaseResult {
   std::int64_t cpu_ns = 0;  // CPU time of the load generator's threads during the phase
   std::size_t threads = 1;
   std::map<std::string, double> details;  // figures that only this kind of phase has
+  // Only in the phase `kill`, whose `latency` counts from the end of the sessions: the same events, from the kill.
+  std::optional<Histogram> since_kill;
   std::int64_t begin_ns = 0;
   std::int64_t end_ns = 0;  // time of the last response, or of the end of the phase if a response is missing
 
@@ -73,6 +75,12 @@ struct PhaseResult {
   double seconds() const { return static_cast<double>(end_ns - begin_ns) / 1e9; }
   // Responses per second.
   double rate_per_s() const;
+  // The part of their time in which the load generator's threads were busy, from 0 to 1.
+  double cpu_share() const;
+  // 0 if the phase does not have this detail.
+  double detail(const std::string& key) const { return details.contains(key) ? details.at(key) : 0; }
+  // The time from the kill until every killed broker was fenced and led no partition; 0 in other phases.
+  std::int64_t outage_ns() const { return static_cast<std::int64_t>(detail("outage_ms") * 1e6); }
   // Adds the result that another thread has measured in the same phase.
   void add(const PhaseResult& other);
 };

@@ -2,19 +2,28 @@
 // Owner: `hayward load`. Has only pure functions.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "tools/load/clean_up.h"
 #include "tools/load/options.h"
 #include "tools/load/phase.h"
+#include "tools/load/target.h"
 
 namespace hayward::tools {
 
 struct LoadOutcome {
   std::vector<PhaseResult> phases;
-  std::string problem;              // why the run ended early; empty if it did not
-  std::vector<std::string> missed;  // a line for each threshold that made the run fail
+  std::string problem;                  // why the run ended early; empty if it did not
+  std::vector<std::string> missed;      // a line for each threshold that made the run fail
+  std::vector<std::string> cautions{};  // warnings about the cluster, from before the run
+  ControllerIdentity controller{};
+  Footprint footprint{};
+  std::optional<Removed> removed{};  // nullopt: there was no clean-up
 };
+
+std::string load_duration_text(std::int64_t ns);
 
 // Describes a phase in progress in one line: the responses since `before`, an earlier result of the same phase, and the
 // totals.
@@ -26,12 +35,16 @@ std::string report_text(const LoadOutcome& outcome);
 // latency_us{p50 p90 p99 p99_9 p99_99 max mean}, curve_us [[percent, us]...], begin_ms, timeline[],
 // generator{cpu_share, late_us{}} and details{}.
 // The timeline has one entry for each second: [responses, errors, p50, p99, max], with times in us.
+// The phase `kill` also has since_kill{latency_us{}, curve_us[]}. The object also has name, implementation, version (or
+// null), settings{}, verdict{level, headline, warnings[], outages[], remains}, added{brokers, topics}, and
+// removed{brokers, topics} (or null).
 std::string report_json(const LoadOutcome& outcome, const std::string& controller, const LoadOptions& options,
                         std::size_t threads);
-// True if `text` is one JSON object, with a controller and phases.
-bool is_report_json(const std::string& text);
+// What `text` is instead of one JSON object with a controller and phases; empty if it is such an object.
+std::string fault_in_report_json(const std::string& text);
 // A web page with plots, which needs no other files. `other_json` is the report of a run to compare with, or empty.
-std::string report_page(const std::string& json, const std::string& other_json);
+// `other_name` replaces the name in that report, unless it is empty.
+std::string report_page(const std::string& json, const std::string& other_json, const std::string& other_name);
 // The number of errors and of requests without a response, in all phases.
 std::uint64_t failures(const LoadOutcome& outcome);
 

@@ -155,6 +155,7 @@ std::expected<LoadOutcome, std::string> run_load(const RunOptions& options) {
   for (LoadThread& thread : threads) {
     thread.thread.reset();
     results.push_back(thread.worker->results());
+    thread.worker->add_to(outcome.footprint);
     if (outcome.problem.empty()) outcome.problem = thread.worker->problem();
   }
   outcome.phases = merge(results);

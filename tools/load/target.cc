@@ -8,9 +8,12 @@
 #include <map>
 #include <thread>
 
+#include "engine/core/metadata_version.h"
 #include "schemas/messages/describe_cluster_request.h"
 #include "schemas/messages/describe_cluster_response.h"
 #include "schemas/messages/fetch_request.h"
+#include "schemas/messages/hayward_status_request.h"
+#include "schemas/messages/hayward_status_response.h"
 #include "tools/client/client.h"
 
 namespace hayward::tools {
@@ -38,6 +41,33 @@ std::expected<FoundController, std::string> find_active(Client& client, const st
 std::int16_t fetch_version(Client& client) {
   const auto peer = client.peer();
   return peer && peer->knows(messages::FetchRequest::api_key, newest_fetch) ? newest_fetch : oldest_fetch;
+}
+
+// Java does not tell its version. But each release has metadata versions of its own, with names such as 4.1-IV1.
+std::string kafka_release(Client& client) {
+  const auto answer = client.api_versions({}, 3);
+  if (!answer) return {};
+  for (const auto& feature : answer->supported_features) {
+    if (feature.name != core::metadata_version_feature) continue;
+    const auto newest = core::metadata_version_from_level(feature.max_version);
+    // With unstable.feature.versions.enable, a controller also lists the versions of the next release.
+    if (newest && *newest <= core::latest_metadata_version(false))
+      return std::string(newest->name().substr(0, newest->name().find('-')));
+  }
+  return {};
+}
+
+ControllerIdentity identify(Client& client, const std::string& address) {
+  const auto peer = client.peer();
+  if (!peer || !peer->knows(messages::FetchRequest::api_key, oldest_fetch)) return {"other", {}, address};
+  const std::string implementation(json_name(peer->implementation()));
+  if (peer->implementation() != Implementation::hayward) {
+    const std::string release = kafka_release(client);
+    return {implementation, release, release.empty() ? "Java" : "Java (Kafka " + release + ")"};
+  }
+  const auto status = client.call<messages::HaywardStatusResponse>(messages::HaywardStatusRequest{}, 0);
+  const std::string version(status ? status->version : "");
+  return {implementation, version, version.empty() ? "Hayward" : "Hayward " + version};
 }
 
 std::expected<FoundController, std::string> ask_in_turn(const ControllerAccess& access) {
@@ -69,6 +99,7 @@ std::expected<FoundController, std::string> find_controller(const ControllerAcce
   if (!active) return std::unexpected(access.with_sources(active.error()));
   found->fetch_version = fetch_version(*active);
   found->target.length = active->peer_address(found->target.address);
+  found->identity = identify(*active, found->address);
   found->target.tls = security.tls;
   found->target.login = security.login;
   found->target.host = found->address.substr(0, found->address.rfind(':'));

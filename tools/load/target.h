@@ -11,11 +11,18 @@
 
 namespace hayward::tools {
 
+struct ControllerIdentity {
+  std::string implementation;  // "hayward", "java" or "other"
+  std::string version;         // empty if it is not known
+  std::string name;            // for people
+};
+
 struct FoundController {
   std::string address;
   std::string cluster_id;
   std::int16_t fetch_version = 17;
   LoadTarget target;
+  ControllerIdentity identity{};
 };
 
 // Retries until the timeout, because a controller that has just started refuses the question until it has read its

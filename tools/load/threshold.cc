@@ -31,6 +31,8 @@ constexpr Metric metrics[] = {
     {"ok", Kind::number, [](const PhaseResult& r) { return static_cast<double>(r.ok); }},
     {"sent", Kind::number, [](const PhaseResult& r) { return static_cast<double>(r.sent); }},
     {"rate", Kind::number, [](const PhaseResult& r) { return r.rate_per_s(); }},
+    {"outage", Kind::time, [](const PhaseResult& r) { return static_cast<double>(r.outage_ns()); }},
+    {"leaderless", Kind::number, [](const PhaseResult& r) { return r.detail("leaderless"); }},
 };
 
 const Metric* metric_at_end_of(std::string_view text) {
@@ -66,7 +68,8 @@ std::expected<Threshold, std::string> parse_threshold(std::string_view text) {
   if (at == std::string_view::npos) return refuse("expected > or <");
   const Metric* metric = metric_at_end_of(text.substr(0, at));
   if (metric == nullptr) {
-    return refuse("unknown metric (expected p50 p90 p99 p99.9 p99.99 max mean errors unanswered ok sent rate)");
+    return refuse(
+        "unknown metric (expected p50 p90 p99 p99.9 p99.99 max mean errors unanswered ok sent rate outage leaderless)");
   }
   Threshold result{
       .text = std::string(text), .phase = {}, .metric = std::string(metric->name), .above = text[at] == '>'};

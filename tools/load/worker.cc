@@ -13,6 +13,7 @@ constexpr std::int64_t tick_ns = 5'000'000;
 constexpr std::int64_t connect_timeout_ns = ms_to_ns(10'000);
 // Stands for "no time limit": heartbeats in the background continue until the phase ends.
 constexpr std::int64_t no_limit_ns = ms_to_ns(86'400'000);
+constexpr const char* interruption = "the run was interrupted";
 
 // Returns the ids of this thread's brokers, in ascending order. Broker number g belongs to thread g % threads. The
 // phase `kill` stops the brokers with the highest numbers, so they are at the end of each thread's list.
@@ -57,9 +58,17 @@ void LoadWorker::run() {
     wait_for_all_threads();
     if (barrier_.failed()) break;
     run_phase(phase);
+    if (interrupted()) fail(interruption);
   }
   for (const auto& observer : observers_) observer->stop();
   second_.set(INT64_MAX);
+}
+
+void LoadWorker::add_to(Footprint& footprint) const {
+  for (const LoadBroker& broker : brokers_) {
+    if (broker.last_epoch != BrokerEpoch{-1}) footprint.brokers.push_back({broker.id, broker.last_epoch});
+  }
+  footprint.topics.insert(footprint.topics.end(), topics_.begin(), topics_.end());
 }
 
 void LoadWorker::on_second() {
@@ -70,14 +79,14 @@ void LoadWorker::on_second() {
 }
 
 void LoadWorker::fail(std::string problem) {
-  if (problem_.empty()) problem_ = std::move(problem);
+  if (problem_.empty()) problem_ = interrupted() ? interruption : std::move(problem);
   barrier_.fail();
 }
 
 bool LoadWorker::wait_for(const Condition& condition, std::int64_t until_ns) {
   waiting_ = true;
   tick_.set(port_.now_ns() + tick_ns);
-  run_until_([&] { return condition() || port_.now_ns() >= until_ns; });
+  run_until_([&] { return condition() || port_.now_ns() >= until_ns || (until_ns != INT64_MAX && interrupted()); });
   waiting_ = false;
   return condition();
 }
@@ -118,12 +127,17 @@ void LoadWorker::connect(Phase::Connections connections) {
 }
 
 void LoadWorker::connect_observers() {
-  add_connections(observer_connections_, std::min(share_of(options_.observers), brokers_.size()));
-  for (std::size_t i = 0; i < observer_connections_.size(); ++i) {
-    observers_.push_back(std::make_unique<Observer>(port_, *observer_connections_[i], brokers_[i].id,
+  const std::size_t survivors = brokers_.size() - killed_;
+  for (std::size_t i = 0; i < brokers_.size(); ++i) {
+    // Hayward watches only brokers that fetch, as all real ones do.
+    const bool will_crash = options_.crash && i >= survivors;
+    if (i >= share_of(options_.observers) && !will_crash) continue;
+    add_connections(observer_connections_, observers_.size() + 1);
+    observers_.push_back(std::make_unique<Observer>(port_, *observer_connections_.back(), brokers_[i].id,
                                                     FetchSettings{options_.cluster_id, options_.fetch_version},
                                                     nullptr));
     brokers_[i].observer = observers_.back().get();
+    if (i < survivors) ++surviving_observers_;
   }
   connect(observer_connections_);
   for (const auto& observer : observers_) observer->start();
@@ -138,6 +152,8 @@ const PhaseResult& LoadWorker::measure(const std::string& name, Phase::Connectio
   Phase& phase = make_phase(name, connections, work, pace);
   if (!name.empty()) in_progress_.push_back(&phase);
   phase.start();
+  wait_for([&] { return phase.done() || interrupted(); });
+  phase.stop();
   wait_for([&] { return phase.done(); });
   if (!name.empty()) finish(phase);
   return phase.result();

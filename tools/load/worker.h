@@ -11,7 +11,9 @@
 #include "engine/base/time.h"
 #include "engine/host/ring/deadline_timer.h"
 #include "tools/load/barrier.h"
+#include "tools/load/broker_port.h"
 #include "tools/load/brokers.h"
+#include "tools/load/footprint.h"
 #include "tools/load/log_watcher.h"
 #include "tools/load/observer.h"
 #include "tools/load/options.h"
@@ -40,6 +42,8 @@ class LoadWorker {
   const std::vector<PhaseResult>& results() const { return results_; }
   // Why this thread ended the run early; empty if it did not.
   const std::string& problem() const { return problem_; }
+  // Adds the brokers and topics of this thread.
+  void add_to(Footprint& footprint) const;
 
  private:
   using OwnedConnections = std::vector<std::unique_ptr<LoadConnection>>;
@@ -57,6 +61,10 @@ class LoadWorker {
   void register_and_unfence(const char* register_name, const char* unfence_name, BrokerRange brokers);
   void read_log_end(BrokerRange brokers);
   void send_last_heartbeats(BrokerRange killed);
+  void open_ports();
+  void wait_for_probes();
+  void expect_failover();
+  void close_sockets(BrokerRange killed);
   void measure_failover();
 
   // What the phases have in common (worker.cc).
@@ -76,10 +84,11 @@ class LoadWorker {
   // phase "`name`/heartbeats".
   void with_heartbeats(const std::string& name, const std::function<void()>& run);
   // Runs the port until the condition is true (returns true) or until the time `until_ns` (returns false). Checks the
-  // condition at least every few milliseconds.
+  // condition at least every few milliseconds. An interruption of the run ends each wait that has a time limit.
   bool wait_for(const Condition& condition, std::int64_t until_ns = INT64_MAX);
   void wait_for_all_threads();
   void fail(std::string problem);
+  bool interrupted() const { return options_.interrupted != nullptr && *options_.interrupted; }
   void on_second();
   BrokerRange range(std::size_t first, std::size_t count) { return {brokers_, first, count}; }
   Phase::Connections connections_of(const BrokerRange& range) const {
@@ -112,8 +121,12 @@ class LoadWorker {
   std::size_t alive_;                // how many of brokers_ send heartbeats; these come first
   OwnedConnections connections_;     // connections of brokers_
   OwnedConnections client_connections_;
-  OwnedConnections observer_connections_;  // for observers_; observers_[i] fetches the log for brokers_[i]
+  OwnedConnections observer_connections_;  // for observers_
+  std::size_t surviving_observers_ =
+      0;  // how many of observers_ belong to brokers that `kill` spares; these come first
   std::vector<std::unique_ptr<Observer>> observers_;
+  std::vector<std::unique_ptr<BrokerPort>> ports_;  // of the brokers that will crash
+  std::vector<Footprint::Topics> topics_;
   std::vector<std::unique_ptr<Work>> works_;  // kept until the end, because connections may still refer to them
   std::vector<std::unique_ptr<Phase>> phases_;
   std::vector<const Phase*> in_progress_;

@@ -11,9 +11,14 @@ namespace {
 // A time limit that is long enough for any number of requests. The phase ends earlier, when all requests are done.
 constexpr std::int64_t requests_limit_ns = ms_to_ns(3'600'000);
 constexpr std::int64_t last_heartbeats_limit_ns = ms_to_ns(2'000);
+constexpr std::int64_t probes_limit_ns = ms_to_ns(1'000);
 constexpr std::size_t most_partitions_altered = 20'000;
 
 double ms(std::int64_t ns) { return static_cast<double>(ns) / 1e6; }
+
+std::int64_t session_ns(const LoadOptions& options) {
+  return static_cast<std::int64_t>(options.session_timeout_s * 1e9);
+}
 
 }  // namespace
 
@@ -33,9 +38,24 @@ void LoadWorker::run_register() {
   add_connections(connections_, brokers_.size());
   connect(connections_);
   connect_observers();
+  open_ports();
   wait_for_all_threads();
   if (barrier_.failed()) return;
   register_and_unfence("register", nullptr, range(0, brokers_.size()));
+}
+
+// The brokers that will crash listen only at the address from which their heartbeats come, because the probes go there.
+void LoadWorker::open_ports() {
+  for (std::size_t i = 0; options_.crash && problem_.empty() && i < killed_; ++i) {
+    const std::size_t broker = brokers_.size() - killed_ + i;
+    if (i == ports_.size()) ports_.push_back(std::make_unique<BrokerPort>(port_));
+    sockaddr_storage address{};
+    if (connections_[broker]->local_address(address) < 0)
+      return fail("expected a connection for each broker, found that one has broken");
+    const auto opened = ports_[i]->open(address);
+    if (!opened) return fail("--crash: cannot listen on a port: " + opened.error());
+    brokers_[broker].port = *opened;
+  }
 }
 
 void LoadWorker::run_unfence() { register_and_unfence(nullptr, "unfence", range(0, brokers_.size())); }
@@ -96,8 +116,9 @@ void LoadWorker::run_create() {
   }
   topics.placement.survivors_percent = static_cast<unsigned>(std::max(0, options_.survivors_percent));
   with_heartbeats("create", [&] {
-    measure("create", client_connections_, make_work<CreateTopicsWork>(topics),
-            {.duration_ns = requests_limit_ns, .drain_ns = options_.drain_ns});
+    const PhaseResult& result = measure("create", client_connections_, make_work<CreateTopicsWork>(topics),
+                                        {.duration_ns = requests_limit_ns, .drain_ns = options_.drain_ns});
+    topics_.push_back({topics.prefix, result.sent, result.ok});
   });
 }
 
@@ -133,22 +154,48 @@ void LoadWorker::run_kill() {
         fail("expected to read the metadata log to its end, found that fetches failed");
       }
     }
+    wait_for_probes();
     wait_for_all_threads();
     send_last_heartbeats(range(alive_, killed_));
     wait_for_all_threads();
+    if (first_thread()) expect_failover();
+    wait_for_all_threads();  // a controller may react at once, so the watcher must be ready first
+    close_sockets(range(alive_, killed_));
     measure_failover();
   });
 }
 
-// The brokers in `killed` send their last heartbeats at the same time, so that their sessions end together. Then their
-// connections are closed.
+// A real broker has run for a while when it crashes, so the controller knows its port. Java never probes. The brokers
+// send no heartbeats during this wait, so it is much shorter than a session.
+void LoadWorker::wait_for_probes() {
+  wait_for([&] { return std::ranges::all_of(ports_, &BrokerPort::probed); },
+           port_.now_ns() + std::min(probes_limit_ns, session_ns(options_) / 4));
+}
+
+// The brokers in `killed` send their last heartbeats at the same time, so that their sessions end together.
 void LoadWorker::send_last_heartbeats(BrokerRange killed) {
   const auto connections = connections_of(killed);
   const PhaseResult& last = measure("", connections, make_work<HeartbeatWork>(killed, HeartbeatWork::Until::once),
                                     {.duration_ns = last_heartbeats_limit_ns, .drain_ns = last_heartbeats_limit_ns});
   if (!connections.empty()) barrier_.record_last_heartbeats(last.begin_ns, last.end_ns);
+}
+
+void LoadWorker::expect_failover() {
+  std::vector<NodeId> killed;
+  for (std::size_t g = options_.brokers - options_.kill; g < options_.brokers; ++g) {
+    killed.push_back(NodeId{options_.first_id + static_cast<std::int32_t>(g)});
+  }
+  watcher_->expect_failover(killed, barrier_.first_heartbeat_ns() + session_ns(options_),
+                            barrier_.last_heartbeat_ns() + session_ns(options_));
+  watcher_->note_kill(options_.crash ? port_.now_ns() : barrier_.last_heartbeat_ns());
+}
+
+void LoadWorker::close_sockets(BrokerRange killed) {
+  for (const auto& port : ports_) port->close();
+  wait_for([&] { return std::ranges::all_of(ports_, &BrokerPort::closed); });
+  const auto connections = connections_of(killed);
   for (const auto& connection : connections) connection->close();
-  for (std::size_t i = alive_; i < observers_.size(); ++i) {
+  for (std::size_t i = surviving_observers_; i < observers_.size(); ++i) {
     observers_[i]->stop();
     observer_connections_[i]->close();
   }
@@ -162,31 +209,38 @@ void LoadWorker::measure_failover() {
   result.name = "kill";
   result.begin_ns = INT64_MAX;  // only the first thread sets a real time, and merge() keeps the earliest
   if (first_thread()) {
-    const auto session_ns = static_cast<std::int64_t>(options_.session_timeout_s * 1e9);
-    const std::int64_t expiry_ns = barrier_.last_heartbeat_ns() + session_ns;
-    std::vector<NodeId> killed;
-    for (std::size_t g = options_.brokers - options_.kill; g < options_.brokers; ++g) {
-      killed.push_back(NodeId{options_.first_id + static_cast<std::int32_t>(g)});
-    }
-    watcher_->expect_failover(killed, barrier_.first_heartbeat_ns() + session_ns, expiry_ns);
+    const std::int64_t expiry_ns = barrier_.last_heartbeat_ns() + session_ns(options_);
     wait_for([&] { return watcher_->finished(); }, expiry_ns + give_up_ns(options_));
     const Failover failover = watcher_->failover();
+    const std::int64_t now_ns = port_.now_ns();
     result.begin_ns = expiry_ns;
     result.end_ns = std::max(expiry_ns, std::max(failover.last_ns, failover.last_fenced_ns));
     result.latency = failover.after_expiry;
     result.sent = failover.led;
     result.ok = failover.moved + failover.leaderless;
     result.unanswered = failover.waiting;
-    for (std::uint64_t i = 0; i < failover.waiting; ++i) result.latency.record(port_.now_ns() - expiry_ns);
-    if (failover.fenced < killed.size()) result.errors["NOT_FENCED"] = killed.size() - failover.fenced;
-    if (failover.too_early > 0) result.errors["TOO_EARLY"] = failover.too_early;
-    result.details = {{"killed", static_cast<double>(killed.size())},
+    result.since_kill = failover.after_kill;
+    for (std::uint64_t i = 0; i < failover.waiting; ++i) {
+      result.latency.record(now_ns - expiry_ns);
+      result.since_kill->record(now_ns - failover.kill_ns);
+    }
+    if (failover.fenced < options_.kill) result.errors["NOT_FENCED"] = options_.kill - failover.fenced;
+    if (failover.too_early > 0 && !options_.crash) result.errors["TOO_EARLY"] = failover.too_early;
+    const bool ended = failover.waiting == 0 && failover.fenced >= options_.kill;
+    const std::int64_t outage_end_ns = ended ? std::max(failover.last_ns, failover.last_fenced_ns) : now_ns;
+    result.details = {{"killed", static_cast<double>(options_.kill)},
+                      {"outage_ms", ms(outage_end_ns - failover.kill_ns)},
                       {"led", static_cast<double>(failover.led)},
                       {"moved", static_cast<double>(failover.moved)},
                       {"leaderless", static_cast<double>(failover.leaderless)}};
     if (failover.first_ns != 0) result.details["first_change_ms"] = ms(failover.first_ns - expiry_ns);
     if (failover.first_ns != 0) result.details["last_change_ms"] = ms(failover.last_ns - expiry_ns);
     if (failover.fenced > 0) result.details["last_fenced_ms"] = ms(failover.last_fenced_ns - expiry_ns);
+    if (options_.crash) result.details["fenced_early"] = static_cast<double>(failover.fenced_early);
+  }
+  if (options_.crash) {  // merge() adds up the threads
+    result.details["crashed"] = static_cast<double>(ports_.size());
+    result.details["probed"] = static_cast<double>(std::ranges::count_if(ports_, &BrokerPort::probed));
   }
   results_.push_back(std::move(result));
 }
@@ -199,7 +253,8 @@ void LoadWorker::restart_killed_brokers() {
       brokers_[i].epoch = BrokerEpoch{-1};
     }
     connect(connections_of(returning));
-    for (std::size_t i = returning.first; i < observers_.size(); ++i) {
+    open_ports();
+    for (std::size_t i = surviving_observers_; i < observers_.size(); ++i) {
       observer_connections_[i]->open();
       observers_[i]->start();
     }

@@ -132,7 +132,7 @@ def test_an_inherited_address_does_no_harm(cluster):
 
     run_until(2, "expected a test cluster in HAYWARD_CONTROLLER, found one with broker 1", *words("load"), **inherited)
     run_until(0, "brokers:   1\n", "status", **inherited)
-    reach("load", "--controller", node.bootstrap, **inherited)
+    assert "warning: the cluster has 1 real broker" in reach("load", "--controller", node.bootstrap, **inherited).stderr
 
 
 def fetch_as_broker(node, broker):

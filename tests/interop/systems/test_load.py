@@ -1,14 +1,18 @@
 """`hayward load` against Hayward and against Java's controller: its simulated brokers stay unfenced, and its report
 has all figures."""
+import concurrent.futures
 import json
 import os
 import pty
+import re
 import shutil
+import signal
 import subprocess
 
 import pytest
 
-from tests.harness import processes, scrape
+from tests.harness import commands, processes, scrape
+from tests.harness.model_brokers import ModelBrokers
 
 BROKERS = 20
 PERCENTILES = ("p50", "p90", "p99", "p99_9", "p99_99", "max", "mean")
@@ -24,6 +28,27 @@ def report(controller, *args):
     assert done.returncode == 0, f"exit {done.returncode}\n{done.stdout}\n{done.stderr}"
     assert done.stderr == ""
     return json.loads(done.stdout)
+
+
+def contents(controller):
+    """The ids of the registered brokers, and the number of topics."""
+    status = json.loads(commands.run("status", "--controller", controller.bootstrap, "--json").stdout)
+    return {broker["id"] for broker in status["brokers"]}, status["metadata"]["topics"]
+
+
+def register_other_broker(controller, broker_id):
+    """This broker has a listener, so the load tool takes it for a real one."""
+    ModelBrokers([(controller.host, controller.port)], [broker_id], processes.CLUSTER_ID).start_and_wait().stop()
+
+
+def crash(*more):
+    """The flags for a crash of one of three brokers. It leads 10 partitions, and each has a second replica."""
+    return ("--phases", "register,unfence,create,kill", "--brokers", 3, "--kill", 1, "--crash", "--survivors", 100, "--topics", 10,
+            "--replication-factor", 2, "--heartbeat-interval", 0.2, *more)
+
+
+def kills(found):
+    return [phase for phase in found["phases"] if phase["name"] == "kill"]
 
 
 def start(cluster, kind):
@@ -62,12 +87,31 @@ def test_brokers_are_unfenced_and_every_request_is_answered(cluster, jvm, kind):
     shrunk = [r for r in controller.records(jvm, "PartitionChangeRecord") if len(r["data"].get("isr") or []) == 1]
     assert len(shrunk) >= 15, "every other change leaves the leader alone in sync"
 
+    assert found["implementation"] == kind and found["version"] in found["name"]
+    assert found["added"] == {"brokers": BROKERS, "topics": 10} and found["removed"] is None
+    assert "stay in the cluster. With --clean-up" in found["verdict"]["remains"]
+
+    # A clean-up spares a real broker, and the brokers and topics of the first run.
+    register_other_broker(controller, 7)
+    refused = run_load(controller, "--clean-up", "--first-id", 5)
+    assert refused.returncode == 2 and "found the real broker 7" in refused.stderr
+    done = run_load(controller, "--clean-up", "--first-id", 8, "--brokers", 3, "--phases", "register,unfence,create", "--topics", 5,
+                    "--threads", 2, "--clients", 2, "--fail-if", "create.ok>0")
+    assert done.returncode == 1 and "Removed 3 model brokers and 5 topics." in done.stdout, done
+    assert contents(controller) == (ids | {7}, 10)
+    warning = "warning: the cluster has 1 real broker (id 7)"
+    assert warning in done.stderr.splitlines()[0] and warning in done.stdout
+
 
 @pytest.mark.parametrize("kind", ["hayward", "java"])
 def test_the_report_of_killed_brokers_agrees_with_the_log(cluster, jvm, kind):
     """The report of the phase `kill` has the right number of partitions that got a new leader, and shows that the
-    killed brokers were fenced only after their sessions had ended. The log shows that no other broker was fenced."""
+    killed brokers were fenced only after their sessions had ended. The log shows that no other broker was fenced.
+    A second load crashes a broker meanwhile, so that the test waits for only one session."""
     controller = start(cluster, kind)
+    background = concurrent.futures.ThreadPoolExecutor()
+    crashing = background.submit(report, controller, *crash("--first-id", 2000, "--clean-up"))
+    background.shutdown(wait=False)
     found = report(controller, "--phases", "register,unfence,create,kill,return,steady", "--brokers", 10, "--kill", 4,
                    "--survivors", 50, "--topics", 5, "--partitions", 20, "--replication-factor", 3, "--threads", 2,
                    "--heartbeat-interval", 0.2, "--duration", 1, "--rate", 100,
@@ -84,11 +128,54 @@ def test_the_report_of_killed_brokers_agrees_with_the_log(cluster, jvm, kind):
     assert -100 - slowest_response_ms <= details["first_change_ms"] <= details["last_change_ms"] < 9000
     assert phases["return"]["ok"] == 4 and phases["return/unfence"]["ok"] >= 4
 
+    assert details["outage_ms"] > 8000 and phases["kill"]["since_kill"]["latency_us"]["max"] > 8e6
+    assert found["verdict"]["level"] == "warning" and found["verdict"]["headline"] == "50 partitions were left without a leader"
+
+    crashed = crashing.result()
+    details = kills(crashed)[0]["details"]
+    assert details["moved"] == 10 and crashed["failures"] == 0 and crashed["removed"] == {"brokers": 3, "topics": 10}
+    assert details["fenced_early"] == details["probed"] == (1 if kind == "hayward" else 0)
+    assert (details["outage_ms"] < 8000) == (kind == "hayward")
+
     doomed = {1006, 1007, 1008, 1009}
     fenced = {r["data"]["brokerId"] for r in controller.records(jvm, "BrokerRegistrationChangeRecord")
               if r["data"].get("fenced") == 1}
-    assert fenced == doomed
-    assert {p["data"]["leader"] for p in controller.records(jvm, "PartitionRecord")} == doomed
+    assert fenced - {2000, 2001} == doomed | {2002}
+    assert {p["data"]["leader"] for p in controller.records(jvm, "PartitionRecord")} == doomed | {2002}
+
+
+def test_a_broker_that_has_returned_can_crash_again(cluster):
+    controller = cluster.hayward()
+    found = report(controller, "--phases", "register,unfence,kill,return,kill", "--brokers", 4, "--kill", 1, "--crash",
+                   "--threads", 2, "--observers", 1, "--heartbeat-interval", 0.2)
+    assert [kill["details"]["fenced_early"] for kill in kills(found)] == [1, 1]
+    assert not any("Hayward waited" in warning for warning in found["verdict"]["warnings"])
+
+
+@pytest.mark.parametrize("detection, crashes, reason", [("refused", 3, "three or more crashes"), ("off", 1, "has not connected")])
+def test_the_report_says_why_a_crash_took_a_whole_session(cluster, detection, crashes, reason):
+    controller = cluster.hayward(settings={"broker.session.timeout.ms": 2000, "hayward.broker.crash.detection": detection})
+    done = run_load(controller, "--phases", "register,unfence,kill", "--brokers", 3, "--kill", crashes, "--crash",
+                    "--session-timeout", 2, "--fail-if", "kill.outage>1s")
+    assert done.returncode == 1 and "kill's outage is" in done.stderr, done
+    assert re.search(f"warning: kill: Hayward waited for the session of .*{reason}", done.stdout), done.stdout
+
+
+def test_the_clean_up_after_ctrl_c_spares_a_broker_that_has_taken_an_id(cluster):
+    controller = cluster.hayward()
+    flags = crash("--clean-up", "--duration", 600, "--rate", 10)[2:]
+    command = [processes.HAYWARD, "load", "--controller", controller.bootstrap, "--phases", "register,unfence,create,kill,steady", *flags]
+    with subprocess.Popen(list(map(str, command)), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as load:
+        try:
+            assert any("steady:" in line for line in load.stderr)
+            commands.unregister_broker([controller.port], 1002)
+            register_other_broker(controller, 1002)
+        finally:
+            load.send_signal(signal.SIGINT)
+        out, err = load.communicate(timeout=120)
+    assert load.returncode == 1 and "the run was interrupted" in err
+    assert "Removed 2 model brokers and 10 topics." in out and out.endswith(": The test failed.\n")
+    assert contents(controller) == ({1002}, 0)
 
 
 def test_thresholds_decide_the_exit_code(cluster, tmp_path):
@@ -101,7 +188,7 @@ def test_thresholds_decide_the_exit_code(cluster, tmp_path):
     assert "steady:" in missed.stdout
     assert len(json.loads(path.read_text())["missed"]) == 1
     for wrong in (["--fail-if", "p99.9>5"], ["--phases", "steady"], ["--phases", "register,unfence,kill"],
-                  ["--threads", 30]):
+                  ["--threads", 30], ["--crash"], ["--compare-name", "old"]):
         refused = run_load(controller, *wrong)
         assert refused.returncode == 2 and len(refused.stderr.splitlines()) == 1, refused.stderr
 
@@ -135,6 +222,49 @@ def test_the_report_page_compares_two_runs(cluster, tmp_path):
     assert "The test failed" in shown and "steady.max&gt;1us" in shown and "Earlier run: " in shown
     assert shown.count("<svg") == 5, "register and unfence have one plot each, and steady has three"
     assert "NaN" not in shown and "undefined" not in shown
+    assert re.search(r"Hayward \S+ \(this run\), compared with Hayward \S+ \(earlier run\)", shown)
+    assert "different work" not in shown
+
+
+def test_the_page_has_names_ratios_and_the_warnings_of_both_runs(cluster, tmp_path):
+    if shutil.which("chromium") is None:
+        pytest.skip("LEFT OUT: chromium is not installed")
+    controller, old, new, page = cluster.hayward(), tmp_path / "old.json", tmp_path / "new.json", tmp_path / "page.html"
+    earlier = report(controller, *crash("--clean-up"))
+    kills(earlier)[0]["details"]["outage_ms"] = 9e6
+    for phase in earlier["phases"]:
+        phase["latency_us"]["p50"] = 0.5
+    earlier["verdict"]["warnings"] = ["steady: the load generator sent requests late"]
+    earlier["settings"]["clients"] = 4
+    register_other_broker(controller, 7)
+
+    def compare(*flags):
+        old.write_text(json.dumps(earlier, indent=2), encoding="utf-8-sig")
+        done = run_load(controller, *crash("--clean-up", "--report", page, "--compare", old, "--json", new, "--name", '"><u>new', *flags))
+        assert done.returncode == 0, done
+        shown = scrape.browse(page.as_uri(), "--dump-dom").split("<main>")[1].split("<script>")[0]
+        warnings = re.findall("^warning: (.*)", done.stdout, re.M)
+        assert warnings and all(f"<li>{warning}</li>" in shown for warning in warnings)
+        assert 'class="banner warn"' in shown and "NaN" not in shown and "undefined" not in shown and "</u>" not in shown
+        return shown
+
+    shown = compare("--compare-name", "</script>Java")
+    now = json.loads(new.read_text())
+    assert '"&gt;&lt;u&gt;new, compared with &lt;/script&gt;Java' in shown
+    assert f'{9e6 / kills(now)[0]["details"]["outage_ms"]:,.0f} times faster' in shown
+    rows = dict(re.findall('<tr class="first"><td class="">(.*?)</td>(.*?)</tr>', shown))
+    median_us = next(phase["latency_us"]["p50"] for phase in now["phases"] if phase["name"] == "create")
+    assert abs(int(re.findall(r"([\d,.]+) times slower", rows["create"])[-1].replace(",", "")) - median_us / 0.5) <= 1
+    assert "times" not in rows["register"], "three samples are too few for a ratio"
+    assert "Java: steady: the load generator sent requests late" in shown and "different work: --clients was 1" in shown
+
+    # Older releases wrote none of these keys, and counted only from the end of the session.
+    for key in ("name", "implementation", "version", "settings", "verdict", "added", "removed"):
+        del earlier[key]
+    del kills(earlier)[0]["since_kill"], kills(earlier)[0]["details"]["outage_ms"]
+    shown = compare()
+    assert f"compared with controller at {controller.bootstrap}" in shown and "from an older release" in shown
+    assert "from the end of the session" in shown and "faster" not in shown.split('id="result"')[0]
 
 
 def test_progress_in_a_terminal_is_one_line(cluster):

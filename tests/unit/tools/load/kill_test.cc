@@ -7,6 +7,7 @@
 #include "schemas/records/partition_record.h"
 #include "schemas/records/register_broker_record.h"
 #include "tests/unit/tools/load/fake_controller.h"
+#include "tools/load/verdict.h"
 
 namespace hayward::tools {
 namespace {
@@ -109,6 +110,50 @@ TEST(LoadKill, MeasuresFromTheEndOfTheSessionUntilEveryLeaderHasMoved) {
   EXPECT_GE(background.ok, 4 * 20u) << "the other four brokers send a heartbeat every 0.1 s";
 }
 
+TEST(LoadKill, TheOutageCountsFromTheKill) {
+  LoadWorld world;
+  fill(*world.controller);
+  Fencing fencing{world, 250 * ms};
+  world.on_iteration = [&] { fencing.run_iteration(); };
+  world.run(killing({PhaseKind::kill}));
+  const PhaseResult& kill = world.phase("kill");
+  EXPECT_NEAR(kill.details.at("outage_ms"), 2280, 15);
+  EXPECT_NEAR(static_cast<double>(kill.since_kill.value().max_ns()), 2250 * ms, 15 * ms);
+  EXPECT_EQ(judge(world.outcome()).level, "warning");
+  EXPECT_TRUE(report_text(world.outcome()).ends_with("1 partition was left without a leader.\n"));
+}
+
+TEST(LoadKill, AnEarlyFenceAfterACrashIsNoError) {
+  LoadWorld world;
+  fill(*world.controller);
+  world.controller->brokers_fetch = true;
+  LoadOptions options = killing({PhaseKind::kill});
+  options.crash = true;
+  Fencing fencing{world, -1000 * ms};
+  world.on_iteration = [&] { fencing.run_iteration(); };
+  world.run(options);
+  EXPECT_EQ(world.load->problem(), "");
+  EXPECT_EQ(failures(world.outcome()), 0u);
+  EXPECT_EQ(world.phase("kill").details.at("fenced_early"), 2);
+  EXPECT_NEAR(world.phase("kill").details.at("outage_ms"), 1030, 15);
+}
+
+TEST(LoadVerdict, IsGoodOnlyWithoutWarnings) {
+  LoadOutcome outcome;
+  PhaseResult& steady = outcome.phases.emplace_back();
+  steady.name = "steady";
+  steady.latency.record(10 * ms);
+  steady.late.record(1 * ms);
+  EXPECT_EQ(judge(outcome).level, "good");
+  steady.late.record(8 * ms);
+  const LoadVerdict verdict = judge(outcome);
+  EXPECT_EQ(verdict.level, "warning");
+  ASSERT_EQ(verdict.warnings.size(), 1u);
+  EXPECT_TRUE(verdict.warnings[0].starts_with("steady: the load generator sent requests late"));
+  EXPECT_TRUE(report_text(outcome).contains(verdict.warnings[0]));
+  EXPECT_TRUE(report_json(outcome, "host:9093", {}, 1).contains(verdict.warnings[0]));
+}
+
 TEST(LoadKill, BrokersThatAreNeverFencedAreAnError) {
   LoadWorld world;
   fill(*world.controller);
@@ -120,6 +165,7 @@ TEST(LoadKill, BrokersThatAreNeverFencedAreAnError) {
   EXPECT_EQ(kill.errors.at("NOT_FENCED"), 2u);
   EXPECT_GT(kill.latency.max_ns(), 900 * ms)
       << "a partition without a new leader counts with the time that it has waited";
+  EXPECT_TRUE(judge(world.outcome()).outages.at(0).starts_with("Outage: more than 3.0"));
 }
 
 TEST(LoadKill, FencingBeforeTheSessionHasEndedIsAnError) {

@@ -40,7 +40,7 @@ function drawPlot(element, times, lines, axis) {
   const first = times[0], span = times[times.length - 1] - first || 1;
   const x = time => left + (time - first) / span * (width - left - right);
   const y = value => top + (high - scale(value)) / (high - low) * (height - top - bottom);
-  let svg = `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${lines.map(line => line.name).join(', ')}">`;
+  let svg = `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${lines.map(line => escapeHtml(line.name)).join(', ')}">`;
   for (const mark of marks) {
     svg += `<line x1="${left}" x2="${width - right}" y1="${y(mark)}" y2="${y(mark)}" stroke="var(--line)"/>` +
       `<text x="${left - 7}" y="${y(mark) + 4}" text-anchor="end">${axis.format(mark)}</text>`;

@@ -1,0 +1,34 @@
+// What a run of `hayward load` has added to a cluster.
+// Owner: `hayward load`. Plain data.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "schemas/runtime/ids.h"
+
+namespace hayward::tools {
+
+struct Footprint {
+  struct Broker {
+    NodeId id;
+    BrokerEpoch epoch;  // of its last registration
+  };
+  // The names are the prefix and a number below `requested`. The prefix has a random part that only this run uses.
+  struct Topics {
+    std::string prefix;
+    std::uint64_t requested = 0;  // a request without a response may have created its topic, too
+    std::uint64_t created = 0;
+  };
+  std::vector<Broker> brokers;
+  std::vector<Topics> topics;
+
+  std::uint64_t created_topics() const {
+    std::uint64_t sum = 0;
+    for (const Topics& series : topics) sum += series.created;
+    return sum;
+  }
+};
+
+}  // namespace hayward::tools
