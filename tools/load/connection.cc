@@ -173,7 +173,10 @@ void LoadConnection::receive(Bytes bytes) {
   }
   const net::Frame frame = net::next_frame(bytes, max_answer_bytes);
   if (frame.status == net::FrameStatus::incomplete) {
-    if (in_.empty()) in_.assign(bytes.begin(), bytes.end());
+    if (!in_.empty()) return;
+    // A Fetch response comes in many small parts. Each growth of the buffer would copy all earlier parts again.
+    in_.reserve(net::frame_prefix_bytes + static_cast<std::size_t>(frame.size));
+    in_.assign(bytes.begin(), bytes.end());
     return;
   }
   // Only one request is in progress. A response without a request, or bytes behind the response, violate Kafka's

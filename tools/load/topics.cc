@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "schemas/messages/create_topics_request.h"
-#include "schemas/messages/create_topics_response.h"
 #include "tools/load/frame.h"
 
 namespace hayward::tools {
@@ -58,12 +57,17 @@ Bytes CreateTopicsWork::request(std::size_t) {
   return frame_;
 }
 
+// Most of a response is the topic's settings, which come after the error code. Decoding them would cost more than all
+// other work for a request outside the kernel.
 std::optional<ErrorCode> CreateTopicsWork::handle_response(std::size_t, Bytes body) {
-  arena_.reset();
-  messages::CreateTopicsResponse response;
   Reader reader(body);
-  if (!decode(reader, create_topics_version, arena_, response) || response.topics.size() != 1) return std::nullopt;
-  return response.topics[0].error_code;
+  reader.read_i32();  // the throttle time
+  const std::int32_t topics = reader.read_count(true, 1);
+  reader.read_undecoded_string(true);  // the name
+  reader.read_uuid();
+  const auto error = static_cast<ErrorCode>(reader.read_i16());
+  if (!reader.ok() || topics != 1) return std::nullopt;
+  return error;
 }
 
 }  // namespace hayward::tools
