@@ -16,8 +16,35 @@ JAVA_OPTIONS = ["-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMi
                 "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent", "-Djava.awt.headless=true"]
 LARGE_HEAP = ["-Xmx4G"]  # for many partitions, and with linger 0; overrides -Xmx1G in JAVA_OPTIONS, because Java uses the last -Xmx
 LINGER = "controller.quorum.append.linger.ms"
-NAMES = {"hayward": "Hayward", "hayward_epoll": "Hayward, epoll", "java": "Java", "java_linger_0": "Java, linger 0", "floor": "floor"}
-BACKENDS = {"hayward": "io_uring", "hayward_epoll": "epoll"}
+JAVA_BEST = {LINGER: 0, "socket.listen.backlog.size": 4096}  # with the default of 50, many clients that connect at once wait for a second
+NAMES = {"hayward": "Hayward", "hayward_epoll": "Hayward, epoll", "baseline": "baseline", "java": "Java", "java_linger_0": "Java, linger 0",
+         "floor": "floor"}
+BACKENDS = {"hayward": "io_uring", "hayward_epoll": "epoll", "baseline": "io_uring"}
+
+
+def variants(shards: list[int]) -> dict[str, dict[str, object]]:
+    """More kinds of Hayward, with their settings: each number of shards pinned and not pinned, and the largest also with epoll."""
+    kinds: dict[str, dict[str, object]] = {}
+    for count in shards:
+        plain = {"hayward.shards": count, "hayward.shards.pin": "false", "hayward.io.backend": "io_uring"}
+        kinds[f"shards_{count}"] = plain
+        kinds[f"shards_{count}_pinned"] = {**plain, "hayward.shards.pin": "true"}
+        if count == max(shards):
+            kinds[f"shards_{count}_epoll"] = {**plain, "hayward.io.backend": "epoll"}
+    return kinds
+
+
+class Build(processes.Hayward):
+    """Runs this build, or another one."""
+
+    binary = processes.HAYWARD
+
+    def command(self) -> list[str]:
+        return [str(self.binary), "run", "-c", str(self.config)]
+
+
+def format_standalone(program: pathlib.Path, server: processes.Controller) -> None:
+    subprocess.run([program, "format", "-t", processes.CLUSTER_ID, "-c", server.config, "--standalone"], check=True, capture_output=True)
 
 
 class BenchJava(processes.JavaController):
@@ -61,8 +88,9 @@ class LoadReport:
 class Bench:
     """Creates servers and runs loads against them. `settings` are for Hayward only; `threads` are for the load generator."""
 
-    def __init__(self, folder, jvm, settings=None, threads=1):
+    def __init__(self, folder, jvm, settings=None, threads=1, baseline=None, variants=None):
         self.folder, self.jvm, self.settings, self.threads, self.count = folder, jvm, settings or {}, threads, 0
+        self.baseline, self.variants = baseline, variants or {}
         self.warm, self.exit_stack = {}, contextlib.ExitStack()
 
     @contextlib.contextmanager
@@ -70,9 +98,11 @@ class Bench:
         """A server that `warm_up(bench, server)` has started and prepared. It lives until exit_stack is closed, and is
         paused outside of the `with` block, so that it takes no CPU time from the others."""
         key = kind, warm_up, repr(options)
-        if key not in self.warm:
-            server = self.exit_stack.enter_context(self.server(kind, **options))
-            warm_up(self, server)
+        if key not in self.warm or not self.warm[key].alive():
+            with contextlib.ExitStack() as unless_warm:
+                server = unless_warm.enter_context(self.server(kind, **options))
+                warm_up(self, server)
+                self.exit_stack.enter_context(unless_warm.pop_all())
             self.warm[key] = server
         self.warm[key].resume()
         try:
@@ -89,13 +119,17 @@ class Bench:
         common = {**(self.certificates if tls else {}), **(settings or {})}
         if kind == "floor":
             server = Floor(folder)
-        elif kind in BACKENDS:
-            server = processes.Hayward(folder, settings={"hayward.io.backend": BACKENDS[kind], **self.settings, **common})
-            server.format()
+        elif kind in BACKENDS or kind in self.variants:
+            server = Build(folder, settings={"hayward.io.backend": BACKENDS.get(kind), **self.settings, **self.variants.get(kind, {}), **common})
+            server.binary = self.baseline if kind == "baseline" else processes.HAYWARD
+            format_standalone(server.binary, server)
         else:
-            server = BenchJava(folder, settings={**({LINGER: 0} if kind == "java_linger_0" else {}), **common})
+            server = BenchJava(folder, settings={**(JAVA_BEST if kind == "java_linger_0" else {}), **common})
             server.heap = LARGE_HEAP if large or kind == "java_linger_0" else ()
-            server.format(jvm=self.jvm)
+            if self.jvm:
+                server.format(jvm=self.jvm)
+            else:  # this saves a JVM, whose background work would disturb the measurements
+                format_standalone(processes.HAYWARD, server)
         server.client_file = self.client_file if tls else None
         try:
             yield server

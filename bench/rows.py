@@ -3,23 +3,46 @@
 If the load generator was the limit, not the server, the figure that ends in `_limited` is 1. A figure that ends in `_curve`
 is a list of [percentile, us].
 """
+import concurrent.futures
+import contextlib
+import statistics
 import time
 
-from bench import controllers, warm_up, watch
+from bench import controllers, fetchers, warm_up, watch
 from bench.warm_up import BROKERS
+from tests.harness import processes
 
 ENDLESS_LEASES = {"broker.session.timeout.ms": 86_400_000}
 KILLED, KILLED_TOPICS, TOPIC_PARTITIONS = 40, 2000, 100
 LEADERLESS_BROKERS, LEADERLESS_TOPICS = 30, 300
+USUAL_BROKERS, NEW_BROKERS = range(warm_up.FIRST_ID, warm_up.FIRST_ID + BROKERS), range(5000, 5000 + BROKERS)
+FETCHING_BROKERS, HEARTBEAT_S = range(10_000, 15_000), 2
+ONE_CLIENT_TOPICS, LOAD_TOPICS, MOST_LOADS = 200, 4000, 25
 
 
 class Durations:
     """How long the measurements take, in seconds. They are shorter with --quick."""
 
-    def __init__(self, quick):
-        self.steady = 3 if quick else 5
-        self.idle_after, self.idle_sample = (2, 3) if quick else (5, 5)
-        self.create_share = 0.5 if quick else 1
+    def __init__(self, quick, seconds=None):
+        self.steady = seconds or (1 if quick else 1.5)
+        self.idle_after, self.idle_sample = 2, self.steady
+
+
+@contextlib.contextmanager
+def with_brokers(bench, kind, *groups, **options):
+    """The warm server for heartbeats. These groups of brokers are removed afterwards, also after a failure."""
+    with bench.warm_server(kind, warm_up.with_heartbeats, **options) as server:
+        try:
+            yield server
+        finally:
+            with watch.time_limit(30):
+                warm_up.unregister(bench, server, [broker for group in groups for broker in group])
+
+
+def wait_unfenced(bench, server, load, offset, brokers):
+    """Waits until a load that began at `offset` has written two records for each broker, or has ended."""
+    processes.wait_until("the brokers are unfenced", lambda: load.poll() is not None or
+                         warm_up.describe(bench, server)["high_watermark"] >= offset + 2 * brokers, 60, 0.1)
 
 
 def start_and_idle(bench, kind, durations):
@@ -37,24 +60,20 @@ def heartbeats(bench, kind, durations, rate, tls=False):
     """Sends `rate` heartbeats per second, or uses a closed loop if `rate` is 0. The first steady phase is a warm-up,
     the second is measured."""
     name = ("tls_" if tls else "") + (f"heartbeats_{rate // 1000}k" if rate else "heartbeats_closed")
-    with bench.warm_server(kind, warm_up.with_heartbeats, tls=tls) as server:
-        with bench.loading(server, "--phases", "register,unfence,steady,steady", "--brokers", BROKERS, "--rate", rate,
-                           "--duration", durations.steady) as load:
-            time.sleep(durations.steady + 1)
-            cpu = watch.CpuClock(server.process.pid)
-            time.sleep(durations.steady - 1.5)
-            cpu_s, seconds = cpu.used()
-            report = controllers.finish(load)
-        warm_up.unregister(bench, server)
+    with with_brokers(bench, kind, USUAL_BROKERS, tls=tls) as server:
+        with watch.CpuTrace(server.process.pid) as cpu:
+            report = bench.load(server, "--phases", "register,unfence,steady,steady", "--brokers", BROKERS, "--rate", rate,
+                                "--duration", durations.steady)
         phase = report.phases["steady"]
         latency = phase["latency_us"]
-        server_cpu = cpu_s / seconds
+        server_cpu = cpu.during(phase) / phase["seconds"]
         # If the rate was not reached although the server was not busy, the load generator or another program was the
         # limit.
         starved = phase["rate_per_s"] < 0.99 * rate and server_cpu < 0.9
         figures = {f"{name}_per_s": phase["rate_per_s"], f"{name}_failures": report.failures,
                    f"{name}_p50_us": latency["p50"], f"{name}_p99_us": latency["p99"], f"{name}_p99_9_us": latency["p99_9"],
                    f"{name}_server_cpu": server_cpu, f"{name}_generator_cpu": phase["generator"]["cpu_share"],
+                   f"{name}_generator_late_p99_us": phase["generator"]["late_us"]["p99"],
                    f"{name}_limited": int(starved or report.generator_limited("steady")), f"{name}_curve": phase["curve_us"],
                    ("tls_" if tls else "") + "registrations_300_ms": report.phases["register"]["seconds"] * 1000}
         # An overloaded server is still busy with requests of the warm-up during the measurement. This makes its CPU
@@ -78,25 +97,61 @@ def heartbeats_and_tls(bench, kind, durations):
     return figures
 
 
+def heartbeats_and_fetches(bench, kind, durations):
+    """What a large cluster does all day: each broker sends a heartbeat every 2 s, and fetches the log, which gets a no-op record
+    twice a second. The fetches begin in the first steady phase, and the last one is measured. Java has more such phases, as a
+    warm-up. A leader remembers its observers for minutes, so this measurement has a server of its own."""
+    brokers = FETCHING_BROKERS
+    with with_brokers(bench, kind, brokers, settings=ENDLESS_LEASES) as server, fetchers.connected(server.port, brokers) as connections:
+        offset = warm_up.describe(bench, server)["high_watermark"]
+        phases = 2 if kind in BUILDS else 3 if hasattr(server, "has_served_fetches") else 8
+        server.has_served_fetches = True
+        with watch.CpuTrace(server.process.pid) as cpu, concurrent.futures.ThreadPoolExecutor(1) as thread, \
+                bench.loading(server, "--phases", "register,unfence" + ",steady" * phases, "--brokers", len(brokers),
+                              "--first-id", brokers.start, "--rate", len(brokers) / HEARTBEAT_S,
+                              "--duration", max(HEARTBEAT_S, durations.steady)) as load:
+            ended = thread.submit(controllers.finish, load)
+            wait_unfenced(bench, server, load, offset, len(brokers))
+            moments = fetchers.follow(connections, warm_up.describe(bench, server), lambda: not ended.done())
+            report = ended.result()
+    phase = report.phases["steady"]
+    begin, latency = phase["begin_ms"] / 1000, phase["latency_us"]
+    assert moments and moments[0] < begin, "the brokers did not fetch yet when the measured phase began"
+    return {"fetching_p50_us": latency["p50"], "fetching_p99_us": latency["p99"], "fetching_p99_9_us": latency["p99_9"],
+            "fetching_failures": sum(phase["errors"].values()) + phase["unanswered"],
+            "fetching_cpu_percent": 100 * cpu.during(phase) / phase["seconds"],
+            "fetching_fetches_per_s": sum(begin <= moment < begin + phase["seconds"] for moment in moments) / phase["seconds"],
+            "fetching_limited": int(report.generator_limited("steady"))}
+
+
 def create_one(bench, kind, durations):
     """Measures the time of a synced write, for comparison. Then one client creates topics with one partition each."""
     sync = watch.measure_sync_time(bench.folder, rounds=300)
     with bench.warm_server(kind, warm_up.with_topics, large=True, settings=ENDLESS_LEASES) as server:
-        report = warm_up.create(bench, server, int(600 * durations.create_share), partitions=1, clients=1)
-        latency = report.phases["create"]["latency_us"]
+        phase = warm_up.create_and_delete(bench, server, ONE_CLIENT_TOPICS, partitions=1, clients=1)
+        latency = phase["latency_us"]
         return {"create_one_p50_us": latency["p50"], "create_one_p99_us": latency["p99"], "sync_us": min(sync.values()),
                 "write_fdatasync_us": sync["fdatasync_us"], "create_one_per_sync": latency["p50"] / sync["fdatasync_us"],
-                "create_one_curve": report.phases["create"]["curve_us"]}
+                "create_one_curve": phase["curve_us"]}
 
 
 def create_many(bench, kind, durations):
+    """One load takes Java seconds, but is too short to measure Hayward. So a server repeats the load until it has worked long
+    enough. The topics are deleted after each load, so each has the same work and the same metadata. The deletion, and what a
+    server does in the background after the last response, do not count. The floor shows how fast the generator can be."""
+    phases = []
+
+    def total(key):
+        return sum(phase[key] for phase in phases)
+
     with bench.warm_server(kind, warm_up.with_topics, large=True, settings=ENDLESS_LEASES) as server:
-        report = warm_up.create(bench, server, int(8000 * durations.create_share), partitions=10, clients=16)
-        phase = report.phases["create"]
-        return {"create_many_partitions_per_s": 10 * phase["rate_per_s"], "create_many_p50_us": phase["latency_us"]["p50"],
-                "create_many_p99_us": phase["latency_us"]["p99"], "create_many_failures": report.failures,
-                "create_many_limited": int(phase["generator"]["cpu_share"] > 0.9),
-                "create_many_generator_cpu": phase["generator"]["cpu_share"]}
+        while total("seconds") < durations.steady and len(phases) < MOST_LOADS:
+            phases.append(warm_up.create_and_delete(bench, server, LOAD_TOPICS, partitions=10, clients=16))
+    generator_cpu = statistics.median(phase["generator"]["cpu_share"] for phase in phases)
+    return {"create_many_partitions_per_s": 10 * total("ok") / total("seconds"), "create_many_failures": total("failures"),
+            **{f"create_many_{p}_us": statistics.median(phase["latency_us"][p] for phase in phases) for p in ("p50", "p99")},
+            "create_many_cpu_us": 1e6 * total("cpu_s") / (10 * total("ok")), "create_many_loads": len(phases),
+            "create_many_limited": int(generator_cpu > 0.9), "create_many_generator_cpu": generator_cpu}
 
 
 def death(bench, kind, durations):
@@ -137,16 +192,16 @@ def unfence(bench, kind, durations):
 
 def connect_with_tls(bench, kind, durations):
     """300 brokers connect with client certificates, register and are unfenced, while 300 others send heartbeats."""
-    with bench.warm_server(kind, warm_up.with_heartbeats, tls=True) as server:
+    with with_brokers(bench, kind, USUAL_BROKERS, NEW_BROKERS, tls=True) as server:
+        offset = warm_up.describe(bench, server)["high_watermark"]
         with bench.loading(server, "--phases", "register,unfence,steady", "--brokers", BROKERS, "--rate", BROKERS,
-                           "--duration", 2 * durations.steady) as load:
-            time.sleep(durations.steady)
+                           "--duration", max(3, 2 * durations.steady)) as load:
+            wait_unfenced(bench, server, load, offset, BROKERS)
+            time.sleep(0.2)  # no-op records can end that wait a moment early
             begun = time.monotonic()
-            newcomers = bench.load(server, "--phases", "register,unfence", "--brokers", BROKERS, "--first-id", 5000)
+            newcomers = bench.load(server, "--phases", "register,unfence", "--brokers", BROKERS, "--first-id", NEW_BROKERS.start)
             seconds = time.monotonic() - begun
             report = controllers.finish(load)
-        warm_up.unregister(bench, server)
-        warm_up.unregister(bench, server, range(5000, 5000 + BROKERS))
         living = report.phases["steady"]
         return {"tls_connect_300_ms": seconds * 1000, "tls_connect_failures": newcomers.failures,
                 "tls_connect_living_errors": sum(living["errors"].values()) + living["unanswered"],
@@ -154,20 +209,30 @@ def connect_with_tls(bench, kind, durations):
                 "tls_connect_living_p99_9_us": living["latency_us"]["p99_9"]}
 
 
-CONTROLLERS = ("hayward", "hayward_epoll", "java", "java_linger_0")
+BUILDS = ("hayward", "hayward_epoll", "baseline")
+CONTROLLERS = (*BUILDS, "java", "java_linger_0")
 ALL = (*CONTROLLERS, "floor")
-# Each entry: the name of the measurement, the kinds of controllers to measure, the function that measures them.
+# Each entry: the name of the measurement, the kinds of controllers to measure, the function that measures them, and the seconds
+# that one kind needs on average, for the estimate.
 SHORT = (
-    ("start and idle", CONTROLLERS, start_and_idle),
-    ("heartbeats, closed loop", ALL, lambda b, k, d: heartbeats(b, k, d, 0)),
-    ("heartbeats, 10,000/s, without and with TLS", ALL, heartbeats_and_tls),
-    ("heartbeats, 30,000/s", ALL, lambda b, k, d: heartbeats(b, k, d, 30_000)),
-    ("heartbeats, 100,000/s", ("hayward", "floor"), lambda b, k, d: heartbeats(b, k, d, 100_000)),
-    ("300 brokers connect with TLS", CONTROLLERS, connect_with_tls),
-    ("create, one client", CONTROLLERS, create_one),
-    ("create, 16 clients", CONTROLLERS, create_many),
+    ("start and idle", CONTROLLERS, start_and_idle, 4.7),
+    ("heartbeats, closed loop", ALL, lambda b, k, d: heartbeats(b, k, d, 0), 3.4),
+    ("heartbeats, 10,000/s, without and with TLS", ALL, heartbeats_and_tls, 6.5),
+    ("heartbeats, 30,000/s", ALL, lambda b, k, d: heartbeats(b, k, d, 30_000), 3.4),
+    ("heartbeats, 100,000/s", ("hayward", "baseline", "floor"), lambda b, k, d: heartbeats(b, k, d, 100_000), 3.1),
+    ("300 brokers connect with TLS", CONTROLLERS, connect_with_tls, 4.3),
+    # Java's default backlog is too short for 5,000 brokers that connect at once, and the floor serves no fetches.
+    ("heartbeats of 5,000 brokers that fetch", (*BUILDS, "java_linger_0"), heartbeats_and_fetches, 7.5),
+    ("create, one client", CONTROLLERS, create_one, 2.2),
+    ("create, 16 clients", ALL, create_many, 5),
 )
 LONG = (
-    ("death of 40 brokers", CONTROLLERS, death),
-    ("unfencing with 30,000 leaderless partitions", CONTROLLERS, unfence),
+    ("death of 40 brokers", CONTROLLERS, death, 60),
+    ("unfencing with 30,000 leaderless partitions", CONTROLLERS, unfence, 60),
 )
+
+
+def of_variants(kinds):
+    """The measurements for controllers.variants()."""
+    return (("shards, closed loop", tuple(kinds), lambda b, k, d: heartbeats(b, k, d, 0), 3.1),
+            ("shards, 10,000/s", tuple(kinds), lambda b, k, d: heartbeats(b, k, d, 10_000), 3.1))

@@ -21,22 +21,17 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
-from bench import busy, controllers, results  # noqa: E402
+from bench import busy, controllers, results, watch  # noqa: E402
 from bench.scaling import crash, growth, lab, report, three_voters, traffic  # noqa: E402
 from tests.harness import processes  # noqa: E402
 
 Measurement = Callable[[lab.Lab, int], None]
 # The rows of --largest, with the seconds that one build needs on two cores. Java gets furthest in this order.
 MAIN_ROWS = {"downloads": 9, "describe": 6, "crash": 7, "writes": 3, "acls": 7, "topics": 9, "partitions": 22}
-
-
-class OutOfTime(Exception):
-    pass
 
 
 def rows(sizes: lab.Sizes) -> dict[str, tuple[Measurement, tuple[int, ...]]]:
@@ -64,17 +59,12 @@ def plan(options: argparse.Namespace, sizes: lab.Sizes) -> Iterator[tuple[str, s
 
 def attempt(measurement: Measurement, at: lab.Lab, size: int, seconds: float) -> str | None:
     """Returns why the measurement is incomplete, or None."""
-    def interrupt(*_: Any) -> None:
-        raise OutOfTime(f"not done within {seconds:.0f} s")
-    signal.signal(signal.SIGALRM, interrupt)
-    signal.setitimer(signal.ITIMER_REAL, seconds)
     try:
-        measurement(at, size)
+        with watch.time_limit(seconds):
+            measurement(at, size)
         return None
     except Exception as fault:  # the other measurements still run
         return repr(fault)[:400]
-    finally:
-        signal.setitimer(signal.ITIMER_REAL, 0)
 
 
 def parse() -> argparse.Namespace:

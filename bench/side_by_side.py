@@ -4,19 +4,25 @@
 Java's controller runs with its default settings, and also with controller.quorum.append.linger.ms=0. `floor` is a minimal
 server with constant responses; it shows the cost of the network and the kernel.
 
-    bench/side_by_side.py              five repeats, about 35 minutes
-    bench/side_by_side.py --quick      one repeat with shorter phases, about 8 minutes
-    bench/side_by_side.py --long       also the two measurements with 200,000 and 30,000 partitions (8 minutes more)
+    bench/side_by_side.py                                 five repeats, about 20 minutes
+    bench/side_by_side.py --quick                         one repeat with shorter phases, about 6 minutes
+    bench/side_by_side.py --baseline OLD/hayward          also another build
+    bench/side_by_side.py --shards 1,2,4,8 --threads 6    on a machine with 16 cores
+    bench/side_by_side.py --long                          also the measurements with 200,000 and 30,000 partitions (8 minutes more)
 
-Writes build/results/side-by-side.{md,json} (or --out) and percentile plots. All servers are warm (warm_up.py).
-The table has medians; all kinds of servers take turns. Needs what the interop tests need,
+Writes build/results/side-by-side.{md,json} (or --out) and percentile plots after each row, so an interrupted run has results, too.
+All servers are warm (warm_up.py). They take turns, and each repeat begins with another one. The tables have medians, and the range
+of each ratio. Needs what the interop tests need, 11,000 open files,
 and a release build: `cmake --build build --target hayward floor`.
 """
 import argparse
 import contextlib
+import dataclasses
 import datetime
 import json
 import pathlib
+import resource
+import signal
 import statistics
 import sys
 import tempfile
@@ -25,30 +31,58 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
-from bench import controllers, results, rows, side_by_side_report, svg  # noqa: E402
-from tests.harness import jvm as jvm_module  # noqa: E402
+from bench import busy, controllers, ratios, results, rows, side_by_side_report, svg, watch  # noqa: E402
 
 RESULTS = results.FOLDER / "side-by-side"
 PLOTS = (("heartbeats_10k_curve", "Heartbeats of 300 brokers, 10,000 per second", "heartbeats-10k"),
          ("heartbeats_30k_curve", "Heartbeats of 300 brokers, 30,000 per second", "heartbeats-30k"),
          ("create_one_curve", "CreateTopics, one client, one partition, RF 3", "create-topics"),
          ("death_living_curve", "Heartbeats of 300 brokers while 40 others with 200,000 partitions are killed", "death"))
+LIMIT_S, LONG_LIMIT_S = 150, 900  # for one measurement with its warm-up
+JAVA_WARM_UP_S = 85  # of one kind of Java, for all rows
 
 
 def say(text):
     print(f"{datetime.datetime.now():%H:%M:%S} {text}", file=sys.stderr, flush=True)
 
 
-def measure(bench, row, wanted, samples, faults, durations):
-    name, kinds, function = row
-    for kind in (k for k in kinds if k in wanted):
-        begun = time.monotonic()
-        try:
-            samples[kind].append(function(bench, kind, durations))
-        except Exception as fault:  # continue with the next measurement
-            faults.append(f"{name}, {kind}: {fault!r}"[:400])
-            say(f"  {faults[-1]}")
-        say(f"  {name}: {controllers.NAMES[kind]} ({time.monotonic() - begun:.0f} s)")
+class Findings:
+    """All that a run has measured so far."""
+
+    def __init__(self, kinds):
+        self.kinds, self.samples, self.faults, self.busy = kinds, [], [], []
+
+    def measure(self, bench, row, repeat, durations, limit_s):
+        name, kinds, function, _ = row
+        for kind in rotated(kinds, repeat):
+            meter = busy.Meter()
+            try:
+                with watch.time_limit(limit_s):
+                    self.samples.append((repeat, kind, function(bench, kind, durations)))
+            except Exception as fault:  # continue with the next measurement
+                self.faults.append(f"{name}, {kind}: {fault!r}"[:400])
+                say(f"  {self.faults[-1]}")
+            self.busy.append(meter.read(f"{name}: {controllers.NAMES.get(kind, kind)}"))
+            say(f"  {self.busy[-1]['measurement']} ({self.busy[-1]['seconds']:.0f} s)")
+
+    def by_kind(self, repeat=None):
+        return {wanted: [figures for number, kind, figures in self.samples if kind == wanted and repeat in (None, number)]
+                for wanted in self.kinds}
+
+    def result(self):
+        repeats = [{kind: {name: value for name, value in medians(samples).items() if not name.endswith("_curve")}
+                    for kind, samples in self.by_kind(number).items()} for number in sorted({sample[0] for sample in self.samples})]
+        compared = {name: {figure: dataclasses.asdict(ratio) for _, figure, _, _ in side_by_side_report.ROWS
+                           if (ratio := side_by_side_report.ratio(repeats, others, figure))}
+                    for name, others in (("java_best", ratios.JAVA), ("baseline", ["baseline"]), ("floor", ["floor"]))}
+        return {"faults": self.faults, "medians": {kind: medians(samples) for kind, samples in self.by_kind().items()},
+                "samples": self.by_kind(), "repeats": repeats, "times_better": compared, "busy": self.busy}
+
+
+def rotated(kinds, repeat):
+    """No kind is always the first, or always follows the same row."""
+    first = repeat % len(kinds)
+    return kinds[first:] + kinds[:first]
 
 
 def medians(samples):
@@ -64,12 +98,12 @@ def median_curve(curves):
     return [[points[0][0], statistics.median(us for _, us in points)] for points in zip(*curves)]
 
 
-def conditions(options, before, begun):
+def conditions(options, variants):
     return results.conditions(
-        before["load_average_before"], busy_cores_before=before["busy_cores_before"],
+        controllers.load_average(), busy_cores_before=controllers.busy_cores(1), variants=variants,
         java_options=" ".join(controllers.JAVA_OPTIONS), settings=options.set, threads=options.threads, build="release",
         repeats=options.repeats, quick=options.quick, long_repeats=options.long_repeats if options.long else 0,
-        minutes=round((time.monotonic() - begun) / 60, 1))
+        seconds=rows.Durations(options.quick, options.seconds).steady)
 
 
 def write(result, out):
@@ -77,7 +111,7 @@ def write(result, out):
     out.with_suffix(".json").write_text(json.dumps(result, indent=1) + "\n")
     plots = []
     for figure, title, suffix in PLOTS:
-        curves = {controllers.NAMES[kind]: m[figure] for kind, m in result["medians"].items() if figure in m}
+        curves = {controllers.NAMES[kind]: m[figure] for kind, m in result["medians"].items() if figure in m and kind in controllers.NAMES}
         if curves:
             path = out.with_name(f"{out.name}-{suffix}.svg")
             path.write_text(svg.percentile_plot(title, curves))
@@ -94,7 +128,10 @@ def parse():
     arguments.add_argument("--long", action="store_true", help="also the measurements with 200,000 and 30,000 partitions")
     arguments.add_argument("--long-repeats", type=int, default=1, help="repeats of these measurements; default: %(default)s")
     arguments.add_argument("--only", help="only measurements whose name contains this text")
-    arguments.add_argument("--kinds", default=",".join(controllers.NAMES), help="kinds of servers; default: %(default)s")
+    arguments.add_argument("--kinds", help=f"some of {','.join(controllers.NAMES)}; default: all")
+    arguments.add_argument("--baseline", type=pathlib.Path, help="the program `hayward` of another build")
+    arguments.add_argument("--shards", default="1,2", help="numbers of shards to compare, or none; default: %(default)s")
+    arguments.add_argument("--seconds", type=float, help="of each measured phase; default: 1.5, and 1 with --quick")
     arguments.add_argument("--threads", type=int, default=1, help="threads of the load generator")
     arguments.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for Hayward; may be repeated")
     arguments.add_argument("--out", type=pathlib.Path, default=RESULTS)
@@ -102,35 +139,67 @@ def parse():
     options = arguments.parse_args()
     if options.quick:
         options.repeats = 1
+    options.kinds = options.kinds.split(",") if options.kinds else [k for k in controllers.NAMES if k != "baseline" or options.baseline]
+    if not set(options.kinds) <= set(controllers.NAMES):
+        arguments.error(f"expected some of {','.join(controllers.NAMES)}, found {','.join(options.kinds)}")
+    if "baseline" in options.kinds and not (options.baseline and options.baseline.is_file()):
+        arguments.error(f"expected a program after --baseline, found {options.baseline}")
+    shards = [] if options.shards == "none" else options.shards.split(",")
+    if not all(count.isdecimal() and 1 <= int(count) <= 64 for count in shards):
+        arguments.error(f"expected numbers from 1 to 64 or none after --shards, found {options.shards}")
+    options.shards = sorted({int(count) for count in shards})
+    if min(options.repeats, options.threads) < 1 or (options.seconds is not None and not options.seconds > 0):
+        arguments.error("expected numbers above 0 after --repeats, --threads and --seconds")
     return options
+
+
+def plan(options, variants):
+    """The steps of the run. Each has the number of its repeat, a row with the wanted kinds, and the time limit."""
+    def chosen(candidates):
+        wanted = [(name, [kind for kind in kinds if kind in options.kinds or kind in variants], *rest) for name, kinds, *rest in candidates]
+        return [row for row in wanted if row[1] and (options.only or "") in row[0]]
+    limit_s = LIMIT_S + 10 * (options.seconds or 0)
+    steps = [(number, row, limit_s) for number in range(options.repeats) for row in chosen(rows.SHORT + rows.of_variants(variants))]
+    return steps + [(number, row, LONG_LIMIT_S) for number in range(options.long_repeats if options.long else 0) for row in chosen(rows.LONG)]
+
+
+def expected_s(steps, findings):
+    """A measurement will take as long as the last time. The first time includes a warm-up, so then the row's own guess counts."""
+    def seconds(name, kind, guess):
+        earlier = [reading["seconds"] for reading in findings.busy if reading["measurement"] == f"{name}: {controllers.NAMES.get(kind, kind)}"]
+        return earlier[-1] if len(earlier) > 1 else guess
+    return sum(seconds(name, kind, guess) for _, (name, kinds, _, guess), _ in steps for kind in kinds)
 
 
 def main():
     options = parse()
-    begun = time.monotonic()
-    before = {"load_average_before": controllers.load_average(), "busy_cores_before": controllers.busy_cores()}
-    chosen = [row for row in rows.SHORT if not options.only or options.only in row[0]]
-    chosen_long = [row for row in rows.LONG if options.long and (not options.only or options.only in row[0])]
-    samples, faults = {kind: [] for kind in controllers.NAMES}, []
-    durations = rows.Durations(options.quick)
-    jvm = jvm_module.Jvm()
-    try:
-        with tempfile.TemporaryDirectory(dir=options.folder) as folder, contextlib.ExitStack() as stack:
-            settings = dict(pair.split("=", 1) for pair in options.set)
-            bench = controllers.Bench(pathlib.Path(folder), jvm, settings, options.threads)
-            stack.enter_context(bench.exit_stack)
-            for number in range(options.repeats):
-                say(f"repeat {number + 1} of {options.repeats}")
-                for row in chosen:
-                    measure(bench, row, options.kinds.split(","), samples, faults, durations)
-            for row in chosen_long * options.long_repeats:
-                measure(bench, row, options.kinds.split(","), samples, faults, durations)
-    finally:
-        jvm.stop()
-    result = {"conditions": conditions(options, before, begun), "faults": faults,
-              "medians": {kind: medians(s) for kind, s in samples.items()}, "samples": samples}
-    print(write(result, options.out))
-    return 1 if faults else 0
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the paused servers are ended, too
+    most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
+    variants = controllers.variants(options.shards if "hayward" in options.kinds else [])
+    steps, findings = plan(options, variants), Findings([*controllers.NAMES, *variants])
+    begun, before = time.monotonic(), conditions(options, variants)
+    durations = rows.Durations(options.quick, options.seconds)
+
+    def save():
+        after = {"load_average_after": controllers.load_average(), "minutes": round((time.monotonic() - begun) / 60, 1)}
+        return write({"conditions": {**before, **after}, **findings.result()}, options.out)
+
+    with tempfile.TemporaryDirectory(dir=options.folder) as folder, contextlib.ExitStack() as stack:
+        bench = controllers.Bench(pathlib.Path(folder), None, dict(pair.split("=", 1) for pair in options.set), options.threads,
+                                  options.baseline and options.baseline.resolve(), variants)
+        stack.enter_context(bench.exit_stack)
+        try:
+            for place, (number, row, limit_s) in enumerate(steps):
+                if place == 0 or number != steps[place - 1][0]:
+                    warm_up_s = 0 if place else JAVA_WARM_UP_S * len(set(options.kinds) & set(ratios.JAVA))
+                    say(f"repeat {number + 1}; the run needs about {(expected_s(steps[place:], findings) + warm_up_s) / 60:.0f} more minutes")
+                findings.measure(bench, row, number, durations, limit_s)
+                save()
+        except KeyboardInterrupt:
+            findings.faults.append(f"The run was interrupted in repeat {number + 1}.")
+    print(save())
+    return 1 if findings.faults else 0
 
 
 if __name__ == "__main__":

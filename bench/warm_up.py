@@ -1,29 +1,35 @@
 """Prepares a server for a measurement. Java compiles its code while it runs, so a cold controller is several times slower
 than one in production. A warm-up that leaves metadata behind is the same for all kinds of servers."""
-import concurrent.futures
-import struct
-from typing import Any, Iterable
+import re
+from collections.abc import Sequence
+from typing import Any
 
-from bench import controllers, watch
+from bench import controllers, fetchers, watch
+from bench.scaling import crowd, messages
 from tests.harness import certificates, wire
 
 BROKERS, FIRST_ID = 300, 1000
 JAVA_ROUNDS, ROUND_SECONDS = 4, 4.0
 TOPICS = 15_000
-UNREGISTER_BROKER = (64, 0)
+TOPIC_OF_LOAD = re.compile(rb"(.)(load-[0-9a-f]{8}-[0-9-]+)", re.DOTALL)  # the length plus 1, the name, and perhaps more digits
 
 
-def unregister(bench: controllers.Bench, server: Any, brokers: Iterable[int] = range(FIRST_ID, FIRST_ID + BROKERS)) -> None:
+def describe(bench: controllers.Bench, server: Any) -> dict[str, Any]:
+    tls = certificates.context(bench.admin) if server.client_file else None
+    return wire.described(wire.ask(server.port, wire.describe_quorum(), 30, tls=tls))
+
+
+def unregister(bench: controllers.Bench, server: Any, brokers: Sequence[int] = range(FIRST_ID, FIRST_ID + BROKERS)) -> None:
     """Removes the brokers of a load, so that their leases do not end during the next one."""
     if isinstance(server, controllers.Floor):
         return
-    tls = certificates.context(bench.admin) if server.client_file else None
+    numbers = iter(brokers)
 
-    def ask(broker: int) -> bytes | None:
-        return wire.ask(server.port, wire.frame(UNREGISTER_BROKER, struct.pack(">ib", broker, 0)), 30, tls=tls)
+    def client() -> crowd.Script:
+        for broker in numbers:
+            yield messages.unregister(broker)
 
-    with concurrent.futures.ThreadPoolExecutor(40) as threads:
-        assert all(threads.map(ask, brokers)), "a broker was not unregistered"
+    crowd.run(server.port, [client() for _ in range(40)], tls=certificates.context(bench.admin) if server.client_file else None)
 
 
 def with_heartbeats(bench: controllers.Bench, server: Any) -> None:
@@ -36,19 +42,42 @@ def with_heartbeats(bench: controllers.Bench, server: Any) -> None:
     for seconds in [ROUND_SECONDS] * JAVA_ROUNDS if isinstance(server, controllers.BenchJava) else [0.2]:
         bench.load(server, "--brokers", BROKERS, "--duration", seconds)
         unregister(bench, server)
-    watch.wait_idle(server.process.pid)
+    watch.wait_idle(server.process.pid, window_s=0.2)
 
 
 def create(bench: controllers.Bench, server: Any, topics: int, partitions: int, clients: int) -> controllers.LoadReport:
-    """Creates topics. Each load needs three new brokers, because the earlier ones still have their leases."""
-    server.next_id += 3
-    return bench.load(server, "--phases", "register,unfence,create", "--brokers", 3, "--first-id", server.next_id, "--topics", topics,
-                      "--partitions", partitions, "--replication-factor", 3, "--clients", clients)
+    """Creates topics. Each load needs new brokers, because the earlier ones still have their leases."""
+    count = max(3, bench.threads)
+    server.brokers = range(server.brokers.stop, server.brokers.stop + count)
+    return bench.load(server, "--phases", "register,unfence,create", "--brokers", count, "--first-id", server.brokers.start,
+                      "--topics", topics, "--partitions", partitions, "--replication-factor", 3, "--clients", clients)
+
+
+def create_and_delete(bench: controllers.Bench, server: Any, topics: int, partitions: int, clients: int) -> dict[str, Any]:
+    """Afterwards, the server has the same metadata as before. Returns the phase `create`, with the server's `cpu_s` in it."""
+    since = None if isinstance(server, controllers.Floor) else describe(bench, server)["high_watermark"]
+    with watch.CpuTrace(server.process.pid, 0.005 if clients > 1 else 1) as cpu:
+        report = create(bench, server, topics, partitions, clients)
+    phase = report.phases["create"]
+    if since is not None:
+        quorum = describe(bench, server)
+        log = fetchers.batches_between(server.port, quorum["epoch"], since, quorum["high_watermark"])
+        names = [name[:size[0] - 1].decode() for size, name in TOPIC_OF_LOAD.findall(log)]
+        for answer in crowd.ask_all(server.port, (messages.delete_topic(*names[at:at + 1000]) for at in range(0, len(names), 1000))):
+            messages.deleted(answer)
+        unregister(bench, server, server.brokers)
+        watch.wait_idle(server.process.pid, 5, 0.2 if isinstance(server, controllers.BenchJava) else 0.02)
+        assert len(names) == topics, f"expected {topics} new topics in the log, found {len(names)}; errors: {phase['errors']}"
+    return {**phase, "cpu_s": cpu.during(phase), "failures": report.failures}
 
 
 def with_topics(bench: controllers.Bench, server: Any) -> None:
     """Starts the server, and creates topics."""
+    server.brokers = range(FIRST_ID, FIRST_ID)
+    if isinstance(server, controllers.Floor):
+        server.start()
+        watch.wait_listening(server.port, server.alive)
+        return
     bench.start(server)
-    server.next_id = FIRST_ID
     create(bench, server, TOPICS, partitions=2, clients=64)
-    watch.wait_idle(server.process.pid)
+    create_and_delete(bench, server, TOPICS // 5, partitions=10, clients=64)

@@ -1,8 +1,12 @@
 """Reads memory, CPU time and state of a running controller, and measures how fast the disk can sync."""
+import bisect
+import contextlib
 import os
 import pathlib
+import signal
 import socket
 import statistics
+import threading
 import time
 
 from tests.harness import wire
@@ -35,6 +39,56 @@ class CpuClock:
     def share(self):
         used, seconds = self.used()
         return used / seconds
+
+
+class CpuTrace:
+    """Reads the CPU clock of a process at intervals during a `with` block. The report of a load tells only afterwards when its
+    phases ran, and the work before and after a phase must not count."""
+
+    def __init__(self, pid: int, interval_s: float = 0.05) -> None:
+        self.pid, self.interval_s = pid, interval_s
+        self.readings = [(time.monotonic(), cpu_s(pid))]
+        self.has_ended, self.thread = threading.Event(), threading.Thread(target=self.read_on)
+
+    def __enter__(self) -> "CpuTrace":
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.has_ended.set()
+        self.thread.join()
+        self.readings.append((time.monotonic(), cpu_s(self.pid)))
+
+    def read_on(self) -> None:
+        while not self.has_ended.wait(self.interval_s):
+            self.readings.append((time.monotonic(), cpu_s(self.pid)))
+
+    def at(self, moment: float) -> float:
+        later = min(max(1, bisect.bisect(self.readings, (moment,))), len(self.readings) - 1)
+        (begin, first), (end, second) = self.readings[later - 1:later + 1]
+        return first + (second - first) * (moment - begin) / (end - begin)
+
+    def during(self, phase: dict) -> float:
+        """The CPU seconds in a phase of `hayward load`, which uses the same monotonic clock."""
+        begin = phase["begin_ms"] / 1000
+        return self.at(begin + phase["seconds"]) - self.at(begin)
+
+
+class OutOfTime(Exception):
+    pass
+
+
+@contextlib.contextmanager
+def time_limit(seconds: float):
+    """Raises OutOfTime in the `with` block if that takes longer. An outer limit is suspended meanwhile."""
+    def interrupt(*_: object) -> None:
+        raise OutOfTime(f"not done within {seconds:.0f} s")
+    outer_handler, outer_s = signal.signal(signal.SIGALRM, interrupt), signal.setitimer(signal.ITIMER_REAL, seconds)[0]
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, outer_s)
+        signal.signal(signal.SIGALRM, outer_handler)
 
 
 def wait_idle(pid: int, timeout_s: int = 30, window_s: float = 0.5) -> None:

@@ -40,17 +40,10 @@ class Sizes:
 TINY = Sizes((200, 400), (5, 20), (100,), (100,), 200, 1000, 10, 10, 1, 0.5, 0.02, 300, 100)
 
 
-class Build(processes.Hayward):
-    binary = processes.HAYWARD
-
-    def command(self) -> list[str]:
-        return [str(self.binary), "run", "-c", str(self.config)]
-
-
 class Voters(quorum.Quorum):
     def format(self, process: Any, *flags: str) -> None:
         """Hayward also formats Java's directories, which saves a JVM."""
-        binary = process.binary if isinstance(process, Build) else processes.HAYWARD
+        binary = process.binary if isinstance(process, controllers.Build) else processes.HAYWARD
         subprocess.run([binary, "format", "-t", processes.CLUSTER_ID, "-c", process.config], check=True, capture_output=True)
 
     def active(self) -> Any:
@@ -75,11 +68,10 @@ class Lab:
     def make(self, kind: str, folder: pathlib.Path, settings: dict[str, Any], **options: Any) -> Any:
         server: Any
         if kind == "java":
-            best = {controllers.LINGER: 0, "socket.listen.backlog.size": 4096}
-            server = controllers.BenchJava(folder, settings={**best, **settings}, **options)
+            server = controllers.BenchJava(folder, settings={**controllers.JAVA_BEST, **settings}, **options)
             server.heap = controllers.LARGE_HEAP
         else:
-            server = Build(folder, settings={**self.settings, **settings}, **options)
+            server = controllers.Build(folder, settings={**self.settings, **settings}, **options)
             server.binary = self.binary
         server.client_file = None
         return server

@@ -66,8 +66,8 @@ def created_id(answer: bytes) -> bytes:
     return topic
 
 
-def delete_topic(name: str) -> bytes:
-    return wire.frame((20, 5), array([wire.text(name)], b"") + TIMEOUT + b"\0")
+def delete_topic(*names: str) -> bytes:
+    return wire.frame((20, 5), array(map(wire.text, names), b"") + TIMEOUT + b"\0")
 
 
 def deleted(answer: bytes) -> None:

@@ -19,9 +19,9 @@ def writes(at: Lab, _: int) -> None:
         watch.wait_idle(server.process.pid, 5)
         phase = at.create(server, count, 1, 1)
         at.note("create_one", 0, phase["latency_us"]["p50"] / 1000, phase["ok"])
-        cpu_s = lab.cpu_s(server)
-        phase = at.create(server, 8 * count, 10, 16)
-        at.note("create_many_cpu", 0, 1e6 * (lab.cpu_s(server) - cpu_s) / (10 * phase["ok"]), phase["ok"])
+        with watch.CpuTrace(server.process.pid, 0.005) as cpu:
+            phase = at.create(server, 8 * count, 10, 16)
+        at.note("create_many_cpu", 0, 1e6 * cpu.during(phase) / (10 * phase["ok"]), phase["ok"])
         note_create_many(at, phase)
         alter_in_bulk(at, server, isr, count)
 

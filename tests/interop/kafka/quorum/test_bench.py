@@ -2,13 +2,14 @@
 side_by_side.py makes its tables and plots."""
 import json
 import os
+import shutil
 import subprocess
 import time
 import xml.etree.ElementTree
 
 import pytest
 
-from bench import controllers, side_by_side, side_by_side_report, svg, watch
+from bench import busy, controllers, ratios, side_by_side, svg, watch
 from tests.harness import processes
 
 MICRO = processes.HAYWARD.parent / "bench/micro"
@@ -26,9 +27,9 @@ def test_a_micro_bench_runs(name):
 
 def test_the_number_of_busy_cores_is_plausible():
     begun = time.monotonic()
-    busy = controllers.busy_cores(seconds=0.2)
+    cores = controllers.busy_cores(seconds=0.2)
     stretched = (time.monotonic() - begun) / 0.2  # a busy machine makes the measurement longer
-    assert 0 <= busy <= 2 * (os.cpu_count() or 1) * stretched
+    assert 0 <= cores <= 2 * (os.cpu_count() or 1) * stretched
 
 
 def test_the_floor_server_answers_requests(tmp_path):
@@ -64,25 +65,80 @@ def test_plots_are_svg():
     assert ys == sorted(ys, reverse=True) and len(ys) == 4, "longer is higher; the last percent is not drawn"
 
 
+def report_of(tmp_path, *samples, busy_cores_before=0):
+    findings = side_by_side.Findings(list(controllers.NAMES))
+    findings.samples, findings.faults = list(samples), ["x failed"]
+    conditions = {"date": "d", "minutes": 1, "cores": 2, "cpu": "c", "kernel": "k", "hayward": "h", "build": "b", "settings": [],
+                  "kafka": "4", "jdk": "17", "java_options": "-x", "threads": 1, "repeats": 3, "quick": False, "long_repeats": 0, "seconds": 1,
+                  "load_average_before": 7.0, "load_average_after": 1.0, "busy_cores_before": busy_cores_before, "variants": {}}
+    text = side_by_side.write({"conditions": conditions, **findings.result()}, tmp_path / "out/found")
+    return text, json.loads((tmp_path / "out/found.json").read_text())
+
+
 def test_the_side_by_side_report_has_medians_and_compares_with_javas_best(tmp_path):
-    samples = {"hayward": [{"heartbeats_10k_p99_9_us": 30.0, "heartbeats_10k_limited": 0, "heartbeats_10k_curve": curve(10)},
-                           {"heartbeats_10k_p99_9_us": 10.0, "heartbeats_10k_limited": 0, "heartbeats_10k_curve": curve(20)},
-                           {"heartbeats_10k_p99_9_us": 20.0, "idle_memory_mb": 9.0}],
-               "hayward_epoll": [{"heartbeats_10k_p99_9_us": 25.0}],
-               "java": [{"heartbeats_10k_p99_9_us": 200.0}], "java_linger_0": [],
-               "floor": [{"heartbeats_10k_p99_9_us": 5.0, "heartbeats_10k_limited": 1}]}
-    medians = {kind: side_by_side.medians(s) for kind, s in samples.items()}
-    assert medians["hayward"]["heartbeats_10k_p99_9_us"] == 20.0
-    assert medians["hayward"]["heartbeats_10k_curve"][1] == [50, 30]
-    table = "\n".join(side_by_side_report.table(medians))
-    assert "| 20 | 25 | 200 | - | 5 (g) | 1/10.0 | 4.00 |" in table
-    medians["java_linger_0"]["heartbeats_10k_p99_9_us"] = 100.0
-    assert "| 200 | 100 | 5 (g) | 1/5.0 |" in "\n".join(side_by_side_report.table(medians))
-    assert "restart" not in table
-    result = {"medians": medians, "samples": samples, "faults": ["x failed"], "conditions": {
-        "date": "d", "minutes": 1, "cores": 2, "cpu": "c", "kernel": "k", "hayward": "h", "build": "b", "settings": [],
-        "kafka": "4", "jdk": "17", "java_options": "-x", "threads": 1, "repeats": 3, "quick": False, "long_repeats": 0,
-        "load_average_before": 7.0, "load_average_after": 1.0}}
-    text = side_by_side.write(result, tmp_path / "out/found")
-    assert "busy with other work" in text and "- x failed" in text and "found-heartbeats-10k.svg" in text
-    assert (tmp_path / "out/found-heartbeats-10k.svg").exists() and json.loads((tmp_path / "out/found.json").read_text())
+    figure = "heartbeats_10k_p99_9_us"
+    text, result = report_of(
+        tmp_path,
+        (0, "hayward", {figure: 30.0, "heartbeats_10k_curve": curve(10)}), (0, "java", {figure: 300.0}), (0, "java_linger_0", {figure: 90.0}),
+        (1, "hayward", {figure: 10.0, "heartbeats_10k_curve": curve(20)}), (1, "java", {figure: 80.0}), (1, "java_linger_0", {figure: 100.0}),
+        (2, "hayward", {figure: 20.0}), (2, "java", {figure: 80.0}), (2, "floor", {figure: 5.0, "heartbeats_10k_limited": 1}),
+        busy_cores_before=1.5)
+    assert result["medians"]["hayward"]["heartbeats_10k_curve"][1] == [50, 30]
+    assert result["times_better"]["java_best"][figure] == {"median": 4, "least": 3, "most": 8, "repeats": 3}
+    assert "| 20 | 80 | 95 | 5 (g) | 4.0 (3.0 to 8.0) | 0.25 |" in text
+    assert "restart" not in text
+    assert "busy with other work" in text.splitlines()[2] and "- x failed" in text and "found-heartbeats-10k.svg" in text
+    assert (tmp_path / "out/found-heartbeats-10k.svg").exists()
+
+
+def test_the_short_table_has_the_heartbeat_row_that_is_least_favourable(tmp_path):
+    ours = {"heartbeats_closed_per_s": 200, "heartbeats_30k_p50_us": 10, "tls_heartbeats_10k_p99_9_us": 50, "create_one_p99_us": 9}
+    javas = {"heartbeats_closed_per_s": 100, "heartbeats_30k_p50_us": 30, "tls_heartbeats_10k_p99_9_us": 40, "create_one_p99_us": 1}
+    text, _ = report_of(tmp_path, (0, "hayward", ours), (0, "java", javas))
+    assert text.split("## In short\n")[1].split("\n\n")[0].splitlines()[2:] == [
+        "| heartbeats, 300 brokers, closed loop: served (/s) | 200 | 100 | 2.0 |",
+        "| heartbeats, 300 brokers, 10,000/s with TLS: p99.9 (us); **the least favourable heartbeat row** | 50 | 40 | 0.80 |"]
+    assert "busy with other work" not in text
+
+
+def test_a_ratio_needs_both_figures_of_a_repeat():
+    repeats = [{"hayward": {"a_ms": 1}}, {"java": {"a_ms": 5}}, {"hayward": {"a_ms": 0}, "java": {"a_ms": 5}},
+               {"hayward": {"a_ms": float("nan")}, "java": {"a_ms": 5}}]
+    assert ratios.times_better(repeats, ratios.JAVA, "a_ms") is None
+
+
+def test_each_kind_is_the_first_in_one_repeat():
+    assert [side_by_side.rotated("abc", repeat) for repeat in range(4)] == ["abc", "bca", "cab", "abc"]
+
+
+def test_only_other_programs_and_steal_time_make_a_machine_busy(tmp_path):
+    def process(pid, parent, seconds, flags=0):
+        (tmp_path / str(pid)).mkdir(exist_ok=True)
+        (tmp_path / f"{pid}/stat").write_text(f"{pid} (a) b) S {parent} 0 0 0 0 {flags} 0 0 0 0 {seconds * watch.TICKS_PER_S} 0 0 0")
+
+    def notice():
+        return busy.notice([{**meter.read("heartbeats"), "seconds": 4}])
+
+    own, server, kernel, other = (os.getpid() + number for number in range(4))
+    (tmp_path / "stat").write_text("cpu 0 0 0 0 0 0 0 0")
+    process(other, 0, 100)
+    meter = busy.Meter(tmp_path)
+    process(own, other, 4)
+    process(server, own, 4)
+    process(kernel, 0, 4, busy.KERNEL_THREAD)
+    assert notice().startswith("The machine was quiet")
+    process(other, 0, 102)
+    assert "busy with other work during 1 of 1" in notice() and '0.50 cores, during "heartbeats"' in notice()
+    process(other, 0, 100)
+    (tmp_path / "stat").write_text(f"cpu 0 0 0 0 0 0 0 {watch.TICKS_PER_S}")
+    assert "busy with other work" in notice() and "steal time was 0.25 cores" in notice()
+
+
+def test_a_failing_baseline_does_not_end_the_side_by_side_run(tmp_path):
+    done = subprocess.run([processes.ROOT / "bench/side_by_side.py", "--kinds", "hayward,baseline,floor", "--baseline", shutil.which("false"),
+                           "--only", "closed loop", "--shards", "1", "--repeats", "1", "--seconds", "0.05", "--out", tmp_path / "found"],
+                          capture_output=True, text=True, timeout=300)
+    result = json.loads((tmp_path / "found.json").read_text())
+    assert done.returncode == 1 and "heartbeats, closed loop, baseline: CalledProcessError" in done.stdout
+    assert result["times_better"]["floor"]["heartbeats_closed_per_s"]["median"] > 0
+    assert "| 1 | no | epoll |" in done.stdout
