@@ -108,7 +108,7 @@ def say_estimate(options: argparse.Namespace, steps: list[tuple[str, str, Measur
     text = f"Measurements: {len(steps)}."
     if options.largest and not options.tiny and set(options.rows) <= set(MAIN_ROWS):
         seconds = sum(MAIN_ROWS[row] for kind, row, _, _ in steps if kind in ("hayward", "baseline"))
-        text += f" Hayward needs about {seconds / 60:.1f} minutes."
+        text += f" Hayward needs about {seconds / 60:.1f} minutes." if seconds else ""
     if "java" in options.kinds:
         text += f" Java gets at most {options.java_seconds / 60:.1f} minutes."
     print(text, file=sys.stderr, flush=True)
