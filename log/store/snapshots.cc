@@ -173,16 +173,18 @@ BackgroundTask Snapshots::read_bytes(Snapshot snapshot, std::int64_t position, s
     done(false, {});
     co_return;
   }
-  auto bytes = std::make_shared<Buffer>(static_cast<std::size_t>(length));
+  const auto size = static_cast<std::size_t>(length);
+  std::shared_ptr<std::byte[]> memory = std::make_unique_for_overwrite<std::byte[]>(size);
+  const MutableBytes bytes(memory.get(), size);
   const std::int64_t count =
-      co_await read_fully(context_.port, file->fd(), *bytes, static_cast<std::uint64_t>(position));
+      co_await read_fully(context_.port, file->fd(), bytes, static_cast<std::uint64_t>(position));
   if (count != length) {
     done(false, {});
     co_return;
   }
   driver::LogBytes slice;
-  slice.parts.push_back(*bytes);
-  slice.owner = std::move(bytes);
+  slice.parts.push_back(bytes);
+  slice.owner = std::move(memory);
   done(true, std::move(slice));
 }
 

@@ -10,13 +10,16 @@ namespace {
 
 // Other shards do not report that they have sent a response, so a full budget is checked at this interval.
 constexpr std::int64_t budget_poll_ns = ms_to_ns(1);
+// If no large piece could be granted for so long, the replicas that hold the others are slow or have stalled.
+constexpr std::int64_t large_piece_gap_ns = ms_to_ns(50);
 
 core::ConnectionId connection_of(const ReplicaReads::Read& read) {
   return std::visit([](const auto& reply) { return reply.connection; }, read);
 }
 
-ReplicaReads::Read take_first(std::deque<ReplicaReads::Read>& queue) {
-  ReplicaReads::Read first = std::move(queue.front());
+template <class Item>
+Item take_first(std::deque<Item>& queue) {
+  Item first = std::move(queue.front());
   queue.pop_front();
   return first;
 }
@@ -25,13 +28,14 @@ ReplicaReads::Read take_first(std::deque<ReplicaReads::Read>& queue) {
 
 void ReplicaReads::add(Read read) {
   if (std::visit([](const auto& reply) { return reply.for_voter; }, read)) return start(std::move(read), 0);
-  (is_in_memory(read) ? for_memory_ : for_disk_).push_back(std::move(read));
+  if (is_in_memory(read)) for_memory_.push_back(std::move(read));
+  else for_disk_.push_back({std::move(read), port_.now_ns()});
   serve_from_memory();
   serve_from_disk();
 }
 
 void ReplicaReads::forget(core::ConnectionId connection) {
-  std::erase_if(for_disk_, [&](const Read& read) { return connection_of(read) == connection; });
+  std::erase_if(for_disk_, [&](const DiskRead& waiting) { return connection_of(waiting.read) == connection; });
 }
 
 std::int64_t ReplicaReads::end_iteration() {
@@ -66,17 +70,37 @@ void ReplicaReads::serve_from_memory() {
     ++slice_answers_;
     Read read = take_first(for_memory_);
     if (is_in_memory(read)) start(std::move(read), 0);
-    else for_disk_.push_back(std::move(read));
+    else for_disk_.push_back({std::move(read), port_.now_ns()});
   }
 }
 
 void ReplicaReads::serve_from_disk() {
   while (!for_disk_.empty() && running_ < limits_.catch_up_reads) {
-    const std::size_t room = free_bytes();
-    if (room == 0) return;
-    const std::size_t share = room / (for_disk_.size() + limits_.catch_up_reads);
-    start(take_first(for_disk_), std::max(share, limits_.min_catch_up_piece_bytes));
+    const std::size_t share = grant_to_first();
+    if (share == 0) return;
+    start(take_first(for_disk_).read, share);
   }
+}
+
+std::size_t ReplicaReads::grant_to_first() {
+  const std::size_t room = free_bytes();
+  if (room == 0) return 0;
+  const std::size_t share =
+      std::max(room / (for_disk_.size() + limits_.catch_up_reads), limits_.min_catch_up_piece_bytes);
+  const DiskRead& first = for_disk_.front();
+  const auto* piece = std::get_if<core::ReplyWithSnapshotBytes>(&first.read);
+  if (piece == nullptr || piece->length <= 0) return share;
+  const auto wanted = static_cast<std::size_t>(piece->length);
+  const std::size_t half = limits_.catch_up_bytes / 2;
+  const std::size_t large = std::min(wanted, std::max(share, half / limits_.catch_up_reads));
+  const std::int64_t now_ns = port_.now_ns();
+  if (room >= half + large) {
+    large_pieces_flow_until_ns_ = now_ns + large_piece_gap_ns;
+    return large;
+  }
+  const bool is_worth_waiting =
+      share < large && now_ns < large_pieces_flow_until_ns_ && now_ns - first.since_ns < patience_ns_ / 4;
+  return is_worth_waiting ? 0 : share;
 }
 
 std::size_t ReplicaReads::free_bytes() {
@@ -138,7 +162,8 @@ void ReplicaReads::disconnect_stalled() {
 }
 
 void ReplicaReads::disconnect_waiting(const std::string& reason) {
-  for (const Read& read : std::exchange(for_disk_, {})) net_->close_connection(connection_of(read), reason);
+  for (const DiskRead& waiting : std::exchange(for_disk_, {}))
+    net_->close_connection(connection_of(waiting.read), reason);
 }
 
 }  // namespace hayward::driver

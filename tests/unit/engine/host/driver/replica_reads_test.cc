@@ -99,6 +99,42 @@ TEST_F(ReplicaReadsTest, ASingleReplicaGetsWholePiecesAndMayBeSlow) {
   EXPECT_TRUE(closed_.empty());
 }
 
+TEST_F(ReplicaReadsTest, ReplicasThatReadQuicklyGetLargePiecesHoweverManyTheyAre) {
+  for (const std::uint32_t replicas : {100U, 1000U}) {
+    for (std::uint32_t slot = 0; slot < replicas; ++slot) ask_snapshot(slot);
+    std::size_t received = 0;
+    for (int i = 0; i < 400; ++i) {
+      run(1);
+      ASSERT_LE(unsent_bytes(), 8U << 20);
+      received += unsent_bytes();
+      unsent_.clear();
+    }
+    EXPECT_EQ(received, std::size_t{replicas} * mebibyte);
+  }
+}
+
+TEST_F(ReplicaReadsTest, OnASlowNetworkNoRequestWaitsForALargePieceUntilItTimesOut) {
+  for (std::uint32_t slot = 0; slot < 1000; ++slot) ask_snapshot(slot);
+  std::size_t served = 0;
+  for (int ms = 0; ms < 700; ++ms) {
+    run(1);
+    served += std::erase_if(unsent_, [](const auto& sent) { return sent.second.parts[0].size() < mebibyte / 2; });
+    if (ms % 10 == 0 && !unsent_.empty()) served += unsent_.erase(std::uint32_t{unsent_.begin()->first});
+  }
+  EXPECT_EQ(served + unsent_.size(), 1000U);
+}
+
+TEST_F(ReplicaReadsTest, ReplicasThatKeepTheLargePiecesDelayOthersOnlyOnceAndBriefly) {
+  for (std::uint32_t slot = 10; slot < 18; ++slot) ask_snapshot(slot);
+  run(60);
+  for (int piece = 0; piece < 100; ++piece) {
+    ask_snapshot(1);
+    run(1);
+    ASSERT_EQ(unsent_.erase(1), 1U);
+  }
+  EXPECT_TRUE(closed_.empty());
+}
+
 TEST_F(ReplicaReadsTest, StalledReplicasNeverDelayVotersAndDelayOthersForOneTimeout) {
   for (std::uint32_t slot = 10; slot < 1010; ++slot) ask_log(slot, 5);
   run(100);
