@@ -8,6 +8,7 @@
 // Owner: the node. Runs on shard 0.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -30,9 +31,8 @@ class ResponseInSteps {
     empty.*list = {};
     bytes_ = encode_response(correlation_id, version, empty);
     // The encodings with no item and with one item have a count of the same size.
-    items_at_ = bytes_.size() - tail_bytes();
     empty_size_ = encoded_size(empty, version);
-    const std::size_t count_at = items_at_ - (flexible_ ? uvarint_size(1) : sizeof(std::int32_t));
+    const std::size_t count_at = bytes_.size() - tail_bytes() - (flexible_ ? uvarint_size(1) : sizeof(std::int32_t));
     bytes_.resize(count_at + (flexible_ ? uvarint_size(count() + 1) : sizeof(std::int32_t)));
     Writer(MutableBytes(bytes_).subspan(count_at)).write_count(static_cast<std::int64_t>(count()), flexible_);
     size_ = bytes_.size() + tail_bytes();
@@ -43,6 +43,7 @@ class ResponseInSteps {
     for (; measured_ < count() && !budget.spent(); ++measured_) {
       const std::size_t size = encoded_size(with_only(measured_), version_) - empty_size_;
       size_ += size;
+      largest_ = std::max(largest_, size);
       budget.charge(1 + size / bytes_per_unit);
     }
   }
@@ -52,10 +53,12 @@ class ResponseInSteps {
   std::optional<Buffer> step(WalkBudget& budget) {
     if (measured_ < count()) return std::nullopt;
     bytes_.reserve(size_);
+    one_.resize(empty_size_ + largest_);
     for (; encoded_ < count(); ++encoded_) {
       if (budget.spent()) return std::nullopt;
-      const Buffer one = encode_response(0, version_, with_only(encoded_));
-      const Bytes item = Bytes(one).subspan(items_at_, one.size() - items_at_ - tail_bytes());
+      Writer writer(one_);
+      encode(writer, with_only(encoded_), version_);
+      const Bytes item = Bytes(one_).subspan(empty_size_ - tail_bytes(), writer.written() - empty_size_);
       bytes_.insert(bytes_.end(), item.begin(), item.end());
       budget.charge(1 + item.size() / bytes_per_unit);
     }
@@ -79,7 +82,8 @@ class ResponseInSteps {
   const bool flexible_;
   const Response& whole_;
   Buffer bytes_;
-  std::size_t items_at_ = 0;    // where the item begins in a response with one item
+  Buffer one_;                  // the body of a response with one item
+  std::size_t largest_ = 0;     // the size of the largest item
   std::size_t empty_size_ = 0;  // of the body without items
   std::size_t size_ = 0;        // of the whole response, as far as it is measured
   std::size_t measured_ = 0;
