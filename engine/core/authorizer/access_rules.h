@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "engine/core/authorizer/acl_index.h"
@@ -37,8 +38,9 @@ class AccessRules {
   // Sets whether all committed ACLs have been added. If not, decide() returns not_ready, except for super users.
   void set_ready(bool ready) { ready_ = ready; }
 
-  void add(const Acl& acl) { acls_.add(acl); }
+  const Acl& add(Acl acl) { return acls_.add(std::move(acl)); }
   void remove(const Acl& acl) { acls_.remove(acl); }
+  const AclIndex::Sorted& sorted() const { return acls_.sorted(); }
 
   Decision decide(const Requester& client, AclOperation operation, ResourceType type, std::string_view name) const;
   // True if no authorizer is configured or the client is a super user. Such a client may do everything, whatever the

@@ -2,6 +2,7 @@
 #include "engine/core/authorizer/acl_index.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "engine/core/authorizer/acl_meaning.h"
 #include "schemas/runtime/assert.h"
@@ -47,45 +48,47 @@ bool may_cover(const Acl& acl, AclOperation operation, ResourceType type, std::s
   }
 }
 
-}  // namespace
-
-// An ACL with an unknown part gets an operation that no request has.
-AclIndex::Entry AclIndex::entry_of(const Acl& acl) {
-  const auto operation = unknown_parts(acl).any() ? static_cast<std::int8_t>(AclOperation::unknown) : acl.operation;
-  return {acl.principal, acl.host, operation, acl.permission_type, range_of(acl)};
-}
-
-bool AclIndex::Entry::applies_to(const Requester& client) const {
-  return host == acl_wildcard || host == client.host || (range && range->contains(client.address));
+bool fits_host(const Acl& acl, const AddressRange* range, const Requester& client) {
+  return acl.host == acl_wildcard || acl.host == client.host || (range != nullptr && range->contains(client.address));
 }
 
 // Kafka takes an unknown pattern type for a prefix. So these resources have an ACL, and are not open to everyone.
-AclIndex::ByName& AclIndex::names_of(const Acl& acl) {
-  Section& section = sections_[acl.resource_type];
-  return static_cast<PatternType>(acl.pattern_type) == PatternType::literal ? section.literal : section.prefixed;
+PatternType pattern_of(const Acl& acl) {
+  return static_cast<PatternType>(acl.pattern_type) == PatternType::literal ? PatternType::literal
+                                                                            : PatternType::prefixed;
 }
 
-void AclIndex::add(const Acl& acl) {
+bool is_about(const Acl& acl, ResourceType type, std::string_view name) {
+  return static_cast<ResourceType>(acl.resource_type) == type && acl.resource_name == name;
+}
+
+}  // namespace
+
+const Acl& AclIndex::add(Acl acl) {
   ++size_;
-  names_of(acl)[acl.resource_name].insert(entry_of(acl));
+  if (pattern_of(acl) == PatternType::prefixed) ++prefixes_[acl.resource_type][acl.resource_name];
   if (denies_in_doubt(acl)) doubtful_[principal_in_doubt(acl)].insert(acl);
+  auto& [added, stored] = *acls_.try_emplace(acls_.end(), std::move(acl));
+  if (++stored.count > 1) return added;
+  if (const auto range = range_of(added)) stored.range = std::make_shared<const AddressRange>(*range);
+  return added;
 }
 
 void AclIndex::remove(const Acl& acl) {
-  HAYWARD_ASSERT(size_ > 0, "only an ACL that was added can be removed");
+  const auto at = acls_.find(acl);
+  HAYWARD_ASSERT(at != acls_.end(), "only an ACL that was added can be removed");
   --size_;
-  ByName& names = names_of(acl);
-  const auto at = names.find(acl.resource_name);
-  HAYWARD_ASSERT(at != names.end(), "only an ACL that was added can be removed");
-  const auto entry = at->second.find(entry_of(acl));
-  HAYWARD_ASSERT(entry != at->second.end(), "only an ACL that was added can be removed");
-  at->second.erase(entry);
-  if (at->second.empty()) names.erase(at);
-  if (!denies_in_doubt(acl)) return;
-  const auto doubtful = doubtful_.find(principal_in_doubt(acl));
-  HAYWARD_ASSERT(doubtful != doubtful_.end() && doubtful->second.contains(acl), "add() has put it there");
-  doubtful->second.extract(acl);
-  if (doubtful->second.empty()) doubtful_.erase(doubtful);
+  if (pattern_of(acl) == PatternType::prefixed) {
+    auto& prefixes = prefixes_[acl.resource_type];
+    if (--prefixes[acl.resource_name] == 0) prefixes.erase(acl.resource_name);
+  }
+  if (denies_in_doubt(acl)) {
+    const auto doubtful = doubtful_.find(principal_in_doubt(acl));
+    HAYWARD_ASSERT(doubtful != doubtful_.end() && doubtful->second.contains(acl), "add() has put it there");
+    doubtful->second.extract(acl);
+    if (doubtful->second.empty()) doubtful_.erase(doubtful);
+  }
+  if (--at->second.count == 0) acls_.erase(at);  // comes last, because `acl` may be the stored one
 }
 
 bool AclIndex::is_denied_in_doubt(const Requester& client, AclOperation operation, ResourceType type,
@@ -93,7 +96,9 @@ bool AclIndex::is_denied_in_doubt(const Requester& client, AclOperation operatio
   const auto has_denial = [&](std::string_view principal) {
     const auto at = doubtful_.find(principal);
     return at != doubtful_.end() && std::ranges::any_of(at->second, [&](const Acl& acl) {
-             return may_cover(acl, operation, type, name) && entry_of(acl).applies_to(client);
+             if (!may_cover(acl, operation, type, name)) return false;
+             const std::optional<AddressRange> range = range_of(acl);
+             return fits_host(acl, range ? &*range : nullptr, client);
            });
   };
   return (client.has_acls && has_denial(client.principal)) || has_denial(every_user);
@@ -101,15 +106,17 @@ bool AclIndex::is_denied_in_doubt(const Requester& client, AclOperation operatio
 
 std::vector<AclIndex::Match> AclIndex::matches(ResourceType type, std::string_view name) const {
   std::vector<Match> found;
-  const auto section = sections_.find(static_cast<std::int8_t>(type));
-  if (section == sections_.end()) return found;
-  const auto& [literal, prefixed] = section->second;
-  const auto add_literal = [&, &names = literal](std::string_view wanted) {
-    const auto at = names.find(wanted);
-    if (at != names.end()) found.push_back({&at->first, &at->second, PatternType::literal});
+  const auto add_literal = [&](std::string_view wanted) {
+    constexpr auto literal = static_cast<std::int8_t>(PatternType::literal);
+    const auto at = acls_.lower_bound(Start{static_cast<std::int8_t>(type), wanted, literal, ""});
+    if (at != acls_.end() && is_about(at->first, type, wanted) && at->first.pattern_type == literal)
+      found.push_back({wanted, PatternType::literal});
   };
   add_literal(name);
   if (name != acl_wildcard) add_literal(acl_wildcard);
+  const auto of_type = prefixes_.find(static_cast<std::int8_t>(type));
+  if (of_type == prefixes_.end()) return found;
+  const auto& prefixed = of_type->second;
   // Goes backwards through the sorted patterns and finds all prefixes of `name`, the longest first. If a pattern is not
   // a prefix of `name`, the remaining matches cannot be longer than the common beginning of this pattern and `name`. So
   // `rest` becomes this common beginning, and the search continues from there.
@@ -119,7 +126,7 @@ std::vector<AclIndex::Match> AclIndex::matches(ResourceType type, std::string_vi
     --at;
     const std::size_t shared = common_prefix(rest, at->first);
     if (shared == at->first.size()) {
-      found.push_back({&at->first, &at->second, PatternType::prefixed});
+      found.push_back({at->first, PatternType::prefixed});
     } else {
       rest = rest.substr(0, shared);
       at = prefixed.upper_bound(rest);
@@ -128,14 +135,17 @@ std::vector<AclIndex::Match> AclIndex::matches(ResourceType type, std::string_vi
   return found;
 }
 
-AclIndex::Verdict AclIndex::judge(const Entries& entries, const Requester& client, AclOperation operation) {
+AclIndex::Verdict AclIndex::judge(ResourceType type, const Match& match, const Requester& client,
+                                  AclOperation operation) const {
   Verdict verdict = Verdict::no_match;
   const auto check_entries_of = [&](std::string_view principal) {
-    const auto [begin, end] = entries.equal_range(principal);
-    for (auto entry = begin; entry != end && verdict != Verdict::denied; ++entry) {
-      const auto permission = static_cast<AclPermission>(entry->permission);
-      if (!entry->applies_to(client)) continue;
-      if (!covers(permission, static_cast<AclOperation>(entry->operation), operation)) continue;
+    const Start start{static_cast<std::int8_t>(type), match.name, static_cast<std::int8_t>(match.pattern), principal};
+    for (auto at = acls_.lower_bound(start); at != acls_.end() && verdict != Verdict::denied; ++at) {
+      const auto& [acl, stored] = *at;
+      if (start_of(acl) != start) return;
+      const auto permission = static_cast<AclPermission>(acl.permission_type);
+      if (!fits_host(acl, stored.range.get(), client) || unknown_parts(acl).any()) continue;
+      if (!covers(permission, static_cast<AclOperation>(acl.operation), operation)) continue;
       verdict = permission == AclPermission::allow ? Verdict::allowed : Verdict::denied;
     }
   };
@@ -151,7 +161,7 @@ AclIndex::Verdict AclIndex::judge(const Requester& client, AclOperation operatio
   if (found.empty()) return Verdict::no_acls;
   Verdict verdict = Verdict::no_match;
   for (const Match& match : found) {
-    const Verdict own = judge(*match.entries, client, operation);
+    const Verdict own = judge(type, match, client, operation);
     if (own == Verdict::denied) return own;
     if (own == Verdict::allowed) verdict = own;
   }
@@ -160,12 +170,17 @@ AclIndex::Verdict AclIndex::judge(const Requester& client, AclOperation operatio
 
 AclIndex AclIndex::only(ResourceType type, std::string_view name) const {
   AclIndex result;
-  result.doubtful_ = doubtful_;
-  Section& section = result.sections_[static_cast<std::int8_t>(type)];
   for (const Match& match : matches(type, name)) {
-    (match.pattern == PatternType::literal ? section.literal : section.prefixed).emplace(*match.name, *match.entries);
-    result.size_ += match.entries->size();
+    auto at = acls_.lower_bound(Start{static_cast<std::int8_t>(type), match.name, std::int8_t{INT8_MIN}, ""});
+    for (; at != acls_.end() && is_about(at->first, type, match.name); ++at) {
+      if (pattern_of(at->first) != match.pattern) continue;
+      result.acls_.insert(result.acls_.end(), *at);
+      result.size_ += at->second.count;
+      if (match.pattern == PatternType::prefixed)
+        result.prefixes_[at->first.resource_type][at->first.resource_name] += at->second.count;
+    }
   }
+  result.doubtful_ = doubtful_;
   return result;
 }
 

@@ -1,4 +1,4 @@
-// AclIndex: finds the ACLs for a request quickly. It sorts them by resource type, then by pattern, then by principal.
+// AclIndex: finds the ACLs for a request quickly. It sorts them by resource, then by pattern type, then by principal.
 // The cost of a decision depends on the number of matching patterns and on the entries of the principal, not on the
 // total number of ACLs.
 // Owner: an AccessRules object. Runs on any shard.
@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -38,7 +39,22 @@ class AclIndex {
     denied,
   };
 
-  void add(const Acl& acl);
+  struct Stored {
+    std::size_t count = 0;                      // several ids can have the same ACL
+    std::shared_ptr<const AddressRange> range;  // null unless the host is an address range
+  };
+  // The first fields of an ACL: resource type, resource name, pattern type and principal.
+  using Start = std::tuple<std::int8_t, std::string_view, std::int8_t, std::string_view>;
+  struct Ascending {
+    using is_transparent = void;
+    bool operator()(const Acl& a, const Acl& b) const { return a < b; }
+    bool operator()(const Acl& a, const Start& b) const { return start_of(a) < b; }
+  };
+  using Sorted = std::map<Acl, Stored, Ascending>;
+
+  // Returns the stored ACL, which stays valid until it has been removed as often as it was added. An ACL that sorts
+  // after all others needs no search.
+  const Acl& add(Acl acl);
   // `acl` must have been added before.
   void remove(const Acl& acl);
 
@@ -50,48 +66,28 @@ class AclIndex {
   AclIndex only(ResourceType type, std::string_view name) const;
 
   std::size_t size() const { return size_; }
+  const Sorted& sorted() const { return acls_; }
 
  private:
-  struct Entry {
-    std::string principal;
-    std::string host;
-    std::int8_t operation = 0;
-    std::int8_t permission = 0;
-    std::optional<AddressRange> range{};  // set if `host` is an address range
-
-    auto key() const { return std::tie(principal, host, operation, permission); }
-    bool applies_to(const Requester& client) const;
-    friend auto operator<=>(const Entry& a, const Entry& b) { return a.key() <=> b.key(); }
-  };
-  struct ByPrincipal {
-    using is_transparent = void;
-    bool operator()(const Entry& a, const Entry& b) const { return a < b; }
-    bool operator()(const Entry& a, std::string_view b) const { return a.principal < b; }
-    bool operator()(std::string_view a, const Entry& b) const { return a < b.principal; }
-  };
-  // A multiset, because several ACL ids can have the same entry.
-  using Entries = std::multiset<Entry, ByPrincipal>;
-  using ByName = std::map<std::string, Entries, std::less<>>;
-  struct Section {
-    ByName literal;
-    ByName prefixed;
-  };
+  // A pattern that has ACLs. Each pattern type other than `literal` counts as `prefixed`.
   struct Match {
-    const std::string* name;
-    const Entries* entries;
+    std::string_view name;
     PatternType pattern;
   };
 
-  static Entry entry_of(const Acl& acl);
-  ByName& names_of(const Acl& acl);
+  static Start start_of(const Acl& acl) {
+    return {acl.resource_type, acl.resource_name, acl.pattern_type, acl.principal};
+  }
   bool is_denied_in_doubt(const Requester& client, AclOperation operation, ResourceType type,
                           std::string_view name) const;
   std::vector<Match> matches(ResourceType type, std::string_view name) const;
-  static Verdict judge(const Entries& entries, const Requester& client, AclOperation operation);
+  Verdict judge(ResourceType type, const Match& match, const Requester& client, AclOperation operation) const;
 
-  std::map<std::int8_t, Section> sections_;  // by resource type
+  Sorted acls_;
+  // For each resource type, the prefixes in `acls_` with the number of their ACLs.
+  std::map<std::int8_t, std::map<std::string, std::size_t, std::less<>>> prefixes_;
   // The denying ACLs with unknown parts, by principal; under User:* if that is the unknown part. They are also in
-  // `sections_`, where they only count as ACLs of their own resource.
+  // `acls_`, where they only count as ACLs of their own resource.
   std::map<std::string, std::multiset<Acl>, std::less<>> doubtful_;
   std::size_t size_ = 0;
 };

@@ -1,6 +1,8 @@
 // See authorizer.h.
 #include "engine/core/authorizer/authorizer.h"
 
+#include <algorithm>
+
 #include "engine/core/authorizer/acl_meaning.h"
 #include "schemas/runtime/assert.h"
 
@@ -16,20 +18,31 @@ bool is_about_cluster(const Acl& acl) {
 bool Authorizer::update(Uuid id, std::optional<Acl> acl) {
   bool about_cluster = false;
   if (const auto previous = acls_.find(id); previous != acls_.end()) {
-    const auto old = sorted_.find(*previous->second);
-    about_cluster = is_about_cluster(old->first);
-    rules_.remove(old->first);
-    save_before_change(old->first);
-    if (--old->second == 0) sorted_.erase(old);
+    const Acl& old = *previous->second;
+    about_cluster = is_about_cluster(old);
+    save_before_change(old);
+    rules_.remove(old);
     acls_.erase(previous);
   }
   if (!acl) return about_cluster;
   about_cluster |= is_about_cluster(*acl);
-  rules_.add(*acl);
   save_before_change(*acl);
-  const auto added = sorted_.try_emplace(std::move(*acl)).first;
-  ++added->second;
-  acls_.emplace(id, &added->first);
+  acls_.emplace(id, &rules_.add(std::move(*acl)));
+  return about_cluster;
+}
+
+bool Authorizer::replace(const Acls& committed) {
+  bool about_cluster = false;
+  while (!acls_.empty()) about_cluster |= update(acls_.begin()->first, std::nullopt);
+  std::vector<std::pair<Uuid, const Acl*>> by_id;
+  by_id.reserve(committed.all().size());
+  for (const auto& [id, acl] : committed.by_value()) {
+    about_cluster |= is_about_cluster(acl);
+    save_before_change(acl);
+    by_id.emplace_back(id, &rules_.add(acl));
+  }
+  std::ranges::sort(by_id, {}, [](const auto& entry) -> const Uuid& { return entry.first; });
+  acls_.insert(by_id.begin(), by_id.end());
   return about_cluster;
 }
 
@@ -41,7 +54,7 @@ void Authorizer::save_before_change(const Acl& acl) {
 
 std::shared_ptr<FrozenAcls> Authorizer::freeze() const {
   std::erase_if(views_, [](const std::weak_ptr<FrozenAcls>& view) { return view.expired(); });
-  auto view = std::make_shared<FrozenAcls>(MapEntries<SortedAcls>(sorted_));
+  auto view = std::make_shared<FrozenAcls>(MapEntries(rules_.sorted()));
   views_.push_back(view);
   return view;
 }

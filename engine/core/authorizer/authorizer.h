@@ -21,9 +21,7 @@ namespace hayward::core {
 // The id of an ACL, and the ACL as it was committed; nullopt if it has been removed.
 using CommittedAcl = std::pair<Uuid, std::optional<Acl>>;
 
-// The different ACLs in ascending order, each with the number of ids that hold it.
-using SortedAcls = std::map<Acl, std::size_t>;
-using FrozenAcls = FrozenMap<MapEntries<SortedAcls>>;
+using FrozenAcls = FrozenMap<MapEntries<AclIndex::Sorted>>;
 
 class Authorizer {
  public:
@@ -42,6 +40,10 @@ class Authorizer {
   // Applies changes before the authorizer is ready, so that the first catch_up() need not apply all ACLs at once.
   void prepare(std::vector<CommittedAcl> changes);
 
+  // Replaces all ACLs by `committed`. They are already sorted, so this is several times faster than applying them as
+  // changes. Returns true if an old or a new ACL is for the cluster resource.
+  bool replace(const Acls& committed);
+
   // A copy of the present rules for the cluster resource. Other shards use it through ClusterAccess.
   std::shared_ptr<const AccessRules> published() const {
     return std::make_shared<const AccessRules>(rules_.cluster_only());
@@ -58,8 +60,7 @@ class Authorizer {
   void save_before_change(const Acl& acl);
 
   AccessRules rules_;
-  SortedAcls sorted_;
-  std::map<Uuid, const Acl*> acls_;  // points into sorted_
+  std::map<Uuid, const Acl*> acls_;  // points into rules_
   mutable std::vector<std::weak_ptr<FrozenAcls>> views_;
 };
 

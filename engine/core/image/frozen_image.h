@@ -56,7 +56,7 @@ class FrozenImage {
   FrozenMap<NestedEntries<std::map<ConfigResource, ConfigMap>>> configs_;
   FrozenMap<NestedEntries<std::map<QuotaEntity, QuotaMap>>> client_quotas_;
   std::optional<ProducerIds> producer_ids_;  // nullopt after the walk has visited them
-  FrozenMap<MapEntries<std::map<Uuid, Acl>>> acls_;
+  FrozenMap<MapEntries<AclsById>> acls_;
   FrozenMap<MapEntries<std::map<ScramKey, ScramCredential>>> scram_;
   FrozenMap<MapEntries<std::map<std::string, DelegationToken, std::less<>>>> delegation_tokens_;
 };

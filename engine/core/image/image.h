@@ -76,6 +76,8 @@ class Image {
   // Returns the ACLs whose committed value may have changed since the last call. Each id comes with the committed
   // value, or with nullopt if the ACL was deleted.
   std::vector<std::pair<Uuid, std::optional<Acl>>> take_committed_acls() { return undo_.take_committed_acls(parts_); }
+  // For a caller that reads all of acls() instead.
+  void forget_committed_acls() { undo_.forget_committed_acls(); }
   // Returns the SCRAM credentials and delegation tokens without the changes of uncommitted records.
   std::pair<Scram, DelegationTokens> committed_logins() const { return undo_.committed_logins(parts_); }
   // Undoes all records after `offset`, which must not be below the committed offset.

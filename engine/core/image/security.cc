@@ -17,29 +17,44 @@ Acl lowest_entry_of_resource(std::int8_t resource_type, std::string_view name) {
 
 }  // namespace
 
+AclsById::Iterator AclsById::lower_bound(Uuid id) const {
+  return partition_point([id](const AclSlot& slot) { return slot.id < id; });
+}
+
+AclsById::Iterator AclsById::find(Uuid id) const {
+  const Iterator at = lower_bound(id);
+  return at != end() && at.item().id == id ? at : end();
+}
+
+SortedBlocks<const Acls::Entry*>::Iterator Acls::lower_bound(const Acl& acl, Uuid id) const {
+  return by_value_.partition_point([&](const Entry* entry) {
+    const auto order = entry->second <=> acl;
+    return order == 0 ? entry->first < id : order < 0;
+  });
+}
+
 const Acl* Acls::find(Uuid id) const {
   const auto at = by_id_.find(id);
   return at == by_id_.end() ? nullptr : &at->second;
 }
 
 bool Acls::contains(const Acl& acl) const {
-  const auto at = by_value_.lower_bound(acl);
-  return at != by_value_.end() && (*at)->second == acl;
+  const auto at = lower_bound(acl);
+  return at != by_value_.end() && at->second == acl;
 }
 
 Acls::Range Acls::of_type(std::int8_t resource_type) const {
-  const auto end =
-      resource_type == std::numeric_limits<std::int8_t>::max()
-          ? by_value_.end()
-          : by_value_.lower_bound(lowest_entry_of_resource(static_cast<std::int8_t>(resource_type + 1), ""));
-  return {by_value_.lower_bound(lowest_entry_of_resource(resource_type, "")), end};
+  const auto end = resource_type == std::numeric_limits<std::int8_t>::max()
+                       ? by_value_.end()
+                       : lower_bound(lowest_entry_of_resource(static_cast<std::int8_t>(resource_type + 1), ""));
+  return {lower_bound(lowest_entry_of_resource(resource_type, "")), end};
 }
 
 Acls::Range Acls::of_resource(std::int8_t resource_type, std::string_view name) const {
   std::string next(name);
   next += '\0';
-  return {by_value_.lower_bound(lowest_entry_of_resource(resource_type, name)),
-          by_value_.lower_bound(lowest_entry_of_resource(resource_type, next))};
+  return {lower_bound(lowest_entry_of_resource(resource_type, name)),
+          lower_bound(lowest_entry_of_resource(resource_type, next))};
 }
 
 Acls::Range Acls::of_principal(std::int8_t resource_type, std::string_view name, std::int8_t pattern_type,
@@ -49,13 +64,13 @@ Acls::Range Acls::of_principal(std::int8_t resource_type, std::string_view name,
   first.principal = principal;
   Acl behind = first;
   behind.principal += '\0';
-  return {by_value_.lower_bound(first), by_value_.lower_bound(behind)};
+  return {lower_bound(first), lower_bound(behind)};
 }
 
 std::vector<std::int8_t> Acls::resource_types() const {
   std::vector<std::int8_t> types;
   for (auto at = by_value_.begin(); at != by_value_.end(); at = of_type(types.back()).end()) {
-    types.push_back((*at)->second.resource_type);
+    types.push_back(at->second.resource_type);
   }
   return types;
 }
@@ -63,12 +78,17 @@ std::vector<std::int8_t> Acls::resource_types() const {
 void Acls::exchange(Uuid id, std::optional<Acl>& other) {
   auto at = by_id_.lower_bound(id);
   std::optional<Acl> before;
-  if (at != by_id_.end() && at->first == id) {
-    by_value_.erase(&*at);
-    before = std::move(at->second);
-    at = by_id_.erase(at);
+  if (at != by_id_.end() && at.item().id == id) {
+    by_value_.erase(lower_bound(at->second, id));
+    before = std::move(at.item().entry->second);
+    by_id_.erase(at);
+    if (other) at = by_id_.lower_bound(id);
   }
-  if (other) by_value_.insert(&*by_id_.emplace_hint(at, id, std::move(*other)));
+  if (other) {
+    auto entry = std::make_unique<Entry>(id, std::move(*other));
+    by_value_.insert(lower_bound(entry->second, id), entry.get());
+    by_id_.insert(at, {id, std::move(entry)});
+  }
   other = std::move(before);
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <ranges>
 #include <set>
@@ -15,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/core/image/sorted_blocks.h"
 #include "schemas/runtime/bytes.h"
 #include "schemas/runtime/uuid.h"
 
@@ -33,6 +35,24 @@ struct Acl {
   friend auto operator<=>(const Acl&, const Acl&) = default;
 };
 
+// An entry is stored apart from its id, so that a search reads only ids.
+struct AclSlot {
+  Uuid id;
+  std::unique_ptr<std::pair<const Uuid, Acl>> entry;
+  const std::pair<const Uuid, Acl>& operator*() const { return *entry; }
+};
+
+// Readers can use this like a std::map.
+class AclsById : public SortedBlocks<AclSlot> {
+ public:
+  using key_type = Uuid;
+  using mapped_type = Acl;
+  using const_iterator = Iterator;
+
+  Iterator lower_bound(Uuid id) const;
+  Iterator find(Uuid id) const;
+};
+
 class Acls {
  public:
   Acls() = default;
@@ -40,21 +60,15 @@ class Acls {
   Acls& operator=(Acls&&) = default;
 
   // All ACLs in ascending order of id.
-  const std::map<Uuid, Acl>& all() const { return by_id_; }
+  const AclsById& all() const { return by_id_; }
   const Acl* find(Uuid id) const;
   // Returns whether an ACL with the same values is stored, under any id.
   bool contains(const Acl& acl) const;
 
   // The ACLs in ascending order of resource type, then name, then the other fields.
   using Entry = std::pair<const Uuid, Acl>;
-  struct ByValue {
-    using is_transparent = void;
-    bool operator()(const Entry* a, const Entry* b) const {
-      return std::tie(a->second, a->first) < std::tie(b->second, b->first);
-    }
-    bool operator()(const Entry* a, const Acl& b) const { return a->second < b; }
-  };
-  using Range = std::ranges::subrange<std::set<const Entry*, ByValue>::const_iterator>;
+  using Range = std::ranges::subrange<SortedBlocks<const Entry*>::Iterator>;
+  Range by_value() const { return {by_value_.begin(), by_value_.end()}; }
   Range of_type(std::int8_t resource_type) const;
   Range of_resource(std::int8_t resource_type, std::string_view name) const;
   Range of_principal(std::int8_t resource_type, std::string_view name, std::int8_t pattern_type,
@@ -66,8 +80,10 @@ class Acls {
   void exchange(Uuid id, std::optional<Acl>& other);
 
  private:
-  std::map<Uuid, Acl> by_id_;
-  std::set<const Entry*, ByValue> by_value_;  // points into by_id_
+  SortedBlocks<const Entry*>::Iterator lower_bound(const Acl& acl, Uuid id = {}) const;
+
+  AclsById by_id_;
+  SortedBlocks<const Entry*> by_value_;  // points into by_id_; equal ACLs are in ascending order of id
 };
 
 struct ScramKey {

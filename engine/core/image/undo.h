@@ -113,6 +113,7 @@ class UndoLog {
   // Returns the ACLs whose committed value may have changed since the last call. Each id comes with the committed
   // value, or with nullopt if the ACL was deleted.
   std::vector<std::pair<Uuid, std::optional<Acl>>> take_committed_acls(const ImageParts& parts);
+  void forget_committed_acls() { committed_acls_ = std::vector<Uuid>(); }
 
   std::pair<Scram, DelegationTokens> committed_logins(const ImageParts& parts) const;
 

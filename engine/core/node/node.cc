@@ -220,6 +220,10 @@ void begin(NodeState& node, const Time& now, Effects& out) {
   node.snapshots.writer.start(now.mono);
   if (const auto reason = why_not_startable(node)) return node.fail(*reason, out);
   out.push_back(PublishClusterAccess{node.authorizer.published()});
+  if (node.image.undo_size() == 0) {  // otherwise a transaction is open, whose ACLs do not count yet
+    node.image.forget_committed_acls();
+    node.authorizer.replace(node.image.acls());
+  }
   node.authorizer.prepare(node.image.take_committed_acls());
   if (!node.config.static_voters.empty() && node.raft.voters.kraft_version() > 0) {
     out.push_back(

@@ -89,7 +89,7 @@ const Acls::Entry* AclSearch::next(WalkBudget& budget) {
       ++range_;
       continue;
     }
-    const Acls::Entry* entry = range.front();
+    const Acls::Entry* entry = &range.front();
     range.advance(1);
     if (filter_.matches(entry->second)) return entry;
   }

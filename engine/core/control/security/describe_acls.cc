@@ -34,7 +34,7 @@ AclListing::AclListing(const HandlerContext& context, const Request& request, Ar
 }
 
 bool AclListing::step(const HandlerContext&, WalkBudget& budget) {
-  return acls_ == nullptr || acls_->walk(budget, [&](const Acl& acl, std::size_t) {
+  return acls_ == nullptr || acls_->walk(budget, [&](const Acl& acl, const AclIndex::Stored&) {
     if (!filter_.matches(acl)) return;
     add(acl);
     budget.charge(text_bytes(acl) / 256);  // copying so many bytes takes about as long as visiting an ACL
@@ -49,6 +49,7 @@ void AclListing::add(const Acl& acl) {
     resource.resource_type = acl.resource_type;
     resource.resource_name = arena_.copy(acl.resource_name);
     resource.pattern_type = acl.pattern_type;
+    resource.acls.reserve(arena_, 1);  // a list would begin with room for four, but many resources have only one ACL
   }
   auto& entry = resources[resources.size() - 1].acls.push_back(arena_);
   entry.principal = arena_.copy(acl.principal);

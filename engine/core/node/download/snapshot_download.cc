@@ -80,10 +80,9 @@ void retry_with_fetch(NodeState& node, NodeId leader, const std::string& why, co
 
 // Replaces the ACLs in the authorizer by the ACLs of the snapshot.
 void refresh_authorizer(NodeState& node, Effects& out) {
-  std::map<Uuid, std::optional<Acl>> changes;
-  for (const auto& [id, acl] : node.authorizer.acls()) changes[id] = std::nullopt;
-  for (const auto& [id, acl] : node.image.acls().all()) changes[id] = acl;
-  if (node.authorizer.catch_up({changes.begin(), changes.end()})) {
+  node.image.forget_committed_acls();
+  const bool about_cluster = node.authorizer.replace(node.image.acls());
+  if (node.authorizer.catch_up({}) || about_cluster) {
     out.push_back(PublishClusterAccess{node.authorizer.published()});
   }
 }
@@ -102,7 +101,6 @@ void install(NodeState& node, Effects& out) {
   node.image_work = {};
   node.image.take(std::move(download.image()));
   node.image.advance(Offset{id.end.value - 1});
-  node.image.take_committed_acls();  // discard the list of changed ACLs: the next line passes on all ACLs
   refresh_authorizer(node, out);
   node.image_end = id.end;
   node.last_append_wall_ms = download.last_contained_wall_ms();

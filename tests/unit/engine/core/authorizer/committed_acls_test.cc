@@ -66,7 +66,7 @@ class CommittedLog {
     Image whole, stable;
     replayed_to(committed, whole);
     replayed_to(whole.in_transaction() ? whole.transaction_start().value - 1 : committed, stable);
-    return stable.acls().all();
+    return {stable.acls().all().begin(), stable.acls().all().end()};
   }
 
   Image image;
@@ -122,6 +122,31 @@ TEST(CommittedAcls, ReportsWhetherAclsOfTheClusterResourceHaveChanged) {
   acl.resource_type = 4;
   EXPECT_TRUE(log.authorizer.catch_up({{Uuid{0, 2}, acl}}));
   EXPECT_TRUE(log.authorizer.catch_up({{Uuid{0, 2}, std::nullopt}}));
+}
+
+TEST(CommittedAcls, ASnapshotReplacesAllAclsButNotThoseOfARunningListing) {
+  CommittedLog log, snapshot;
+  log.append(acl_record(1, "old"));
+  log.append(acl_record(2, "kept"));
+  log.commit_to(2);
+  const auto listing = log.authorizer.freeze();
+  snapshot.append(acl_record(1, "new"));
+  snapshot.append(acl_record(2, "kept"));
+  snapshot.append(acl_record(3, "kept"));
+  EXPECT_FALSE(log.authorizer.replace(snapshot.image.acls())) << "no ACL is for the cluster resource";
+  EXPECT_FALSE(may_read(log.authorizer, "old"));
+  EXPECT_TRUE(may_read(log.authorizer, "new"));
+
+  std::vector<std::string> listed;
+  WalkBudget budget(100);
+  listing->walk(budget, [&](const Acl& acl, const auto&) { listed.push_back(acl.resource_name); });
+  EXPECT_EQ(listed, (std::vector<std::string>{"kept", "old"}));
+
+  log.authorizer.catch_up({{Uuid{0, 2}, std::nullopt}});
+  EXPECT_TRUE(may_read(log.authorizer, "kept")) << "another id has the same ACL";
+  log.authorizer.catch_up({{Uuid{0, 3}, Acl{4, "kafka-cluster", 3, "User:a", "*", 3, 3}}});
+  EXPECT_FALSE(may_read(log.authorizer, "kept"));
+  EXPECT_TRUE(log.authorizer.replace(snapshot.image.acls())) << "an ACL for the cluster resource is gone";
 }
 
 // Does one random operation: append a record, commit a part of the log, or lose the uncommitted part.

@@ -3,6 +3,10 @@
 #include <numeric>
 
 #include "engine/core/shards/shard_leases.h"
+#include "schemas/messages/create_acls_request.h"
+#include "schemas/messages/create_acls_response.h"
+#include "schemas/messages/describe_acls_request.h"
+#include "schemas/messages/describe_acls_response.h"
 #include "schemas/records/topic_record.h"
 #include "tests/hostile/meter.h"
 #include "tests/unit/engine/core/node/broker_slices.h"
@@ -135,6 +139,43 @@ TEST_P(Costs, ASteadyHeartbeatAllocatesNothing) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Brokers, Costs, ::testing::Values(40, 1000));
+
+// The parameter is the number of ACLs. Each has a topic of its own, and texts that need no allocation.
+class AclCosts : public BrokerSlices, public ::testing::WithParamInterface<std::size_t> {
+ protected:
+  AclCosts() : BrokerSlices({.bootstrap_features = true}) {
+    machine.config.authorizer = {true, {"User:ANONYMOUS"}, false};
+    machine.restart_and_start();
+    for (std::size_t first = 0; first < GetParam(); first += 500) {
+      CreateAclsRequest request;
+      for (std::size_t i = first; i < first + 500; ++i)
+        request.creations.push_back(arena, {2, arena.copy("topic-" + std::to_string(i)), 3, "User:a", "*", 3, 3});
+      EXPECT_EQ(machine.asked<CreateAclsResponse>(request).results[0].error_code, ErrorCode::none);
+    }
+    hostile::reset_meter();
+  }
+};
+
+TEST_P(AclCosts, ARestart) {
+  hostile::begin_measuring();
+  machine.restart_and_start();
+  hostile::end_measuring();
+  ASSERT_EQ(image().acls().all().size(), GetParam());
+  EXPECT_LE(hostile::cost().allocations / GetParam(), 3U);
+  EXPECT_LE(hostile::cost().peak_bytes / GetParam(), 500U);
+}
+
+TEST_P(AclCosts, DescribingAll) {
+  machine.before_step = hostile::begin_measuring;
+  machine.after_step = hostile::end_measuring;
+  machine.ask(1, DescribeAclsRequest{1, std::nullopt, 1, std::nullopt, std::nullopt, 1, 1});
+  for (int steps = 0; steps < 1000 && !machine.answered(1); ++steps) machine.step(Tick{});
+  ASSERT_EQ(machine.answer<DescribeAclsResponse>(1).value().resources.size(), GetParam());
+  EXPECT_LE(hostile::cost().allocations, GetParam() / 50);
+  EXPECT_LE(hostile::cost().peak_bytes / GetParam(), 320U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Acls, AclCosts, ::testing::Values(5000, 40'000));
 
 }  // namespace
 }  // namespace hayward::core

@@ -4,6 +4,9 @@
 
 #include "engine/core/image/image.h"
 #include "schemas/batch/batch_writer.h"
+#include "schemas/messages/describe_acls_request.h"
+#include "schemas/messages/describe_acls_response.h"
+#include "schemas/records/access_control_entry_record.h"
 #include "schemas/records/begin_transaction_record.h"
 #include "schemas/records/topic_record.h"
 #include "tests/node_machine/machine.h"
@@ -140,9 +143,12 @@ TEST(Activation, FailsAfterTheLastPossibleEpoch) {
 
 TEST(Activation, OpenTransactionIsAborted) {
   Machine machine;
+  machine.config.authorizer = {true, {"User:ANONYMOUS"}, false};
   machine.boot_and_start();
   BatchBuilder open(machine.disk.end(), Epoch{1}, 1);
+  open.add(records::AccessControlEntryRecord{Uuid{1, 1}, 2, "before", 3, "User:a", "*", 3, 3}, 0);
   open.add(records::BeginTransactionRecord{}, 0);
+  open.add(records::AccessControlEntryRecord{Uuid{1, 2}, 2, "half-made", 3, "User:a", "*", 3, 3}, 0);
   records::TopicRecord topic;
   topic.name = "half-made";
   topic.topic_id = TopicId{Uuid{5, 5}};
@@ -159,6 +165,10 @@ TEST(Activation, OpenTransactionIsAborted) {
   EXPECT_EQ(log_of(machine, before),
             (std::vector<std::string>{"LeaderChange v0 leader 1 voters [1]", "AbortTransaction v0"}));
   EXPECT_EQ(machine.node().image().topics().find("half-made"), nullptr);
+  const messages::DescribeAclsRequest all_acls{1, std::nullopt, 1, std::nullopt, std::nullopt, 1, 1};
+  const auto described = machine.asked<messages::DescribeAclsResponse>(all_acls);
+  ASSERT_EQ(described.resources.size(), 1U);
+  EXPECT_EQ(described.resources[0].resource_name, "before");
 }
 
 TEST(Activation, AWrongVoterSetIsNamedInTheError) {
