@@ -34,8 +34,9 @@ ClusterView::Change ClusterView::apply_record(const records::PartitionRecord& r)
   const auto index = static_cast<std::size_t>(r.partition_id.value);
   auto& partitions = topics_[r.topic_id];
   if (partitions.size() <= index) partitions.resize(index + 1);
+  const NodeId before = partitions[index].leader;
   partitions[index] = {r.leader, r.leader_epoch, r.partition_epoch, {r.isr.begin(), r.isr.end()}};
-  return {};
+  return {Change::What::leader, before, r.leader};
 }
 
 template <>

@@ -39,6 +39,12 @@ void LogWatcher::apply(Bytes batch, std::int64_t seen_ns) {
 void LogWatcher::count(const ClusterView::Change& change, std::int64_t seen_ns) {
   using What = ClusterView::Change::What;
   if (change.what == What::nothing || killed_.empty()) return;
+  // Until it is fenced, a killed broker can still become a leader, for example when a broker of an earlier load ends.
+  if (change.what == What::leader && !std::ranges::binary_search(killed_, change.before) &&
+      std::ranges::binary_search(killed_, change.after)) {
+    ++failover_.led;
+    ++failover_.waiting;
+  }
   const NodeId about = change.what == What::leader ? change.before : change.after;
   if (!std::ranges::binary_search(killed_, about)) return;
   if (seen_ns < first_expiry_ns_) ++failover_.too_early;

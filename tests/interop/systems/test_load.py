@@ -11,7 +11,7 @@ import subprocess
 
 import pytest
 
-from tests.harness import commands, processes, scrape
+from tests.harness import commands, processes, scrape, wire
 from tests.harness.model_brokers import ModelBrokers
 
 BROKERS = 20
@@ -21,6 +21,11 @@ PERCENTILES = ("p50", "p90", "p99", "p99_9", "p99_99", "max", "mean")
 def run_load(controller, *args):
     return subprocess.run([str(processes.HAYWARD), "load", "--controller", controller.bootstrap, "--give-up", "120", *map(str, args)],
                           capture_output=True, text=True, timeout=300)
+
+
+def start_load(bootstrap, *args):
+    return subprocess.Popen([str(processes.HAYWARD), "load", "--controller", bootstrap, *map(str, args)],
+                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
 
 def report(controller, *args):
@@ -176,6 +181,20 @@ def test_the_clean_up_after_ctrl_c_spares_a_broker_that_has_taken_an_id(cluster)
     assert load.returncode == 1 and "the run was interrupted" in err
     assert "Removed 2 model brokers and 10 topics." in out and out.endswith(": The test failed.\n")
     assert contents(controller) == ({1002}, 0)
+
+
+def test_a_killed_broker_can_become_a_leader_before_it_is_fenced(cluster):
+    controller = cluster.hayward(settings={"broker.session.timeout.ms": 4000})
+    with start_load(controller.bootstrap, "--phases", "register,unfence,kill", "--brokers", 2, "--kill", 1, "--session-timeout", 4,
+                    "--heartbeat-interval", 0.2, "--json", "-") as load:
+        try:
+            assert any("kill/heartbeats:" in line for line in load.stderr)
+            assert wire.created(wire.ask(controller.port, wire.assigned_topic("late", [[1001, 1000]]), 30)) == 0
+            out, _ = load.communicate(timeout=60)
+        finally:
+            load.kill()
+    kill = kills(json.loads(out))[0]
+    assert kill["unanswered"] == 0 and kill["details"]["led"] == kill["details"]["moved"] <= 1
 
 
 def test_thresholds_decide_the_exit_code(cluster, tmp_path):
