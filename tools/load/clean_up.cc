@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <thread>
 #include <vector>
 
@@ -84,10 +85,7 @@ void unregister_own_brokers(std::vector<Client>& clients, const std::vector<Foot
   }
 }
 
-}  // namespace
-
-Removed clean_up(const ControllerAccess& access, const std::string& cluster_id, const Footprint& footprint) {
-  if (footprint.brokers.empty() && footprint.topics.empty()) return {};
+Removed try_to_clean_up(const ControllerAccess& access, const std::string& cluster_id, const Footprint& footprint) {
   const auto found = find_controller(access);
   if (!found) return {.problem = found.error()};
   if (found->cluster_id != cluster_id)
@@ -102,6 +100,23 @@ Removed clean_up(const ControllerAccess& access, const std::string& cluster_id, 
   // The topics go first, so that the brokers leave no partition that needs a new leader.
   for (const Footprint::Topics& series : footprint.topics) delete_topics(clients.front(), series, removed);
   unregister_own_brokers(clients, footprint.brokers, removed);
+  return removed;
+}
+
+}  // namespace
+
+// During a failover, the voters can still name the old leader. Another try is safe, because it skips what is gone.
+Removed clean_up(const ControllerAccess& access, const std::string& cluster_id, const Footprint& footprint) {
+  if (footprint.brokers.empty() && footprint.topics.empty()) return {};
+  Removed removed = try_to_clean_up(access, cluster_id, footprint);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(access.timeout_ms);
+  while (!removed.problem.empty() && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    const Removed more = try_to_clean_up(access, cluster_id, footprint);
+    removed.brokers += more.brokers;
+    removed.topics += more.topics;
+    removed.problem = more.problem;
+  }
   return removed;
 }
 

@@ -13,6 +13,7 @@ import pytest
 
 from tests.harness import commands, processes, scrape, wire
 from tests.harness.model_brokers import ModelBrokers
+from tests.harness.quorum import Quorum
 
 BROKERS = 20
 PERCENTILES = ("p50", "p90", "p99", "p99_9", "p99_99", "max", "mean")
@@ -195,6 +196,20 @@ def test_a_killed_broker_can_become_a_leader_before_it_is_fenced(cluster):
             load.kill()
     kill = kills(json.loads(out))[0]
     assert kill["unanswered"] == 0 and kill["details"]["led"] == kill["details"]["moved"] <= 1
+
+
+def test_the_clean_up_waits_for_a_new_leader(cluster, jvm):
+    quorum = Quorum(cluster, jvm, ["hayward"] * 3)
+    quorum.leader()
+    with start_load(quorum.bootstrap, "--phases", "register,unfence,create,steady", "--brokers", 3, "--duration", 600, "--rate", 10,
+                    "--clean-up") as load:
+        try:
+            assert any("steady:" in line for line in load.stderr)
+            quorum.leader().kill()
+        finally:
+            load.send_signal(signal.SIGINT)
+        out, err = load.communicate(timeout=120)
+    assert "Removed 3 model brokers and 100 topics." in out and "incomplete" not in err, err
 
 
 def test_thresholds_decide_the_exit_code(cluster, tmp_path):
