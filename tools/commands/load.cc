@@ -19,6 +19,7 @@
 #include "tools/commands/commands.h"
 #include "tools/load/brokers.h"
 #include "tools/load/clean_up.h"
+#include "tools/load/comparison.h"
 #include "tools/load/report.h"
 #include "tools/load/runner.h"
 #include "tools/load/target.h"
@@ -145,8 +146,10 @@ class ProgressLine {
 
 int report(const LoadOutcome& outcome, const LoadCommandOptions& options, const std::string& address,
            const std::string& earlier) {
-  if (options.json != "-") std::fputs(report_text(outcome).c_str(), stdout);
   const std::string json = report_json(outcome, address, options.run.load, options.run.threads);
+  const std::string comparison =
+      earlier.empty() ? "" : comparison_text(compare_reports(json, earlier, options.compare_name));
+  if (options.json != "-") std::fputs(report_text(outcome, comparison).c_str(), stdout);
   if (!options.json.empty() && !write_file(options.json, json)) {
     return report_error(exit_failed, "--json: cannot write " + options.json);
   }
@@ -161,13 +164,20 @@ int report(const LoadOutcome& outcome, const LoadCommandOptions& options, const 
 
 using BrokerIds = std::vector<std::int32_t>;
 
-BrokerIds real_brokers_in(const status::Report& report) {
-  BrokerIds ids;
+struct RegisteredBrokers {
+  BrokerIds real;
+  BrokerIds models;  // of other runs
+};
+using FoundBrokers = std::expected<RegisteredBrokers, std::string>;
+
+RegisteredBrokers brokers_in(const status::Report& report) {
+  RegisteredBrokers brokers;
   for (const auto& broker : report.values.brokers) {
     // Only model brokers have no listener.
-    if (broker.port != 0 && broker.host != model_broker_host) ids.push_back(broker.id.value);
+    const bool is_real = broker.port != 0 && broker.host != model_broker_host;
+    (is_real ? brokers.real : brokers.models).push_back(broker.id.value);
   }
-  return ids;
+  return brokers;
 }
 
 // HAYWARD_CONTROLLER may have been set for another command, and name a production cluster. Model brokers would get
@@ -181,7 +191,7 @@ int protect_inherited_cluster(const LoadCommandOptions& options) {
                         fmt::format("cannot tell whether {} names a test cluster: {}. If it does, {}",
                                     controller_variable, report ? report->why_no_metadata : report.error(), way_out));
   }
-  const BrokerIds real = real_brokers_in(*report);
+  const BrokerIds real = brokers_in(*report).real;
   if (real.empty()) return exit_ok;
   return report_error(
       exit_usage,
@@ -202,8 +212,7 @@ bool may_have_running_brokers(const std::string& address, const LeaderSearchOpti
   });
 }
 
-std::expected<BrokerIds, std::string> find_real_brokers(const LoadCommandOptions& options,
-                                                        const FoundController& found) {
+FoundBrokers find_brokers(const LoadCommandOptions& options, const FoundController& found) {
   // Java lists its brokers only in its log. A copy of that takes time, and disturbs the controller before it is
   // measured. So for a mere warning, the copy is made only if a broker may be running.
   if (found.identity.implementation != "hayward" && !options.clean_up &&
@@ -214,14 +223,15 @@ std::expected<BrokerIds, std::string> find_real_brokers(const LoadCommandOptions
   const auto report = status::StatusReader(search).read();
   if (!report) return std::unexpected(report.error());
   if (!report->why_no_metadata.empty()) return std::unexpected(report->why_no_metadata);
-  return real_brokers_in(*report);
+  return brokers_in(*report);
 }
 
 // A model broker would replace the registration of a stopped broker with the same id, and the clean-up would then
 // remove it. Returns an ExitCode.
-int protect_real_ids(const LoadOptions& load, const std::expected<BrokerIds, std::string>& real) {
-  if (!real) return report_error(exit_unavailable, "--clean-up: cannot tell which brokers are real: " + real.error());
-  for (const std::int32_t id : *real) {
+int protect_real_ids(const LoadOptions& load, const FoundBrokers& brokers) {
+  if (!brokers)
+    return report_error(exit_unavailable, "--clean-up: cannot tell which brokers are real: " + brokers.error());
+  for (const std::int32_t id : brokers->real) {
     if (id < load.first_id || static_cast<std::size_t>(id - load.first_id) >= load.brokers) continue;
     return report_error(
         exit_usage,
@@ -231,14 +241,15 @@ int protect_real_ids(const LoadOptions& load, const std::expected<BrokerIds, std
 }
 
 // Prints the warnings, and returns them for the report. A person at a terminal gets time to stop the run.
-std::vector<std::string> warn_about_real_brokers(const std::expected<BrokerIds, std::string>& real) {
-  if (real && real->empty()) return {};
+std::vector<std::string> warn_about_real_brokers(const FoundBrokers& brokers) {
+  if (brokers && brokers->real.empty()) return {};
   const std::string warning =
-      !real ? "cannot tell whether the cluster has real brokers: " + real.error()
-            : fmt::format(
-                  "the cluster has {} (id {}{}). Real topics can get replicas on model brokers, which store "
-                  "nothing, and the topics of this test can get replicas on real brokers",
-                  counted(real->size(), "real broker"), real->front(), real->size() > 1 ? " and others" : "");
+      !brokers ? "cannot tell whether the cluster has real brokers: " + brokers.error()
+               : fmt::format(
+                     "the cluster has {} (id {}{}). Real topics can get replicas on model brokers, which store "
+                     "nothing, and the topics of this test can get replicas on real brokers",
+                     counted(brokers->real.size(), "real broker"), brokers->real.front(),
+                     brokers->real.size() > 1 ? " and others" : "");
   std::fprintf(stderr, "hayward: warning: %s\n", printable(warning).c_str());
   if (::isatty(STDERR_FILENO) == 1) {
     std::fputs("The test starts in 5 s. Press Ctrl+C to leave the cluster as it is.\n", stderr);
@@ -255,6 +266,19 @@ void catch_first_interruption() {
   action.sa_handler = [](int) { load_interrupted = true; };
   action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
   for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &action, nullptr);
+}
+
+// This run has taken over the ids of an earlier run, but the topics of that run still have replicas on them.
+void spare_earlier_brokers(LoadOutcome& outcome, BrokerIds earlier) {
+  std::ranges::sort(earlier);
+  const std::size_t spared = std::erase_if(outcome.footprint.brokers, [&](const Footprint::Broker& broker) {
+    return std::ranges::binary_search(earlier, broker.id.value);
+  });
+  if (spared == 0) return;
+  outcome.cautions.push_back(
+      fmt::format("this run has reused {} of an earlier run, whose topics can add to the work. The clean-up leaves "
+                  "what that run has added",
+                  counted(spared, "model broker")));
 }
 
 void clean_up_after(LoadOutcome& outcome, const LoadCommandOptions& options, const FoundController& found) {
@@ -286,7 +310,8 @@ int run_load_command(LoadCommandOptions options) {
   if (!options.compare.empty()) {
     auto text = read_report(options.compare);
     if (!text) return report_error(exit_usage, text.error());
-    if (options.page.empty()) return report_error(exit_usage, "--compare needs --report FILE");
+    if (options.page.empty() && options.json == "-")
+      return report_error(exit_usage, "--compare with --json - needs --report FILE");
     earlier = std::move(*text);
   }
   if (!options.compare_name.empty() && options.compare.empty())
@@ -295,9 +320,9 @@ int run_load_command(LoadCommandOptions options) {
   if (!found) return report_error(exit_unavailable, found.error());
   announce_cluster(options.search, found->cluster_id, found->address);
   if (const int code = protect_inherited_cluster(options); code != exit_ok) return code;
-  const auto real = find_real_brokers(options, *found);
-  if (const int code = options.clean_up ? protect_real_ids(load, real) : exit_ok; code != exit_ok) return code;
-  const std::vector<std::string> cautions = warn_about_real_brokers(real);
+  const FoundBrokers brokers = find_brokers(options, *found);
+  if (const int code = options.clean_up ? protect_real_ids(load, brokers) : exit_ok; code != exit_ok) return code;
+  const std::vector<std::string> cautions = warn_about_real_brokers(brokers);
   if (options.clean_up) {
     catch_first_interruption();
     load.interrupted = &load_interrupted;
@@ -316,8 +341,11 @@ int run_load_command(LoadCommandOptions options) {
   auto outcome = run_load(options.run);
   progress.reset();
   if (!outcome) return report_error(exit_unavailable, outcome.error());
-  if (options.clean_up) clean_up_after(*outcome, options, *found);
   outcome->cautions = cautions;
+  if (options.clean_up) {
+    spare_earlier_brokers(*outcome, brokers->models);
+    clean_up_after(*outcome, options, *found);
+  }
   outcome->controller = found->identity;
   if (!options.name.empty()) outcome->controller.name = options.name;
   outcome->missed = describe_missed_thresholds(thresholds, outcome->phases);
@@ -416,7 +444,7 @@ void add_load(CLI::App& app, Command& chosen) {
   command->add_option("--report", options->page,
                       "write the report as a web page with plots to this file; it needs no other files");
   command->add_option("--compare", options->compare,
-                      "with --report: also show an earlier run, and the ratios; FILE is what --json has written");
+                      "print the ratios to an earlier run, and show both in --report; FILE is what --json has written");
   command->add_option("--name", options->name,
                       "the controller's name in the report; default: Hayward or Java, and its version");
   command->add_option("--compare-name", options->compare_name,

@@ -10,6 +10,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/json.h"
 #include "engine/host/ring/wall_clock.h"
+#include "tools/load/comparison.h"
 #include "tools/load/verdict.h"
 #include "tools/server/monitor/web/pages.h"
 #include "tools/server/process/printable.h"
@@ -175,11 +176,11 @@ std::string progress_text(const PhaseResult& now, const PhaseResult& before, dou
                      counted(now.error_count(), "error"));
 }
 
-std::string report_text(const LoadOutcome& outcome) {
+std::string report_text(const LoadOutcome& outcome, const std::string& comparison) {
   std::string text;
   for (const PhaseResult& result : outcome.phases) text += phase_text(result);
   const LoadVerdict verdict = judge(outcome);
-  text += '\n';
+  text += comparison + '\n';
   if (!verdict.remains.empty()) text += verdict.remains + ".\n";
   for (const std::string& line : verdict.warnings) text += "warning: " + printable(line) + '\n';
   for (const std::string& line : verdict.outages) text += line + ".\n";
@@ -227,7 +228,8 @@ std::string report_page(const std::string& json, const std::string& other_json, 
   std::string runs = json;
   if (!other_json.empty()) {
     const std::string renamed = other_name.empty() ? "" : ",name:" + Json().value(other_name).text();
-    runs += ",{..." + other_json + renamed + "}";
+    runs += ",{..." + other_json + renamed +
+            ",comparison:" + comparison_json(compare_reports(json, other_json, other_name)) + "}";
   }
   // A text in the data can contain "</script>" or "<!--", which would change where the script ends.
   for (std::size_t at = 0; (at = runs.find('<', at)) != std::string::npos;) runs.replace(at, 1, "\\u003c");

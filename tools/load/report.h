@@ -28,7 +28,8 @@ std::string load_duration_text(std::int64_t ns);
 // Describes a phase in progress in one line: the responses since `before`, an earlier result of the same phase, and the
 // totals.
 std::string progress_text(const PhaseResult& now, const PhaseResult& before, double elapsed_s);
-std::string report_text(const LoadOutcome& outcome);
+// `comparison` comes before the verdict, so that the last line is always the result.
+std::string report_text(const LoadOutcome& outcome, const std::string& comparison = {});
 // Returns one JSON object. Its members are controller, cluster, time_ms (of the end), brokers, threads, problem (or
 // null), missed[], failures (see below) and phases[].
 // Each phase has the members name, sent, ok, unanswered, errors{}, seconds, rate_per_s, offered_per_s,

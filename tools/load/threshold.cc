@@ -13,6 +13,7 @@ struct Metric {
   std::string_view name;
   Kind kind;
   double (*of)(const PhaseResult&);
+  bool only_of_kill = false;
 };
 template <int hundredths_of_percent>
 double percentile(const PhaseResult& r) {
@@ -31,8 +32,8 @@ constexpr Metric metrics[] = {
     {"ok", Kind::number, [](const PhaseResult& r) { return static_cast<double>(r.ok); }},
     {"sent", Kind::number, [](const PhaseResult& r) { return static_cast<double>(r.sent); }},
     {"rate", Kind::number, [](const PhaseResult& r) { return r.rate_per_s(); }},
-    {"outage", Kind::time, [](const PhaseResult& r) { return static_cast<double>(r.outage_ns()); }},
-    {"leaderless", Kind::number, [](const PhaseResult& r) { return r.detail("leaderless"); }},
+    {"outage", Kind::time, [](const PhaseResult& r) { return static_cast<double>(r.outage_ns()); }, true},
+    {"leaderless", Kind::number, [](const PhaseResult& r) { return r.detail("leaderless"); }, true},
 };
 
 const Metric* metric_at_end_of(std::string_view text) {
@@ -74,6 +75,8 @@ std::expected<Threshold, std::string> parse_threshold(std::string_view text) {
   Threshold result{
       .text = std::string(text), .phase = {}, .metric = std::string(metric->name), .above = text[at] == '>'};
   if (at > metric->name.size()) result.phase = text.substr(0, at - metric->name.size() - 1);
+  if (metric->only_of_kill && result.phase.empty()) result.phase = "kill";
+  if (metric->only_of_kill && result.phase != "kill") return refuse("only the phase kill has this metric");
   const std::string_view value = text.substr(at + 1);
   const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), result.limit);
   if (error != std::errc{}) return refuse("expected a number");

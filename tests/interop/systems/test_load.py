@@ -1,6 +1,7 @@
 """`hayward load` against Hayward and against Java's controller: its simulated brokers stay unfenced, and its report
 has all figures."""
 import concurrent.futures
+import html
 import json
 import os
 import pty
@@ -170,8 +171,7 @@ def test_the_report_says_why_a_crash_took_a_whole_session(cluster, detection, cr
 def test_the_clean_up_after_ctrl_c_spares_a_broker_that_has_taken_an_id(cluster):
     controller = cluster.hayward()
     flags = crash("--clean-up", "--duration", 600, "--rate", 10)[2:]
-    command = [processes.HAYWARD, "load", "--controller", controller.bootstrap, "--phases", "register,unfence,create,kill,steady", *flags]
-    with subprocess.Popen(list(map(str, command)), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as load:
+    with start_load(controller.bootstrap, "--phases", "register,unfence,create,kill,steady", *flags) as load:
         try:
             assert any("steady:" in line for line in load.stderr)
             commands.unregister_broker([controller.port], 1002)
@@ -182,20 +182,6 @@ def test_the_clean_up_after_ctrl_c_spares_a_broker_that_has_taken_an_id(cluster)
     assert load.returncode == 1 and "the run was interrupted" in err
     assert "Removed 2 model brokers and 10 topics." in out and out.endswith(": The test failed.\n")
     assert contents(controller) == ({1002}, 0)
-
-
-def test_a_killed_broker_can_become_a_leader_before_it_is_fenced(cluster):
-    controller = cluster.hayward(settings={"broker.session.timeout.ms": 4000})
-    with start_load(controller.bootstrap, "--phases", "register,unfence,kill", "--brokers", 2, "--kill", 1, "--session-timeout", 4,
-                    "--heartbeat-interval", 0.2, "--json", "-") as load:
-        try:
-            assert any("kill/heartbeats:" in line for line in load.stderr)
-            assert wire.created(wire.ask(controller.port, wire.assigned_topic("late", [[1001, 1000]]), 30)) == 0
-            out, _ = load.communicate(timeout=60)
-        finally:
-            load.kill()
-    kill = kills(json.loads(out))[0]
-    assert kill["unanswered"] == 0 and kill["details"]["led"] == kill["details"]["moved"] <= 1
 
 
 def test_the_clean_up_waits_for_a_new_leader(cluster, jvm):
@@ -212,17 +198,44 @@ def test_the_clean_up_waits_for_a_new_leader(cluster, jvm):
     assert "Removed 3 model brokers and 100 topics." in out and "incomplete" not in err, err
 
 
+def test_the_clean_up_spares_the_reused_brokers_of_an_earlier_run(cluster):
+    controller = cluster.hayward(settings={"broker.session.timeout.ms": 2000})
+    run_load(controller, "--phases", "register,unfence,create,kill", "--brokers", 2, "--kill", 1, "--topics", 4, "--session-timeout", 2,
+             "--heartbeat-interval", 0.2)
+    found = report(controller, "--phases", "register,unfence,create", "--first-id", 1001, "--brokers", 3, "--topics", 5, "--clean-up")
+    assert found["removed"] == found["added"] == {"brokers": 2, "topics": 5}
+    assert "reused 1 model broker of an earlier run" in found["verdict"]["warnings"][0]
+    assert contents(controller) == ({1000, 1001}, 4)
+
+
+def test_a_killed_broker_can_become_a_leader_before_it_is_fenced(cluster):
+    controller = cluster.hayward(settings={"broker.session.timeout.ms": 4000})
+    with start_load(controller.bootstrap, "--phases", "register,unfence,kill", "--brokers", 2, "--kill", 1, "--session-timeout", 4,
+                    "--heartbeat-interval", 0.2, "--json", "-") as load:
+        try:
+            assert any("kill/heartbeats:" in line for line in load.stderr)
+            assert wire.created(wire.ask(controller.port, wire.assigned_topic("late", [[1001, 1000]]), 30)) == 0
+            out, _ = load.communicate(timeout=60)
+        finally:
+            load.kill()
+    kill = kills(json.loads(out))[0]
+    assert kill["unanswered"] == 0 and kill["details"]["led"] == kill["details"]["moved"] <= 1
+
+
 def test_thresholds_decide_the_exit_code(cluster, tmp_path):
     controller = cluster.hayward()
     path = tmp_path / "report.json"
     missed = run_load(controller, "--brokers", 3, "--duration", 1, "--rate", 100, "--json", path,
                       "--fail-if", "steady.max>1us", "--fail-if", "steady.errors>0")
     assert missed.returncode == 1
+    no_kill = run_load(controller, "--phases", "register", "--first-id", 2000, "--fail-if", "outage>1s", "--compare", path)
+    assert no_kill.returncode == 1 and "phase kill did not run" in no_kill.stderr
+    assert "different work: --phases was register for" in no_kill.stdout and "No phase has a ratio" in no_kill.stdout
     assert "hayward: steady.max>1us: steady's max is" in missed.stderr and "errors" not in missed.stderr.splitlines()[-1]
     assert "steady:" in missed.stdout
     assert len(json.loads(path.read_text())["missed"]) == 1
     for wrong in (["--fail-if", "p99.9>5"], ["--phases", "steady"], ["--phases", "register,unfence,kill"],
-                  ["--threads", 30], ["--crash"], ["--compare-name", "old"]):
+                  ["--threads", 30], ["--crash"], ["--compare-name", "old"], ["--fail-if", "steady.outage>1s"]):
         refused = run_load(controller, *wrong)
         assert refused.returncode == 2 and len(refused.stderr.splitlines()) == 1, refused.stderr
 
@@ -270,6 +283,7 @@ def test_the_page_has_names_ratios_and_the_warnings_of_both_runs(cluster, tmp_pa
         phase["latency_us"]["p50"] = 0.5
     earlier["verdict"]["warnings"] = ["steady: the load generator sent requests late"]
     earlier["settings"]["clients"] = 4
+    kills(earlier)[0]["details"]["led"] = 500
     register_other_broker(controller, 7)
 
     def compare(*flags):
@@ -277,6 +291,10 @@ def test_the_page_has_names_ratios_and_the_warnings_of_both_runs(cluster, tmp_pa
         done = run_load(controller, *crash("--clean-up", "--report", page, "--compare", old, "--json", new, "--name", '"><u>new', *flags))
         assert done.returncode == 0, done
         shown = scrape.browse(page.as_uri(), "--dump-dom").split("<main>")[1].split("<script>")[0]
+        doubts = re.findall("Compare with care: (.*)", done.stdout)
+        assert doubts and all(f"<li>{html.escape(doubt, quote=False)}</li>" in shown for doubt in doubts)
+        ratios = r"[\d,.]+ times \w+"
+        assert sorted(re.findall(ratios, done.stdout)) == sorted(re.findall(ratios, shown))
         warnings = re.findall("^warning: (.*)", done.stdout, re.M)
         assert warnings and all(f"<li>{warning}</li>" in shown for warning in warnings)
         assert 'class="banner warn"' in shown and "NaN" not in shown and "undefined" not in shown and "</u>" not in shown
@@ -291,6 +309,7 @@ def test_the_page_has_names_ratios_and_the_warnings_of_both_runs(cluster, tmp_pa
     assert abs(int(re.findall(r"([\d,.]+) times slower", rows["create"])[-1].replace(",", "")) - median_us / 0.5) <= 1
     assert "times" not in rows["register"], "three samples are too few for a ratio"
     assert "Java: steady: the load generator sent requests late" in shown and "different work: --clients was 1" in shown
+    assert "partitions that lost the leader was 10 for" in shown
 
     # Older releases wrote none of these keys, and counted only from the end of the session.
     for key in ("name", "implementation", "version", "settings", "verdict", "added", "removed"):
