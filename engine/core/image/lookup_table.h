@@ -24,8 +24,8 @@ class LookupTable {
  public:
   // Returns nullptr if there is no such key.
   Value* find(const Key& key) const {
-    const std::uint64_t hash = hash_of(key);
-    const Part& part = parts_[hash % part_count];
+    const auto [number, hash] = hash_of(key);
+    const Part& part = parts_[number];
     if (part.entries.empty()) return nullptr;
     for (std::size_t at = part.home(hash);; at = part.after(at)) {
       const Entry& entry = part.entries[at];
@@ -35,16 +35,16 @@ class LookupTable {
 
   // No value in the table may have the same key.
   void insert(Value* value) {
-    const std::uint64_t hash = hash_of(Key(value->*key_of));
-    Part& part = parts_[hash % part_count];
+    const auto [number, hash] = hash_of(Key(value->*key_of));
+    Part& part = parts_[number];
     if (4 * ++part.size > 3 * part.entries.size()) part.grow();
     part.put({hash, value});
   }
 
   // The value must be in the table.
   void erase(const Value* value) {
-    const std::uint64_t hash = hash_of(Key(value->*key_of));
-    Part& part = parts_[hash % part_count];
+    const auto [number, hash] = hash_of(Key(value->*key_of));
+    Part& part = parts_[number];
     std::size_t at = part.home(hash);
     while (part.entries[at].value != value) at = part.after(at);
     part.close_gap(at);
@@ -65,6 +65,16 @@ class LookupTable {
     std::size_t bytes = 0;
     for (const Part& part : parts_) bytes += part.entries.size() * sizeof(Entry);
     return bytes;
+  }
+
+  // The most entries that one lookup can pass, apart from a run that wraps around. Only for tests.
+  std::size_t longest_run() const {
+    std::size_t longest = 0;
+    for (const Part& part : parts_) {
+      std::size_t run = 0;
+      for (const Entry& entry : part.entries) longest = std::max(longest, run = entry.value == nullptr ? 0 : run + 1);
+    }
+    return longest;
   }
 
  private:
@@ -104,8 +114,16 @@ class LookupTable {
     }
   };
 
-  // The low bits choose the part, and the high bits the place. The factor is 2^64 divided by the golden ratio.
-  static std::uint64_t hash_of(const Key& key) { return std::hash<Key>{}(key) * 0x9E3779B97F4A7C15ULL; }
+  // Returns the number of the key's part, and the hash whose high bits choose its place there.
+  // Clients choose the names of topics, and names with neighbouring places would form one long run. So the place
+  // depends on an address that Linux randomizes in each process. Nothing but the time depends on it: the part, and so
+  // the memory and the work of discard(), follow from the key alone. The factor is 2^64 divided by the golden ratio.
+  static std::pair<std::size_t, std::uint64_t> hash_of(const Key& key) {
+    constexpr std::uint64_t factor = 0x9E3779B97F4A7C15ULL;
+    const std::uint64_t plain = std::hash<Key>{}(key);
+    const std::uint64_t mixed = (plain ^ std::bit_cast<std::uintptr_t>(&part_count) * factor) * factor;
+    return {plain % part_count, (mixed ^ mixed >> 32) * factor};
+  }
 
   std::array<Part, part_count> parts_;
 };

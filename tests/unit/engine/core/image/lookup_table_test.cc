@@ -72,6 +72,23 @@ TEST(LookupTable, ALookupReadsOnlyTheObjectThatItFinds) {
   }
 }
 
+TEST(LookupTable, ChosenHashesFormNoLongRun) {
+  // These hashes have equal low and high bits, either as they are or after a multiplication with the table's factor.
+  constexpr std::uint64_t inverse_of_factor = 0xF1DE83E19937733DULL;
+  static_assert(inverse_of_factor * 0x9E3779B97F4A7C15ULL == 1);
+  for (const std::uint64_t step : {std::uint64_t{128}, 128 * inverse_of_factor}) {
+    for (const std::uint64_t size : {2500U, 40'000U}) {
+      std::vector<Keyed> all(size);
+      KeyedTable table;
+      for (std::uint64_t i = 0; i < size; ++i) {
+        all[i].key = {i, i * step};
+        table.insert(&all[i]);
+      }
+      EXPECT_LT(table.longest_run(), 500U) << step << " " << size;
+    }
+  }
+}
+
 TEST(TopicCollisions, FindsTheLowestNameWithTheSameMetricName) {
   Prng prng(1);
   std::map<std::string, Topic> topics;
