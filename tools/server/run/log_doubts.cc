@@ -124,7 +124,10 @@ void LogDoubts::read_record(const records::Frame& frame) {
   using std::type_identity;
   switch (frame.type) {
     case access_control_entry:
-      return with(type_identity<AccessControlEntryRecord>{}, [&](const auto& r) { set(acl(r), doubt_about(r)); });
+      return with(type_identity<AccessControlEntryRecord>{}, [&](const auto& r) {
+        // There can be very many ACLs, so the place of one is computed only if it can matter.
+        if (auto doubt = doubt_about(r); doubt || !doubts_.empty()) set(acl(r), std::move(doubt));
+      });
     case remove_access_control_entry:
       return with(type_identity<RemoveAccessControlEntryRecord>{}, [&](const auto& r) { set(acl(r), {}); });
     case user_scram_credential:
