@@ -10,8 +10,9 @@ namespace {
 
 // Other shards do not report that they have sent a response, so a full budget is checked at this interval.
 constexpr std::int64_t budget_poll_ns = ms_to_ns(1);
-// If no large piece could be granted for so long, the replicas that hold the others are slow or have stalled.
-constexpr std::int64_t large_piece_gap_ns = ms_to_ns(50);
+// If no large piece could be granted for so long, the replicas that hold the others are slow or have stalled. The gap
+// must be short, because the whole queue may move at only one large piece per gap, which is 200 MiB/s.
+constexpr std::int64_t large_piece_gap_ns = ms_to_ns(5);
 
 core::ConnectionId connection_of(const ReplicaReads::Read& read) {
   return std::visit([](const auto& reply) { return reply.connection; }, read);

@@ -119,9 +119,22 @@ TEST_F(ReplicaReadsTest, OnASlowNetworkNoRequestWaitsForALargePieceUntilItTimesO
   for (int ms = 0; ms < 700; ++ms) {
     run(1);
     served += std::erase_if(unsent_, [](const auto& sent) { return sent.second.parts[0].size() < mebibyte / 2; });
-    if (ms % 10 == 0 && !unsent_.empty()) served += unsent_.erase(std::uint32_t{unsent_.begin()->first});
+    if (ms % 3 == 0 && !unsent_.empty()) served += unsent_.erase(std::uint32_t{unsent_.begin()->first});
   }
   EXPECT_EQ(served + unsent_.size(), 1000U);
+}
+
+TEST_F(ReplicaReadsTest, ACrowdDoesNotQueueForOneLargePieceThatMovesSlowly) {
+  for (std::uint32_t slot = 1000; slot < 1007; ++slot) ask_snapshot(slot);  // these never read
+  for (std::uint32_t slot = 0; slot < 200; ++slot) ask_snapshot(slot);
+  std::size_t served = 0;
+  for (int ms = 1; ms <= 100; ++ms) {
+    run(1);
+    served += std::erase_if(unsent_, [&](const auto& sent) {
+      return sent.first < 1000 && (ms % 20 == 0 || sent.second.parts[0].size() < mebibyte / 2);
+    });
+  }
+  EXPECT_EQ(served, 200U);
 }
 
 TEST_F(ReplicaReadsTest, ReplicasThatKeepTheLargePiecesDelayOthersOnlyOnceAndBriefly) {
