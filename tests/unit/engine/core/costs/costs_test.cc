@@ -7,6 +7,7 @@
 #include "schemas/messages/create_acls_response.h"
 #include "schemas/messages/describe_acls_request.h"
 #include "schemas/messages/describe_acls_response.h"
+#include "schemas/records/frame.h"
 #include "schemas/records/topic_record.h"
 #include "tests/hostile/meter.h"
 #include "tests/unit/engine/core/node/broker_slices.h"
