@@ -47,7 +47,7 @@ void PartitionIndexes::update_members(std::uint32_t slot, SlotSet Broker::* set,
   }
 }
 
-void PartitionIndexes::update(std::uint32_t slot, const Partition* before, const Partition* now) {
+[[gnu::flatten]] void PartitionIndexes::update(std::uint32_t slot, const Partition* before, const Partition* now) {
   // Most partitions of a new topic or a snapshot need only one lookup for each replica.
   if (before == nullptr && is_healthy(*now)) {
     for (const NodeId node : now->replicas()) {
@@ -63,7 +63,8 @@ void PartitionIndexes::update(std::uint32_t slot, const Partition* before, const
   const Partition& b = now ? *now : none;
   update_members(slot, &Broker::leads, as_list(a.leader), as_list(b.leader));
   update_members(slot, &Broker::in_isr, a.isr(), b.isr());
-  update_members(slot, &Broker::replica, a.replicas(), b.replicas());
+  if (!std::ranges::equal(a.replicas(), b.replicas()))
+    update_members(slot, &Broker::replica, a.replicas(), b.replicas());
   update_members(slot, &Broker::in_elr, a.elr(), b.elr());
   update_members(slot, &Broker::leaderless, a.has_leader() ? Nodes() : a.replicas(),
                  b.has_leader() ? Nodes() : b.replicas());

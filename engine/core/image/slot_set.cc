@@ -40,7 +40,7 @@ bool SlotSet::insert(std::uint32_t slot) {
   return true;
 }
 
-bool SlotSet::insert_anywhere(std::uint32_t slot) {
+[[gnu::noinline]] bool SlotSet::insert_anywhere(std::uint32_t slot) {
   std::size_t at = chunk_of(slot);
   if (at < chunks_.size() && chunks_[at].from < slot && !chunks_[at].covers(slot)) ++at;
   std::size_t room = 8;

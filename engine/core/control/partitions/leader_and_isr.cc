@@ -99,7 +99,9 @@ std::optional<std::uint32_t> finish_reassignments(std::uint32_t from, std::size_
                      [&](const Partition& partition) { update_leader_and_isr(partition, {}, changes); });
 }
 
-void update_leader_and_isr(const Partition& partition, const ChangedBrokers& brokers, PartitionChanges& changes) {
+// This runs for each partition of a fenced broker, and calls dozens of small functions.
+[[gnu::flatten]] void update_leader_and_isr(const Partition& partition, const ChangedBrokers& brokers,
+                                            PartitionChanges& changes) {
   const Partition& now = changes.now(partition);
   const Topic& topic = changes.topics().topic_of(partition);
   const Eligibility eligibility(changes.context(), brokers);

@@ -59,8 +59,8 @@ std::string text_for_inactive_replicas(std::size_t replication_factor) {
          " time(s): All brokers are currently fenced or in controlled shutdown.";
 }
 
-bool add_partition(const Eligibility& eligibility, TopicId topic, PartitionIndex index,
-                   std::span<const NodeId> replicas, RecordList& records) {
+[[gnu::flatten]] bool add_partition(const Eligibility& eligibility, TopicId topic, PartitionIndex index,
+                                    std::span<const NodeId> replicas, RecordList& records) {
   const auto is_active = [&](NodeId node) { return eligibility.is_active(node); };
   std::span<const NodeId> isr = replicas;
   std::vector<NodeId> active;

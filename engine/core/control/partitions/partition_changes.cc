@@ -23,7 +23,7 @@ const Partition& PartitionChanges::now(const Partition& partition) const {
   return at == changed_.end() ? partition : at->second;
 }
 
-const PartitionChanges::TopicSettings& PartitionChanges::settings_of(const Topic& topic) const {
+[[gnu::noinline]] const PartitionChanges::TopicSettings& PartitionChanges::settings_of(const Topic& topic) const {
   if (cached_topic_ == topic.ordinal) return cached_;
   const ConfigMap& configs = context_.image.configs().of(ConfigResourceType::topic, topic.name);
   const Partition* first = topics().partition(topic, PartitionIndex{0});
