@@ -38,9 +38,10 @@ bool BatchBuilder::can_hold(std::size_t value_size) {
 Writer BatchBuilder::begin_record(std::optional<Bytes> key, std::size_t value_size) {
   HAYWARD_ASSERT(value_size <= 0x3fffffff && bytes_.size() <= 0x3fffffff, "a batch must be much smaller than 2 GiB");
   const std::size_t start = bytes_.size();
-  bytes_.resize(start + record_size(count_, key, value_size));
+  const std::size_t body = body_size(count_, key, value_size);
+  bytes_.resize(start + varint_size(static_cast<std::int32_t>(body)) + body);
   Writer writer(MutableBytes(bytes_).subspan(start));
-  writer.write_varint(static_cast<std::int32_t>(body_size(count_, key, value_size)));
+  writer.write_varint(static_cast<std::int32_t>(body));
   writer.write_i8(0);
   writer.write_varlong(0);
   writer.write_varint(count_);
@@ -56,7 +57,7 @@ void BatchBuilder::end_record(Writer& writer) {
   ++count_;
 }
 
-void BatchBuilder::add(std::optional<Bytes> key, Bytes value) {
+[[gnu::flatten]] void BatchBuilder::add(std::optional<Bytes> key, Bytes value) {
   Writer writer = begin_record(key, value.size());
   writer.write_raw(value);
   end_record(writer);

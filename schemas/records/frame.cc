@@ -14,7 +14,7 @@ std::string_view name(FrameError error) {
   return "unknown frame error";
 }
 
-std::expected<Frame, FrameError> parse_frame(Bytes value) {
+[[gnu::flatten]] std::expected<Frame, FrameError> parse_frame(Bytes value) {
   Reader reader(value);
   const std::uint32_t frame = reader.read_uvarint();
   if (reader.ok() && frame != frame_version) return std::unexpected(FrameError::other_frame);

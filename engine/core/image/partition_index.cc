@@ -47,7 +47,8 @@ void PartitionIndexes::update_members(std::uint32_t slot, SlotSet Broker::* set,
   }
 }
 
-[[gnu::flatten]] void PartitionIndexes::update(std::uint32_t slot, const Partition* before, const Partition* now) {
+[[gnu::flatten, gnu::noinline]] void PartitionIndexes::update(std::uint32_t slot, const Partition* before,
+                                                              const Partition* now) {
   // Most partitions of a new topic or a snapshot need only one lookup for each replica.
   if (before == nullptr && is_healthy(*now)) {
     for (const NodeId node : now->replicas()) {

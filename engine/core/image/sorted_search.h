@@ -12,10 +12,10 @@ namespace hayward::core {
 template <class T, class IsBefore>
 std::size_t count_leading(std::span<const T> items, IsBefore is_before) {
   if (items.empty()) return 0;
-  std::size_t at = 0;
+  const T* at = items.data();  // a bounds check in each step would double the work
   for (std::size_t left = items.size(); left > 1; left -= left / 2)
-    at += static_cast<std::size_t>(is_before(items[at + left / 2])) * (left / 2);
-  return at + static_cast<std::size_t>(is_before(items[at]));
+    at += static_cast<std::size_t>(is_before(at[left / 2])) * (left / 2);
+  return static_cast<std::size_t>(at - items.data()) + static_cast<std::size_t>(is_before(*at));
 }
 
 template <class T>

@@ -106,7 +106,8 @@ std::unique_ptr<DetachedTopic> Topics::detach(TopicOrdinal ordinal) {
   return taken;
 }
 
-void Topics::exchange_partition(TopicOrdinal ordinal, PartitionIndex index, std::optional<Partition>& other) {
+[[gnu::flatten]] void Topics::exchange_partition(TopicOrdinal ordinal, PartitionIndex index,
+                                                 std::optional<Partition>& other) {
   Topic& topic = at_ordinal(ordinal);
   const std::size_t at = position_of(topic, index);
   const auto position = topic.slots.begin() + static_cast<std::ptrdiff_t>(at);

@@ -1,6 +1,7 @@
 #include "engine/core/control/partitions/leader_and_isr.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -105,13 +106,11 @@ std::optional<std::uint32_t> finish_reassignments(std::uint32_t from, std::size_
   const Partition& now = changes.now(partition);
   const Topic& topic = changes.topics().topic_of(partition);
   const Eligibility eligibility(changes.context(), brokers);
-  std::vector<NodeId> isr(now.isr().begin(), now.isr().end());
-  std::erase_if(isr, [&](NodeId node) { return brokers.removes(node); });
   const PartitionChangeBuilder::Rules rules = changes.rules_of(topic);
   const bool keeps_last = !rules.elr_enabled;
-  if (isr.empty() && !now.isr().empty() && keeps_last) isr.push_back(remaining_member(now));
   PartitionChangeBuilder builder(now, topic.id, eligibility, rules);
-  builder.target_isr(isr).election(changes.election_of(topic));
+  builder.remove_from_isr([&](NodeId node) { return brokers.removes(node); }).election(changes.election_of(topic));
+  if (builder.isr_is_empty() && !now.isr().empty() && keeps_last) builder.target_isr(std::array{remaining_member(now)});
   if (changes.context().config.spread_leaders) {
     builder.spread_leaders([&changes](NodeId node) { return changes.leaderships(node); });
   }

@@ -226,12 +226,13 @@ void PartitionChangeBuilder::write_last_known_leader() {
   }
   if (!rules_.elr_enabled || !last_known.empty()) return;
   if (partition_.has_leader()) {
-    if (record_.leader == no_node) last_known_elr_ = {partition_.leader};
+    if (record_.leader == no_node) last_known_leader_ = partition_.leader;
   } else if (isr_.empty() && partition_.isr().size() == 1) {
     // The partition lost its leader before ELR was enabled. The only member of the ISR is this former leader.
-    last_known_elr_ = {partition_.isr()[0]};
+    last_known_leader_ = partition_.isr()[0];
   }
-  if (!last_known_elr_.empty()) record_.last_known_elr = view(last_known_elr_);
+  if (last_known_leader_ != no_node)
+    record_.last_known_elr = Array<NodeId>(std::span<const NodeId>(&last_known_leader_, 1));
 }
 
 void PartitionChangeBuilder::write_assignment() {

@@ -35,6 +35,13 @@ class PartitionChangeBuilder {
   PartitionChangeBuilder(const Partition& partition, TopicId topic, const Eligibility& eligibility, const Rules& rules);
 
   PartitionChangeBuilder& target_isr(std::span<const NodeId> isr);
+  // The new ISR is the old one without the members for which `leaves` is true.
+  template <class Leaves>
+  PartitionChangeBuilder& remove_from_isr(Leaves leaves) {
+    std::erase_if(isr_, leaves);
+    return *this;
+  }
+  bool isr_is_empty() const { return isr_.empty(); }
   PartitionChangeBuilder& target_replicas(std::span<const NodeId> replicas);
   PartitionChangeBuilder& target_removing(std::span<const NodeId> replicas);
   PartitionChangeBuilder& target_adding(std::span<const NodeId> replicas);
@@ -84,7 +91,7 @@ class PartitionChangeBuilder {
   Nodes removing_;
   Nodes adding_;
   Nodes elr_;
-  Nodes last_known_elr_;
+  NodeId last_known_leader_ = no_node;
   Nodes unclean_isr_;                              // the ISR after an unclean election: only the new leader
   std::map<NodeId, DirectoryId> new_directories_;  // set by directory()
   std::vector<DirectoryId> directories_;

@@ -66,7 +66,7 @@ TEST_P(Costs, FencingAllBrokers) {
   ASSERT_TRUE(broker(1).fenced);
   EXPECT_EQ(static_cast<std::size_t>(machine.disk.end().value - before.value),
             image().topics().partition_count() + all.size());
-  EXPECT_LE(per_partition(hostile::cost().allocations), 6U);
+  EXPECT_LE(per_partition(hostile::cost().allocations), 3U);
   EXPECT_LE(per_partition(image().topics().memory_bytes()), 145U);
 }
 
