@@ -60,7 +60,9 @@ else()
 endif()
 
 # g++ inlines too little at -O2 in the code that runs for each partition. clang's precompiled headers allow no further set of options.
-set(HAYWARD_RUNS_PER_PARTITION $<$<AND:$<CONFIG:Release>,$<CXX_COMPILER_ID:GNU>,$<NOT:$<BOOL:${HAYWARD_SANITIZE}>>>:-O3>)
+if(NOT HAYWARD_SANITIZE)
+  set(HAYWARD_RUNS_PER_PARTITION $<$<AND:$<CONFIG:Release>,$<CXX_COMPILER_ID:GNU>>:-O3>)
+endif()
 
 # clang needs much of its time for the headers of the standard library, so they are compiled only once.
 # A precompiled header is only valid for files with the same compiler options, so there is one for each of the three
