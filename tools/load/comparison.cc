@@ -39,7 +39,7 @@ std::string text_in(Reported value, std::string_view otherwise = {}) {
 std::vector<Reported> items_in(Reported value) {
   std::vector<Reported> items;
   if (simdjson::dom::array array; value.get(array) == simdjson::SUCCESS) {
-    for (simdjson::dom::element item : array) items.emplace_back(std::move(item));
+    for (const simdjson::dom::element item : array) items.emplace_back(simdjson::dom::element(item));
   }
   return items;
 }
@@ -109,7 +109,7 @@ std::map<std::string, std::string> flags_of(Reported run) {
     list += (list.empty() ? "" : ",") + name;
   }
   if (simdjson::dom::object settings; run["settings"].get(settings) == simdjson::SUCCESS) {
-    for (auto [key, value] : settings) add(key, std::move(value));
+    for (const auto [key, value] : settings) add(key, simdjson::dom::element(value));
   }
   return flags;
 }
