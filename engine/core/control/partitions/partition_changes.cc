@@ -9,6 +9,7 @@
 namespace hayward::core {
 namespace {
 
+// merge() refuses a change only if an epoch is at its maximum, so other partitions need no trial.
 bool has_room_in_epochs(const Partition& partition) {
   return partition.partition_epoch.value < INT32_MAX && partition.leader_epoch.value < INT32_MAX;
 }
@@ -23,6 +24,7 @@ const Partition& PartitionChanges::now(const Partition& partition) const {
   return at == changed_.end() ? partition : at->second;
 }
 
+// Otherwise update_leader_and_isr() would inline the parsing of configs, and g++ 12 would give a false warning.
 [[gnu::noinline]] const PartitionChanges::TopicSettings& PartitionChanges::settings_of(const Topic& topic) const {
   if (cached_topic_ == topic.ordinal) return cached_;
   const ConfigMap& configs = context_.image.configs().of(ConfigResourceType::topic, topic.name);
