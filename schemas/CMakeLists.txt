@@ -26,11 +26,14 @@ function(hayward_generated kind index)
       DEPENDS schema_generator ${table} ${field_types})
     list(APPEND generated ${files})
   endforeach()
-  add_custom_command(OUTPUT "${out}/schemas/${kind}/${index}" COMMENT "Generating schemas/${kind}/${index}"
-    COMMAND schema_generator index ${kind} ${field_types} ${out} ${tables}
-    DEPENDS schema_generator ${tables} ${field_types})
+  if(index)
+    add_custom_command(OUTPUT "${out}/schemas/${kind}/${index}" COMMENT "Generating schemas/${kind}/${index}"
+      COMMAND schema_generator index ${kind} ${field_types} ${out} ${tables}
+      DEPENDS schema_generator ${tables} ${field_types})
+    list(APPEND generated "${out}/schemas/${kind}/${index}")
+  endif()
   file(GLOB written CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/${kind}/*.cc")
-  add_library(hayward_${kind} STATIC ${generated} "${out}/schemas/${kind}/${index}" ${written})
+  add_library(hayward_${kind} STATIC ${generated} ${written})
   set_target_properties(hayward_${kind} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
   target_include_directories(hayward_${kind} PUBLIC "${out}")
   target_link_libraries(hayward_${kind} PUBLIC hayward_flags hayward_runtime)
@@ -38,6 +41,8 @@ function(hayward_generated kind index)
 endfunction()
 
 hayward_generated(messages api_keys.h)
+# Requests that only brokers answer. They are in no index, because the controller must treat their keys as unknown.
+hayward_generated(broker_messages "")
 hayward_generated(records record_type.h)
 hayward_library(hayward_batch PURE DIRS batch LINKS hayward_records)
 foreach(target hayward_records hayward_batch)

@@ -43,13 +43,17 @@ hayward_library(hayward_check RUNS_RARELY DIRS check LINKS hayward_recovery hayw
 set_source_files_properties(check/dry_run_port.cc PROPERTIES COMPILE_OPTIONS -fno-rtti SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 hayward_library(hayward_launcher RUNS_RARELY DIRS launcher LINKS hayward_config hayward_log)
 hayward_library(hayward_status RUNS_RARELY DIRS status LINKS hayward_recovery)
+hayward_library(hayward_planner DIRS replicas/plan LINKS hayward_base fmt::fmt)
+hayward_library(hayward_replicas RUNS_RARELY DIRS replicas LINKS hayward_planner)
+hayward_library(hayward_kafka_admin RUNS_RARELY DIRS replicas/kafka
+                LINKS hayward_planner hayward_client hayward_events hayward_broker_messages)
 
 file(GLOB commands CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cc")
 add_executable(hayward main.cc ${commands})
 hayward_group_sources(hayward ${commands})
 target_link_libraries(hayward PRIVATE
   hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect hayward_recovery fmt::fmt CLI11::CLI11
-  hayward_check hayward_launcher hayward_status $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
+  hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
 target_compile_options(hayward PRIVATE ${HAYWARD_RUNS_RARELY})
 set_target_properties(hayward PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 

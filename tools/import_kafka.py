@@ -34,7 +34,7 @@ def table_path(table):
 def schema_files(kafka):
     """Returns {path: text} for the tables of the release that a controller needs or that the project already has. Also
     returns the paths of this project's tables that the release no longer has."""
-    present = {json.loads(path.read_text())["name"]: str(path.relative_to(ROOT)) for path in (ROOT / "schemas").glob("[mr]e*/*.json")}
+    present = {json.loads(path.read_text())["name"]: str(path.relative_to(ROOT)) for path in (ROOT / "schemas").glob("*/*.json")}
     files = {}
     for name in sorted(schemas.needed(kafka) | (present.keys() & kafka.keys())):
         table = schemas.to_table(kafka[name])

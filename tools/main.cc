@@ -25,6 +25,7 @@ constexpr const char* description =
     "\n"
     "Look at a cluster, Hayward or Java:  hayward status --controller 127.0.0.1:9093\n"
     "Can a Java controller switch?        hayward check -c server.properties\n"
+    "Retire a broker:                     hayward replicas drain 7 --bootstrap-server 127.0.0.1:9092\n"
     "Start a new cluster:                 hayward format -t $(hayward random-uuid) -c server.properties --standalone\n"
     "                                     hayward run -c server.properties\n";
 constexpr const char* about_addresses =
@@ -49,6 +50,7 @@ int run_hayward(const std::vector<std::string>& given) {
   add_status(app, chosen);
   add_quorum(app, chosen);
   add_explain(app, chosen);
+  add_replicas(app, chosen);
   add_check(app, chosen);
   add_format(app, chosen);
   add_run(app, chosen);

@@ -17,6 +17,7 @@ CLUSTER_ID = "hAywardTestsCluster000"  # 22 characters of base64url
 LONG = bool(os.environ.get("HAYWARD_LONG"))
 # These would lead the commands of a test or benchmark to the user's real cluster.
 os.environ.pop("HAYWARD_CONTROLLER", None)
+os.environ.pop("HAYWARD_BOOTSTRAP_SERVER", None)
 os.environ.pop("HAYWARD_COMMAND_CONFIG", None)
 
 LOG4J = """rootLogger.level=INFO

@@ -138,4 +138,11 @@ std::string Client::malformed_response() const {
   return address_ + ": expected the response of a controller, found other data (perhaps this is another server)";
 }
 
+std::string about_a_broker(std::string error) {
+  constexpr std::string_view usual = "controller";
+  for (std::size_t at = error.find(usual, error.find(": ")); at != std::string::npos; at = error.find(usual, at))
+    error.replace(at, usual.size(), "broker");
+  return error;
+}
+
 }  // namespace hayward::tools

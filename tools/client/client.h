@@ -108,4 +108,7 @@ class Client {
   Arena arena_;
 };
 
+// The errors of a Client speak of controllers.
+std::string about_a_broker(std::string error);
+
 }  // namespace hayward::tools

@@ -86,14 +86,6 @@ class Asker {
     return Offset{response.finalized_features_epoch + 1};
   }
 
-  // The errors of a Client speak of controllers.
-  static std::string about_a_broker(std::string error) {
-    constexpr std::string_view usual = "controller";
-    for (std::size_t at = error.find(usual, error.find(": ")); at != std::string::npos; at = error.find(usual, at))
-      error.replace(at, usual.size(), "broker");
-    return error;
-  }
-
   const std::string& cluster_id_;
   const std::string& security_file_;
   std::once_flag loaded_;

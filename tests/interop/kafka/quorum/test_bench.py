@@ -15,7 +15,7 @@ from tests.harness import processes
 MICRO = processes.HAYWARD.parent / "bench/micro"
 
 
-@pytest.mark.parametrize("name", ["bench_batch", "bench_heartbeat", "bench_image", "bench_node"])
+@pytest.mark.parametrize("name", ["bench_batch", "bench_heartbeat", "bench_image", "bench_node", "bench_planner"])
 def test_a_micro_bench_runs(name):
     done = subprocess.run([MICRO / name, "--benchmark_min_time=0.001", "--benchmark_format=json"], capture_output=True,
                           text=True, timeout=300)

@@ -144,7 +144,7 @@ TEST(ConfigDef, InvalidValuesHaveKafkasErrorTexts) {
             "'by_duration:<PnDTnHnMn.nS>'.");
 }
 
-class TopicRules : public ::testing::Test {
+class TopicConfigRules : public ::testing::Test {
  protected:
   bool valid(const ConfigMap& proposed, const ConfigMap* existing = nullptr) {
     BrokerLayers layers;
@@ -154,14 +154,14 @@ class TopicRules : public ::testing::Test {
   std::map<std::string, std::string> statics_;
 };
 
-TEST_F(TopicRules, MinCompactionLagMustNotExceedTheMaximum) {
+TEST_F(TopicConfigRules, MinCompactionLagMustNotExceedTheMaximum) {
   EXPECT_FALSE(valid({{"min.compaction.lag.ms", "10"}, {"max.compaction.lag.ms", "9"}}));
   EXPECT_TRUE(valid({{"min.compaction.lag.ms", "10"}, {"max.compaction.lag.ms", "10"}}));
   statics_["log.cleaner.max.compaction.lag.ms"] = "5";
   EXPECT_FALSE(valid({{"min.compaction.lag.ms", "10"}})) << "the maximum is a broker config";
 }
 
-TEST_F(TopicRules, RemoteStorageRestrictsOtherConfigs) {
+TEST_F(TopicConfigRules, RemoteStorageRestrictsOtherConfigs) {
   EXPECT_FALSE(valid({{"remote.storage.enable", "true"}}));
   statics_["remote.log.storage.system.enable"] = "true";
   EXPECT_TRUE(valid({{"remote.storage.enable", "true"}}));

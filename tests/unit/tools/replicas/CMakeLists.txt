@@ -1,0 +1,1 @@
+hayward_test(test_replicas LINKS hayward_replicas)

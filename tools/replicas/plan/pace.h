@@ -1,0 +1,31 @@
+// Decides which moves of a plan start now, and how long the rest will take.
+//
+// A broker fetches all its partitions from one leader in one request, so the data of a move delays the acknowledgements
+// of other topics. A throttle alone does not prevent that, because it limits the average and not the size of one
+// response. So each broker has a few places for moves into it, and as many for moves out of it.
+// Owner: `hayward replicas`; pure functions.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "tools/replicas/plan/cluster.h"
+#include "tools/replicas/plan/planner.h"
+
+namespace hayward::tools::replicas {
+
+// Partitions that lack replicas come first. The moves of other tools take places too.
+std::vector<Move> next_moves(const Cluster& cluster, const Plan& plan, int places);
+
+// The moves under way that would fill a volume above `max_percent`.
+std::vector<PartitionRef> overfilling_moves(const Cluster& cluster, int max_percent);
+
+struct Remainder {
+  std::int64_t partitions = 0, copies = 0, bytes = 0;
+  double seconds = 0;  // if only the rate and the places limit the speed
+};
+
+// `rate` is what each broker may receive, in bytes per second.
+Remainder remainder_of(const Plan& plan, std::int64_t rate, int places);
+
+}  // namespace hayward::tools::replicas
