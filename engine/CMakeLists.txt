@@ -5,6 +5,9 @@ pkg_check_modules(LIBURING REQUIRED IMPORTED_TARGET liburing>=2.3)
 find_package(OpenSSL 3 REQUIRED)
 hayward_library(hayward_base PURE DIRS base LINKS hayward_runtime)
 target_link_libraries(hayward_base PRIVATE OpenSSL::Crypto)
+find_library(PCRE2 pcre2-8 REQUIRED)        # evaluates Java's regular expressions
+find_library(UNISTRING unistring REQUIRED)  # converts text to upper and lower case as Java does
+hayward_library(hayward_patterns PURE DIRS base/patterns LINKS hayward_base ${PCRE2} ${UNISTRING})
 
 # The core, from the lowest layer to the highest. tests/tidy checks the includes against the same order.
 hayward_library(hayward_events PURE DIRS core LINKS hayward_base)
@@ -15,7 +18,7 @@ hayward_library(hayward_raft PURE DIRS core/raft core/raft/state core/raft/roles
   core/raft/guards LINKS hayward_image)
 hayward_library(hayward_shards PURE DIRS core/shards LINKS hayward_authorizer hayward_raft)
 hayward_library(hayward_control PURE DIRS core/control/request core/control/configs core/control/partitions core/control/topics
-  core/control/brokers core/control/security core/control/quorum LINKS hayward_authorizer hayward_raft)
+  core/control/brokers core/control/security core/control/quorum LINKS hayward_authorizer hayward_raft hayward_patterns)
 # Only one call goes to a higher layer: when the image replays a config, it asks control/ whether the key exists.
 target_link_libraries(hayward_image INTERFACE hayward_control)
 hayward_library(hayward_core PURE DIRS core/snapshots core/node core/node/requests core/node/events core/node/download

@@ -5,14 +5,12 @@ find_package(spdlog REQUIRED)
 find_package(fmt REQUIRED)
 find_package(CLI11 REQUIRED)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
-find_library(PCRE2 pcre2-8 REQUIRED)      # evaluates Java's regular expressions
-find_library(UNISTRING unistring REQUIRED)  # converts text to upper and lower case as Java does
 if(NOT HAYWARD_SANITIZE)
   find_package(mimalloc REQUIRED)
 endif()
 
 hayward_library(hayward_config RUNS_RARELY DIRS server/config server/config/providers server/config/security
-                LINKS hayward_base hayward_http_client hayward_net ${PCRE2} ${UNISTRING} simdjson::simdjson)
+                LINKS hayward_base hayward_http_client hayward_net hayward_patterns simdjson::simdjson)
 hayward_library(hayward_format RUNS_RARELY DIRS format LINKS hayward_config hayward_core hayward_net hayward_records)
 # Reads certificates and private keys in all formats that Kafka supports.
 hayward_library(hayward_key_store RUNS_RARELY DIRS server/security/key_store LINKS hayward_config hayward_net OpenSSL::SSL fmt::fmt)

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "tools/server/config/java_syntax.h"
+#include "engine/base/patterns/java_syntax.h"
 #include "tools/server/config/text.h"
 
 namespace hayward::config {

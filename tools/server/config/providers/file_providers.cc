@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "tools/server/config/unicode.h"
+#include "engine/base/patterns/unicode.h"
 #include "tools/server/process/read_file.h"
 
 namespace hayward::config {

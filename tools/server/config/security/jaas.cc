@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/patterns/unicode.h"
 #include "tools/server/config/security/java_tokens.h"
 #include "tools/server/config/text.h"
-#include "tools/server/config/unicode.h"
 
 namespace hayward::config {
 namespace {

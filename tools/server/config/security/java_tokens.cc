@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tools/server/config/unicode.h"
+#include "engine/base/patterns/unicode.h"
 
 namespace hayward::config {
 namespace {

@@ -4,8 +4,8 @@
 #include <cctype>
 #include <utility>
 
+#include "engine/base/patterns/unicode.h"
 #include "tools/server/config/text.h"
-#include "tools/server/config/unicode.h"
 
 namespace hayward::config {
 namespace {

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "engine/base/counted.h"
+#include "engine/base/patterns/unicode.h"
 #include "net/tls/revocations.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/text.h"
-#include "tools/server/config/unicode.h"
 #include "tools/server/process/read_file.h"
 #include "tools/server/security/key_store/fips_mode.h"
 #include "tools/server/security/key_store/jks.h"
@@ -58,7 +58,7 @@ void sort_like_java(std::vector<const net::tls::KeyEntry*>& keys) {
   std::multimap<std::uint32_t, const net::tls::KeyEntry*> table;
   for (const net::tls::KeyEntry* entry : keys) {
     std::uint32_t hash = 0;
-    for (const char32_t character : config::to_characters(config::lower(entry->alias))) hash = hash * 31 + character;
+    for (const char32_t character : to_characters(config::lower(entry->alias))) hash = hash * 31 + character;
     table.emplace((hash ^ (hash >> 16)) % buckets, entry);
   }
   std::ranges::transform(table, keys.begin(), [](const auto& slot) { return slot.second; });

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/base/patterns/unicode.h"
 #include "schemas/runtime/reader.h"
-#include "tools/server/config/unicode.h"
 #include "tools/server/security/key_store/store_algorithms.h"
 
 namespace hayward::key_store {
@@ -30,7 +30,7 @@ Buffer to_utf16(std::string_view utf8) {
     out.push_back(static_cast<std::byte>(unit >> 8));
     out.push_back(static_cast<std::byte>(unit & 0xFF));
   };
-  for (const char32_t character : config::to_characters(utf8)) {
+  for (const char32_t character : to_characters(utf8)) {
     if (character < 0x10000) {
       add(character);
       continue;

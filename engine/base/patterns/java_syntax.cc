@@ -1,4 +1,4 @@
-#include "tools/server/config/java_syntax.h"
+#include "engine/base/patterns/java_syntax.h"
 
 #include <algorithm>
 #include <array>
@@ -7,10 +7,10 @@
 #include <optional>
 #include <utility>
 
-#include "tools/server/config/java_classes.h"
-#include "tools/server/config/unicode.h"
+#include "engine/base/patterns/java_classes.h"
+#include "engine/base/patterns/unicode.h"
 
-namespace hayward::config {
+namespace hayward {
 namespace {
 
 constexpr char32_t end_of_pattern = 0x110000;
@@ -318,4 +318,4 @@ std::expected<std::string, std::string> translate_java_pattern(std::string_view 
   return PatternTranslator(pattern).run();
 }
 
-}  // namespace hayward::config
+}  // namespace hayward

@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 
-namespace hayward::config {
+namespace hayward {
 
 // The result has the same groups. The error contains the reason and the position.
 std::expected<std::string, std::string> translate_java_pattern(std::string_view pattern);
 
-}  // namespace hayward::config
+}  // namespace hayward

@@ -1,11 +1,11 @@
-#include "tools/server/config/java_classes.h"
+#include "engine/base/patterns/java_classes.h"
 
 #include <algorithm>
 #include <map>
 
-#include "tools/server/config/text.h"
+#include "engine/base/patterns/unicode.h"
 
-namespace hayward::config {
+namespace hayward {
 namespace {
 
 std::optional<std::string> find_ascii_class(const std::string& name, bool any_case) {
@@ -13,7 +13,7 @@ std::optional<std::string> find_ascii_class(const std::string& name, bool any_ca
   const auto names = {"Lower", "Upper", "Alpha", "Digit", "Alnum",  "Punct",
                       "Graph", "Print", "Blank", "Cntrl", "XDigit", "Space"};
   if (std::ranges::find(names, name) == names.end()) return std::nullopt;
-  return "[:" + lower(name) + ":]";
+  return "[:" + to_lower(name) + ":]";
 }
 
 std::optional<std::string> find_unicode_class(const std::string& name, bool any_case) {
@@ -37,7 +37,7 @@ std::optional<std::string> find_unicode_class(const std::string& name, bool any_
       {"whitespace", R"(\p{White_Space})"},
       {"white_space", R"(\p{White_Space})"},
       {"word", R"(\p{Alphabetic}\p{M}\p{Nd}\p{Pc}\x{200c}\x{200d})"}};
-  const auto at = classes.find(lower(name));
+  const auto at = classes.find(to_lower(name));
   if (at == classes.end()) return std::nullopt;
   return any_case && at->second.ends_with("case}") ? R"(\p{Lowercase}\p{Uppercase}\p{Lt})" : at->second;
 }
@@ -73,4 +73,4 @@ std::optional<std::string> find_java_class(std::string name, bool any_case, bool
   return ascii && unicode ? find_unicode_class(name, any_case) : ascii;
 }
 
-}  // namespace hayward::config
+}  // namespace hayward

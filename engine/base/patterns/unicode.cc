@@ -1,4 +1,4 @@
-#include "tools/server/config/unicode.h"
+#include "engine/base/patterns/unicode.h"
 
 #include <unicase.h>
 #include <unistr.h>
@@ -7,7 +7,7 @@
 #include <cstdlib>
 #include <memory>
 
-namespace hayward::config {
+namespace hayward {
 namespace {
 
 const std::uint8_t* bytes_of(std::string_view text) { return reinterpret_cast<const std::uint8_t*>(text.data()); }
@@ -43,4 +43,4 @@ void append_character(std::string& utf8, char32_t character) {
 std::string to_upper(std::string_view utf8) { return change_case(utf8, u8_toupper); }
 std::string to_lower(std::string_view utf8) { return change_case(utf8, u8_tolower); }
 
-}  // namespace hayward::config
+}  // namespace hayward

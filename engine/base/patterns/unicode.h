@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace hayward::config {
+namespace hayward {
 
 bool is_utf8(std::string_view text);
 
@@ -18,4 +18,4 @@ void append_character(std::string& utf8, char32_t character);
 std::string to_upper(std::string_view utf8);
 std::string to_lower(std::string_view utf8);
 
-}  // namespace hayward::config
+}  // namespace hayward
