@@ -74,6 +74,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The controller {{ $labels.instance }} has handled nothing for {{ $value }} s."
+      - alert: ForgottenThrottles
+        # `hayward replicas` throttles each replica a little longer than it moves, so a long run counts topics all the time.
+        expr: |
+          max by (job) (hayward_forgotten_throttles) > 0 unless on (job)
+          (max by (job) (hayward_moving_mark) == 1 and max by (job) (max_over_time(hayward_reassigning_partitions[15m])) > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} topics throttle partitions that are not moving. Run `hayward replicas status`."
+      - alert: FaultyTopicRule
+        expr: max by (job) (hayward_faulty_topic_rules) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} configs hayward.topics.* are invalid or have no effect. Run `hayward status`."
   - name: backup
     rules:
       - alert: BackupBehind

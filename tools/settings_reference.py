@@ -48,6 +48,15 @@ MEANINGS = {
     "hayward.ssl.crl.location":
         "A file with [certificate revocation lists (CRLs)](../operating/jvm-options.md#revoke-certificates). It is reloaded when it "
         "changes. The key may have the prefix of a listener.",
+    "hayward.topics.max.partitions":
+        "The [most partitions](../operating/topics.md#set-rules-for-topics) that a topic may get. 0 means no limit. A cluster-wide "
+        "config of the same name overrides each of the settings `hayward.topics.*`.",
+    "hayward.topics.min.replication.factor":
+        "The [lowest replication factor](../operating/topics.md#set-rules-for-topics) of a new topic or a reassignment. 0 means no limit.",
+    "hayward.topics.name.pattern":
+        "A regular expression that the [whole name of a new topic](../operating/topics.md#set-rules-for-topics) must match.",
+    "hayward.topics.protected":
+        "A regular expression. A topic whose whole name matches [cannot be deleted](../operating/topics.md#protect-topics).",
 }
 
 # Why a key in own_defaults.h has another default than in Kafka.

@@ -7,6 +7,7 @@
 
 #include "engine/base/parse_number.h"
 #include "engine/core/metadata_version.h"
+#include "engine/core/node/requests/status_of_moves.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::tools::status {
@@ -72,6 +73,7 @@ void add_image(Report& report, const core::Image& image) {
     const std::string name = fmt::format("{}-{}", topics.topic_of(partition).name, partition.index.value);
     values.offline_partitions.push_back(arena, arena.copy(name));
   }
+  core::add_moves_and_rules(core::report_moves(image), core::TopicRules().show({}, image.configs()), arena, values);
   for (const auto& [id, broker] : image.cluster().brokers()) {
     auto& row = values.brokers.push_back(arena);
     row.id = id;

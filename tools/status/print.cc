@@ -10,6 +10,7 @@
 #include "tools/quorum/print.h"
 #include "tools/server/monitor/topics/phrases.h"
 #include "tools/server/process/terminal.h"
+#include "tools/status/print_moves.h"
 
 namespace hayward::tools::status {
 namespace {
@@ -126,7 +127,8 @@ std::string metadata_lines(const Report& report, const ControllerAccess& access)
   const Values& s = report.values;
   std::string text = fmt::format("metadata:  version {}, {}, {}\n", core::metadata_version_text(s.metadata_version),
                                  counted(s.topic_count, "topic"), counted(s.partition_count, "partition"));
-  text += offline_lines(report, access) + fmt::format("brokers:   {}\n", s.brokers.size());
+  text +=
+      offline_lines(report, access) + moves_and_rules_text(report) + fmt::format("brokers:   {}\n", s.brokers.size());
   for (const auto& broker : s.brokers) text += broker_line(report, broker);
   return text;
 }
@@ -215,6 +217,7 @@ void add_keys(Json& json, const Report& report) {
   for (const auto& problem : s.problems) json.value(problem);
   json.end_array();
   add_brokers(json, s);
+  add_moves_and_rules_keys(json, s);
   json.key("certificates").begin_array();
   for (const auto& certificate : report.certificates) {
     json.begin_object().key("subject").value(certificate.subject).key("expires_s").value(certificate.expires_s);

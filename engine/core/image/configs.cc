@@ -2,6 +2,8 @@
 // Owner: engine/core/image. Runs on shard 0.
 #include "engine/core/image/configs.h"
 
+#include <algorithm>
+
 #include "engine/core/image/exchange.h"
 
 namespace hayward::core {
@@ -20,6 +22,13 @@ const std::string* Configs::value(ConfigResourceType type, std::string_view name
 
 void Configs::exchange(const ConfigResource& resource, const std::string& key, std::optional<std::string>& other) {
   exchange_inner_entry(configs_, resource, key, other);
+  if (resource.type != ConfigResourceType::topic || std::ranges::count(throttle_list_keys, key) == 0) return;
+  const bool is_throttled = std::ranges::any_of(throttle_list_keys, [&](std::string_view name) {
+    const std::string* list = value(resource.type, resource.name, name);
+    return list != nullptr && list->find_first_of(":*") != std::string::npos;
+  });
+  if (is_throttled) throttled_topics_.insert(resource.name);
+  else throttled_topics_.erase(resource.name);
 }
 
 }  // namespace hayward::core

@@ -3,11 +3,13 @@
 // Owner: engine/core/image. Runs on shard 0.
 #pragma once
 
+#include <array>
 #include <compare>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -30,6 +32,9 @@ using ConfigMap = std::map<std::string, std::string, std::less<>>;
 // For brokers, every key counts as known. Replay skips records with unknown keys, as Kafka does.
 bool is_supported_config(std::int8_t type, std::string_view key);
 
+inline constexpr std::array<std::string_view, 2> throttle_list_keys = {"leader.replication.throttled.replicas",
+                                                                       "follower.replication.throttled.replicas"};
+
 class Configs {
  public:
   // The configs of all resources, in ascending order of type and name. Resources without configs are not in the map.
@@ -38,14 +43,20 @@ class Configs {
   const ConfigMap& of(ConfigResourceType type, std::string_view name) const;
   // Returns nullptr if the resource itself does not set the key. Does not look for a default value.
   const std::string* value(ConfigResourceType type, std::string_view name, std::string_view key) const;
+  // The topics that have an entry in one of their lists of throttled replicas.
+  const std::set<std::string>& throttled_topics() const { return throttled_topics_; }
 
   // Swaps the present value with `other`. Swapping again undoes the change.
   void exchange(const ConfigResource& resource, const std::string& key, std::optional<std::string>& other);
 
-  void discard(Garbage& garbage) { garbage.add(std::exchange(configs_, {})); }
+  void discard(Garbage& garbage) {
+    garbage.add(std::exchange(configs_, {}));
+    garbage.add(std::exchange(throttled_topics_, {}));
+  }
 
  private:
   std::map<ConfigResource, ConfigMap> configs_;
+  std::set<std::string> throttled_topics_;
 };
 
 }  // namespace hayward::core

@@ -183,7 +183,8 @@ HandlerContext handler_context(NodeState& node, const RequestContext& request) {
           node.brokers.work.unregistering(),
           /*mutation_quota=*/nullptr,
           &node.denied,
-          &node.topic_defaults};
+          &node.topic_defaults,
+          &node.topic_rules};
 }
 
 std::expected<void, Unstorable> append_frames(NodeState& node, std::span<const Bytes> frames, const Time& now,

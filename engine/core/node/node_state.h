@@ -15,6 +15,7 @@
 #include "engine/core/control/brokers/early_fence.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
 #include "engine/core/control/configs/loggers.h"
+#include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/control/partitions/leader_return.h"
 #include "engine/core/control/request/mutation_quota.h"
 #include "engine/core/control/security/delegation_tokens.h"
@@ -151,7 +152,8 @@ struct NodeState {
 
   Prng prng;  // for ids
   TopicDefaults topic_defaults;
-  Arena arena;  // memory for the requests and responses of one event
+  mutable TopicRules topic_rules;  // only a cache of the settings, so reports may update it
+  Arena arena;                     // memory for the requests and responses of one event
 
   // Loading.
   std::vector<Buffer> bootstrap_records;  // the first records of an empty log

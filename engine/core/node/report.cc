@@ -164,6 +164,8 @@ Report make_report(const NodeState& node, const Time& now) {
   report.early_fences = node.brokers.states.early_fences();
   report.mistaken_fences = node.brokers.states.mistaken_fences();
   add_partitions(node.image.topics(), report);
+  report.moves = report_moves(node.image);
+  report.topic_rules = node.topic_rules.show(node.config.static_configs, node.image.configs());
   report.unclean_elections = node.elections.unclean;
   report.elections_from_elr = node.elections.from_elr;
   report.features.assign(node.image.features().all().begin(), node.image.features().all().end());

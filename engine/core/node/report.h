@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "engine/base/time.h"
+#include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/node/leader_history.h"
+#include "engine/core/node/moves_report.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/ids.h"
 
@@ -99,6 +101,8 @@ struct Report {
   std::uint64_t unclean_elections = 0;
   std::uint64_t elections_from_elr = 0;                        // leaders that came from the eligible leader replicas
   std::vector<std::pair<std::string, std::int16_t>> features;  // finalized levels
+  MovesReport moves;
+  std::vector<ShownTopicRule> topic_rules;
 
   std::size_t fenced_brokers() const;
   // A node with a new disk has no record to wait for, but it does not know the brokers and topics either.

@@ -214,3 +214,20 @@ def test_the_alerts_of_a_backup_over_a_quarter_of_an_hour(tmp_path, series, expe
                               "exp_samples": [{"labels": f'{{alertname="{expected}"}}', "value": 1}] if expected else []}]}]}))
     done = subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("throttles, mark, moving, fires", [
+    ("1x60", "0x60", "0x60", True),
+    ("0x20 1 1 0x37", "0x20 1 1 0x37", "0x60", False),  # a move between two scrapes
+    ("1x60", "1x60", "2 0x9 2 0x9 2 0x9 2 0x9 2 0x9 2 0x9", False),  # a long run of `hayward replicas`
+    ("1x60", "1x60", "2x10 0x49", True),  # it was interrupted
+])
+def test_the_alert_of_forgotten_throttles_over_an_hour(tmp_path, throttles, mark, moving, fires):
+    series = {"hayward_forgotten_throttles": throttles, "hayward_moving_mark": mark, "hayward_reassigning_partitions": moving}
+    (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(ROOT / "docs/alerts.yml")], "evaluation_interval": "1m", "tests": [{
+        "interval": "1m",
+        "input_series": [{"series": f'{name}{{job="controllers"}}', "values": values} for name, values in series.items()],
+        "promql_expr_test": [{"expr": 'count by (alertname) (last_over_time(ALERTS{alertstate="firing"}[1h]))', "eval_time": "1h",
+                              "exp_samples": [{"labels": '{alertname="ForgottenThrottles"}', "value": 1}] if fires else []}]}]}))
+    done = subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr

@@ -16,9 +16,10 @@ import urllib.parse
 import pytest
 
 from tests.conftest import Cluster
-from tests.harness import quorum, scrape, wire
+from tests.harness import admin, quorum, scrape, wire
 from tests.harness.browser import Browser
 from tests.harness.large_cluster import TIMEOUT, array, forwarded, numbers, request
+from tests.harness.login import Connection
 from tests.harness.model_brokers import ModelBrokers, registration
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until
 from tests.harness.reports import hayward, logged, page
@@ -340,3 +341,26 @@ def test_a_voter_without_a_leader_says_that_it_does_not_know_the_topics(cluster,
         browser.wait_for("main", "There is no leader that this node can reach", "Not known until a leader has confirmed the log")
     take_picture(browser, "not-known")
     assert [get(day.ports[node.node_id], path)[0] for path in ("/offline.json", "/topics.json", "/topic.json")] == [503] * 3
+
+
+def test_moves_marks_throttles_and_rules_have_cards_only_if_there_are_any(cluster, tmp_path):
+    http = free_port()
+    node = cluster.hayward(settings={**PATIENT, "hayward.http.listener": f"127.0.0.1:{http}"})
+    ModelBrokers([(node.host, node.port)], [1, 2], CLUSTER_ID).start_and_wait().stop()
+    assert wire.ask(node.port, creation({"moved": [[1]], "slow": [[1]]}), 60)
+    with Browser(tmp_path / "browser") as browser, Connection(node.port) as connection:
+        browser.open(f"http://127.0.0.1:{http}/")
+        browser.wait_for("#banner", "Everything is fine", "2 topics")
+        assert browser.text("#moves-card") == browser.text("#rules-card") == ""
+        throttle = wire.text("leader.replication.throttled.replicas") + b"\0" + wire.text("*")
+        admin.change(connection, (44, 1), admin.array(b"\2" + wire.text("slow") + admin.array(throttle)) + b"\0")
+        browser.wait_for("#banner", "Replication is throttled in 1 topic")
+        move = wire.text("moved") + admin.array(struct.pack(">i", 0) + numbers(2))
+        assert connection.ask(wire.frame((45, 0), struct.pack(">i", 60000) + admin.array(move) + b"\0"))
+        admin.set_config(connection, "", "hayward.drain.1", "true")
+        admin.set_config(connection, "", "hayward.topics.protected", "<img src=x>")
+        browser.wait_for("#moves-card", "1 partition being moved", "moved-0 1 2", "1 draining 2 2", "for example in slow")
+        browser.wait_for("#rules-card", "hayward.topics.protected <img src=x> cluster")
+        assert "throttled" not in browser.text("#banner")
+        take_picture(browser, "moves-and-rules")
+        assert browser.errors == []

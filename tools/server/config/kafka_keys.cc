@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <numeric>
+#include <span>
 #include <vector>
 
 #include "engine/base/parse_double.h"
@@ -44,6 +45,10 @@ constexpr Key own_keys[] = {
     {"hayward.shards", Type::int32, "0", "[0,...,64]", Use::honoured},
     {"hayward.shards.pin", Type::boolean, "false", "", Use::honoured},
     {"hayward.ssl.crl.location", Type::text, "", "", Use::security},
+    {"hayward.topics.max.partitions", Type::int32, "0", "[0,...]", Use::honoured},
+    {"hayward.topics.min.replication.factor", Type::int16, "0", "[0,...]", Use::honoured},
+    {"hayward.topics.name.pattern", Type::text, "", "", Use::honoured},
+    {"hayward.topics.protected", Type::text, "", "", Use::honoured},
 };
 
 std::size_t edit_distance(std::string_view a, std::string_view b) {
@@ -140,7 +145,7 @@ const Key* find_key(std::string_view name) {
 std::string_view nearest_key(std::string_view name) {
   std::string_view nearest;
   std::size_t least = name.size() / 3 + 1;
-  for (const Key& key : keys) {
+  for (const Key& key : name.starts_with("hayward.") ? std::span<const Key>(own_keys) : keys) {
     const std::size_t distance = edit_distance(name, key.name);
     if (distance < least) {
       least = distance;

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "engine/base/patterns/bounded_pattern.h"
+#include "engine/core/topic_rule_names.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/config/security/listener_values.h"
 #include "tools/server/config/settings.h"
@@ -43,6 +45,27 @@ bool may_have_prefix(const Key& key, bool with_mechanism) {
   return key.use == Use::security || key.name == "max.connections" || key.name == "max.connection.creation.rate";
 }
 
+std::string advice_on_refused_key(std::string_view name) {
+  if (!name.ends_with(".policy.class.name")) return "Remove it, or keep this node on Kafka's own controller";
+  const std::string loss =
+      "If you remove the setting, you lose its protection: this node then accepts the requests that the policy refuses";
+  if (!name.starts_with("create.topic."))
+    return "Keep this node on Kafka's own controller. " + loss +
+           ". The settings hayward.topics.* (docs/operating/topics.md) do not check configs";
+  return "If the policy only checks the replication factor, the number of partitions or the name, replace it by "
+         "hayward.topics.min.replication.factor, hayward.topics.max.partitions and hayward.topics.name.pattern "
+         "(docs/operating/topics.md). Otherwise, keep this node on Kafka's own controller. " +
+         loss;
+}
+
+// Returns why the value of a setting with a pattern for topics is invalid; nullopt if it is valid, or for other keys.
+std::optional<std::string> check_topic_pattern(const Key& key, std::string_view value, std::string_view shown) {
+  if (key.name != core::protected_topics_key && key.name != core::topic_name_pattern_key) return std::nullopt;
+  const auto pattern = BoundedPattern::compile(value);
+  if (pattern) return std::nullopt;
+  return "Invalid value " + std::string(shown) + " for configuration " + std::string(key.name) + ": " + pattern.error();
+}
+
 class KeyChecks {
  public:
   KeyChecks(const Properties& properties, const Properties& raw, Faults& faults, std::vector<std::string>& notes)
@@ -78,7 +101,9 @@ class KeyChecks {
   bool check_type(const Key& key, const std::string& name, const std::string& value) {
     const auto raw = raw_.find(name);
     const bool from_provider = raw != raw_.end() && raw->second != value;
-    const auto fault = check_value(key, trim(value), from_provider ? raw->second : trim(value));
+    const std::string_view shown = from_provider ? raw->second : trim(value);
+    auto fault = check_value(key, trim(value), shown);
+    if (!fault) fault = check_topic_pattern(key, trim(value), shown);
     if (fault) faults_.push_back(name == key.name ? *fault : name + ": " + *fault);
     return !fault;
   }
@@ -88,12 +113,8 @@ class KeyChecks {
     switch (key.use) {
       case Use::refused:
         if (trim(value) == key.default_value) break;
-        faults_.push_back(
-            name + ": not supported by Hayward yet; expected it absent or at its default. " +
-            (name.ends_with(".policy.class.name")
-                 ? "Keep this node on Kafka's own controller. If you remove the setting, you lose its protection: this "
-                   "node then accepts the requests that the policy refuses"
-                 : "Remove it, or keep this node on Kafka's own controller"));
+        faults_.push_back(name + ": not supported by Hayward yet; expected it absent or at its default. " +
+                          advice_on_refused_key(name));
         break;
       case Use::unused: unused_.push_back(name); break;
       case Use::broker: broker_.push_back(name); break;

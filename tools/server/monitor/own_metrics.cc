@@ -11,6 +11,7 @@
 
 #include "schemas/messages/api_keys.h"
 #include "tools/server/monitor/metrics_text.h"
+#include "tools/server/monitor/moves_and_rules.h"
 #include "tools/server/monitor/status.h"
 
 namespace hayward::tools {
@@ -155,6 +156,7 @@ void add_own_metrics(const Status& status, MetricsText& text) {
   text.gauge("hayward_watched_brokers", "Brokers with a port that the active controller can probe after a crash",
              std::uint64_t{status.controller.watched_brokers});
   add_quorum(status, text);
+  add_moves_and_rules(report, text);
   text.gauge(
       "process_start_time_seconds", "When the process started, since 1970",
       static_cast<double>(report.at.wall_ms) / 1000 - static_cast<double>(report.at.mono - report.started) / 1e9);

@@ -6,6 +6,7 @@
 #include "engine/base/json.h"
 #include "engine/core/node/problems.h"
 #include "engine/core/raft/guards/disk_watch.h"
+#include "tools/server/monitor/moves_and_rules.h"
 #include "tools/server/monitor/topics/phrases.h"
 
 namespace hayward::tools {
@@ -63,6 +64,13 @@ void add_metadata_problems(const core::Report& report, Problems& problems) {
                readable_count(report.missing_replicas, "replica") + " not in sync on " + broker_names(report.behind) +
                    example_topics(report, false),
                "not_in_sync");
+  // Tools set a throttle shortly before a move, and remove it some time after it.
+  const core::MovesReport& moves = report.moves;
+  problems.add(moves.forgotten_throttles > 0 && moves.moving == 0 && !moves.has_moving_mark, false,
+               "replication is throttled in " + readable_count(moves.forgotten_throttles, "topic") +
+                   ", although no partition is moving. `hayward replicas status` shows the throttles",
+               "throttles");
+  problems.add(count_faulty_rules(report) > 0, false, "a stored rule for topics is invalid or has no effect", "rules");
 }
 
 void add_problems(const Status& status, Json& json) {
@@ -234,6 +242,7 @@ std::string status_json(const Status& status) {
   add_leader_changes(report, json);
   add_brokers(report, json);
   add_partitions(report, json);
+  add_moves_and_rules(status, json);
   add_latencies(status.history, json);
   json.key("events").begin_array();
   for (const LogEvent& event : status.events) {

@@ -53,6 +53,7 @@ struct LostDirectory {
 };
 
 struct TopicDefaults;
+class TopicRules;
 
 struct HandlerContext {
   const Image& image;
@@ -74,6 +75,7 @@ struct HandlerContext {
   // Gets a text for the log if the client lacks a permission (see control/request/access.h); nullptr: no log.
   std::string* denied = nullptr;
   TopicDefaults* topic_defaults = nullptr;  // nullptr: they are not kept between requests
+  TopicRules* topic_rules = nullptr;        // nullptr: their patterns are compiled for each request
 };
 
 // Kafka's error text for a user operation that is too large.

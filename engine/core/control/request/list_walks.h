@@ -31,7 +31,8 @@ class KeptContext {
                  unregistering_,
                  /*mutation_quota=*/nullptr,
                  first.denied,
-                 first.topic_defaults} {
+                 first.topic_defaults,
+                 first.topic_rules} {
     request_.listener = arena.copy(request_.listener);
     if (request_.client_id) request_.client_id = arena.copy(*request_.client_id);
   }

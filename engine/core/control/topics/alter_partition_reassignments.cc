@@ -58,10 +58,18 @@ std::optional<ApiError> check_target(const HandlerContext& context, const Partit
   return std::nullopt;
 }
 
+// During a reassignment, a partition has two replication factors: that of its target, and the one that a cancellation
+// restores. A further target makes it worse only if it is below both.
+std::size_t lower_factor(const Partition& now) {
+  const std::size_t changing = std::max(now.adding_replicas().size(), now.removing_replicas().size());
+  return now.replicas().size() - std::min(changing, now.replicas().size());
+}
+
 std::optional<ApiError> reassign(const Topic& topic, const Partition& partition, std::span<const NodeId> target,
-                                 bool allow_factor_change, PartitionChanges& changes) {
+                                 bool allow_factor_change, RuleChecks& rules, PartitionChanges& changes) {
   const Partition& now = changes.now(partition);
   if (auto fault = check_target(changes.context(), now, target, allow_factor_change)) return fault;
+  if (auto refusal = rules.reassignment(topic.name, lower_factor(now), target.size())) return refusal;
   const Reassignment wanted = start_reassignment(now, target);
   const Eligibility eligibility(changes.context());
   PartitionChangeBuilder builder(now, topic.id, eligibility, changes.rules_of(topic));
@@ -74,7 +82,7 @@ ApiError unknown(std::string text) { return {ErrorCode::unknown_topic_or_partiti
 
 std::optional<ApiError> alter(std::string_view topic_name,
                               const AlterPartitionReassignmentsRequest::ReassignablePartition& wanted,
-                              bool allow_factor_change, PartitionChanges& changes) {
+                              bool allow_factor_change, RuleChecks& rules, PartitionChanges& changes) {
   const Topic* topic = changes.topics().find(topic_name);
   if (topic == nullptr) return unknown("Unable to find a topic named " + name_in_error_text(topic_name) + ".");
   const Partition* partition = changes.topics().partition(*topic, wanted.partition_index);
@@ -84,7 +92,7 @@ std::optional<ApiError> alter(std::string_view topic_name,
   }
   if (changes.records().size() >= max_records_per_user_operation) return too_many_records();
   if (wanted.replicas.is_null()) return cancel(*topic, *partition, changes);
-  return reassign(*topic, *partition, wanted.replicas, allow_factor_change, changes);
+  return reassign(*topic, *partition, wanted.replicas, allow_factor_change, rules, changes);
 }
 
 }  // namespace
@@ -118,7 +126,7 @@ bool ReassignmentChanges::step(const HandlerContext&, WalkBudget& budget, Record
   };
   const auto change = [&](const Wanted& topic, const Request::ReassignablePartition& wanted) {
     const ApiError fault =
-        alter(topic.name, wanted, request_.allow_replication_factor_change, *changes_).value_or(ApiError{});
+        alter(topic.name, wanted, request_.allow_replication_factor_change, rules_, *changes_).value_or(ApiError{});
     auto& answer = response.responses[response.responses.size() - 1].partitions.push_back(arena);
     answer.partition_index = wanted.partition_index;
     answer.error_code = fault.code;

@@ -7,6 +7,7 @@
 #include "engine/core/control/partitions/partition_changes.h"
 #include "engine/core/control/request/context.h"
 #include "engine/core/control/request/list_walks.h"
+#include "engine/core/control/topics/rule_checks.h"
 #include "schemas/messages/alter_partition_reassignments_request.h"
 #include "schemas/messages/alter_partition_reassignments_response.h"
 
@@ -18,7 +19,8 @@ namespace hayward::core {
 // - invalid_replica_assignment: the target is invalid, a new replica is on a broker whose directories are all cordoned,
 //   or the cancellation needs an unclean election and the topic does not allow it;
 // - invalid_replication_factor: the number of replicas would change, but allow_replication_factor_change is false;
-// - policy_violation: the request has already changed 10,000 partitions.
+// - policy_violation: the request has already changed 10,000 partitions, or the replication factor would fall
+//   below hayward.topics.min.replication.factor.
 messages::AlterPartitionReassignmentsResponse alter_partition_reassignments(
     const HandlerContext& context, const messages::AlterPartitionReassignmentsRequest& request, RecordList& records);
 
@@ -40,6 +42,7 @@ class ReassignmentChanges {
  private:
   const Request& request_;
   const KeptContext kept_;
+  RuleChecks rules_{kept_.get()};
   std::optional<PartitionChanges> changes_;
   ListedPartitions position_;
 };

@@ -17,6 +17,7 @@
 #include "engine/core/control/request/access.h"
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/error_text.h"
+#include "engine/core/control/topics/rule_checks.h"
 #include "engine/core/image/image.h"
 #include "engine/core/image/record_list.h"
 
@@ -149,6 +150,7 @@ CreatePartitionsResponse create_partitions(const HandlerContext& context, const 
     return all_failed(context, request, {ErrorCode::policy_violation, std::string(too_many_additional_partitions)});
   }
 
+  RuleChecks rules(context);
   CreatePartitionsResponse response;
   ReplicaPlacer placer(context);
   const std::size_t before = records.size();
@@ -161,6 +163,10 @@ CreatePartitionsResponse create_partitions(const HandlerContext& context, const 
     const auto growth = check_partition_increase(context, topic);
     if (!growth) {
       answer(context, topic.name, growth.error(), response);
+      continue;
+    }
+    if (const auto refusal = rules.growth(topic.name, static_cast<std::size_t>(topic.count))) {
+      answer(context, topic.name, *refusal, response);
       continue;
     }
     answer(context, topic.name, grow(context, *growth, topic, placer, records).value_or(ApiError{}), response);

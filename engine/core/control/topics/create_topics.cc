@@ -16,6 +16,7 @@
 #include "engine/core/control/partitions/replica_placer.h"
 #include "engine/core/control/request/access.h"
 #include "engine/core/control/request/error_text.h"
+#include "engine/core/control/topics/rule_checks.h"
 #include "engine/core/control/topics/topic_defaults.h"
 #include "engine/core/image/image.h"
 #include "schemas/records/topic_record.h"
@@ -195,7 +196,7 @@ struct CreatedTopic {
 
 // Adds the records of a new topic. After an error the caller must remove the records that were added.
 std::expected<CreatedTopic, ApiError> add_topic_records(const HandlerContext& context, const WantedTopic& topic,
-                                                        ReplicaPlacer& placer, RecordList& records) {
+                                                        ReplicaPlacer& placer, RuleChecks& rules, RecordList& records) {
   if (auto error = check_name(context, topic.name)) return std::unexpected(*error);
   const auto configs = configs_of(topic);
   if (!configs) return std::unexpected(configs.error());
@@ -215,6 +216,8 @@ std::expected<CreatedTopic, ApiError> add_topic_records(const HandlerContext& co
   auto assignment =
       topic.assignments.empty() ? place_replicas(context, topic, placer) : read_assignment(context, eligibility, topic);
   if (!assignment) return std::unexpected(assignment.error());
+  if (auto error = rules.creation(topic.name, assignment->size(), assignment->empty() ? 0 : assignment->front().size()))
+    return std::unexpected(*error);
   PartitionIndex index{0};
   for (const auto& replicas : *assignment) {
     if (!add_partition(eligibility, record.topic_id, index, replicas, records)) {
@@ -266,13 +269,14 @@ CreateTopicsResponse create_topics(const HandlerContext& context, const CreateTo
   }
 
   CreateTopicsResponse response;
+  RuleChecks rules(context);
   EffectiveConfigs defaults;
   ReplicaPlacer placer(context);
   const std::size_t before = records.size();
   for (const auto& topic : request.topics) {
     if (!is_attempted(topic.name)) continue;
     const std::size_t before_topic = records.size();
-    if (const auto created = add_topic_records(context, topic, placer, records)) {
+    if (const auto created = add_topic_records(context, topic, placer, rules, records)) {
       answer_created(context, topic, *created, defaults, response);
     } else {
       records.truncate(before_topic);

@@ -8,6 +8,7 @@
 
 #include "engine/core/control/request/access.h"
 #include "engine/core/control/request/api_error.h"
+#include "engine/core/control/topics/rule_checks.h"
 #include "engine/core/image/image.h"
 #include "engine/core/image/record_list.h"
 #include "schemas/records/config_record.h"
@@ -40,6 +41,7 @@ class TopicDeletion {
   TopicDeletion(const HandlerContext& context, RecordList& records)
       : context_(context),
         records_(records),
+        rules_(context),
         may_delete_any_(is_allowed_on_cluster(context, AclOperation::remove, IfDenied::silent)) {}
 
   std::size_t removed() const { return removed_; }
@@ -117,6 +119,10 @@ class TopicDeletion {
   }
 
   void remove(const Topic& topic) {
+    if (auto refusal = rules_.deletion(topic.name)) {
+      answer(topic.name, topic.id, *refusal);
+      return;
+    }
     if (auto error = charge_mutations(context_, topic.slots.size())) {
       answer(topic.name, topic.id, *error);
       return;
@@ -149,6 +155,7 @@ class TopicDeletion {
 
   const HandlerContext& context_;
   RecordList& records_;
+  RuleChecks rules_;
   bool may_delete_any_;
   DeleteTopicsResponse response_;
   std::size_t removed_ = 0;

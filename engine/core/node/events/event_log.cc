@@ -29,6 +29,8 @@ constexpr std::array<KindRow, static_cast<std::size_t>(Kind::count_)> kind_rows 
     {Kind::topic_created, LogLevel::info, "topic was created", "topics were created"},
     {Kind::topic_deleted, LogLevel::info, "topic was deleted", "topics were deleted"},
     {Kind::topic_grown, LogLevel::info, "topic got new partitions", "topics got new partitions"},
+    {Kind::rule_refusal, LogLevel::warn, "refusal by a rule for topics", "refusals by rules for topics"},
+    {Kind::rule_change, LogLevel::warn, "rule for topics was replaced", "rules for topics were replaced"},
     {Kind::offline, LogLevel::warn, "partition went offline", "partitions went offline"},
     {Kind::online, LogLevel::info, "partition came online", "partitions came online"},
     {Kind::unclean, LogLevel::warn, "partition had an unclean election", "partitions had an unclean election"},
@@ -63,6 +65,8 @@ Line line_of(Kind kind, std::string text) {
     case Kind::topic_created: return named("topics", "topic_created");
     case Kind::topic_deleted: return named("topics", "topic_deleted");
     case Kind::topic_grown: return named("topics", "topic_grown");
+    case Kind::rule_refusal: return named("topics", "rule_refusal");
+    case Kind::rule_change: return named("settings", "rule_change");
     case Kind::offline: return named("partitions", "offline");
     case Kind::online: return named("partitions", "online");
     case Kind::unclean: return named("partitions", "unclean");

@@ -40,6 +40,8 @@ enum class Kind : std::uint8_t {
   topic_created,
   topic_deleted,
   topic_grown,
+  rule_refusal,
+  rule_change,
   offline,
   online,
   unclean,

@@ -2,6 +2,7 @@
 #include "engine/core/node/events/event_notes.h"
 
 #include "engine/core/node/events/event_text.h"
+#include "engine/core/node/events/rule_events.h"
 #include "schemas/messages/api_keys.h"
 #include "schemas/records/broker_registration_change_record.h"
 #include "schemas/records/unregister_broker_record.h"
@@ -117,6 +118,7 @@ RecordWatch::RecordWatch(NodeState& node, Bytes record, Offset offset, const Ele
     reassigning_ = node.image.topics().reassigning().size();
   } else if (std::exchange(node.events.last_seen, offset) != offset) {
     note_record(node, *frame, offset);
+    if (frame->type == records::RecordType::config) note_lost_rule(node, *frame, offset);
   }
 }
 

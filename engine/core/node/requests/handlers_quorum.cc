@@ -87,13 +87,15 @@ Outcome handle_status(HandlerCall& call) {
   HaywardStatusRequest request;
   if (auto refused = decode_request(call, request)) return std::move(*refused);
   HaywardStatusResponse response = status(call.node, call.now);
-  const auto offline = response.offline_partitions;
-  response.offline_partitions = {};
-  for (const std::string_view partition : offline) {
-    const std::string_view topic = partition.substr(0, partition.rfind('-'));
-    if (is_allowed(call.handler(), AclOperation::describe, ResourceType::topic, topic, IfDenied::silent))
-      response.offline_partitions.push_back(call.node.arena, partition);
-  }
+  const auto keep_visible = [&](auto& items, auto topic_of) {
+    for (const auto& item : std::exchange(items, {})) {
+      if (is_allowed(call.handler(), AclOperation::describe, ResourceType::topic, topic_of(item), IfDenied::silent))
+        items.push_back(call.node.arena, item);
+    }
+  };
+  keep_visible(response.offline_partitions, [](std::string_view name) { return name.substr(0, name.rfind('-')); });
+  keep_visible(response.moves, [](const HaywardStatusResponse::Move& move) { return move.topic; });
+  keep_visible(response.throttled_topics, std::identity());
   return outcome_with(call, response, WaitFor::nothing);
 }
 

@@ -20,6 +20,7 @@
 #include "engine/core/encode_response.h"
 #include "engine/core/image/record_list.h"
 #include "engine/core/node/append.h"
+#include "engine/core/node/events/rule_events.h"
 #include "engine/core/node/node_state.h"
 #include "schemas/runtime/bytes.h"
 #include "schemas/runtime/error_code.h"
@@ -140,12 +141,21 @@ bool is_error(const Response& response) {
   else return false;
 }
 
-// Hayward has no policies, so POLICY_VIOLATION in any part of a response means that a limit was reached.
+// POLICY_VIOLATION in any part of a response comes from a rule for topics, or means that a limit was reached. Adds the
+// first kind to `refusals`, and returns whether there is one of the second kind.
 template <class Part>
-bool has_policy_violation(const Part& part) {
-  const auto any = [](const auto& items) {
-    return std::ranges::any_of(items, [](const auto& item) { return has_policy_violation(item); });
+bool has_reached_limit(const Part& part, events::RuleRefusals& refusals) {
+  const auto any = [&](const auto& items) {
+    bool found = false;
+    for (const auto& item : items) found = has_reached_limit(item, refusals) || found;
+    return found;
   };
+  if constexpr (requires { is_rule_refusal(part.error_message); }) {
+    if (part.error_code == ErrorCode::policy_violation && is_rule_refusal(part.error_message)) {
+      refusals.add(std::optional<std::string_view>(part.error_message).value_or(""));
+      return false;
+    }
+  }
   if constexpr (requires { part.error_code; }) {
     if (part.error_code == ErrorCode::policy_violation) return true;
   }
@@ -159,10 +169,13 @@ bool has_policy_violation(const Part& part) {
 
 // Some requests are refused item by item, and not by refuse_at_limit().
 template <class Request, class Response>
-void note_refused_items(const HandlerCall& call, const Response& response) {
+void note_refused_items(const HandlerCall& call, const Request& request, const Response& response) {
   constexpr bool limits_response = Request::api_key == messages::DeleteAclsRequest::api_key ||
                                    Request::api_key == messages::ListPartitionReassignmentsRequest::api_key;
-  if (has_policy_violation(response)) note_limit(call, limits_response ? Limit::response_size : Limit::records);
+  events::RuleRefusals refusals(call.node, call.context);
+  if constexpr (requires { request.validate_only; }) refusals.only_validates = request.validate_only;
+  if (has_reached_limit(response, refusals)) note_limit(call, limits_response ? Limit::response_size : Limit::records);
+  refusals.finish();
 }
 
 // Appends call.records, whose response is in `outcome`. If the records cannot be stored, the request is refused and
@@ -227,7 +240,7 @@ Outcome decide_and_append(HandlerCall& call, const Request& request, Decide&& de
   }
   if (quota && quota->throttle_time_ms() > 0) note_limit(call, Limit::mutation_rate);
   if (call.records.size() > rules.max_records) return refuse_at_limit(call, request, Limit::records);
-  note_refused_items<Request>(call, response);
+  note_refused_items(call, request, response);
   call.pace = Pace::in_steps;
   return encode_and_append(call, request, response);
 }

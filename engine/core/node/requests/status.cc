@@ -2,6 +2,7 @@
 #include "engine/core/node/requests/status.h"
 
 #include "engine/core/node/problems.h"
+#include "engine/core/node/requests/status_of_moves.h"
 
 namespace hayward::core {
 namespace {
@@ -83,7 +84,9 @@ HaywardStatusResponse status(NodeState& node, const Time& now) {
   response.cluster_id = node.config.cluster_id;
   response.version = version;
   response.is_active = node.active;
-  add_health(make_report(node, now), node.arena, response);
+  const Report report = make_report(node, now);
+  add_health(report, node.arena, response);
+  add_moves_and_rules(report.moves, report.topic_rules, node.arena, response);
   response.epoch = node.raft.quorum.epoch();
   response.high_watermark = node.raft.high_watermark();
   response.log_start_offset = node.raft.log.start();

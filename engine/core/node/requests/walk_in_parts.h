@@ -144,7 +144,7 @@ class PartsOfWalk final : public RequestParts {
       constexpr bool checks_itself = requires { Walk::checks_size_itself; };
       if (!checks_itself && records_->size() > max_records_per_user_operation)
         return refuse_at_limit(call, request_, Limit::records);
-      note_refused_items<typename Walk::Request>(call, walk_->response);
+      note_refused_items(call, request_, walk_->response);
       encoding_.emplace(call.correlation_id, call.context.api_version, walk_->response);
     }
     encoding_->measure(budget);

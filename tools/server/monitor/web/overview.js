@@ -121,6 +121,37 @@ function showPartitions({partitions: p}) {
   isTroubled && html`<p class="soft">${link(address('topics', {show: 'troubled'}), 'Show all topics in trouble')}</p>`]);
 }
 
+function showMoves({moves: m, metadata_known}) {
+  const marksOf = b => [b.draining && 'draining', b.demoted && 'demoted'].filter(Boolean).join(', ');
+  const brokersOf = ids => ids.join(', ') || 'none';
+  const parts = [
+    m.moving > 0 && html`<p>${count(m.moving, 'partition')} being moved.</p>`,
+    table([
+      ['partition', 'name', p => [topicLink(p.topic), `-${p.index}`]],
+      ['from brokers', '', p => brokersOf(p.removing)],
+      ['to brokers', '', p => brokersOf(p.adding)]], m.partitions.slice(0, 5)),
+    table([
+      ['marked broker', '', b => [b.id, !b.registered && ' (not registered)']],
+      ['marks', '', marksOf],
+      ['replicas', '', b => whole(b.replicas)],
+      ['leads', '', b => whole(b.leaders)]], m.marked_brokers),
+    m.moving_mark && html`<p>${sentence('the mark hayward.moving is set: `hayward replicas` is at work, or was interrupted')}.</p>`,
+    m.forgotten_throttles > 0 && html`<p>Partitions that are not moving are throttled in ${count(m.forgotten_throttles, 'topic')}${
+      m.throttled_topics.length > 0 && [', for example in ', joined(m.throttled_topics.slice(0, 5).map(name => topicLink(name)), ', ')]
+    }. <code>hayward replicas status</code> shows them.</p>`];
+  byId('moves-card').hidden = !metadata_known || !parts.some(Boolean);
+  put('moves', parts);
+}
+
+function showRules({topic_rules, metadata_known}) {
+  byId('rules-card').hidden = !metadata_known || topic_rules.length === 0;
+  put('rules', table([
+    ['setting', 'name', r => r.name],
+    ['value', 'name', r => r.value],
+    ['source', '', r => r.source],
+    ['state', 'text', r => r.problem ? html`<span class="warn">${r.problem}</span>` : 'valid']], topic_rules));
+}
+
 function showLatencies(s) {
   const {times} = s.latencies, now = times[times.length - 1];
   const label = time => time === now ? 'now' : `${duration(now - time)} ago`;
@@ -146,6 +177,8 @@ function showOverview() {
     byId('tiles').replaceChildren();
     for (const id of ['troubled', 'broker']) put(id, html`<p class="soft">${notKnown}</p>`);
   }
+  showMoves(status);
+  showRules(status);
   showLatencies(status);
   put('last-events', [eventNotes(), html`<div class="events">${foldedEvents(newestEvents()).slice(0, 10)}</div>`,
     html`<span class="soft">${link('#/events', 'Show all events')}</span>`]);

@@ -124,6 +124,19 @@ TEST(ServerConfig, PolicyClassesAreRefusedByName) {
             std::string::npos);
 }
 
+TEST(ServerConfig, TheRulesForTopicsAreCheckedAndReplaceSimplePolicies) {
+  EXPECT_TRUE(fault(with("create.topic.policy.class.name", "x")).contains("hayward.topics.name.pattern"));
+  for (const char* key : {"hayward.topics.protected", "hayward.topics.name.pattern", "hayward.topics.max.partitions",
+                          "hayward.topics.min.replication.factor"}) {
+    EXPECT_TRUE(fault(with(key, "(")).contains(std::string("Invalid value ( for configuration ") + key));
+    EXPECT_EQ(read_server_config(with(key, "3")).value().node.static_configs.at(key), "3");
+  }
+  EXPECT_TRUE(read_server_config(with("hayward.topics.protect", "a"))
+                  .value()
+                  .notes.at(0)
+                  .contains("did you mean hayward.topics.protected?"));
+}
+
 TEST(ServerConfig, SecretsDoNotReachTheController) {
   Properties p = with("ssl.keystore.password", "s3cret");
   p["listener.name.controller.plain.sasl.jaas.config"] = "s3cret";
