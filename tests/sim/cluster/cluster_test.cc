@@ -50,6 +50,19 @@ TEST(Cluster, KeepsItsInvariantsWithNewSeeds) {
   for (const std::uint64_t seed : Seeds::scaled(20, first)) ASSERT_NO_FATAL_FAILURE(run_seed(seed, all));
 }
 
+TEST(Cluster, NoRecordBreaksAProtectionOrARuleForTopics) {
+  const Seeds seeds = Seeds::scaled(16);
+  Tally all;
+  for (const std::uint64_t seed : seeds) {
+    ClusterWorld world({.seed = seed, .work = Work::topic_rules});
+    ASSERT_EQ(world.run(), std::nullopt) << "To see the story, run: hayward-sim --topic-rules --seed " << seed;
+    for (const auto& [what, times] : world.tally()) all[what] += times;
+  }
+  if (!seeds.are_enough()) return;
+  for (const char* what : {"T1", "T2", "deletion of a protected topic", "older topic that is reassigned under a rule"})
+    EXPECT_GT(all[what], 0u) << what;
+}
+
 TEST(Cluster, NoLivingBrokerIsFencedWhenOneShardStandsStill) {
   for (const std::uint64_t seed : Seeds::up_to(4)) {
     ClusterWorld world({.seed = seed, .often = Fault::pause_shard});

@@ -168,6 +168,7 @@ void ClusterWorld::build() {
         clock_, network_, no_disk_, static_cast<Host>(first_broker_host + i), broker, hosts, prng_.next()));
   }
   client_ = std::make_unique<TopicClient>(clock_, network_, no_disk_, client_host, hosts, prng_.next(), judge_, story_);
+  client_->meets_rules = options_.work == Work::topic_rules;
   operator_port_ = std::make_unique<SimPort>(clock_, no_disk_, prng_.next());
   operator_port_->attach(network_, operator_host, {.recv_buffers = 0, .recv_buffer_bytes = 0});
   operator_ = std::make_unique<Connections>(

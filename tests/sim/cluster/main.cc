@@ -34,6 +34,7 @@ constexpr std::string_view usage =
     "  --seeds N    how many seeds to run (1 if there is a --seed, else 100)\n"
     "  --seconds N  run seeds for this time, also after a violation\n"
     "  --processes N  how many simulations run at the same time (1)\n"
+    "  --topic-rules  the administrators also protect topics, and set rules for them\n"
     "  --harmless   only harmless events, which must cause no fence, no election and no alarm\n"
     "  --lost-disks  voters get empty or old disks, which must raise the alarm and harm no broker\n"
     "  --story      print what happens, even if nothing fails\n"
@@ -52,6 +53,7 @@ struct Arguments {
   std::uint64_t seeds = 0;
   double seconds = 0;
   std::uint64_t processes = 1;
+  bool topic_rules = false;
   bool tell = false;
   bool harmless = false;
   bool lost_disks = false;
@@ -107,6 +109,7 @@ ClusterWorld::Options options_of(const Arguments& arguments, std::uint64_t seed)
       arguments.mutant != nullptr ? arguments.mutant->options(seed) : ClusterWorld::options_for_seed(seed);
   options.newest_metadata_version = arguments.newest_metadata_version;
   options.save_to = arguments.save_to;
+  if (arguments.topic_rules) options = {.seed = seed, .work = Work::topic_rules, .save_to = arguments.save_to};
   return options;
 }
 
@@ -114,6 +117,10 @@ bool parse(int count, char** words, Arguments& out) {
   bool has_seed = false;
   for (int i = 1; i < count; ++i) {
     const std::string_view word = words[i];
+    if (word == "--topic-rules") {
+      out.topic_rules = true;
+      continue;
+    }
     if (word == "--story" || word == "--harmless") {
       (word == "--story" ? out.tell : out.harmless) = true;
       continue;
@@ -326,7 +333,7 @@ int run(const Arguments& arguments) {
       "events per CPU second | simulated years per core and day |\n|---|--:|--:|--:|--:|--:|--:|--:|\n" +
       row(arguments.harmless ? "with harmless events" : "short-lived, with faults all the time", result.short_lived) +
       row("long-lived, mostly quiet", result.long_lived) + row("all", sum);
-  const bool complete = report(arguments, result.done, summary, result.all);
+  const bool complete = report(arguments, arguments.topic_rules ? 0 : result.done, summary, result.all);
   if (!result.violations.empty() && arguments.seconds == 0 && arguments.save_to.empty()) {
     const auto& [seed, violation] = *result.violations.begin();
     if (arguments.lost_disks) LostWorld({.seed = seed, .tell = !arguments.tell}).run();

@@ -144,6 +144,7 @@ void TopicClient::received(User& user, Bytes frame) {
                                      : error_in<DeleteTopicsResponse>(frame, delete_version, request.correlation_id,
                                                                       &DeleteTopicsResponse::responses);
   if (!error) return judge_.report("a client got a response that it cannot read");
+  if (*error == ErrorCode::policy_violation && meets_rules) return end_request(user, TopicHistory::Result::unknown);
   switch (*error) {
     case ErrorCode::none:
       ++acknowledged_;

@@ -35,6 +35,8 @@ class TopicClient {
   // Call this at the end: checks the topics whose history is not full yet.
   void check_remaining_requests();
 
+  bool meets_rules = false;  // rules for topics may refuse its requests
+
  private:
   // A topic is used until its history is full. Then a topic with a new name replaces it.
   struct Topic {

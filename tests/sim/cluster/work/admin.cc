@@ -85,6 +85,7 @@ void Admin::act(bool calm) {
     if (calm && !choice.is_calm) return 0;
     return choice.work == work_ && work_ != Work::everything ? 10 * choice.weight : choice.weight;
   };
+  if (work_ == Work::topic_rules && prng_.chance(1, 2)) return test_topic_rules(calm);
   std::uint64_t sum = 0;
   for (const Choice& choice : choices()) sum += weight_of(choice);
   std::uint64_t left = prng_.below(sum);

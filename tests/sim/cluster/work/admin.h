@@ -74,6 +74,10 @@ class Admin {
   void transfer_leadership();
   void describe();
 
+  // Defined in admin_topic_rules.cc:
+  void test_topic_rules(bool calm);
+  void change_topic_rule();
+
   template <class T, std::size_t size>
   const T& any_of(const T (&items)[size]) {
     return items[prng_.below(size)];

@@ -42,6 +42,7 @@ bool FreshReplay::apply(const EncodedBatch& batch) {
 void FreshReplay::apply_record(const records::Frame& frame, Bytes value, Offset offset) {
   using records::RecordType;
   story_.count(name_in_tally(frame.type));
+  if (applying) applying(frame);
   std::optional<PartitionKey> key;
   if (frame.type == RecordType::partition) key = partition_in<records::PartitionRecord>(frame);
   if (frame.type == RecordType::partition_change) key = partition_in<records::PartitionChangeRecord>(frame);

@@ -22,6 +22,7 @@ class FreshReplay {
     return image_.topics().partition(key.topic, key.index);
   }
 
+  std::function<void(const records::Frame& frame)> applying;  // is called before a record is applied; may be empty
   // These are called after a record has been applied. `before` is null for a new partition.
   std::function<void(const PartitionKey& key, const core::Partition* before, const core::Partition& after)> changed;
   std::function<void(const core::BrokerRegistration& broker)> registered;

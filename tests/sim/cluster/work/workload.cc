@@ -8,12 +8,14 @@
 #include "tests/sim/cluster/work/derived_state.h"
 #include "tests/sim/cluster/work/replicas.h"
 #include "tests/sim/cluster/work/saved_log.h"
+#include "tests/sim/cluster/work/topic_rule_judge.h"
 
 namespace hayward::sim {
 
 void configure_for_workload(std::uint64_t seed, Work work, std::int16_t metadata_version, core::NodeConfig& config) {
   Prng prng(seed ^ 0x3011);
   config.authorizer = {.enabled = prng.chance(1, 2), .super_users = {"User:ANONYMOUS", "User:admin"}};
+  if (work == Work::topic_rules) choose_topic_rules(seed, config);
   config.delegation_token_secret_key = "a key";
   config.delegation_token_expiry_check_interval_ms = 20'000;
   config.unclean_election_interval_ms = 10'000;
@@ -34,6 +36,7 @@ struct Workload::Parts {
   Replicas replicas;
   std::vector<std::unique_ptr<Admin>> admins;
   std::optional<SavedLog> saved;
+  std::optional<TopicRuleJudge> topic_rules;
   std::uint64_t rounds = 0;
   std::uint64_t round_of_huge_request = 0;  // 0: never
 
@@ -52,6 +55,7 @@ Workload::Workload(const SimClock& clock, SimPort& port, const std::vector<std::
                    Judge& judge, Story& story)
     : parts_(std::make_unique<Parts>(port, brokers, controllers, config, seed, judge, story)) {
   Parts& parts = *parts_;
+  if (work == Work::topic_rules) parts.topic_rules.emplace(parts.fresh, config, judge, story);
   constexpr std::size_t admins = 2;
   while (parts.admins.size() < admins) {
     parts.admins.push_back(std::make_unique<Admin>(clock, parts.fresh, parts.rules, port, controllers, work,
