@@ -7,6 +7,9 @@ from tests.harness.processes import CLUSTER_ID
 from tests.harness.trio import BROKER, Trio
 
 VERSIONS = dict(enumerate(kafka_jars.RELEASES, 1))
+# All cluster-wide configs that only Hayward knows. They mark no broker of a test, and allow the topics of Trio.create().
+MARKS_AND_RULES = {"hayward.drain.9": "true", "hayward.demote.9": "true", "hayward.moving": "true", "hayward.topics.protected": "t-.*",
+                   "hayward.topics.min.replication.factor": 2, "hayward.topics.max.partitions": 10, "hayward.topics.name.pattern": "t-[a-z0-9]+"}
 
 
 def format_broker(broker, *flags):

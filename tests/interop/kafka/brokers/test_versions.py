@@ -4,8 +4,9 @@ import shutil
 
 import pytest
 
-from tests.harness import processes
-from tests.harness.mixed_releases import VERSIONS, Mixed, format_broker
+from tests.harness import admin, processes
+from tests.harness.login import Connection
+from tests.harness.mixed_releases import MARKS_AND_RULES, VERSIONS, Mixed, format_broker
 from tests.harness.processes import wait_until
 from tests.harness.trio import BROKER, Load
 
@@ -35,7 +36,15 @@ def check_restarts_under_load(cluster):
 
 
 def test_brokers_of_several_releases_work_in_one_cluster(cluster, jvm):
-    check_restarts_under_load(Mixed(cluster, jvm, "4.0", VERSIONS))
+    """Their log also has all marks of brokers, and all rules for topics."""
+    mixed = Mixed(cluster, jvm, "4.0", VERSIONS)
+    with Connection(mixed.controller.port) as connection:
+        for name, value in MARKS_AND_RULES.items():
+            admin.set_config(connection, "", name, value)
+    check_restarts_under_load(mixed)
+    for broker in mixed.brokers.values():
+        described = jvm.tool("configs", "--bootstrap-server", broker.bootstrap, "--describe", "--all", "--broker", broker.node_id).out
+        assert [name for name in MARKS_AND_RULES if name not in described] == [], broker.version
 
 
 def test_newer_brokers_work_at_an_older_metadata_version(cluster, jvm):
