@@ -21,7 +21,7 @@ class BoundedPattern {
   // The error text contains the reason.
   static std::expected<BoundedPattern, std::string> compile(std::string_view pattern);
 
-  // Returns whether the pattern matches the whole text, and subtracts the work from `steps`. A step takes about 10 ns.
+  // Returns whether the pattern matches the whole text, and subtracts the work from `steps`. A step takes up to 50 ns.
   // Returns nullopt if the match needs more steps or too much memory, or if the text is not valid UTF-8.
   std::optional<bool> matches(std::string_view text, std::size_t& steps) const;
 
