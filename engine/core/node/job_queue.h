@@ -26,6 +26,7 @@ enum class Job : std::uint8_t {
   requests,         // all other queued requests
   snapshot,
   unclean_elections,
+  hand_over,  // takes leaderships away from demoted brokers
   preferred_elections,
   expired_tokens,
   survey,  // reads the image for the status page

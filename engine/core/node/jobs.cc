@@ -97,6 +97,7 @@ constexpr std::array<JobRow, job_count> job_rows = {{
     {Job::snapshot, can_write_snapshot, &WorkLimits::snapshot_slice_entries, write_snapshot_slice},
     {Job::unclean_elections, may_scan<Job::unclean_elections>, &WorkLimits::partitions_per_scan,
      scan_for_unclean_elections},
+    {Job::hand_over, may_scan<Job::hand_over>, &WorkLimits::partitions_per_slice, scan_for_demoted_leaders},
     {Job::preferred_elections, may_scan<Job::preferred_elections>, &WorkLimits::partitions_per_scan,
      scan_for_preferred_elections},
     {Job::expired_tokens, may_scan<Job::expired_tokens>, &WorkLimits::tokens_per_step, sweep_tokens},
@@ -146,6 +147,7 @@ void cancel_jobs_of_active_controller(NodeState& node) {
 
 void schedule_jobs(NodeState& node, const Time& now) {
   drop_outdated_broker_changes(node);
+  plan_hand_over(node, now);
   node.jobs.waiting = ready_jobs(node, now);
   node.timers.set(Timer::jobs, node.jobs.waiting.empty() ? mono_never : now.mono);
 }

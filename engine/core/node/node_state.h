@@ -26,6 +26,7 @@
 #include "engine/core/node/brokers_ahead.h"
 #include "engine/core/node/download/snapshot_download.h"
 #include "engine/core/node/events/event_log.h"
+#include "engine/core/node/hand_over.h"
 #include "engine/core/node/image_work.h"
 #include "engine/core/node/job_queue.h"
 #include "engine/core/node/leader_history.h"
@@ -137,6 +138,7 @@ struct NodeState {
   Timers timers;
   std::uint32_t unclean_election_slot = 0;  // where the periodic scan for unclean elections continues
   LeaderReturn leader_return;
+  HandOver hand_over;
   std::string denied;                           // the first denied permission of the present request; empty: none
   MonoTime next_denial_log{INT64_MIN};          // no denial of a client is logged before this time
   MonoTime next_replica_denial_log{INT64_MIN};  // no denial of a broker or controller is logged before this time

@@ -1,6 +1,7 @@
 // See periodic_work.h.
 #include "engine/core/node/periodic_work.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -8,6 +9,7 @@
 #include "engine/core/control/quorum/self_registration.h"
 #include "engine/core/control/security/delegation_tokens.h"
 #include "engine/core/node/append.h"
+#include "engine/core/node/replay.h"
 #include "schemas/records/no_op_record.h"
 
 namespace hayward::core {
@@ -47,6 +49,7 @@ std::int64_t imbalance_check_ms(const NodeState& node) {
 void start_periodic_work(NodeState& node, const Time& now) {
   node.unclean_election_slot = 0;
   node.leader_return = {};
+  node.hand_over = {};
   set_after(node.timers, Timer::no_op, now, node.config.max_idle_interval_ms);
   set_after(node.timers, Timer::unclean_election, now, node.config.unclean_election_interval_ms);
   set_after(node.timers, Timer::preferred_election, now, imbalance_check_ms(node));
@@ -58,7 +61,15 @@ void note_due_periodic_work(NodeState& node, const Time& now) {
   if (node.timers.take(Timer::no_op, now.mono)) node.jobs.due.set(Job::no_op);
   if (node.timers.take(Timer::unclean_election, now.mono)) node.jobs.due.set(Job::unclean_elections);
   if (node.timers.take(Timer::preferred_election, now.mono)) node.jobs.due.set(Job::preferred_elections);
+  if (node.timers.take(Timer::hand_over, now.mono)) node.jobs.due.set(Job::hand_over);
   if (node.timers.take(Timer::token_sweep, now.mono)) node.jobs.due.set(Job::expired_tokens);
+}
+
+void plan_hand_over(NodeState& node, const Time& now) {
+  if (!node.active || node.jobs.due.has(Job::hand_over) || !image_is_ready(node)) return;
+  if (!node.hand_over.take_news(node.raft.log.end()) || node.timers.is_set(Timer::hand_over)) return;
+  if (!MarkedBrokers(node.image.configs(), demote_mark).may_have_any()) return;
+  node.timers.set(Timer::hand_over, std::max(now.mono, node.hand_over.pause_end));
 }
 
 // A no-op record shows that the controller can still commit. If a higher metadata.version has made the registration of
@@ -67,10 +78,12 @@ void write_no_op(NodeState& node, WalkBudget& budget, const Time& now, Effects& 
   budget.charge(1);
   finish_period(node, Job::no_op, Timer::no_op, now, node.config.max_idle_interval_ms);
   if (node.brokers.ahead.wants_short_log(node, now.mono)) return;
+  const Offset begin = node.raft.log.end();
   append_records_without_request(node, now, out, [](const HandlerContext& context, RecordList& records) {
     register_self(context, records);
     records.add(records::NoOpRecord{});
   });
+  node.hand_over.ignore(begin, node.raft.log.end());
 }
 
 void scan_for_unclean_elections(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
@@ -90,6 +103,12 @@ void scan_for_preferred_elections(NodeState& node, WalkBudget& budget, const Tim
   finish_period(node, Job::preferred_elections, Timer::preferred_election, now, wait_ms);
 }
 
+void scan_for_demoted_leaders(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
+  if (!scan(node, node.hand_over.next_slot, budget, now, out, replace_demoted_leaders)) return;
+  node.jobs.due.set(Job::hand_over, false);
+  node.hand_over.pause_end = now.mono + ms_to_ns(HandOver::pause_ms);
+}
+
 void sweep_tokens(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
   bool more = false;
   append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
@@ -105,6 +124,7 @@ void stop_periodic_work(Timers& timers) {
   timers.clear(Timer::no_op);
   timers.clear(Timer::unclean_election);
   timers.clear(Timer::preferred_election);
+  timers.clear(Timer::hand_over);
   timers.clear(Timer::token_sweep);
 }
 

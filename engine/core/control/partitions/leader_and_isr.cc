@@ -33,6 +33,9 @@ void elect(const Partition& partition, Election election, PartitionChanges& chan
   const Eligibility eligibility(changes.context());
   PartitionChangeBuilder builder(changes.now(partition), topic.id, eligibility, changes.rules_of(topic));
   builder.election(election);
+  if (election == Election::hand_over && changes.context().config.spread_leaders) {
+    builder.spread_leaders([&changes](NodeId node) { return changes.leaderships(node); });
+  }
   changes.add(partition, builder);
 }
 
@@ -129,6 +132,21 @@ std::optional<std::uint32_t> elect_preferred_leaders(std::uint32_t from, std::si
                                                      PartitionChanges& changes) {
   return visit_slice({changes.topics().imbalanced()}, from, max_partitions, changes,
                      [&](const Partition& partition) { elect(partition, Election::preferred, changes); });
+}
+
+std::optional<std::uint32_t> replace_demoted_leaders(std::uint32_t from, std::size_t max_partitions,
+                                                     PartitionChanges& changes) {
+  const std::vector<NodeId> demoted = changes.demoted().all();
+  std::vector<PartitionRange> led;
+  led.reserve(demoted.size());
+  for (NodeId broker : demoted) led.push_back(changes.topics().led_by(broker));
+  const Eligibility eligibility(changes.context());
+  return visit_slice(led, from, max_partitions, changes, [&](const Partition& partition) {
+    const bool has_successor = std::ranges::any_of(changes.now(partition).isr(), [&](NodeId node) {
+      return !contains_sorted<NodeId>(demoted, node) && eligibility.may_lead(partition, node);
+    });
+    if (has_successor) elect(partition, Election::hand_over, changes);
+  });
 }
 
 }  // namespace hayward::core

@@ -54,4 +54,8 @@ std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size
 // slices like generate_leader_and_isr_updates.
 std::optional<std::uint32_t> elect_preferred_leaders(std::uint32_t from, std::size_t max_partitions,
                                                      PartitionChanges& changes);
+// Gives the partitions that demoted brokers lead to active replicas in the ISR that are not demoted. Works in slices
+// like generate_leader_and_isr_updates.
+std::optional<std::uint32_t> replace_demoted_leaders(std::uint32_t from, std::size_t max_partitions,
+                                                     PartitionChanges& changes);
 }  // namespace hayward::core

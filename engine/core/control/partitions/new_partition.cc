@@ -59,8 +59,8 @@ std::string text_for_inactive_replicas(std::size_t replication_factor) {
          " time(s): All brokers are currently fenced or in controlled shutdown.";
 }
 
-[[gnu::flatten]] bool add_partition(const Eligibility& eligibility, TopicId topic, PartitionIndex index,
-                                    std::span<const NodeId> replicas, RecordList& records) {
+[[gnu::flatten]] bool add_partition(const Eligibility& eligibility, const MarkedBrokers& demoted, TopicId topic,
+                                    PartitionIndex index, std::span<const NodeId> replicas, RecordList& records) {
   const auto is_active = [&](NodeId node) { return eligibility.is_active(node); };
   std::span<const NodeId> isr = replicas;
   std::vector<NodeId> active;
@@ -77,7 +77,8 @@ std::string text_for_inactive_replicas(std::size_t replication_factor) {
   record.topic_id = topic;
   record.replicas = Array<NodeId>(replicas);
   record.isr = Array<NodeId>(isr);
-  record.leader = isr.front();
+  const auto leader = std::ranges::find_if(isr, [&](NodeId node) { return !demoted.has(node); });
+  record.leader = leader == isr.end() ? isr.front() : *leader;
   record.leader_epoch = LeaderEpoch{0};
   record.partition_epoch = PartitionEpoch{0};
   if (records.metadata_version().directory_assignment()) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/core/control/partitions/eligibility.h"
+#include "engine/core/control/partitions/marked_brokers.h"
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/image/cluster.h"
 #include "engine/core/image/record_list.h"
@@ -33,8 +34,8 @@ std::string text_for_inactive_assignment(PartitionIndex index);
 std::string text_for_inactive_replicas(std::size_t replication_factor);
 
 // Adds the record of a new partition. All active replicas are in its ISR, and the first active replica leads. Returns
-// false and adds nothing if no replica is active.
-bool add_partition(const Eligibility& eligibility, TopicId topic, PartitionIndex index,
+// false and adds nothing if no replica is active. A demoted replica leads only if all active replicas are demoted.
+bool add_partition(const Eligibility& eligibility, const MarkedBrokers& demoted, TopicId topic, PartitionIndex index,
                    std::span<const NodeId> replicas, RecordList& records);
 
 }  // namespace hayward::core

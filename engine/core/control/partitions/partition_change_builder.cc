@@ -143,10 +143,10 @@ bool PartitionChangeBuilder::is_valid_leader(NodeId node) const {
   return in_sync && may_lead(node);
 }
 
-std::optional<NodeId> PartitionChangeBuilder::best_valid_leader() const {
+std::optional<NodeId> PartitionChangeBuilder::best_valid_leader(bool is_demoted) const {
   std::optional<NodeId> best;
   for (NodeId node : replicas_) {
-    if (!is_valid_leader(node)) continue;
+    if (!is_valid_leader(node) || rules_.demoted.has(node) != is_demoted) continue;
     if (!leaderships_) return node;
     if (!best || leaderships_(node) < leaderships_(*best)) best = node;
   }
@@ -160,13 +160,20 @@ bool PartitionChangeBuilder::can_elect_last_known_leader() const {
 }
 
 PartitionChangeBuilder::Elected PartitionChangeBuilder::elect() const {
-  if (election_ == Election::preferred && !replicas_.empty() && is_valid_leader(replicas_[0])) return {replicas_[0]};
-  if (is_valid_leader(partition_.leader)) return {partition_.leader};
-  if (const auto node = best_valid_leader()) return {*node};
+  const bool wants_first = election_ == Election::preferred && !replicas_.empty() && !rules_.demoted.has(replicas_[0]);
+  if (wants_first && is_valid_leader(replicas_[0])) return {replicas_[0]};
+  const bool may_stay = is_valid_leader(partition_.leader);
+  if (may_stay && !(election_ == Election::hand_over && rules_.demoted.has(partition_.leader)))
+    return {partition_.leader};
+  if (const auto node = best_valid_leader(/*is_demoted=*/false)) return {*node};
+  if (may_stay) return {partition_.leader};
+  if (const auto node = best_valid_leader(/*is_demoted=*/true)) return {*node};
   if (can_elect_last_known_leader()) return {partition_.last_known_elr()[0], true};
   if (election_ == Election::unclean) {
-    for (NodeId node : replicas_) {
-      if (may_lead(node)) return {node, true};
+    for (const bool is_demoted : {false, true}) {
+      for (NodeId node : replicas_) {
+        if (may_lead(node) && rules_.demoted.has(node) == is_demoted) return {node, true};
+      }
     }
   }
   return {};

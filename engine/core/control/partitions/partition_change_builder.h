@@ -11,16 +11,19 @@
 #include <vector>
 
 #include "engine/core/control/partitions/eligibility.h"
+#include "engine/core/control/partitions/marked_brokers.h"
 #include "engine/core/image/partition.h"
 #include "engine/core/metadata_version.h"
 #include "schemas/records/partition_change_record.h"
 
 namespace hayward::core {
 
+// Each kind of election chooses a demoted broker only if it cannot choose another one.
 enum class Election : std::uint8_t {
   preferred,  // elects the first replica if it may lead, otherwise like `online`
   online,     // keeps the leader if possible, otherwise elects a replica of the ISR, or of the ELR if the ISR is empty
   unclean,    // like `online`, but as a last resort elects any active replica, which can lose records
+  hand_over,  // replaces a demoted leader by a replica that is not demoted, otherwise like `online`
 };
 
 class PartitionChangeBuilder {
@@ -29,6 +32,7 @@ class PartitionChangeBuilder {
     MetadataVersion version;
     bool elr_enabled = false;
     std::size_t min_isr = 1;  // min.insync.replicas, at most the replication factor
+    MarkedBrokers demoted{};
   };
 
   // `partition` and `eligibility` must outlive the builder.
@@ -66,7 +70,7 @@ class PartitionChangeBuilder {
   void populate_elr();
   bool may_lead(NodeId node) const;
   bool is_valid_leader(NodeId node) const;
-  std::optional<NodeId> best_valid_leader() const;
+  std::optional<NodeId> best_valid_leader(bool is_demoted) const;
   bool can_elect_last_known_leader() const;
   Elected elect() const;
   void apply_election();

@@ -17,7 +17,10 @@ bool has_room_in_epochs(const Partition& partition) {
 }  // namespace
 
 PartitionChanges::PartitionChanges(const HandlerContext& context, RecordList& records)
-    : context_(context), records_(records), configs_(broker_layers(context)) {}
+    : context_(context),
+      records_(records),
+      configs_(broker_layers(context)),
+      demoted_(context.image.configs(), demote_mark) {}
 
 const Partition& PartitionChanges::now(const Partition& partition) const {
   const auto at = changed_.find({partition.topic, partition.index});
@@ -37,7 +40,7 @@ const Partition& PartitionChanges::now(const Partition& partition) const {
 }
 
 PartitionChangeBuilder::Rules PartitionChanges::rules_of(const Topic& topic) const {
-  return {records_.metadata_version(), records_.elr_enabled(), settings_of(topic).min_isr};
+  return {records_.metadata_version(), records_.elr_enabled(), settings_of(topic).min_isr, demoted_};
 }
 
 Election PartitionChanges::election_of(const Topic& topic) const {

@@ -25,6 +25,7 @@ class PartitionChanges {
   const HandlerContext& context() const { return context_; }
   const Topics& topics() const { return context_.image.topics(); }
   RecordList& records() { return records_; }
+  const MarkedBrokers& demoted() const { return demoted_; }
 
   // Returns `partition` with the changes that this operation has made so far. `partition` must come from the image. The
   // reference is valid until the next add().
@@ -55,6 +56,7 @@ class PartitionChanges {
   const HandlerContext& context_;
   RecordList& records_;
   ElectionConfigs configs_;
+  MarkedBrokers demoted_;
   bool keeps_changes_ = true;
   std::map<std::pair<TopicOrdinal, PartitionIndex>, Partition> changed_;
   std::map<NodeId, std::int64_t> gained_leaderships_;

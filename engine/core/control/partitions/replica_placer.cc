@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/core/control/partitions/draining_brokers.h"
+#include "engine/core/control/partitions/marked_brokers.h"
 #include "engine/core/image/image.h"
 
 namespace hayward::core {
@@ -20,9 +22,18 @@ std::unique_ptr<RackLayout> layout_without_leaving(const HandlerContext& context
 }  // namespace
 
 ReplicaPlacer::ReplicaPlacer(const HandlerContext& context)
-    : prng_(context.prng),
-      own_layout_(layout_without_leaving(context)),
-      layout_(own_layout_ ? *own_layout_ : context.image.cluster().rack_layout()),
+    : ReplicaPlacer(context.prng, context.image.cluster(), layout_without_leaving(context)) {
+  draining_ = MarkedBrokers(context.image.configs(), drain_mark).all();
+  std::erase_if(draining_, [&](NodeId broker) { return cluster_.broker(broker) == nullptr; });
+  ineligible_ = context.ineligible_brokers;
+  unregistering_ = context.unregistering_brokers;
+}
+
+ReplicaPlacer::ReplicaPlacer(Prng& prng, const Cluster& cluster, std::unique_ptr<RackLayout> own_layout)
+    : prng_(prng),
+      cluster_(cluster),
+      own_layout_(std::move(own_layout)),
+      layout_(own_layout_ ? *own_layout_ : cluster.rack_layout()),
       rounds_(layout_.racks.size()),
       candidates_(layout_.indexes),
       leading_racks_(layout_.leading_racks),
@@ -42,6 +53,23 @@ std::expected<std::vector<std::vector<NodeId>>, std::string> ReplicaPlacer::plac
                            std::to_string(layout_.brokers) +
                            " broker(s) are registered or some brokers have all their log directories cordoned.");
   }
+  const auto replicas = static_cast<std::size_t>(replication_factor);
+  return (draining_.empty() ? *this : without_spared_brokers(replicas)).choose(partitions, replicas);
+}
+
+ReplicaPlacer& ReplicaPlacer::without_spared_brokers(std::size_t replication_factor) {
+  std::unique_ptr<ReplicaPlacer>& placer = sparing_placers_[replication_factor];
+  if (placer) return *placer;
+  std::vector<NodeId> left_out = spared_brokers(layout_, draining_, replication_factor);
+  left_out.insert(left_out.end(), unregistering_.begin(), unregistering_.end());
+  std::ranges::sort(left_out);
+  auto layout = std::make_unique<RackLayout>(cluster_, ineligible_, left_out);
+  HAYWARD_ASSERT(layout->brokers >= replication_factor && !layout->indexes.empty(), "enough brokers are left");
+  placer = std::make_unique<ReplicaPlacer>(prng_, cluster_, std::move(layout));
+  return *placer;
+}
+
+std::vector<std::vector<NodeId>> ReplicaPlacer::choose(std::size_t partitions, std::size_t replication_factor) {
   std::vector<std::vector<NodeId>> placed;
   placed.reserve(partitions);
   // All leaders of a round use the same turn, so that a complete round also gives the brokers equal numbers of
@@ -50,7 +78,7 @@ std::expected<std::vector<std::vector<NodeId>>, std::string> ReplicaPlacer::plac
     begin_round();
     const std::size_t count = std::min(partitions - placed.size(), active_brokers_);
     for (std::size_t i = 0; i < count; ++i) {
-      placed.push_back(with_followers(take_leader(), turn, static_cast<std::size_t>(replication_factor)));
+      placed.push_back(with_followers(take_leader(), turn, replication_factor));
     }
   }
   return placed;

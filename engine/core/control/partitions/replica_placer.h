@@ -12,7 +12,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -27,8 +29,10 @@ class ReplicaPlacer {
  public:
   // Every registered broker may get replicas, unless all its directories are cordoned or it is being unregistered.
   // Fenced brokers may get replicas too. Otherwise, no topic with a replica on every broker could be created while one
-  // broker restarts.
+  // broker restarts. Brokers that are being drained get replicas only if they are needed (draining_brokers.h).
   explicit ReplicaPlacer(const HandlerContext& context);
+  // Uses all brokers of `own_layout`, or those of `cluster` if it is null, and ignores their marks.
+  ReplicaPlacer(Prng& prng, const Cluster& cluster, std::unique_ptr<RackLayout> own_layout);
 
   // Chooses the replicas of `partitions` new partitions. The first replica of each partition is its preferred leader.
   // On failure returns Kafka's error text for INVALID_REPLICATION_FACTOR.
@@ -47,12 +51,15 @@ class ReplicaPlacer {
     std::size_t index = 0;  // of Rack::active
   };
 
+  ReplicaPlacer& without_spared_brokers(std::size_t replication_factor);
+  std::vector<std::vector<NodeId>> choose(std::size_t partitions, std::size_t replication_factor);
   void begin_round();
   Position take_leader();
   // Successive values of `turn` give the second replica to each possible broker in turn.
   std::vector<NodeId> with_followers(Position leader, std::size_t turn, std::size_t replication_factor) const;
 
   Prng& prng_;
+  const Cluster& cluster_;
   const std::unique_ptr<RackLayout> own_layout_;  // only while brokers are leaving, which the image does not know yet
   const RackLayout& layout_;
   std::vector<RackRound> rounds_;
@@ -65,6 +72,11 @@ class ReplicaPlacer {
   std::size_t racks_in_pass_ = 0;
   std::uint64_t round_ = 0;
   const std::size_t active_brokers_;
+
+  std::vector<NodeId> draining_;
+  std::span<const NodeId> ineligible_;
+  std::span<const NodeId> unregistering_;
+  std::map<std::size_t, std::unique_ptr<ReplicaPlacer>> sparing_placers_;  // by replication factor
 };
 
 }  // namespace hayward::core

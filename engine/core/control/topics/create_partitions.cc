@@ -116,13 +116,14 @@ std::optional<ApiError> grow(const HandlerContext& context, const Growth& growth
                              ReplicaPlacer& placer, RecordList& records) {
   if (auto error = charge_mutations(context, static_cast<std::size_t>(growth.additional))) return error;
   const Eligibility eligibility(context);
+  const MarkedBrokers demoted(context.image.configs(), demote_mark);
   const auto assignment = wanted.assignments.is_null() ? place_replicas(placer, growth)
                                                        : read_assignment(context, eligibility, growth, wanted);
   if (!assignment) return assignment.error();
   const std::size_t before = records.size();
   PartitionIndex index{static_cast<std::int32_t>(growth.topic->slots.size())};
   for (const auto& replicas : *assignment) {
-    if (!add_partition(eligibility, growth.topic->id, index, replicas, records)) {
+    if (!add_partition(eligibility, demoted, growth.topic->id, index, replicas, records)) {
       records.truncate(before);
       return ApiError{ErrorCode::invalid_replication_factor, text_for_inactive_replicas(growth.replication_factor)};
     }

@@ -213,6 +213,7 @@ std::expected<CreatedTopic, ApiError> add_topic_records(const HandlerContext& co
     stale_elrs.add_records(context.image, records);
   }
   const Eligibility eligibility(context);
+  const MarkedBrokers demoted(context.image.configs(), demote_mark);
   auto assignment =
       topic.assignments.empty() ? place_replicas(context, topic, placer) : read_assignment(context, eligibility, topic);
   if (!assignment) return std::unexpected(assignment.error());
@@ -220,7 +221,7 @@ std::expected<CreatedTopic, ApiError> add_topic_records(const HandlerContext& co
     return std::unexpected(*error);
   PartitionIndex index{0};
   for (const auto& replicas : *assignment) {
-    if (!add_partition(eligibility, record.topic_id, index, replicas, records)) {
+    if (!add_partition(eligibility, demoted, record.topic_id, index, replicas, records)) {
       return std::unexpected(fault(ErrorCode::invalid_replication_factor, text_for_inactive_replicas(replicas.size())));
     }
     ++index.value;

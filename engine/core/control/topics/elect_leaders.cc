@@ -48,6 +48,14 @@ std::optional<std::string_view> text_of(ErrorCode error) {
   }
 }
 
+std::optional<std::string_view> text_of(ErrorCode error, const Partition& partition, const MarkedBrokers& demoted) {
+  if (error == ErrorCode::preferred_leader_not_available && !partition.replicas().empty() &&
+      demoted.has(partition.replicas().front())) {
+    return "The preferred leader is demoted.";
+  }
+  return text_of(error);
+}
+
 void add_result(Arena& arena, PartitionIndex partition, ErrorCode error, std::optional<std::string_view> text,
                 TopicResult& topic) {
   auto& item = topic.partition_result.push_back(arena);
@@ -133,7 +141,7 @@ void ListedElections::elect_partition(PartitionIndex index) {
     return add_result(arena, index, missing, arena.copy(text), result);
   }
   const ErrorCode error = elect(*topic_, *partition, *election_of_type(request_.election_type), *changes_);
-  add_result(arena, index, error, text_of(error), result);
+  add_result(arena, index, error, text_of(error, *partition, changes_->demoted()), result);
 }
 
 std::size_t ElectionsEverywhere::work_of(const Topics& topics, const Request& request) {
@@ -176,7 +184,8 @@ bool ElectionsEverywhere::step(const HandlerContext& context, WalkBudget& budget
     if (error == ErrorCode::election_not_needed) continue;
     const auto position =
         static_cast<std::size_t>(std::ranges::lower_bound(listed_, partition.topic) - listed_.begin());
-    add_result(arena_, partition.index, error, text_of(error), response.replica_election_results[position]);
+    add_result(arena_, partition.index, error, text_of(error, partition, changes.demoted()),
+               response.replica_election_results[position]);
   }
   return true;
 }

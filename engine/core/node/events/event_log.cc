@@ -25,6 +25,9 @@ constexpr std::array<KindRow, static_cast<std::size_t>(Kind::count_)> kind_rows 
     {Kind::shutdown, LogLevel::info, "shutdown of a broker began or ended", "shutdowns of brokers began or ended"},
     {Kind::failed_directory, LogLevel::warn, "broker lost log directories", "brokers lost log directories"},
     {Kind::cordon, LogLevel::info, "cordon was changed", "cordons were changed"},
+    {Kind::mark, LogLevel::info, "mark was set or removed", "marks were set or removed"},
+    {Kind::lost_mark, LogLevel::warn, "mark was lost", "marks were lost"},
+    {Kind::inherited_mark, LogLevel::warn, "mark was found at a registration", "marks were found at registrations"},
     {Kind::unregistered, LogLevel::info, "broker was unregistered", "brokers were unregistered"},
     {Kind::topic_created, LogLevel::info, "topic was created", "topics were created"},
     {Kind::topic_deleted, LogLevel::info, "topic was deleted", "topics were deleted"},
@@ -61,6 +64,9 @@ Line line_of(Kind kind, std::string text) {
     case Kind::shutdown: return named("brokers", "shutdown");
     case Kind::failed_directory: return named("brokers", "failed_directory");
     case Kind::cordon: return named("brokers", "cordon");
+    case Kind::mark: return named("brokers", "mark");
+    case Kind::lost_mark: return named("brokers", "lost_mark");
+    case Kind::inherited_mark: return named("brokers", "inherited_mark");
     case Kind::unregistered: return named("brokers", "unregistered");
     case Kind::topic_created: return named("topics", "topic_created");
     case Kind::topic_deleted: return named("topics", "topic_deleted");
@@ -93,7 +99,7 @@ std::string label_of(Kind kind) {
   constexpr std::array public_kinds = {registered,       refused, unfenced,     fenced,        shutdown,
                                        failed_directory, cordon,  unregistered, topic_created, topic_deleted,
                                        topic_grown,      offline, online,       unclean,       elected,
-                                       reassignment,     quorum};
+                                       reassignment,     quorum,  mark,         lost_mark,     inherited_mark};
   return std::ranges::count(public_kinds, kind) > 0 ? std::string() : std::string(audit_label);
 }
 

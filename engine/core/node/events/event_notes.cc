@@ -2,6 +2,7 @@
 #include "engine/core/node/events/event_notes.h"
 
 #include "engine/core/node/events/event_text.h"
+#include "engine/core/node/events/mark_events.h"
 #include "engine/core/node/events/rule_events.h"
 #include "schemas/messages/api_keys.h"
 #include "schemas/records/broker_registration_change_record.h"
@@ -119,6 +120,8 @@ RecordWatch::RecordWatch(NodeState& node, Bytes record, Offset offset, const Ele
   } else if (std::exchange(node.events.last_seen, offset) != offset) {
     note_record(node, *frame, offset);
     if (frame->type == records::RecordType::config) note_lost_rule(node, *frame, offset);
+    if (frame->type == records::RecordType::config) note_changed_mark(node, *frame, offset);
+    if (frame->type == records::RecordType::register_broker) note_inherited_marks(node, *frame, offset);
   }
 }
 

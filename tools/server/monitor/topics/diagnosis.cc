@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engine/core/control/configs/topic_configs.h"
+#include "engine/core/control/partitions/marked_brokers.h"
 #include "tools/server/monitor/topics/phrases.h"
 
 namespace hayward::tools {
@@ -44,7 +45,10 @@ class OfflinePartition {
   }
 
   NodeId unclean_choice() const {
-    const Nodes available = replicas([&](NodeId node) { return is_available(node); });
+    const core::MarkedBrokers demoted(image_.configs(), core::demote_mark);
+    Nodes available = replicas([&](NodeId node) { return is_available(node) && !demoted.has(node); });
+    for (const NodeId node : replicas([&](NodeId each) { return is_available(each) && demoted.has(each); }))
+      available.push_back(node);
     if (const auto best = std::ranges::find_if(available, [&](NodeId node) { return is_electable(node); });
         best != available.end())
       return *best;
