@@ -70,6 +70,19 @@ TEST(Cluster, NoLivingBrokerIsFencedWhenOneShardStandsStill) {
   }
 }
 
+TEST(Cluster, MarkedBrokersAreAvoidedWithAllKindsOfFaults) {
+  const Seeds seeds = Seeds::scaled(24);
+  Tally all;
+  for (const std::uint64_t seed : seeds) {
+    ClusterWorld world(ClusterWorld::options_with_marks(seed));
+    ASSERT_EQ(world.run(), std::nullopt) << "To see the story, run: hayward-sim --marks --seed " << seed;
+    for (const auto& [what, times] : world.tally()) all[what] += times;
+  }
+  if (!seeds.are_enough()) return;
+  for (const char* what : {"M1", "M2", "M3", "draining broker that is needed", "demoted broker that must lead"})
+    EXPECT_GT(all[what], 0u) << what;
+}
+
 TEST(Cluster, TheSameSeedGivesTheSameTrace) {
   const auto trace_of = [](std::uint64_t seed) {
     ClusterWorld world({.seed = seed, .work = Work::everything});

@@ -41,6 +41,8 @@ class ClusterWorld {
   };
   // Every fifth seed simulates a long-lived cluster. Six of seven have a Workload.
   static Options options_for_seed(std::uint64_t seed);
+  // A short-lived cluster with Work::marks. It has seeds of its own, so that the other seeds keep their stories.
+  static Options options_with_marks(std::uint64_t seed) { return {.seed = seed, .work = Work::marks}; }
   explicit ClusterWorld(const Options& options);
 
   // Runs the simulation. Returns the first violation, or nullopt.

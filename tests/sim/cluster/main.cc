@@ -37,6 +37,7 @@ constexpr std::string_view usage =
     "  --topic-rules  the administrators also protect topics, and set rules for them\n"
     "  --harmless   only harmless events, which must cause no fence, no election and no alarm\n"
     "  --lost-disks  voters get empty or old disks, which must raise the alarm and harm no broker\n"
+    "  --marks      the administrators also drain and demote brokers\n"
     "  --story      print what happens, even if nothing fails\n"
     "  --report=F   write the numbers of faults and checks to this file, as Markdown tables\n"
     "  --save=D     save the committed log and the snapshots of one seed in this folder\n"
@@ -57,6 +58,7 @@ struct Arguments {
   bool tell = false;
   bool harmless = false;
   bool lost_disks = false;
+  bool marks = false;
   const KnownMutant* mutant = nullptr;
   std::string report;
   std::string save_to;
@@ -107,6 +109,7 @@ const KnownMutant* activate_mutant([[maybe_unused]] std::string_view name) {
 ClusterWorld::Options options_of(const Arguments& arguments, std::uint64_t seed) {
   ClusterWorld::Options options =
       arguments.mutant != nullptr ? arguments.mutant->options(seed) : ClusterWorld::options_for_seed(seed);
+  if (arguments.marks) options = ClusterWorld::options_with_marks(seed);
   options.newest_metadata_version = arguments.newest_metadata_version;
   options.save_to = arguments.save_to;
   if (arguments.topic_rules) options = {.seed = seed, .work = Work::topic_rules, .save_to = arguments.save_to};
@@ -127,6 +130,10 @@ bool parse(int count, char** words, Arguments& out) {
     }
     if (word == "--lost-disks") {
       out.lost_disks = true;
+      continue;
+    }
+    if (word == "--marks") {
+      out.marks = true;
       continue;
     }
     if (word.starts_with("--report=") || word.starts_with("--save=")) {
@@ -179,7 +186,7 @@ bool report(const Arguments& arguments, std::uint64_t seeds, const std::string& 
   const std::string tables = table_of(all);
   std::printf("%s\n%s\n", tables.c_str(), summary.c_str());
   if (!arguments.report.empty()) std::ofstream(arguments.report) << report_head << summary << "\n\n" << tables;
-  if (seeds < seeds_of_a_long_run || arguments.mutant != nullptr) return true;
+  if (seeds < seeds_of_a_long_run || arguments.mutant != nullptr || arguments.marks) return true;
   const std::vector<std::string> missing = missing_in(all);
   for (const std::string& what : missing) std::printf("NEVER REACHED: %s\n", what.c_str());
   return missing.empty();
@@ -239,6 +246,8 @@ Result run_seeds(const Arguments& arguments, std::uint64_t process) {
     } else {
       ClusterWorld::Options options = options_of(arguments, seed);
       options.tell = tell;
+      if (arguments.marks)
+        note_on_abort("To see the story, run: hayward-sim --marks --story --seed " + std::to_string(seed) + "\n");
       run_world<ClusterWorld>(options, faults_in, options.long_lived ? result.long_lived : result.short_lived, result);
     }
     if (!result.violations.empty() && arguments.seconds == 0) break;

@@ -41,6 +41,7 @@ const std::vector<Admin::Choice>& Admin::choices() {
       {&Admin::switch_elr, Work::min_isr, 2, true},
       {&Admin::assign_to_directory, Work::everything, 3, true},
       {&Admin::unregister_broker, Work::everything, 1, false},
+      {&Admin::change_marks, Work::marks, 1, false},
       {&Admin::create_acls, Work::everything, 4, true},
       {&Admin::delete_acls, Work::everything, 4, true},
       {&Admin::change_scram, Work::logins, 4, true},
@@ -82,6 +83,7 @@ void Admin::act(bool calm) {
   mark_.clear();
   user_ = {};
   const auto weight_of = [&](const Choice& choice) -> std::uint64_t {
+    if (choice.work == Work::marks && work_ != Work::marks) return 0;
     if (calm && !choice.is_calm) return 0;
     return choice.work == work_ && work_ != Work::everything ? 10 * choice.weight : choice.weight;
   };

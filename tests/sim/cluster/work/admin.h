@@ -62,6 +62,9 @@ class Admin {
   void assign_to_directory();
   void unregister_broker();
 
+  // Defined in admin_marks.cc:
+  void change_marks();
+
   // Defined in admin_cluster.cc:
   void create_acls();
   void delete_acls();

@@ -13,6 +13,7 @@ enum class Work : std::uint8_t {
   min_isr,
   reassignments,
   logins,
+  marks,  // only this kind of work drains and demotes brokers
 };
 
 }  // namespace hayward::sim

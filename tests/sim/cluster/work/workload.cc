@@ -6,6 +6,7 @@
 #include "schemas/records/feature_level_record.h"
 #include "tests/sim/cluster/work/admin.h"
 #include "tests/sim/cluster/work/derived_state.h"
+#include "tests/sim/cluster/work/mark_rules.h"
 #include "tests/sim/cluster/work/replicas.h"
 #include "tests/sim/cluster/work/saved_log.h"
 #include "tests/sim/cluster/work/topic_rule_judge.h"
@@ -32,6 +33,7 @@ struct Workload::Parts {
   Story& story;
   FreshReplay fresh;
   DerivedState derived;
+  MarkRules marks;
   PartitionRules rules;
   Replicas replicas;
   std::vector<std::unique_ptr<Admin>> admins;
@@ -46,6 +48,7 @@ struct Workload::Parts {
         story(told),
         fresh(judge, told),
         derived(fresh, config.authorizer, judge, told),
+        marks(fresh, judge, told),
         rules(fresh, judge, told),
         replicas(fresh, rules, brokers, port, controllers, prng.next(), judge, told) {}
 };
@@ -65,12 +68,14 @@ Workload::Workload(const SimClock& clock, SimPort& port, const std::vector<std::
   if (config.partitions_per_slice == core::WorkLimits{}.partitions_per_slice && parts.prng.chance(1, 2))
     parts.round_of_huge_request = 1 + parts.prng.below(300);
   parts.fresh.changed = [&parts](const PartitionKey& key, const core::Partition* before, const core::Partition& after) {
+    parts.marks.changed(key, before, after);
     parts.rules.changed(key, before, after);
     parts.replicas.changed(key, before, after);
   };
   parts.fresh.registered = [&parts](const core::BrokerRegistration& broker) { parts.replicas.registered(broker); };
   judge.commits = [&parts](const EncodedBatch& batch) {
     if (parts.saved) parts.saved->committed(batch);
+    parts.marks.commits(batch);
     if (!parts.fresh.apply(batch)) return;
     parts.derived.committed();
     parts.rules.committed();
@@ -117,7 +122,7 @@ std::optional<std::string> Workload::why_not_healthy() const {
     }
   }
   if (image.topics().partition_count() > 0) parts_->story.count("V10");
-  return std::nullopt;
+  return parts_->marks.why_not_healthy();
 }
 
 std::int64_t Workload::last_unanswered_ns() const {
