@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "engine/core/marks.h"
 #include "schemas/messages/alter_partition_reassignments_request.h"
 #include "schemas/messages/alter_partition_reassignments_response.h"
 #include "schemas/messages/alter_partition_request.h"
@@ -53,6 +54,7 @@ Outage::Outage(std::uint64_t seed) : prng_(seed), machine_({.bootstrap_features 
     run(id);
   }
   create_topic();
+  if (seed % 3 == 0) configure(of_cluster, core::mark_name(core::demote_mark, partition().leader), "true");
   for (std::uint64_t steps = prng_.below(50); steps > 0; --steps) take_random_step();
   fence_silent_brokers();
   while (partition().has_leader()) {
