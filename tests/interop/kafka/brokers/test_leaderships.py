@@ -1,12 +1,12 @@
 """Who leads when a real broker leaves, returns, and is retired. The steps share one cluster, because brokers start slowly."""
 import collections
 import json
-import shlex
 import subprocess
 import time
 
 from tests.harness.processes import wait_until, write_properties
-from tests.harness.recovery_guide import commands_of, hayward
+from tests.harness.recovery_guide import hayward
+from tests.harness.replicas import Replicas
 from tests.harness.trio import Trio, consume
 
 CHECK_S, STEP = 1, 100
@@ -65,27 +65,21 @@ def leave_and_return_in_steps(trio, crowded):
 
 
 def retire_broker_3(trio, folder):
-    def follow(block):
-        script = commands_of("Retire a broker", block, BROKERS=trio.brokers[2].bootstrap, NODE=3, REMAINING="1,2",
-                             **{name: folder / name for name in ("topics.json", "plan.json")})
-        return [trio.jvm.tool(tool.removeprefix("kafka-").removesuffix(".sh"), *arguments).out
-                for tool, *arguments in map(shlex.split, script.splitlines())][-1]
+    replicas = Replicas(trio.jvm, trio.brokers[2].bootstrap, folder)
 
     def holders(topics):
         return {replica["id"] for partition in partitions(trio, topics) for replica in partition["replicas"]}
 
     for partition in "012":
         kcat(trio, "-P", "-t", PLACED[0], "-p", partition, "-X", "enable.idempotence=true", input=partition)
-    (folder / "topics.json").write_text(json.dumps({"version": 1, "topics": [{"topic": topic} for topic in PLACED]}))
-    (folder / "plan.json").write_text(follow(0).strip().splitlines()[-1])
+    assert "No replica is left on broker 3" in replicas.follow("drain", NODE=3)
     wait_until("the broker has reported its cordon", lambda: any(
         r["data"].get("cordonedLogDirs") for r in trio.records("BrokerRegistrationChangeRecord")), 60, 0.5)
     trio.tool("topics", "--create", "--topic", "new", "--partitions", 3, "--replication-factor", 2)
     assert wait_until("the new topic is known", lambda: holders(["new"]), 60) == {1, 2}
-    follow(1)
-    wait_until(lambda: follow(2), lambda: holders(PLACED) == {1, 2} and follow(2).count("is completed") == 36, 120, 1)
+    assert holders(PLACED) == {1, 2}
     trio.stop(3)
-    follow(3)
+    assert "Broker 3 has no mark" in replicas.follow("unregister", NODE=3)
     status = json.loads(hayward("status", "--json", "--controller", trio.controller.bootstrap).stdout)
     assert [broker["id"] for broker in status["brokers"]] == [1, 2]
     del trio.brokers[3]
