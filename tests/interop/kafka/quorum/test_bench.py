@@ -1,5 +1,5 @@
 """The benches work: each micro bench runs once, the floor server answers a load, failover.py measures each fault, and
-side_by_side.py makes its tables and plots."""
+side_by_side.py makes its tables and plots. drain.py counts and reports correctly."""
 import json
 import os
 import shutil
@@ -9,7 +9,7 @@ import xml.etree.ElementTree
 
 import pytest
 
-from bench import busy, controllers, ratios, side_by_side, svg, watch
+from bench import busy, controllers, drain, ratios, side_by_side, svg, watch
 from tests.harness import processes
 
 MICRO = processes.HAYWARD.parent / "bench/micro"
@@ -142,3 +142,44 @@ def test_a_failing_baseline_does_not_end_the_side_by_side_run(tmp_path):
     assert done.returncode == 1 and "heartbeats, closed loop, baseline: CalledProcessError" in done.stdout
     assert result["times_better"]["floor"]["heartbeats_closed_per_s"]["median"] > 0
     assert "| 1 | no | epoll |" in done.stdout
+
+
+def test_the_drain_bench_counts_only_new_replicas_as_copies():
+    before, after = {0: [1, 4], 1: [1, 2], 2: [4, 3]}, {0: [1, 2], 1: [2, 1], 2: [1, 2]}
+    assert drain.copied_bytes(before, after, {0: 1, 1: 10, 2: 100}) == 201
+
+
+def test_the_drain_bench_reads_the_duration_and_the_throttles_from_the_log():
+    def change(timestamp, **data):
+        return {"type": "PartitionChangeRecord", "timestamp": timestamp, "data": data}
+
+    def config(resource, name, value):
+        return {"type": "ConfigRecord", "timestamp": 0, "data": {"resourceName": resource, "name": name, "value": value}}
+
+    rate = "follower.replication.throttled.rate"
+    records = [config("1", rate, "5"), config("", rate, "5"), config("", "hayward.drain.4", "true"), change(1000, replicas=[1, 2, 4]),
+               change(3500, replicas=[1, 2]), change(9000, leader=2), config("1", rate, None)]
+    assert drain.move_seconds(records) == 2.5
+    assert drain.throttles_left(records) == [f"cluster: {rate}"]
+
+
+def test_the_drain_bench_does_not_miss_a_record_that_still_waits():
+    output = "a warning\nack 0 990 7000\nack 1 1000 5\nack 3 1020 8\nack 4 1030 9000\nfailed 2 1010 60"
+    assert drain.waits_between(output, 1000, 1030) is None
+    assert drain.waits_between(output + "00\n", 1000, 1030) == drain.Waits(sends=3, failed=1, longest_ms=6000, p99_ms=6000)
+
+
+def test_the_drain_report_has_a_row_for_each_method(tmp_path):
+    """In the long form, the bench also runs with real brokers."""
+    trials = [drain.Trial(96_000_000, seconds, 20, left, drain.Waits(900, 1, longest_ms, 50))
+              for seconds, left, longest_ms in ((9, [], 100), (14, ["a", "b"], 900), (10, [], 200))]
+    assert drain.markdown({"kafka": trials, "none": [drain.Trial(0, 0, 10, [], drain.Waits(900, 0, 20, 10))]}, "").splitlines()[-2:] == [
+        "| Kafka's tool | 3 | 96 | 10.0 (9.0 to 14.0) | 0.20 (0.10 to 0.90) | 0.05 | 3 | 2 |",
+        "| no move | 1 | 0 | - | 0.02 | 0.01 | 0 | 0 |"]
+    if processes.LONG:
+        done = subprocess.run([processes.ROOT / "bench/drain.py", "--repeats", "1", "--partitions", "12", "--partition-mb", "0.5",
+                               "--idle-seconds", "1", "--out", tmp_path / "drain"], capture_output=True, text=True, timeout=600)
+        assert done.returncode == 0, done.stdout + done.stderr
+        copied = {method: found[0]["copied_bytes"] for method, found in json.loads((tmp_path / "drain.json").read_text())["methods"].items()}
+        assert copied["none"] == 0 and copied["hayward"] == pytest.approx(6 * 500_000, rel=0.01)
+        assert min(copied["kafka"], copied["kafka_throttled"]) > 0.99 * copied["hayward"]
