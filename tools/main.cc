@@ -1,5 +1,7 @@
 // The program `hayward`: finds the command on the command line, runs it and returns its exit code.
 // Owner: tools. Runs on the main thread.
+#include <fcntl.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
@@ -96,6 +98,10 @@ int run_as_java(const std::vector<std::string>& words) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  // If the caller has closed a standard stream, the next socket or file would take its number, and receive our text.
+  for (int stream = 0; stream < 3; ++stream) {
+    if (::fcntl(stream, F_GETFD) < 0 && ::open("/dev/null", O_RDWR) < 0) break;
+  }
   const std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
   const std::string called = argc > 0 ? argv[0] : "hayward";
   if (called == "java" || called.ends_with("/java")) end_process(run_as_java(arguments));

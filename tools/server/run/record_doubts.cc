@@ -97,7 +97,7 @@ bool follows(const config::Key& key, bool prefixed, bool for_this_node) {
 }
 
 bool is_mark(std::string_view name) {
-  return name == core::moving_mark || core::marked_broker(core::drain_mark, name) ||
+  return name.starts_with(core::moving_mark) || core::marked_broker(core::drain_mark, name) ||
          core::marked_broker(core::demote_mark, name);
 }
 

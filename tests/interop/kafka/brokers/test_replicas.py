@@ -82,6 +82,8 @@ def refuse_what_cannot_be_met(replicas, brokers):
     assert run("replicas", "drain", 3, "--max-disk-percent", 100, "--bootstrap-server", brokers.bootstrap).returncode == 2  # not confirmed
     plan = replicas.json("drain 3 --dry-run")["plan"]
     assert plan["partitions"] == 6 and 4 * PARTITION_BYTES <= plan["bytes"] < 5 * PARTITION_BYTES
+    closed = subprocess.run(["sh", "-c", 'exec "$@" >&-', "sh", HAYWARD, *replicas.arguments("drain 3 --dry-run")], timeout=120)
+    assert closed.returncode == 0  # the plan is not written into a connection
     assert brokers.replicas() == before and brokers.configs() == []
 
 
