@@ -173,7 +173,8 @@ def test_every_command_that_a_message_names_exists():
     sources = [path for folder in ("engine", "log", "net", "tools") for path in (ROOT / folder).rglob("*.cc")]
     for path in sources:
         code = re.sub(r'^\s*//.*|R"\(.*?\)";', "", path.read_text(), flags=re.M)
-        for line in re.findall(r'(?:`|run: )(hayward [a-z][^`"]*)', code) + ["hayward " + name for name in re.findall(r'advise\("(.*?)"', code)]:
+        prefix = "hayward replicas " if path.parent.name == "replicas" else "hayward "
+        for line in re.findall(r'(?:`|run: )(hayward [a-z][^`"]*)', code) + [prefix + name for name in re.findall(r'advise\("(.*?)"', code)]:
             command = max((name for name in helps if f"{line} ".startswith(f"{name} ")), key=len)
             assert command != "hayward" and all(flag in helps[command] for flag in re.findall(r" (--?[a-z-]+)", line)), f"{path}: {line}"
         if path.parent.name in ("check", "client", "commands", "explain", "quorum", "status") and "server" not in path.relative_to(ROOT).parts:
