@@ -71,6 +71,8 @@ def open_decisions(files, gone):
         if path.endswith(".inc"):
             found += [f"{path}: replace `{tables.UNDECIDED}`: {row}" for row in text.splitlines() if tables.UNDECIDED in row]
             continue
+        if path.startswith("schemas/broker_messages/"):  # only brokers serve these
+            continue
         table = json.loads(text)
         name = schemas.snake(table["name"])
         if table["type"] == "request" and name not in UNSERVED and f"ApiKey::{name.removesuffix('_request')}," not in served:
