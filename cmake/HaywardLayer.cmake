@@ -22,9 +22,11 @@ if(HAYWARD_MUTANTS)
   include("${PROJECT_SOURCE_DIR}/tests/mutants/Mutants.cmake")
 endif()
 if(HAYWARD_FUZZ)
-  # The fuzzers need the code coverage of the libraries, but not that of the programs.
-  target_compile_options(hayward_flags INTERFACE
-    $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,STATIC_LIBRARY>:-fsanitize=fuzzer-no-link>)
+  # The fuzzers need the code coverage of the product's libraries, but not that of the programs or of the code in tests/. All files get
+  # the first option, because a precompiled header is only valid with the same sanitizers.
+  set(HAYWARD_NO_COVERAGE -fno-sanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table,stack-depth)
+  target_compile_options(hayward_flags INTERFACE -fsanitize=fuzzer-no-link
+    "$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:${HAYWARD_NO_COVERAGE}>")
 endif()
 
 # hayward_group_sources(TARGET FILE...): compiles several files as one translation unit. This is about eight times
@@ -59,45 +61,58 @@ else()
   set(HAYWARD_RUNS_RARELY $<$<CONFIG:Release>:-O1>)
 endif()
 
-# g++ inlines too little at -O2 in the code that runs for each partition. clang's precompiled headers allow no further set of options.
+# g++ inlines too little at -O2 in the code that runs for each partition.
 if(NOT HAYWARD_SANITIZE)
   set(HAYWARD_RUNS_PER_PARTITION $<$<AND:$<CONFIG:Release>,$<CXX_COMPILER_ID:GNU>>:-O3>)
 endif()
 
-# clang needs much of its time for the headers of the standard library, so they are compiled only once.
-# A precompiled header is only valid for files with the same compiler options, so there is one for each of the three
-# sets of options.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  file(CONFIGURE OUTPUT standard_headers.cc CONTENT "")
-  foreach(kind any pure rare)
-    add_library(hayward_headers_${kind} STATIC "${CMAKE_CURRENT_BINARY_DIR}/standard_headers.cc")
-    target_link_libraries(hayward_headers_${kind} PRIVATE hayward_flags)
-    target_precompile_headers(hayward_headers_${kind} PRIVATE <algorithm> <array> <deque> <expected> <functional> <map> <memory>
-      <optional> <ranges> <set> <span> <string> <unordered_map> <variant> <vector>)
-  endforeach()
-  target_compile_options(hayward_headers_pure PRIVATE -fno-exceptions -fno-rtti)
-  target_compile_options(hayward_headers_rare PRIVATE ${HAYWARD_RUNS_RARELY})
-endif()
+# hayward_headers(KIND HEADERS header... [OPTIONS option...] [LINKS lib...]): a precompiled header. It is only valid for files with
+# the same compiler options, so KIND names both the header and these options.
+file(CONFIGURE OUTPUT standard_headers.cc CONTENT "")
+function(hayward_headers kind)
+  cmake_parse_arguments(arg "" "" "HEADERS;OPTIONS;LINKS" ${ARGN})
+  set(target hayward_headers_${kind})
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL "${PROJECT_BINARY_DIR}/standard_headers.cc")
+  target_link_libraries(${target} PRIVATE hayward_flags ${arg_LINKS})
+  target_compile_options(${target} PRIVATE ${arg_OPTIONS})
+  target_precompile_headers(${target} PRIVATE ${arg_HEADERS})
+  set_target_properties(${target} PROPERTIES HAYWARD_OPTIONS "${arg_OPTIONS}")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # a copy from the cache could name the folder of another clone
+    set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  endif()
+endfunction()
 
-# hayward_library(NAME [PURE] [RUNS_RARELY] [DIRS dir...] [LINKS lib...]): a static library of all *.cc files
-# in DIRS. PURE: without exceptions and RTTI. RUNS_RARELY: with less optimization.
+# hayward_compile_as(TARGET KIND): compiles a target with the options and the precompiled header of KIND.
+function(hayward_compile_as target kind)
+  get_target_property(options hayward_headers_${kind} HAYWARD_OPTIONS)
+  target_compile_options(${target} PRIVATE ${options})
+  target_precompile_headers(${target} REUSE_FROM hayward_headers_${kind})
+endfunction()
+
+# The compilers need much of their time for the headers of the standard library, so these are compiled only once for each set of options.
+set(HAYWARD_STANDARD_HEADERS <algorithm> <array> <deque> <expected> <functional> <map> <memory> <optional> <ranges> <set> <span> <string>
+  <unordered_map> <variant> <vector>)
+hayward_headers(any HEADERS ${HAYWARD_STANDARD_HEADERS} <chrono> <mutex> <thread>)
+hayward_headers(rare HEADERS ${HAYWARD_STANDARD_HEADERS} <chrono> <filesystem> <mutex> <thread> OPTIONS ${HAYWARD_RUNS_RARELY})
+hayward_headers(pure HEADERS ${HAYWARD_STANDARD_HEADERS} OPTIONS -fno-exceptions -fno-rtti)
+hayward_headers(per_partition HEADERS ${HAYWARD_STANDARD_HEADERS} OPTIONS -fno-exceptions -fno-rtti ${HAYWARD_RUNS_PER_PARTITION})
+
+# hayward_library(NAME [PURE | RUNS_PER_PARTITION | RUNS_RARELY] [DIRS dir...] [LINKS lib...]): a static library of all *.cc files
+# in DIRS. PURE: without exceptions and RTTI. RUNS_PER_PARTITION: pure, with more optimization. RUNS_RARELY: with less optimization.
 function(hayward_library name)
-  cmake_parse_arguments(arg "PURE;RUNS_RARELY" "" "LINKS;DIRS" ${ARGN})
+  cmake_parse_arguments(arg "PURE;RUNS_PER_PARTITION;RUNS_RARELY" "" "LINKS;DIRS" ${ARGN})
   hayward_sources(sources ${arg_DIRS})
   add_library(${name} STATIC ${sources})
   hayward_group_sources(${name} ${sources})
   set_target_properties(${name} PROPERTIES LINKER_LANGUAGE CXX)
   target_link_libraries(${name} PUBLIC hayward_flags ${arg_LINKS})
-  set(kind any)
   if(arg_PURE)
-    set(kind pure)
-    target_compile_options(${name} PRIVATE -fno-exceptions -fno-rtti)
-  endif()
-  if(arg_RUNS_RARELY)
-    set(kind rare)
-    target_compile_options(${name} PRIVATE ${HAYWARD_RUNS_RARELY})
-  endif()
-  if(TARGET hayward_headers_${kind})
-    target_precompile_headers(${name} REUSE_FROM hayward_headers_${kind})
+    hayward_compile_as(${name} pure)
+  elseif(arg_RUNS_PER_PARTITION)
+    hayward_compile_as(${name} per_partition)
+  elseif(arg_RUNS_RARELY)
+    hayward_compile_as(${name} rare)
+  else()
+    hayward_compile_as(${name} any)
   endif()
 endfunction()

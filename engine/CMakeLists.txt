@@ -11,8 +11,7 @@ hayward_library(hayward_patterns PURE DIRS base/patterns LINKS hayward_base ${PC
 
 # The core, from the lowest layer to the highest. tests/tidy checks the includes against the same order.
 hayward_library(hayward_events PURE DIRS core LINKS hayward_base)
-hayward_library(hayward_image PURE DIRS core/image LINKS hayward_events hayward_messages hayward_records hayward_batch)
-target_compile_options(hayward_image PRIVATE ${HAYWARD_RUNS_PER_PARTITION})
+hayward_library(hayward_image RUNS_PER_PARTITION DIRS core/image LINKS hayward_events hayward_messages hayward_records hayward_batch)
 hayward_library(hayward_authorizer PURE DIRS core/authorizer LINKS hayward_image)
 hayward_library(hayward_raft PURE DIRS core/raft core/raft/state core/raft/roles core/raft/requests core/raft/voters
   core/raft/guards LINKS hayward_image)

@@ -11,6 +11,10 @@ if(HAYWARD_LLD)
   add_link_options(-fuse-ld=lld "-B${folder}")
 endif()
 
+add_compile_options(${HAYWARD_NO_COVERAGE})
+hayward_headers(test HEADERS ${HAYWARD_STANDARD_HEADERS} <gtest/gtest.h> LINKS GTest::gtest)
+set(HAYWARD_TEST_HEADERS test)
+
 # hayward_register_test(NAME): makes a GoogleTest program known to ctest and to tests/runner. The runner reads the sources, so that
 # it builds only the programs with the selected tests.
 function(hayward_register_test name)
@@ -28,15 +32,17 @@ function(hayward_test name)
   add_executable(${name} ${sources})
   hayward_group_sources(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${arg_LINKS} GTest::gtest GTest::gtest_main)
-  if(HAYWARD_TEST_HEADERS)
-    target_precompile_headers(${name} REUSE_FROM ${HAYWARD_TEST_HEADERS})
-  endif()
+  hayward_compile_as(${name} ${HAYWARD_TEST_HEADERS})
   hayward_register_test(${name})
   if(arg_BOTH_BACKENDS)
     add_test(NAME ${name}_epoll COMMAND ${name})
     set_tests_properties(${name}_epoll PROPERTIES ENVIRONMENT HAYWARD_TEST_BACKEND=epoll)
   endif()
 endfunction()
+
+add_library(hayward_source_folder STATIC source_folder.cc)
+target_link_libraries(hayward_source_folder PUBLIC hayward_flags)
+target_compile_definitions(hayward_source_folder PRIVATE HAYWARD_SOURCE="${PROJECT_SOURCE_DIR}")
 
 # A simulated host for one Node. Unit tests and fuzzers use it.
 hayward_library(hayward_node_machine DIRS node_machine LINKS hayward_core)

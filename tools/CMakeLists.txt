@@ -39,7 +39,7 @@ hayward_library(hayward_recovery RUNS_RARELY DIRS recovery explain
 hayward_library(hayward_check RUNS_RARELY DIRS check LINKS hayward_recovery hayward_server)
 # The base class of this port is compiled without type information.
 set_source_files_properties(check/dry_run_port.cc PROPERTIES COMPILE_OPTIONS -fno-rtti SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
-hayward_library(hayward_launcher RUNS_RARELY DIRS launcher LINKS hayward_config hayward_log)
+hayward_library(hayward_launcher RUNS_RARELY DIRS launcher LINKS hayward_config hayward_log fmt::fmt)
 hayward_library(hayward_status RUNS_RARELY DIRS status LINKS hayward_recovery)
 hayward_library(hayward_planner DIRS replicas/plan LINKS hayward_base fmt::fmt)
 hayward_library(hayward_replicas RUNS_RARELY DIRS replicas LINKS hayward_planner)
@@ -52,7 +52,7 @@ hayward_group_sources(hayward ${commands})
 target_link_libraries(hayward PRIVATE
   hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect hayward_recovery fmt::fmt CLI11::CLI11
   hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
-target_compile_options(hayward PRIVATE ${HAYWARD_RUNS_RARELY})
+hayward_compile_as(hayward rare)
 set_target_properties(hayward PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 
 # `cmake --install build --prefix DIR` installs the program and the documentation.

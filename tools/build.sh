@@ -10,4 +10,4 @@ fi
 tools/install_dependencies.sh "${1:-build}"
 [ -z "${HAYWARD_BUILD:-}" ] || exit 0
 [ -f build/build.ninja ] || cmake --preset release -DHAYWARD_TESTS=OFF
-CCACHE_DEPEND=1 cmake --build build --target hayward  # CCACHE_DEPEND: ccache runs the preprocessor once, not twice
+cmake --build build --target hayward

@@ -14,6 +14,7 @@
 #include "tests/hostile/plan.h"
 #include "tests/hostile/slowness.h"
 #include "tests/hostile/trial.h"
+#include "tests/source_folder.h"
 
 namespace hayward::hostile {
 namespace {
@@ -47,7 +48,7 @@ class Run {
  public:
   explicit Run(const Options& options)
       : options_(options),
-        catalogue_(HAYWARD_SOURCE),
+        catalogue_(source_folder()),
         plan_(catalogue_, options.choice),
         subject_(catalogue_),
         placeholders_(subject_.placeholders()) {

@@ -8,8 +8,6 @@ from tests.runner.selection import LONG, QUICK
 
 FUZZ_BYTES = 100_000  # maximum size of a fuzzer's input: room for three of the longest strings in Kafka's protocol (32,767 bytes)
 HOSTILE = "hostile_requests"
-# For ccache: preprocess each file once, not twice, and accept precompiled headers.
-CCACHE = {"CCACHE_DEPEND": "1", "CCACHE_SLOPPINESS": "pch_defines,time_macros"}
 NINJA_PROGRESS = r"^(\[\d+/\d+\]|--) .*\n"
 
 
@@ -113,7 +111,7 @@ class Plan:
 
 
 def configure(job, preset, *options):
-    return runs_cmake(job, "--preset", preset, "-DHAYWARD_TESTS=ON", "-DCMAKE_COMPILE_WARNING_AS_ERROR=ON", *options)
+    return runs_cmake(job, "--preset", preset, "-DHAYWARD_TESTS=ON", *options)
 
 
 def build(job, folder, targets):
@@ -122,6 +120,6 @@ def build(job, folder, targets):
 
 def runs_cmake(job, *arguments):
     job.noise = NINJA_PROGRESS
-    if job.run(["cmake", *arguments], 7200, **CCACHE) != 0:
+    if job.run(["cmake", *arguments], 7200) != 0:
         job.fail(None, "does not build")
     return not job.failures

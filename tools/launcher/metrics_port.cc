@@ -1,6 +1,8 @@
 // See metrics_port.h.
 #include "tools/launcher/metrics_port.h"
 
+#include <fmt/format.h>
+
 #include "tools/server/config/jmx_exporter.h"
 #include "tools/server/config/settings.h"
 #include "tools/server/process/report_error.h"
@@ -22,7 +24,7 @@ WantedAddress address_of_reporter(const config::Settings& settings) {
   if (!settings.given(reporter_listener)) return ":8080";  // the reporter's default
   const std::string url = settings.text(reporter_listener);
   if (url.starts_with(scheme)) return url.substr(scheme.size());
-  return std::unexpected(std::string(reporter_listener) + " does not begin with http://");
+  return std::unexpected(fmt::format("{} does not begin with http://", reporter_listener));
 }
 
 // The server's notes name each exporter whose port stays closed.

@@ -11,4 +11,4 @@ add_custom_command(OUTPUT ${files} COMMENT "Generating tools/record_json"
   DEPENDS record_json_generator ${tables} ${field_types})
 add_library(hayward_record_json STATIC ${files})
 target_link_libraries(hayward_record_json PUBLIC hayward_base hayward_records)
-target_compile_options(hayward_record_json PRIVATE ${HAYWARD_RUNS_RARELY})
+hayward_compile_as(hayward_record_json rare)

@@ -13,6 +13,7 @@
 #include "engine/core/snapshots/snapshot_writer.h"
 #include "schemas/batch/batch_reader.h"
 #include "tests/hostile/message.h"
+#include "tests/source_folder.h"
 #include "tools/record_json/record_json.h"
 
 namespace hayward::core {
@@ -152,7 +153,7 @@ struct Shown {
 class EveryField : public ::testing::Test {
  protected:
   EveryField() {
-    const std::string source = HAYWARD_SOURCE "/schemas/";
+    const std::string source = source_folder() + "/schemas/";
     const generator::FieldTypes field_types = generator::load_field_types(source + "field_types.json");
     for (const auto& file : std::filesystem::directory_iterator(source + "records")) {
       if (file.path().extension() != ".json") continue;

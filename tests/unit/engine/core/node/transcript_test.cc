@@ -7,12 +7,13 @@
 #include <fstream>
 #include <sstream>
 
+#include "tests/source_folder.h"
 #include "tests/unit/engine/core/node/script.h"
 
 namespace hayward::core {
 namespace {
 
-std::filesystem::path folder() { return HAYWARD_TESTDATA; }
+std::filesystem::path folder() { return source_folder() + "/tests/unit/engine/core/node/testdata"; }
 
 std::string text_of(const std::filesystem::path& file) {
   std::ifstream in(file);

@@ -1,2 +1,1 @@
-hayward_test(test_key_store LINKS hayward_key_store hayward_certificates)
-target_compile_definitions(test_key_store PRIVATE HAYWARD_TESTDATA="${CMAKE_CURRENT_SOURCE_DIR}/testdata")
+hayward_test(test_key_store LINKS hayward_key_store hayward_certificates hayward_source_folder)

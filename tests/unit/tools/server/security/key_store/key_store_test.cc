@@ -9,6 +9,7 @@
 
 #include "net/tls/subject_name.h"
 #include "tests/certificates/certificates.h"
+#include "tests/source_folder.h"
 #include "tools/server/security/key_store/identity.h"
 #include "tools/server/security/key_store/jks.h"
 #include "tools/server/security/key_store/pem.h"
@@ -17,8 +18,9 @@
 namespace hayward::key_store {
 namespace {
 
+std::string testdata() { return source_folder() + "/tests/unit/tools/server/security/key_store/testdata"; }
 std::string read(const std::string& name) {
-  std::ifstream file(HAYWARD_TESTDATA "/" + name, std::ios::binary);
+  std::ifstream file(testdata() + "/" + name, std::ios::binary);
   return std::string(std::istreambuf_iterator<char>(file), {});
 }
 Bytes bytes_of(const std::string& text) { return std::as_bytes(std::span(text)); }
@@ -122,10 +124,10 @@ TEST(Identity, TheKeyStoreFormatIsDetectedFromTheContent) {
   config::TlsSettings settings;
   settings.key_store.emplace();
   settings.key_store->type = "JKS";
-  settings.key_store->location = HAYWARD_TESTDATA "/key.p12";
+  settings.key_store->location = testdata() + "/key.p12";
   settings.key_store->password = config::Secret("secret");
   settings.trust_store.type = "PKCS12";
-  settings.trust_store.location = HAYWARD_TESTDATA "/trust.jks";
+  settings.trust_store.location = testdata() + "/trust.jks";
   const auto identity = load_identity(settings);
   ASSERT_TRUE(identity) << identity.error();
   EXPECT_EQ(identity->trusted.size(), 1u);
@@ -137,7 +139,7 @@ TEST(Identity, TheKeyStoreFormatIsDetectedFromTheContent) {
 TEST(LoadIdentity, ADirectoryInPlaceOfAFileIsAnError) {
   config::TlsSettings settings;
   settings.trust_store.type = "PEM";
-  settings.trust_store.location = HAYWARD_TESTDATA;
+  settings.trust_store.location = testdata();
   const auto identity = load_identity(settings);
   ASSERT_FALSE(identity.has_value());
   EXPECT_NE(identity.error().find("the file cannot be read"), std::string::npos) << identity.error();

@@ -1,0 +1,24 @@
+# Compiles through ccache if it is installed. Its settings are part of each command, so that all ways to build share one cache.
+find_program(CCACHE ccache)
+if(NOT CCACHE OR DEFINED CMAKE_CXX_COMPILER_LAUNCHER)
+  return()
+endif()
+
+# ccache needs these to accept precompiled headers, also one that was written a moment ago.
+set(ccache_settings CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime)
+
+# A clone in another folder finds the same entries only if no path of the clone reaches a hash or an object file. Debuggers need
+# these paths, so the other build types keep them. The grouped files include their parts by absolute paths, which ccache can only
+# remove from the preprocessor's output. So its depend mode must stay off.
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  list(APPEND ccache_settings "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1)
+  add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # clang writes absolute paths into a precompiled header. In this spelling, ccache ignores that file. It still notices each
+    # change, because clang's preprocessor prints the headers from which the file was made.
+    set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang=-include-pch -Xclang=<PCH_FILE>)
+    list(APPEND ccache_settings "CCACHE_IGNOREOPTIONS=-Xclang=*")
+  endif()
+endif()
+
+set(CMAKE_CXX_COMPILER_LAUNCHER env ${ccache_settings} "${CCACHE}")
