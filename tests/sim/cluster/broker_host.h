@@ -1,5 +1,5 @@
 // A machine with a model broker, which finds the active controller and talks to it over the simulated network.
-// Owner: ClusterWorld.
+// Owner: SimCluster.
 #pragma once
 
 #include <array>

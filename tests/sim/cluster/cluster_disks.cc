@@ -68,7 +68,7 @@ void ClusterWorld::spoil_disk(Machine& machine, Fault kind) {
     machine.disk() = backup->second;
   } else {
     machine.empty_disk();
-    if (setting_.dynamic) machine.format(first_voters());
+    if (setting_.dynamic) machine.format(voter_set(ids_up_to(setting_.voters)));
   }
 }
 
@@ -107,7 +107,6 @@ void ClusterWorld::note_faults(Machine& machine) {
   if (machine.disk_errors() > 0) story_.count("S4");
   story_.count("full mailbox between shards", machine.full_mailboxes());
   for (SimPort* port : machine.ports()) {
-    trace_.add(port->trace());
     count_ring_faults(port->counts());
   }
 }

@@ -17,12 +17,6 @@ constexpr std::int64_t election_timeout_ms = 1000;
 
 }  // namespace
 
-void ClusterWorld::plan(std::int64_t after_ms, std::function<void()> action) {
-  plan_.emplace(clock_.now_ns() + after_ms * ms, std::move(action));
-}
-
-Machine& ClusterWorld::any_machine() { return *machines_[prng_.below(machines_.size())]; }
-
 void ClusterWorld::make_fault() {
   if (healing_) return;
   auto kind = static_cast<Fault>(prng_.below(fault_kinds));
@@ -260,11 +254,9 @@ void ClusterWorld::disturb_broker(Fault kind) {
 // Starts a second broker with the id of an existing one. The controller must not register it while the first one is
 // alive (invariant L7).
 void ClusterWorld::start_broker_with_same_id() {
-  constexpr Host twin_host = 40;
-  std::vector<Host> hosts;
-  for (const auto& machine : machines_) hosts.push_back(static_cast<Host>(machine->id()));
+  constexpr int twin_number = 20;
   const ModelBroker::Options& broker = brokers_[prng_.below(brokers_.size())]->broker().options();
-  twin_ = std::make_unique<BrokerHost>(clock_, network_, no_disk_, twin_host, broker, hosts, prng_.next());
+  twin_ = make_broker(twin_number, broker);
   twin_->start();
   plan(pick(500, 15'000), [this] { end_broker_with_same_id(); });
 }

@@ -77,11 +77,8 @@ std::optional<std::string> ClusterWorld::check_that_cluster_stays_healthy() {
   const std::uint64_t acknowledged = client_->acknowledged();
   std::optional<std::string> untidy = find_leaked_resource();
   while (clock_.now_ns() < end_ns) {
-    const std::int64_t next_check_ns = clock_.now_ns() + 50 * ms;
-    while (clock_.now_ns() < next_check_ns) {
-      step(next_check_ns);
-      if (const auto violation = judge_.violation()) return violation;
-    }
+    run_for(50);
+    if (has_failed()) return judge_.violation();
     if (untidy) untidy = find_leaked_resource();
   }
   if (untidy) return untidy;

@@ -88,7 +88,8 @@ void ClusterWorld::replace_by_other_cluster(Machine& machine) {
   }
   network_.cut(client_->host(), static_cast<Host>(machine.id()));
   if (workload_) network_.cut(operator_host, static_cast<Host>(machine.id()));
-  other_cluster_ = std::make_unique<OtherCluster>(clock_, network_, std::move(config), prng_.next());
+  other_cluster_ = make_controller(std::move(config), unwatched, 1);
+  other_cluster_->start({});
 }
 
 void ClusterWorld::end_other_cluster() {

@@ -5,39 +5,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "schemas/records/feature_level_record.h"
-#include "schemas/records/frame.h"
 #include "tests/sim/cluster/tiny_limits.h"
 #include "tests/sim/log/tiny_log_limits.h"
-#include "tests/sim/quorum/network.h"
 
 namespace hayward::sim {
 namespace {
 
-constexpr std::string_view cluster_id = "kVZkUoYoQ2q1n0xq1m0Pxw";
 constexpr std::int32_t fetch_timeout_ms = 2000;
-constexpr Host first_broker_host = 20;
 constexpr Host client_host = 50;
 constexpr Host stranger_host = 52;
-
-core::Endpoint endpoint_of(Id id) {
-  return {"CONTROLLER", std::string(host_prefix) + std::to_string(id), Machine::tcp_port, 0};
-}
-
-std::vector<Id> ids_up_to(int count) {
-  std::vector<Id> ids;
-  for (Id id = 1; id <= count; ++id) ids.push_back(id);
-  return ids;
-}
-
-std::vector<core::Voter> voters_up_to(int count, bool with_directories) {
-  std::vector<core::Voter> voters;
-  for (const Id id : ids_up_to(count)) {
-    const DirectoryId directory = with_directories ? directory_of(id) : DirectoryId{};
-    voters.push_back({NodeId{id}, directory, {endpoint_of(id)}, 0, 1});
-  }
-  return voters;
-}
 
 }  // namespace
 
@@ -84,10 +60,8 @@ ClusterWorld::Setting ClusterWorld::choose(Prng& prng, const Options& options) {
 }
 
 ClusterWorld::ClusterWorld(const Options& options)
-    : options_(options),
-      prng_(options.seed),
-      network_(clock_, prng_.next()),
-      story_(clock_, options.tell),
+    : SimCluster(options.seed, options.tell),
+      options_(options),
       setting_(choose(prng_, options)),
       judge_(clock_, story_, ids_up_to(setting_.voters), fetch_timeout_ms * ms, setting_.session_ms * ms) {
   judge_.voted = [this](Machine& machine) { voted(machine); };
@@ -100,16 +74,9 @@ ClusterWorld::ClusterWorld(const Options& options)
 }
 
 core::NodeConfig ClusterWorld::config_of(Id id) const {
-  core::NodeConfig config;
+  const std::vector<Id> quorum = ids_up_to(setting_.voters + (setting_.dynamic ? 1 : 0));
+  core::NodeConfig config = controller_config(id, quorum, setting_.dynamic, setting_.metadata_version);
   choose_limits(options_.seed, is_busy() ? 5 : 2, config);
-  config.node_id = NodeId{id};
-  config.cluster_id = cluster_id;
-  config.directory_id = directory_of(id);
-  config.advertised = {endpoint_of(id)};
-  if (!setting_.dynamic) config.static_voters = voters_up_to(setting_.voters, false);
-  if (setting_.dynamic) {
-    for (const Id server : ids_up_to(setting_.voters + 1)) config.bootstrap_servers.push_back(endpoint_of(server));
-  }
   config.fetch_timeout_ms = fetch_timeout_ms;
   config.fast_failover = options_.fast_failover;
   config.broker_session_timeout_ms = setting_.session_ms;
@@ -124,19 +91,11 @@ core::NodeConfig ClusterWorld::config_of(Id id) const {
   if (config.snapshot_bytes < config.fetch_snapshot_max_bytes)
     config.fetch_snapshot_max_bytes = 200;  // so that a snapshot needs several requests
   if (setting_.small_fetches) config.fetch_max_bytes = 300;
-  records::FeatureLevelRecord level;
-  level.name = "metadata.version";
-  level.feature_level = setting_.metadata_version;
-  records::append_frame(config.bootstrap_records.emplace_back(), level, 0);
-  config.bootstrap_source = "bootstrap.checkpoint";
   if (is_busy()) configure_for_workload(options_.seed, options_.work, setting_.metadata_version, config);
   return config;
 }
 
-std::vector<core::Voter> ClusterWorld::first_voters() const { return voters_up_to(setting_.voters, true); }
-
 void ClusterWorld::build() {
-  std::vector<Host> hosts;
   for (const Id id : ids_up_to(setting_.voters + (setting_.changing ? 1 : 0))) {
     log::LogOptions logs;
     choose_log_limits(options_.seed, logs, is_busy() ? 5 : 2);
@@ -146,16 +105,11 @@ void ClusterWorld::build() {
       logs.retention_bytes = 10'000;
       logs.clean_interval_ms = 3000;
     }
-    machines_.push_back(
-        std::make_unique<Machine>(clock_, network_, config_of(id), logs, setting_.shards, prng_.next(), judge_));
-    if (setting_.dynamic) machines_.back()->format(first_voters());
-    hosts.push_back(static_cast<Host>(id));
+    Machine& machine = add_controller(config_of(id), judge_, setting_.shards, logs);
+    if (setting_.dynamic) machine.format(voter_set(ids_up_to(setting_.voters)));
   }
   for (int i = 1; i <= setting_.brokers; ++i) {
-    ModelBroker::Options broker;
-    broker.id = NodeId{100 + i};
-    broker.cluster_id = cluster_id;
-    broker.dirs = {DirectoryId{Uuid{3, 1000 + static_cast<std::uint64_t>(i)}}};
+    ModelBroker::Options broker = broker_options(i);
     if (is_busy()) broker.dirs.push_back(DirectoryId{Uuid{3, 2000 + static_cast<std::uint64_t>(i)}});
     broker.expands_isrs = !is_busy();
     broker.heartbeat_interval_ms = setting_.heartbeat_ms;
@@ -164,13 +118,12 @@ void ClusterWorld::build() {
     if (prng_.chance(1, 2))
       broker.misbehaviour = {
           .wrong_epoch = 30, .lower_offset = 50, .offset_beyond = 10, .late_duplicate = 100, .fenced_member = 300};
-    brokers_.push_back(std::make_unique<BrokerHost>(
-        clock_, network_, no_disk_, static_cast<Host>(first_broker_host + i), broker, hosts, prng_.next()));
+    add_broker(i, broker);
   }
+  const std::vector<Host> hosts = controller_hosts();
   client_ = std::make_unique<TopicClient>(clock_, network_, no_disk_, client_host, hosts, prng_.next(), judge_, story_);
   client_->meets_rules = options_.work == Work::topic_rules;
-  operator_port_ = std::make_unique<SimPort>(clock_, no_disk_, prng_.next());
-  operator_port_->attach(network_, operator_host, {.recv_buffers = 0, .recv_buffer_bytes = 0});
+  operator_port_ = make_client_port(operator_host);
   operator_ = std::make_unique<Connections>(
       *operator_port_, hosts, prng_.next(),
       Connections::Events{.received = [this](auto connection, Bytes) { operator_->close(connection); },
@@ -182,25 +135,11 @@ void ClusterWorld::build() {
                                            options_.work, prng_.next(), judge_, story_);
     if (!options_.save_to.empty()) workload_->save_to(options_.save_to);
   }
-  list_processes();
-}
-
-void ClusterWorld::list_processes() {
-  const auto add = [this](auto& process, auto run) {
-    processes_.push_back(
-        {[&process] { return process ? process->next_due_ns() : SimPort::never; }, [&process, run] { run(*process); }});
-  };
-  for (const auto& machine : machines_) add(machine, [this](Machine& each) { run_machine(each); });
-  for (const auto& broker : brokers_) add(broker, [this](BrokerHost& each) { run_broker(each); });
-  add(twin_, [this](BrokerHost& twin) { run_broker(twin); });
-  add(other_cluster_, [](OtherCluster& other) { other.run(); });
-  add(client_, [](TopicClient& client) { client.run(); });
-  add(stranger_, [](Stranger& stranger) { stranger.run(); });
-  add(operator_port_, [](SimPort& port) { port.run_once(false); });
-}
-
-std::int64_t ClusterWorld::pick(std::int64_t low, std::int64_t high) {
-  return low + static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(high - low + 1)));
+  add_process(twin_);
+  add_process(other_cluster_);
+  add_process(client_);
+  add_process(stranger_);
+  add_process(operator_port_);
 }
 
 // --- the processes
@@ -235,9 +174,8 @@ void ClusterWorld::end(Machine& machine, Machine::Loss loss, std::int64_t restar
   });
 }
 
-void ClusterWorld::run_machine(Machine& machine) {
-  const Machine::Outcome outcome = machine.run();
-  if (outcome == Machine::Outcome::running) return;
+void ClusterWorld::controller_ended(Machine& machine, Machine::Outcome outcome) {
+  if (&machine == other_cluster_.get()) return machine.end(Machine::Loss::process);
   if (outcome == Machine::Outcome::failed) {
     if (story_.is_told) story_.tell(text(machine.id()) + " fails: " + machine.failure());
     if (machine.restore_file()) {
@@ -276,8 +214,7 @@ void ClusterWorld::run_workload() {
 }
 
 // A broker that has shut down starts again a little later.
-void ClusterWorld::run_broker(BrokerHost& host) {
-  host.run();
+void ClusterWorld::broker_ran(BrokerHost& host) {
   if (const auto& violation = host.broker().violation()) judge_.report(*violation);
   if (&host == twin_.get()) return;
   restart_if_replaced(host);
@@ -292,23 +229,6 @@ void ClusterWorld::start(BrokerHost& host) {
   if (&host != dead_ && !host.runs()) host.start();
 }
 
-// Runs the process or the planned action that is due first.
-void ClusterWorld::step(std::int64_t until_ns) {
-  ++events_;
-  std::int64_t due_ns = std::min(until_ns, plan_.empty() ? SimPort::never : plan_.begin()->first);
-  const Process* next = nullptr;
-  for (const Process& process : processes_) {
-    const std::int64_t at_ns = process.next_due_ns();
-    if (at_ns >= due_ns) continue;
-    due_ns = at_ns;
-    next = &process;
-  }
-  clock_.advance_to(std::max(due_ns, clock_.now_ns()));
-  if (next != nullptr) return next->run();
-  if (plan_.empty() || plan_.begin()->first > clock_.now_ns()) return;
-  plan_.extract(plan_.begin()).mapped()();
-}
-
 std::optional<std::string> ClusterWorld::run() {
   for (const auto& machine : machines_) start(*machine);
   for (const auto& broker : brokers_) plan(pick(0, 2000), [this, &broker] { start(*broker); });
@@ -316,20 +236,15 @@ std::optional<std::string> ClusterWorld::run() {
   plan(pick(2000, 5000), [this] { make_fault(); });
   if (workload_) plan(1000, [this] { run_workload(); });
   healing_ns_ = clock_.now_ns() + options_.faults_ms * ms;
-  while (clock_.now_ns() < healing_ns_) {
-    step(healing_ns_);
-    if (const auto& violation = judge_.violation()) return violation;
-  }
+  run_for(options_.faults_ms);
+  if (has_failed()) return judge_.violation();
   heal();
   const BrokerView::Broker* dead = judge_.committed().broker(dead_->broker().id());
   if (dead != nullptr && !dead->fenced) story_.count("L2");
   const std::int64_t end_ns = clock_.now_ns() + max_healing_ms * ms;
   for (std::optional<std::string> why = "it was not checked"; why;) {
-    const std::int64_t next_check_ns = clock_.now_ns() + 100 * ms;
-    while (clock_.now_ns() < next_check_ns) {
-      step(next_check_ns);
-      if (const auto& violation = judge_.violation()) return violation;
-    }
+    run_for(100);
+    if (has_failed()) return judge_.violation();
     why = why_not_healthy();
     if (!why && workload_) why = workload_->why_not_healthy();
     if (why && clock_.now_ns() >= end_ns) return why;

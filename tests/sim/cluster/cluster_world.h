@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -12,20 +11,17 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/cluster/broker_host.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/judge.h"
-#include "tests/sim/cluster/machine.h"
-#include "tests/sim/cluster/other_cluster.h"
 #include "tests/sim/cluster/producer_ids.h"
-#include "tests/sim/cluster/story.h"
+#include "tests/sim/cluster/sim_cluster.h"
 #include "tests/sim/cluster/stranger.h"
 #include "tests/sim/cluster/topic_client.h"
 #include "tests/sim/cluster/work/workload.h"
 
 namespace hayward::sim {
 
-class ClusterWorld {
+class ClusterWorld final : public SimCluster {
  public:
   struct Options {
     std::uint64_t seed = 1;
@@ -47,12 +43,6 @@ class ClusterWorld {
 
   // Runs the simulation. Returns the first violation, or nullopt.
   std::optional<std::string> run();
-  Tally tally() const { return story_.tally(); }
-  std::int64_t simulated_ns() const { return clock_.now_ns(); }
-  // The number of steps of the simulation: loop iterations of processes, and planned actions.
-  std::uint64_t events() const { return events_; }
-  // A hash of what happened in the simulation. Two runs with the same options have the same hash.
-  std::uint64_t trace_hash() const { return trace_.value(); }
 
  private:
   // The properties of the cluster that the seed determines.
@@ -77,22 +67,19 @@ class ClusterWorld {
   static Setting choose(Prng& prng, const Options& options);
 
   core::NodeConfig config_of(Id id) const;
-  std::vector<core::Voter> first_voters() const;  // the voters at the start, with their directory ids
   void build();
-  void list_processes();
-  void step(std::int64_t until_ns);
-  void run_machine(Machine& machine);
+  bool has_failed() const override { return judge_.violation().has_value(); }
+  void controller_ended(Machine& machine, Machine::Outcome outcome) override;
   void start(Machine& machine);
   void start(BrokerHost& host);
   void end(Machine& machine, Machine::Loss loss, std::int64_t restart_after_ms);
-  void run_broker(BrokerHost& host);
+  void broker_ran(BrokerHost& host) override;
   void restart_if_replaced(BrokerHost& host);
   void ask_for_producer_ids();
   void run_workload();
   bool is_busy() const { return options_.work != Work::topics_only; }
 
   // Defined in cluster_faults.cc:
-  void plan(std::int64_t after_ms, std::function<void()> action);
   void make_fault();
   void make_fault(Fault kind);
   void voted(Machine& machine);
@@ -141,45 +128,26 @@ class ClusterWorld {
   std::optional<std::string> why_controllers_differ(const Machine*& leader) const;
   std::optional<std::string> why_brokers_are_not_served() const;
 
-  std::int64_t pick(std::int64_t low, std::int64_t high);  // both limits are included
   // Returns whether a fault of this kind may occur now. Used for faults that make_fault() does not choose.
   bool may_occur(Fault kind) const { return !healing_ && !options_.without[static_cast<std::size_t>(kind)]; }
-  Machine& any_machine();
 
   const Options options_;
-  Prng prng_;
-  SimClock clock_;
-  SimNetwork network_;
-  SimDisk no_disk_{1};  // brokers and clients use no disk, but their ports need one
-  Story story_;
-  ContentHash trace_;
   const Setting setting_;
   Judge judge_;
-  std::vector<std::unique_ptr<Machine>> machines_;
-  std::vector<std::unique_ptr<BrokerHost>> brokers_;
   std::unique_ptr<TopicClient> client_;
   std::unique_ptr<SimPort> operator_port_;  // used by the operator who changes the voters
   std::unique_ptr<Connections> operator_;
   Connections::Number operator_requests_ = 0;
   std::unique_ptr<ProducerIds> producer_ids_;
   std::unique_ptr<Stranger> stranger_;
-  std::unique_ptr<Workload> workload_;           // null with Work::topics_only
-  std::unique_ptr<BrokerHost> twin_;             // another broker with the id of one of the brokers; usually null
-  std::map<Id, SimDisk> backups_;                // old images of the disks
-  std::set<Id> unreadable_;                      // reads fail during the next start of these controllers
-  std::map<NodeId, std::int64_t> shutdowns_;     // when each broker has begun its last shutdown
-  std::map<Id, Fault> damages_;                  // the kind of fault that has damaged each log
-  std::unique_ptr<OtherCluster> other_cluster_;  // usually null
-  // All simulated processes. If several are due at the same time, they run in the order of this list.
-  struct Process {
-    std::function<std::int64_t()> next_due_ns;
-    std::function<void()> run;
-  };
-  std::vector<Process> processes_;
-  // Planned actions by time in ns: repairs, restarts and the next fault.
-  std::multimap<std::int64_t, std::function<void()>> plan_;
-  std::uint64_t events_ = 0;
-  std::int64_t healing_ns_ = 0;  // when all faults end
+  std::unique_ptr<Workload> workload_;        // null with Work::topics_only
+  std::unique_ptr<BrokerHost> twin_;          // another broker with the id of one of the brokers; usually null
+  std::map<Id, SimDisk> backups_;             // old images of the disks
+  std::set<Id> unreadable_;                   // reads fail during the next start of these controllers
+  std::map<NodeId, std::int64_t> shutdowns_;  // when each broker has begun its last shutdown
+  std::map<Id, Fault> damages_;               // the kind of fault that has damaged each log
+  std::unique_ptr<Machine> other_cluster_;    // a controller of another cluster; usually null
+  std::int64_t healing_ns_ = 0;               // when all faults end
   bool healing_ = false;
   const BrokerHost* dead_ = nullptr;  // this broker stays dead while the cluster heals, and must be fenced
 };

@@ -47,7 +47,7 @@ Machine::Machine(SimClock& clock, SimNetwork& network, core::NodeConfig config, 
       config_(std::move(config)),
       log_options_(std::move(logs)),
       shard_count_(shards),
-      watch_(watch),
+      watch_(&watch),
       prng_(seed),
       disk_(prng_.next()),
       resolver_(std::make_unique<HostNames>()) {
@@ -56,6 +56,7 @@ Machine::Machine(SimClock& clock, SimNetwork& network, core::NodeConfig config, 
 }
 
 Machine::~Machine() {
+  watch_ = &unwatched;  // a world destroys its judge before its machines
   if (port_) end(Loss::process);
 }
 
@@ -158,7 +159,7 @@ log::Task<bool> Machine::recover() {
   }
   log_is_damaged_ = false;
   log_ = std::move(*opened);
-  for (const std::string& note : log_->notes()) watch_.line(*this, core::LogLevel::info, note);
+  for (const std::string& note : log_->notes()) watch_->line(*this, core::LogLevel::info, note);
   node_ = std::make_unique<core::Node>(config_, log_->state());
   std::vector<Buffer> batches;
   const auto loaded = co_await log_->replay([this](Bytes batch) { return node_->load_snapshot(batch); },
@@ -170,7 +171,7 @@ log::Task<bool> Machine::recover() {
   else if (const auto reason = node_->why_not_startable()) failure_ = *reason;
   if (!failure_.empty()) co_return false;
   damaged_file_.clear();
-  watch_.recovered(*this, log_->state(), batches);
+  watch_->recovered(*this, log_->state(), batches);
   co_return true;
 }
 
@@ -178,17 +179,17 @@ log::Task<bool> Machine::recover() {
 void Machine::serve() {
   driver::Controller controller{[this](const Time& now, core::Effects& out) {
                                   node_->start(now, out);
-                                  watch_.after(*this, nullptr, out);
+                                  watch_->after(*this, nullptr, out);
                                 },
                                 [this](const Time& now, const core::Event& event, core::Effects& out) {
-                                  watch_.before(*this, event);
+                                  watch_->before(*this, event);
                                   node_->step(now, event, out);
                                   if (config_.records_per_step < core::WorkLimits{}.records_per_step)
                                     delay_next_step(now, prng_, out);
-                                  watch_.after(*this, &event, out);
+                                  watch_->after(*this, &event, out);
                                 }};
   controller.queue_is_full = [this] { return node_->queue_is_full(); };
-  const auto write_line = [this](core::LogLevel level, const std::string& text) { watch_.line(*this, level, text); };
+  const auto write_line = [this](core::LogLevel level, const std::string& text) { watch_->line(*this, level, text); };
   const driver::Settings settings{.session_timeout_ms = config_.broker_session_timeout_ms,
                                   .fetch_timeout_ms = config_.fetch_timeout_ms,
                                   .shards = shard_count_,
@@ -200,9 +201,9 @@ void Machine::serve() {
     shards_ = std::make_unique<MachineShards>(
         clock_, network_, disk_, static_cast<Host>(id()), settings, *port_, prng_, write_line,
         MachineShards::Events{
-            .arrived = [this](const core::Request& request) { watch_.arrived(*this, request); },
-            .handled = [this](auto shard, const core::Request& request) { watch_.handled(*this, shard, request); },
-            .expired = [this](const core::BrokerIncarnation& broker) { watch_.expired(*this, broker); }});
+            .arrived = [this](const core::Request& request) { watch_->arrived(*this, request); },
+            .handled = [this](auto shard, const core::Request& request) { watch_->handled(*this, shard, request); },
+            .expired = [this](const core::BrokerIncarnation& broker) { watch_->expired(*this, broker); }});
   }
   net::PeersConfig peers;
   peers.client_id = "raft-client-" + std::to_string(id());
@@ -218,12 +219,12 @@ void Machine::serve() {
 driver::NetEvents Machine::net_events() {
   driver::NetEvents events = driver_->net_events();
   events.arrived = [this, renew = std::move(events.arrived)](const core::Request& request) {
-    watch_.arrived(*this, request);
+    watch_->arrived(*this, request);
     renew(request);
   };
   if (shard_count_ == 1) return events;
   events.request = [this, handle = std::move(events.request)](const core::Request& request) {
-    watch_.handled(*this, 0, request);
+    watch_->handled(*this, 0, request);
     handle(request);
   };
   events.handed_over = [this, pass_on = std::move(events.handed_over)](driver::Handover&& handover) {
@@ -290,11 +291,20 @@ std::uint64_t Machine::disk_errors() const {
          counts.metadata_errors;
 }
 
+std::uint64_t Machine::trace() {
+  if (!exists()) return earlier_trace_;
+  ContentHash hash;
+  hash.add(earlier_trace_);
+  for (const SimPort* port : ports()) hash.add(port->trace());
+  return hash.value();
+}
+
 void Machine::stop() {
   if (driver_) driver_->stop();
 }
 
 void Machine::end(Loss loss) {
+  earlier_trace_ = trace();
   for (SimPort* port : ports()) port->crash_now();
   while (recovery_ && !recovery_->done()) port_->run_once(false);
   recovery_.reset();

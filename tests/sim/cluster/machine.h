@@ -1,6 +1,6 @@
 // A simulated machine with a disk and a controller on it: the real node, log, driver, and network code, connected as in
 // tools/server. The process can crash and start again; the disk stays.
-// Owner: ClusterWorld.
+// Owner: SimCluster.
 #pragma once
 
 #include <cstdint>
@@ -24,22 +24,23 @@ class Machine;
 // Gets the events and effects of the controllers.
 class MachineWatch {
  public:
+  virtual ~MachineWatch() = default;
+
   // A process has read its log and starts. `batches` are all batches after the newest snapshot.
-  virtual void recovered(Machine& machine, const core::LogState& state, const std::vector<Buffer>& batches) = 0;
-  virtual void arrived(Machine& machine, const core::Request& request) = 0;
-  virtual void before(Machine& machine, const core::Event& event) = 0;
+  virtual void recovered(Machine&, const core::LogState& /*state*/, const std::vector<Buffer>& /*batches*/) {}
+  virtual void arrived(Machine&, const core::Request& /*request*/) {}
+  virtual void before(Machine&, const core::Event& /*event*/) {}
   // The node has returned these effects, which are not carried out yet. `event` is null for the start of the node.
-  virtual void after(Machine& machine, const core::Event* event, const core::Effects& effects) = 0;
+  virtual void after(Machine&, const core::Event* /*event*/, const core::Effects& /*effects*/) {}
   // A shard begins to handle a request of one of its connections. Not called if there is only one shard.
-  virtual void handled(Machine& machine, std::uint16_t shard, const core::Request& request) = 0;
+  virtual void handled(Machine&, std::uint16_t /*shard*/, const core::Request& /*request*/) {}
   // A shard has reported to the controller that the lease of this broker has expired. Not called if there is only one
   // shard.
-  virtual void expired(Machine& machine, const core::BrokerIncarnation& broker) = 0;
-  virtual void line(Machine& machine, core::LogLevel level, const std::string& text) = 0;
-
- protected:
-  ~MachineWatch() = default;
+  virtual void expired(Machine&, const core::BrokerIncarnation& /*broker*/) {}
+  virtual void line(Machine&, core::LogLevel /*level*/, const std::string& /*text*/) {}
 };
+// The watch of a machine that nobody judges.
+inline MachineWatch unwatched;
 
 class Machine {
  public:
@@ -106,6 +107,8 @@ class Machine {
   SimDisk& disk() { return disk_; }
   // The number of disk operations of this process that have failed.
   std::uint64_t disk_errors() const;
+  // A hash of all completions of all processes on this machine.
+  std::uint64_t trace();
 
  private:
   // Inverts one bit of the first `size` bytes.
@@ -119,10 +122,11 @@ class Machine {
   core::NodeConfig config_;
   log::LogOptions log_options_;
   const std::uint16_t shard_count_;
-  MachineWatch& watch_;
+  MachineWatch* watch_;
   Prng prng_;
   SimDisk disk_;
   std::uint64_t processes_ = 0;
+  std::uint64_t earlier_trace_ = 0;         // of the processes that have ended
   LoopPauses pauses_;                       // of shard 0
   std::int64_t again_ns_ = SimPort::never;  // when the next iteration of shard 0 is due even without any input
   bool log_is_damaged_ = false;

@@ -1,5 +1,5 @@
 // Counts what happens in a simulation. The story is the list of these events as text; it is printed only on request.
-// Owner: ClusterWorld.
+// Owner: SimCluster.
 #pragma once
 
 #include <cstdint>

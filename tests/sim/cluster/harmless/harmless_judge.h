@@ -37,10 +37,6 @@ class HarmlessJudge final : public MachineWatch {
   void before(Machine& machine, const core::Event& event) override;
   void after(Machine& machine, const core::Event* event, const core::Effects& effects) override;
   void line(Machine& machine, core::LogLevel level, const std::string& text) override;
-  void recovered(Machine&, const core::LogState&, const std::vector<Buffer>&) override {}
-  void arrived(Machine&, const core::Request&) override {}
-  void handled(Machine&, std::uint16_t, const core::Request&) override {}
-  void expired(Machine&, const core::BrokerIncarnation&) override {}
 
  private:
   struct Seen {

@@ -54,8 +54,8 @@ std::int64_t HarmlessWorld::length_for_quorum_ms() {
 std::int64_t HarmlessWorld::length_for_brokers_ms() { return prng_.chance(1, 2) ? pick(1, 300) : pick(300, 3000); }
 
 Machine& HarmlessWorld::any_voter() {
-  return *voters_[prng_.chance(1, 2) ? static_cast<std::size_t>(leader_.leader.value - 1)
-                                     : prng_.below(voters_.size())];
+  return *machines_[prng_.chance(1, 2) ? static_cast<std::size_t>(leader_.leader.value - 1)
+                                       : prng_.below(machines_.size())];
 }
 
 // At least one broker, and perhaps all of them.
@@ -236,7 +236,7 @@ void HarmlessWorld::read_everything() {
 void HarmlessWorld::begin_disk_hiccup() {
   const std::int64_t length_ms = has_one_mishap_ ? pick(50, 1300) : length_for_quorum_ms();
   const Machine* only = prng_.chance(1, 3) ? &any_voter() : nullptr;
-  for (const auto& voter : voters_) {
+  for (const auto& voter : machines_) {
     if (only == nullptr || only == voter.get()) stall_syncs(*voter, clock_.now_ns() + (length_ms + pick(0, 50)) * ms);
   }
   happens(Mishap::disk_hiccup,

@@ -3,8 +3,6 @@
 #include <utility>
 
 #include "engine/core/image/image.h"
-#include "schemas/records/feature_level_record.h"
-#include "schemas/records/frame.h"
 #include "tests/sim/cluster/harmless/harmless_world.h"
 #include "tests/sim/cluster/harmless/requests.h"
 #include "tests/sim/quorum/network.h"
@@ -16,18 +14,6 @@ constexpr Id stray_id = 9;
 constexpr std::int64_t setup_limit_ms = 60'000;
 constexpr std::size_t many_acls = 500'000 / work_scale;
 constexpr std::size_t many_topics = 20'000 / work_scale;
-
-core::Endpoint address_of(Id id) {
-  return {"CONTROLLER", std::string(host_prefix) + std::to_string(id), Machine::tcp_port, 0};
-}
-
-std::vector<core::Voter> voter_set(const std::vector<Id>& ids, bool with_directories) {
-  std::vector<core::Voter> voters;
-  voters.reserve(ids.size());
-  for (const Id id : ids)
-    voters.push_back({NodeId{id}, with_directories ? directory_of(id) : DirectoryId{}, {address_of(id)}, 0, 1});
-  return voters;
-}
 
 }  // namespace
 
@@ -44,56 +30,32 @@ HarmlessWorld::Setting HarmlessWorld::choose(Prng& prng) {
 }
 
 core::NodeConfig HarmlessWorld::config_of(Id id) const {
-  core::NodeConfig config;
+  std::vector<Id> quorum = setting_.voters;
+  if (setting_.stray != Stray::none) quorum.push_back(stray_id);
+  core::NodeConfig config = controller_config(id, quorum, setting_.dynamic);
   scale_limits(config);
-  config.node_id = NodeId{id};
-  config.cluster_id = harmless_cluster_id;
-  config.directory_id = directory_of(id);
-  config.advertised = {address_of(id)};
-  if (setting_.dynamic) {
-    for (const Id voter : setting_.voters) config.bootstrap_servers.push_back(address_of(voter));
-    if (setting_.stray != Stray::none) config.bootstrap_servers.push_back(address_of(stray_id));
-  } else {
-    config.static_voters = voter_set(setting_.voters, false);
-  }
   config.fast_failover = setting_.fast_failover;
   config.authorizer = {.enabled = true, .super_users = {"User:ANONYMOUS"}};
-  records::FeatureLevelRecord level;
-  level.name = "metadata.version";
-  level.feature_level = 33;
-  records::append_frame(config.bootstrap_records.emplace_back(), level, 0);
-  config.bootstrap_source = "bootstrap.checkpoint";
   return config;
 }
 
 void HarmlessWorld::build() {
-  const auto make_machine = [this](Id id) {
-    return std::make_unique<Machine>(clock_, network_, config_of(id), log::LogOptions{}, setting_.shards, prng_.next(),
-                                     judge_);
-  };
   for (const Id id : setting_.voters) {
-    voters_.push_back(make_machine(id));
-    if (setting_.dynamic) voters_.back()->format(voter_set(setting_.voters, true));
+    Machine& voter = add_controller(config_of(id), judge_, setting_.shards);
+    if (setting_.dynamic) voter.format(voter_set(setting_.voters));
   }
-  if (setting_.stray != Stray::none) stray_ = make_machine(stray_id);
-  if (setting_.stray == Stray::standalone) stray_->format(voter_set({stray_id}, true));
+  if (setting_.stray != Stray::none) stray_ = make_controller(config_of(stray_id), judge_, setting_.shards);
+  if (setting_.stray == Stray::standalone) stray_->format(voter_set({stray_id}));
+  add_process(stray_);
 
-  const auto make_broker = [this](int number) {
-    ModelBroker::Options broker;
-    broker.id = NodeId{100 + number};
-    broker.cluster_id = harmless_cluster_id;
-    broker.dirs = {DirectoryId{Uuid{3, 1000 + static_cast<std::uint64_t>(number)}}};
-    const std::vector<Host> controllers(setting_.voters.begin(), setting_.voters.end());
-    return std::make_unique<BrokerHost>(clock_, network_, no_disk_, static_cast<Host>(20 + number), broker, controllers,
-                                        prng_.next());
-  };
-  retired_ = make_broker(0);
-  for (int number = 1; number <= setting_.brokers; ++number) brokers_.push_back(make_broker(number));
-  user_port_.attach(network_, user_host, {.recv_buffers = 0, .recv_buffer_bytes = 0});
+  retired_ = make_broker(0, broker_options(0));
+  for (int number = 1; number <= setting_.brokers; ++number) add_broker(number, broker_options(number));
+  add_process(retired_);
+  add_process(user_port_);
 }
 
 void HarmlessWorld::set_up() {
-  for (const auto& voter : voters_) voter->start({});
+  for (const auto& voter : machines_) voter->start({});
   retired_->start();
   for (const auto& broker : brokers_) plan(pick(0, 2000), [&broker] { broker->start(); });
   run_until(setup_limit_ms, [this]() -> std::optional<std::string> {

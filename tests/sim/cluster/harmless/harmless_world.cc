@@ -18,24 +18,18 @@ constexpr std::int64_t whole_limit_ms = 20'000;
 }  // namespace
 
 HarmlessWorld::HarmlessWorld(const Options& options)
-    : prng_(options.seed),
-      network_(clock_, prng_.next()),
-      story_(clock_, options.tell),
+    : SimCluster(options.seed, options.tell),
       setting_(choose(prng_)),
       judge_(clock_, story_, setting_.voters),
-      user_port_(clock_, no_disk_, prng_.next()),
-      users_(user_port_, {1}, prng_.next(),
+      user_port_(make_client_port(user_host)),
+      users_(*user_port_, {1}, prng_.next(),
              {.received = [this](auto connection, Bytes) { ask_next(connection); },
               .ended = [this](auto connection) { unsent_.erase(connection); }}) {
   build();
 }
 
-std::int64_t HarmlessWorld::pick(std::int64_t low, std::int64_t high) {
-  return low + static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(high - low + 1)));
-}
-
 std::optional<std::string> HarmlessWorld::run() {
-  story_.tell(std::to_string(voters_.size()) + " voters, " + std::to_string(setting_.shards) + " shards, " +
+  story_.tell(std::to_string(machines_.size()) + " voters, " + std::to_string(setting_.shards) + " shards, " +
               std::to_string(brokers_.size()) + " brokers" + (setting_.large ? ", much metadata" : "") +
               (setting_.stray == Stray::standalone ? ", a standalone controller in the bootstrap list" : "") +
               (setting_.fast_failover ? "" : ", no fast failover"));
@@ -70,7 +64,7 @@ void HarmlessWorld::run_episode() {
 }
 
 void HarmlessWorld::watch_status() {
-  for (const auto& voter : voters_) {
+  for (const auto& voter : machines_) {
     if (voter->serves()) judge_.check_status(*voter);
   }
   plan(between_looks_ms, [this] { watch_status(); });
@@ -78,16 +72,10 @@ void HarmlessWorld::watch_status() {
 
 // --- the state of the cluster
 
-Machine* HarmlessWorld::active_controller() const {
-  const auto found =
-      std::ranges::find_if(voters_, [](const auto& voter) { return voter->serves() && voter->node().view().active; });
-  return found == voters_.end() ? nullptr : found->get();
-}
-
 std::optional<std::string> HarmlessWorld::why_without_leader() const {
   const Machine* leader = active_controller();
   if (leader == nullptr) return "the quorum has no active controller";
-  for (const auto& voter : voters_) {
+  for (const auto& voter : machines_) {
     if (!voter->serves() || voter->node().view().leader != leader->config().node_id)
       return text(voter->id()) + " does not follow the active controller";
   }
@@ -132,15 +120,6 @@ void HarmlessWorld::ask_next(Connections::Number connection) {
 
 // --- the processes
 
-void HarmlessWorld::plan(std::int64_t after_ms, std::function<void()> action) {
-  plan_.emplace(clock_.now_ns() + after_ms * ms, std::move(action));
-}
-
-void HarmlessWorld::run_for(std::int64_t length_ms) {
-  const std::int64_t until_ns = clock_.now_ns() + length_ms * ms;
-  while (clock_.now_ns() < until_ns && !judge_.violation()) step(until_ns);
-}
-
 void HarmlessWorld::run_until(std::int64_t limit_ms, const std::function<std::optional<std::string>()>& why_not) {
   const std::int64_t until_ns = clock_.now_ns() + limit_ms * ms;
   while (!judge_.violation()) {
@@ -151,31 +130,8 @@ void HarmlessWorld::run_until(std::int64_t limit_ms, const std::function<std::op
   }
 }
 
-// Runs the process or the planned action that is due first.
-void HarmlessWorld::step(std::int64_t until_ns) {
-  ++events_;
-  std::int64_t due_ns = std::min(until_ns, plan_.empty() ? SimPort::never : plan_.begin()->first);
-  std::function<void()> next;
-  const auto consider = [&](const auto& process, auto run) {
-    const std::int64_t at_ns = process.next_due_ns();
-    if (at_ns >= due_ns) return;
-    due_ns = at_ns;
-    next = run;
-  };
-  for (const auto& voter : voters_) consider(*voter, [this, &voter] { run_machine(*voter); });
-  if (stray_) consider(*stray_, [this] { run_machine(*stray_); });
-  for (const auto& broker : brokers_) consider(*broker, [this, &broker] { run_broker(*broker); });
-  consider(*retired_, [this] { run_broker(*retired_); });
-  consider(user_port_, [this] { user_port_.run_once(false); });
-  clock_.advance_to(std::max(due_ns, clock_.now_ns()));
-  if (next) return next();
-  if (!plan_.empty() && plan_.begin()->first <= clock_.now_ns()) plan_.extract(plan_.begin()).mapped()();
-}
-
 // A voter that has stopped starts again a little later.
-void HarmlessWorld::run_machine(Machine& machine) {
-  const Machine::Outcome outcome = machine.run();
-  if (outcome == Machine::Outcome::running) return;
+void HarmlessWorld::controller_ended(Machine& machine, Machine::Outcome outcome) {
   const bool is_stray = &machine == stray_.get();
   if (outcome == Machine::Outcome::failed && !is_stray)
     judge_.report("H4: " + text(machine.id()) + " fails: " + machine.failure());
@@ -187,8 +143,7 @@ void HarmlessWorld::run_machine(Machine& machine) {
 }
 
 // A broker that has shut down starts again a little later.
-void HarmlessWorld::run_broker(BrokerHost& host) {
-  host.run();
+void HarmlessWorld::broker_ran(BrokerHost& host) {
   if (const auto& violation = host.broker().violation()) judge_.report(*violation);
   if (host.broker().alive()) return;
   host.kill();

@@ -15,13 +15,13 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/cluster/broker_host.h"
 #include "tests/sim/cluster/harmless/harmless_judge.h"
 #include "tests/sim/cluster/harmless/mishaps.h"
+#include "tests/sim/cluster/sim_cluster.h"
 
 namespace hayward::sim {
 
-class HarmlessWorld {
+class HarmlessWorld final : public SimCluster {
  public:
   struct Options {
     std::uint64_t seed = 1;
@@ -31,9 +31,6 @@ class HarmlessWorld {
 
   // Runs the simulation. Returns the first violation, or nullopt.
   std::optional<std::string> run();
-  Tally tally() const { return story_.tally(); }
-  std::int64_t simulated_ns() const { return clock_.now_ns(); }
-  std::uint64_t events() const { return events_; }
 
  private:
   // A controller in the bootstrap list that is not a voter. `standalone` was formatted as the only voter by mistake.
@@ -58,11 +55,9 @@ class HarmlessWorld {
   void create_metadata();
   void start_stray();
 
-  void plan(std::int64_t after_ms, std::function<void()> action);
-  void step(std::int64_t until_ns);
-  void run_machine(Machine& machine);
-  void run_broker(BrokerHost& host);
-  void run_for(std::int64_t length_ms);
+  bool has_failed() const override { return judge_.violation().has_value(); }
+  void controller_ended(Machine& machine, Machine::Outcome outcome) override;
+  void broker_ran(BrokerHost& host) override;
   // Runs until `why_not` returns nullopt. If that takes longer than `limit_ms`, reports its last result.
   void run_until(std::int64_t limit_ms, const std::function<std::optional<std::string>()>& why_not);
   void run_episode();
@@ -70,7 +65,6 @@ class HarmlessWorld {
   // Sends the frames to a controller, each after the response to the one before.
   void ask(Id controller, std::vector<Buffer> frames);
   void ask_next(Connections::Number connection);
-  Machine* active_controller() const;
   std::optional<std::string> why_without_leader() const;
   std::optional<std::string> why_not_whole() const;
 
@@ -100,29 +94,18 @@ class HarmlessWorld {
   Machine& any_voter();  // the leader more often than the others
   BrokerHost& any_broker() { return *brokers_[prng_.below(brokers_.size())]; }
   std::vector<BrokerHost*> some_brokers();
-  bool is_voter(Host host) const { return host <= voters_.size(); }
+  bool is_voter(Host host) const { return host <= machines_.size(); }
 
-  std::int64_t pick(std::int64_t low, std::int64_t high);  // both limits are included
-
-  Prng prng_;
-  SimClock clock_;
-  SimNetwork network_;
-  SimDisk no_disk_{1};  // brokers and clients use no disk, but their ports need one
-  Story story_;
   const Setting setting_;
   HarmlessJudge judge_;
-  std::vector<std::unique_ptr<Machine>> voters_;
-  std::unique_ptr<Machine> stray_;  // null with Stray::none
-  std::vector<std::unique_ptr<BrokerHost>> brokers_;
+  std::unique_ptr<Machine> stray_;       // null with Stray::none; `machines_` has only the voters
   std::unique_ptr<BrokerHost> retired_;  // it shuts down for good before the first episode, and stays registered
-  SimPort user_port_;
+  std::unique_ptr<SimPort> user_port_;
   Connections users_;
   Connections::Number last_connection_ = 0;
   std::map<Connections::Number, std::vector<Buffer>> unsent_;  // of each ask() that is not finished; the last is next
   std::map<NodeId, std::int64_t> leftover_until_ns_;           // when the last leftover connection of each broker ends
   std::size_t topics_ = 0;
-  std::multimap<std::int64_t, std::function<void()>> plan_;  // by time in ns
-  std::uint64_t events_ = 0;
 
   // The present episode:
   bool has_one_mishap_ = true;

@@ -17,6 +17,7 @@
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/list_partition_reassignments_request.h"
 #include "tests/sim/brokers/frames.h"
+#include "tests/sim/cluster/sim_cluster.h"
 
 namespace hayward::sim {
 namespace {
@@ -41,7 +42,7 @@ struct FetchPlace {
 Buffer fetch_frame(NodeId sender, const FetchPlace& place) {
   Arena arena;
   messages::FetchRequest request;
-  request.cluster_id = harmless_cluster_id;
+  request.cluster_id = sim_cluster_id;
   request.replica_state.replica_id = sender;
   request.max_wait_ms = 500;
   request.max_bytes = INT32_MAX;
@@ -60,7 +61,7 @@ template <class Request>
 Buffer epoch_news(NodeId leader, Epoch epoch) {
   Arena arena;
   Request request;
-  request.cluster_id = harmless_cluster_id;
+  request.cluster_id = sim_cluster_id;
   auto& topic = request.topics.push_back(arena);
   topic.topic_name = log_topic;
   auto& partition = topic.partitions.push_back(arena);

@@ -14,8 +14,6 @@
 
 namespace hayward::sim {
 
-inline constexpr std::string_view harmless_cluster_id = "kVZkUoYoQ2q1n0xq1m0Pxw";
-
 // Creates the topic with this number. `partitions` has the replicas of each partition.
 Buffer topic_creation(std::size_t number, const std::vector<std::vector<NodeId>>& partitions);
 // Creates `count` ACLs, with numbers from `first` on.

@@ -74,7 +74,7 @@ std::optional<std::string> LostWorld::why_nobody_can_know(const JavaObserver& br
     return "a leader reuses an epoch, and passes a broker's offset with its first records";
   if (were_stopped_.contains(broker.id())) return "a leader reuses an epoch, and passes the offset of a stopped broker";
   const auto agrees = [&](const auto& other) { return continues(controller, other->copy()); };
-  if (std::ranges::any_of(brokers_, agrees)) return "a leader reuses an epoch, and serves other brokers";
+  if (std::ranges::any_of(observers_, agrees)) return "a leader reuses an epoch, and serves other brokers";
   return std::nullopt;
 }
 
@@ -89,13 +89,13 @@ void LostWorld::judge_harm(const JavaObserver& broker, Host controller, JavaObse
 }
 
 void LostWorld::check_alarm() {
-  for (const auto& broker : brokers_) broker->start();
+  for (const auto& broker : observers_) broker->start();
   run_for(alarm_limit_ms);
   std::string_view seen = "no alarm needed";
   for (int look = 0; look < 50 && !violation_; ++look) {
     const Machine* leader = active_controller();
     bool has_alarm = false, has_conflict = false;
-    for (const auto& voter : voters_) {
+    for (const auto& voter : machines_) {
       const core::Report status = voter->node().report({{clock_.now_ns()}, clock_.wall_ms()});
       has_alarm = has_alarm || status.brokers_ahead > 0;
       has_conflict = has_conflict || !status.history_conflict.empty();
@@ -103,7 +103,7 @@ void LostWorld::check_alarm() {
     const auto is_ahead = [&](const auto& broker) {
       return broker->runs() && (leader == nullptr || !continues(static_cast<Host>(leader->id()), broker->copy()));
     };
-    const bool has_cause = std::ranges::any_of(brokers_, is_ahead);
+    const bool has_cause = std::ranges::any_of(observers_, is_ahead);
     if (has_cause && !has_alarm && !(has_conflict && leader == nullptr))
       report("G2: a broker has records that no leader has, and there is no alarm");
     if (!has_cause && has_alarm) report("G3: there is an alarm, but no running broker is ahead");
@@ -118,11 +118,11 @@ void LostWorld::check_that_brokers_follow() {
   const Machine* leader = active_controller();
   if (leader == nullptr) return report("G3: a voter has all records, but there is no leader");
   const auto host = static_cast<Host>(leader->id());
-  for (const auto& broker : brokers_) {
+  for (const auto& broker : observers_) {
     if (broker->runs() && (!continues(host, broker->copy()) || broker->copy().size() + 2 < logs_.at(host).size()))
       report("G3: " + broker_name(*broker) + " does not follow the leader");
   }
-  for (const auto& voter : voters_) {
+  for (const auto& voter : machines_) {
     const core::Report status = voter->node().report({{clock_.now_ns()}, clock_.wall_ms()});
     if (status.brokers_ahead > 0 || !status.history_conflict.empty())
       report("G3: " + text(voter->id()) + " has an alarm, although nothing is lost");

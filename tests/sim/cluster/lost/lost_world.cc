@@ -5,23 +5,10 @@
 #include <utility>
 
 #include "log/io/names.h"
-#include "schemas/records/feature_level_record.h"
-#include "schemas/records/frame.h"
 #include "tests/sim/quorum/network.h"
 
 namespace hayward::sim {
 namespace {
-
-constexpr std::string_view lost_cluster_id = "kVZkUoYoQ2q1n0xq1m0Pxw";
-
-std::vector<core::Voter> numbered_voters(std::size_t count, bool with_directories) {
-  std::vector<core::Voter> voters;
-  for (Id id = 1; std::cmp_less_equal(id, count); ++id) {
-    const core::Endpoint at{"CONTROLLER", std::string(host_prefix) + std::to_string(id), Machine::tcp_port, 0};
-    voters.push_back({NodeId{id}, with_directories ? directory_of(id) : DirectoryId{}, {at}, 0, 1});
-  }
-  return voters;
-}
 
 // A copy of the whole SimDisk would also have the locks of the running process.
 SimDisk image_of(SimDisk& disk) {
@@ -39,68 +26,36 @@ SimDisk image_of(SimDisk& disk) {
 
 }  // namespace
 
-LostWorld::LostWorld(const Options& options)
-    : prng_(options.seed), network_(clock_, prng_.next()), story_(clock_, options.tell) {
-  build();
-}
-
-std::int64_t LostWorld::pick(std::int64_t low, std::int64_t high) {
-  return low + static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(high - low + 1)));
-}
+LostWorld::LostWorld(const Options& options) : SimCluster(options.seed, options.tell) { build(); }
 
 void LostWorld::build() {
-  constexpr std::size_t sizes[] = {3, 3, 3, 3, 5, 1};
-  const std::vector<core::Voter> all = numbered_voters(sizes[prng_.below(std::size(sizes))], false);
+  constexpr int sizes[] = {3, 3, 3, 3, 5, 1};
+  const std::vector<Id> all = ids_up_to(sizes[prng_.below(std::size(sizes))]);
   const auto shards = static_cast<std::uint16_t>(pick(1, 2));
   dynamic_ = prng_.chance(1, 2);
-  std::vector<Host> hosts;
-  for (const core::Voter& voter : all) {
-    core::NodeConfig config;
-    config.node_id = voter.id;
-    config.cluster_id = lost_cluster_id;
-    config.directory_id = directory_of(voter.id.value);
-    config.advertised = voter.endpoints;
-    if (!dynamic_) config.static_voters = all;
-    if (dynamic_) {
-      for (const core::Voter& server : all) config.bootstrap_servers.push_back(server.endpoints.front());
-    }
-    records::FeatureLevelRecord level;
-    level.name = "metadata.version";
-    level.feature_level = 33;
-    records::append_frame(config.bootstrap_records.emplace_back(), level, 0);
-    config.bootstrap_source = "bootstrap.checkpoint";
-    MachineWatch& watch = *this;
-    voters_.push_back(
-        std::make_unique<Machine>(clock_, network_, config, log::LogOptions{}, shards, prng_.next(), watch));
-    hosts.push_back(static_cast<Host>(voter.id.value));
-  }
-  for (const auto& voter : voters_) format(*voter);
+  for (const Id id : all) add_controller(controller_config(id, all, dynamic_), *this, shards);
+  for (const auto& voter : machines_) format(*voter);
   for (std::int64_t left = pick(1, 3); left > 0; --left) {
     JavaObserver::Options broker{
         .id = NodeId{20 + static_cast<std::int32_t>(left)},
-        .cluster_id = std::string(lost_cluster_id),
-        .controllers = hosts,
+        .cluster_id = std::string(sim_cluster_id),
+        .controllers = controller_hosts(),
         .sends_high_watermark = prng_.chance(3, 4),
         .continues = [this](Host controller, const History& copy) { return continues(controller, copy); },
         .harmed = [this](JavaObserver& who, Host controller, auto harm) { judge_harm(who, controller, harm); }};
-    brokers_.push_back(std::make_unique<JavaObserver>(clock_, network_, no_disk_, std::move(broker), prng_.next()));
+    observers_.push_back(std::make_unique<JavaObserver>(clock_, network_, no_disk_, std::move(broker), prng_.next()));
   }
+  for (const auto& broker : observers_) add_process(broker);
 }
 
 void LostWorld::format(Machine& voter) {
   voter.empty_disk();
-  if (dynamic_) voter.format(numbered_voters(voters_.size(), true));
-}
-
-Machine* LostWorld::active_controller() const {
-  const auto found =
-      std::ranges::find_if(voters_, [](const auto& voter) { return voter->serves() && voter->node().view().active; });
-  return found == voters_.end() ? nullptr : found->get();
+  if (dynamic_) voter.format(voter_set(ids_up_to(static_cast<int>(machines_.size()))));
 }
 
 std::optional<std::string> LostWorld::run() {
-  story_.tell(std::to_string(voters_.size()) + (dynamic_ ? " dynamic" : " static") + " voters, " +
-              std::to_string(brokers_.size()) + " brokers");
+  story_.tell(std::to_string(machines_.size()) + (dynamic_ ? " dynamic" : " static") + " voters, " +
+              std::to_string(observers_.size()) + " brokers");
   live();
   check_that_brokers_follow();
   if (prng_.chance(1, 5)) {
@@ -118,18 +73,18 @@ std::optional<std::string> LostWorld::run() {
 
 // Some brokers join late, so that the older images do not know them.
 void LostWorld::live() {
-  brokers_.front()->start();
+  observers_.front()->start();
   start_in_any_order(1000);
   for (std::int64_t left = pick(2, 7); left > 0; --left) {
     run_for(pick(0, 12'000));
     images_.emplace_back();
-    for (const auto& voter : voters_) images_.back().push_back(image_of(voter->disk()));
+    for (const auto& voter : machines_) images_.back().push_back(image_of(voter->disk()));
     story_.tell("image " + std::to_string(images_.size()) + " is taken");
     run_for(pick(0, 3000));
-    brokers_[prng_.below(brokers_.size())]->start();
+    observers_[prng_.below(observers_.size())]->start();
     if (prng_.chance(2, 3)) restart_something();
   }
-  for (const auto& broker : brokers_) broker->start();
+  for (const auto& broker : observers_) broker->start();
 }
 
 void LostWorld::lose_disks() {
@@ -137,13 +92,13 @@ void LostWorld::lose_disks() {
   were_stopped_.clear();
   const std::int64_t kind = pick(0, 3);
   const std::uint64_t common_image = prng_.below(images_.size());
-  for (const auto& broker : brokers_) {
+  for (const auto& broker : observers_) {
     if (!prng_.chance(1, 8)) continue;
     broker->kill();
     were_stopped_.insert(broker->id());
   }
-  for (std::size_t i = 0; i < voters_.size(); ++i) {
-    Machine& voter = *voters_[i];
+  for (std::size_t i = 0; i < machines_.size(); ++i) {
+    Machine& voter = *machines_[i];
     voter.end(Machine::Loss::process);
     const bool is_mixed = kind == 3;
     if (is_mixed && prng_.chance(1, 4)) continue;
@@ -168,7 +123,7 @@ void LostWorld::keep_only_the_newest_disk() {
   has_lost_disks_ = true;
   story_.count("one recovered voter");
   story_.tell("FAULT: only " + text(newest->id()) + " keeps its disk");
-  for (const auto& voter : voters_) {
+  for (const auto& voter : machines_) {
     voter->end(Machine::Loss::process);
     if (voter.get() != newest) format(*voter);
   }
@@ -181,8 +136,8 @@ void LostWorld::keep_only_the_newest_disk() {
 }
 
 void LostWorld::start_in_any_order(std::int64_t longest_gap_ms) {
-  for (std::size_t left = voters_.size(); left > 0;) {
-    Machine& voter = *voters_[prng_.below(voters_.size())];
+  for (std::size_t left = machines_.size(); left > 0;) {
+    Machine& voter = *machines_[prng_.below(machines_.size())];
     if (voter.exists()) continue;
     run_for(pick(0, longest_gap_ms));
     story_.tell(text(voter.id()) + " starts");
@@ -195,7 +150,7 @@ void LostWorld::restart_something() {
   run_for(pick(0, 6000));
   const std::int64_t what = pick(0, 5);
   if (what == 0) {
-    JavaObserver& broker = *brokers_[prng_.below(brokers_.size())];
+    JavaObserver& broker = *observers_[prng_.below(observers_.size())];
     story_.tell("broker " + std::to_string(broker.id().value) + " restarts");
     were_stopped_.insert(broker.id());
     broker.kill();
@@ -203,8 +158,8 @@ void LostWorld::restart_something() {
     return broker.start();
   }
   Machine* one = what < 4 ? active_controller() : nullptr;
-  if (one == nullptr) one = voters_[prng_.below(voters_.size())].get();
-  for (const auto& voter : voters_) {
+  if (one == nullptr) one = machines_[prng_.below(machines_.size())].get();
+  for (const auto& voter : machines_) {
     if (what != 5 && voter.get() != one) continue;
     story_.tell(text(voter->id()) + " is killed");
     voter->end(Machine::Loss::process);
@@ -214,23 +169,8 @@ void LostWorld::restart_something() {
   one->start({});
 }
 
-void LostWorld::run_for(std::int64_t length_ms) {
-  const std::int64_t until_ns = clock_.now_ns() + length_ms * ms;
-  while (clock_.now_ns() < until_ns && !violation_) step(until_ns);
-}
-
-// Runs the process that is due first.
-void LostWorld::step(std::int64_t until_ns) {
-  ++events_;
-  const auto due_ns = [](const auto& process) { return process->next_due_ns(); };
-  const auto& voter = *std::ranges::min_element(voters_, {}, due_ns);
-  const auto& broker = *std::ranges::min_element(brokers_, {}, due_ns);
-  const std::int64_t voter_ns = due_ns(voter);
-  const std::int64_t next_ns = std::min({voter_ns, due_ns(broker), until_ns});
-  clock_.advance_to(std::max(next_ns, clock_.now_ns()));
-  if (next_ns == until_ns) return;
-  if (next_ns != voter_ns) return broker->run();
-  if (voter->run() != Machine::Outcome::running) report("G1: " + text(voter->id()) + " fails: " + voter->failure());
+void LostWorld::controller_ended(Machine& machine, Machine::Outcome /*outcome*/) {
+  report("G1: " + text(machine.id()) + " fails: " + machine.failure());
 }
 
 }  // namespace hayward::sim
