@@ -1,26 +1,14 @@
-# The simulator: a simulated machine (ring/), model brokers (brokers/), a controller that runs with them (core/), crash
-# tests of the log (log/), a quorum (quorum/) and whole clusters (cluster/). The *.cc files in this folder are tests that run
-# real code on the simulated machine.
+# The simulator: a simulated kernel (ring/), model brokers (brokers/), whole clusters (cluster/), and on such clusters the tests
+# of leases (broker_life/) and of the quorum (quorum/). log/ has the crash tests of the log.
 add_subdirectory(advice)
 add_subdirectory(ring)
 add_subdirectory(brokers)
 add_subdirectory(core)
 add_subdirectory(log)
-add_subdirectory(quorum)
 add_subdirectory(cluster)
+add_subdirectory(broker_life)
+add_subdirectory(quorum)
 
-file(GLOB sim_tests CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cc")
-if(sim_tests)
-  add_executable(test_sim ${sim_tests})
-  file(GLOB broker_life "${CMAKE_CURRENT_SOURCE_DIR}/broker_life*.cc")
-  hayward_group_sources(test_sim)
-  set_target_properties(test_sim PROPERTIES UNITY_BUILD_MODE GROUP)
-  set_source_files_properties(${broker_life} PROPERTIES UNITY_GROUP broker_life)
-  target_link_libraries(test_sim PRIVATE hayward_sim hayward_model_broker hayward_sim_core GTest::gtest GTest::gtest_main)
-  foreach(layer hayward_log hayward_net hayward_core hayward_shards hayward_driver)
-    if(TARGET ${layer})
-      target_link_libraries(test_sim PRIVATE ${layer})
-    endif()
-  endforeach()
-  hayward_register_test(test_sim)
-endif()
+# The tests in this folder run the real network code on the simulated kernel. They use the same names, so they are not grouped.
+hayward_test(test_sim LINKS hayward_sim hayward_net hayward_core hayward_driver)
+set_target_properties(test_sim PROPERTIES UNITY_BUILD OFF)

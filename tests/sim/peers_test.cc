@@ -369,7 +369,7 @@ TEST(Peers, EachRequestGetsOneResultDespiteAllFaults) {
     world.names.hosts["near"] = {1};
     for (int i = 0; i < 10; ++i) {
       world.near.silent = i == 4;
-      const std::string text = std::to_string(i) + std::string(3000, 'y');
+      const std::string text = std::to_string(i).append(3000, 'y');
       const Reply reply = world.ask("near", text);
       EXPECT_EQ(reply.failed, i == 4);
       EXPECT_EQ(reply.body, reply.failed ? "" : "\1" + text);

@@ -26,6 +26,7 @@ inline std::uint64_t from_environment(const char* name, std::uint64_t default_va
   return text != nullptr ? std::strtoull(text, nullptr, 10) : default_value;
 }
 
+inline bool is_traced() { return from_environment("HAYWARD_TRACE", 0) != 0; }
 inline bool is_long_form() { return from_environment("HAYWARD_LONG", 0) != 0; }
 inline bool is_quick_form() { return from_environment("HAYWARD_QUICK", 0) != 0 && !is_long_form(); }
 

@@ -23,7 +23,7 @@ target_sources(hayward_sim_cluster PRIVATE ${lost})
 set_source_files_properties(${lost} PROPERTIES UNITY_GROUP harmless)
 set_target_properties(hayward_sim_cluster PROPERTIES UNITY_BUILD_MODE GROUP)
 target_link_libraries(hayward_sim_cluster PUBLIC hayward_flags hayward_core hayward_driver hayward_log hayward_net hayward_sim
-  hayward_sim_core hayward_sim_oracle)
+  hayward_model_broker hayward_sim_oracle)
 if(NOT HAYWARD_SANITIZE)
   find_package(mimalloc REQUIRED)  # the program hayward uses the same allocator
   target_link_libraries(hayward_sim_cluster PUBLIC mimalloc)

@@ -283,7 +283,7 @@ void ClusterWorld::heal() {
   BrokerHost& dead = *brokers_[prng_.below(brokers_.size())];
   dead_ = &dead;
   if (dead.runs()) dead.kill();
-  for (const auto& [at_ns, action] : std::exchange(plan_, {})) action();
+  run_plan_now();
   for (const auto& machine : machines_) machine->pause_until(0);
   end_io_uring_faults();
   stranger_->leave();

@@ -66,10 +66,7 @@ ClusterWorld::ClusterWorld(const Options& options)
       judge_(clock_, story_, ids_up_to(setting_.voters), fetch_timeout_ms * ms, setting_.session_ms * ms) {
   judge_.voted = [this](Machine& machine) { voted(machine); };
   judge_.downloads = [this] { snapshot_download_begins(); };
-  judge_.has_accepted_since = [this](Host host, std::int64_t at_ns) {
-    return std::ranges::any_of(
-        brokers_, [&](const auto& broker) { return broker->host() == host && !broker->has_refused_since(at_ns); });
-  };
+  judge_.has_accepted_since = [this](Host host, std::int64_t at_ns) { return broker_has_accepted_since(host, at_ns); };
   build();
 }
 

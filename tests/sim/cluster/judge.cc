@@ -10,7 +10,6 @@
 #include "schemas/messages/fetch_snapshot_request.h"
 #include "schemas/messages/vote_request.h"
 #include "tests/sim/cluster/coverage.h"
-#include "tests/sim/core/sim_shard.h"
 #include "tests/sim/quorum/network.h"
 
 namespace hayward::sim {
@@ -28,6 +27,15 @@ Id controller_in(std::optional<std::string_view> client_id) {
 std::string describe(const core::QuorumState& state) {
   return "epoch " + std::to_string(state.epoch.value) + ", leader " + std::to_string(state.leader.value) +
          ", vote for " + std::to_string(state.voted.value);
+}
+
+// The response as it would be if the log had returned no bytes.
+Buffer without_records(const core::ReplyWithRecords& reply) {
+  Buffer frame = reply.head;
+  if (reply.compact_length) frame.push_back(std::byte{1});
+  else frame.resize(frame.size() + sizeof(std::int32_t));
+  frame.insert(frame.end(), reply.tail.begin(), reply.tail.end());
+  return frame;
 }
 
 }  // namespace
@@ -272,8 +280,7 @@ void Judge::check_message(Machine& machine, Seen& seen, const core::Effect& effe
   } else if (const auto* reply = std::get_if<core::Reply>(&effect)) {
     check_response(machine, seen, reply->connection, reply->bytes);
   } else if (const auto* records = std::get_if<core::ReplyWithRecords>(&effect)) {
-    check_response(machine, seen, records->connection,
-                   joined(records->head, {}, records->tail, records->compact_length));
+    check_response(machine, seen, records->connection, without_records(*records));
   } else if (const auto* snapshot = std::get_if<core::WriteSnapshot>(&effect); snapshot != nullptr && snapshot->ends) {
     story_.count("R13");
     if (snapshot->id.end.value > oracle_.log().end())

@@ -1,6 +1,6 @@
 // Observes all controllers of a cluster and reports their events and effects to the oracles. It also checks two rules
 // that need the real log and driver: flushed batches are still there after a restart, and no lease expires early.
-// Owner: ClusterWorld.
+// Owner: a world.
 #pragma once
 
 #include <functional>
@@ -19,7 +19,7 @@
 
 namespace hayward::sim {
 
-class Judge final : public MachineWatch {
+class Judge : public MachineWatch {
  public:
   static constexpr std::int32_t partitions_per_topic = 2;  // of every topic of the TopicClient
 
@@ -68,9 +68,9 @@ class Judge final : public MachineWatch {
   std::int64_t vote_requested_ns() const { return vote_requested_ns_; }
 
   // Called when a controller begins to store a vote, and when it has stored it.
-  std::function<void(Machine& machine)> voted;
+  std::function<void(Machine& machine)> voted = [](Machine&) {};
   // Called when a controller begins to download a snapshot.
-  std::function<void()> downloads;
+  std::function<void()> downloads = [] {};
   // These three may be empty. They are called for each committed batch, after each step of a controller, and when a
   // controller gets a request to register a broker.
   std::function<void(const EncodedBatch& batch)> commits;
@@ -86,6 +86,10 @@ class Judge final : public MachineWatch {
   void handled(Machine& machine, std::uint16_t shard, const core::Request& request) override;
   void expired(Machine& machine, const core::BrokerIncarnation& broker) override;
   void line(Machine& machine, core::LogLevel level, const std::string& text) override;
+
+ protected:
+  const SimClock& clock_;
+  Story& story_;
 
  private:
   // The sender of the last request on a connection.
@@ -153,8 +157,6 @@ class Judge final : public MachineWatch {
   void check_pre_vote(Machine& machine, const Requester& to, Bytes frame);
   void check_candidate(Machine& machine, Seen& seen, Epoch epoch);
 
-  const SimClock& clock_;
-  Story& story_;
   const std::vector<Id> first_voters_;
   Oracle oracle_;
   std::int64_t session_ns_;

@@ -201,6 +201,8 @@ void Machine::serve() {
     shards_ = std::make_unique<MachineShards>(
         clock_, network_, disk_, static_cast<Host>(id()), settings, *port_, prng_, write_line,
         MachineShards::Events{
+            .iteration_begins = [this](auto shard) { watch_->iteration_begins(*this, shard); },
+            .iteration_ended = [this](auto shard) { watch_->iteration_ended(*this, shard); },
             .arrived = [this](const core::Request& request) { watch_->arrived(*this, request); },
             .handled = [this](auto shard, const core::Request& request) { watch_->handled(*this, shard, request); },
             .expired = [this](const core::BrokerIncarnation& broker) { watch_->expired(*this, broker); }});
@@ -256,6 +258,13 @@ std::uint64_t Machine::unhandled_request_bytes() const {
   return bytes;
 }
 
+std::uint64_t Machine::fetches_by_shards() const {
+  std::uint64_t fetches = 0;
+  for (std::uint16_t shard = 1; shards_ && shard < shard_count_; ++shard)
+    fetches += shards_->at(shard).fetches().answered();
+  return fetches;
+}
+
 Machine::Outcome Machine::run() {
   if (shards_ && shards_->next_due_ns() <= clock_.now_ns()) {
     shards_->run();
@@ -270,7 +279,9 @@ Machine::Outcome Machine::run() {
     serve();
     return Outcome::running;
   }
+  watch_->iteration_begins(*this, 0);
   const bool runs = driver_->run_once(false);
+  watch_->iteration_ended(*this, 0);
   const bool busy = driver_->leases().is_reading_queued_input() ||
                     (shards_ && (shards_->set().has_expired_leases_to_report() || shards_->set().has_mail()));
   again_ns_ = busy ? clock_.now_ns() + next_iteration_ns : SimPort::never;

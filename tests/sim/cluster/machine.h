@@ -28,6 +28,9 @@ class MachineWatch {
 
   // A process has read its log and starts. `batches` are all batches after the newest snapshot.
   virtual void recovered(Machine&, const core::LogState& /*state*/, const std::vector<Buffer>& /*batches*/) {}
+  // These two enclose each loop iteration of each shard, once the log is recovered.
+  virtual void iteration_begins(Machine&, std::uint16_t /*shard*/) {}
+  virtual void iteration_ended(Machine&, std::uint16_t /*shard*/) {}
   virtual void arrived(Machine&, const core::Request& /*request*/) {}
   virtual void before(Machine&, const core::Event& /*event*/) {}
   // The node has returned these effects, which are not carried out yet. `event` is null for the start of the node.
@@ -104,6 +107,11 @@ class Machine {
   // The controller stores this many bytes of requests that are incomplete or not handled yet.
   std::uint64_t unhandled_request_bytes() const;
   std::uint64_t full_mailboxes() const { return shards_ ? shards_->full_mailboxes() : 0; }
+  const core::ShardLeases& leases(std::uint16_t shard) const {
+    return shard == 0 ? driver_->leases() : shards_->at(shard).leases();
+  }
+  // The number of fetches that the other shards of this process have answered without the node.
+  std::uint64_t fetches_by_shards() const;
   SimDisk& disk() { return disk_; }
   // The number of disk operations of this process that have failed.
   std::uint64_t disk_errors() const;

@@ -68,8 +68,13 @@ void MachineShards::run() {
     wake_controller_ns_ = SimPort::never;
     controller_.wake();
   }
+  std::uint16_t index = 0;
   for (const auto& shard : shards_) {
-    if (due_ns(*shard) <= clock_.now_ns()) run(*shard);
+    ++index;
+    if (due_ns(*shard) > clock_.now_ns()) continue;
+    events_.iteration_begins(index);
+    run(*shard);
+    events_.iteration_ended(index);
   }
 }
 

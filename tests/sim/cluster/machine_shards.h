@@ -23,6 +23,8 @@ inline constexpr std::int64_t next_iteration_ns = 1000;
 class MachineShards {
  public:
   struct Events {
+    std::function<void(std::uint16_t shard)> iteration_begins;
+    std::function<void(std::uint16_t shard)> iteration_ended;
     std::function<void(const core::Request& request)> arrived;
     // A shard begins to handle a request of one of its connections.
     std::function<void(std::uint16_t shard, const core::Request& request)> handled;
@@ -46,6 +48,7 @@ class MachineShards {
   // How long the shard was paused in total. Short pauses do not count, because they do not extend the leases.
   std::int64_t paused_ns(std::uint16_t shard) const { return shards_[shard - 1u]->pauses.total_ns(clock_.now_ns()); }
   SimPort& port(std::uint16_t shard) { return shards_[shard - 1u]->port; }
+  const driver::BrokerShard& at(std::uint16_t shard) const { return *shards_[shard - 1u]->leases; }
   const net::Server& net(std::uint16_t shard) const { return *shards_[shard - 1u]->net; }
   std::uint64_t full_mailboxes() const { return full_mailboxes_; }
 

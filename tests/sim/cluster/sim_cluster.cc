@@ -102,6 +102,11 @@ std::vector<Host> SimCluster::controller_hosts() const {
   return hosts;
 }
 
+bool SimCluster::broker_has_accepted_since(Host host, std::int64_t at_ns) const {
+  return std::ranges::any_of(
+      brokers_, [&](const auto& broker) { return broker->host() == host && !broker->has_refused_since(at_ns); });
+}
+
 Machine* SimCluster::active_controller() const {
   Machine* found = nullptr;
   for (const auto& machine : machines_) {
@@ -125,6 +130,10 @@ std::int64_t SimCluster::pick(std::int64_t low, std::int64_t high) {
 
 void SimCluster::plan(std::int64_t after_ms, std::function<void()> action) {
   plan_.emplace(clock_.now_ns() + after_ms * ms, std::move(action));
+}
+
+void SimCluster::run_plan_now() {
+  for (const auto& [at_ns, action] : std::exchange(plan_, {})) action();
 }
 
 void SimCluster::run_process(Machine& machine) {

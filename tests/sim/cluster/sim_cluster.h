@@ -77,6 +77,8 @@ class SimCluster {
   // Builds the port of a client on this host. It needs add_process(), too.
   std::unique_ptr<SimPort> make_client_port(Host host);
   std::vector<Host> controller_hosts() const;
+  // Whether one of `brokers_` is on this host, and its port has been open all the time from `at_ns` on.
+  bool broker_has_accepted_since(Host host, std::int64_t at_ns) const;
 
   // From now on, the process runs whenever it is due. The pointer must stay at its place, but may be null at times.
   // Processes that are due at the same time run in the order in which they were added.
@@ -90,6 +92,8 @@ class SimCluster {
   void step(std::int64_t until_ns);
   // Ends early if the world fails.
   void run_for(std::int64_t length_ms);
+  // Each fault plans its repair, so this ends all faults.
+  void run_plan_now();
 
   Prng prng_;
   SimClock clock_;

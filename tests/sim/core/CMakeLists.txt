@@ -1,2 +1,2 @@
-# The real controller (node and leases) with a simulated log, clock and network.
+# A simulated log.
 hayward_library(hayward_sim_core LINKS hayward_core hayward_shards hayward_driver hayward_model_broker)

@@ -8,10 +8,24 @@
 #include "engine/core/image/invariants.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_snapshot_request.h"
-#include "tests/sim/core/sim_shard.h"
 #include "tests/sim/quorum/quorum_world.h"
 
 namespace hayward::sim {
+namespace {
+
+Buffer joined(const Buffer& head, Bytes slice, const Buffer& tail, bool compact_length) {
+  Buffer length(10);
+  Writer writer(length);
+  writer.write_count(static_cast<std::int64_t>(slice.size()), compact_length);
+  length.resize(writer.written());
+  Buffer all = head;
+  all.insert(all.end(), length.begin(), length.end());
+  all.insert(all.end(), slice.begin(), slice.end());
+  all.insert(all.end(), tail.begin(), tail.end());
+  return all;
+}
+
+}  // namespace
 
 Network::Events QuorumWorld::network_events() {
   Network::Events events;

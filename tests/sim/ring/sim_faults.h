@@ -35,6 +35,11 @@ struct SimFaults {
   std::int64_t stall_ns = 3'000'000'000;
 };
 
+// A disk on which each sync takes a random time in this range.
+inline SimFaults slow_syncs(std::int64_t min_ns, std::int64_t max_ns) {
+  return {.sync_stall_ppm = 1'000'000, .sync_latency_ns = max_ns - min_ns, .stall_ns = min_ns};
+}
+
 struct FaultCounts {
   std::uint64_t read_errors = 0, read_flips = 0, write_errors = 0, no_space = 0, misdirected_writes = 0;
   std::uint64_t sync_errors = 0, sync_stalls = 0, metadata_errors = 0;

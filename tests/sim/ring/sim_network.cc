@@ -40,6 +40,8 @@ bool SimNetwork::parse(const sockaddr* address, Host own, SocketName& out) {
 }
 
 std::int64_t SimNetwork::latency_ns() {
+  if (late_one_in != 0 && prng_.chance(1, late_one_in))
+    return min_latency_ns + static_cast<std::int64_t>(prng_.below(200'000'000));
   const auto spread = static_cast<std::uint64_t>(std::max<std::int64_t>(max_latency_ns - min_latency_ns, 0));
   return min_latency_ns + 1 + static_cast<std::int64_t>(prng_.below(spread + 1));
 }

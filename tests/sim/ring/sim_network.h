@@ -72,6 +72,7 @@ class SimNetwork {
   // --- for the simulator
   std::int64_t min_latency_ns = 50'000;  // in one direction
   std::int64_t max_latency_ns = 500'000;
+  std::uint64_t late_one_in = 0;     // one in so many packets takes up to 200 ms; 0: none
   std::size_t window_bytes = 65536;  // maximum of unread bytes per direction
   static sockaddr_in address(Host host, std::uint16_t port);
   // Cuts or heals one direction. If it was cut several times, it must be healed as often.

@@ -13,7 +13,7 @@
 #include "engine/host/driver/driver.h"
 #include "schemas/runtime/assert.h"
 #include "schemas/runtime/writer.h"
-#include "tests/sim/core/timer_port.h"
+#include "tests/sim/ring/timer_port.h"
 
 namespace hayward::driver {
 

@@ -1,7 +1,7 @@
 // Simulates brokers under faults with many seeds. Checks the lease invariants with an independent oracle, the image
 // invariants after each event, and the health of the cluster after the faults have ended. HAYWARD_SEED=n runs only seed
-// n, HAYWARD_SEEDS=n runs the seeds 1 to n.
-#include "tests/sim/broker_life.h"
+// n, HAYWARD_SEEDS=n runs the seeds 1 to n, and HAYWARD_TRACE=1 prints the story.
+#include "tests/sim/broker_life/broker_life.h"
 
 #include <gtest/gtest.h>
 
@@ -14,6 +14,7 @@ BrokerLife::Options options_of(std::uint64_t seed, std::uint16_t shards = 1) {
   BrokerLife::Options options;
   options.seed = seed;
   options.shards = shards;
+  options.tell = is_traced();
   options.brokers = 1 + static_cast<int>(seed % 6);
   options.elr = seed % 2 == 0;
   if (seed % 4 == 1) {
@@ -24,44 +25,30 @@ BrokerLife::Options options_of(std::uint64_t seed, std::uint16_t shards = 1) {
 }
 
 // Runs one simulation and adds its counts to `all`.
-void simulate(const BrokerLife::Options& options, EventCounts& all) {
+void simulate(const BrokerLife::Options& options, Tally& all) {
   BrokerLife life(options);
   const auto violation = life.run();
   ASSERT_FALSE(violation.has_value()) << *violation;
-  all.add(life.counts());
+  for (const auto& [what, times] : life.tally()) all[what] += times;
 }
 
 class BrokerLifeTest : public ::testing::TestWithParam<std::uint16_t> {};
 
 TEST_P(BrokerLifeTest, InvariantsHoldOverManySeeds) {  // cases.md rows 1, 4, P6, P7, P8, P9, P11 and P12
   const Seeds seeds = Seeds::scaled(60);
-  EventCounts all;
+  Tally all;
   for (const std::uint64_t seed : seeds) {
     ASSERT_NO_FATAL_FAILURE(simulate(options_of(seed, GetParam()), all));
   }
   if (!seeds.are_enough()) return;
-  EXPECT_GT(all.pauses, 0u);
-  EXPECT_GT(all.crashes, 0u);
-  EXPECT_GT(all.slow_disks, 0u);
-  EXPECT_GT(all.busy_times, 0u);
-  EXPECT_GT(all.silences, 0u);
-  EXPECT_GT(all.kills, 0u);
-  EXPECT_GT(all.shutdowns, 0u);
-  EXPECT_GT(all.granted_shutdowns, 0u);
-  EXPECT_GT(all.quick_restarts, 0u);
-  EXPECT_GT(all.refused_duplicate_ids, 0u);
-  EXPECT_GT(all.expiries, 0u);
-  EXPECT_GT(all.detected_pauses, 0u);
-  EXPECT_GT(all.ignored, 0u);
-  EXPECT_GT(all.unknown_epochs, 0u);
-  EXPECT_GT(all.partitions, 0u);
-  if (GetParam() > 1) {
-    EXPECT_GT(all.at_other_shard, 0u);
-    EXPECT_GT(all.fetches_by_shards, 1000u);
-    EXPECT_GT(all.shard_pauses, 0u);
-  }
-  RecordProperty("events", static_cast<int>(all.events));
-  RecordProperty("records", static_cast<int>(all.records));
+  for (const char* what : {"pause", "crash", "slow disk", "busy controller", "silent broker", "killed broker",
+                           "shutdown", "granted shutdown", "quick restart", "refused duplicate id", "expired lease",
+                           "detected pause", "ignored heartbeat", "unknown epoch", "partition", "L10", "L11"})
+    EXPECT_GT(all[what], 0u) << what;
+  if (GetParam() == 1) return;
+  EXPECT_GT(all["heartbeat at another shard"], 0u);
+  EXPECT_GT(all["fetch that a shard answered"], 1000u);
+  EXPECT_GT(all["pause of a shard"], 0u);
 }
 
 INSTANTIATE_TEST_SUITE_P(Shards, BrokerLifeTest, ::testing::Values(1, 2, 4),
@@ -70,23 +57,23 @@ INSTANTIATE_TEST_SUITE_P(Shards, BrokerLifeTest, ::testing::Values(1, 2, 4),
 // Here a slice has only one to three partitions, so it takes several events to fence, drain or unfence most brokers.
 TEST(BrokerLife, InvariantsHoldWhenAllWorkIsDoneInSlices) {
   const Seeds seeds = Seeds::scaled(20);
-  EventCounts all;
+  Tally all;
   for (const std::uint64_t seed : seeds) {
     BrokerLife::Options options = options_of(seed);
     options.partitions_per_slice = 1 + seed % 3;
     ASSERT_NO_FATAL_FAILURE(simulate(options, all));
   }
   if (!seeds.are_enough()) return;
-  EXPECT_GT(all.fenced_in_slices, 20u);
-  EXPECT_GT(all.granted_shutdowns, 0u);
-  EXPECT_GT(all.crashes, 0u);
+  EXPECT_GT(all["fence in slices"], 20u);
+  EXPECT_GT(all["granted shutdown"], 0u);
+  EXPECT_GT(all["crash"], 0u);
 }
 
 // Brokers that lead thousands of partitions crash, shut down and come back.
 // cases.md row 19.
 TEST(BrokerLife, InvariantsHoldWithThousandsOfPartitionsPerBroker) {
   const Seeds seeds = Seeds::scaled(2);
-  EventCounts all;
+  Tally all;
   for (const std::uint64_t seed : seeds) {
     BrokerLife::Options options = options_of(seed);
     options.brokers = 4;
@@ -96,12 +83,13 @@ TEST(BrokerLife, InvariantsHoldWithThousandsOfPartitionsPerBroker) {
     ASSERT_NO_FATAL_FAILURE(simulate(options, all));
   }
   if (!seeds.are_enough()) return;
-  EXPECT_GT(all.fenced_in_slices, 0u);
-  EXPECT_GT(all.partitions, 3000u);
+  EXPECT_GT(all["fence in slices"], 0u);
+  EXPECT_GT(all["partition"], 3000u);
 }
 
+// A change of the simulator gives a seed another story, so a bug needs a unit test besides its seed.
 TEST(BrokerLife, SeedsThatFailedInThePastSucceed) {
-  EventCounts all;
+  Tally all;
   for (const std::uint64_t seed : Seeds::of({
            25ull,    // a heartbeat renewed a lease that was already reported as expired
            1309ull,  // after heartbeats with an old broker epoch, newer heartbeats did not renew the next lease
@@ -112,10 +100,10 @@ TEST(BrokerLife, SeedsThatFailedInThePastSucceed) {
 }
 
 TEST(BrokerLife, SeedsThatFailedInThePastSucceedOnSeveralShards) {
-  EventCounts all;
+  Tally all;
   // L1: several heartbeats of a broker arrived before the controller was active. Only the heartbeat that was handled
   // first renewed the lease, although a newer heartbeat had arrived.
-  for (const std::uint64_t seed : Seeds::of({2943})) EXPECT_NO_FATAL_FAILURE(simulate(options_of(seed, 2), all));
+  for (const std::uint64_t seed : Seeds::of({289, 2943})) EXPECT_NO_FATAL_FAILURE(simulate(options_of(seed, 2), all));
   for (const std::uint64_t seed : Seeds::of({
            286ull,  // L1: a heartbeat waited while its owner shard was paused, but the pause did not extend its lease
            570ull,  // a bug of the oracle: it did not know that a heartbeat is ignored if a later one was handled first

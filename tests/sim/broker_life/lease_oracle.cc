@@ -1,5 +1,5 @@
 // See lease_oracle.h.
-#include "tests/sim/brokers/lease_oracle.h"
+#include "tests/sim/broker_life/lease_oracle.h"
 
 #include <algorithm>
 
@@ -26,7 +26,9 @@ std::optional<std::string> LeaseOracle::violation() const {
   return std::nullopt;
 }
 
-void LeaseOracle::crashed(const std::vector<Bytes>& survives, Offset snapshot_end) {
+void LeaseOracle::restarted(const std::vector<Bytes>& survives, Offset snapshot_end, std::int64_t now_ns) {
+  std::ranges::fill(loops_, Loop{.last_iteration_ns = now_ns});
+  crashed_.clear();
   active_ = false;
   snapshot_end_ = snapshot_end;
   contacts_.clear();
@@ -56,11 +58,10 @@ void LeaseOracle::activated(std::int64_t now_ns, const std::vector<Incarnation>&
 
 // Finds pauses by the controller's rule, but measures the time itself. The rule: a gap of more than a quarter of a
 // session between two loop iterations is a pause of the process, and not a silence of the brokers.
-void LeaseOracle::iteration(std::size_t shard, std::int64_t now_ns, std::int64_t pause_ns) {
+void LeaseOracle::iteration(std::size_t shard, std::int64_t now_ns) {
   Loop& loop = loops_[shard];
   const std::int64_t gap_ns = now_ns - loop.last_iteration_ns;
-  if (pause_ns != 0 && (pause_ns != gap_ns || gap_ns <= session_ns_ / 4))
-    fail("L4: leases were extended although there was no pause");
+  const std::int64_t pause_ns = gap_ns > session_ns_ / 4 ? gap_ns : 0;
   loop.last_iteration_ns = now_ns;
   loop.paused_ns += pause_ns;
   if (pause_ns == 0) return;
@@ -71,6 +72,11 @@ void LeaseOracle::iteration(std::size_t shard, std::int64_t now_ns, std::int64_t
     if (contact.shard == shard && contact.at_ns > now_ns - pause_ns)
       contact.paused_ns = loop.paused_ns - (now_ns - contact.at_ns);
   }
+}
+
+void LeaseOracle::check_pauses(std::size_t shard, std::int64_t paused_ns) {
+  if (paused_ns > loops_[shard].paused_ns) fail("L4: leases were extended although there was no pause");
+  if (paused_ns < loops_[shard].paused_ns) fail("L4: a shard has not noticed its pause");
 }
 
 std::int64_t LeaseOracle::any_shard_paused_ns(std::int64_t after_ns) const {
@@ -238,6 +244,7 @@ void LeaseOracle::appended(Bytes batch, std::int64_t now_ns) {
     const auto contact = contacts_.find(id);
     if (contact == contacts_.end() || contact->second.epoch != old.epoch) continue;
     if (silent_ns(contact->second, now_ns) > session_ns_) continue;
+    if (crashed_.contains({id, old.epoch})) continue;
     if (contact->second.leased) fail("L7: " + text({id, old.epoch}) + " was replaced before its lease had expired");
     else ++quick_restarts;
   }

@@ -1,7 +1,6 @@
 // Checks the leases of a controller from outside. Its inputs are the heartbeats that arrive, the loop iterations, the
-// records that the controller writes, and its responses. Covers the invariants L1 to L5, L7 and L10, and shares no code
-// with the engine. All times are nanoseconds of one clock.
-// Owner: a test.
+// records that the controller writes, and its responses. Covers the invariants L1 to L5, L7, L9 and L10, and shares no
+// code with the engine. All times are nanoseconds of one clock. Owner: LeaseJudge.
 #pragma once
 
 #include <cstdint>
@@ -48,13 +47,15 @@ class LeaseOracle {
       std::function<std::size_t(NodeId)> shard_of = [](NodeId) { return std::size_t{0}; })
       : session_ns_(session_ns), tick_ns_(tick_ns), mail_ns_(mail_ns), shard_of_(std::move(shard_of)), loops_(shards) {}
 
-  // The process has crashed. `survives` contains the batches that were flushed. After the restart the controller loads
+  // A new process starts. `survives` contains all batches that the crash has left. The controller loads
   // a snapshot that ends at `snapshot_end` (0 if there is none). A broker can then be unfenced only after it has read
   // up to that offset, because a snapshot does not contain the offsets of registrations.
-  void crashed(const std::vector<Bytes>& survives, Offset snapshot_end);
+  void restarted(const std::vector<Bytes>& survives, Offset snapshot_end, std::int64_t now_ns);
   void activated(std::int64_t now_ns, const std::vector<Incarnation>& granted);
-  // A shard starts a loop iteration after a pause of `pause_ns` (0 if there was none).
-  void iteration(std::size_t shard, std::int64_t now_ns, std::int64_t pause_ns);
+  // A shard starts a loop iteration.
+  void iteration(std::size_t shard, std::int64_t now_ns);
+  // The shard says that its pauses in this process have been this long in total.
+  void check_pauses(std::size_t shard, std::int64_t paused_ns);
   // The shard has read this heartbeat from its socket.
   void arrived(std::size_t shard, Heartbeat& heartbeat, Offset log_end, std::int64_t now_ns);
   // The controller starts to handle this heartbeat.
@@ -70,14 +71,14 @@ class LeaseOracle {
   void expired(const std::vector<Incarnation>& brokers);
   // The controller has handled the expired leases: the brokers are now fenced, or are being fenced in slices.
   void expiry_handled(const std::vector<Incarnation>& brokers);
+  // The controller has evidence of a crash, which the Judge checks (L11). It may now fence and replace the broker.
+  void broker_crashed(const Incarnation& broker) { crashed_.insert(broker); }
   void appended(Bytes batch, std::int64_t now_ns);
   void committed(Bytes batch) { committed_.apply(batch); }
   void answered(const Heartbeat& heartbeat, ErrorCode error, bool is_fenced);
   // Call this at the end of each loop iteration: checks whether an expiration is overdue.
   void check_not_late(std::int64_t now_ns);
 
-  const BrokerView& appended_view() const { return appended_; }
-  const BrokerView& committed_view() const { return committed_; }
   std::optional<std::string> violation() const;
 
   std::uint64_t expiries = 0;
@@ -126,7 +127,6 @@ class LeaseOracle {
   struct Loop {
     std::int64_t paused_ns = 0;
     std::int64_t last_iteration_ns = 0;
-    bool started = false;
   };
   std::vector<Loop> loops_;                           // by shard
   std::multimap<std::int64_t, std::int64_t> pauses_;  // of all shards, from their beginning to their end
@@ -147,6 +147,7 @@ class LeaseOracle {
     Offset fenced_before;
   };
   std::map<NodeId, Fencing> fencing_;
+  std::set<Incarnation> crashed_;
   BrokerView appended_;
   BrokerView committed_;
   std::optional<std::string> violation_;
