@@ -3,7 +3,7 @@
 add_subdirectory(advice)
 add_subdirectory(ring)
 add_subdirectory(brokers)
-add_subdirectory(core)
+add_subdirectory(oracle)
 add_subdirectory(log)
 add_subdirectory(cluster)
 add_subdirectory(broker_life)

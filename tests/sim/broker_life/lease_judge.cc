@@ -3,7 +3,7 @@
 
 #include "schemas/messages/broker_heartbeat_request.h"
 #include "schemas/messages/broker_heartbeat_response.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 namespace {

@@ -1,7 +1,7 @@
 // The faults of the disks in a ClusterWorld: operations that fail, and disks that are damaged, old or empty after a
 // restart. Owner: ClusterWorld.
 #include "tests/sim/cluster/cluster_world.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 

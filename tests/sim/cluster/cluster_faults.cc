@@ -8,7 +8,7 @@
 #include "schemas/messages/update_features_request.h"
 #include "tests/sim/brokers/frames.h"
 #include "tests/sim/cluster/cluster_world.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "tests/sim/cluster/cluster_world.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 

@@ -10,7 +10,7 @@
 #include "schemas/messages/fetch_snapshot_request.h"
 #include "schemas/messages/vote_request.h"
 #include "tests/sim/cluster/coverage.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 namespace {

@@ -15,7 +15,7 @@
 #include "tests/sim/cluster/machine.h"
 #include "tests/sim/cluster/seen_log.h"
 #include "tests/sim/cluster/story.h"
-#include "tests/sim/quorum/oracle.h"
+#include "tests/sim/oracle/oracle.h"
 
 namespace hayward::sim {
 
@@ -36,6 +36,8 @@ class Judge : public MachineWatch {
   Oracle& oracle() { return oracle_; }
   // The brokers and partitions according to the committed log.
   const BrokerView& committed() const { return committed_; }
+  // The log of a controller, according to its events and effects.
+  DiskView disk(Id id) const { return disks_.at(id); }
   // The first violated invariant.
   const std::optional<std::string>& violation() const {
     if (violation_) return violation_;

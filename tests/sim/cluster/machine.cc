@@ -9,7 +9,7 @@
 #include "log/formats/flush_mark.h"
 #include "log/io/names.h"
 #include "log/store/format_directory.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 namespace {

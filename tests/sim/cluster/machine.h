@@ -93,12 +93,15 @@ class Machine {
   void accept_data_loss() { accepts_data_loss_ = true; }
   // Replaces the disk by an empty one.
   void empty_disk();
+  // The next process finds this id in meta.properties.
+  void set_directory_id(DirectoryId id) { config_.directory_id = id; }
 
   std::int32_t id() const { return config_.node_id.value; }
   bool exists() const { return port_ != nullptr; }
   bool serves() const { return driver_ != nullptr; }
   const core::Node& node() const { return *node_; }
   const core::NodeConfig& config() const { return config_; }
+  const log::LogOptions& log_options() const { return log_options_; }
   std::uint64_t process() const { return processes_; }  // the number of this process: 1, 2, ...
   const std::string& failure() const { return failure_; }
   SimPort& port() { return *port_; }

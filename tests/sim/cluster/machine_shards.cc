@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "engine/core/node/requests/served_apis.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 

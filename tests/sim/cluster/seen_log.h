@@ -11,7 +11,7 @@
 
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
-#include "tests/sim/quorum/oracle.h"
+#include "tests/sim/oracle/oracle.h"
 
 namespace hayward::sim {
 

@@ -16,8 +16,8 @@
 
 #include "tests/sim/cluster/broker_host.h"
 #include "tests/sim/cluster/machine.h"
+#include "tests/sim/cluster/names.h"
 #include "tests/sim/cluster/story.h"
-#include "tests/sim/quorum/network.h"
 
 namespace hayward::sim {
 

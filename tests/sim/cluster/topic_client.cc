@@ -8,7 +8,7 @@
 #include "schemas/messages/delete_topics_request.h"
 #include "schemas/messages/delete_topics_response.h"
 #include "tests/sim/brokers/frames.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 namespace {

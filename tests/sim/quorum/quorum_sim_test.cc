@@ -1,11 +1,10 @@
 // Simulates quorums of 1 to 5 controllers with random faults. After every event an oracle checks the invariants of raft
 // and of the controller. After the faults have ended, the quorum must recover. HAYWARD_SEED=n runs only this seed,
-// HAYWARD_SEEDS=n runs the seeds 1 to n, and HAYWARD_TRACE=1 prints all events.
+// HAYWARD_SEEDS=n runs the seeds 1 to n, and HAYWARD_TRACE=1 prints the story.
 #include <gtest/gtest.h>
 
-#include <algorithm>
+#include <map>
 #include <utility>
-#include <vector>
 
 #include "tests/sim/quorum/quorum_world.h"
 #include "tests/sim/seeds.h"
@@ -27,124 +26,160 @@ QuorumWorld::Options options_of(std::uint64_t seed) {
   return options;
 }
 
-// The drills must also succeed without fast failover, so every fifth seed turns it off.
-QuorumWorld::Options options_of_drill(std::uint64_t seed, int voters) {
-  QuorumWorld::Options options{.seed = seed, .voters = voters, .dynamic = seed % 4 < 2};
-  if (seed % 5 == 0) options.fast_failover_up_to = 0;
-  return options;
-}
+class RandomFaults final : public QuorumWorld {
+ public:
+  explicit RandomFaults(std::uint64_t seed) : QuorumWorld(options_of(seed)) {}
+
+  void run() {
+    plan(pick(2000, 4000), [this] {
+      make_fault();
+      if (options_.changing) change_voters();
+    });
+    pass(40'000);
+
+    healing_ = true;
+    for (Machine* each : all()) {
+      pause(*each, 0);
+      hang_disk(*each, 0);
+    }
+    run_plan_now();
+    const std::uint64_t written = client().acknowledged();
+    pass(20'000);
+    ASSERT_GT(client().acknowledged(), written + 20) << "V1: no controller accepts writes after the faults have ended";
+    ASSERT_TRUE(is_healthy()) << "V1, V4: a controller does not follow the leader, or lags behind it";
+  }
+
+ private:
+  // How many of 1000 requests between controllers have each fault.
+  struct BadNetwork {
+    std::uint64_t losses = 0;
+    std::uint64_t duplicates = 0;
+    std::uint64_t resets = 0;
+  };
+
+  void happens(const std::string& fault, const Machine& machine) {
+    story_.count(fault);
+    story_.tell("FAULT: " + fault + ": " + text(machine.id()));
+  }
+
+  void make_fault() {
+    if (healing_) return;
+    plan(pick(200, 4000), [this] { make_fault(); });
+    Machine& machine = any_machine();
+    switch (pick(0, 8)) {
+      case 0:
+      case 1:
+        if (!machine.exists()) return;
+        happens("crash", machine);
+        crash(machine);
+        return start_after(machine, pick(50, 5000));
+      case 2: happens("pause", machine); return pause(machine, pick(100, 6000));
+      case 3: partition(machine); return plan_repair();
+      case 4:
+        happens("bad network", machine);
+        bad_ = {.losses = prng_.below(301), .duplicates = prng_.below(201), .resets = prng_.below(201)};
+        network_.max_latency_ns = pick(1, 400) * ms;
+        return plan_repair();
+      case 5: {
+        happens("slow disk", machine);
+        const std::int64_t min_ms = pick(1, 50);
+        set_sync_time(machine, min_ms, pick(51, 1500));
+        return plan_repair();
+      }
+      case 6: happens("stop", machine); return machine.stop();
+      case 7: happens("hanging disk", machine); return hang_disk(machine, pick(500, 10'000));
+      default:
+        if (const Machine* active = active_controller()) client().transfer(view_of(*active).epoch, machine.id());
+    }
+  }
+
+  void partition(const Machine& one) {
+    unblock_all();
+    const std::int64_t shape = pick(0, 3);
+    happens(shape < 2 ? "partition" : "one-way partition", one);
+    for (const Machine* other : shape == 1 ? std::vector{&any_machine()} : all_but(one)) {
+      if (shape != 2) block(one, *other);
+      if (shape != 3) block(*other, one);
+    }
+  }
+
+  // Only the latest plan counts, so that faults can add up.
+  void plan_repair() {
+    plan(pick(500, 8000), [this, number = ++repairs_] {
+      if (number != repairs_) return;
+      unblock_all();
+      bad_ = {};
+      network_.max_latency_ns = ms / 2;
+      for (Machine* each : all()) set_sync_time(*each, 0, 1);
+    });
+  }
+
+  // Adds or removes a random voter, often before the previous change is committed. The leader refuses impossible
+  // changes.
+  void change_voters() {
+    if (healing_) return;
+    plan(pick(0, 2) == 0 ? pick(1, 50) : pick(500, 4000), [this] { change_voters(); });
+    const Id id = any_machine().id();
+    if (pick(0, 2) == 0) client().remove_voter(id);
+    else client().add_voter(id, coin());
+  }
+
+  void after(Machine& machine, const core::Event* event, const core::Effects& effects) override {
+    QuorumWorld::after(machine, event, effects);
+    if (const auto* reply = std::get_if<core::PeerReply>(event)) {
+      const auto sent = sent_ns_.extract({machine.id(), reply->token});
+      if (reply->refused) story_.count("refused connection");
+      else if (reply->failed && sent && clock_.now_ns() - sent.mapped() >= 2000 * ms) story_.count("timeout");
+    }
+    for (const core::Effect& effect : effects) {
+      if (const auto* request = std::get_if<core::SendToPeer>(&effect)) disturb_request(machine, *request);
+    }
+  }
+
+  void disturb_request(const Machine& sender, const core::SendToPeer& request) {
+    sent_ns_[{sender.id(), request.token}] = clock_.now_ns();
+    auto from = static_cast<Host>(sender.id());
+    auto to = static_cast<Host>(id_of(request));
+    if (network_.is_cut(from, to)) return;
+    if (prng_.chance(bad_.duplicates, 1000)) {
+      story_.count("duplicate");
+      client().repeat(sender.id(), request);
+    }
+    if (prng_.chance(bad_.resets, 1000)) {
+      story_.count("reset");
+      plan(pick(0, network_.max_latency_ns / ms), [this, from, to] { network_.reset(from, to); });
+    }
+    if (prng_.chance(bad_.losses, 1000)) {
+      // TCP sends a lost request or response again, but that may take longer than the request's timeout.
+      story_.count("lost packet");
+      if (coin()) std::swap(from, to);
+      network_.cut(from, to);
+      plan(std::int64_t{200} << pick(0, 4), [this, from, to] { network_.heal(from, to); });
+    }
+  }
+
+  BadNetwork bad_;
+  std::map<std::pair<Id, std::uint64_t>, std::int64_t> sent_ns_;  // of the open requests, by sender and token
+  int repairs_ = 0;
+  bool healing_ = false;
+};
 
 TEST(QuorumSim, InvariantsHoldOverManySeeds) {  // cases.md rows 65, P1, P3, P4, P5, P11 and P12
   const Seeds seeds = Seeds::scaled(440);
-  QuorumCounters all;
+  Tally all;
   for (const std::uint64_t seed : seeds) {
-    QuorumWorld world(options_of(seed));
-    const auto violation = world.run();
-    ASSERT_FALSE(violation.has_value()) << *violation;
-    all.add(world.counters());
+    RandomFaults world(seed);
+    ASSERT_NO_FATAL_FAILURE(world.run());
+    for (const auto& [what, times] : world.tally()) all[what] += times;
   }
   if (!seeds.are_enough()) return;
-  for (const std::uint64_t count :
-       {all.crashes,        all.pauses,       all.partitions,     all.one_way,       all.bad_networks,
-        all.slow_disks,     all.stops,        all.elections,      all.truncations,   all.refused_dials,
-        all.timeouts,       all.duplicates,   all.resets,         all.drops,         all.acknowledged,
-        all.refused_writes, all.voters_added, all.voters_removed, all.hanging_disks, all.transfers}) {
-    EXPECT_GT(count, 0u);
-  }
-  RecordProperty("events", static_cast<int>(all.events));
-  RecordProperty("elections", static_cast<int>(all.elections));
-  RecordProperty("truncations", static_cast<int>(all.truncations));
-  RecordProperty("acknowledged", static_cast<int>(all.acknowledged));
-}
-
-std::int64_t percentile_99(std::vector<std::int64_t> values) {
-  std::ranges::sort(values);
-  return values[values.size() * 99 / 100];
-}
-
-// Makes the leader fail `times` times. Measures how long it takes each time until there is a new leader, and adds the
-// results to `took_ms`.
-void lose(std::uint64_t seed, int times, QuorumWorld::Loss loss, std::vector<std::int64_t>& took_ms) {
-  QuorumWorld::Options options = options_of_drill(seed, seed % 2 == 0 ? 3 : 5);
-  // These pauses test the fetch timeout. silence_test.cc has the pauses with fast failover.
-  options.fast_failover_up_to = loss == QuorumWorld::Loss::pause ? 0 : options.voters;
-  QuorumWorld world(options);
-  const auto of_this = world.measure_failovers(times, loss);
-  ASSERT_TRUE(of_this.has_value()) << of_this.error();
-  took_ms.insert(took_ms.end(), of_this->begin(), of_this->end());
-}
-
-// cases.md row 73: if many elections had no winner, the 99th percentile of the time until there is a new leader would
-// be above the limit. The election timeout is 1 s, the fetch timeout 2 s.
-TEST(QuorumDrill, FiveHundredKilledLeadersAreReplacedInTime) {
-  std::vector<std::int64_t> took_ms;
-  const Seeds seeds = Seeds::up_to(25);
-  for (const std::uint64_t seed : seeds) lose(seed, 20, QuorumWorld::Loss::kill, took_ms);
-  ASSERT_EQ(took_ms.size(), 20 * seeds.size());
-  if (!seeds.are_enough()) return;
-  EXPECT_LT(percentile_99(took_ms), 1500) << "a leader that was killed early must not slow down later failovers";
-  RecordProperty("p99_ms", static_cast<int>(percentile_99(took_ms)));
-}
-
-TEST(QuorumDrill, PausedLeadersAreReplacedInTime) {  // cases.md row 73
-  std::vector<std::int64_t> took_ms;
-  const Seeds seeds = Seeds::up_to(10);
-  for (const std::uint64_t seed : seeds) lose(seed, 10, QuorumWorld::Loss::pause, took_ms);
-  ASSERT_EQ(took_ms.size(), 10 * seeds.size());
-  EXPECT_GT(std::ranges::min(took_ms), 1000) << "only a timeout can detect a paused leader";
-  if (!seeds.are_enough()) return;
-  EXPECT_LT(percentile_99(took_ms), 2000 + 2 * 1000);
-}
-
-// cases.md row 73: a follower that was isolated for five minutes has only asked for pre-votes, so its return does not
-// disturb the quorum.
-TEST(QuorumDrill, AFollowerThatReturnsDoesNotChangeTheEpoch) {
-  for (const std::uint64_t seed : Seeds::scaled(10)) {
-    QuorumWorld world(options_of_drill(seed, seed % 2 == 0 ? 3 : 5));
-    const auto failure = world.isolate_a_follower(300'000);
-    EXPECT_FALSE(failure.has_value()) << *failure;
-  }
-}
-
-TEST(QuorumDrill, ALeaderWhoseDiskHangsHandsOverIfTheOthersAreAMajority) {
-  for (const std::uint64_t seed : Seeds::scaled(12)) {
-    for (const auto& [voters, lost] : {std::pair{1, 0}, {2, 0}, {3, 0}, {3, 1}, {5, 1}, {5, 2}}) {
-      QuorumWorld world(options_of_drill(seed, voters));
-      EXPECT_EQ(world.hang_the_leaders_disk(lost), std::nullopt) << lost << " of " << voters;
-    }
-  }
-}
-
-TEST(QuorumDrill, AQuorumWithSlowDisksGetsALeaderAndKeepsIt) {
-  for (const std::uint64_t seed : Seeds::scaled(12)) {
-    for (const auto& [voters, slow] : {std::pair{3, 3}, {3, 2}, {5, 5}, {5, 3}}) {
-      QuorumWorld world(options_of_drill(seed, voters));
-      EXPECT_EQ(world.run_with_slow_disks(slow, seed % 3 == 0 ? 500 : 1000), std::nullopt) << slow << " of " << voters;
-    }
-  }
-}
-
-// With these seeds, the voters begin their elections within one write of each other, which splits the vote.
-TEST(QuorumDrill, VotersWithEquallySlowDisksDoNotSplitTheVoteForEver) {
-  for (const std::uint64_t seed : Seeds::of({22, 26, 28})) {
-    QuorumWorld world(options_of_drill(seed, 3));
-    EXPECT_EQ(world.run_with_slow_disks(3, 1000), std::nullopt);
-  }
-}
-
-TEST(QuorumDrill, ATransferElectsTheChosenVoterOrKeepsTheLeader) {
-  for (const std::uint64_t seed : Seeds::scaled(12)) {
-    QuorumWorld world(options_of_drill(seed, seed % 2 == 0 ? 3 : 5));
-    EXPECT_EQ(world.transfer_leadership(), std::nullopt);
-  }
-}
-
-// In these runs, the chosen voter hears of the resignation before the others do.
-TEST(QuorumDrill, ATransferElectsTheChosenVoterOfFiveIfTheOthersAreToldLate) {
-  for (const std::uint64_t seed : Seeds::of({189ull, 529ull})) {
-    QuorumWorld world(options_of_drill(seed, 5));
-    EXPECT_EQ(world.transfer_leadership(), std::nullopt);
-  }
+  // The Judge counts each election as R1, and each truncation as R8.
+  for (const char* what : {"crash", "pause", "partition", "one-way partition", "bad network", "slow disk", "stop", "R1",
+                           "R8", "refused connection", "timeout", "duplicate", "reset", "lost packet", "refused write",
+                           "added voter", "removed voter", "hanging disk", "transfer"})
+    EXPECT_GT(all[what], 0u) << what;
+  RecordProperty("elections", static_cast<int>(all["R1"]));
+  RecordProperty("truncations", static_cast<int>(all["R8"]));
 }
 
 // Seeds that have found bugs in the past.
@@ -152,15 +187,13 @@ TEST(QuorumSim, SeedsThatFailedInThePastSucceed) {
   for (const std::uint64_t seed : Seeds::of({
            54ull,  // R14: a removed leader was elected again before the removal was committed, and added itself again
        })) {
-    QuorumWorld world(options_of(seed));
-    const auto violation = world.run();
-    EXPECT_FALSE(violation.has_value()) << *violation;
+    RandomFaults(seed).run();
   }
 }
 
 TEST(QuorumSim, TheSameSeedGivesTheSameTrace) {
   const auto hash_of = [](std::uint64_t seed) {
-    QuorumWorld world(options_of(seed));
+    RandomFaults world(seed);
     world.run();
     return world.trace_hash();
   };

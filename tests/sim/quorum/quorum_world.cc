@@ -1,228 +1,212 @@
-// See quorum_world.h. This file runs the processes and the clock. quorum_events.cc handles events and effects,
-// quorum_faults.cc makes the faults.
+// See quorum_world.h.
 #include "tests/sim/quorum/quorum_world.h"
 
-#include <algorithm>
-#include <utility>
+#include <gtest/gtest.h>
 
-#include "schemas/batch/batch_reader.h"
-#include "schemas/records/feature_level_record.h"
-#include "schemas/records/frame.h"
-#include "tests/node_machine/bootstrap_checkpoint.h"
+#include <algorithm>
+#include <stdexcept>
+
+#include "tests/sim/seeds.h"
 
 namespace hayward::sim {
-namespace {
-
-constexpr std::string_view cluster_id = "kVZkUoYoQ2q1n0xq1m0Pxw";
-
-core::Endpoint endpoint_of(Id id) { return {"CONTROLLER", std::string(host_prefix) + std::to_string(id), 9093, 0}; }
-
-std::vector<Id> ids_up_to(int voters) {
-  std::vector<Id> ids;
-  for (Id id = 1; id <= voters; ++id) ids.push_back(id);
-  return ids;
-}
-
-}  // namespace
-
-void QuorumCounters::add(const QuorumCounters& other) {
-  for (auto counter :
-       {&QuorumCounters::events,        &QuorumCounters::crashes,        &QuorumCounters::pauses,
-        &QuorumCounters::partitions,    &QuorumCounters::one_way,        &QuorumCounters::bad_networks,
-        &QuorumCounters::slow_disks,    &QuorumCounters::stops,          &QuorumCounters::elections,
-        &QuorumCounters::truncations,   &QuorumCounters::refused_dials,  &QuorumCounters::timeouts,
-        &QuorumCounters::duplicates,    &QuorumCounters::resets,         &QuorumCounters::drops,
-        &QuorumCounters::acknowledged,  &QuorumCounters::refused_writes, &QuorumCounters::snapshots_loaded,
-        &QuorumCounters::records,       &QuorumCounters::voters_added,   &QuorumCounters::voters_removed,
-        &QuorumCounters::hanging_disks, &QuorumCounters::transfers}) {
-    this->*counter += other.*counter;
-  }
-}
 
 QuorumWorld::QuorumWorld(const Options& options)
-    : options_(options),
-      prng_(options.seed),
-      oracle_(ids_up_to(options.voters), options.fetch_timeout_ms * ms),
-      network_(prng_.next(), network_events()) {
+    : SimCluster(options.seed, is_traced()),
+      options_(options),
+      judge_(clock_, story_, ids_up_to(options.voters), options.fetch_timeout_ms * ms, /*session_ns=*/0),
+      client_port_(make_client_port(/*host=*/50)),
+      client_(*client_port_, machines_, judge_, story_) {
   for (const Id id : ids_up_to(options.voters + (options.changing ? 1 : 0))) {
-    controllers_[id] = std::make_unique<Controller>(config_of(id), prng_.next());
-    if (options.dynamic) put_bootstrap_snapshot(*controllers_[id]);
+    Machine& machine = add_controller(config_of(id), *this);
+    replace_disk(machine);
+    start(machine);
   }
+  add_process(client_port_);
+  keep_writing();
 }
 
 core::NodeConfig QuorumWorld::config_of(Id id) const {
-  core::NodeConfig config;
-  config.node_id = NodeId{id};
-  config.cluster_id = cluster_id;
-  config.directory_id = directory_of(id);
-  config.advertised = {endpoint_of(id)};
-  if (!options_.dynamic) {
-    for (const Id voter : ids_up_to(options_.voters)) {
-      config.static_voters.push_back({NodeId{voter}, {}, {endpoint_of(voter)}, 0, 1});
-    }
-  }
-  if (options_.changing) {
-    for (const Id server : ids_up_to(options_.voters + 1)) config.bootstrap_servers.push_back(endpoint_of(server));
-    config.auto_join = options_.seed % 4 == 0;
-  }
+  std::vector<Id> quorum;
+  if (!options_.dynamic) quorum = ids_up_to(options_.voters);
+  if (options_.changing || (options_.stray && id <= options_.voters)) quorum = ids_up_to(options_.voters + 1);
+  core::NodeConfig config = controller_config(id, quorum, options_.dynamic);
+  config.auto_join = options_.changing && options_.seed % 4 == 0;
   config.fetch_timeout_ms = options_.fetch_timeout_ms;
   config.fast_failover = id <= options_.fast_failover_up_to;
   config.snapshot_bytes = options_.snapshot_bytes;
   if (config.snapshot_bytes < config.fetch_snapshot_max_bytes)
     config.fetch_snapshot_max_bytes = 300;  // so that a snapshot needs several requests
-  config.random_seed = options_.seed * 100 + static_cast<std::uint64_t>(id);
-  records::FeatureLevelRecord level;
-  level.name = "metadata.version";
-  level.feature_level = 33;
-  records::append_frame(config.bootstrap_records.emplace_back(), level, 0);
   return config;
 }
 
-void QuorumWorld::put_bootstrap_snapshot(Controller& controller) {
-  std::vector<core::Voter> voters;
-  for (const Id id : ids_up_to(options_.voters))
-    voters.push_back({NodeId{id}, directory_of(id), {endpoint_of(id)}, 0, 1});
-  core::WriteSnapshot snapshot{{Offset{0}, Epoch{0}}, 0, core::bootstrap_checkpoint(voters)};
-  controller.log.write_snapshot(std::move(snapshot), 0);
-  controller.log.take_completions(INT64_MAX);
+void QuorumWorld::keep_writing() {
+  if (clock_.now_ns() >= no_writes_until_ns_) client_.write();
+  plan(pick(20, 200), [this] { keep_writing(); });
 }
 
-void QuorumWorld::load(Controller& controller) {
-  const auto note = [&](const std::expected<void, std::string>& loaded) {
-    if (!loaded && !failure_)
-      failure_ = "controller " + std::to_string(controller.config.node_id.value) + ": " + loaded.error();
-  };
-  const core::LogState state = controller.log.state();
-  Offset from = state.start;
-  if (const auto* snapshot = controller.log.newest_snapshot()) {
-    for (const Buffer& piece : *snapshot) {  // a piece may contain several batches
-      for (Bytes left = piece; !left.empty();) {
-        const std::size_t size = parse_batch_header(left)->size();
-        note(controller.node->load_snapshot(left.first(size)));
-        left = left.subspan(size);
-      }
-    }
-    from = state.snapshots.back().id.end;
-  }
-  for (const BatchPtr& batch : controller.log.batches()) {
-    if (batch->base >= from) note(controller.node->load_batch(batch->bytes));
-  }
+// The failure is added before the exception leaves the loop over the seeds, so that it names the seed.
+void QuorumWorld::fail(const std::string& why) const {
+  ADD_FAILURE() << "at " << clock_.now_ns() / ms << " ms: " << why;
+  throw std::runtime_error("the simulation cannot go on; HAYWARD_TRACE=1 prints its story");
 }
 
-void QuorumWorld::start(Controller& controller) {
-  controller.restart_ns = INT64_MAX;
-  controller.process = ++processes_;
-  controller.config.random_seed += 1000;  // so that a restarted node gets different random numbers
-  controller.config.incarnation_id = IncarnationId{Uuid{0x1c, controller.process}};
-  controller.node = std::make_unique<core::Node>(controller.config, controller.log.state());
-  controller.image_offset = -1;
-  oracle_.restarted(controller.config.node_id.value);
-  load(controller);
-  core::Effects effects;
-  controller.node->start({{now_ns_}, now_ns_ / ms}, effects);
-  for (core::Effect& effect : effects) carry_out(controller, effect);
+// --- the controllers
+
+std::vector<Machine*> QuorumWorld::all() const {
+  std::vector<Machine*> machines;
+  machines.reserve(machines_.size());
+  for (const auto& machine : machines_) machines.push_back(machine.get());
+  return machines;
 }
 
-void QuorumWorld::crash(Controller& controller) {
-  const Id id = controller.config.node_id.value;
-  network_.process_ended(id, now_ns_);
-  controller.node.reset();
-  controller.log.crash();
-  controller.inputs.clear();
-  controller.timer_ns = INT64_MAX;
-  controller.paused_until_ns = 0;
-  std::erase_if(requesters_, [&](const auto& entry) { return entry.first.first == id; });
+std::vector<Machine*> QuorumWorld::all_but(const Machine& one) const {
+  std::vector<Machine*> others = all();
+  std::erase(others, &one);
+  return others;
 }
 
-void QuorumWorld::stop(Controller& controller) {
-  auto input = std::make_unique<Controller::Input>();
-  input->event = core::Stop{};
-  controller.inputs.push_back(std::move(input));
-  ++counters_.stops;
+Machine& QuorumWorld::leader() {
+  Machine* active = active_controller();
+  if (active == nullptr) fail("the quorum has no leader");
+  return *active;
 }
 
-std::int64_t QuorumWorld::pick(std::int64_t low, std::int64_t high) {
-  return low + static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(high - low + 1)));
+Machine& QuorumWorld::any_follower() { return *all_but(leader())[prng_.below(machines_.size() - 1)]; }
+
+// A controller that was stopped starts again a little later.
+void QuorumWorld::controller_ended(Machine& machine, Machine::Outcome outcome) {
+  if (outcome == Machine::Outcome::failed) failure_ = text(machine.id()) + " fails: " + machine.failure();
+  crash(machine);
+  start_after(machine, pick(100, 2000));
 }
 
-std::int64_t QuorumWorld::next_ns() const {
-  std::int64_t next = std::min({network_.next_ns(), next_write_ns_, next_change_ns_, next_fault_ns_, repair_ns_});
-  for (const auto& [id, controller] : controllers_) {
-    next = std::min(next, controller->restart_ns);
-    if (!controller->node) continue;
-    const std::int64_t written_ns = std::max(controller->log.next_completion_ns(), controller->disk_hangs_until_ns);
-    std::int64_t wake = std::min(controller->timer_ns, written_ns);
-    if (!controller->inputs.empty()) wake = now_ns_;
-    next = std::min(next, std::max(wake, controller->paused_until_ns));
-  }
-  return std::max(next, now_ns_ + 1);
+void QuorumWorld::line(Machine& machine, core::LogLevel level, const std::string& said) {
+  if (story_.is_told) story_.tell(text(machine.id()) + " says: " + said);
+  if (level != core::LogLevel::error) return;
+  if (allows_two_histories_ && said.contains("two histories")) has_reported_two_histories_ = true;
+  else failure_ = text(machine.id()) + ": " + said;
 }
 
-std::optional<std::string> QuorumWorld::violation() const { return failure_ ? failure_ : oracle_.violation(); }
+// --- time
 
-std::optional<std::string> QuorumWorld::run() {
-  for (auto& [id, controller] : controllers_) start(*controller);
-  next_fault_ns_ = now_ns_ + pick(2000, 4000) * ms;
-  if (options_.changing) next_change_ns_ = next_fault_ns_;
-  const std::int64_t healing_ns = now_ns_ + options_.faults_ms * ms;
-  const std::int64_t end_ns = healing_ns + 20'000 * ms;
-  while (now_ns_ < end_ns) {
-    if (!healing_ && now_ns_ >= healing_ns) heal();
-    now_ns_ = std::min(next_ns(), end_ns);
-    run_due_faults_and_repairs();
-    if (auto failure = violation()) return "at " + std::to_string(now_ns_ / ms) + " ms: " + *failure;
-  }
-  counters_.elections = oracle_.leaders();
-  counters_.records = static_cast<std::uint64_t>(oracle_.log().end());
-  counters_.drops = network_.dropped;
-  counters_.duplicates = network_.duplicated;
-  counters_.resets = network_.reset;
-  counters_.refused_dials = network_.refused;
-  counters_.timeouts = network_.timed_out;
-  return check_healed();
-}
-
-void QuorumWorld::run_due_faults_and_repairs() {
-  if (now_ns_ >= next_fault_ns_) fault();
-  if (now_ns_ >= repair_ns_) {
-    repair_ns_ = INT64_MAX;
-    network_.unblock_all();
-    network_.faults = {};
-    for (auto& [id, controller] : controllers_) controller->log.set_latency(100'000, 2 * ms);
-  }
-  if (now_ns_ >= next_write_ns_) write_something();
-  if (now_ns_ >= next_change_ns_) change_voters();
-  network_.deliver(now_ns_);
-  for (auto& [id, controller] : controllers_) {
-    if (now_ns_ >= controller->restart_ns) start(*controller);
-    if (controller->node && now_ns_ >= controller->paused_until_ns) run_inputs(*controller);
+void QuorumWorld::pass(std::int64_t for_ms, const Condition& ends_early) {
+  for (const std::int64_t end_ns = clock_.now_ns() + for_ms * ms; clock_.now_ns() < end_ns && !ends_early();) {
+    step(end_ns);
+    if (has_failed()) fail(failure_ ? *failure_ : *judge_.violation());
   }
 }
 
-void QuorumWorld::run_inputs(Controller& controller) {
-  const auto add = [&](core::Event event) {
-    auto input = std::make_unique<Controller::Input>();
-    input->event = std::move(event);
-    controller.inputs.push_back(std::move(input));
-  };
-  std::vector<core::Event> written;
-  if (now_ns_ >= controller.disk_hangs_until_ns) written = controller.log.take_completions(now_ns_);
-  for (core::Event& event : written) {
-    if (std::holds_alternative<core::QuorumStatePersisted>(event)) {
-      const core::QuorumState& state = *controller.log.quorum_state();
-      oracle_.persisted(controller.config.node_id.value, {state.epoch, state.leader, state.voted});
-    }
-    add(std::move(event));
+std::int64_t QuorumWorld::wait_for(const std::string& what, std::int64_t within_ms, const Condition& done) {
+  const std::int64_t begun_ns = clock_.now_ns();
+  pass(within_ms, done);
+  if (!done()) fail("waited " + std::to_string(within_ms) + " ms in vain for " + what);
+  return (clock_.now_ns() - begun_ns) / ms;
+}
+
+std::int64_t QuorumWorld::wait_for_successor(const core::NodeView& lost, std::int64_t within_ms) {
+  return wait_for("a new leader", within_ms, [&] {
+    const Machine* active = active_controller();
+    return active != nullptr && active->id() != lost.leader.value && view_of(*active).epoch > lost.epoch;
+  });
+}
+
+void QuorumWorld::wait_for_writes(std::int64_t count, std::int64_t within_ms) {
+  const std::uint64_t wanted = client_.acknowledged() + static_cast<std::uint64_t>(count);
+  wait_for("writes", within_ms, [&] { return client_.acknowledged() >= wanted; });
+}
+
+void QuorumWorld::wait_until_healthy() {
+  wait_for("a healthy quorum", 60'000, [this] { return is_healthy(); });
+}
+
+bool QuorumWorld::is_healthy() const {
+  const Machine* active = active_controller();
+  if (active == nullptr) return false;
+  const core::NodeView wanted = view_of(*active);
+  return std::ranges::all_of(machines_, [&](const auto& machine) {
+    const core::NodeView view = view_of(*machine);
+    return view.leader == wanted.leader && view.epoch == wanted.epoch &&
+           view.high_watermark.value + 20 >= wanted.high_watermark.value;
+  });
+}
+
+bool QuorumWorld::leader_stays(std::int64_t for_ms) {
+  const Machine* first = &leader();
+  pass(for_ms, [&] { return active_controller() != first; });
+  return active_controller() == first;
+}
+
+void QuorumWorld::keep_leader(std::int64_t for_ms) {
+  if (!leader_stays(for_ms)) fail("the quorum has lost its leader without need");
+}
+
+// --- faults
+
+void QuorumWorld::start(Machine& machine) {
+  if (machine.exists()) return;
+  story_.tell(text(machine.id()) + " starts");
+  machine.start(disks_[machine.id()]);
+}
+
+void QuorumWorld::start_after(Machine& machine, std::int64_t after_ms) {
+  plan(after_ms, [this, &machine] { start(machine); });
+}
+
+void QuorumWorld::crash(Machine& machine) {
+  story_.tell(text(machine.id()) + " ends");
+  machine.end(Machine::Loss::power);
+}
+
+void QuorumWorld::restart(Machine& machine) {
+  crash(machine);
+  start(machine);
+}
+
+void QuorumWorld::set_disk(Machine& machine, const SimFaults& faults) {
+  disks_[machine.id()] = faults;
+  if (machine.exists()) machine.port().faults() = faults;
+}
+
+void QuorumWorld::set_sync_time(Machine& machine, std::int64_t min_ms, std::int64_t max_ms) {
+  SimFaults faults = slow_syncs(min_ms * ms, max_ms * ms);
+  faults.syncs_hang_until_ns = disks_[machine.id()].syncs_hang_until_ns;
+  set_disk(machine, faults);
+}
+
+void QuorumWorld::hang_disk(Machine& machine, std::int64_t for_ms) {
+  SimFaults faults = disks_[machine.id()];
+  faults.syncs_hang_until_ns = clock_.now_ns() + for_ms * ms;
+  set_disk(machine, faults);
+}
+
+void QuorumWorld::replace_disk(Machine& machine) {
+  machine.empty_disk();
+  if (options_.dynamic) machine.format(voter_set(ids_up_to(options_.voters)));
+  judge_.disk_replaced(machine.id());
+}
+
+void QuorumWorld::block(const Machine& from, const Machine& to) {
+  const auto [link, is_new] = blocked_.emplace(static_cast<Host>(from.id()), static_cast<Host>(to.id()));
+  if (is_new) network_.cut(link->first, link->second);
+}
+
+void QuorumWorld::isolate(const Machine& machine) {
+  for (const Machine* other : all_but(machine)) {
+    block(machine, *other);
+    block(*other, machine);
   }
-  if (controller.timer_ns <= now_ns_) {
-    controller.timer_ns = INT64_MAX;
-    add(core::Tick{});
-  }
-  while (!controller.inputs.empty() && controller.node) {
-    const std::unique_ptr<Controller::Input> input = std::move(controller.inputs.front());
-    controller.inputs.pop_front();
-    handle_event(controller, input->event);
-  }
+}
+
+void QuorumWorld::unblock_all() {
+  for (const auto& [from, to] : std::exchange(blocked_, {})) network_.heal(from, to);
+}
+
+Machine& QuorumWorld::add_standalone() {
+  Machine& machine = add_controller(config_of(options_.voters + 1), *this);
+  machine.format(voter_set({machine.id()}));
+  judge_.disk_replaced(machine.id());
+  start(machine);
+  return machine;
 }
 
 }  // namespace hayward::sim

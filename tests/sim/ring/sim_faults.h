@@ -33,6 +33,7 @@ struct SimFaults {
   std::int64_t max_latency_ns = 200'000;
   std::int64_t sync_latency_ns = 1'000'000;  // maximum additional latency of a sync or durable write
   std::int64_t stall_ns = 3'000'000'000;
+  std::int64_t syncs_hang_until_ns = 0;  // a sync that is submitted earlier waits until this time
 };
 
 // A disk on which each sync takes a random time in this range.

@@ -117,7 +117,7 @@ void SimPort::close(Operation& operation, Fd fd) {
 void SimPort::add_sync_latency(Pending& pending) {
   std::int64_t more = static_cast<std::int64_t>(prng_.below(static_cast<std::uint64_t>(faults_.sync_latency_ns) + 1));
   if (happens(faults_.sync_stall_ppm, counts_.sync_stalls)) more += faults_.stall_ns;
-  schedule(pending, pending.due_ns + more);
+  schedule(pending, std::max(pending.due_ns + more, faults_.syncs_hang_until_ns));
 }
 
 std::int32_t SimPort::execute_operation(Pending& pending) {

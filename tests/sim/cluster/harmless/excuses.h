@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "schemas/runtime/ids.h"
-#include "tests/sim/quorum/oracle.h"
+#include "tests/sim/oracle/oracle.h"
 
 namespace hayward::sim {
 

@@ -6,7 +6,7 @@
 
 #include "engine/core/image/image.h"
 #include "engine/core/node/problems.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 namespace {

@@ -10,7 +10,7 @@
 #include "schemas/messages/broker_registration_response.h"
 #include "schemas/messages/fetch_request.h"
 #include "tests/sim/brokers/frames.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 namespace {

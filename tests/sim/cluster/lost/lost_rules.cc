@@ -5,7 +5,7 @@
 #include "engine/core/node/report.h"
 #include "schemas/batch/batch_reader.h"
 #include "tests/sim/cluster/lost/lost_world.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "log/io/names.h"
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 namespace {

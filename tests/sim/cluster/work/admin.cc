@@ -9,9 +9,9 @@
 #include "schemas/messages/envelope_response.h"
 #include "tests/sim/brokers/frames.h"
 #include "tests/sim/cluster/coverage.h"
+#include "tests/sim/cluster/names.h"
 #include "tests/sim/cluster/work/admin_call.h"
 #include "tests/sim/cluster/work/derived_state.h"
-#include "tests/sim/quorum/network.h"
 
 namespace hayward::sim {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tests/sim/quorum/network.h"
+#include "tests/sim/cluster/names.h"
 
 namespace hayward::sim {
 namespace {

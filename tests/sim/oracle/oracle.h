@@ -1,7 +1,7 @@
 // Checks the invariants of raft and of the controller (docs/internals/invariants.md) from outside: with the content of
 // the simulated disks, the messages on the network, and the public state of each node. It uses no code of the engine
 // except the schemas and the id types.
-// Owner: QuorumWorld, or the Judge of a ClusterWorld.
+// Owner: Judge.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 #include "engine/base/batch.h"
 #include "schemas/runtime/bytes.h"
 #include "schemas/runtime/ids.h"
-#include "tests/sim/quorum/oracle_log.h"
+#include "tests/sim/oracle/oracle_log.h"
 
 namespace hayward::sim {
 

@@ -11,7 +11,7 @@
 #include "schemas/messages/vote_response.h"
 #include "schemas/runtime/arena.h"
 #include "schemas/runtime/reader.h"
-#include "tests/sim/quorum/oracle.h"
+#include "tests/sim/oracle/oracle.h"
 
 namespace hayward::sim {
 namespace {

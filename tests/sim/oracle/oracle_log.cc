@@ -1,5 +1,5 @@
 // See oracle_log.h.
-#include "tests/sim/quorum/oracle_log.h"
+#include "tests/sim/oracle/oracle_log.h"
 
 #include <iterator>
 #include <utility>

@@ -1,5 +1,5 @@
 // See oracle.h. R1, C12, P3 and so on are the ids in docs/internals/invariants.md and tests/cases.md.
-#include "tests/sim/quorum/oracle.h"
+#include "tests/sim/oracle/oracle.h"
 
 #include <algorithm>
 #include <string_view>
