@@ -5,6 +5,7 @@ set(world wire.cc connections.cc broker_host.cc topic_client.cc topic_history.cc
   cluster_world.cc cluster_faults.cc cluster_network.cc cluster_disks.cc cluster_health.cc shrink.cc)
 add_library(hayward_sim_cluster STATIC ${world})
 hayward_group_sources(hayward_sim_cluster)
+hayward_compile_as(hayward_sim_cluster any)
 # The simulator also runs the two classes of the server that follow the committed metadata.
 set(followers "${PROJECT_SOURCE_DIR}/tools/server/run/login_tracker.cc" "${PROJECT_SOURCE_DIR}/tools/server/run/node_settings.cc")
 if(HAYWARD_MUTANTS)
@@ -30,9 +31,11 @@ if(NOT HAYWARD_SANITIZE)
 endif()
 
 add_executable(hayward-sim main.cc)
+hayward_compile_as(hayward-sim rare)
 target_link_libraries(hayward-sim PRIVATE hayward_sim_cluster)
 
 add_executable(test_sim_cluster cluster_test.cc)
+hayward_compile_as(test_sim_cluster test)
 if(HAYWARD_MUTANTS)  # the simulator of the log finds one of the deliberate bugs
   target_sources(test_sim_cluster PRIVATE ../log/world.cc ../log/damage_pairs.cc ../log/damage_pairs_test.cc)
   hayward_group_sources(test_sim_cluster)
