@@ -1,6 +1,6 @@
 // The connections of a simulated client to the controllers. The client identifies each connection by a number. All
 // connections go to the same controller, until the client calls change_server().
-// Owner: BrokerHost, TopicClient or ClusterWorld.
+// Owner: a simulated broker or client.
 #pragma once
 
 #include <functional>
