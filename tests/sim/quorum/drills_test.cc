@@ -157,7 +157,7 @@ TEST(QuorumDrill, AQuorumWithSlowDisksGetsALeaderAndKeepsIt) {
 
 // With these seeds, the voters begin their elections within one write of each other, which splits the vote.
 TEST(QuorumDrill, VotersWithEquallySlowDisksDoNotSplitTheVoteForEver) {
-  for (const std::uint64_t seed : Seeds::of({22, 26, 28})) run_with_slow_disks(options_of_drill(seed, 3), 3, 1000);
+  for (const std::uint64_t seed : Seeds::of({14, 26, 28})) run_with_slow_disks(options_of_drill(seed, 3), 3, 1000);
 }
 
 // --- a transfer of the leadership (R22)

@@ -107,8 +107,9 @@ TEST(LostMajority, ALateSurvivorKeepsItsLog) {
   for (const std::uint64_t seed : Seeds::scaled(24)) the_survivor_comes_too_late(seed);
 }
 
+// With these seeds, the survivor sees no new leader, so it must compare the logs again after its fetch timeout.
 TEST(LostMajority, TheSameIdCanLeadTheSameEpochOfBothHistories) {
-  for (const std::uint64_t seed : Seeds::of({157, 170, 192})) the_survivor_comes_too_late(seed);
+  for (const std::uint64_t seed : Seeds::of({14, 37})) the_survivor_comes_too_late(seed);
 }
 
 // Up to the end of the short epoch, both logs have the same epochs and offsets. A restarted survivor does not know

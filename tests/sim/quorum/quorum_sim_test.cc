@@ -182,10 +182,10 @@ TEST(QuorumSim, InvariantsHoldOverManySeeds) {  // cases.md rows 65, P1, P3, P4,
   RecordProperty("truncations", static_cast<int>(all["R8"]));
 }
 
-// Seeds that have found bugs in the past.
+// Seeds that fail if a bug of the past comes back.
 TEST(QuorumSim, SeedsThatFailedInThePastSucceed) {
   for (const std::uint64_t seed : Seeds::of({
-           54ull,  // R14: a removed leader was elected again before the removal was committed, and added itself again
+           14ull,  // R14: a leader changed the voters before the previous change was committed
        })) {
     RandomFaults(seed).run();
   }
