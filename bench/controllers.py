@@ -60,6 +60,8 @@ class BenchJava(processes.JavaController):
 
 
 class Floor(processes.Process):
+    is_hayward = False
+
     def __init__(self, folder):
         super().__init__("floor", folder)
         self.client_file = None  # no TLS, so clients need no settings file

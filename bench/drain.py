@@ -129,6 +129,8 @@ class IslandBroker(processes.Broker):
 
 
 class Producer(processes.Process):
+    is_hayward = False
+
     def __init__(self, folder: pathlib.Path, bootstrap: str) -> None:
         super().__init__("producer", folder)
         self.bootstrap = bootstrap

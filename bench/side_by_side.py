@@ -16,6 +16,7 @@ of each ratio. Needs what the interop tests need, 11,000 open files,
 and a release build: `cmake --build build --target hayward floor`.
 """
 import argparse
+import atexit
 import contextlib
 import dataclasses
 import datetime
@@ -197,6 +198,7 @@ def main():
                 findings.measure(bench, row, number, durations, limit_s)
                 save()
         except KeyboardInterrupt:
+            atexit.unregister(children.fail_script)  # Ctrl+C has also ended the servers
             findings.faults.append(f"The run was interrupted in repeat {number + 1}.")
     print(save())
     return 1 if findings.faults else 0

@@ -1,4 +1,5 @@
 """Fixtures for every test that needs real Kafka. If Java or Maven is missing, the tests are skipped with a message."""
+import atexit
 import json
 import pathlib
 import random
@@ -9,7 +10,7 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
 from tests.harness import jvm as jvm_module  # noqa: E402
-from tests.harness import kafka_jars, processes  # noqa: E402
+from tests.harness import children, kafka_jars, processes  # noqa: E402
 from tests.harness.cluster import Cluster  # noqa: E402
 
 _left_out = []
@@ -31,13 +32,20 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_configure(config):
+    atexit.unregister(children.fail_script)
     config.addinivalue_line("markers", "alone: a busy machine disturbs this test, so the long form does not run it at the same time as others")
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
-    """Adds the end of each process's log to the report of a failed test."""
+    """Fails the test if a process has ended unasked. Adds the end of each process's log to the report of a failed test."""
     report = (yield).get_result()
+    if ends := children.take_unasked_ends():
+        if report.failed:
+            report.sections.append(("processes that have ended", ends))
+        else:
+            report.outcome, report.longrepr = "failed", ends
+            vars(report).pop("wasxfail", None)
     if not report.failed:
         return
     clusters = [fixture for fixture in item.funcargs.values() if isinstance(fixture, Cluster)]

@@ -17,7 +17,7 @@ sys.excepthook = lambda kind, *details: None if kind is KeyboardInterrupt else s
 
 from bench import crash_trial  # noqa: E402
 from bench.demo import display, guard, playground  # noqa: E402
-from tests.harness import kafka_jars, processes  # noqa: E402
+from tests.harness import children, kafka_jars, processes  # noqa: E402
 from tests.harness.cluster import Cluster  # noqa: E402
 from tests.harness.jvm import Jvm, compile_classes  # noqa: E402
 from tests.harness.quorum import Quorum  # noqa: E402
@@ -39,6 +39,13 @@ def measure(kind: str, cluster: Cluster, kills: int) -> tuple[Trio, crash_trial.
     return trio, crash_trial.measure(trio, kills, display.crash_live)
 
 
+def has_reported_ends() -> bool:
+    """The quorum hides the crash of one controller, but the demo must not."""
+    if ends := children.take_unasked_ends():
+        print(f"error: {ends}", file=sys.stderr)
+    return bool(ends)
+
+
 def play(folder: pathlib.Path, kills: int, keep: bool) -> int:
     begun, jvm = time.monotonic(), Jvm()
     ours, theirs = Cluster(folder / "hayward", jvm), Cluster(folder / "java", jvm)
@@ -51,7 +58,7 @@ def play(folder: pathlib.Path, kills: int, keep: bool) -> int:
     _, with_java = measure("java", theirs, kills)
     theirs.end()
     display.results({"hayward": with_hayward, "java": with_java}, time.monotonic() - begun)
-    if with_hayward.lost or with_java.lost:
+    if has_reported_ends() or with_hayward.lost or with_java.lost:
         return 1
     if not keep:
         print("\nTo keep Hayward's cluster running and try it yourself: tools/demo.sh --keep")
@@ -64,6 +71,7 @@ def explain_failure(folder: pathlib.Path, kills: int, keep: bool) -> int:
         return play(folder, kills, keep)
     except FAILURES as failure:
         print(f"error: the demo has failed. It needs Java 17 or newer, and 4 GB of memory.\n{failure}", file=sys.stderr)
+        has_reported_ends()
         return 1
 
 

@@ -83,8 +83,10 @@ class Listeners:
         node.start()
         processes.wait_until("Hayward listens or ends", lambda: not node.alive() or self.answers(), 90)
         print(node.log()[-400:])
-        assert node.alive() or node.process.returncode > 0
-        return node.port if node.alive() else None
+        if node.alive():
+            return node.port
+        node.wait_for_exit(2)
+        return None
 
     def answers(self):
         with contextlib.suppress(OSError), login.Connection(self.hayward.port, 60) as client:

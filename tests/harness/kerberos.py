@@ -13,6 +13,8 @@ NO_LAYER, INTEGRITY_LAYER = 1, 2  # security layers of RFC 4752
 class Realm(Process):
     """`environment` has the variables with which libkrb5 finds the realm, and `java_options` the options for Java."""
 
+    is_hayward = False
+
     def __init__(self, folder):
         super().__init__("kdc", folder)
         port, config = free_port(), folder / "krb5.conf"

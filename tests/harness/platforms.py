@@ -175,6 +175,8 @@ class Machine:
 
 
 class Brokers(Process):
+    is_hayward = False
+
     def __init__(self, folder, files, jvm):
         super().__init__("brokers", folder)
         self.files, self.jvm = files, jvm

@@ -9,7 +9,9 @@ import socket
 import subprocess
 import time
 
-from . import kafka_jars
+from . import children, kafka_jars
+
+children.watch_all()
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HAYWARD = pathlib.Path(os.environ.get("HAYWARD_BUILD", ROOT / "build")) / "hayward"
@@ -88,6 +90,8 @@ class Process:
     """A child process with a log file. stop() sends SIGTERM, kill() SIGKILL, pause() and resume() SIGSTOP and
     SIGCONT."""
 
+    is_hayward = True  # then it may end only when it is asked to; see children.py
+
     def __init__(self, name, folder: pathlib.Path):
         self.name, self.folder = name, folder
         folder.mkdir(parents=True, exist_ok=True)
@@ -98,11 +102,13 @@ class Process:
     def command(self):
         raise NotImplementedError
 
-    def start(self):
+    def start(self, **options):
+        """`options` are those of subprocess.Popen."""
         assert not self.alive(), f"{self.name} runs already"
         with open(self.log_path, "a") as log:
-            self.process = subprocess.Popen(self.command(), stdout=log, stderr=subprocess.STDOUT,
-                                            stdin=subprocess.DEVNULL)
+            self.process = children.Child(self.command(), **{"stdout": log, "stderr": log, "stdin": subprocess.DEVNULL, **options})
+        if self.is_hayward:
+            self.process.treat_as_server(self.log)
         self.frozen = False
         return self
 
@@ -141,6 +147,11 @@ class Process:
         except subprocess.TimeoutExpired:
             self.kill()
             raise AssertionError(f"{self.name} did not stop within {timeout} s; log tail:\n{self.log()[-3000:]}")
+
+    def wait_for_exit(self, code, timeout=60):
+        """The process must end by itself, with this exit code."""
+        self.process.allow(code)
+        assert self.process.wait(timeout) == code, f"{self.name} ended with {self.process.returncode}, not {code}:\n{self.log()[-3000:]}"
 
     def wait_for_log(self, text, timeout=60, since=0):
         def seen():
@@ -230,6 +241,8 @@ class Hayward(Controller):
 
 
 class JavaController(Controller):
+    is_hayward = False
+
     def __init__(self, folder, version=kafka_jars.DEFAULT_VERSION, **kwargs):
         super().__init__("java-controller", folder, **kwargs)
         self.version, self.plugins = version, []  # plugins: folders with additional jars
@@ -243,6 +256,8 @@ class JavaController(Controller):
 
 class Broker(MetadataReplica):
     """A real Kafka broker with id `node_id` that connects to `controllers` ("host:port,...")."""
+
+    is_hayward = False
 
     def __init__(self, folder, controllers, node_id=1, port=None, settings=None, version=kafka_jars.DEFAULT_VERSION):
         super().__init__(f"broker-{node_id}", folder)

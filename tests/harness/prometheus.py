@@ -17,6 +17,8 @@ class Prometheus(Process):
     """Scrapes a controller and evaluates the rules twice a second. Alerts fire immediately, without their `for`
     time."""
 
+    is_hayward = False
+
     def __init__(self, folder, controller, backup=None):
         super().__init__("prometheus", folder)
         self.port = free_port()

@@ -84,7 +84,7 @@ class Trial(Hayward):
     def serves(self, patience_s=90):
         """Starts the node. Returns whether it commits writes, begins a segment, writes a snapshot, and stops in order."""
         since, deadline = len(self.log()), time.monotonic() + patience_s
-        self.start()
+        self.start().process.allow(1, 2, 3, 4)  # a refusal is a result here
         first = None
         while self.alive() and time.monotonic() < deadline:
             if "ready on" not in self.log()[since:] or not self.write(patience_s):

@@ -4,6 +4,7 @@ import subprocess
 
 import pytest
 
+from tests.harness.children import Child
 from tests.harness.processes import wait_until
 from tests.runner import googletest, python_tests
 from tests.runner.job import Failure, Job
@@ -38,6 +39,12 @@ def example(tmp_path_factory):
 @pytest.fixture(autouse=True)
 def no_variables(monkeypatch):
     monkeypatch.setattr("os.environ", {"PATH": "/usr/bin:/bin"})
+
+
+@pytest.fixture(autouse=True)
+def unwatched_children(monkeypatch):
+    """The example programs crash on purpose, and it is the job that must notice."""
+    monkeypatch.setattr("subprocess.Popen", Child.__base__)
 
 
 def run_example(example, logs, *names, fail_fast=False):

@@ -37,4 +37,5 @@ def test_a_topic_is_synced_before_it_is_acknowledged(disk, cluster, backend):
     (synced / "broken").touch()
     answer = wire.ask(controller.port, wire.create_topics("lost"), 60)
     assert answer is None or wire.created(answer) != wire.NONE
-    assert controller.process.wait(60) == 1 and "Input/output error" in controller.log()
+    controller.wait_for_exit(1)
+    assert "Input/output error" in controller.log()

@@ -99,6 +99,7 @@ def test_a_closed_pipe_ends_a_watch(handler, exit_code):
     with watching(f"127.0.0.1:{free_port()}", preexec_fn=lambda: signal.signal(signal.SIGPIPE, handler)) as watch:
         time, problem, gap = (watch.stdout.readline() for _ in range(3))
         assert time[0].isdigit() and time.endswith(" UTC\n") and problem.startswith("PROBLEM:") and gap == "\n"
+        watch.allow(exit_code)
         watch.stdout.close()
         assert (watch.wait(60), watch.stderr.read()) == (exit_code, "")
 

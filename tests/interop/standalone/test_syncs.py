@@ -107,6 +107,7 @@ def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, bac
                 wait_until("topics are created", lambda: len(acknowledged) >= wanted, 120, 0.005)
                 (disk / f"not-synced-{life}").write_text("some data")
                 before_the_failure = len(acknowledged)
+                controller.process.allow(1)  # it stops if it sees a failed write before it is killed
                 cut_power(disk)
             finally:
                 controller.kill()

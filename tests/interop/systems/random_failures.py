@@ -57,7 +57,9 @@ class Failures:
 
     @contextlib.contextmanager
     def full_disk(self):
-        ballast = self.quorum.nodes[self.any_controller()].data / "ballast"
+        node = self.quorum.nodes[self.any_controller()]
+        node.process.allow(1)  # a controller stops after a failed write
+        ballast = node.data / "ballast"
         with open(ballast, "wb", buffering=0) as file, contextlib.suppress(OSError):
             while True:
                 file.write(bytes(1 << 16))

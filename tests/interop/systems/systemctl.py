@@ -20,6 +20,7 @@ NAME = names[0] if names else "hayward"
 UNIT = pathlib.Path(f"/usr/lib/systemd/system/{NAME}.service")
 WANTED = pathlib.Path(f"/etc/systemd/system/multi-user.target.wants/{NAME}.service")
 PID = pathlib.Path(f"/run/{NAME}.pid")
+ENDS = pathlib.Path("/run/ended-services")
 LOG = open(f"/var/log/{NAME}.log", "a")
 
 
@@ -29,6 +30,25 @@ def settings(file=UNIT):
 
 def active():
     return PID.exists() and pathlib.Path("/proc", PID.read_text()).exists()
+
+
+def supervise(words, **options):
+    """Starts a service below a process that waits for it, and adds its exit code to ENDS. Returns the id of the service."""
+    ours, theirs = os.pipe()
+    if os.fork() == 0:
+        os.setsid()
+        for stream in range(3):
+            os.dup2(LOG.fileno(), stream)
+        service = subprocess.Popen(words, stdin=subprocess.DEVNULL, **options)
+        os.write(theirs, str(service.pid).encode())
+        os.closerange(3, 1024)
+        end = os.waitid(os.P_PID, service.pid, os.WEXITED | os.WNOWAIT)  # it counts as active until the line is written
+        with ENDS.open("a") as file:
+            print(NAME, end.si_status if end.si_code == os.CLD_EXITED else -end.si_status, file=file)
+        service.wait()
+        os._exit(0)
+    os.close(theirs)
+    return int(os.read(ours, 100))
 
 
 def start():
@@ -43,17 +63,17 @@ def start():
     if unit["Type"] == "exec":
         variables = settings(pathlib.Path(unit["EnvironmentFile"]))
         words = [string.Template(word).substitute(variables) for word in shlex.split(unit["ExecStart"])]
-        PID.write_text(str(subprocess.Popen(words, **options, env=variables).pid))
+        PID.write_text(str(supervise(words, **options, env=variables)))
         return
-    process = subprocess.Popen(shlex.split(unit["ExecStart"]), **options, env={
+    pid = supervise(shlex.split(unit["ExecStart"]), **options, env={
         **os.environ, "NOTIFY_SOCKET": "@hayward-test", "WATCHDOG_USEC": "200000"})
     while not select.select([notified], [], [], 0.05)[0]:
-        if process.poll() is not None:
-            sys.exit(f"hayward.service ended with code {process.returncode}")
+        if not os.path.exists(f"/proc/{pid}"):
+            sys.exit(f"hayward.service ended with code {ENDS.read_text().split()[-1]}")
     assert notified.recv(100) == b"READY=1"
     for _ in range(3):
         assert notified.recv(100) == b"WATCHDOG=1"
-    PID.write_text(str(process.pid))
+    PID.write_text(str(pid))
 
 
 def stop():

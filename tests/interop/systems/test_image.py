@@ -40,6 +40,23 @@ def log_of(name):
     return done.stdout + done.stderr
 
 
+def stop(name):
+    assert podman("inspect", "-f", "{{.State.Running}}", name).stdout.strip() == "true", log_of(name)
+    podman("stop", "-t", 90, name)
+    assert podman("inspect", "-f", "{{.State.ExitCode}}", name).stdout.strip() == "0", log_of(name)
+
+
+def remove(name, volume=None):
+    """The process of a container is no child of the test, so only podman knows whether it has failed."""
+    try:
+        code = podman("container", "inspect", "-f", "{{.State.ExitCode}}", name, check=False).stdout.strip()
+        assert code in ("", "0"), f"the container has ended with exit code {code}: {log_of(name)}"
+    finally:
+        podman("rm", "-f", "-v", "-t", 0, name, check=False)
+        if volume:
+            podman("volume", "rm", "-f", volume, check=False)
+
+
 @contextlib.contextmanager
 def running(loaded, port, settings, *options):
     """Runs a controller in a container, and yields the name of the container."""
@@ -51,8 +68,7 @@ def running(loaded, port, settings, *options):
         wait_until(lambda: log_of(name), lambda: listening(port), timeout=60)
         yield name
     finally:
-        podman("rm", "-f", "-v", "-t", 0, name, check=False)
-        podman("volume", "rm", "-f", f"{name}-data", check=False)
+        remove(name, f"{name}-data")
 
 
 @pytest.fixture(scope="module")
@@ -113,8 +129,7 @@ def test_the_image_runs_with_the_settings_of_the_image_apache_kafka(loaded, tmp_
         process = pathlib.Path("/proc", podman("inspect", "-f", "{{.State.Pid}}", name).stdout.strip(), "status").read_text()
         assert "Uid:\t1000\t1000" in process and "Seccomp:\t2" in process and "CapEff:\t0000000000000000" in process, process
 
-        podman("stop", "-t", 90, name)
-        assert podman("inspect", "-f", "{{.State.ExitCode}}", name).stdout.strip() == "0"
+        stop(name)
         wait_until(lambda: log_of(name), lambda: podman("logs", name).stdout.rstrip().endswith("stopped"), 60, 0.5)
         podman("start", name)  # the directory is formatted already
         wait_until(lambda: log_of(name), lambda: listening(port), timeout=60)
@@ -130,7 +145,7 @@ def test_any_user_can_use_the_data_folder(loaded):
                "--image-volume=ignore", "--user", "23456:34567", *environment, loaded)
         wait_until(lambda: log_of(name), lambda: "active controller" in log_of(name), 60, 0.5)
     finally:
-        podman("rm", "-f", "-t", 0, name, check=False)
+        remove(name)
 
 
 class BrokerBesideContainer(Broker):
@@ -165,8 +180,7 @@ def test_the_broker_of_the_start_page_joins_the_container_of_the_manual(loaded, 
             assert [each["state"] for each in status["brokers"]] == ["unfenced"]
             broker.stop()
     finally:
-        podman("rm", "-f", "-v", "-t", 0, name, check=False)
-        podman("volume", "rm", "-f", name, check=False)
+        remove(name, name)
 
 
 def test_the_image_accepts_tokens_of_an_identity_provider(loaded):
@@ -220,11 +234,9 @@ def test_the_backup_of_the_compose_file_restores_a_controller_while_it_runs(load
         environment = [word for variable in variables(port, settings) for word in ("-e", variable)]
         podman(*RUN[1:], "--rm", "-v", f"{name}:/copy:ro", *environment, loaded,
                "hayward", "recover", "--container", "--from", "/copy/backup", "--yes")
-        podman("stop", "-t", 90, name)
-        assert podman("inspect", "-f", "{{.State.ExitCode}}", name).stdout.strip() == "0"
+        stop(name)
     finally:
-        podman("rm", "-f", "-v", "-t", 0, name, check=False)
-        podman("volume", "rm", "-f", name, check=False)
+        remove(name, name)
 
 
 def test_recover_fills_an_empty_volume(loaded):
@@ -235,7 +247,7 @@ def test_recover_fills_an_empty_volume(loaded):
     try:
         with running(loaded, port, {}) as old:
             ModelBrokers([("127.0.0.1", port)], [7], "hAywardTestsCluster000").start_and_wait().stop()
-            podman("stop", "-t", 90, old)
+            stop(old)
             podman(*RUN[1:], "--rm", "-v", f"{old}-data:/copy:ro", *options, loaded,
                    "hayward", "recover", "--container", "--from", "/copy", "--without-brokers", 7, "--yes")
         podman(*RUN[1:], "-d", "--name", volume, *options, loaded)
@@ -243,8 +255,7 @@ def test_recover_fills_an_empty_volume(loaded):
         status = json.loads(podman("exec", volume, "hayward", "status", "--json", "--controller", f"127.0.0.1:{port}", *PATIENT).stdout)
         assert [broker["id"] for broker in status["brokers"]] == [7]
     finally:
-        podman("rm", "-f", "-v", "-t", 0, volume, check=False)
-        podman("volume", "rm", "-f", volume, check=False)
+        remove(volume, volume)
 
 
 class ContainerCommand(Process):
@@ -264,7 +275,8 @@ def test_a_dynamic_quorum(tmp_path):
     first, second = free_port(), free_port()
     bootstrap = f"127.0.0.1:{first}"
     undecided = ContainerCommand(tmp_path, 1, first, bootstrap).start()
-    assert undecided.process.wait(60) == 2 and "--no-initial-controllers" in undecided.log(), undecided.log()
+    undecided.wait_for_exit(2)
+    assert "--no-initial-controllers" in undecided.log(), undecided.log()
     nodes = [ContainerCommand(tmp_path, 1, first, bootstrap, "--standalone"),
              ContainerCommand(tmp_path, 2, second, bootstrap, "--no-initial-controllers")]
 

@@ -75,7 +75,7 @@ def test_clients_log_in_with_kerberos_tickets(cluster, realm, monkeypatch, kind)
 def test_a_start_without_key_tab_is_refused(cluster, realm):
     controller = cluster.hayward(start=False, settings={**settings(realm, "kafka/localhost")})
     (realm.folder / "kafka-localhost.keytab").unlink()
-    controller.start().process.wait(60)
+    controller.start().wait_for_exit(2)
     assert "kafka/localhost@LAB" in controller.log() and "not found" in controller.log()
 
 

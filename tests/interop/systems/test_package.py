@@ -103,6 +103,9 @@ test ! -e /etc/hayward/server.properties
 test -e /var/lib/hayward/meta.properties
 test -e /var/lib/hayward-backup/backup.properties
 if systemctl is-enabled hayward-backup; then exit 1; fi
+
+# Only the two starts that had to be refused have failed.
+test "$(grep -v ' 0$' /run/ended-services | xargs)" = "hayward-backup 2 hayward 3"
 INSIDE
 """
 

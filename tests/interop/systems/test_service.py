@@ -54,6 +54,6 @@ def test_a_controller_in_a_terminal_ends_at_sighup(cluster):
     controller = cluster.hayward(start=False, inside=["env", "--default-signal=HUP"])
     ours, terminal = pty.openpty()
     with os.fdopen(ours), os.fdopen(terminal):
-        controller.process = subprocess.Popen(controller.command(), stdin=terminal, stdout=subprocess.DEVNULL)
+        controller.start(stdin=terminal)
         controller.wait_ready().signal(signal.SIGHUP)
-        assert controller.process.wait(60) == -signal.SIGHUP
+        controller.wait_for_exit(-signal.SIGHUP)

@@ -109,7 +109,7 @@ def test_status_does_not_show_a_refusal_as_an_empty_cluster(cluster):
 
 
 def start_unread(controller):
-    controller.process = subprocess.Popen(controller.command(), stdout=subprocess.PIPE, text=True)
+    controller.start(stdout=subprocess.PIPE, text=True)
     fcntl.fcntl(controller.process.stdout, fcntl.F_SETPIPE_SZ, 4096)
     controller.wait_ready()
 

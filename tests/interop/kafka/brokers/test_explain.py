@@ -67,6 +67,6 @@ def test_damage_before_the_snapshot_only_shortens_the_history(cluster):
     flip_bit(node.segments()[0], log_bytes(node.data).index(b"early"))
     done = hayward("explain", "early", "--bootstrap-controller", node.bootstrap)
     assert done.returncode == 0 and "from the snapshot" in done.stdout and "are left out" in done.stderr, done
-    assert node.process.wait(60) != 0
+    node.wait_for_exit(1)
     kill(node)
     assert create(node.start().wait_ready(), "early") and create(node, "late")

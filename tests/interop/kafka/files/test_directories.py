@@ -132,6 +132,8 @@ class Container(Process):
         """Runs until the controller is active or has ended. Returns its output."""
         self.variables, since = variables, len(self.log())
         self.start()
+        if exit_code:
+            self.process.allow(exit_code)
         try:
             wait_until(self.log, lambda: not self.alive() or ACTIVE in self.log()[since:], 120)
         finally:

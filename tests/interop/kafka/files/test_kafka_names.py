@@ -1,6 +1,7 @@
 """The links to `hayward` that have the names of Kafka's commands. They must behave like Kafka's commands, because
 platforms run them."""
 import contextlib
+import ctypes
 import json
 import os
 import pathlib
@@ -9,6 +10,8 @@ import subprocess
 import pytest
 
 from tests.harness.processes import CLUSTER_ID, HAYWARD, Hayward, free_port, listening, wait_until, write_properties
+
+PR_SET_CHILD_SUBREAPER = 36
 
 
 @pytest.fixture(scope="module")
@@ -22,13 +25,18 @@ def bin(tmp_path_factory):
 @pytest.fixture
 def controller(tmp_path):
     """A controller with a unique node id. `kafka-server-stop.sh --node-id` stops all controllers on this machine with the
-    given id, so the default id would also stop the controllers of other tests."""
+    given id, so the default id would also stop the controllers of other tests.
+
+    A daemon leaves its parent. This process adopts it, and so learns how it ends."""
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     port = free_port()
     hayward = Hayward(tmp_path / "node", port=port, node_id=port)
     yield hayward
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0)
     for pid in pids_of(hayward):
         with contextlib.suppress(OSError):
             os.kill(pid, 9)
+            os.waitpid(pid, 0)
 
 
 def pids_of(controller):
@@ -133,11 +141,13 @@ def test_the_start_commands_of_container_platforms_work(bin, controller, name, s
                 wait_until(log.read_text, lambda: log.read_text().count(".lock") >= repeat and len(pids_of(controller)) == 1)
             assert "ready on" in log.read_text() and "stopped" in log.with_suffix(".out.previous").read_text()
         log.chmod(0o600)
+        daemon, = pids_of(controller)
         stopped = run(bin, "kafka-server-stop.sh", f"--node-id={controller.node_id}")
         assert stopped.returncode == 0, stopped
         wait_until("the controller has stopped", lambda: not listening(controller.port))
         wait_until("the last line is written", lambda: "stopped" in log.read_text())
         wait_until("the process has ended", lambda: not pids_of(controller))
+        assert os.waitstatus_to_exitcode(os.waitpid(daemon, 0)[1]) == 0, log.read_text()
         # The kernel closes the files of a process after its command line has gone.
         wait_until("the lock is free", lambda: not is_locked(bin, controller))
     assert run(bin, "kafka-server-stop.sh", f"--node-id={controller.node_id}").returncode == 1

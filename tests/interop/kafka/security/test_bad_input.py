@@ -258,7 +258,7 @@ def test_a_disk_that_becomes_full_loses_no_acknowledged_record(small_disk, tmp_p
             break
         if answer["response"]["responses"][0]["errorCode"] == 0:
             acknowledged.append(f"key.{i}")
-    assert controller.process.wait(60) == 1
+    controller.wait_for_exit(1)
     assert "No space left" in controller.log(), controller.log()[-1000:]
     assert len(acknowledged) > 20
     shutil.copytree(small_disk / "c" / "data", tmp_path / "data")

@@ -108,8 +108,7 @@ def test_a_start_without_an_oauth_audience_is_refused(cluster, provider, kind):
     controller = getattr(cluster, kind)(start=False, settings=settings(provider))
     key = "sasl.oauthbearer.expected.audience"
     write_properties(controller.config, {name: value for name, value in controller.settings.items() if name != key})
-    controller.start()
-    wait_until("the controller ends", lambda: not controller.alive(), 60)
+    controller.start().wait_for_exit(2 if controller.is_hayward else 1)
     assert f'The OAuth validator for the broker requires "{key}" to be configured' in controller.log()
 
 
