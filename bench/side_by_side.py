@@ -33,6 +33,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from bench import busy, controllers, ratios, results, rows, side_by_side_report, svg, watch  # noqa: E402
+from tests.harness import children  # noqa: E402
 
 RESULTS = results.FOLDER / "side-by-side"
 PLOTS = (("heartbeats_10k_curve", "Heartbeats of 300 brokers, 10,000 per second", "heartbeats-10k"),

@@ -10,7 +10,7 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
 from tests.harness import jvm as jvm_module  # noqa: E402
-from tests.harness import children, kafka_jars, processes  # noqa: E402
+from tests.harness import children, kafka_jars, processes, stalls  # noqa: E402
 from tests.harness.cluster import Cluster  # noqa: E402
 
 _left_out = []
@@ -39,6 +39,8 @@ def pytest_configure(config):
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
     """Fails the test if a process has ended unasked. Adds the end of each process's log to the report of a failed test."""
+    while stalls.excuses:
+        item.user_properties.append(("repeated", stalls.excuses.pop(0)))
     report = (yield).get_result()
     if ends := children.take_unasked_ends():
         if report.failed:

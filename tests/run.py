@@ -119,6 +119,8 @@ class Runs:
         busy = (cpu_seconds_of_children() - self.cpu_seconds_before) / CORES / seconds
         passed, failed, skipped = (sum(len(getattr(job, what)) for job in self.jobs) for what in ("passed", "failures", "skipped"))
         print(f"It took {duration(seconds)} minutes; {CORES} cores were busy for {busy:.0%} of this time.")
+        repeated = [f"  {job.title}: {line}" for job in self.jobs for line in job.repeated]
+        print(f"Failures that were repeated or excused: {len(repeated)}", *repeated, sep="\n")
         print(*self.problems, f"{passed} passed, {failed} failed, {skipped} skipped", sep="\n")
         return 1 if self.problems or not passed else 0
 

@@ -8,6 +8,7 @@ from tests.conftest import Cluster
 from tests.differential import logins
 from tests.harness.login import CLOSED, scram
 from tests.harness.processes import free_port, listening, wait_until
+from tests.harness.stalls import Stalls
 
 LOGIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="node-pw"'
 USERS = r'user_node="node-pw" user_alice="alice-pw" user_bob="b\\"q"'
@@ -71,14 +72,16 @@ def answers(tmp_path_factory, jvm, host):
             controller.start().wait_ready()
             wait_until("the credentials are known", lambda: listening(login) and listening(limited) and knows_alice(login), 90, 0.1)
             seen[kind] = {}
-            for at, rows in (login, logins.ROWS), (limited, logins.WITH_LIMIT), (port, logins.WITHOUT_LOGIN):
-                seen[kind] |= run_rows(at, rows, slow[kind])
+            with Stalls() as stalls:
+                for at, rows in (login, logins.ROWS), (limited, logins.WITH_LIMIT), (port, logins.WITHOUT_LOGIN):
+                    seen[kind] |= run_rows(at, rows, slow[kind])
         # A stalled process looks like one that delays its response on purpose, but it does not stall every time.
         for kind in ("java", "hayward") * 3:
             late, slow[kind] = slow[kind], {}
             for row, at in late.items():
                 if seen["java"][row.__name__] != seen["hayward"][row.__name__]:
-                    seen[kind] |= run_rows(at, [row], slow[kind])
+                    if kind == "java" or stalls.excuse(f"a response in {row.__name__} was late"):
+                        seen[kind] |= run_rows(at, [row], slow[kind])
         seen["log"] = controller.log()
         yield seen
     finally:

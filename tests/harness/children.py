@@ -73,6 +73,9 @@ class Child(subprocess.Popen):
     def words(self):
         return [os.fsdecode(word) for word in (self.args if isinstance(self.args, (list, tuple)) else [self.args])]
 
+    def names_hayward(self):
+        return any(word.endswith("/hayward") for word in self.words)
+
     def has_ended_as_asked(self):
         code = self.returncode
         if code in self.allowed:
@@ -82,13 +85,17 @@ class Child(subprocess.Popen):
         if code < 0:
             return code == -signal.SIGKILL
         was_interrupted = self.allowed & {-signal.SIGINT, -signal.SIGTERM}
-        return bool(code == 0 or self.was_awaited or was_interrupted or not any(word.endswith("/hayward") for word in self.words))
+        return bool(code == 0 or self.was_awaited or was_interrupted or not self.names_hayward())
 
     def describe_end(self):
         code, said = self.returncode, (self.last_words or "")[-3000:]
         how = f"exit code {code}" if code >= 0 else f"signal {-code} ({signal.strsignal(-code)})"
         text = said.decode(errors="replace") if isinstance(said, bytes) else said
         return f"Nobody has asked process {self.pid} to end with {how}: {shlex.join(self.words)[:1000]}\n{text}"
+
+
+def pids_of_hayward():
+    return [child.pid for child in list(_unjudged) if child.server_log or child.names_hayward()]
 
 
 def take_unasked_ends():
@@ -101,7 +108,7 @@ def take_unasked_ends():
 
 def fail_script():
     """Ctrl+C also reaches the children, so their ends then mean nothing."""
-    if not isinstance(getattr(sys, "last_value", None), KeyboardInterrupt) and (ends := take_unasked_ends()):
+    if not isinstance(vars(sys).get("last_value"), KeyboardInterrupt) and (ends := take_unasked_ends()):
         sys.stdout.flush()
         print(f"error: {ends}", file=sys.stderr, flush=True)
         os._exit(1)  # at this time, sys.exit() cannot change the exit code

@@ -1,18 +1,12 @@
 """Tells a slow program from a busy machine: the kernel counts how long each thread was ready to run, but got no CPU."""
 import contextlib
-import datetime
 import itertools
 import os
 import pathlib
-import re
 import threading
 import time
 
 BETWEEN_SAMPLES_S = 0.05
-# Voters replace a leader after 250 ms of silence, and one step of its work may take 60 ms.
-ENOUGH_TO_DEPOSE_S = 0.15
-SILENCE = re.compile(r"^(\S+) \w controller (\d+) has been silent for (\d+) ms", re.M)
-SLOW_DISK = re.compile(r"a write to .* has taken|has not fetched for 1\.5 times")
 
 
 class CpuWaits:
@@ -86,27 +80,3 @@ class Stopwatch(CpuWaits):
     def own_s(self):
         """The time without the waits for a CPU. An upper limit for it does not depend on what else the machine does."""
         return self.elapsed_s - self.lost_s
-
-
-@contextlib.contextmanager
-def no_needless_election(quorum):
-    """Checks that the leader of a quorum of Hayward's controllers stays during the `with` block, and yields its description.
-    An election is accepted only if the leader got no CPU while the voters missed it, or if the machine's disk hung."""
-    since = {node: len(process.log()) for node, process in quorum.nodes.items()}
-    with CpuWaits(process.process.pid for process in quorum.nodes.values()) as waits:
-        before = quorum.wait_caught_up()
-        yield before
-        after = quorum.wait_caught_up()
-    if (after["leader"], after["epoch"]) == (before["leader"], before["epoch"]):
-        return
-    logged = "".join(process.log()[since[node]:] for node, process in quorum.nodes.items())
-    leader = quorum.nodes[before["leader"]]
-    waited_s = []
-    for written_at, node, silent_ms in SILENCE.findall(logged):
-        if int(node) == leader.node_id:
-            end = datetime.datetime.fromisoformat(written_at).timestamp()
-            # The kernel counts a wait only when it ends, which is after the voter has written its line.
-            waited_s.append(waits.waited_s(leader.process.pid, end - int(silent_ms) / 1000, end + 0.25))
-    was_stalled = max(waited_s, default=0) >= ENOUGH_TO_DEPOSE_S or SLOW_DISK.search(logged)
-    assert was_stalled, f"{leader.node_id} was replaced, although it waited only {waited_s} s for a CPU:\n{quorum.logs(3000)}"
-    print(f"the machine has stalled the leader {leader.node_id}; it waited {waited_s} s for a CPU")

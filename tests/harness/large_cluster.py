@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from tests.harness import quorum, scrape, security, wire
-from tests.harness.cpu_waits import no_needless_election
 from tests.harness.model_brokers import HEARTBEAT, ModelBrokers
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until
+from tests.harness.stalls import no_needless_election
 
 DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS, CREATE_TOKEN = (29, 3), (30, 3), (31, 3), (38, 2)
 REASSIGN, ALTER_QUOTAS, ALTER_USERS, ENVELOPE = (45, 0), (49, 1), (51, 0), (58, 0)

@@ -7,7 +7,6 @@ than Java on purpose.
 """
 import base64
 import os
-import re
 import subprocess
 import time
 import uuid
@@ -15,10 +14,10 @@ import uuid
 from tests.harness import kafka_jars, processes, wire
 from tests.harness.jvm import TOOLS
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
+from tests.harness.stalls import repeat_after_stall
 
 FIRST_ID = 3001
 FAST_FAILOVER = "hayward.quorum.fast.failover"
-STALL = re.compile(r"has been silent for|does not answer; starting an election|no longer leader of epoch \d+: a (?:write|majority)")
 
 
 def directory_id():
@@ -223,39 +222,25 @@ class Quorum:
 
     # On a busy machine, a leader can be stalled and rightly replaced at any moment.
 
-    def stalls(self):
-        """How often Hayward's controllers have logged that a leader did not answer, or could not go on."""
-        return sum(len(STALL.findall(process.log())) for process in self.nodes.values())
+    def repeat_after_election(self, action):
+        """Calls `action` with the leader's description of the quorum, by repeat_after_stall(). Besides the stall, a repeat
+        needs an election in the meantime."""
+        told = []
 
-    def repeat_after_election(self, action, tries=10):
-        """Calls `action` with the leader's description of the quorum, and returns its result. If an assertion fails in
-        it, it is repeated, but only if there was an election in the meantime."""
-        told = self.wait_caught_up()
-        for _ in range(tries - 1):
-            try:
-                return action(told)
-            except AssertionError as problem:
-                before, told = told, self.wait_caught_up()
-                if told["epoch"] == before["epoch"]:
-                    raise
-                print(f"epoch {before['epoch']} has ended, so this is tried again: {problem}")
-        return action(told)
+        def with_description():
+            told.append(self.wait_caught_up())
+            return action(told[-1])
+        return repeat_after_stall(with_description, self.nodes.values(),
+                                  only_if=lambda _: told and self.wait_caught_up()["epoch"] != told[-1]["epoch"])
 
     def change_voter(self, node, command):
         """Calls `command`, which adds or removes the voter `node`, and asserts its own success. A leader that is replaced
         meanwhile answers with an error, whether it has made the change or not."""
-        stalls, failed = self.stalls(), []
         was_voter = node in self.wait_caught_up()["voters"]
 
         def change(told):
-            if failed and (node in told["voters"]) != was_voter:
-                assert self.stalls() > stalls, f"the command has failed, although the change was made: {failed[-1]}"
-                return
-            try:
+            if (node in told["voters"]) == was_voter:
                 command()
-            except AssertionError as problem:
-                failed.append(problem)
-                raise
         self.repeat_after_election(change)
 
     # Faults.
@@ -266,9 +251,10 @@ class Quorum:
     def make_lead(self, node, creator, timeout=60):
         """Makes `node` the leader of a quorum with three voters. Pauses the other follower while topics are committed.
         That follower then lacks the records of these topics, so it cannot win the election after the leader is killed.
-        Finally, starts the old leader again. All this is repeated if an election has come in between."""
+        Finally, starts the old leader again. All this is repeated if a stall has caused an election in between."""
         assert len(self.voters) == 3, "of three voters"
-        for _ in range(10):
+
+        def elect():
             leader = self.wait_caught_up(timeout=timeout)["leader"]
             if leader == node:
                 return self.nodes[node]
@@ -282,7 +268,10 @@ class Quorum:
             other.resume()
             self.leader(timeout)
             self.start(leader)
-        raise AssertionError(f"{node} does not become the leader, or does not stay: {self.describe()} {self.logs()}")
+            told = self.wait_caught_up(timeout=timeout)
+            assert told["leader"] == node, f"{node} does not become the leader, or does not stay: {told} {self.logs()}"
+            return self.nodes[node]
+        return repeat_after_stall(elect, self.nodes.values())
 
     # Logs.
 

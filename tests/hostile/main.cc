@@ -120,6 +120,8 @@ class Run {
     Result result = run(subject_, messages, options_.limits);
     // The machine may be busy, so a slow request is sent again. It is an error only if every attempt is too slow.
     for (int i = 1; i < tries && result.slow; ++i) {
+      std::printf("REPEATED %s: %s\n", text.c_str(), result.fault.c_str());
+      std::fflush(stdout);
       const Result again = run(subject_, messages, limits_for_this_machine());
       if (!again.slow || again.cost.longest_ms < result.cost.longest_ms) result = again;
     }

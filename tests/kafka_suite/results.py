@@ -31,7 +31,7 @@ class Results:
 
     def __init__(self, file):
         self.file, self.lock = file, threading.Lock()
-        self.cases, self.finished, self.failed_once = {}, set(), set()
+        self.cases, self.finished, self.failed_tries = {}, set(), {}
         for line in file.read_text().splitlines() if file.exists() else ():
             self.apply(json.loads(line))
 
@@ -46,7 +46,7 @@ class Results:
                 self.cases = {key: case for key, case in self.cases.items() if not key.startswith(entry["id"] + "/")}
             self.cases[entry["id"]] = entry
             if entry["status"] == "failed":
-                self.failed_once.add(entry["id"])
+                self.failed_tries.setdefault(entry["id"], []).append(entry["text"])
 
     def add(self, entry):
         with self.lock, open(self.file, "a") as file:
@@ -62,4 +62,4 @@ class Results:
 
     def repeated(self):
         """The cases that passed only after they had failed."""
-        return [case for case in self.cases.values() if case["status"] == "passed" and case["id"] in self.failed_once]
+        return [case for case in self.cases.values() if case["status"] == "passed" and case["id"] in self.failed_tries]

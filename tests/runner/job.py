@@ -15,6 +15,7 @@ from tests import skips
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CORES = len(os.sched_getaffinity(0))
 SEED = re.compile(r"\bHAYWARD_SEEDS?=[\d,]*\d")
+REPEATED = re.compile(r"^REPEATED (.*)", re.M)  # a test program prints this, with the name of the test and the reason
 PROGRESS = re.compile(r"\[ *(\d+/\d+|\d+%)\]")  # as ninja and pytest print it
 # A patient job gets almost no CPU time while other jobs need it, so its time limit is this many times longer.
 PATIENCE = 4
@@ -42,6 +43,7 @@ class Job:
     def __init__(self, stage, name, work, cores=1, patient=False, whole=None):
         self.stage, self.name, self.work, self.cores, self.patient = stage, name, work, cores, patient
         self.passed, self.failures, self.skipped = [], [], []
+        self.repeated = []  # a line for each failure that a test has repeated or excused
         self.whole = whole or {stage: [name]}
         self.remark = ""  # what the line of the job says besides its counts
         self.noise = None  # a pattern for the parts of the output that say nothing about a failure
@@ -68,6 +70,7 @@ class Job:
         finally:
             self.seconds = time.monotonic() - begun
             self.ended.set()
+            self.repeated += REPEATED.findall(self.output())
 
     # Commands.
 

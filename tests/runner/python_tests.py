@@ -57,6 +57,8 @@ def count_report(job, report, outer=None):
             job.skip(name, f"{module}.{function}", skipped.get("message", ""))
         else:
             job.passed.append(name)
+        for repeat in case.iterfind("properties/property[@name='repeated']"):
+            job.repeated.append(f"{name}{f', {function}' if outer else ''}: {repeat.get('value')}")
         for nested in case.iterfind("properties/property[@name='nested_report']"):
             count_report(job, nested.get("value"), name)
 
@@ -144,8 +146,8 @@ class PythonTests:
                 job.fail(name_of(case), f"failed in {kafka_results.title(case)}: {case['text'][:300]}")
             if code != 0 and not job.failures:
                 job.fail(None, f"{ending(code)}, though no test failed")
-            if repeated := results.repeated():
-                job.remark = "passed only when repeated: " + ", ".join(map(kafka_results.title, repeated))
+            for case in results.repeated():
+                job.repeated += [f"{kafka_results.title(case)}: {' '.join(text.split())[:150]}" for text in results.failed_tries[case["id"]]]
         return Job(STAGE, KAFKA_SUITE, work, CORES if self.form == LONG else 0, whole=self.whole if self.kafka_cases else None)
 
 

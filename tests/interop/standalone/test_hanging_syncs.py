@@ -5,6 +5,7 @@ from tests.harness import model_brokers, scrape, wire
 from tests.harness.hanging_disk import HangingDisks
 from tests.harness.processes import free_port, wait_until
 from tests.harness.single_voter import create, single_voter
+from tests.harness.stalls import repeat_after_stall
 
 
 @pytest.fixture
@@ -21,8 +22,9 @@ def test_a_leader_whose_disk_hangs_hands_over_and_sends_brokers_away(disks, with
         old = quorum.nodes[quorum.wait_caught_up()["leader"]]
         disks.hang(f"*/node-{old.node_id}/*")
         wait_until(quorum.logs, lambda: quorum.leader(90) is not old, 90, 0.2)
-        return "other voters write faster" in old.log() and old
-    old = wait_until(quorum.logs, hands_over, 120)
+        old.wait_for_log("other voters write faster", 10)
+        return old
+    old = repeat_after_stall(hands_over)
     quorum.creator().create()
     old.wait_for_log("ms so far; check the disk")
 

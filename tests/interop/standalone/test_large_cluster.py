@@ -9,10 +9,10 @@ import pytest
 
 from tests.conftest import Cluster
 from tests.harness import scrape, wire
-from tests.harness.cpu_waits import no_needless_election
 from tests.harness.large_cluster import (DELETE_ACLS, DESCRIBE_ACLS, LONGEST_STEP_S, NULL, TIMEOUT, LargeCluster, acl_filter,
                                          array, forwarded, numbers, request)
 from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, ROOT
+from tests.harness.stalls import no_needless_election
 
 SCALE = 3 if LONG else 1
 ACLS, PARTITIONS, TOPICS, USERS, TOKENS = (SCALE * count for count in (150_000, 200_000, 20_000, 50_000, 5000))

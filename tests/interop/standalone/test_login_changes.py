@@ -13,6 +13,7 @@ import pytest
 from tests.harness import admin, certificates, login, model_brokers, wire
 from tests.harness.login import CLOSED, Connection, scram
 from tests.harness.processes import CLUSTER_ID, HAYWARD, listening, wait_until
+from tests.harness.stalls import repeat_after_stall
 
 DENIED, STALE_BROKER_EPOCH = 31, 77
 # The tests fail many logins, and send heartbeats only now and then.
@@ -105,8 +106,9 @@ def test_a_session_ends_on_another_shard_unless_the_client_logs_in_again(secured
 
     def logs_in_again():  # on a busy machine, any step can take longer than a session
         connection = node.log_in("node")
-        return beat(connection, 1) == STALE_BROKER_EPOCH and scram(connection, user="node", password="node-pw")[0] == "complete" and connection
-    connection = wait_until("a moved connection logs in again", logs_in_again)
+        assert beat(connection, 1) == STALE_BROKER_EPOCH and scram(connection, user="node", password="node-pw")[0] == "complete"
+        return connection
+    connection = repeat_after_stall(logs_in_again)
     wait_until("the session ends", lambda: beat(connection, 1) == CLOSED, 60, 0.2)
     node.process.wait_for_log("the session has ended")
 

@@ -61,7 +61,7 @@ def test_the_voter_leads_after_another_has_won_the_first_election(quorum):
         ended.set()
         assert done.returncode == 0 and f"{chosen} is the leader" in done.stdout, done
         wait_until(quorum.logs, lambda: count(quorum, ": handing over to") >= hand_overs + 2, 10)
-    quorum.repeat_after_election(transfer, tries=3)
+    quorum.repeat_after_election(transfer)
 
 
 def test_a_voter_that_never_wins_costs_five_elections(quorum):
@@ -71,4 +71,4 @@ def test_a_voter_that_never_wins_costs_five_elections(quorum):
         assert done.returncode == 1 and "has won the election, the last of 5" in done.stderr, done
         wait_until(quorum.logs, lambda: count(quorum, ": handing over to") >= hand_overs + 5, 10)
         assert count(quorum, ": handing over to") == hand_overs + 5
-    quorum.repeat_after_election(transfer, tries=3)
+    quorum.repeat_after_election(transfer)

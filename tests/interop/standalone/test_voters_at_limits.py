@@ -12,6 +12,7 @@ import pytest
 
 from tests.harness import certificates, login, quorum, scrape, wire
 from tests.harness.processes import LONG, free_port, wait_until
+from tests.harness.stalls import repeat_after_stall
 
 CLIENTS = 150
 UNFINISHED_REQUEST = struct.pack(">i", 1000) + bytes(10)
@@ -111,22 +112,22 @@ def test_clients_wait_in_the_backlog_of_a_leader_until_a_voter_is_missing(cluste
     def is_closed(client):
         return bool(select.select([client], [], [], 0)[0])
     voters = Voters(cluster, {"max.connections": 20, "socket.listen.backlog.size": 500})
-    for _ in range(10):  # on a busy machine, a voter can seem to be missing
+
+    def fill_the_backlog():  # on a busy machine, a voter can seem to be missing
         leader = voters.wait_for_commits()
         with contextlib.ExitStack() as stack:
             clients = []
             for _ in range(CLIENTS):
                 clients.append(stack.enter_context(socket.create_connection((leader.host, leader.port), 60)))
                 time.sleep(0.002)
-            if voters.wait_for_commits() is not leader or any(map(is_closed, clients)):
-                continue
+            assert voters.wait_for_commits() is leader
+            assert not any(map(is_closed, clients)), "the leader disconnects clients although all voters fetch"
             follower = next(node for node in voters.quorum.nodes.values() if node is not leader)
             follower.kill()
             voters.quorum.start(follower.node_id)
             voters.wait_for_commits()
-            assert any(map(is_closed, clients)), "the voter was behind them"
-            return
-    pytest.fail("the leader disconnects clients although all voters fetch")
+            return any(map(is_closed, clients))
+    assert repeat_after_stall(fill_the_backlog), "the voter was behind them"
 
 
 def test_a_voter_that_fetches_can_open_another_connection(cluster):

@@ -6,14 +6,13 @@ import time
 import pytest
 
 from tests.harness import model_brokers, quorum as quorums
-from tests.harness.cpu_waits import CpuWaits
 from tests.harness.islands import Islands
 from tests.harness.processes import CLUSTER_ID, LONG, wait_until
+from tests.harness.stalls import repeat_after_stall
 
 IDS = [quorums.FIRST_ID + i for i in range(3)]
 ISOLATED_S = 180 if LONG else 5  # longer than every raft timeout
 TAKES_S = 10 if LONG else 60  # enough time to get a new leader: the followers' fetch timeout (2 s), and one or two elections
-STALL_S = 0.2  # a leader that gets no CPU for this time can be silent for 250 ms, and is then rightly replaced
 
 
 @pytest.fixture
@@ -83,20 +82,8 @@ def expect(condition, what):
         raise Unexpected(what)
 
 
-def unless_stalled(net, story):
-    """Runs `story`, and returns its result. If it raises Unexpected although no process was stalled, the test fails. After
-    a stall, the run shows nothing, and is repeated."""
-    def attempt():
-        net.islands.heal()
-        net.quorum.wait_caught_up()
-        stalls = CpuWaits(node.process.pid for node in net.quorum.nodes.values())
-        try:
-            with stalls:
-                return [story()]
-        except Unexpected as failure:
-            assert stalls.longest_stall_s >= STALL_S, f"{failure}: {net.quorum.logs()}"
-            print(f"{failure}, after a stall of {stalls.longest_stall_s:.2f} s")
-    return wait_until("a run passes", attempt, 300 + 2 * ISOLATED_S)[0]
+def is_unexpected(problem):
+    return isinstance(problem, Unexpected)
 
 
 def leadership(net):
@@ -133,7 +120,7 @@ def test_an_isolated_leader_is_replaced(net, tell):
         told = healed(net)
         expect(told["leader"] in others and told["epoch"] > before, f"the old leader {old} stays replaced: {told}")
         return took_s
-    took_s = unless_stalled(net, story)
+    took_s = repeat_after_stall(story, only_if=is_unexpected)
     tell(isolations=1, replaced_after_s=round(took_s, 1), **figures(net))
 
 
@@ -144,13 +131,13 @@ def test_an_isolated_follower_causes_no_election(net, tell):
         before = leadership(net)
         net.islands.isolate(next(node for node in IDS if node != before[0]))
         slowest_s = write_during_isolation(net)
-        expect(slowest_s < 2, f"a write took {slowest_s} s")
         healed(net)
+        expect(slowest_s < 2, f"a write took {slowest_s} s")
         expect(leadership(net) == before, "there was an election")
         time.sleep(3)
         expect(leadership(net) == before, "an election followed later")
         return slowest_s
-    slowest_s = unless_stalled(net, story)
+    slowest_s = repeat_after_stall(story, only_if=is_unexpected)
     tell(isolations=1, isolated_s=ISOLATED_S, slowest_write_s=round(slowest_s, 2), epochs_more=0, **figures(net))
 
 
@@ -165,7 +152,7 @@ def test_one_way_packet_loss_at_a_follower_causes_no_election(net, tell, to_lead
         write_during_isolation(net)
         healed(net)
         expect(leadership(net) == before, "there was an election")
-    unless_stalled(net, story)
+    repeat_after_stall(story, only_if=is_unexpected)
     tell(ways_cut=1, cut_s=ISOLATED_S, epochs_more=0, **figures(net))
 
 

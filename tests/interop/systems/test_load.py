@@ -2,6 +2,7 @@
 has all figures."""
 import concurrent.futures
 import html
+import itertools
 import json
 import os
 import pty
@@ -15,6 +16,7 @@ import pytest
 from tests.harness import commands, processes, scrape, wire
 from tests.harness.model_brokers import ModelBrokers
 from tests.harness.quorum import Quorum
+from tests.harness.stalls import repeat_after_stall
 
 BROKERS = 20
 PERCENTILES = ("p50", "p90", "p99", "p99_9", "p99_99", "max", "mean")
@@ -242,13 +244,15 @@ def test_thresholds_decide_the_exit_code(cluster, tmp_path):
 
 def test_the_default_is_a_closed_loop_with_a_text_report(cluster, jvm):
     controller = cluster.hayward()
-    for seconds in (2, 10, 30):  # a busy machine can leave out reports
-        done = run_load(controller, "--brokers", 3, "--duration", seconds, "--first-id", 100 * seconds)
-        if done.returncode != 0 or "steady:" in done.stderr:
-            break
+    first_ids = itertools.count(100, 100)
+
+    def reports_progress():  # a busy machine can leave out reports
+        done = run_load(controller, "--brokers", 3, "--duration", 2, "--first-id", next(first_ids))
+        assert done.returncode != 0 or "steady:" in done.stderr, "a line of progress each second"
+        return done
+    done = repeat_after_stall(reports_progress)
     assert done.returncode == 0, done.stderr
     assert "steady:" in done.stdout and "0 errors, 0 unanswered" in done.stdout and "p99.99" in done.stdout
-    assert "steady:" in done.stderr, "a line of progress each second"
 
 
 def test_the_report_page_compares_two_runs(cluster, tmp_path):
@@ -322,16 +326,19 @@ def test_the_page_has_names_ratios_and_the_warnings_of_both_runs(cluster, tmp_pa
 
 def test_progress_in_a_terminal_is_one_line(cluster):
     controller = cluster.hayward()
-    for seconds in (3, 10, 30):  # a busy machine can leave out reports
+    first_ids = itertools.count(100, 100)
+
+    def reports_progress():  # a busy machine can leave out reports
         ours, terminal = pty.openpty()
-        done = subprocess.run([str(processes.HAYWARD), "load", "--controller", controller.bootstrap, "--brokers", "3", "--duration", str(seconds),
-                               "--first-id", str(seconds), "--rate", "100"], stdout=subprocess.DEVNULL, stderr=terminal, timeout=90)
+        done = subprocess.run([str(processes.HAYWARD), "load", "--controller", controller.bootstrap, "--brokers", "3", "--duration", "3",
+                               "--first-id", str(next(first_ids)), "--rate", "100"], stdout=subprocess.DEVNULL, stderr=terminal, timeout=90)
         os.close(terminal)
         shown = os.read(ours, 100_000).decode()
         os.close(ours)
-        if done.returncode != 0 or shown.count("steady:") >= 2:
-            break
-    assert done.returncode == 0 and shown.count("steady:") >= 2 and "\n" not in shown, shown
+        assert done.returncode != 0 or shown.count("steady:") >= 2, shown
+        return done, shown
+    done, shown = repeat_after_stall(reports_progress)
+    assert done.returncode == 0 and "\n" not in shown, shown
 
 
 def test_load_fails_if_its_broker_ids_are_in_use(cluster, jvm):

@@ -14,6 +14,7 @@ from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT, free_port, wait_until
 from tests.harness.prometheus import Prometheus
 from tests.harness.recovery_guide import FollowingBackup
+from tests.harness.stalls import repeat_after_stall
 
 SESSION_MS = 3000  # the tests wait until a simulated broker is fenced
 # Gauges that describe the cluster. Every controller must show the same values.
@@ -142,7 +143,7 @@ def cpu_time_s(pid):
 
 
 def test_a_scrape_of_a_large_cluster_is_fast(cluster):
-    """300 brokers and 200,000 partitions. The controller's CPU time also includes its other work, so the cheapest scrape counts."""
+    """300 brokers and 200,000 partitions. The controller's CPU time also includes its other work, so the median counts."""
     http = free_port()
     # The long lease keeps the brokers unfenced after the load has ended.
     controller = cluster.hayward(settings={"hayward.http.listener": f"127.0.0.1:{http}", "broker.session.timeout.ms": 600000})
@@ -150,13 +151,18 @@ def test_a_scrape_of_a_large_cluster_is_fast(cluster):
                     "--topics", "2000", "--partitions", "100", "--replication-factor", "3", "--clients", "4", "--give-up", "120", "--quiet"],
                    check=True, capture_output=True, timeout=300)
     wait_until("all partitions are counted", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_globalpartitioncount"] == 200_000)
-    times = []
-    while len(times) < 60 and min(times, default=1) >= 0.005:
+
+    def scrape_s():
         time.sleep(1.1)  # the server creates a new response only once per second
         before = cpu_time_s(controller.process.pid)
         assert scrape.get(http, "/metrics")[0] == 200
-        times.append(cpu_time_s(controller.process.pid) - before)
-    assert min(times) < 0.005, times
+        return cpu_time_s(controller.process.pid) - before
+
+    def is_fast():
+        times = sorted(scrape_s() for _ in range(3))
+        print(times)
+        assert times[1] < 0.005, times
+    repeat_after_stall(is_fast)
 
 
 def on_small_disk(folder):

@@ -35,7 +35,8 @@ chroot "$folder/root" /bin/sh -eux <<'INSIDE'
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 dpkg -i /old.deb
 trap 'cat /var/log/hayward*.log' EXIT
-hayward status --timeout-ms 60000 | grep "Hayward"
+hayward status --timeout-ms 60000 > /status
+grep "Hayward" /status
 livez="import urllib.request as web; web.urlopen('http://127.0.0.1:9404/livez')"
 timeout 60 sh -c 'until python3 -c "$0"; do sleep 0.2; done' "$livez"
 first=$(cat /run/hayward.pid)

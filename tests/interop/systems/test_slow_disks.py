@@ -9,6 +9,7 @@ from tests.harness import scrape
 from tests.harness.processes import HAYWARD, wait_until
 from tests.harness.prometheus import Prometheus
 from tests.harness.slow_disk import FOR_EVER_MS, SlowDisks
+from tests.harness.stalls import repeat_after_stall
 
 
 @pytest.fixture
@@ -38,8 +39,9 @@ def test_a_leader_whose_disk_hangs_hands_over(cluster, jvm, with_brokers, disks)
         leader = quorum.nodes[quorum.wait_caught_up()["leader"]]
         disks.delay(leader.node_id, FOR_EVER_MS)
         wait_until(quorum.logs, lambda: quorum.leader() is not leader, 60, 0.2)
-        return "other voters write faster" in leader.log() and leader
-    old = wait_until(quorum.logs, hands_over, 120)
+        leader.wait_for_log("other voters write faster", 10)
+        return leader
+    old = repeat_after_stall(hands_over)
     assert re.search(r"no longer leader .* a write to the metadata log has taken \d+ ms", old.log())
     http = disks.http[old.node_id]
     prometheus = Prometheus(cluster.folder / "prometheus", http).start()

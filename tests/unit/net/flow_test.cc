@@ -3,6 +3,7 @@
 #include <set>
 
 #include "tests/unit/net/harness.h"
+#include "tests/unit/stall.h"
 
 namespace hayward::net {
 namespace {
@@ -91,11 +92,11 @@ TEST_F(NetTest, OnlyIdleConnectionsAreClosed) {
   Client idle(listen_port_);
   // If the process stands still before the server has read the request, this connection is idle, too. It is replaced.
   std::deque<Client> attempts;
-  while (requests_.empty()) {
-    ASSERT_LT(attempts.size(), 10u);
+  ASSERT_TRUE(repeat_after_stall(std::chrono::milliseconds(100), [&] {
     attempts.emplace_back(listen_port_).send_all(request_frame(19, 2, 1, ""));
-    ASSERT_TRUE(until([&] { return !requests_.empty() || attempts.back().ended(); }));
-  }
+    EXPECT_TRUE(until([&] { return !requests_.empty() || attempts.back().ended(); }));
+    return !requests_.empty();
+  }));
   Client& busy = attempts.back();
   EXPECT_TRUE(until([&] { return idle.ended(); }));
   EXPECT_GE(port_->now_ns() - begun_ns, ms_to_ns(config.idle_ms));

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "tests/unit/reserved_port.h"
+#include "tests/unit/stall.h"
 
 namespace hayward::net {
 namespace {
@@ -53,9 +54,9 @@ Opened open_during_close(std::uint16_t port) {
 // After a process was killed, the kernel keeps its listener open until it has destroyed the ring of the process.
 TEST(Listener, OpeningWaitsForAPortThatBecomesFreeSoon) {
   const ReservedPort port;
-  Opened again = open_during_close(port.number());
   // Opening waits only for a second. On a busy machine, the other thread can be later than that.
-  for (int round = 0; round < 10 && !again; ++round) again = open_during_close(port.number());
+  const Opened again =
+      repeat_after_stall(std::chrono::milliseconds(200), [&] { return open_during_close(port.number()); });
   ASSERT_TRUE(again) << again.error();
   close_all(again);
 }

@@ -8,6 +8,7 @@ from tests.conftest import Cluster
 from tests.harness.leases import check_fence_after_session, fences_after, now_ms, registrations, send_heartbeat
 from tests.harness.processes import active, wait_until
 from tests.harness.recovery_guide import kill
+from tests.harness.stalls import repeat_after_stall
 from tests.harness.trio import BROKER
 
 SESSION_MS = 3000  # shorter than Kafka's 9000 to make the tests faster; the broker sends a heartbeat every 500 ms
@@ -104,8 +105,8 @@ def test_a_second_broker_with_the_same_id_is_refused(shared, cluster, jvm):
     def is_refused_and_gives_up():  # a slow JVM can give up before it has read the first response
         twin.start()
         wait_until("the twin gives up", lambda: not twin.alive(), 180)
-        return "DUPLICATE_BROKER_REGISTRATION" in twin.log() or "DuplicateBrokerRegistration" in twin.log()
-    wait_until(twin.log, is_refused_and_gives_up, 180)
+        assert "DUPLICATE_BROKER_REGISTRATION" in twin.log() or "DuplicateBrokerRegistration" in twin.log()
+    repeat_after_stall(is_refused_and_gives_up, [twin])
     assert registrations(controller, jvm, 1) == before
     assert not fences_after(controller, jvm, 1, begun_ms)
 

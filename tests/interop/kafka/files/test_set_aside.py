@@ -8,6 +8,7 @@ from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import check_that_java_starts, flip_bit, follow_guide, hayward, kill, log_bytes
 from tests.harness.single_voter import (QUIET, SNAPSHOTS, create, end_of, grow_until_next_snapshot, refuse, register_broker, restore, single_voter,
                                         snapshots, succeed)
+from tests.harness.stalls import repeat_after_stall
 
 
 def test_an_accepted_loss_names_its_topics_and_erases_nothing(cluster, jvm):
@@ -68,9 +69,10 @@ def test_a_truncated_log_can_be_brought_back(cluster, tmp_path):
         appended = b"only-here" in log_bytes(leader.data)  # on a slow machine, the leader may have resigned before
         quorum.start(*(node.node_id for node in others)).wait_caught_up()
         quorum.start(leader.node_id)
-        return appended and leader
+        assert appended, quorum.logs()
+        return leader
 
-    node = wait_until(quorum.logs, leader_alone_has_a_topic, 180)
+    node = repeat_after_stall(leader_alone_has_a_topic)
     wait_until(node.log, lambda: b"only-here" not in log_bytes(node.data), 60)
     quorum.creator("later").create()
     quorum.wait_caught_up()

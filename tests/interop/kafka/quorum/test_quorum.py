@@ -6,9 +6,10 @@ import time
 import pytest
 
 from tests.harness import hostile_raft
-from tests.harness.cpu_waits import Stopwatch, no_needless_election
+from tests.harness.cpu_waits import Stopwatch
 from tests.harness.processes import LONG, wait_until
 from tests.harness.quorum import Quorum, fencings
+from tests.harness.stalls import Stalls, no_needless_election
 from tests.harness.topic_writer import TopicWriter
 from tests.harness.trio import CONTROLLER, PATIENT_CONTROLLER, Load, Trio
 
@@ -105,12 +106,13 @@ def test_a_frozen_leader_is_replaced_and_follows(with_brokers, tell):
         took_s.append(round(watch.elapsed_s, 1))
         assert watch.own_s < 10
         unanswered = [creator.names[port] for port in creator.ports if port.address[1] == frozen.port and port.waits]
-        stalls = quorum.stalls()
-        frozen.resume()
-        quorum.wait_caught_up()
-        creator.receive_remaining_responses(60)
+        with Stalls() as stalls:
+            frozen.resume()
+            quorum.wait_caught_up()
+            creator.receive_remaining_responses(60)
+            leads_again = quorum.leader() is frozen
         assert not set(unanswered) & set(creator.acknowledged), "the frozen one acknowledged what it could not commit"
-        assert quorum.leader() is not frozen or quorum.stalls() > stalls, "it leads again only if its successor was stalled"
+        assert not leads_again or stalls.excuse("the old leader leads again"), "it leads again only if its successor was stalled"
     compared = quorum.check_logs(creator.acknowledged)
     tell(freezes=len(took_s), replaced_after_most_s=max(took_s), acknowledged_topics=len(creator.acknowledged), lost=0,
          offsets_compared=compared)

@@ -3,8 +3,8 @@ import subprocess
 
 import pytest
 
-from tests.harness.cpu_waits import Stopwatch
 from tests.harness.processes import HAYWARD, wait_until
+from tests.harness.stalls import repeat_after_stall
 from tests.harness.topic_writer import TopicWriter
 
 
@@ -14,20 +14,14 @@ def transfer(quorum, *arguments):
 
 
 def move(quorum, *arguments):
-    """A voter can be behind for a moment, or be too slow to win. So this tries three times, and does not count a try in
-    which the machine has kept the controllers waiting. Returns the tool's output, and who has led since the last try began."""
-    failures = 0
-    for _ in range(20):
+    """Returns the tool's output, and who has led since the last try began."""
+    def hand_over():
         told = quorum.wait_caught_up()
-        with Stopwatch(quorum.living().values()) as watch:
-            done = transfer(quorum, *arguments)
-        if done.returncode == 0:
-            return done.stdout, [told["leader"], *quorum.leaders(told["epoch"])]
-        print(done.stderr)
-        failures += watch.lost_s < 0.1
-        if failures == 3:
-            break
-    raise AssertionError(done.stderr + quorum.logs())
+        done = transfer(quorum, *arguments)
+        assert done.returncode == 0, done.stderr + quorum.logs()
+        return told, done.stdout
+    told, said = repeat_after_stall(hand_over, quorum.nodes.values())
+    return said, [told["leader"], *quorum.leaders(told["epoch"])]
 
 
 def refusal(quorum, *arguments):
@@ -102,5 +96,5 @@ def test_two_java_voters_of_four_do_not_take_the_leadership_from_the_chosen_one(
             quorum.wait_caught_up()
             done = transfer(quorum, chosen)
             assert done.returncode == 0 and f"{chosen} is the leader" in done.stdout, done.stderr
-    quorum.repeat_after_election(back_and_forth, tries=3)
+    quorum.repeat_after_election(back_and_forth)
     assert any("hands over to this node" in quorum.nodes[node].log() for node in (leader, other)), "the pre-vote is skipped"

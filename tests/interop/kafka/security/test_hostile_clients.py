@@ -12,10 +12,10 @@ import pytest
 
 from tests.conftest import Cluster
 from tests.harness import rdkafka, security, wire
-from tests.harness.cpu_waits import no_needless_election
 from tests.harness.jvm import Jvm
 from tests.harness.processes import CLUSTER_ID, wait_until
 from tests.harness.quorum import Quorum, fencings
+from tests.harness.stalls import no_needless_election
 from tests.harness.topic_writer import TopicWriter
 from tests.harness.trio import Load, Trio
 from tests.interop.kafka.security import big_requests, hostile_clients

@@ -11,6 +11,7 @@ from tests.harness import kafka_jars
 from tests.harness.jvm import TOOLS
 from tests.harness.processes import HAYWARD, ROOT, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum
+from tests.harness.stalls import repeat_after_stall
 
 GUIDE = (ROOT / "docs/operating/security.md").read_text()
 SHELL = re.findall(r"^```sh\n(.*?)^```", GUIDE, re.M | re.S)
@@ -152,13 +153,8 @@ def change_to_tls(cluster, jvm, quorum, broker, producer):
     def status_by_the_guide():
         """The commands fail if a voter is stalled just then. They must succeed in a healthy quorum."""
         wait_until("the quorum is healthy", is_healthy, 60, 0.2)
-        stalls = quorum.stalls()
-        try:
-            return guide.block("cat > admin.properties")
-        except AssertionError:
-            if quorum.stalls() == stalls and is_healthy():
-                raise
-    assert "certificate: CN=controller,O=Example, expires in 36" in wait_until("the guide's commands work", status_by_the_guide, 180)
+        return guide.block("cat > admin.properties")
+    assert "certificate: CN=controller,O=Example, expires in 36" in repeat_after_stall(status_by_the_guide)
     producer.wait_for_more()
     change_authority(jvm, quorum, broker, producer, guide)
 

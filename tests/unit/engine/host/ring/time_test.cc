@@ -2,6 +2,7 @@
 #include <thread>
 
 #include "tests/unit/engine/host/ring/machine.h"
+#include "tests/unit/stall.h"
 
 namespace hayward::ring {
 namespace {
@@ -17,16 +18,18 @@ TEST_P(Timing, TimeoutsFireInOrderAndNotEarly) {
   early.handler = [](Operation&, const Completion& c) { order.push_back(c.result == -ETIME ? 2 : -1); };
   past.handler = [](Operation&, const Completion& c) { order.push_back(c.result == -ETIME ? 1 : -1); };
   const std::vector<int> expected{1, 2, 3};
-  // Timeouts that expire while the process does not run have no order. So a busy machine can need longer steps.
-  for (std::int64_t step = 10 * ms; step < 10'000 * ms && order != expected; step *= 4) {
+  // Timeouts that expire while the process does not run have no order.
+  const std::int64_t step = 100 * ms;
+  repeat_after_stall(std::chrono::milliseconds(25), [&] {
     order.clear();
     const std::int64_t start = port().now_ns();
     port().timeout(late, start + 2 * step);
     port().timeout(early, start + step);
     port().timeout(past, start - step);
-    ASSERT_TRUE(run_until(port(), [&] { return order.size() == expected.size(); }));
+    EXPECT_TRUE(run_until(port(), [&] { return order.size() == expected.size(); }));
     EXPECT_GE(port().now_ns(), start + 2 * step);
-  }
+    return order == expected || HasFailure();
+  });
   EXPECT_EQ(order, expected);
 }
 

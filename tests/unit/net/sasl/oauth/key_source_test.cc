@@ -7,6 +7,7 @@
 #include <functional>
 
 #include "tests/unit/net/sasl/oauth/signer.h"
+#include "tests/unit/stall.h"
 #include "tests/unit/temporary_folder.h"
 
 namespace hayward::net::sasl {
@@ -60,9 +61,7 @@ bool reads_returned_keys_soon() {
 }
 
 TEST(KeySource, KeepsTryingToReadTheKeysAfterTheRefreshInterval) {
-  bool was_soon = false;  // a busy machine can spoil single rounds
-  for (int round = 0; round < 30 && !was_soon; ++round) was_soon = reads_returned_keys_soon();
-  EXPECT_TRUE(was_soon);
+  EXPECT_TRUE(repeat_after_stall(std::chrono::milliseconds(100), reads_returned_keys_soon));
 }
 
 TEST(KeySource, DoesNotStartWithoutKeys) {
