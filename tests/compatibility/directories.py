@@ -3,7 +3,8 @@
     HAYWARD_BUILD=BUILD_OF_THE_RELEASE python3 -m tests.compatibility.directories format-N
 
 `data` is the directory. `state.checkpoint` is a snapshot that the same release wrote after it had opened `data` again.
-From format 3 on, `data` has a set-aside file, `backup` is a backup of it, and `listing` is the output of `hayward list-replicas`."""
+From format 3 on, `data` has a set-aside file, `backup` is a backup of it, and `listing` is the output of `hayward list-replicas`.
+From format 4 on, `data` has marks of brokers, rules for topics and `aside-ages`, and the replica of `listing` has a gap."""
 import json
 import pathlib
 import shutil
@@ -26,6 +27,9 @@ MANY_SNAPSHOTS = {**SETTINGS, "metadata.log.max.record.bytes.between.snapshots":
 # `hayward recover` refuses to run if an address in the log accepts connections. So these ports are below those of all tests.
 VOTER_PORTS = {3000: 14000, 3001: 14001, 3002: 14002}
 LISTED_DIRECTORY_ID, LISTED_TOPIC_ID = "listedDirectoryIdAAAAA", "listedTopicIdAAAAAAAAA"
+AFTER_THE_GAP = 1000
+CONFIGS_IN_SNAPSHOT = {"hayward.drain.1": "true", "hayward.topics.protected": ".*-kept", "hayward.topics.name.pattern": "[a-z-]+"}
+CONFIGS_AFTER_SNAPSHOT = {"hayward.demote.11": "true", "hayward.topics.min.replication.factor": "2", "hayward.topics.max.partitions": "12"}
 
 
 def hayward(*arguments):
@@ -95,6 +99,17 @@ def change_everything(controller, jvm, name, first_id):
     return first_id + 3, brokers.epochs[first_id + 3]
 
 
+def set_cluster_configs(controller, jvm, configs):
+    changes = [{"name": name, "configOperation": 0, "value": value} for name, value in configs.items()]
+    answer = jvm.rpc(controller.port, 44, 1, {"validateOnly": False, "resources": [{"resourceType": 4, "resourceName": "", "configs": changes}]})
+    assert answer["response"]["responses"][0]["errorCode"] == wire.NONE, answer
+
+
+def aside_age_ms(controller):
+    ages = controller.metadata_log / "aside-ages"
+    return int(ages.read_text().split()[1]) if ages.exists() else 0
+
+
 def append_records_of_java(controller, jvm, broker):
     """Appends the records that only Java's controller writes, and the beginning of a transaction that the next leader aborts."""
     unfence, fence, migration, begin, end = (8, struct.pack(">iq", *broker)), (7, struct.pack(">iq", *broker)), (21, b"\0"), (23, b""), (24, b"")
@@ -124,7 +139,7 @@ def set_a_topic_aside(controller, scratch):
             wait_until("a new voter is added", lambda: succeeds("quorum", "add", "--config", other.config, *quorum))
         for other in others:
             other.kill()
-        wire.ask(controller.port, wire.create_topics("set-aside"), 1)
+        wire.ask(controller.port, wire.create_topics("set-aside", 1, 2), 1)
         controller.kill()
         wait_until("the ports are closed", lambda: not any(map(listening, VOTER_PORTS.values())))
         for other in others:
@@ -148,6 +163,10 @@ def list_replicas(disk, segment):
     write_properties(disk / "meta.properties", {"version": 1, "cluster.id": CLUSTER_ID, "node.id": 1, "directory.id": LISTED_DIRECTORY_ID})
     (replica / "partition.metadata").write_text(f"version: 0\ntopic_id: {LISTED_TOPIC_ID}")
     shutil.copy(segment, replica)
+    batches = segment.read_bytes()
+    while len(batches) > (size := 12 + struct.unpack_from(">i", batches, 8)[0]):
+        batches = batches[size:]
+    (replica / f"{AFTER_THE_GAP:020}.log").write_bytes(struct.pack(">q", AFTER_THE_GAP) + batches[8:])
     return hayward("list-replicas", disk)
 
 
@@ -158,13 +177,16 @@ def store(folder, scratch, jvm):
     folder.mkdir()
     try:
         broker = change_everything(controller.start().wait_ready(), jvm, "first", 1)
+        set_cluster_configs(controller, jvm, CONFIGS_IN_SNAPSHOT)
         controller.stop()
         append_records_of_java(controller, jvm, broker)
         run_until_snapshot(Hayward(scratch, port=controller.port, settings=MANY_SNAPSHOTS), jvm)
-        controller = Hayward(scratch, port=controller.port, settings=SETTINGS)
+        controller = Hayward(scratch, port=controller.port, settings={**SETTINGS, "hayward.set.aside.ms": 100_000})  # ages grow each second
         change_everything(controller.start().wait_ready(), jvm, "second", 11)
+        set_cluster_configs(controller, jvm, CONFIGS_AFTER_SNAPSHOT)
         wait_until("a NoOpRecord", lambda: controller.records(jvm, "NoOpRecord"), interval=0.5)
         set_a_topic_aside(controller, scratch)
+        wait_until("the set-aside file has an age", lambda: aside_age_ms(controller) >= 5000)
         hayward("backup", folder / "backup", "--bootstrap-controller", controller.bootstrap)
         controller.stop()
     finally:

@@ -14,7 +14,7 @@ import sys
 import tempfile
 
 from tests.compatibility.directories import STORED
-from tests.harness import model_brokers, scrape, wire
+from tests.harness import commands, model_brokers, scrape, wire
 from tests.harness.processes import CLUSTER_ID, HAYWARD, Hayward, free_port, wait_until
 from tools import reference, settings_reference
 
@@ -85,6 +85,9 @@ def offline(controller):
     yield from run("quorum transfer: no controller", *nobody, "--json")
     yield from run("explain: no controller", "orders", *nobody, "--json")
     yield from run("backup: no controller", controller.folder / "backup", *nobody, "--json")
+    no_broker = ("--bootstrap-server", controller.bootstrap, "--timeout-ms", 50, "--json")
+    yield from run("replicas status: no broker", *no_broker)
+    yield from run("replicas drain: no broker", 1, *no_broker, "--yes")
     copy = shutil.copytree(STORED / "format-1/data", controller.folder / "stored")
     yield from run("inspect: no damage", copy, "--json", "--records")
     segment = next(copy.glob("*/*.log"))
@@ -187,9 +190,41 @@ def reports(controller, http_port):
     yield from (f"route {route} = {status}" for route, (status, _) in pages.items())
     if len(pages) == len(ROUTES):
         yield from json_keys(json.loads(pages["/status.json"][1]), "json /status.json ")
-        yield from (f"metric {name} {kind}" for name, kind in scrape.names(pages["/metrics"][1]).items())
-        for name, labels in re.findall(r"^(\w+)\{(.*)\}", pages["/metrics"][1], re.M):
-            yield from (f"label {name} {label}" for label in re.findall(r'(\w+)="', labels))
+        yield from metrics(pages["/metrics"][1])
+
+
+def metrics(page):
+    """One metric has the role in its name. A single voter has other roles than that of the leader only for a moment."""
+    yield from (f"metric {name} {kind}" for name, kind in scrape.names(page).items() if not re.search("_current_state_(?!leader|info)", name))
+    for name, labels in re.findall(r"^(\w+)\{(.*)\}", page, re.M):
+        yield from (f"label {name} {label}" for label in re.findall(r'(\w+)="', labels))
+
+
+def marks_and_topics(folder):
+    """The reports of a controller with marks of brokers, rules for topics, and at last an offline partition."""
+    http_port = free_port()
+    settings = {"broker.session.timeout.ms": 3_600_000, "hayward.http.listener": f"127.0.0.1:{http_port}"}
+    controller = Hayward(shutil.copytree(STORED / "format-4", folder), settings=settings)
+
+    def page_with(text, path):
+        return wait_until(f"{path} has {text}", lambda: (page := scrape.get(http_port, path))[0] == 200 and text in page[1] and page[1], 90, 0.1)
+
+    def json_page(text, path):
+        route = path.partition("?")[0]
+        yield from json_keys(json.loads(page_with(text, path)), f"json {route} ")
+        yield f"route {route} = 200"
+
+    try:
+        controller.start().wait_ready()
+        yield from metrics(page_with("hayward_demoted_broker_leaders{", "/metrics"))
+        yield from run_until(0, "status: marks and rules", "--controller", controller.bootstrap, "--json")
+        yield from json_page("hayward.topics.max.partitions", "/status.json")
+        yield from json_page("second-kept", "/topics.json")
+        yield from json_page("isr", "/topic.json?name=second-kept")
+        commands.unregister_broker([controller.port], 1)
+        yield from json_page("first-kept", "/offline.json")
+    finally:
+        controller.kill()
 
 
 def observe(folder, wanted):
@@ -207,8 +242,9 @@ def observe(folder, wanted):
         brokers = model_brokers.ModelBrokers([("127.0.0.1", controller.port)], [1], CLUSTER_ID).start_and_wait()
         with concurrent.futures.ThreadPoolExecutor() as threads:
             changed = threads.submit(set, changes(controller))  # `hayward load` waits for leases to end, so the rest runs meanwhile
+            marked = threads.submit(set, marks_and_topics(folder / "marked"))
             found.update(stored_files(folder / "files"), growing_quorum(folder))
-            found.update(changed.result())
+            found.update(changed.result(), marked.result())
         wait_until(lambda: f"these lines appear: {sorted(wanted - found)}", has_all_wanted, 90, 0.2)
         brokers.stop()
     finally:

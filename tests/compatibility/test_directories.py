@@ -9,7 +9,7 @@ from tests.compatibility.directories import MANY_SNAPSHOTS, STORED, run_until_sn
 from tests.harness.processes import HAYWARD, ROOT, Hayward, JavaController
 
 # The stored formats (docs/reference/formats.md), each with the record types that its release did not know.
-FORMATS = {"format-1": {"UnregisterControllerRecord"}, "format-2": set(), "format-3": set()}
+FORMATS = {"format-1": {"UnregisterControllerRecord"}, "format-2": set(), "format-3": set(), "format-4": set()}
 pytestmark = pytest.mark.parametrize("name", FORMATS)
 
 
@@ -33,5 +33,5 @@ def test_the_directory_opens_whole(jvm, tmp_path, name, with_snapshot):
     assert controller.segments()[0].read_bytes().startswith(log)
     if with_snapshot:
         assert state(jvm, run_until_snapshot(JavaController(tmp_path, port=controller.port, settings=MANY_SNAPSHOTS), jvm)) == expected
-    for aside in (STORED / name).glob("data/*/*.aside"):
+    for aside in (STORED / name).glob("data/*/*aside*"):
         assert (controller.metadata_log / aside.name).read_bytes() == aside.read_bytes()

@@ -1,5 +1,6 @@
 """The set-aside file, the backup and the listing that a release has written are still good for a recovery."""
 import json
+import re
 import shutil
 
 import pytest
@@ -9,7 +10,7 @@ from tests.compatibility.directories import (LISTED_DIRECTORY_ID, LISTED_TOPIC_I
 from tests.harness.processes import Hayward
 
 
-@pytest.fixture(params=["format-3"])
+@pytest.fixture(params=["format-3", "format-4"])
 def stored(request, tmp_path):
     return shutil.copytree(STORED / request.param, tmp_path / "stored")
 
@@ -57,6 +58,8 @@ def test_the_backup_can_be_brought_up_to_date(stored):
 def test_the_topic_of_the_listing_is_adopted(jvm, stored, controller):
     plan = recover(controller, "--from", stored / "backup", "--replicas", stored / "listing")
     assert plan["adopted"] == ["listed"]
+    gaps = re.findall(r"^gap (\d+)$", (stored / "listing").read_text(), re.M)
+    assert re.findall(r"records of listed-0 from offset (\d+) on are missing", " ".join(plan["warnings"])) == gaps
     records = jvm.records(run_until_snapshot(controller, jvm))
     topics = {record["data"]["name"]: record["data"]["topicId"] for record in records if record["type"] == "TopicRecord"}
     assert topics.keys() == {"first-kept", "second-kept", "listed"}
