@@ -25,6 +25,11 @@ MACHINE = "machine"  # takes the place of a pid for the time that all processes 
 excuses = []
 
 
+def idle_clock_s():
+    """Stands still while this process computes. Python runs one thread at a time, so a busy test delays the measurements itself."""
+    return time.monotonic() - time.process_time()
+
+
 class Stalls(CpuWaits):
     """Measures what the machine withholds during a `with` block from `processes`, and from all children that run `hayward`.
     The processes may be restarted or replaced meanwhile."""
@@ -32,6 +37,7 @@ class Stalls(CpuWaits):
     def __init__(self, processes=()):
         super().__init__([])
         self.processes, self.overslept_s, self.slowest_sync_s = processes, 0.0, 0.0
+        self.sampled_at = idle_clock_s()
         self.syncer = threading.Thread(target=self.time_syncs, daemon=True)
 
     def __enter__(self):
@@ -45,17 +51,17 @@ class Stalls(CpuWaits):
     def time_syncs(self):
         with tempfile.TemporaryFile() as file:  # on the disk that also has the folders of the tests
             while not self.ended.wait(BETWEEN_SYNCS_S):
-                begun = time.monotonic()
+                begun = idle_clock_s()
                 os.write(file.fileno(), b".")
                 os.fdatasync(file.fileno())
-                self.slowest_sync_s = max(self.slowest_sync_s, time.monotonic() - begun)
+                self.slowest_sync_s = max(self.slowest_sync_s, idle_clock_s() - begun)
 
     def sample(self):
         """The kernel counts no wait if the host of a virtual machine takes a core away, or pauses the whole machine."""
         self.pids = {*self.pids, *children.pids_of_hayward(), *(each.process.pid for each in list(self.processes) if each.process)}
         super().sample()
-        now, waited_s = self.samples[-1]
-        if len(self.samples) > 1 and (late_s := now - self.samples[-2][0] - BETWEEN_SAMPLES_S) > BETWEEN_SAMPLES_S:
+        waited_s, before, self.sampled_at = self.samples[-1][1], self.sampled_at, idle_clock_s()
+        if (late_s := self.sampled_at - before - BETWEEN_SAMPLES_S) > BETWEEN_SAMPLES_S:
             self.overslept_s += late_s
         waited_s[MACHINE, "paused"] = self.overslept_s
         for core, stolen in re.findall(r"^(cpu\d+)(?: \d+){7} (\d+)", pathlib.Path("/proc/stat").read_text(), re.M):
@@ -112,7 +118,7 @@ def no_needless_election(quorum):
         if int(node) == leader.node_id:
             end = datetime.datetime.fromisoformat(written_at).timestamp()
             # The kernel counts a wait only when it ends, which is after the voter has written its line.
-            waited_s.append(sum(waits.waited_s(pid, end - int(silent_ms) / 1000, end + 0.25) for pid in (leader.process.pid, MACHINE)))
+            waited_s.append(max(waits.waited_s(pid, end - int(silent_ms) / 1000, end + 0.25) for pid in (leader.process.pid, MACHINE)))
     was_stalled = max(waited_s, default=0) >= ENOUGH_TO_DEPOSE_S or (SLOW_DISK.search(logged) and waits.slowest_sync_s >= HANGING_DISK_S)
     assert was_stalled, f"{leader.node_id} was replaced, although it waited only {waited_s} s for a CPU:\n{quorum.logs(3000)}"
     excuses.append(f"an election was accepted; the leader waited {max(waited_s, default=0):.2f} s for a CPU, "

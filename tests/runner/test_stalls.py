@@ -62,6 +62,14 @@ def test_a_process_that_gets_no_cpu_is_measured_also_if_it_starts_late(tmp_path)
     assert measured.longest_wait_s() >= stalls.ENOUGH_TO_DEPOSE_S
 
 
+def test_the_work_of_the_test_itself_is_no_stall():
+    begun, cpu_before = time.monotonic(), time.process_time()
+    with stalls.Stalls() as measured:
+        sum(range(20_000_000))  # no other thread runs during this call
+        computed_s = time.process_time() - cpu_before
+    assert measured.overslept_s <= time.monotonic() - begun - computed_s / 2
+
+
 def test_short_waits_do_not_add_up_to_a_stall():
     measured = stalls.Stalls()
     measured.samples = [(step * 0.05, {(1, "1"): step * 0.01}) for step in range(1000)]
