@@ -8,6 +8,7 @@ ALLOWED = (
     (r"tests\.interop\.systems\.random_failures\..*", "in the long form only"),
     (r"tests\.interop\.systems\.test_(archive|examples|other_builds)\..*", "only with HAYWARD_OTHER_SYSTEMS=1"),
     (r"tests\.interop\.systems\.test_fips_mode\.test_with_a_provider_.*", "only with HAYWARD_OTHER_SYSTEMS=1"),
+    (r"tests\.interop\.systems\.test_release\..*", "releases are built on Debian 12"),
     (r"tests\.interop\.standalone\.test_syncs\.test_no_page_.*", "cachestat cannot show it here"),
     (r"tests\.interop\.standalone\.test_syncs\.test_.*_survives_a_power_failure.*", "cannot mount a loop device"),
     (r"Listener\.AllWildcardsAcceptIpv6", "no IPv6 here"),

@@ -58,7 +58,9 @@ def compile_classes(version):
     if jar.exists() and stamp.exists() and stamp.read_text() == digest:
         return
     with tempfile.TemporaryDirectory(dir=jar.parent) as folder:
-        subprocess.run(["javac", "-cp", f"{kafka_jars.lib(version)}/*", "-d", f"{folder}/classes", *map(str, sources)], check=True)
+        # The jar outlives a change of the JDK, so it is made for the oldest one that Kafka supports.
+        subprocess.run(["javac", "--release", "17", "-cp", f"{kafka_jars.lib(version)}/*", "-d", f"{folder}/classes", *map(str, sources)],
+                       check=True)
         subprocess.run(["jar", "--create", "--file", f"{folder}/harness.jar", "-C", f"{folder}/classes", "."], check=True)
         os.replace(f"{folder}/harness.jar", jar)  # atomic, because several test processes may write the file
     stamp.write_text(digest)
