@@ -82,7 +82,7 @@ RevocationList::RevocationList(RevocationListPtr list) : list_(std::move(list)) 
   if (X509_NAME_get0_der(issuer(), &name, &name_size) == 1)
     series_.assign(reinterpret_cast<const char*>(name), name_size);
   for (int i = 0; i < X509_CRL_get_ext_count(own); ++i) {
-    X509_EXTENSION* extension = X509_CRL_get_ext(own, i);
+    auto* extension = X509_CRL_get_ext(own, i);
     const int type = OBJ_obj2nid(X509_EXTENSION_get_object(extension));
     if (type == NID_issuing_distribution_point) {
       series_ += bytes_in(X509_EXTENSION_get_data(extension));

@@ -13,7 +13,7 @@
 namespace hayward::net::tls {
 namespace {
 
-bool is_trust_anchor(X509_STORE_CTX* verification, X509* certificate) {
+bool is_trust_anchor(X509_STORE_CTX* verification, const X509* certificate) {
   X509_STORE* store = X509_STORE_CTX_get0_store(verification);
   STACK_OF(X509_OBJECT)* objects = X509_STORE_get0_objects(store);
   for (int i = 0; i < sk_X509_OBJECT_num(objects); ++i) {
@@ -27,7 +27,8 @@ bool is_trust_anchor(X509_STORE_CTX* verification, X509* certificate) {
 // the authority that has signed the certificate. OpenSSL itself would try only the first authority with this name. If
 // `issuer` was sent by the peer, the signature is not checked here, because a hostile client could cause thousands of
 // such checks. OpenSSL checks the signatures of the chain later.
-int is_issuer(X509_STORE_CTX* verification, X509* certificate, X509* issuer) {
+template <class Certificate>  // X509, which is const from OpenSSL 4 on
+int is_issuer(X509_STORE_CTX* verification, Certificate* certificate, Certificate* issuer) {
   if (X509_check_issued(issuer, certificate) != X509_V_OK) return 0;
   if (!is_trust_anchor(verification, issuer)) return 1;
   ERR_set_mark();
@@ -60,7 +61,7 @@ bool has_unknown_critical_extension(const X509* certificate) {
                       NID_basic_constraints, NID_name_constraints,   NID_certificate_policies,
                       NID_policy_mappings,   NID_policy_constraints, NID_inhibit_any_policy};
   for (int i = 0; i < X509_get_ext_count(certificate); ++i) {
-    X509_EXTENSION* extension = X509_get_ext(certificate, i);
+    auto* extension = X509_get_ext(certificate, i);
     const int type = OBJ_obj2nid(X509_EXTENSION_get_object(extension));
     if (X509_EXTENSION_get_critical(extension) == 1 && std::ranges::count(known, type) == 0) return true;
   }

@@ -44,11 +44,14 @@ Certificate make_certificate(const CertificateOptions& options, const Certificat
   ASN1_INTEGER_set(X509_get_serialNumber(certificate), serial++);
   X509_gmtime_adj(X509_getm_notBefore(certificate), options.valid_from_s);
   X509_gmtime_adj(X509_getm_notAfter(certificate), options.valid_until_s);
+  X509_NAME* subject = X509_NAME_new();
   for (const auto& [type, value] : options.subject) {
-    X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), type.c_str(), MBSTRING_UTF8,
+    X509_NAME_add_entry_by_txt(subject, type.c_str(), MBSTRING_UTF8,
                                reinterpret_cast<const unsigned char*>(value.data()), static_cast<int>(value.size()), -1,
                                0);
   }
+  X509_set_subject_name(certificate, subject);
+  X509_NAME_free(subject);
   X509* signer = issuer == nullptr ? certificate : issuer->certificate.get();
   X509_set_issuer_name(certificate, X509_get_subject_name(signer));
   X509_set_pubkey(certificate, made.key.get());

@@ -2,6 +2,7 @@
 #include "tools/replicas/describe.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cmath>

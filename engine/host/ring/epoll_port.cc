@@ -2,6 +2,7 @@
 #include "engine/host/ring/epoll_port.h"
 
 #include <sys/eventfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -26,6 +27,16 @@ constexpr std::int64_t ns_per_second = 1'000'000'000;
 
 RingError epoll_error(const char* call) {
   return {errno, std::string("epoll cannot be used: ") + call + ": " + std::strerror(errno)};
+}
+
+// The C library has a function for this system call only since glibc 2.35, and older kernel headers lack its number.
+int wait_precisely(int epoll, epoll_event* events, int size, const timespec* time) {
+#ifdef SYS_epoll_pwait2
+  constexpr long call = SYS_epoll_pwait2;
+#else
+  constexpr long call = 441;  // on x86-64 and arm64
+#endif
+  return static_cast<int>(::syscall(call, epoll, events, size, time, nullptr, std::size_t{0}));
 }
 
 }  // namespace
@@ -176,7 +187,7 @@ int EpollPort::wait_for_events(std::span<epoll_event> events, std::int64_t most_
   const timespec time{.tv_sec = most_ns / ns_per_second, .tv_nsec = most_ns % ns_per_second};
   const std::int64_t ms = std::min<std::int64_t>(most_ns / 1'000'000 + (most_ns % 1'000'000 != 0), INT_MAX);
   for (;;) {
-    const int count = precise_wait_ ? ::epoll_pwait2(epoll_, events.data(), size, forever ? nullptr : &time, nullptr)
+    const int count = precise_wait_ ? wait_precisely(epoll_, events.data(), size, forever ? nullptr : &time)
                                     : ::epoll_wait(epoll_, events.data(), size, forever ? -1 : static_cast<int>(ms));
     if (count >= 0) return count;
     // EINTR means that a signal has arrived, or that an io_uring of this process has ended. Neither is an event of this

@@ -41,9 +41,9 @@ bool is_marked_as_trusted(const PKCS12_SAFEBAG* bag) {
 // A key and its certificate have the same id. It is empty if the file has no ids.
 std::string key_id_of(const PKCS12_SAFEBAG* bag) {
   const ASN1_TYPE* id = PKCS12_SAFEBAG_get0_attr(bag, NID_localKeyID);
-  if (id == nullptr || id->type != V_ASN1_OCTET_STRING || id->value.octet_string->length == 0) return "";
-  return {reinterpret_cast<const char*>(id->value.octet_string->data),
-          static_cast<std::size_t>(id->value.octet_string->length)};
+  if (id == nullptr || id->type != V_ASN1_OCTET_STRING || ASN1_STRING_length(id->value.octet_string) == 0) return "";
+  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(id->value.octet_string)),
+          static_cast<std::size_t>(ASN1_STRING_length(id->value.octet_string))};
 }
 
 std::string alias_of(PKCS12_SAFEBAG* bag) {
