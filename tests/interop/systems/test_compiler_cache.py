@@ -1,0 +1,62 @@
+"""Nothing is compiled twice: not by a clone in another folder, and not by tools/test.sh after tools/run.sh."""
+import json
+import os
+import shutil
+
+import pytest
+
+from tests.harness.other_systems import run
+from tests.harness.processes import ROOT
+
+SMALL_PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(small CXX)
+include(cmake/CompilerCache.cmake)
+include(cmake/HaywardLayer.cmake)
+hayward_headers(small HEADERS <cstdio>)
+add_executable(small main.cc)
+target_link_libraries(small PRIVATE hayward_flags)
+hayward_group_sources(small)
+hayward_compile_as(small small)
+"""
+
+
+def make_clone(clone, compiler):
+    shutil.copytree(ROOT / "cmake", clone / "cmake")
+    (clone / "CMakeLists.txt").write_text(SMALL_PROJECT)
+    (clone / "main.cc").write_text('#include "word.h"\nint main() { std::printf("%s %s", __FILE__, WORD); }\n')
+    (clone / "word.h").write_text('#define WORD "old"\n')
+    run("cmake", "-GNinja", "-S", clone, "-B", clone / "build", "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_CXX_COMPILER={compiler}")
+    return clone
+
+
+def build_and_run(clone):
+    """Returns the output of the program, and whether ccache had to call the compiler."""
+    log = clone / "results"
+    log.write_text("")
+    run("ninja", "-C", clone / "build", env={**os.environ, "CCACHE_DIR": str(clone.parent / "cache"), "CCACHE_STATSLOG": str(log)})
+    results = log.read_text().split()
+    files, hits = results.count("#"), results.count("direct_cache_hit") + results.count("preprocessed_cache_hit")
+    assert files > 0
+    return run(clone / "build/small"), hits < files
+
+
+@pytest.mark.parametrize("compiler", ["g++", "clang++-19"])
+def test_another_clone_uses_the_cache_and_still_notices_a_change(tmp_path, compiler):
+    first, second = make_clone(tmp_path / "first", compiler), make_clone(tmp_path / "second", compiler)
+    assert build_and_run(first) == ("main.cc old", True)
+    shutil.rmtree(first)
+    assert build_and_run(second) == ("main.cc old", False)
+    (second / "word.h").write_text('#define WORD "new"\n')
+    assert build_and_run(second) == ("main.cc new", True)
+
+
+def commands(build, *options):
+    run("cmake", "--preset", "release", "-B", build, *options, cwd=ROOT)
+    return {entry["command"] for entry in json.loads((build / "compile_commands.json").read_text())}
+
+
+def test_the_tests_change_no_command_of_the_product_and_only_one_file_knows_the_folder(tmp_path):
+    product, everything = commands(tmp_path, "-DHAYWARD_TESTS=OFF"), commands(tmp_path, "-DHAYWARD_TESTS=ON")
+    assert product < everything
+    knowing = [words[-1] for words in map(str.split, everything) if any(word.startswith("-D") and str(ROOT) in word for word in words)]
+    assert knowing == [str(ROOT / "tests/source_folder.cc")]
