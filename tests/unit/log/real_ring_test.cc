@@ -131,7 +131,9 @@ TEST_F(RealLog, HasTheSameContentAfterEachRestart) {
   for (std::int64_t base = 1; base < 60; ++base) batches.push_back(make_batch(base, 1, 1, 500));
   Buffer written;
   for (const BatchPtr& batch : batches) written.insert(written.end(), batch->bytes.begin(), batch->bytes.end());
+  port.reset();  // a ring belongs to one thread, so the child could not even close it
   ASSERT_EXIT(write_and_exit(batches, state), testing::ExitedWithCode(0), "");
+  port = open_real_port();
   EXPECT_GE(files_that_end_with(log_suffix), 4u) << "the log must have several segments";
 
   ASSERT_NO_FATAL_FAILURE(open());
