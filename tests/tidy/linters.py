@@ -8,12 +8,11 @@ import re
 import shlex
 import subprocess
 import sys
-import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT))
 
-from tests.tidy import actionlint  # noqa: E402
+from tests.tidy import actionlint, clang_tidy  # noqa: E402
 
 EXEMPT = {line for line in (ROOT / "tests/tidy/exempt.txt").read_text().splitlines() if not line.startswith("#")}
 
@@ -67,15 +66,7 @@ def translation_units(build, files):
 
 def check_cpp(build, files):
     files = [path for path in files if path.endswith((".cc", ".h"))]
-    reported = json.dumps([{"name": path} for path in files])
-    results = []
-    for group, options in translation_units(build, files):
-        with tempfile.NamedTemporaryFile("w", suffix=".cc") as unit:
-            unit.writelines(f'#include "{path}"\n' for path in group)
-            unit.flush()
-            results.append(passes(["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*", f"--line-filter={reported}"],
-                                  [unit.name, "--", "-std=c++23", "-w", *options]))
-    return all(results)
+    return all([clang_tidy.passes(ROOT, group, options, files) for group, options in translation_units(build, files)])
 
 
 def main():

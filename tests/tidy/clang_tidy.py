@@ -1,0 +1,44 @@
+"""Runs clang-tidy on one group of files. All groups together take minutes, so a group that has passed is checked again only if
+its text, a header, an option, the configuration or clang-tidy has changed. All clones on a machine share these results."""
+import hashlib
+import json
+import subprocess
+import tempfile
+
+from tests.harness.kafka_jars import cache_dir
+
+PROGRAM, PREPROCESSOR = "clang-tidy-22", "clang++-22"
+CONFIGURATION = ".clang-tidy"
+COMMAND = (PROGRAM, "--quiet", f"--config-file={CONFIGURATION}", "--header-filter=.*")
+
+
+def fingerprint(root, unit, options, reported):
+    """Returns None if the text cannot be preprocessed. Comments and macros can change a result, so only the includes are expanded."""
+    expanded = subprocess.run([PREPROCESSOR, "-E", "-frewrite-includes", *options, "-xc++", "-"], input=unit.encode(), cwd=root, capture_output=True)
+    if expanded.returncode != 0:
+        return None
+    words = [*COMMAND, *options, *(path for path in reported if path.encode() in expanded.stdout)]
+    parts = [subprocess.check_output([PROGRAM, "--version"]), (root / CONFIGURATION).read_bytes(), *map(str.encode, words), expanded.stdout]
+    return hashlib.sha256(b"\0".join(parts).replace(bytes(root), b"")).hexdigest()
+
+
+def run(root, unit, options, reported):
+    with tempfile.NamedTemporaryFile("w", suffix=".cc") as file:
+        file.write(unit)
+        file.flush()
+        lines = json.dumps([{"name": path} for path in reported])
+        return subprocess.run([*COMMAND, f"--line-filter={lines}", file.name, "--", *options], cwd=root).returncode == 0
+
+
+def passes(root, group, options, reported):
+    """Only findings in the files `reported` count. All paths are relative to `root`."""
+    inputs = root, "".join(f'#include "{path}"\n' for path in group), ["-std=c++23", "-w", *options], reported
+    passed, name = cache_dir() / "clang-tidy", fingerprint(*inputs)
+    if name and (passed / name).exists():
+        return True
+    if not run(*inputs):
+        return False
+    if name and name == fingerprint(*inputs):  # somebody may have saved a file during the check
+        passed.mkdir(parents=True, exist_ok=True)
+        (passed / name).touch()
+    return True
