@@ -219,13 +219,7 @@ std::optional<std::string> BrokerLife::check_healed() const {
     if (broker.view().offset().value + 10 < view.offset().value)
       return "V4: " + name + " has not read the end of the log";
   }
-  for (const auto& [key, partition] : view.partitions()) {
-    const bool live = std::ranges::any_of(partition.isr, [&](NodeId id) {
-      const auto* broker = view.broker(id);
-      return broker != nullptr && broker->may_join();
-    });
-    if (live && partition.leader == no_node) return "V5: a partition with an active broker in its ISR has no leader";
-  }
+  if (view.has_needlessly_offline_partition()) return "V5: a partition with a live ISR member has no leader";
   return std::nullopt;
 }
 

@@ -71,6 +71,13 @@ const BrokerView::Broker* BrokerView::broker(NodeId id) const {
   return found == brokers_.end() ? nullptr : &found->second;
 }
 
+bool BrokerView::has_needlessly_offline_partition() const {
+  const auto is_active = [this](NodeId id) { return broker(id) != nullptr && broker(id)->may_join(); };
+  return std::ranges::any_of(partitions_, [&](const auto& entry) {
+    return entry.second.leader == no_node && std::ranges::any_of(entry.second.isr, is_active);
+  });
+}
+
 void BrokerView::apply(Bytes batch) {
   const auto header = check_batch(batch);
   if (!header) return fail("a batch that cannot be read: " + std::string(name(header.error())));

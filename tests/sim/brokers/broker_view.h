@@ -56,6 +56,8 @@ class BrokerView {
   const std::map<NodeId, Broker>& brokers() const { return brokers_; }
   const Broker* broker(NodeId id) const;
   const std::map<PartitionKey, Partition>& partitions() const { return partitions_; }
+  // Whether a partition has no leader although a member of its ISR is active (V5).
+  bool has_needlessly_offline_partition() const;
   // The min.insync.replicas of a topic.
   std::size_t min_isr(TopicId topic) const;
   // The number of applied records that may have changed a broker or a partition.

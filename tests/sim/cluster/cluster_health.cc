@@ -162,13 +162,7 @@ std::optional<std::string> ClusterWorld::why_brokers_are_not_served() const {
     if (!served || known == nullptr || known->fenced || known->epoch != broker.epoch())
       return "V3: " + who + " is alive, but fenced";
   }
-  for (const auto& [key, partition] : committed.partitions()) {
-    const bool has_live_member = std::ranges::any_of(partition.isr, [&](NodeId id) {
-      const auto* broker = committed.broker(id);
-      return broker != nullptr && broker->may_join();
-    });
-    if (has_live_member && partition.leader == no_node) return "V5: a partition with a live ISR member has no leader";
-  }
+  if (committed.has_needlessly_offline_partition()) return "V5: a partition with a live ISR member has no leader";
   return std::nullopt;
 }
 
