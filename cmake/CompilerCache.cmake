@@ -11,7 +11,10 @@ set(ccache_settings CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime
 # these paths, so the other build types keep them. The grouped files include their parts by absolute paths, which ccache can only
 # remove from the preprocessor's output. So its depend mode must stay off.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  list(APPEND ccache_settings "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1)
+  # In a list of dependencies these characters are escaped, and ccache leaves such paths absolute. Ninja would watch another clone.
+  if(NOT "${PROJECT_SOURCE_DIR}${PROJECT_BINARY_DIR}" MATCHES "[ \t#$]")
+    list(APPEND ccache_settings "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1)
+  endif()
   add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # clang writes absolute paths into a precompiled header. In this spelling, ccache ignores that file. It still notices each

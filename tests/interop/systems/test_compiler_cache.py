@@ -50,6 +50,13 @@ def test_another_clone_uses_the_cache_and_still_notices_a_change(tmp_path, compi
     assert build_and_run(second) == ("main.cc new", True)
 
 
+def test_a_clone_with_a_space_in_its_path_notices_a_change(tmp_path):
+    first, second = make_clone(tmp_path / "first clone", "g++"), make_clone(tmp_path / "second clone", "g++")
+    assert build_and_run(first)[0] == build_and_run(second)[0] == "main.cc old"
+    (second / "word.h").write_text('#define WORD "new"\n')
+    assert build_and_run(second) == ("main.cc new", True)
+
+
 def commands(build, *options):
     run("cmake", "--preset", "release", "-B", build, *options, cwd=ROOT)
     return {entry["command"] for entry in json.loads((build / "compile_commands.json").read_text())}
