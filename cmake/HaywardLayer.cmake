@@ -79,6 +79,9 @@ function(hayward_headers kind)
   set_target_properties(${target} PROPERTIES HAYWARD_OPTIONS "${arg_OPTIONS}")
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # a copy from the cache could name the folder of another clone
     set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  elseif(CMAKE_CXX_COMPILER_LAUNCHER)
+    set_property(TARGET ${target} PROPERTY CXX_COMPILER_LAUNCHER
+      sh "${PROJECT_SOURCE_DIR}/cmake/precompile.sh" ${CMAKE_CXX_COMPILER_LAUNCHER})
   endif()
 endfunction()
 

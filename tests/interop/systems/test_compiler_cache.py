@@ -20,9 +20,9 @@ hayward_compile_as(small small)
 """
 
 
-def make_clone(clone, compiler):
+def make_clone(clone, compiler, project=SMALL_PROJECT):
     shutil.copytree(ROOT / "cmake", clone / "cmake")
-    (clone / "CMakeLists.txt").write_text(SMALL_PROJECT)
+    (clone / "CMakeLists.txt").write_text(project)
     (clone / "main.cc").write_text('#include "word.h"\nint main() { std::printf("%s %s", __FILE__, WORD); }\n')
     (clone / "word.h").write_text('#define WORD "old"\n')
     run("cmake", "-GNinja", "-S", clone, "-B", clone / "build", "-DCMAKE_BUILD_TYPE=Release", f"-DCMAKE_CXX_COMPILER={compiler}")
@@ -55,6 +55,17 @@ def test_a_clone_with_a_space_in_its_path_notices_a_change(tmp_path):
     assert build_and_run(first)[0] == build_and_run(second)[0] == "main.cc old"
     (second / "word.h").write_text('#define WORD "new"\n')
     assert build_and_run(second) == ("main.cc new", True)
+
+
+@pytest.mark.parametrize("compiler", ["g++", "clang++-19"])
+def test_a_precompiled_header_follows_each_update_of_a_library(tmp_path, compiler):
+    library = tmp_path / "library.h"
+    project = SMALL_PROJECT.replace("<cstdio>", f"<cstdio> <{library}>")
+    first, second, third = (make_clone(tmp_path / name, compiler, project) for name in ("first", "second", "third"))
+    for clone, version, compiles in (first, 1, True), (second, 1, False), (first, 2, True), (second, 3, True), (third, 3, False):
+        library.write_text(f'#ifndef VERSION\n#define VERSION "{version}"\n#endif\n')
+        (clone / "word.h").write_text(f"#include <{library}>\n#define WORD VERSION\n")
+        assert build_and_run(clone) == (f"main.cc {version}", compiles)
 
 
 def commands(build, *options):
