@@ -38,8 +38,9 @@ class CpuWaits:
         for pid in self.pids:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 for thread in os.listdir(f"/proc/{pid}/task"):
-                    counters = pathlib.Path(f"/proc/{pid}/task/{thread}/schedstat").read_text().split()
-                    waited_s[pid, thread] = int(counters[1]) / 1e9
+                    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                        counters = pathlib.Path(f"/proc/{pid}/task/{thread}/schedstat").read_text().split()
+                        waited_s[pid, thread] = int(counters[1]) / 1e9
         self.samples.append((time.time(), waited_s))
 
     def waited_s(self, pid, begin, end):

@@ -70,6 +70,15 @@ def test_the_work_of_the_test_itself_is_no_stall():
     assert measured.overslept_s <= time.monotonic() - begun - computed_s / 2
 
 
+def test_a_thread_that_ends_hides_no_other_thread(monkeypatch):
+    """Otherwise, the next sample would take all that the other thread has ever waited for one stall."""
+    measured, pid = stalls.CpuWaits([os.getpid()]), os.getpid()
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "listdir", lambda _: ["0", str(pid)])
+        measured.sample()
+    assert list(measured.samples[0][1]) == [(pid, str(pid))]
+
+
 def test_short_waits_do_not_add_up_to_a_stall():
     measured = stalls.Stalls()
     measured.samples = [(step * 0.05, {(1, "1"): step * 0.01}) for step in range(1000)]
