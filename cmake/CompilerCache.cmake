@@ -17,8 +17,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   endif()
   add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    # clang writes absolute paths into a precompiled header. In this spelling, ccache ignores that file. It still notices each
-    # change, because clang's preprocessor prints the headers from which the file was made.
+    # clang writes absolute paths into a precompiled header. In this spelling, ccache ignores that file. It still notices a
+    # change of each header that a source file includes itself. So only the headers of libraries may be precompiled.
     set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang=-include-pch -Xclang=<PCH_FILE>)
     list(APPEND ccache_settings "CCACHE_IGNOREOPTIONS=-Xclang=*")
   endif()
