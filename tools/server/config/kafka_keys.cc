@@ -51,7 +51,9 @@ constexpr Key own_keys[] = {
     {"hayward.topics.protected", Type::text, "", "", Use::honoured},
 };
 
-std::size_t edit_distance(std::string_view a, std::string_view b) {
+// Each unknown key is compared with hundreds of others, so this gives up as soon as the distance must reach `limit`.
+std::size_t edit_distance(std::string_view a, std::string_view b, std::size_t limit) {
+  if (a.size() >= b.size() + limit || b.size() >= a.size() + limit) return limit;
   std::vector<std::size_t> row(b.size() + 1);
   std::iota(row.begin(), row.end(), std::size_t{0});
   for (std::size_t i = 1; i <= a.size(); ++i) {
@@ -61,6 +63,7 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
       diagonal = row[j];
       row[j] = std::min({row[j] + 1, row[j - 1] + 1, change});
     }
+    if (std::ranges::min(row) >= limit) return limit;
   }
   return row.back();
 }
@@ -146,7 +149,7 @@ std::string_view nearest_key(std::string_view name) {
   std::string_view nearest;
   std::size_t least = name.size() / 3 + 1;
   for (const Key& key : name.starts_with("hayward.") ? std::span<const Key>(own_keys) : keys) {
-    const std::size_t distance = edit_distance(name, key.name);
+    const std::size_t distance = edit_distance(name, key.name, least);
     if (distance < least) {
       least = distance;
       nearest = key.name;
