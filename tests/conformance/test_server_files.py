@@ -22,6 +22,7 @@ BASE = {"process.roles": "controller", "node.id": "1", "controller.listener.name
 ADDRESSES = ["h:1", "H.x-y_z:65535", ":1", "0.0.0.0:1", "127.0.0.1:1", "[::1]:1", "::1:1", "[::]:1", "[fe80::1%lo]:1", "[h]:1",
              "[::1:1", "h]:1", "h:0", "h:01", "h:+1", "h:-1", "h:65536", "h", "h:", "h :1", "h:1/", "a/b:1", "u@h:1", '"h:1"',
              "C://h:1", "c_1.x://[::1]:1", "://h:1", "0.0.0.0:0"]
+ON_ALL_ADDRESSES = ["C://:1", "C://0.0.0.0:1"]
 # None removes the key.
 CHOICES = {
     "process.roles": ["controller ", "controller,controller", "Controller", "controller,", None],
@@ -53,6 +54,8 @@ def files():
     for key, values in CHOICES.items():
         yield from ({key: value} for value in values)
     yield from ({"listeners": listeners, "controller.listener.names": "C,D"} for listeners in CHOICES["listeners"])
+    for listeners in ON_ALL_ADDRESSES:
+        yield from ({"listeners": listeners, "controller.quorum.voters": voters} for voters in CHOICES["controller.quorum.voters"])
     for key, kind, _ in KEYS:
         yield from ({key: value} for value in VALUES.get(kind, NUMBERS))
     rng = random.Random(1)
@@ -168,12 +171,20 @@ def pattern_of(fact):
     return re.escape(fact.replace("  ", " localhost ") if words[0] in ("voter", "server") else fact)
 
 
+def without_loopback(changes, facts):
+    """For a listener on all addresses, Kafka advertises the voter's address, even that of the loopback interface. Hayward then
+    fills in the name of the machine (docs/reference/differences.md)."""
+    if changes.get("listeners") not in ON_ALL_ADDRESSES or "C://" in changes.get("advertised.listeners", ""):
+        return facts
+    return {re.sub(r"^advertised C (127\.0\.0\.1|::1) ", "advertised C  ", fact) for fact in facts}
+
+
 def test_both_read_the_same_addresses_and_directories(answers):
     accepted = [(changes, kafkas, {fact for fact in ours if not fact.startswith("note") or "would not start" in fact})
                 for changes, kafkas, ours in answers["F"] if not refusal(kafkas | ours)]
     assert len(accepted) > 500
     assert_none([(changes, kafkas - ours, ours - kafkas) for changes, kafkas, ours in accepted if len(kafkas) != len(ours) or not all(
-        any(re.fullmatch(pattern_of(fact), our) for our in ours) for fact in kafkas)])
+        any(re.fullmatch(pattern_of(fact), our) for our in ours) for fact in without_loopback(changes, kafkas))])
 
 
 def test_what_kafka_refuses_hayward_refuses_or_names(answers):
