@@ -89,6 +89,8 @@ def values_with_hosts():
             text = text[:at] + rng.choice(SLIPS) + text[at:]
         return text
 
+    yield from (("max.connections.per.ip.overrides", value) for value in (",h:1", "h:1, ,g:1", "h:1, ,", ","))
+    yield "controller.quorum.voters", "1@[:1"
     for _ in range(ROUNDS // 6):
         for key, forms in FORMS.items():
             value = re.sub(r"\b[AB]\b", lambda _: address(), rng.choice(forms))
@@ -155,7 +157,7 @@ REFUSED_ON_PURPOSE = "|".join([
 # The same for generated addresses: a port out of range, a host with one colon, an "@" at the end, a first voter without a host,
 # and a limit that is no number, which Kafka overlooks if the same host comes again.
 NO_SUCH_ADDRESS = "|".join([r':(-\d+|0*[1-9]\d{5,}|9\d{4})"', r'("|@|//)[^:"]*:[^:"]*:\d+"', r'\d@+"', r'controllers: .*@(\[])?:\d+"',
-                            r':(?!(\\u0009| )*[-+]?\d+")[^:]*"\. Write each entry'])
+                            r':(?!(\\u0009| )*[-+]?\d+")[^:]*"\. Write each entry', r'["@][][]:\d+"'])  # the last is a bracket as a host
 
 
 def test_what_kafka_accepts_hayward_accepts(answers):

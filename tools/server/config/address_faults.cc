@@ -103,6 +103,11 @@ class AddressChecks {
       const auto limit = colon == std::string::npos ? std::nullopt : parse_integer(trim(item.substr(colon + 1)));
       add(key, item, limit ? cure_for_host(trim(item.substr(0, colon))) : "Write each entry as host:number");
     }
+    // Kafka ignores empty entries only at the end.
+    std::string entries = "," + settings_.text(key);
+    std::erase_if(entries, [](unsigned char c) { return c <= ' '; });
+    if (entries.find_first_not_of(',', entries.find(",,")) != std::string::npos)
+      add(key, settings_.text(key), "Remove the empty entry");
   }
 
   Faults take_faults() { return std::move(faults_); }
