@@ -91,6 +91,8 @@ RequestResult begin_quorum_epoch_answered(Context& context, const PeerReply& rep
   const auto* p = response ? only_partition(response->topics) : nullptr;
   if (p == nullptr) return RequestResult::nothing;
   note_leader_in(context, *response, *p);
+  // A leader that has been replaced must expect refusals, and its epoch is now that of its successor.
+  if (context.quorum.as<Leader>() == nullptr) return RequestResult::progress;
   if (response->error_code != ErrorCode::none || p->error_code != ErrorCode::none) {
     context.warn_about(reply.peer, reply.api_key,
                        name_of(reply.peer) + " does not accept this node as the leader of epoch " +

@@ -137,11 +137,12 @@ bool run_peer_command(Machine& machine, const std::string& name, const Words& wo
     ask_end(machine, conn, words, arena);
   } else if (name == "granted" || name == "not-granted") {
     answer_vote(machine, peer, name == "granted", words, arena);
-  } else if (name == "begun") {
+  } else if (name == "begun" || name == "not-begun") {
     BeginQuorumEpochResponse response;
     BeginQuorumEpochResponse::PartitionData partition;
-    partition.leader_id = machine.config.node_id;
-    partition.leader_epoch = machine.node().view().epoch;
+    partition.error_code = static_cast<ErrorCode>(int_of(words, "error", 0));
+    partition.leader_id = NodeId{int_of(words, "leader", machine.config.node_id.value)};
+    partition.leader_epoch = Epoch{int_of(words, "epoch", machine.node().view().epoch.value)};
     raft::add_metadata_partition(response, partition, arena);
     machine.send_response_from_peer(peer, response);
   } else if (name == "updated") {

@@ -22,6 +22,7 @@ std::int64_t number_of(const Words& words, const std::string& key, std::int64_t 
 //   end conn C from L epoch E [only | left-out]         the same, with one successor: this node, or node 3
 //   granted peer P | not-granted peer P [epoch E] [leader L]   response to a Vote request of this node
 //   begun peer P                                               response to BeginQuorumEpoch
+//   not-begun peer P error N [leader L] [epoch E]              refusal of BeginQuorumEpoch
 //   updated peer P | ended peer P                              response to UpdateRaftVoter | to EndQuorumEpoch
 //   fetched peer P [epoch E] [records N] [of-epoch E] [high-watermark H]   response to Fetch with N no-op records
 //   diverged peer P epoch E end O                              response to Fetch with a diverging epoch
