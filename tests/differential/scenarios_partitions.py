@@ -52,6 +52,11 @@ def unclean_election(side):
     elect(side, 0, {"t": [0]})
 
 
+def allow_unclean_elections(side, name):
+    side.rpc("allow", 44, 1, {"validateOnly": False, "resources": [{"resourceType": 2, "resourceName": name, "configs": [
+        {"name": "unclean.leader.election.enable", "configOperation": 0, "value": "true"}]}]})
+
+
 def unclean_election_by_unregistration(side):
     """The last in-sync replica is gone for good. The operator allows unclean elections, and unregisters its broker."""
     epochs = running(side, 1, 2)
@@ -59,9 +64,26 @@ def unclean_election_by_unregistration(side):
     for topic_id in (ids["t"], ids["clean"]):
         alter(side, 1, epochs[1], topic_id, isr=[(1, epochs[1])])
     heartbeat(side, 1, epochs[1], want_fence=True)
-    side.rpc("allow", 44, 1, {"validateOnly": False, "resources": [{"resourceType": 2, "resourceName": "t", "configs": [
-        {"name": "unclean.leader.election.enable", "configOperation": 0, "value": "true"}]}]})
+    allow_unclean_elections(side, "t")
     side.rpc("unregister", 64, 0, {"brokerId": 1})
+
+
+def unclean_election_by_unfencing(side):
+    """The operator allows unclean elections for an offline partition. Then a broker starts that has no replica of it."""
+    epochs = running(side, 1, 2)
+    ids = create(side, topic("t", {0: [1, 2]}), topic("clean", {0: [1, 2]}))
+    for topic_id in ids.values():
+        alter(side, 1, epochs[1], topic_id, isr=[(1, epochs[1])])
+    heartbeat(side, 1, epochs[1], want_fence=True)
+    allow_unclean_elections(side, "t")
+    running(side, 3)
+
+
+def assignment_to_unknown_brokers(side):
+    """The list has more replicas than there are brokers, and its lowest unknown broker comes last."""
+    running(side, 1)
+    create(side, topic("t", {0: [1]}), topic("refused", {0: [1, 9, 8]}))
+    reassign(side, {"t": {0: [1, 9, 8]}})
 
 
 def reassign(side, moves, version=1, timeout_ms=60000, **options):
@@ -205,4 +227,5 @@ def replaced_configs(side):
 
 
 SCENARIOS = [elect_leaders, unclean_election, unclean_election_by_unregistration, reassignment, reassignment_changed,
-             reassignment_changed_and_cancelled, reassignment_taken_back, reassignment_with_directories, replaced_configs]
+             reassignment_changed_and_cancelled, reassignment_taken_back, reassignment_with_directories, replaced_configs,
+             unclean_election_by_unfencing, assignment_to_unknown_brokers]

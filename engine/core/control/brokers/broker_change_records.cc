@@ -67,6 +67,15 @@ void unfence(const HandlerContext& context, BrokerIncarnation broker, std::span<
     if (dir != nullptr && std::ranges::find(offline_dirs, *dir) != offline_dirs.end()) continue;
     update_leader_and_isr(partition, {.to_add = {&broker.id, 1}}, changes);
   }
+  // Other offline partitions may allow an unclean election by now, which Kafka holds whenever it unfences a broker. If
+  // they are too many for one step, the periodic scan finds them.
+  const Topics& topics = context.image.topics();
+  if (!fits_one_slice(context, topics.leaderless().size())) return;
+  for (const Partition& partition : topics.leaderless()) {
+    if (partition.is_replica(broker.id)) continue;
+    if (changes.election_of(topics.topic_of(partition)) == Election::unclean)
+      update_leader_and_isr(partition, {}, changes);
+  }
 }
 
 void add_controlled_shutdown_record(const BrokerRegistration& broker, RecordList& records) {

@@ -18,7 +18,10 @@ std::optional<ApiError> check_replicas(const Cluster& cluster, std::span<const N
   if (replicas.empty()) return invalid("The manual partition assignment includes an empty replica list.");
   // If there are N brokers, the first N + 1 entries of a longer list always contain an unknown or repeated broker. So
   // it is enough to check these entries.
-  replicas = replicas.first(std::min(replicas.size(), cluster.brokers().size() + 1));
+  const std::size_t enough = cluster.brokers().size() + 1;
+  // Kafka's error names the lowest faulty broker of the whole list, so a list of a plausible length is not cut.
+  constexpr std::size_t plausible = 32;
+  replicas = replicas.first(std::min(replicas.size(), std::max(enough, plausible)));
   std::vector<NodeId> sorted(replicas.begin(), replicas.end());
   std::ranges::sort(sorted);
   for (std::size_t i = 0; i < sorted.size(); ++i) {
