@@ -2,6 +2,7 @@
 its text, a header, an option, the configuration or clang-tidy has changed. All clones on a machine share these results."""
 import hashlib
 import json
+import pathlib
 import subprocess
 import tempfile
 
@@ -14,10 +15,11 @@ COMMAND = (PROGRAM, "--quiet", f"--config-file={CONFIGURATION}", "--header-filte
 
 def fingerprint(root, unit, options, reported):
     """Returns None if the text cannot be preprocessed. Comments and macros can change a result, so only the includes are expanded."""
-    expanded = subprocess.run([PREPROCESSOR, "-E", "-frewrite-includes", *options, "-xc++", "-"], input=unit.encode(), cwd=root, capture_output=True)
+    command = [PREPROCESSOR, "-E", "-frewrite-includes", "-D__clang_analyzer__", *options, "-xc++", "-"]  # clang-tidy defines this macro
+    expanded = subprocess.run(command, input=unit.encode(), cwd=root, capture_output=True)
     if expanded.returncode != 0:
         return None
-    words = [*COMMAND, *options, *(path for path in reported if path.encode() in expanded.stdout)]
+    words = [*COMMAND, pathlib.Path(__file__).read_text(), *options, *(path for path in reported if path.encode() in expanded.stdout)]
     parts = [subprocess.check_output([PROGRAM, "--version"]), (root / CONFIGURATION).read_bytes(), *map(str.encode, words), expanded.stdout]
     return hashlib.sha256(b"\0".join(parts).replace(bytes(root), b"")).hexdigest()
 
