@@ -83,6 +83,21 @@ TEST(LeaderAndIsr, ASecondChangeOfAPartitionKeepsTheFirstChange) {
   EXPECT_EQ(cluster.lines, (Lines{"Change a-0 isr [2 3] leader 2", "Change a-0 isr [2]"}));
 }
 
+TEST(LeaderAndIsr, UnfencingAnotherBrokerHoldsTheAllowedUncleanElectionsIfTheyFitOneSlice) {
+  for (const bool fits : {true, false}) {
+    TestController controller({.elr = true});
+    controller.start_broker(1);
+    controller.start_broker(2);
+    for (const char* name : {"clean", "unclean"}) controller.add_topic(name, {.replicas = {1, 2}, .isr = {1}});
+    controller.fence({1});
+    controller.set_config(2, "unclean", "unclean.leader.election.enable", "true");
+    controller.config.partitions_per_slice = fits ? 2 : 1;
+    controller.start_broker(3);
+    EXPECT_EQ(controller.partition("unclean").leader, fits ? NodeId{2} : no_node);
+    EXPECT_EQ(controller.partition("clean").leader, no_node);
+  }
+}
+
 TEST(LeaderAndIsr, UncleanElectionsHappenOnlyIfTheTopicAllowsThem) {
   TestCluster cluster;
   cluster.add_topic("no", {.replicas = {1, 2}, .isr = {1}});
