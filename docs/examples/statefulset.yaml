@@ -31,6 +31,9 @@ spec:
   replicas: 3  # the voters below are fixed, so do not scale this
   serviceName: hayward
   podManagementPolicy: Parallel  # one voter alone never becomes ready
+  # A restarted pod has a new address, but a broker's JVM keeps the old one for 30 s. So a rolling restart waits longer than that
+  # before it stops the next controller. If your DNS caches answers for pods, add that time.
+  minReadySeconds: 45
   selector:
     matchLabels: {app: hayward}
   template:

@@ -129,6 +129,10 @@ def test_the_pods_of_the_stateful_set_pass_their_probes_through_a_rolling_restar
     assert scrape.metrics(engine.ports[f"backup:{BACKUP_SERVICE['spec']['ports'][0]['port']}"])["hayward_backup_end_offset"] > 0
 
 
+def test_a_rolling_restart_waits_until_the_brokers_have_forgotten_the_old_address():
+    assert STATEFUL_SET["spec"]["minReadySeconds"] > 30, "a JVM keeps an address for 30 s"
+
+
 def in_read_only_root(data, mounts):
     """Returns the words before a command that can write only to `data` and to new file systems at `mounts` (path: size)."""
     script = [f"mount --bind {data} {data}"]
