@@ -1,0 +1,134 @@
+"""The Debian package under a real systemd. Each test boots a new system. test_package.py has more cases, with a stand-in."""
+import re
+import shutil
+
+import pytest
+
+from tests.harness.other_systems import run
+from tests.harness.processes import HAYWARD, LONG
+from tests.harness.real_platforms import sandbox, systemd_machine
+
+pytestmark = pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
+CLUSTER_ID = "grep cluster.id /var/lib/hayward/meta.properties"
+
+
+@pytest.fixture(scope="module")
+def packages(tmp_path_factory):
+    """A folder with old.deb and new.deb, which differ only in their version."""
+    if missing := sandbox.what_is_missing():
+        pytest.skip(f"LEFT OUT: {missing}")
+    scratch, folder = tmp_path_factory.mktemp("cpack"), tmp_path_factory.mktemp("packages")
+    run("cpack", "--config", HAYWARD.parent / "CPackConfig.cmake", "-B", scratch)
+    shutil.move(next(scratch.glob("hayward_*.deb")), folder / "old.deb")
+    run("dpkg-deb", "-R", folder / "old.deb", scratch / "unpacked")
+    control = scratch / "unpacked/DEBIAN/control"
+    control.write_text(re.sub(r"(?m)^Version: .*", r"\g<0>+next", control.read_text()))
+    run("dpkg-deb", "-Znone", "-b", scratch / "unpacked", folder / "new.deb")
+    return folder
+
+
+@pytest.fixture
+def machine(packages, tmp_path):
+    """A system on which the package has just been installed."""
+    with systemd_machine.booted(tmp_path) as machine:
+        shutil.copytree(packages, machine.root / "packages")
+        machine.run("dpkg -i /packages/old.deb")
+        yield machine
+    shutil.rmtree(machine.root)
+
+
+def serving_pid(machine):
+    """Waits until the controller leads."""
+    machine.wait_until("the controller is ready", lambda: machine.attempt("curl -f http://127.0.0.1:9404/readyz").returncode == 0)
+    assert machine.show("hayward", "ActiveState") == "active"
+    return machine.show("hayward", "MainPID")
+
+
+def wait_for_restart(machine):
+    machine.wait_until("systemd has restarted the service",
+                       lambda: machine.show("hayward", "NRestarts") != "0" and machine.show("hayward", "ActiveState") == "active")
+
+
+def start_backup(machine):
+    machine.run("sed -i 's/^HAYWARD_CONTROLLER=/&127.0.0.1:9093/' /etc/default/hayward-backup; systemctl enable --now hayward-backup")
+    machine.wait_until("the backup is complete", lambda: "backup is complete" in machine.journal("hayward-backup"))
+
+
+def test_the_installation_starts_a_confined_controller(machine):
+    status = machine.run(f"cat /proc/{serving_pid(machine)}/status")
+    assert re.search(rf"Uid:\s+{machine.run('id -u hayward')}\s", status) and re.search(r"Seccomp:\s+2", status), status
+    assert "Hayward" in machine.run("hayward status --timeout-ms 60000")
+    assert "io_uring" in machine.journal("hayward") and "epoll" not in machine.journal("hayward"), "the filter allows io_uring"
+    assert machine.run("systemctl is-enabled hayward") == "enabled"
+    assert machine.show("hayward-backup", "ActiveState") == "inactive"
+
+
+def test_a_start_ends_when_the_controller_listens_or_has_refused(machine):
+    first_id = machine.run(CLUSTER_ID)
+    machine.run("systemctl stop hayward")
+    assert machine.show("hayward", "Result") == "success"
+    machine.run("rm -r /var/lib/hayward/*")
+    assert machine.attempt("systemctl start hayward").returncode != 0
+    assert "mount its disk" in machine.journal("hayward")
+    machine.run("systemctl stop hayward")
+    machine.run("sudo -u hayward hayward format -t $(hayward random-uuid) -c /etc/hayward/server.properties --standalone")
+    machine.run("systemctl start hayward; bash -c ': < /dev/tcp/127.0.0.1/9093'")
+    serving_pid(machine)
+    assert machine.run(CLUSTER_ID) != first_id
+
+
+def test_a_killed_controller_is_restarted(machine):
+    first = serving_pid(machine)
+    machine.run("systemctl kill --signal=KILL hayward")
+    wait_for_restart(machine)
+    assert serving_pid(machine) != first
+
+
+def test_the_watchdog_restarts_only_a_controller_that_hangs(machine):
+    first = serving_pid(machine)
+    begun = int(machine.show("hayward", "ActiveEnterTimestampMonotonic"))
+    machine.wait_until("the controller has notified the watchdog after its first period",
+                       lambda: int(machine.show("hayward", "WatchdogTimestampMonotonic")) > begun + 60_000_000)
+    assert serving_pid(machine) == first
+    machine.run("systemctl kill --signal=STOP hayward")
+    wait_for_restart(machine)
+    assert "Watchdog timeout" in machine.journal("hayward")
+    assert serving_pid(machine) != first
+
+
+def test_an_upgrade_restarts_the_services_that_run(machine):
+    start_backup(machine)
+    controller, backup, cluster_id = serving_pid(machine), machine.show("hayward-backup", "MainPID"), machine.run(CLUSTER_ID)
+    machine.run("dpkg -i /packages/new.deb")
+    assert serving_pid(machine) != controller and machine.run(CLUSTER_ID) == cluster_id
+    assert machine.show("hayward-backup", "MainPID") not in ("0", backup)
+    assert "Failed with result" not in machine.journal("hayward") + machine.journal("hayward-backup")
+    machine.run("systemctl stop hayward; dpkg -i /packages/new.deb")
+    assert machine.show("hayward", "ActiveState") == "inactive"
+
+
+def test_the_backup_service_can_restore_the_controller(machine):
+    machine.attempt("systemctl start hayward-backup")
+    machine.wait_until("the backup has refused to start without controllers", lambda: machine.show("hayward-backup", "ActiveState") == "failed")
+    assert machine.show("hayward-backup", "ExecMainStatus") == "2"
+    start_backup(machine)
+    assert "hayward_backup_lag_seconds" in machine.run("curl -f http://127.0.0.1:9405/metrics")
+    cluster_id = machine.run(CLUSTER_ID)
+    machine.run("systemctl stop hayward; rm -r /var/lib/hayward/*")
+    machine.run("sudo -u hayward hayward recover -c /etc/hayward/server.properties --from /var/lib/hayward-backup --yes")
+    machine.run("systemctl start hayward")
+    serving_pid(machine)
+    assert machine.run(CLUSTER_ID) == cluster_id and machine.show("hayward-backup", "ActiveState") == "active"
+
+
+def test_a_removal_stops_the_services_and_keeps_the_metadata(machine):
+    start_backup(machine)
+    pids, cluster_id = (serving_pid(machine), machine.show("hayward-backup", "MainPID")), machine.run(CLUSTER_ID)
+    machine.run("dpkg -r hayward")
+    assert not set(pids) & set(machine.run("ls /proc").split())
+    machine.run("dpkg -i /packages/new.deb")
+    serving_pid(machine)
+    assert machine.show("hayward-backup", "ActiveState") == "active"
+    machine.run("dpkg -P hayward")
+    assert machine.run("find /etc /usr -name 'hayward*'") == ""
+    assert machine.run(CLUSTER_ID) == cluster_id and (machine.root / "var/lib/hayward-backup/backup.properties").exists()
