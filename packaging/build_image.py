@@ -87,21 +87,24 @@ def make_layer(program) -> bytes:
 
 
 def write_image(path, layer: bytes, version: str):
-    """Writes the archive format that `docker load` and `podman load` read."""
+    write_archive(path, layer, [f"hayward:{version}", "hayward:latest"], {
+        "User": f"{USER}:{USER}", "WorkingDir": "/", "Env": ["PATH=/opt/kafka/bin:/usr/bin"],
+        "Cmd": ["/usr/bin/hayward", "container"], "StopSignal": "SIGTERM", "ExposedPorts": {"9093/tcp": {}, "9404/tcp": {}},
+        "Volumes": {"/var/lib/kafka/data": {}, "/mnt/shared/config": {}, "/etc/kafka/secrets": {}},
+        "Labels": {"org.opencontainers.image.title": "Hayward", "org.opencontainers.image.version": version,
+                   "org.opencontainers.image.licenses": "Apache-2.0"}})
+
+
+def write_archive(path: str | pathlib.Path, layer: bytes, tags: list[str], settings: dict[str, object]) -> None:
+    """Writes the archive format that `docker load` and `podman load` read. `settings` say how a container starts."""
     digest = hashlib.sha256(layer).hexdigest()
     config = json.dumps({
         "architecture": output_of("dpkg", "--print-architecture").strip(), "os": "linux",
-        "created": "1970-01-01T00:00:00Z",
-        "config": {
-            "User": f"{USER}:{USER}", "WorkingDir": "/", "Env": ["PATH=/opt/kafka/bin:/usr/bin"],
-            "Cmd": ["/usr/bin/hayward", "container"], "StopSignal": "SIGTERM", "ExposedPorts": {"9093/tcp": {}, "9404/tcp": {}},
-            "Volumes": {"/var/lib/kafka/data": {}, "/mnt/shared/config": {}, "/etc/kafka/secrets": {}},
-            "Labels": {"org.opencontainers.image.title": "Hayward", "org.opencontainers.image.version": version,
-                       "org.opencontainers.image.licenses": "Apache-2.0"}},
+        "created": "1970-01-01T00:00:00Z", "config": settings,
         "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}"]},
         "history": [{"created": "1970-01-01T00:00:00Z", "created_by": "packaging/build_image.py"}]}).encode()
     config_name = f"{hashlib.sha256(config).hexdigest()}.json"
-    manifest = [{"Config": config_name, "RepoTags": [f"hayward:{version}", "hayward:latest"], "Layers": [f"{digest}.tar"]}]
+    manifest = [{"Config": config_name, "RepoTags": tags, "Layers": [f"{digest}.tar"]}]
     image = Layer()
     for name, data in ((f"{digest}.tar", layer), (config_name, config), ("manifest.json", json.dumps(manifest).encode())):
         image._add(name, data, mode=0o644)

@@ -33,6 +33,7 @@ spec:
   podManagementPolicy: Parallel  # one voter alone never becomes ready
   # A restarted pod has a new address, but a broker's JVM keeps the old one for 30 s. So a rolling restart waits longer than that
   # before it stops the next controller. If your DNS caches answers for pods, add that time.
+  # Kubernetes 1.33 and older ignore this setting for Parallel. There, add initialDelaySeconds: 45 to the readinessProbe.
   minReadySeconds: 45
   selector:
     matchLabels: {app: hayward}
