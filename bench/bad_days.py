@@ -29,11 +29,10 @@ from bench import controllers, results  # noqa: E402
 from bench.mishaps import report  # noqa: E402
 from bench.mishaps.catalogue import CATALOGUE, Mishap  # noqa: E402
 from bench.mishaps.cluster import RunningCluster  # noqa: E402
-from bench.mishaps.machine import Machine  # noqa: E402
 from bench.mishaps.observation import Observation  # noqa: E402
 from bench.mishaps.outcome import Outcome  # noqa: E402
 from tests.harness import kafka_jars  # noqa: E402
-from tests.harness.jvm import Jvm  # noqa: E402
+from tests.harness.machine import Machine  # noqa: E402
 
 MANUAL = ROOT / "docs/reference/bad-days.md"
 
@@ -103,7 +102,7 @@ def measure(mishap: Mishap, cluster: RunningCluster, found: Results, is_last: bo
     return False
 
 
-def run_catalogue(kind: str, mishaps: list[Mishap], machine: Machine, jvm: Jvm, found: Results) -> None:
+def run_catalogue(kind: str, mishaps: list[Mishap], machine: Machine, found: Results) -> None:
     """Uses one cluster for as long as it heals. If a cluster does not start, this kind is given up."""
     left, out = list(mishaps), found.options.out
     while left:
@@ -111,7 +110,7 @@ def run_catalogue(kind: str, mishaps: list[Mishap], machine: Machine, jvm: Jvm, 
         with found.noting_failure(f"{kind}, the cluster"), contextlib.ExitStack() as cleanup:
             say(f"{kind}: starting a cluster")
             folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
-            cluster = RunningCluster(kind, machine, jvm, folder, out.with_name(f"{out.name}-logs") / time.strftime(f"%H%M%S-{kind}"), cleanup)
+            cluster = RunningCluster(kind, machine, folder, out.with_name(f"{out.name}-logs") / time.strftime(f"%H%M%S-{kind}"), cleanup)
             while left and measure(left.pop(0), cluster, found, is_last=not left):
                 pass
         if len(left) == count:
@@ -143,7 +142,7 @@ def parse_options() -> argparse.Namespace:
 def main() -> int:
     options = parse_options()
     if options.list:
-        print("\n".join(f"{mishap.name:26}{mishap.title}" for mishap in CATALOGUE))
+        print("\n".join(f"{mishap.name:32}{mishap.title}" for mishap in CATALOGUE))
         return 0
     kafka_jars.lib()  # a download needs the machine's own network
     try:
@@ -151,13 +150,13 @@ def main() -> int:
     except PermissionError:
         sys.exit("bench/bad_days.py cannot make its own namespaces; run it as root")
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that disks are thawed and servers are ended
-    found, jvm = Results(options), Jvm()
+    found = Results(options)
     try:
         for _ in range(options.repeats):
             for kind in options.kinds:
-                run_catalogue(kind, [mishap for mishap in CATALOGUE if mishap.name in options.only], machine, jvm, found)
+                run_catalogue(kind, [mishap for mishap in CATALOGUE if mishap.name in options.only], machine, found)
     finally:
-        jvm.stop()
+        machine.end()
         found.save()
     print(found.text())
     if options.manual:

@@ -14,7 +14,7 @@ has_jdk() { [[ $(javac -version 2>&1) =~ javac\ ([0-9]+) ]] && ((BASH_REMATCH[1]
 quick=(lld-19 libgtest-dev libbenchmark-dev python3-pytest python3-pytest-xdist python3-cryptography python3-fusepy python3-yaml
        "${demo[@]}")
 test=(clang-19 clang-format-19 libclang-rt-19-dev python3-autopep8 openssl procps strace krb5-kdc krb5-admin-server podman runc
-      iproute2 iptables prometheus chromium systemd patch llvm-19 clang-tidy-22 libclang-rt-22-dev flake8 mypy shellcheck
+      iproute2 iptables haproxy prometheus chromium systemd patch llvm-19 clang-tidy-22 libclang-rt-22-dev flake8 mypy shellcheck
       zsh groff-base logrotate lintian zstd)
 [ -n "${HAYWARD_OTHER_SYSTEMS:-}" ] && test+=(debootstrap qemu-user)
 

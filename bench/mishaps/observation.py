@@ -8,29 +8,40 @@ from bench.crash_trial import CALM_MS, INTERVAL_MS, now_ms
 from bench.mishaps import outcome, requests
 from bench.mishaps.cluster import RunningCluster
 from tests.harness import wire
+from tests.harness.data_center import DataCenter
 from tests.harness.trio import consume
 
 # A fence can come one lease (9 s) after the mishap or after an election. Java looks for ended leases only from time to time,
 # and after a fast election Hayward makes the first leases longer.
 LEASE_AND_MARGIN_MS = 12_000
-GIVE_UP_MS = 40_000  # after the mishap has done its part; this outlasts a producer's request timeout of 30 s
+GIVE_UP_MS = 60_000  # after the mishap has done its part; this outlasts a producer's request timeout of 30 s and two attempts to connect
+WATCHED_WITHIN_MS = 10_000
 CHANGE_EVERY_S = 0.1
 OUTAGE_MS = 500
 
 
 class MetadataChanges:
-    """Asks each voter for a small change again and again. Each has its own thread, so a silent voter delays no other."""
+    """Asks each voter for a small change again and again. Each address has its own thread, so a silent one delays no other."""
 
-    def __init__(self, ports: list[int], cleanup: contextlib.ExitStack) -> None:
+    def __init__(self, center: DataCenter, cleanup: contextlib.ExitStack) -> None:
         self.commits: list[tuple[int, int]] = []  # the time, and the port that has answered
         self.ended = threading.Event()
         cleanup.callback(self.ended.set)
-        for port in ports:
-            threading.Thread(target=self.ask, args=(port,), daemon=True).start()
+        self.hosts = center.islands.hosts
+        threading.Thread(target=self.follow_addresses, args=(center.quorum.ports,), daemon=True).start()
 
-    def ask(self, port: int) -> None:
+    def follow_addresses(self, ports: dict[int, int]) -> None:
+        asked = set()
         while not self.ended.is_set():
-            response = wire.ask(port, requests.set_quota(now_ms()), 10)
+            for node, port in ports.items():
+                if (host := self.hosts[node]) not in asked:
+                    asked.add(host)
+                    threading.Thread(target=self.ask, args=(node, host, port), daemon=True).start()
+            self.ended.wait(CHANGE_EVERY_S)
+
+    def ask(self, node: int, host: str, port: int) -> None:
+        while not self.ended.is_set() and self.hosts[node] == host:
+            response = wire.ask(port, requests.set_quota(now_ms()), 10, host)
             if response and requests.first_error(response) == wire.NONE:
                 self.commits.append((now_ms(), port))
             self.ended.wait(CHANGE_EVERY_S)
@@ -53,11 +64,14 @@ class Observation:
         self.outcome = outcome.Outcome()
         self.at_risk: dict[str, set[int]] = {}
 
-    def begin(self, *victims: int) -> None:
+    def begin(self, *victims: int, can_be_watched: bool = True) -> None:
         """`victims` are the brokers that the mishap ends. All others count as healthy."""
         cluster = self.cluster
         cluster.wait_quiet()
-        self.changes = MetadataChanges([voter.port for voter in cluster.voters], self.cleanup)
+        if cluster.kind == "hayward":
+            self.outcome.watched = self.count_watched(WATCHED_WITHIN_MS if can_be_watched else 0)
+        self.dying = {node for node in victims if cluster.brokers[node].alive()}
+        self.changes = MetadataChanges(cluster.center, self.cleanup)
         time.sleep(random.uniform(0.2, 2.2))  # so that the mishap comes at any time between two heartbeats
         self.healthy = set(cluster.brokers) - set(victims)
         self.log_sizes = [len(voter.log()) for voter in cluster.voters]
@@ -66,10 +80,22 @@ class Observation:
         self.followers = [voter for voter in cluster.voters if voter is not self.leader]
         self.begun = now_ms()
 
+    def count_watched(self, patience_ms: int) -> int:
+        """A controller that does not watch a broker is measured, too. But it gets time to catch up with the preparations."""
+        cluster, deadline = self.cluster, now_ms() + patience_ms
+        running = sum(broker.alive() for broker in cluster.brokers.values())
+        while (watched := cluster.center.watched_by(cluster.quorum.leader())) < running and now_ms() < deadline:
+            time.sleep(0.2)
+        return int(watched)
+
     def is_over(self, happened: int) -> bool:
         now = now_ms()
         calm = all([producer.is_calm(max(happened, now - 2 * CALM_MS)) for producer in self.cluster.producers.values()])
-        return calm and self.changes.steady_since() <= now - CALM_MS and now >= self.leases_begun() + LEASE_AND_MARGIN_MS
+        if not calm or self.changes.steady_since() > now - CALM_MS or now < self.leases_begun() + LEASE_AND_MARGIN_MS:
+            return False
+        # After an election, Hayward waits longer than a lease for a living broker, so a fence is possible until each has arrived.
+        told = self.cluster.quorum.describe()
+        return bool(told) and (told["epoch"] == self.before["epoch"] or not self.cluster.center.brokers_astray())
 
     def leases_begun(self) -> int:
         """The latest time at which a broker can have got a lease that it then failed to renew."""
@@ -96,6 +122,7 @@ class Observation:
         log = max((cluster.records_since(voter, self.before["high_watermark"]) for voter in witnesses), key=len)
         assert log or not over, "the leader's log lacks the changes that it has acknowledged"
         found.healthy_fenced = outcome.healthy_fenced(log, self.healthy)
+        found.fence_wait_ms = outcome.fence_wait(log, self.dying, self.begun, ended)
         found.elections = sum(record["type"] == "LEADER_CHANGE" for record in log)
         found.errors = [line for voter, size in zip(cluster.voters, self.log_sizes) for line in outcome.error_lines(voter.log()[size:])]
 

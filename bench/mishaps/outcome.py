@@ -18,6 +18,8 @@ class Outcome:
     healthy_fenced: list[int] = dataclasses.field(default_factory=list)
     elections: int = 0
     errors: list[str] = dataclasses.field(default_factory=list)
+    fence_wait_ms: int | None = None  # until the last dead broker was fenced; None if no broker died
+    watched: int | None = None  # the brokers that Hayward's active controller watched when the mishap began
     remark: str = ""  # what the mishap itself has seen
 
 
@@ -46,6 +48,13 @@ def longest_gap(times: Iterable[int], begun: int, ended: int) -> int:
 def healthy_fenced(records: Iterable[dict[str, Any]], healthy: set[int]) -> list[int]:
     return sorted(healthy & {record["data"]["brokerId"] for record in records
                              if record["type"] == "BrokerRegistrationChangeRecord" and record["data"].get("fenced") == 1})
+
+
+def fence_wait(records: Iterable[dict[str, Any]], dead: set[int], begun: int, ended: int) -> int | None:
+    """A dead broker that was never fenced has waited until `ended`."""
+    fences = [(record["data"]["brokerId"], record["timestamp"]) for record in records
+              if record["type"] == "BrokerRegistrationChangeRecord" and record["data"].get("fenced") == 1]
+    return max((min((time for fenced, time in fences if fenced == broker), default=ended) - begun for broker in dead), default=None)
 
 
 def error_lines(log: str) -> list[str]:

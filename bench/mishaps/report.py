@@ -13,8 +13,10 @@ Outcomes = Mapping[str, Mapping[str, Sequence[Outcome]]]  # by the name of the m
 # of the last heartbeat. With acks=1, each change of a partition's leader can lose the records that are not yet copied.
 WAIT_MARGIN_S, WAIT_MARGIN_SHARE, ACKS_1_MARGIN = 1.5, 0.25, 3
 BEGIN, END = "<!-- bench/bad_days.py writes from here -->", "<!-- to here -->"
-COLUMNS = {"producer_wait": "producer's wait", "metadata_wait": "metadata wait", "lost_all": "lost, `acks=all`", "lost_1": "lost, `acks=1`",
-           "fenced": "healthy brokers fenced", "elections": "elections", "errors": "errors logged"}
+FENCE_WAIT = "fence_wait"  # it has a figure only if a broker has died
+COLUMNS = {FENCE_WAIT: "dead broker fenced after", "producer_wait": "producer's wait", "metadata_wait": "metadata wait",
+           "lost_all": "lost, `acks=all`", "lost_1": "lost, `acks=1`", "fenced": "healthy brokers fenced", "elections": "elections",
+           "errors": "errors logged"}
 
 
 @dataclasses.dataclass
@@ -27,7 +29,9 @@ class Summary:
 def summarize(outcomes: Sequence[Outcome]) -> Summary:
     def lost(acks: str) -> int | None:
         return max((outcome.lost[acks] for outcome in outcomes if outcome.lost), default=None)
+    fence_waits = [outcome.fence_wait_ms for outcome in outcomes if outcome.fence_wait_ms is not None]
     return Summary(all(outcome.recovered for outcome in outcomes), {
+        FENCE_WAIT: statistics.median(fence_waits) / 1000 if fence_waits else None,
         "producer_wait": statistics.median(outcome.producer_wait_ms for outcome in outcomes) / 1000,
         "metadata_wait": statistics.median(outcome.metadata_wait_ms for outcome in outcomes) / 1000,
         "lost_all": lost("all"), "lost_1": lost("1"),
@@ -50,21 +54,28 @@ def worse_columns(mishap: Mishap, hayward: Summary, java: Summary) -> list[str]:
             if ours is not None and theirs is not None and is_worse(column, ours, theirs, mishap.harmless)]
 
 
+def columns(harmless: bool) -> list[str]:
+    return [column for column in COLUMNS if column != FENCE_WAIT or not harmless]
+
+
 def cell(column: str, summary: Summary | None) -> str:
     value = summary.figures[column] if summary else None
+    if summary and value is None and column == FENCE_WAIT:
+        return "-"
     return "?" if value is None else f"{value:.1f}" if column.endswith("_wait") else f"{value:.0f}"
 
 
 def row(mishap: Mishap, outcomes: Mapping[str, Sequence[Outcome]]) -> str:
     hayward, java = (summarize(outcomes[kind]) if outcomes.get(kind) else None for kind in ("hayward", "java"))
     worse = worse_columns(mishap, hayward, java) if hayward and java else []
+    cells = [("**{}** / {}" if column in worse else "{} / {}").format(cell(column, hayward), cell(column, java))
+             for column in columns(mishap.harmless)]
     verdict = []
     if worse or (hayward and java and java.recovered and not hayward.recovered):
         verdict.append("**worse**")
-    elif not (hayward and java) or None in (*hayward.figures.values(), *java.figures.values()):
+    elif any("?" in text for text in cells):
         verdict.append("incomplete")
     verdict += [f"{name} did not recover" for name, summary in (("Hayward", hayward), ("Java", java)) if summary and not summary.recovered]
-    cells = [("**{}** / {}" if column in worse else "{} / {}").format(cell(column, hayward), cell(column, java)) for column in COLUMNS]
     return "| " + " | ".join([f"{mishap.title} (`{mishap.name}`)", *cells, "; ".join(verdict)]) + " |"
 
 
@@ -73,7 +84,8 @@ def tables(mishaps: Sequence[Mishap], outcomes: Outcomes) -> str:
     lines = []
     for harmless, heading in ((True, "harmless mishap"), (False, "real mishap")):
         if rows := [row(mishap, outcomes.get(mishap.name, {})) for mishap in mishaps if mishap.harmless == harmless]:
-            lines += [f"| {heading} | {' | '.join(COLUMNS.values())} | verdict |", "|---|" + "--:|" * len(COLUMNS) + "---|", *rows, ""]
+            titles = [COLUMNS[column] for column in columns(harmless)]
+            lines += [f"| {heading} | {' | '.join(titles)} | verdict |", "|---|" + "--:|" * len(titles) + "---|", *rows, ""]
     return "\n".join(lines)
 
 

@@ -5,7 +5,7 @@ from tests.harness import wire
 from tests.harness.admin import ALLOW, LITERAL, array
 from tests.harness.wire import text
 
-TOPIC, READ, ANY = 2, 3, 1
+TOPIC, BROKER, READ, ANY = 2, 4, 3, 1
 NULL = b"\0"
 TIMEOUT = struct.pack(">i", 60_000)
 
@@ -18,6 +18,12 @@ def set_quota(value: int) -> bytes:
     """Changes the quota of a user who does not exist. This is one record, and almost no work for the brokers."""
     operation = text("producer_byte_rate") + struct.pack(">d?", value, False)
     return frame((49, 1), array(array(text("user") + text("nobody")) + array(operation)) + b"\0")
+
+
+def set_cluster_config(key: str, value: str | None) -> bytes:
+    """None removes the config."""
+    config = text(key) + (b"\1\0" if value is None else b"\0" + text(value))
+    return frame((44, 1), array(bytes([BROKER]) + text("") + array(config)) + b"\0")
 
 
 def create_acls(numbers: range) -> bytes:

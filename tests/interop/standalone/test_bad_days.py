@@ -1,5 +1,5 @@
 """bench/bad_days.py counts what a mishap has cost, and marks the rows in which Hayward is worse. The mishaps themselves need
-nine JVMs and a quiet machine, so they do not run here."""
+eleven JVMs and a quiet machine, so they do not run here."""
 import types
 
 import pytest
@@ -48,6 +48,14 @@ def test_only_the_fences_of_healthy_brokers_count():
     assert outcome.healthy_fenced(records, healthy={2, 3, 4}) == [2]
 
 
+def test_the_fence_wait_ends_with_the_first_fence_of_the_last_dead_broker():
+    records = [{"type": "BrokerRegistrationChangeRecord", "timestamp": time, "data": {"brokerId": broker, "fenced": change}}
+               for time, broker, change in ((1100, 1, 1), (1200, 3, -1), (1400, 2, 1), (8000, 2, 1), (8500, 4, 1))]
+    assert outcome.fence_wait(records, {1, 2}, begun=1000, ended=9000) == 400
+    assert outcome.fence_wait(records, {1, 3}, begun=1000, ended=9000) == 8000
+    assert outcome.fence_wait(records, set(), begun=1000, ended=9000) is None
+
+
 def test_the_end_of_a_log_begins_with_a_whole_batch():
     batches = [wire.batch_of_one(offset, 1, b"value") for offset in (7, 8, 9)]
     assert batches_since(b"".join(batches), 8) == b"".join(batches[1:])
@@ -65,6 +73,8 @@ def test_errors_are_recognized_by_their_level_in_both_logs():
     (REAL, sample(producer_wait_ms=1700), sample(producer_wait_ms=100), True),
     (REAL, sample(producer_wait_ms=12_400), sample(producer_wait_ms=10_000), False),
     (REAL, sample(metadata_wait_ms=12_600), sample(metadata_wait_ms=10_000), True),
+    (REAL, sample(fence_wait_ms=9000), sample(fence_wait_ms=8000), False),
+    (REAL, sample(fence_wait_ms=30_000), sample(fence_wait_ms=9000), True),
     (REAL, sample(lost_all=1), sample(), True),
     (REAL, sample(lost_1=4), sample(lost_1=1), False),
     (REAL, sample(lost_1=5), sample(lost_1=1), True),
@@ -83,13 +93,19 @@ def test_the_rule_for_worse(mishap, hayward, java, is_worse):
 def test_a_row_has_the_median_wait_and_the_highest_count():
     hayward = [sample(producer_wait_ms=100), sample(producer_wait_ms=9000, healthy_fenced=[1, 2]), sample(producer_wait_ms=300)]
     assert cells(REAL, hayward, [sample(producer_wait_ms=9000, metadata_wait_ms=200, elections=1)]) == [
-        "0.3 / 9.0", "0.0 / 0.2", "0 / 0", "0 / 0", "**2** / 0", "0 / 1", "0 / 0", "**worse**"]
+        "- / -", "0.3 / 9.0", "0.0 / 0.2", "0 / 0", "0 / 0", "**2** / 0", "0 / 1", "0 / 0", "**worse**"]
+
+
+def test_only_the_table_of_real_mishaps_has_the_fence_wait():
+    real = cells(REAL, [sample(fence_wait_ms=200)], [sample(fence_wait_ms=9100)])
+    assert (real[0], real[-1]) == ("0.2 / 9.1", "")
+    assert len(cells(HARMLESS, [sample()], [sample()])) == len(real) - 1
 
 
 def test_what_was_not_measured_does_not_look_good():
     assert cells(REAL, [], [sample()])[-2:] == ["? / 0", "incomplete"]
     topics_not_read = cells(REAL, [Outcome()], [sample()])
-    assert (topics_not_read[2], topics_not_read[-1]) == ("? / 0", "incomplete")
+    assert (topics_not_read[3], topics_not_read[-1]) == ("? / 0", "incomplete")
 
 
 def test_the_manual_gets_a_row_for_each_mishap_and_keeps_its_text():
@@ -112,6 +128,6 @@ def test_a_mishap_that_fails_costs_only_its_cluster(monkeypatch, tmp_path):
     monkeypatch.setattr(bad_days, "measure", measure)
     monkeypatch.setattr(bad_days.results, "conditions", lambda *arguments, **more: {})
     found = bad_days.Results(types.SimpleNamespace(out=tmp_path / "results", note="", update=False))
-    bad_days.run_catalogue("hayward", CATALOGUE[:4], None, None, found)
+    bad_days.run_catalogue("hayward", CATALOGUE[:4], None, found)
     assert tried == list(zip(CATALOGUE, (1, 1, 2, 2)))
     assert len(found.problems) == 1
