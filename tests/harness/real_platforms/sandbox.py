@@ -138,9 +138,11 @@ class Sandbox(contextlib.ExitStack):
         self.pid, = children_of(first.process.pid)
 
     def _end(self, first):
+        first.process.stdin.close()  # process 1 ends, and the kernel kills all others
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            first.process.wait(60)
         for daemon in [first, *self.daemons]:
             daemon.kill()
-        first.process.stdin.close()
 
     def _in_cgroups(self, hierarchies):
         script = self.folder / f"enter-{len(hierarchies)}-cgroups"  # a file keeps the commands in messages short
