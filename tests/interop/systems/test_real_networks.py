@@ -1,0 +1,27 @@
+"""Runs the tests of real_networks.py in a process of their own, because their test bed moves it into new namespaces."""
+import os
+import pathlib
+import subprocess
+import sys
+
+import pytest
+
+from tests.harness.processes import HAYWARD, ROOT
+
+# A user namespace cannot mount a loop device, so root stays what it is.
+AS_ROOT = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
+PROBE = """ip link add br9 type bridge && ip link add veth9 type veth peer name peer9 && mount --bind /etc/hosts /etc/hosts &&
+iptables -A INPUT -p tcp --syn -j REJECT --reject-with tcp-reset"""
+
+
+def test_a_cluster_with_addresses_and_names_of_its_own(jvm, record_property):
+    tried = subprocess.run([*AS_ROOT, "unshare", "--net", "--mount", "sh", "-c", PROBE], capture_output=True, text=True)
+    if tried.returncode != 0:
+        pytest.skip(f"LEFT OUT, no network namespaces here: {tried.stderr.strip()}")
+    report = HAYWARD.parent / "pytest-real_networks.xml"
+    done = subprocess.run([*AS_ROOT, sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--durations=0", f"--junitxml={report}",
+                           "-o", "junit_family=xunit1", pathlib.Path(__file__).with_name("real_networks.py")],
+                          cwd=ROOT, capture_output=True, text=True, timeout=9000)
+    print(done.stdout)
+    record_property("nested_report", str(report))
+    assert done.returncode == 0, done.stdout[-8000:] + done.stderr[-2000:]
