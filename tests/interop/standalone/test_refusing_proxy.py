@@ -1,6 +1,7 @@
-"""A proxy that refuses connections for a moment looks like a crash of each broker behind it. Three voters with default
+"""A proxy that ends and refuses connections for a moment can look like a crash of each broker behind it. Three voters with default
 settings, and six simulated brokers that keep their connections open, as real ones do."""
 import contextlib
+import re
 import socket
 import threading
 import time
@@ -9,6 +10,7 @@ import pytest
 
 from tests.harness import scrape, wire
 from tests.harness.model_brokers import ModelBrokers, heartbeat, registration
+from tests.harness.ports import close_in_order
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum
 
@@ -26,7 +28,7 @@ class Brokers:
         for node in BROKERS:
             self.model.registrations[node] = registration(node, CLUSTER_ID, port=self.ports[node])
         self.model.start_and_wait().stop()
-        threading.Thread(target=self.send_heartbeats, daemon=True).start()
+        threading.Thread(target=self.send_requests, daemon=True).start()
 
     def connect(self, told):
         """Opens all ports, and gives each broker new connections to this leader."""
@@ -34,9 +36,10 @@ class Brokers:
             self.listeners[node] = socket.create_server(("127.0.0.1", self.ports[node]), backlog=1024)
         address = ("127.0.0.1", self.quorum.ports[told["leader"]])
         with self.lock:
+            self.fetches = {node: wire.fetch(node, told["epoch"], told["high_watermark"], 0) for node in BROKERS}
             for node in BROKERS:
                 heartbeats, fetches = socket.create_connection(address), socket.create_connection(address)
-                fetches.sendall(wire.fetch(node, told["epoch"], told["high_watermark"], 0))
+                fetches.sendall(self.fetches[node])
                 heartbeats.sendall(self.heartbeat(node))
                 self.close_connections(node)
                 self.connections[node] = (heartbeats, fetches)
@@ -44,21 +47,23 @@ class Brokers:
     def heartbeat(self, node):
         return heartbeat(node, self.model.epochs[node], self.model.offset)
 
-    def send_heartbeats(self):
+    def send_requests(self):
         while not self.ended.wait(0.5):
             with self.lock:
-                for node, (heartbeats, _) in self.connections.items():
+                for node, (heartbeats, fetches) in self.connections.items():
                     with contextlib.suppress(OSError):
                         heartbeats.sendall(self.heartbeat(node))
+                        fetches.sendall(self.fetches[node])
 
     def close_connections(self, node):
         for connection in self.connections.pop(node, ()):
             connection.close()
 
-    def refuse(self, *nodes):
+    def refuse(self, *nodes, close=socket.socket.close):
+        """By default, the connections to the ports are reset, because nobody has accepted them."""
         with self.lock:
             for node in nodes:
-                self.listeners.pop(node).close()
+                close(self.listeners.pop(node))
             for node in nodes:
                 self.close_connections(node)
 
@@ -103,24 +108,45 @@ def watched_by(quorum, brokers, told):
     return leader
 
 
-def test_a_proxy_that_refuses_before_all_brokers_fences_none(quorum, brokers):
+def create_topic(leader, assignments):
+    assert wire.created(wire.ask(leader.port, wire.assigned_topic("pairs", assignments), 60)) in (wire.NONE, wire.TOPIC_EXISTS)
+
+
+def suspects(leader, verdict):
+    return {int(broker) for broker in re.findall(rf"broker (\d+) .*seems to have crashed.*; {verdict}", leader.log())}
+
+
+@pytest.mark.parametrize("refused", [BROKERS[:1], BROKERS], ids=["one", "all"])
+def test_a_proxy_that_resets_and_refuses_fences_no_broker(quorum, brokers, refused):
     def blip(told):
         leader = watched_by(quorum, brokers, told)
-        brokers.refuse(*BROKERS)
-        wait_in_epoch(quorum, told, leader.log, lambda: "points to the network" in leader.log())
-        time.sleep(0.6)  # longer than two brokers would need
+        brokers.refuse(*refused)
+        wait_in_epoch(quorum, told, leader.log, lambda: metric(leader, "hayward_unwatched_brokers") == len(refused))
+        time.sleep(1)  # longer than the other brokers need to fetch again
         watched_by(quorum, brokers, told)
         assert metric(leader, "hayward_early_fences_total") == 0
         assert "was fenced" not in leader.log()
     quorum.repeat_after_election(blip)
 
 
-def test_of_two_crashed_brokers_the_last_replica_in_sync_keeps_its_lease(quorum, brokers):
+def test_a_proxy_that_ends_in_order_before_all_brokers_fences_none(quorum, brokers):
+    """Each broker looks dead, but none has a living successor."""
+    def blip(told):
+        leader = watched_by(quorum, brokers, told)
+        create_topic(leader, [(1, 2), (3, 4), (5, 6)])
+        brokers.refuse(*BROKERS, close=close_in_order)
+        wait_in_epoch(quorum, told, leader.log, lambda: suspects(leader, "waiting") == set(BROKERS))
+        watched_by(quorum, brokers, told)
+        assert metric(leader, "hayward_early_fences_total") == 0
+        assert "was fenced" not in leader.log()
+    quorum.repeat_after_election(blip)
+
+
+def test_of_several_crashed_brokers_only_those_with_a_living_replica_are_fenced_early(quorum, brokers):
     def crash(told):
         leader = watched_by(quorum, brokers, told)
-        answer = wire.ask(leader.port, wire.assigned_topic("pair", [(1, 2)]), 60)
-        assert wire.created(answer) in (wire.NONE, wire.TOPIC_EXISTS)
-        brokers.refuse(1, 2)
-        wait_in_epoch(quorum, told, leader.log, lambda: "because pair-0 would have no leader" in leader.log())
-        assert leader.log().count("has refused twice; fencing it now") == 1
+        create_topic(leader, [(1, 2), (3, 6), (4, 6), (5, 6)])
+        brokers.refuse(1, 2, 3, 4, 5, close=close_in_order)
+        wait_in_epoch(quorum, told, leader.log, lambda: suspects(leader, "waiting") >= {1, 2} and len(suspects(leader, "fencing")) >= 3)
+        assert suspects(leader, "fencing it now") == {3, 4, 5}
     quorum.repeat_after_election(crash)
