@@ -1,6 +1,7 @@
 """Real brokers are fenced on evidence of a crash, and on nothing less. Leases last an hour here, so every fence is an
 early one, however slow the machine is."""
 import contextlib
+import re
 import socket
 import subprocess
 import threading
@@ -11,6 +12,7 @@ import pytest
 from tests.conftest import Cluster
 from tests.harness import certificates, scrape
 from tests.harness.login import login_settings
+from tests.harness.ports import close_in_order
 from tests.harness.processes import LONG, free_port, wait_until, write_properties
 from tests.harness.quorum import fencings
 from tests.harness.relay import RelayedQuorum
@@ -130,7 +132,8 @@ def test_a_killed_broker_is_fenced_and_registers_again_at_once(site):
         load.goes_on(60)
         site.trio.start(1)
         site.trio.wait_all_in_sync()
-    assert site.logged(f"its port {site.trio.brokers[1].port} has refused twice; fencing it now") == 1
+    fence = rf"broker 1 .*{SUSPICION}: its port {site.trio.brokers[1].port} .*; fencing it now"
+    assert sum(len(re.findall(fence, node.log())) for node in site.quorum.nodes.values()) == 1
     assert "DUPLICATE_BROKER_REGISTRATION" not in site.trio.brokers[1].log()
     wait_until("the fence is counted", lambda: site.rightly_fenced() == fences + 1, 60, 0.2)
 
@@ -157,11 +160,22 @@ def test_cut_connections_and_pauses_fence_nobody(site, producers_in_long_form, t
     tell(cut_connections=cuts, fences_seen=len(site.fenced(since)))
 
 
-def test_a_refusing_firewall_loses_no_record_and_the_broker_returns(site):
+def test_a_firewall_that_resets_and_refuses_fences_nobody(site):
+    since, suspicions = site.wait_watched(), site.logged(SUSPICION)
+    with site.quorum.without(3):
+        site.front.close()  # the kernel resets the connections that were never accepted
+        wait_until("the reset is noticed", lambda: metric(site.quorum.leader(), "hayward_unwatched_brokers") == 1, 60, 0.2)
+        time.sleep(2)
+        site.open_front(site.trio.brokers[3])
+    site.wait_watched()
+    assert not site.fenced(since) and site.logged(SUSPICION) == suspicions
+
+
+def test_a_proxy_that_ends_like_a_broker_loses_no_record_and_the_broker_returns(site):
     with producers(site.trio) as load:
         since, mistakes = site.wait_watched(), site.total("hayward_mistaken_fences_total")
-        site.front.close()
         with site.quorum.without(3):
+            close_in_order(site.front)
             site.wait_fenced(3, since)
             time.sleep(1)  # broker 3 still takes itself for a leader
             site.open_front(site.trio.brokers[3])
