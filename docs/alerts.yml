@@ -30,6 +30,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} brokers are registered, but do not send heartbeats."
+      - alert: BrokerFencedByMistake
+        expr: sum by (job) (increase(hayward_mistaken_fences_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A living broker was taken for crashed, which can lose acks=1 records. Search the log for `fenced by mistake`."
+      - alert: BrokersNotWatched
+        expr: max by (job) (hayward_unwatched_brokers) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The active controller cannot connect to {{ $value }} brokers, so their crash would cost a whole session. Open their ports to it."
+      - alert: BrokerStalled
+        expr: max by (job) (hayward_stalled_brokers) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} brokers send heartbeats, but apply no metadata. Their disks may hang. Search the log for `has not applied new metadata`."
       - alert: UncleanElection
         expr: sum by (job) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m])) > 0
         labels: {severity: warning}

@@ -20,8 +20,8 @@ hayward_library(hayward_control PURE DIRS core/control/request core/control/conf
   core/control/brokers core/control/security core/control/quorum LINKS hayward_authorizer hayward_raft hayward_patterns)
 # Only one call goes to a higher layer: when the image replays a config, it asks control/ whether the key exists.
 target_link_libraries(hayward_image INTERFACE hayward_control)
-hayward_library(hayward_core PURE DIRS core/snapshots core/node core/node/requests core/node/events core/node/download
-  LINKS hayward_control hayward_shards)
+hayward_library(hayward_core PURE DIRS core/snapshots core/node core/node/brokers core/node/requests core/node/events
+  core/node/download LINKS hayward_control hayward_shards)
 
 hayward_library(hayward_ring PURE DIRS host/ring host/shard LINKS hayward_base)
 target_link_libraries(hayward_ring PRIVATE PkgConfig::LIBURING)

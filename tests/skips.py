@@ -14,7 +14,7 @@ ALLOWED = (
     (r"tests\.interop\.standalone\.test_syncs\.test_.*_survives_a_power_failure.*", "cannot mount a loop device"),
     (r"Listener\.AllWildcardsAcceptIpv6", "no IPv6 here"),
     (r"Listener\.AnIpv4AndAnIpv6ListenerCanUseTheSamePort", "no IPv6 here"),
-    (r"PortProber\.FindsOutWhetherAnIpv6PortListens", "no IPv6 here"),
+    (r"Lines\.ReachAnIpv6Port", "no IPv6 here"),
     (r"ServerConfig\.AListenerOnEveryAddressDoesNotAdvertiseLocalhost", "this machine has no other name"),
 )
 

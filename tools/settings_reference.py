@@ -11,8 +11,9 @@ TEXT = r'"((?:[^"\\]|\\.)*)"'
 MEANINGS = {
     "hayward.broker.crash.detection":
         "Which [evidence of a crash](../internals/leases.md#evidence-of-a-crash) fences a broker before its session times out. "
-        "`refused`: its connections are closed, and its port refuses new ones. `disconnected`: closed connections are enough, "
-        "which works behind a proxy or NAT, but is wrong more often. `off`: only the timeout counts, as in Kafka.",
+        "`refused`: its kernel closes the controller's connection to it, and accepts no new one. `silent`: also a machine that does not "
+        "answer. `observe`: only logs and counts what `silent` would do. `disconnected`: like `refused`, but closed connections are "
+        "enough, too. `off`: only the timeout counts, as in Kafka. A cluster-wide config overrides it at run time.",
     "hayward.http.events":
         "The status page has no password, so with an authorizer, `auto` hides callers and the events of settings and security. "
         "`all` shows [every line of the log](../operating/events.md#what-the-page-shows).",
@@ -34,7 +35,8 @@ MEANINGS = {
         "With `json`, each line that the controller logs is a JSON object.",
     "hayward.quorum.fast.failover":
         "Whether the voters replace a [killed, frozen or unreachable leader](../internals/raft.md#a-silent-leader) before "
-        "`controller.quorum.fetch.timeout.ms` has passed. A fetch timeout above its default also turns this off.",
+        "`controller.quorum.fetch.timeout.ms` has passed. A fetch timeout above its default also turns this off. A cluster-wide config "
+        "overrides it at run time.",
     "hayward.set.aside.bytes":
         "The disk space for [records that were truncated from the log](../operating/recovery.md#use-what-was-set-aside). The default is "
         "limited to a tenth of the volume. 0 deletes such records, including those that were kept earlier.",
@@ -150,7 +152,7 @@ def page(note: str) -> str:
 
     lines = ["# Settings", "", "This page lists every key of `server.properties`, with its default and what Hayward does with it.",
              "The authorizer also reads `super.users` and `allow.everyone.if.no.acl.found`.", note]
-    lines += section("Hayward's own settings", "None of them is required, and a change needs a restart.",
+    lines += section("Hayward's own settings", "None of them is required, and a change in the file needs a restart.",
                      ["setting", "default", "valid values", "meaning"],
                      ([code(row.name), code(row.default) or "none", code(row.valid), MEANINGS[row.name]] for row in own_settings()))
     lines += section("Defaults that differ from Kafka's", "If you set nothing, Hayward uses these values and limits.",

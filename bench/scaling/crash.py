@@ -21,7 +21,7 @@ from bench.scaling.lab import Lab, Voters
 from tests.harness import model_brokers, processes, wire
 
 SURVIVORS, TOPIC_PARTITIONS = range(1, 6), 100
-DETECTOR_WAIT_MS = 50  # between the two refused connections; see docs/internals/leases.md
+DETECTOR_WAIT_MS = 50  # from the end of the line to the deciding attempt; see docs/internals/leases.md
 PARTITION_CHANGE, LEADER_TAG, BROKER_CHANGE = 5, 1, 17
 BATCH_HEADER = struct.Struct(">qi45xi")  # the first offset, the length behind that field, and the number of records
 
@@ -36,8 +36,8 @@ class Broker:
         self.heartbeat = model_brokers.heartbeat(node, epoch, epoch)
         processes.wait_until("the broker is unfenced", lambda: not messages.is_fenced(crowd.ask_all(controller, [self.heartbeat])[0]))
         self.heartbeats, self.fetches = (socket.create_connection(("127.0.0.1", controller)) for _ in range(2))
-        told = lab.describe(controller)
-        self.fetches.sendall(wire.fetch(node, told["epoch"], told["high_watermark"], 0))
+        self.lines: list[socket.socket] = []
+        self.fetch(lab.describe(controller))
         self.has_ended = threading.Event()
         threading.Thread(target=self.send_heartbeats, daemon=True).start()
 
@@ -53,10 +53,16 @@ class Broker:
                 self.heartbeats.sendall(self.heartbeat)
 
     def wait_probed(self) -> None:
-        assert select.select([self.listener], [], [], 20)[0], "expected a probe of the broker's port within 20 s, found none"
+        """The kernel resets a connection that was never accepted, and only a FIN is evidence of a crash."""
+        assert select.select([self.listener], [], [], 20)[0], "expected a line to the broker's port within 20 s, found none"
+        while select.select([self.listener], [], [], 0.5)[0]:
+            self.lines.append(self.listener.accept()[0])
+
+    def fetch(self, told: dict[str, Any]) -> None:
+        self.fetches.sendall(wire.fetch(self.node, told["epoch"], told["high_watermark"], 0))
 
     def close(self) -> None:
-        for each in (self.listener, self.heartbeats, self.fetches):
+        for each in (self.listener, *self.lines, self.heartbeats, self.fetches):
             each.close()
         self.has_ended.set()
 
@@ -117,7 +123,7 @@ def topic_with(victim: int, name: str) -> bytes:
     return wire.assigned_topic(name, [replicas(index) for index in range(TOPIC_PARTITIONS)])
 
 
-def crash_once(at: Lab, voters: Voters, victim: int, size: int) -> dict[str, float]:
+def crash_once(at: Lab, voters: Voters, survivors: list[Broker], victim: int, size: int) -> dict[str, float]:
     leader, names = voters.active(), [f"of-{victim}-{number}" for number in range(size // TOPIC_PARTITIONS)]
     readings: list[tuple[float, int, int]] = []  # the milliseconds since the crash, the log end and the high watermark
 
@@ -126,10 +132,13 @@ def crash_once(at: Lab, voters: Voters, victim: int, size: int) -> dict[str, flo
         begun, until = time.monotonic(), math.inf
         readings.append((0, since, since))
         broker.close()
+        witnesses = list(survivors)
         while time.monotonic() < until:
             told = wire.described((yield wire.describe_quorum()))
             now = time.monotonic()
             readings.append((1000 * (now - begun), told["voters"][leader.node_id]["end"], told["high_watermark"]))
+            while witnesses and told["high_watermark"] > since:  # real brokers also fetch again after the next commit
+                witnesses.pop().fetch(told)
             if told["high_watermark"] > since + size:  # a few of these records can be no-ops, so more may follow
                 until = min(until, now + 0.3)
             yield now + 0.001
@@ -159,8 +168,6 @@ def crash_once(at: Lab, voters: Voters, victim: int, size: int) -> dict[str, flo
                         f"{name}_ratio": (took_ms - DETECTOR_WAIT_MS) / floor_ms}
     for answer in crowd.ask_all(leader.port, map(messages.delete_topic, names), 8):
         messages.deleted(answer)
-    # A broker that has registered again does not make the next crash look like a fault of the network.
-    broker.register()
     crowd.ask_all(leader.port, [messages.unregister(victim)])
     return figures
 
@@ -170,10 +177,9 @@ def crash(at: Lab, size: int) -> None:
     is_java = at.kind == "java"
     with at.voters(3, {lab.SESSION: 4000 if is_java else 9000, "metadata.max.idle.interval.ms": 500}) as voters, contextlib.ExitStack() as stack:
         voters.wait_caught_up(timeout=lab.LONG_S)
-        for node in SURVIVORS:
-            stack.enter_context(contextlib.closing(Broker(node, voters.active().port)))
+        survivors = [stack.enter_context(contextlib.closing(Broker(node, voters.active().port))) for node in SURVIVORS]
         if is_java:
-            crash_once(at, voters, 99, size)
-        samples = [crash_once(at, voters, 100 + number, size) for number in range(1 if is_java else at.sizes.repeats)]
+            crash_once(at, voters, survivors, 99, size)
+        samples = [crash_once(at, voters, survivors, 100 + number, size) for number in range(1 if is_java else at.sizes.repeats)]
     for name in samples[0]:
         at.note_percentile(f"replicas.{name}", size, [sample[name] for sample in samples])

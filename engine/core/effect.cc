@@ -33,5 +33,6 @@ template void Effects::push_back(PublishLog);
 template void Effects::push_back(LogLine);
 template void Effects::push_back(Fail);
 template void Effects::push_back(Stopped);
+template void Effects::push_back(WatchBroker);
 
 }  // namespace hayward::core

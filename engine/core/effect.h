@@ -36,10 +36,10 @@ struct Fail {
 // The node has finished its work after a Stop event, so the process can end.
 struct Stopped {};
 
-using Effect =
-    std::variant<Append, PersistQuorumState, Truncate, Reply, ReplyWithRecords, ReplyWithSnapshotBytes, CloseConnection,
-                 SendToPeer, WriteSnapshot, WriteSnapshotPart, ArmTimer, ResetLeases, GrantLease, DropLease,
-                 PublishBroker, WithdrawBroker, SignOfLife, PublishClusterAccess, PublishLog, LogLine, Fail, Stopped>;
+using Effect = std::variant<Append, PersistQuorumState, Truncate, Reply, ReplyWithRecords, ReplyWithSnapshotBytes,
+                            CloseConnection, SendToPeer, WriteSnapshot, WriteSnapshotPart, ArmTimer, ResetLeases,
+                            GrantLease, DropLease, PublishBroker, WithdrawBroker, SignOfLife, PublishClusterAccess,
+                            PublishLog, LogLine, Fail, Stopped, WatchBroker>;
 
 // The effects of one event. The compiler needs about one second for std::vector<Effect>::push_back(). So this class has
 // its own push_back(), which is compiled only once, in effect.cc.

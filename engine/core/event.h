@@ -99,14 +99,36 @@ struct LeasesExpired {
   std::vector<BrokerIncarnation> brokers;
 };
 
-// There is evidence that the process of this broker has ended (shards/crash_detector.h). The controller ignores the
-// event unless it is active in this epoch.
-struct BrokerCrashed {
-  Epoch controller_epoch;
-  BrokerIncarnation broker;
-  MonoTime closed_at;  // when its last connection was closed
-  ClientAddress address;
-  std::uint16_t refusing_port = 0;  // 0: the only evidence is that the broker has not connected again
+// A connection has begun to carry the heartbeats or fetches of a broker, or has ended (shards/broker_connections.h).
+struct ConnectionNews {
+  enum class Kind : std::uint8_t {
+    heartbeats,
+    fetches,
+    closed_by_peer,
+    closed_here,  // this controller has closed the connection, or moves it to another shard
+  };
+  Kind kind = Kind::closed_here;
+  ConnectionId connection{};
+  BrokerIncarnation broker{no_node, BrokerEpoch{-1}};  // only heartbeats tell the epoch
+  ClientAddress address{};
+};
+
+// The state of the line that a WatchBroker effect has asked for. The host sends this event when the state changes.
+// While the state is `closed` or `silent`, it also sends it after each attempt to open a new line that has failed.
+struct LineNews {
+  enum class State : std::uint8_t {
+    none,    // no port has accepted a line yet
+    open,    // the broker's kernel answers
+    closed,  // the line has ended with FIN, which is what the end of a process does
+    silent,  // the line has not answered its keepalives
+    lost,    // the line was reset, or it ended more than a session ago; this proves nothing
+  };
+  BrokerIncarnation broker{no_node, BrokerEpoch{-1}};
+  State state = State::none;
+  std::uint16_t port = 0;
+  MonoTime ended_at{};
+  MonoTime tried_at{};  // when the attempt that has failed began
+  int failures = 0;     // of attempts since ended_at; 0: this event reports no attempt
 };
 
 // The latest heartbeat of each broker whose lease was renewed since the previous BrokerContacts event. The controller
@@ -145,6 +167,7 @@ struct PeerReply {
   std::uint64_t token = 0;
   bool failed = false;
   bool refused = false;               // failed because the address refused the connection
+  bool ended = false;                 // refused, and the peer had closed the connection before it with FIN
   bool unresolved = false;            // failed because the look-up of the host name gave no address
   std::int16_t highest_version = -1;  // if the peer does not support `api_version`: its highest version
   Bytes body;                         // without the response header
@@ -155,6 +178,6 @@ struct Stop {};
 
 using Event = std::variant<Tick, Request, ConnectionClosed, Flushed, QuorumStatePersisted, SnapshotChunkWritten,
                            SnapshotWritten, SnapshotDamaged, SnapshotPartWritten, LogStartMoved, LeasesExpired,
-                           BrokerContacts, ObserverContacts, PeerReply, Stop, BrokerCrashed>;
+                           BrokerContacts, ObserverContacts, PeerReply, Stop, ConnectionNews, LineNews>;
 
 }  // namespace hayward::core

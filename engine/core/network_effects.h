@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "engine/core/types.h"
 #include "schemas/runtime/bytes.h"
@@ -60,6 +61,16 @@ struct SendToPeer {
   std::int16_t api_version = 0;
   std::uint64_t token = 0;
   Buffer body;
+};
+
+// Keep one idle connection, a line, to one of these ports of a broker, and report its state with LineNews. Replaces the
+// previous WatchBroker for this broker id. Without ports, the line is closed.
+struct WatchBroker {
+  BrokerIncarnation broker;
+  ClientAddress address{};
+  std::vector<std::uint16_t> ports{};
+  bool silence_matters = false;  // a single keepalive without an answer ends the line
+  friend bool operator==(const WatchBroker&, const WatchBroker&) = default;
 };
 
 }  // namespace hayward::core

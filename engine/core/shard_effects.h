@@ -51,7 +51,6 @@ struct PublishBroker {
   Offset caught_up_at;                // the offset of the registration record; a broker that has read it has caught up
   std::vector<DirectoryId> log_dirs;  // the registered directories that are online
   std::optional<std::vector<DirectoryId>> cordoned_log_dirs;  // as recorded in the metadata
-  std::vector<std::uint16_t> ports{};                         // of its listeners, for shards/crash_detector.h
 };
 // The controller has begun to change the broker's registration, for example to fence the broker. Until the next
 // PublishBroker, the controller itself handles all heartbeats of the broker.

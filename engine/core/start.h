@@ -27,8 +27,10 @@ struct AuthorizerConfig {
 // Which evidence fences a broker before its lease ends.
 enum class CrashDetection : std::uint8_t {
   off,
-  refused,       // its connections are closed, and its port refuses new ones
+  refused,       // its kernel has closed the line and its connections, and its port accepts no new line
   disconnected,  // also: its connections are closed, and it does not connect again
+  silent,        // like `refused`, and also: its kernel does not answer, and it sends no requests
+  observe,       // only logs and counts what `silent` would do
 };
 
 inline constexpr std::int32_t default_fetch_timeout_ms = 2000;

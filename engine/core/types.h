@@ -24,6 +24,7 @@ struct ConnectionId {
 struct ClientAddress {
   std::array<std::uint8_t, 16> bytes{};
   std::uint8_t length = 4;
+  friend constexpr auto operator<=>(const ClientAddress&, const ClientAddress&) = default;
 };
 
 // A snapshot of all records below `end`. `epoch` is the epoch of the last of these records.

@@ -11,6 +11,7 @@
 #include "schemas/messages/api_keys.h"
 #include "schemas/messages/api_versions_request.h"
 #include "schemas/messages/api_versions_response.h"
+#include "schemas/messages/hayward_broker_addresses_request.h"
 #include "schemas/runtime/arena.h"
 #include "schemas/runtime/assert.h"
 #include "schemas/runtime/reader.h"
@@ -40,7 +41,11 @@ PeerLink::PeerLink(ring::Port& port, Resolver& resolver, const PeersConfig& conf
       socket_(port, *config.metrics,
               {.opened = [this] { log_in(); },
                .received = [this](Buffer& text) { take_frames(text); },
-               .failed = [this](int error) { connection_failed(error); },
+               .failed =
+                   [this](int error) {
+                     if (state_ == State::open) was_closed_by_peer_ = error == 0;
+                     connection_failed(error);
+                   },
                .closed = [this] { on_closed(); }}) {}
 
 void PeerLink::send(core::SendToPeer request) {
@@ -151,6 +156,7 @@ void PeerLink::take_versions(Bytes body) {
   if (!decode(reader, asked_version, arena, response) || response.error_code != ErrorCode::none) return fail(false);
   for (const auto& api : response.api_keys) versions_[api.api_key] = api.max_version;
   state_ = State::open;
+  was_closed_by_peer_ = false;
   if (request_) send_request();
 }
 
@@ -160,7 +166,8 @@ void PeerLink::send_request() {
   const auto known = versions_.find(request_->api_key);
   const std::int16_t highest = known == versions_.end() ? std::int16_t{-1} : known->second;
   if (highest < request_->api_version) {
-    if (highest < 0) judge_response(true);  // for example, the peer is a broker
+    const bool is_optional = request_->api_key == messages::HaywardBrokerAddressesRequest::api_key;
+    if (highest < 0 && !is_optional) judge_response(true);  // for example, the peer is a broker
     return end_request({.peer = {}, .failed = true, .highest_version = highest, .body = {}});
   }
   send_frame(request_->api_key, request_->api_version, request_->body);
@@ -222,7 +229,13 @@ void PeerLink::fail(bool refused) {
   const bool unresolved = state_ == State::resolving;
   timeout_.set(INT64_MAX);
   close();
-  if (request_) end_request({.peer = {}, .failed = true, .refused = refused, .unresolved = unresolved, .body = {}});
+  if (request_)
+    end_request({.peer = {},
+                 .failed = true,
+                 .refused = refused,
+                 .ended = refused && was_closed_by_peer_,
+                 .unresolved = unresolved,
+                 .body = {}});
 }
 
 void PeerLink::close() {

@@ -99,6 +99,7 @@ class PeerLink {
   bool is_useful_ = false;                        // the last request on this connection got a useful response
   std::optional<std::int64_t> useless_since_ns_;  // the first of the useless responses that came in a row
   bool must_move_ = false;                        // the next request needs a new connection
+  bool was_closed_by_peer_ = false;               // the last connection that worked has ended with FIN
   Arena arena_;
   std::unique_ptr<sasl::ClientLogin> login_;  // null: no login is in progress
   std::int64_t session_ends_ns_ = INT64_MAX;  // a new login is necessary after this time

@@ -4,6 +4,7 @@
 #include "schemas/messages/api_versions_request.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_snapshot_request.h"
+#include "schemas/messages/hayward_broker_addresses_request.h"
 
 namespace hayward::net {
 
@@ -23,11 +24,18 @@ Peers::Peers(ring::Port& port, Resolver& resolver, PeersConfig config, driver::P
 
 Peers::~Peers() = default;
 
+Peers::Use Peers::use_of(std::int16_t api_key) {
+  switch (api_key) {
+    case messages::FetchRequest::api_key:
+    case messages::FetchSnapshotRequest::api_key: return Use::fetches;
+    case messages::ApiVersionsRequest::api_key: return Use::probes;
+    case messages::HaywardBrokerAddressesRequest::api_key: return Use::addresses;
+    default: return Use::requests;
+  }
+}
+
 void Peers::send(core::SendToPeer&& request) {
-  const bool fetches =
-      request.api_key == messages::FetchRequest::api_key || request.api_key == messages::FetchSnapshotRequest::api_key;
-  const bool probes = request.api_key == messages::ApiVersionsRequest::api_key;
-  auto& link = links_[{request.peer, fetches ? Use::fetches : probes ? Use::probes : Use::requests}];
+  auto& link = links_[{request.peer, use_of(request.api_key)}];
   if (!link) {
     link = std::make_unique<PeerLink>(port_, resolver_, config_,
                                       [this](const core::PeerReply& reply) { events_.replied(reply); });

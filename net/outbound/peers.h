@@ -26,8 +26,9 @@ class Peers final : public driver::PeerPort {
  private:
   // The id of a peer, and what the connection is for. Fetches have a connection of their own: the peer may
   // delay the response to a fetch, and later requests on the same connection would have to wait for it.
-  // Probes of the leader must wait for no other request.
-  enum class Use : std::uint8_t { requests, fetches, probes };
+  // Probes of the leader must wait for no other request, and no vote must wait for the addresses of brokers.
+  enum class Use : std::uint8_t { requests, fetches, probes, addresses };
+  static Use use_of(std::int16_t api_key);
   using Key = std::pair<NodeId, Use>;
 
   ring::Port& port_;
@@ -37,7 +38,7 @@ class Peers final : public driver::PeerPort {
   driver::PeerEvents events_;
   Report report_;
   Background background_;
-  std::map<Key, std::unique_ptr<PeerLink>> links_;  // up to three for each peer; never removed
+  std::map<Key, std::unique_ptr<PeerLink>> links_;  // up to four for each peer; never removed
 };
 
 }  // namespace hayward::net

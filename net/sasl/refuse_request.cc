@@ -54,10 +54,11 @@ std::optional<Buffer> refuse_request(std::int16_t api_key, std::int16_t api_vers
       ControllerRegistrationRequest, CreateAclsRequest, CreateDelegationTokenRequest, CreatePartitionsRequest,
       CreateTopicsRequest, DeleteAclsRequest, DeleteTopicsRequest, DescribeAclsRequest, DescribeClusterRequest,
       DescribeConfigsRequest, DescribeQuorumRequest, ElectLeadersRequest, EndQuorumEpochRequest, EnvelopeRequest,
-      ExpireDelegationTokenRequest, HaywardStatusRequest, HaywardTransferRequest, IncrementalAlterConfigsRequest,
-      ListPartitionReassignmentsRequest, RemoveRaftVoterRequest, RenewDelegationTokenRequest, SaslAuthenticateRequest,
-      SaslHandshakeRequest, UnregisterBrokerRequest, UnregisterControllerRequest, UpdateFeaturesRequest,
-      UpdateRaftVoterRequest, VoteRequest>({api_key, api_version, correlation_id, body, error, text});
+      ExpireDelegationTokenRequest, HaywardBrokerAddressesRequest, HaywardStatusRequest, HaywardTransferRequest,
+      IncrementalAlterConfigsRequest, ListPartitionReassignmentsRequest, RemoveRaftVoterRequest,
+      RenewDelegationTokenRequest, SaslAuthenticateRequest, SaslHandshakeRequest, UnregisterBrokerRequest,
+      UnregisterControllerRequest, UpdateFeaturesRequest, UpdateRaftVoterRequest, VoteRequest>(
+      {api_key, api_version, correlation_id, body, error, text});
 }
 
 }  // namespace hayward::net::sasl

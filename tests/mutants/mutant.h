@@ -66,7 +66,7 @@ enum class Mutant : std::uint8_t {
   repeats_producer_ids,         // blocks of producer ids overlap
   stops_brokers_early,          // a broker may stop before the other brokers know the new leaders of its partitions
   leaks_input,                  // received data still counts as buffered after its connection has closed
-  ignores_open_port,            // a broker counts as crashed although its port accepts
+  trusts_reset,                 // a line that a firewall has reset counts like one that a dying process has closed
   fences_after_failover,        // a new leader fences brokers that have not sent it a heartbeat yet
   loses_responses,              // if two responses can be sent at the same time, only the second one is sent
   drops_batches_early,          // a shard forgets committed batches before it has sent them to the waiting brokers
@@ -82,7 +82,10 @@ enum class Mutant : std::uint8_t {
   trusts_unclean_replica,       // a broker stays in the ELR after an unclean shutdown
   loses_log_behind_snapshot,    // damage below the end of the newest snapshot also loses the records behind it
   leads_in_failed_directory,    // a broker keeps leading its partitions in a log directory that has failed
-  fences_a_crowd,               // any number of brokers are fenced if their ports refuse at the same time
+  fences_a_crowd,               // an early fence needs no witness, so all brokers behind one proxy are fenced
+  keeps_first_topics_setting,   // the decision on an early fence takes the setting of the first topic for all topics
+  ignores_late_brokers,         // a broker whose line is open gets no more time to find the new leader
+  keeps_old_connection,         // a connection of a broker's earlier life hides its crash
   lists_acls_at_once,           // DescribeAcls sorts and lists all ACLs in one step
   follows_outsider,             // a voter takes the epoch of a leader outside its voters without a comparison
   believes_one_fetch,           // one Fetch beyond the end of the log raises the alarm that a broker is ahead

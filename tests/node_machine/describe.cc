@@ -173,6 +173,10 @@ struct DescribeEffect {
   std::string operator()(const LogLine& e) const { return "log: " + e.text; }
   std::string operator()(const Fail& e) const { return "FAIL: " + e.reason; }
   std::string operator()(const Stopped&) const { return "stopped"; }
+  std::string operator()(const WatchBroker& e) const {
+    return (e.ports.empty() ? "close the line to broker " : "keep a line to broker ") +
+           std::to_string(e.broker.id.value);
+  }
 };
 
 // Adds the content of an effect to the trace: the bytes of batches and responses, or the time of the timer.

@@ -328,6 +328,7 @@ void Machine::take(Effect& effect) {
           [&](Fail& fail) { failure_ = fail.reason; },
           [&](Stopped&) { stopped_ = true; },
           [](WriteSnapshotPart&) {},  // tests of snapshot downloads send SnapshotPartWritten themselves
+          [](WatchBroker&) {},
           [](ShardEffect auto&) {},
       },
       effect);

@@ -14,6 +14,7 @@
 #include "schemas/records/frame.h"
 #include "schemas/records/zk_migration_state_record.h"
 #include "tools/check/dry_run_port.h"
+#include "tools/check/ports.h"
 #include "tools/check/running_controller.h"
 #include "tools/recovery/copy.h"
 #include "tools/recovery/stop.h"
@@ -149,6 +150,7 @@ Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& fi
   replay_all_records(log, settings.log, metadata, doubts);
   doubts.loaded(subjects_per_reason);
   stored.voters = metadata.voters;
+  name_ports_of_brokers(config, metadata.image, findings);
   const auto& own = metadata.image.configs().of(core::ConfigResourceType::broker, std::to_string(config.node_id.value));
   stored.node_settings = Properties(own.begin(), own.end());
   // This comes last, because the log cannot be replayed after it.

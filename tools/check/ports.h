@@ -5,6 +5,7 @@
 
 #include <span>
 
+#include "engine/core/image/image.h"
 #include "net/inbound/listener.h"
 #include "tools/check/findings.h"
 #include "tools/check/running_controller.h"
@@ -15,5 +16,8 @@ namespace hayward::tools::check {
 // Also tries hayward.http.listener. Leaves out the hosts that cannot be resolved.
 void check_ports(const config::ServerConfig& settings, std::span<const net::ListenerSpec> listeners,
                  const RunningController& running, Findings& findings);
+
+// Names the ports of the brokers that a firewall must leave open. It does not connect to them.
+void name_ports_of_brokers(const core::NodeConfig& config, const core::Image& image, Findings& findings);
 
 }  // namespace hayward::tools::check

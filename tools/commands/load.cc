@@ -417,8 +417,8 @@ void add_topic_options(CLI::App& command, LoadOptions& load) {
       ->check(CLI::Range(0, 100000))
       ->capture_default_str();
   command.add_flag("--crash", load.crash,
-                   "kill: like kill -9. These brokers fetch the log and listen on a free port, which closes with\n"
-                   "their connections; default: they only fall silent, and their sessions must end");
+                   "kill: like kill -9. All brokers fetch the log, and these listen on a free port, which closes\n"
+                   "with their connections; default: they only fall silent, and their sessions must end");
   command
       .add_option("--give-up", load.give_up_s,
                   "seconds to wait for registrations, for unfencing, and for new leaders after kill")

@@ -12,6 +12,7 @@ namespace hayward::tools {
 namespace {
 
 constexpr int probe_backlog = 16;
+constexpr std::int64_t trusted_after_ns = 300'000'000;
 
 in_port_t& port_field(sockaddr_storage& address) {
   if (address.ss_family == AF_INET6) return reinterpret_cast<sockaddr_in6&>(address).sin6_port;
@@ -21,14 +22,14 @@ in_port_t& port_field(sockaddr_storage& address) {
 }  // namespace
 
 BrokerPort::BrokerPort(ring::Port& ring) : ring_(ring) {
-  accept_.owner = close_probe_.owner = this;
+  accept_.owner = close_listener_.owner = close_probe_.owner = this;
   accept_.handler = [](ring::Operation& o, const ring::Completion& c) {
     static_cast<BrokerPort*>(o.owner)->on_accept(c);
   };
-  close_probe_.handler = [](ring::Operation& o, const ring::Completion&) {
+  close_listener_.handler = close_probe_.handler = [](ring::Operation& o, const ring::Completion&) {
     static_cast<BrokerPort*>(o.owner)->close_next_probe();
   };
-  cancel_.handler = close_listener_.handler = [](ring::Operation&, const ring::Completion&) {};
+  cancel_.handler = [](ring::Operation&, const ring::Completion&) {};
 }
 
 std::expected<std::uint16_t, std::string> BrokerPort::open(sockaddr_storage address) {
@@ -38,12 +39,15 @@ std::expected<std::uint16_t, std::string> BrokerPort::open(sockaddr_storage addr
   const ring::Fd listener = ring_.make_listener(reinterpret_cast<const sockaddr*>(&address), length, probe_backlog);
   if (listener < 0) return std::unexpected(std::generic_category().message(-listener));
   listener_ = listener;
-  closing_ = probed_ = false;
+  closing_ = false;
+  first_probe_ns_.reset();
   ring_.accept_multishot(accept_, listener_);
   if (const int error = ring_.local_address(listener_, address); error < 0)
     return std::unexpected(std::generic_category().message(-error));
   return ntohs(port_field(address));
 }
+
+bool BrokerPort::probed() const { return first_probe_ns_ && ring_.now_ns() - *first_probe_ns_ >= trusted_after_ns; }
 
 void BrokerPort::close() {
   if (listener_ < 0 || std::exchange(closing_, true)) return;
@@ -53,7 +57,7 @@ void BrokerPort::close() {
 
 void BrokerPort::on_accept(const ring::Completion& completion) {
   if (completion.result >= 0) {
-    probed_ = true;
+    if (!first_probe_ns_) first_probe_ns_ = ring_.now_ns();
     probes_.push_back(completion.result);
     close_next_probe();
   }
@@ -63,10 +67,11 @@ void BrokerPort::on_accept(const ring::Completion& completion) {
   else if (completion.result >= 0) ring_.accept_multishot(accept_, listener_);
 }
 
+// While the port listens, only the newest connections are kept, because older releases open a new one for each probe.
 void BrokerPort::close_next_probe() {
-  if (probes_.empty() || close_probe_.in_flight) return;
-  ring_.close(close_probe_, probes_.back());
-  probes_.pop_back();
+  if (std::ssize(probes_) <= (listener_ < 0 ? 0 : probe_backlog) || close_probe_.in_flight) return;
+  ring_.close(close_probe_, probes_.front());
+  probes_.pop_front();
 }
 
 }  // namespace hayward::tools

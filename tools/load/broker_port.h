@@ -1,13 +1,13 @@
-// The port of a model broker that will crash. Hayward believes in a crash only if a port of the broker has accepted a
-// connection, and later refuses one (see crash_detector.h). Its probes send nothing, so this port closes each
-// connection at once, and needs neither TLS nor SASL.
-// Owner: `hayward load`. Must outlive its ring. Only one thread may use it.
+// The port of a model broker that will crash. Each Hayward voter keeps an idle connection to it, and believes in a
+// crash only if that connection ends with FIN (see broker_watch.h). Nothing is sent on it, so this port needs neither
+// TLS nor SASL. Owner: `hayward load`. Must outlive its ring. Only one thread may use it.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <expected>
+#include <optional>
 #include <string>
-#include <vector>
 
 #include "engine/host/ring/ring.h"
 
@@ -23,9 +23,11 @@ class BrokerPort {
   std::expected<std::uint16_t, std::string> open(sockaddr_storage address);
   void close();
   // Whether the kernel refuses connections.
-  bool closed() const { return listener_ < 0 && !close_listener_.in_flight; }
-  // Whether a connection has come since open().
-  bool probed() const { return probed_; }
+  bool closed() const {
+    return listener_ < 0 && !close_listener_.in_flight && probes_.empty() && !close_probe_.in_flight;
+  }
+  // Whether a connection has come since open(), and is old enough for the controller to trust it.
+  bool probed() const;
 
  private:
   void on_accept(const ring::Completion& completion);
@@ -34,8 +36,8 @@ class BrokerPort {
   ring::Port& ring_;
   ring::Fd listener_ = -1;
   bool closing_ = false;
-  bool probed_ = false;
-  std::vector<ring::Fd> probes_;  // accepted, and not closed yet
+  std::optional<std::int64_t> first_probe_ns_;
+  std::deque<ring::Fd> probes_;  // accepted, and not closed yet
   ring::Operation accept_, cancel_, close_listener_, close_probe_;
 };
 

@@ -40,7 +40,7 @@ struct LoadOptions {
   int survivors_percent = -1;
   std::uint64_t alter_partitions = 1000;
   std::size_t kill = 0;  // number of brokers to stop
-  bool crash = false;    // these brokers fetch the log and listen on a port, which closes when they stop
+  bool crash = false;    // all brokers fetch the log, and these listen on a port, which closes when they stop
   double session_timeout_s = 9;
   double give_up_s = 30;                   // longest wait for registrations, unfencing, or the end of a failover
   std::int64_t drain_ns = 10'000'000'000;  // how long a phase waits for its last responses

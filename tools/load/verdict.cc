@@ -8,8 +8,6 @@
 namespace hayward::tools {
 namespace {
 
-constexpr std::uint64_t most_early_fences = 2;  // see crash_detector.h
-
 std::uint64_t count_of(const PhaseResult& r, const std::string& detail) {
   return static_cast<std::uint64_t>(r.detail(detail));
 }
@@ -29,12 +27,10 @@ void warn_about_generator(const PhaseResult& r, std::vector<std::string>& warnin
 
 std::string why_not_fenced_early(const PhaseResult& r) {
   const std::uint64_t crashed = count_of(r, "crashed");
-  if (crashed > most_early_fences)
-    return "it takes three or more crashes at once for a fault of the network; try --kill 1";
   if (count_of(r, "probed") < crashed)
     return "it has not connected to the port; a firewall or NAT is in the way, or hayward.broker.crash.detection is "
            "off";
-  return "its log says why, for example that a partition would have no leader";
+  return "its log says why, for example that no broker is left that could lead a partition";
 }
 
 std::string without_leader(std::uint64_t partitions) {

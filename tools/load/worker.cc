@@ -129,9 +129,8 @@ void LoadWorker::connect(Phase::Connections connections) {
 void LoadWorker::connect_observers() {
   const std::size_t survivors = brokers_.size() - killed_;
   for (std::size_t i = 0; i < brokers_.size(); ++i) {
-    // Hayward watches only brokers that fetch, as all real ones do.
-    const bool will_crash = options_.crash && i >= survivors;
-    if (i >= share_of(options_.observers) && !will_crash) continue;
+    // Hayward watches only brokers that fetch, as all real ones do. The fetches of the survivors show that these live.
+    if (i >= share_of(options_.observers) && !options_.crash) continue;
     add_connections(observer_connections_, observers_.size() + 1);
     observers_.push_back(std::make_unique<Observer>(port_, *observer_connections_.back(), brokers_[i].id,
                                                     FetchSettings{options_.cluster_id, options_.fetch_version},

@@ -82,6 +82,7 @@ void activate(NodeState& node, const Time& now, Effects& out) {
   // Brokers do not find this node sooner because it was elected early, so their leases must not end sooner.
   node.brokers.states.activate(node.image.cluster(), node.raft.quorum.epoch(), now.mono, out,
                                node.raft.quorum.watch().time_gained_ns(now.mono));
+  node.brokers.watch.activate();
   node.published.brokers.activate(node.image.cluster(), node.raft.log.end());
   node.active = true;
   start_periodic_work(node, now);

@@ -34,6 +34,7 @@ void continue_unregistrations(NodeState& node) {
 
 void fence_expired(NodeState& node, const LeasesExpired& expired, const Time& now, Effects& out) {
   const std::vector<BrokerIncarnation> brokers = node.brokers.states.take_expired(expired);
+  node.brokers.observed.note(expired, now.mono, out);
   if (!image_is_ready(node) || node.brokers.work.is_removing_brokers() ||
       partitions_of(node, brokers) > node.config.partitions_per_slice) {
     for (const BrokerIncarnation& broker : brokers) node.brokers.work.add(BrokerChangeKind::fence, broker);

@@ -1,8 +1,10 @@
 // See fence_crashed.h.
 #include "engine/core/node/fence_crashed.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "engine/core/authorizer/access_rules.h"
@@ -15,21 +17,100 @@
 namespace hayward::core {
 namespace {
 
-std::string evidence_of(const BrokerCrashed& crashed, MonoTime now) {
-  const std::string closed = "its connections from " + to_host_text(crashed.address) + " were closed " +
-                             std::to_string((now - crashed.closed_at) / ms_to_ns(1)) + " ms ago, and ";
-  if (crashed.refusing_port == 0) return closed + "it has not connected again";
-  return closed + "its port " + std::to_string(crashed.refusing_port) + " has refused twice";
+// An absence counts after this many looks, so that a pause of this controller counts as one, however long it was.
+constexpr int needed_looks = 10;
+constexpr std::int64_t between_looks_ns = ms_to_ns(100);
+// Usually the witnesses are only a moment late, which is not worth a line in the log.
+constexpr std::int64_t witnesses_overdue_ns = ms_to_ns(1000);
+
+std::string finding_of(const CrashEvidence& evidence, MonoTime now) {
+  const std::string host = to_host_text(evidence.address);
+  const std::string port = "its port " + std::to_string(evidence.port) + " at " + host;
+  const std::string ago = std::to_string((now - evidence.since) / ms_to_ns(1)) + " ms ago, and ";
+  const std::string text = "broker " + std::to_string(evidence.broker.id.value) + " (epoch " +
+                           std::to_string(evidence.broker.epoch.value) + ") seems to have crashed: ";
+  switch (evidence.kind) {
+    case CrashEvidence::Kind::closed: return text + port + " closed the connection " + ago + "accepts no new one";
+    case CrashEvidence::Kind::silent: return text + port + " timed out " + ago + "still does not answer";
+    case CrashEvidence::Kind::absent: break;
+  }
+  return text + "its connections from " + host + " were closed " + ago + "it has not connected again";
+}
+
+bool was_heard_after(const NodeState& node, NodeId id, MonoTime time) {
+  const BrokerRegistration* broker = node.image.cluster().broker(id);
+  if (broker == nullptr) return false;
+  const BrokerState state = node.brokers.states.of({id, broker->epoch});
+  if (state.leased && !state.is_awaited && state.last_contact > time) return true;
+  const raft::Leader* leader = node.raft.quorum.leading();
+  return leader != nullptr && leader->last_fetch_of(id).value_or(time) > time;
+}
+
+// Whether the broker has been heard since, has been replaced, or has been fenced already.
+bool is_outdated(const NodeState& node, const CrashEvidence& evidence, const BrokerState& state) {
+  const BrokerRegistration* broker = node.image.cluster().broker(evidence.broker.id);
+  if (broker == nullptr || broker->epoch != evidence.broker.epoch || broker->fenced) return true;
+  return !state.leased || state.fenced_early() || !node.brokers.watch.still_holds(evidence) ||
+         was_heard_after(node, evidence.broker.id, evidence.quiet_from);
+}
+
+// A decision that is under way goes on, or a broker with very many partitions would never get one.
+void suspect(NodeState& node, const CrashEvidence& evidence) {
+  const auto is_same = [&](const CrashSuspect& old) { return old.evidence().broker.id == evidence.broker.id; };
+  if (std::ranges::none_of(node.brokers.suspects, is_same)) node.brokers.suspects.emplace_back(evidence);
+}
+
+void act_on(NodeState& node, const CrashEvidence& evidence, const EarlyFence& decision, MonoTime now, Effects& out) {
+  BrokerWatch& watch = node.brokers.watch;
+  const auto tell = [&](const std::string& action) {
+    out.push_back(LogLine{LogLevel::warn, finding_of(evidence, now) + "; " + action});
+  };
+  if (decision.lacks_witness) {
+    if (now - evidence.since >= witnesses_overdue_ns && watch.take_first_doubt(evidence.broker.id))
+      tell("waiting, because " + decision.obstacle);
+    return;
+  }
+  watch.settle(evidence.broker.id);
+  if (!decision.obstacle.empty()) return tell("waiting for its lease to end, because " + decision.obstacle);
+  const bool is_silent = evidence.kind == CrashEvidence::Kind::silent;
+  if (watch.mode() == CrashDetection::observe) {
+    tell(std::string("the mode ") + (is_silent ? "silent" : "refused") + " would fence it now");
+    return node.brokers.observed.add(evidence, now);
+  }
+  tell("fencing it now");
+  node.brokers.states.note_early_fence(evidence.broker.id, now, decision.replaceable, is_silent);
+  node.brokers.work.add_crashed(evidence.broker);
 }
 
 }  // namespace
 
-void note_crashed(NodeState& node, const BrokerCrashed& crashed, const Time& now, Effects& out) {
-  if (!node.active || crashed.controller_epoch != node.raft.quorum.epoch()) return;
-  std::vector<CrashSuspect>& suspects = node.brokers.suspects;
-  std::erase_if(suspects, [&](const CrashSuspect& old) { return old.evidence().broker.id == crashed.broker.id; });
-  suspects.emplace_back(crashed);
-  start_job(Job::early_fences, node, now, out);
+void note_line(NodeState& node, const LineNews& news, const Time& now, Effects& out) {
+  if (!node.brokers.watch.note(news) || !node.active) return;
+  // A commit answers all waiting fetches, so the living brokers fetch again at once, and are witnesses.
+  if (news.failures == 1 && (news.state == LineNews::State::closed || node.brokers.watch.counts_silence()))
+    node.jobs.due.set(Job::no_op);
+  if (const auto evidence = node.brokers.watch.evidence_of_line(news.broker.id, now.mono)) {
+    suspect(node, *evidence);
+    start_job(Job::early_fences, node, now, out);
+  }
+}
+
+MonoTime poll_absence(NodeState& node, const Time& now) {
+  if (!node.active || node.brokers.watch.mode() != CrashDetection::disconnected) return mono_never;
+  Absence& absence = node.brokers.absence;
+  const std::optional<CrashEvidence> evidence = node.brokers.watch.evidence_of_absence(now.mono);
+  if (!evidence) {
+    absence.since = mono_never;
+    return mono_never;
+  }
+  if (std::exchange(absence.since, evidence->since) != evidence->since) absence.looks = -1;
+  else if (now.mono < absence.look_at) return absence.look_at;
+  if (++absence.looks == needed_looks && now.mono >= absence.allowed_from) {
+    absence.allowed_from = now.mono + ms_to_ns(node.config.broker_session_timeout_ms);
+    suspect(node, *evidence);
+  }
+  absence.look_at = absence.looks < needed_looks ? now.mono + between_looks_ns : mono_never;
+  return absence.look_at;
 }
 
 bool can_fence_crashed(const NodeState& node, const Time& /*now*/) {
@@ -39,28 +120,23 @@ bool can_fence_crashed(const NodeState& node, const Time& /*now*/) {
 void fence_crashed(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
   HAYWARD_ASSERT(node.active, "only the active controller keeps evidence of crashes");
   std::vector<CrashSuspect>& suspects = node.brokers.suspects;
-  const BrokerCrashed crashed = suspects.front().evidence();
-  const BrokerState state = node.brokers.states.of(crashed.broker);
-  if (suspects.front().is_outdated(node.image.cluster(), state)) {
+  const CrashEvidence evidence = suspects.front().evidence();
+  const BrokerState state = node.brokers.states.of(evidence.broker);
+  if (is_outdated(node, evidence, state)) {
     suspects.erase(suspects.begin());
     return;
   }
+  // If a proxy has come back for the witness, it would also have accepted the attempt at the suspect's port.
+  const auto is_witness = [&](NodeId id) {
+    return node.brokers.watch.was_connected_at(id, evidence.tried_at) && was_heard_after(node, id, evidence.since);
+  };
   RequestContext request;
   request.now = now;
-  const std::optional<EarlyFence> decision = suspects.front().decide(handler_context(node, request), state, budget);
+  const std::optional<EarlyFence> decision =
+      suspects.front().decide(handler_context(node, request), state, is_witness, budget);
   if (!decision) return;
   suspects.erase(suspects.begin());
-
-  const std::string finding = "broker " + std::to_string(crashed.broker.id.value) + " (epoch " +
-                              std::to_string(crashed.broker.epoch.value) +
-                              ") seems to have crashed: " + evidence_of(crashed, now.mono);
-  if (!decision->obstacle.empty()) {
-    out.push_back(LogLine{LogLevel::warn, finding + "; waiting for its lease to end, because " + decision->obstacle});
-    return;
-  }
-  out.push_back(LogLine{LogLevel::warn, finding + "; fencing it now"});
-  node.brokers.states.note_early_fence(crashed.broker.id, now.mono, decision->replaceable);
-  node.brokers.work.add_crashed(crashed.broker);
+  act_on(node, evidence, *decision, now.mono, out);
 }
 
 }  // namespace hayward::core

@@ -1,5 +1,5 @@
-// Fences a broker on evidence that its process has ended (shards/crash_detector.h). The records are the same as after
-// an expired lease. The lease itself runs on, and keeps out another broker that has the same id by mistake.
+// Fences a broker on evidence that its process has ended (control/brokers/broker_watch.h). The records are the same as
+// after an expired lease. The lease itself runs on, and keeps out another broker that has the same id by mistake.
 // Owner: Node. Runs on shard 0.
 #pragma once
 
@@ -7,8 +7,11 @@
 
 namespace hayward::core {
 
-// Keeps the evidence until the job can use it, or until it is outdated.
-void note_crashed(NodeState& node, const BrokerCrashed& crashed, const Time& now, Effects& out);
+// Keeps the evidence until the job can use it, or until it is outdated. Each attempt that fails brings new evidence, so
+// a decision that has lacked a witness is soon made again.
+void note_line(NodeState& node, const LineNews& news, const Time& now, Effects& out);
+// For CrashDetection::disconnected. Call this after each event. Returns when to call it again.
+MonoTime poll_absence(NodeState& node, const Time& now);
 
 // The job (jobs.h). It decides on one broker at a time, and only while no other broker is leaving its ISRs, so that it
 // sees which replicas remain.

@@ -26,17 +26,13 @@
 #include "engine/core/node/requests/queued_requests.h"
 #include "engine/core/node/requests/waiting_for_leader.h"
 #include "engine/core/node/snapshot_repair.h"
+#include "engine/core/node/stop.h"
 #include "engine/core/raft/dispatch.h"
 #include "schemas/messages/fetch_snapshot_request.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core {
 namespace {
-
-// After a Stop event, the node first waits until it has sent the waiting responses, but at most stop_grace_ms (the same
-// limit as in Kafka). Then it waits until another voter has begun an election, but at most resignation_grace_ms.
-constexpr std::int64_t stop_grace_ms = 5000;
-constexpr std::int64_t resignation_grace_ms = 1000;
 
 class EventHandler {
  public:
@@ -97,37 +93,32 @@ class EventHandler {
     node_.raft.voters.forget_before(moved.start);
   }
   void operator()(const LeasesExpired& expired) {
-    if (node_.active && !node_.stopping) fence_expired(node_, expired, now_, out_);
+    if (!node_.active || node_.stopping) return;
+    fence_expired(node_, node_.brokers.late.review(node_, expired, now_.mono, out_), now_, out_);
   }
-  void operator()(const BrokerCrashed& crashed) { note_crashed(node_, crashed, now_, out_); }
-  void operator()(const BrokerContacts& contacts) { node_.brokers.states.note_contacts(contacts); }
+  void operator()(const ConnectionNews& news) { node_.brokers.watch.note(news, now_.mono, out_); }
+  void operator()(const LineNews& news) { note_line(node_, news, now_, out_); }
+  void operator()(const BrokerContacts& contacts) {
+    node_.brokers.states.note_contacts(contacts);
+    if (!node_.active || contacts.controller_epoch != node_.raft.quorum.epoch()) return;
+    node_.brokers.observed.note(contacts, out_);
+    node_.brokers.stalled.note(node_, contacts, out_);
+  }
   void operator()(const ObserverContacts& contacts) { note_observers(node_.raft, contacts); }
   void operator()(const PeerReply& reply) {
     if (reply.peer == probe_peer) {
       voter_probe_answered(node_, reply, now_, out_);
     } else if (reply.api_key == messages::FetchSnapshotRequest::api_key) {
       download_answered(node_, reply, now_, out_);
+    } else if (reply.api_key == messages::HaywardBrokerAddressesResponse::api_key) {
+      node_.brokers.addresses.answered(node_, reply, out_);
     } else {
       raft::Context context = node_.raft_context(now_, out_);
       raft::peer_replied(context, reply);
     }
     node_.arena.reset();
   }
-  void operator()(const Stop&) {
-    if (node_.stopping) return;
-    node_.stopping = true;
-    end_voter_probe(node_, now_, out_);
-    if (node_.active) node_.brokers.states.deactivate(out_);
-    node_.published.brokers.deactivate();
-    node_.active = false;
-    cancel_jobs_of_active_controller(node_);
-    // If this node leads other voters, do not answer the waiting fetches yet, so that the responses can contain the
-    // last records.
-    if (node_.raft.quorum.leading() == nullptr || node_.raft.quorum.is_only_voter()) {
-      answer_fetches(node_, node_.waiting.fetches.take_all(), out_);
-    }
-    node_.timers.set(Timer::stop_grace, now_.mono + ms_to_ns(stop_grace_ms));
-  }
+  void operator()(const Stop&) { begin_stop(node_, now_, out_); }
 
  private:
   NodeState& node_;
@@ -135,37 +126,6 @@ class EventHandler {
   Effects& out_;
   std::size_t unchecked_from_;
 };
-
-// Whether this node may stop now. After a leader has resigned, it waits until another voter has begun an election. That
-// voter can need the pre-vote of this node, because Java voters refuse pre-votes while they follow the old leader.
-bool has_successor(NodeState& node, const Time& now) {
-  return node.raft.quorum.as<raft::Resigned>() == nullptr || node.raft.quorum.is_only_voter() ||
-         node.timers.take(Timer::resignation_grace, now.mono);
-}
-
-// Resigns when all waiting responses have been sent, or after stop_grace_ms. Adds the effect Stopped when another voter
-// has begun an election, or after resignation_grace_ms.
-void finish_stop(NodeState& node, const Time& now, Effects& out) {
-  const bool has_queued = node.waiting.any(WaitFor::turn) || node.waiting.any(WaitFor::broker_turn);
-  const bool owes_responses = node.waiting.any(WaitFor::commit) || node.waiting.any(WaitFor::replay) ||
-                              (has_queued && node.timers.is_set(Timer::stop_grace));
-  if (owes_responses && !node.timers.take(Timer::stop_grace, now.mono)) return;
-  node.timers.clear(Timer::stop_grace);
-  if (node.raft.quorum.leading() != nullptr) {
-    node.raft.quorum.resign(mono_never);
-    apply_role_change(node, now, out);
-    raft::Context context = node.raft_context(now, out);
-    node.raft.poll_at = raft::poll(context);
-    node.arena.reset();
-  }
-  // The node may also have resigned earlier, because too few voters fetched from it.
-  if (node.raft.quorum.as<raft::Resigned>() != nullptr && !node.timers.is_set(Timer::resignation_grace)) {
-    node.timers.set(Timer::resignation_grace, now.mono + ms_to_ns(resignation_grace_ms));
-  }
-  if (!has_successor(node, now)) return;
-  node.stopped = true;
-  out.push_back(Stopped{});
-}
 
 // Handles a change of the role, new commits, and expired deadlines.
 void advance(NodeState& node, const Time& now, Effects& out) {
@@ -198,11 +158,35 @@ void keep_messages_until_durable(NodeState& node, std::size_t from, Effects& out
   out.erase(std::remove_if(first, out.end(), is_message), out.end());
 }
 
-void publish_brokers(NodeState& node, const Time& now, Effects& out) {
+// The switches take effect on standbys too, and so do the registrations of brokers and controllers.
+void follow_image(NodeState& node, const Time& now, Effects& out) {
+  if (!node.image_work.idle() || std::exchange(node.followed_end, node.image_end) == node.image_end) return;
+  node.starts.follow(node.image.cluster(), node.image_end);
+  const Switches switches = switches_in_force(node.config, node.image.configs());
+  raft::Context context = node.raft_context(now, out);
+  node.raft.quorum.watch().turn(context, switches.fast_failover);
+  if (switches.crash_detection != node.brokers.watch.mode())
+    node.brokers.watch.follow_all(switches.crash_detection, out);
+  const Switches before = std::exchange(node.switches, switches);
+  const auto tell = [&](std::string_view key, std::string_view value) {
+    out.push_back(LogLine{LogLevel::info, std::string(key) + " is now " + std::string(value)});
+  };
+  if (before.crash_detection != switches.crash_detection) tell(crash_detection_key, name(switches.crash_detection));
+  if (before.fast_failover != switches.fast_failover)
+    tell(fast_failover_key, switches.fast_failover ? "true" : "false");
+}
+
+// The work on brokers that follows every event. Returns when it is due again.
+MonoTime watch_brokers(NodeState& node, const Time& now, Effects& out) {
   const std::set<NodeId> changed = node.image.take_changed_brokers();
-  if (!node.active) return;
+  for (const NodeId id : changed) {
+    node.brokers.watch.follow(id, out);
+    node.brokers.stalled.forget(id);
+  }
+  if (!node.active) return node.brokers.addresses.poll(node, now, out);
   node.published.brokers.update(changed, node.brokers.work.ineligible(), node.image.cluster(), node.raft.log.end(),
                                 node.raft.high_watermark(), now.mono, out);
+  return poll_absence(node, now);
 }
 
 // Sends the shards the data that they need to answer fetches. This data must not name this node as the leader before
@@ -229,6 +213,7 @@ void begin(NodeState& node, const Time& now, Effects& out) {
     out.push_back(
         LogLine{LogLevel::warn, "controller.quorum.voters is ignored: the metadata log already contains the voters"});
   }
+  follow_image(node, now, out);
   raft::Context context = node.raft_context(now, out);
   if (!raft::begin(context)) return node.fail("leader epoch overflow (2147483647)", out);
   advance(node, now, out);
@@ -238,6 +223,11 @@ void begin(NodeState& node, const Time& now, Effects& out) {
 
 // The work that follows every event.
 void follow_up(NodeState& node, const Time& now, Effects& out) {
+  if (node.active && !node.failed) {
+    const LeasesExpired given_up = node.brokers.late.take_given_up(node, out);
+    if (!given_up.brokers.empty()) fence_expired(node, given_up, now, out);
+  }
+  if (!node.failed) follow_image(node, now, out);
   if (!node.failed) advance(node, now, out);
   if (node.failed) return;
   node.leaders.update(node.raft.quorum, now);
@@ -245,9 +235,9 @@ void follow_up(NodeState& node, const Time& now, Effects& out) {
   if (node.stopping) finish_stop(node, now, out);
   start_job(Job::free_memory, node, now, out);
   start_job(Job::snapshot, node, now, out);
-  publish_brokers(node, now, out);
+  const MonoTime brokers_at = watch_brokers(node, now, out);
   schedule_jobs(node, now);
-  node.timers.arm(std::min(node.waiting.fetches.next_deadline(), node.raft.poll_at), out);
+  node.timers.arm(std::min({node.waiting.fetches.next_deadline(), node.raft.poll_at, brokers_at}), out);
 }
 
 }  // namespace

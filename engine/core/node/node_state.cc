@@ -26,6 +26,8 @@ NodeState::NodeState(const NodeConfig& node_config, const LogState& recovered)
     : config(node_config),
       raft(config, recovered),
       image(config.unstable_feature_versions),
+      switches{config.crash_detection, config.fast_failover},
+      brokers(image.cluster()),
       snapshots{Snapshotter(config), nullptr},
       published{PublishedBrokers(ms_to_ns(config.fetch_timeout_ms)), {}, {}},
       authorizer(config.authorizer),

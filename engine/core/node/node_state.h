@@ -15,6 +15,7 @@
 #include "engine/core/control/brokers/early_fence.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
 #include "engine/core/control/configs/loggers.h"
+#include "engine/core/control/configs/switches.h"
 #include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/control/partitions/leader_return.h"
 #include "engine/core/control/request/mutation_quota.h"
@@ -23,6 +24,10 @@
 #include "engine/core/effect.h"
 #include "engine/core/image/election_counts.h"
 #include "engine/core/image/image.h"
+#include "engine/core/node/brokers/broker_addresses.h"
+#include "engine/core/node/brokers/late_brokers.h"
+#include "engine/core/node/brokers/observed_fences.h"
+#include "engine/core/node/brokers/stalled_brokers.h"
 #include "engine/core/node/brokers_ahead.h"
 #include "engine/core/node/download/snapshot_download.h"
 #include "engine/core/node/events/event_log.h"
@@ -33,6 +38,7 @@
 #include "engine/core/node/node_timers.h"
 #include "engine/core/node/requests/voter_probe.h"
 #include "engine/core/node/requests/waiting_requests.h"
+#include "engine/core/node/stop.h"
 #include "engine/core/node/survey.h"
 #include "engine/core/raft/state/context.h"
 #include "engine/core/raft/state/log_view.h"
@@ -76,9 +82,25 @@ struct RaftState {
   Offset high_watermark() const;
 };
 
+// How long the only absent broker has been looked for (fence_crashed.h).
+struct Absence {
+  MonoTime since = mono_never;
+  int looks = 0;
+  MonoTime look_at = mono_never;
+  MonoTime allowed_from{INT64_MIN};  // this weak evidence fences at most one broker in a session
+};
+
 // The state of brokers that is not stored in records: their heartbeats, and changes that are in progress.
 struct ActiveBrokers {
+  explicit ActiveBrokers(const Cluster& cluster) : watch(cluster) {}
+
   BrokerStates states;
+  BrokerWatch watch;  // standbys have this and `addresses`, too
+  AddressRequests addresses;
+  LateBrokers late;
+  StalledBrokers stalled;
+  ObservedFences observed;
+  Absence absence;
   BrokersAhead ahead;
   std::vector<CrashSuspect> suspects;  // evidence of crashes that has not been used yet, the oldest first
   PendingBrokerChanges work;           // changes of brokers with many partitions, done in slices
@@ -109,6 +131,9 @@ struct NodeState {
   Offset image_end{
       0};  // the next record to replay; the image of a follower contains only committed records (invariant C15)
   ImageWork image_work;
+  Offset followed_end = no_offset;  // `switches` and `starts` are those of the image with this end
+  Switches switches;
+  ControllerStarts starts;
 
   // The state of process_commits().
   Offset seen_commit{0};             // raft.committed at the last call
@@ -165,10 +190,12 @@ struct NodeState {
   // Life cycle.
   MonoTime started;
   bool begun = false;
-  bool active = false;    // this node is the active controller
-  bool stopping = false;  // after the event Stop
-  bool stopped = false;   // after the effect Stopped: ignores all events
-  bool failed = false;    // after the effect Fail: ignores all events
+  bool active = false;       // this node is the active controller
+  bool stopping = false;     // after the event Stop
+  bool stopped = false;      // after the effect Stopped: ignores all events
+  bool failed = false;       // after the effect Fail: ignores all events
+  bool was_reached = false;  // since the start, another voter has connected to this node by its address
+  Stopping stop;
 
   // A stopping leader still answers raft requests if there are other voters, because they must fetch the last records.
   raft::StateView raft_view() const {

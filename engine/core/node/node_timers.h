@@ -21,6 +21,10 @@ enum class Timer : std::uint8_t {
   jobs,                // fires immediately, for the next step of the jobs (jobs.h)
   stop_grace,          // how long a stopping node waits until it can send all waiting responses
   resignation_grace,   // how long a stopping leader waits until another voter begins an election
+  successor_grace,     // how long a stopping leader waits until its preferred successor has the whole log
+  held_fetches,        // how long it keeps the fetches of brokers until it knows its successor
+  broker_grace,        // how long a stopping node waits until the brokers have left
+  redirection,         // when they have had the time to learn of the new leader
   count_,
 };
 

@@ -36,6 +36,15 @@ Report::Replica describe(NodeId id, const std::vector<Endpoint>& endpoints, cons
   return row;
 }
 
+// A name server can keep the old address of a restarted pod for 30 s. Until then, the pod fetches, but gets no requests
+// for votes, so the next voter must not stop. Hayward's leader calls each voter every second, but Java's does not.
+bool awaits_leader_call(const NodeState& node, MonoTime now) {
+  constexpr std::int64_t longest_wait_ns = ms_to_ns(60'000);
+  const raft::Quorum& quorum = node.raft.quorum;
+  return !node.was_reached && quorum.as<raft::Follower>() != nullptr && quorum.is_voter() &&
+         now - node.started < longest_wait_ns && !quorum.watch().was_refused_in(quorum.epoch());
+}
+
 void add_quorum(const NodeState& node, const Time& now, Report& report) {
   const RaftState& raft = node.raft;
   const raft::Leader* leads = raft.quorum.leading();
@@ -44,6 +53,7 @@ void add_quorum(const NodeState& node, const Time& now, Report& report) {
   report.leader = raft.quorum.leader();
   report.leader_answers = raft.quorum.has_live_leader(now.mono);
   report.has_recent_leader = raft.quorum.has_recent_leader(now.mono);
+  report.awaits_leader_call = awaits_leader_call(node, now.mono);
   report.voted = raft.quorum.voted() ? raft.quorum.voted()->id : no_node;
   report.epoch = raft.quorum.epoch();
   report.last_epoch = raft.log.last_epoch();
@@ -90,6 +100,20 @@ Report::Broker describe(const NodeState& node, const BrokerRegistration& broker,
   if (!broker.endpoints.empty()) row.address = address_of(broker.endpoints.front().host, broker.endpoints.front().port);
   if (state.leased) row.lease_age_ms = (now.mono - state.last_contact) / ms_to_ns(1);
   return row;
+}
+
+void add_crash_detection(const NodeState& node, Report& report) {
+  const ActiveBrokers& brokers = node.brokers;
+  report.early_fences = brokers.states.early_fences();
+  report.mistaken_fences = brokers.states.mistaken_fences();
+  report.observed_closed = brokers.observed.counts(CrashEvidence::Kind::closed);
+  report.observed_silent = brokers.observed.counts(CrashEvidence::Kind::silent);
+  for (const Report::Broker& broker : report.brokers) {
+    if (broker.fenced) continue;
+    if (brokers.watch.line_of(broker.id) == LineNews::State::open) ++report.watched_brokers;
+    else if (node.active && brokers.watch.mode() != CrashDetection::off) ++report.unwatched_brokers;
+    if (brokers.stalled.is_stalled(broker.id)) ++report.stalled_brokers;
+  }
 }
 
 void add_partition_with_problem(const Topics& topics, const Partition& partition, Report& report) {
@@ -161,8 +185,7 @@ Report make_report(const NodeState& node, const Time& now) {
   }
   report.brokers.reserve(node.image.cluster().brokers().size());
   for (const auto& [id, broker] : node.image.cluster().brokers()) report.brokers.push_back(describe(node, broker, now));
-  report.early_fences = node.brokers.states.early_fences();
-  report.mistaken_fences = node.brokers.states.mistaken_fences();
+  add_crash_detection(node, report);
   add_partitions(node.image.topics(), report);
   report.moves = report_moves(node.image);
   report.topic_rules = node.topic_rules.show(node.config.static_configs, node.image.configs());

@@ -12,6 +12,7 @@
 
 #include "engine/base/time.h"
 #include "engine/core/control/configs/topic_rules.h"
+#include "engine/core/node/brokers/observed_fences.h"
 #include "engine/core/node/leader_history.h"
 #include "engine/core/node/moves_report.h"
 #include "engine/core/types.h"
@@ -63,6 +64,7 @@ struct Report {
   std::optional<Endpoint> leader_endpoint;  // nullopt: not known, or this node leads
   bool leader_answers = false;              // this node leads, or the leader answers its fetches
   bool has_recent_leader = false;           // the same, but a silence below the fetch timeout does not count
+  bool awaits_leader_call = false;          // this voter has just started, and the leader has not reached it yet
   NodeId voted = no_node;
   Epoch epoch{0};
   Epoch last_epoch{0};  // the epoch of the last record in the log
@@ -88,8 +90,12 @@ struct Report {
   // the waiting records, and the brokers and topics below are incomplete. Afterwards it is 0.
   std::int64_t unapplied_records = 0;
   std::vector<Broker> brokers;
-  std::uint64_t early_fences = 0;     // on evidence of a crash
-  std::uint64_t mistaken_fences = 0;  // early fences after which the same process came back
+  std::uint64_t early_fences = 0;                   // on evidence of a crash
+  std::uint64_t mistaken_fences = 0;                // early fences after which the same process came back
+  ObservedCounts observed_closed, observed_silent;  // what the mode `observe` has found, for each kind of evidence
+  std::size_t watched_brokers = 0;                  // their lines are open
+  std::size_t unwatched_brokers = 0;  // the other unfenced ones; only on the active controller, if it wants lines
+  std::size_t stalled_brokers = 0;
   std::size_t topics = 0;
   std::size_t partitions = 0;
   std::size_t offline = 0;           // partitions without a leader

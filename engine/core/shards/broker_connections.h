@@ -12,19 +12,6 @@
 
 namespace hayward::core {
 
-struct ConnectionNews {
-  enum class Kind : std::uint8_t {
-    heartbeats,
-    fetches,
-    closed_by_peer,
-    closed_here,  // this controller has closed the connection, or moves it to another shard
-  };
-  Kind kind = Kind::closed_here;
-  ConnectionId connection{};
-  BrokerIncarnation broker{no_node, BrokerEpoch{-1}};  // only heartbeats tell the epoch
-  ClientAddress address{};
-};
-
 class BrokerConnections {
  public:
   // Whether `request` can tell something that is not known yet. This is cheap enough for every request.

@@ -71,6 +71,7 @@ class ObserverFetches {
 
   // Returns the newest fetch state of each observer that has fetched since the last call; nullopt if there is none.
   std::optional<ObserverContacts> take_contacts();
+  bool has_contacts() const { return !contacts_.empty(); }
 
   std::uint64_t answered() const { return answered_; }
   std::uint64_t encoded() const { return encoded_; }

@@ -7,17 +7,6 @@
 #include "engine/core/image/cluster.h"
 
 namespace hayward::core {
-namespace {
-
-std::vector<std::uint16_t> ports_of(const BrokerRegistration& broker) {
-  std::vector<std::uint16_t> ports;
-  for (const Endpoint& endpoint : broker.endpoints) {
-    if (endpoint.port != 0) ports.push_back(endpoint.port);
-  }
-  return ports;
-}
-
-}  // namespace
 
 void PublishedBrokers::activate(const Cluster& cluster, Offset log_end) {
   withdrawn_.clear();
@@ -70,8 +59,7 @@ void PublishedBrokers::publish_committed(std::span<const NodeId> leaving, const 
                                   broker->fenced,
                                   broker->register_offset,
                                   broker->log_dirs,
-                                  broker->cordoned_log_dirs,
-                                  ports_of(*broker)});
+                                  broker->cordoned_log_dirs});
     }
     at = withdrawn_.erase(at);
   }

@@ -7,7 +7,7 @@
 
 #include "engine/core/shards/lease_updates.h"
 #include "engine/core/shards/shard_of_broker.h"
-#include "engine/host/driver/crash_watch.h"
+#include "engine/host/driver/broker_lines.h"
 #include "engine/host/driver/route.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/runtime/assert.h"
@@ -15,8 +15,8 @@
 namespace hayward::driver {
 namespace {
 
-// The interval at which a shard reports the fetches of observers to the controller.
-constexpr std::int64_t contacts_interval_ns = ms_to_ns(100);
+// The interval at which a shard reports the fetches of observers to the controller. An early fence waits for them.
+constexpr std::int64_t contacts_interval_ns = ms_to_ns(20);
 
 }  // namespace
 
@@ -51,7 +51,7 @@ NetEvents BrokerShard::net_events() {
       .handed_over = [this](Handover&& handover) { outbox_.send(std::move(handover)); },
       .moved_connection_closed =
           [this](const core::ClientAddress& address) { outbox_.send(HandedOverEnded{address}); }};
-  if (settings_.crash_detection == core::CrashDetection::off) return events;
+  if (settings_.max_lines == 0) return events;
   return with_connection_news(
       std::move(events), [this](const core::Request& request) { return leases_.allows(request); },
       [this](const core::ConnectionNews& news) { outbox_.send(news); });
@@ -91,6 +91,7 @@ void BrokerShard::end_iteration(unsigned completions) {
   if (mail.expired) outbox_.send(MailedExpiry{mail.expired->controller_epoch, leases_.leases().last_expired()});
   answer_due_fetches();
   if (now() - observers_reported_at_ >= contacts_interval_ns) report_observers();
+  if (fetches_.has_contacts()) retry_timer_.set_if_earlier((observers_reported_at_ + contacts_interval_ns).ns);
   if (!outbox_.flush()) retry_timer_.set_if_earlier(port_.now_ns() + mailbox_retry_ns);
   // While the shard still reads queued input, the loop never sleeps, so it needs no timer. A timer would even do harm,
   // because its completion would look like more input.

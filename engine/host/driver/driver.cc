@@ -20,7 +20,7 @@ Driver::Driver(ring::Port& port, const Settings& settings, Offset log_end, Contr
       shard_metrics_(settings.shard_metrics),
       controller_metrics_(settings.controller_metrics),
       leases_(settings.session_timeout_ms, settings.fetch_timeout_ms, MonoTime{port.now_ns()}),
-      crashes_(port, settings, log_line_),
+      lines_(port, settings),
       deaf_time_(settings.session_timeout_ms),
       reads_(port, settings),
       log_end_(log_end),
@@ -60,10 +60,10 @@ NetEvents Driver::net_events() {
       .closed = [this](core::ConnectionId connection) { post(core::ConnectionClosed{.connection = connection}); },
       .postponed = [this](const core::Request& request, bool others_wait) { return must_wait(request, others_wait); }};
   events.crowded = [this] { deaf_time_.handshakes_queue({port_.now_ns()}); };
-  if (shard_count_ == 1) return crashes_.watch(std::move(events));
+  if (shard_count_ == 1) return lines_.watch(std::move(events));
   events.owner = [this](const core::Request& request) { return shards_->owner_of(request); };
   events.handed_over = [this](Handover&& handover) { shards_->hand_over(std::move(handover)); };
-  return crashes_.watch(std::move(events));
+  return lines_.watch(std::move(events));
 }
 
 PeerEvents Driver::peer_events() {
@@ -128,7 +128,7 @@ void Driver::receive() {
   shards_->receive({port_.now_ns()}, {.event = [this](core::Event event) { post(std::move(event)); },
                                       .request = [this](const core::Request& request) { post_mailed(request); },
                                       .paused = [this](core::Pause pause) { deaf_time_.add(pause); },
-                                      .connection = [this](const core::ConnectionNews& news) { crashes_.note(news); }});
+                                      .connection = [this](const core::ConnectionNews& news) { lines_.note(news); }});
 }
 
 // While this node shuts down, it closes the connection instead of handling the request. Otherwise, the other shard
@@ -145,10 +145,11 @@ void Driver::end_iteration(unsigned completions) {
   core::ShardLeases::Mail mail = leases_.end_iteration(completions, now);
   if (mail.contacts) post(std::move(*mail.contacts));
   if (mail.expired) report_expired(mail.expired->controller_epoch);
-  for (const core::BrokerCrashed& crashed : crashes_.poll()) post(crashed);
+  for (core::Event& news : lines_.take_news()) post(std::move(news));
   if (shards_ != nullptr) {
     for (core::LeasesExpired& expired : shards_->take_expired(completions, now, deaf_time_)) post(std::move(expired));
   }
+  lines_.begin_attempts();
   if (outcome_ == Outcome::running) retry_timer_.set_if_earlier(reads_.end_iteration());
   if (shards_ != nullptr && !shards_->flush()) retry_timer_.set_if_earlier(port_.now_ns() + mailbox_retry_ns);
   // While the shard still reads queued input, the loop never sleeps, so it needs no timer. A timer would even do harm,
@@ -265,7 +266,7 @@ void Driver::carry_out() {
 
 void Driver::carry_out(core::Effect& effect) {
   if (batch_times_) batch_times_->note(effect, port_.now_ns());
-  crashes_.follow(effect);
+  if (const auto* access = std::get_if<core::PublishClusterAccess>(&effect)) lines_.set_access(*access);
   if (const auto* reset = std::get_if<core::ResetLeases>(&effect)) deaf_time_.leases_reset(*reset, {port_.now_ns()});
   if (shards_ != nullptr ? shards_->send(effect) : leases_.apply(effect)) return;
   std::visit(core::Overloaded{
@@ -283,6 +284,7 @@ void Driver::carry_out(core::Effect& effect) {
                  [&](core::ReplyWithSnapshotBytes& reply) { reads_.add(std::move(reply)); },
                  [&](core::CloseConnection& close) { net_->close_connection(close.connection, close.reason); },
                  [&](core::SendToPeer& send) { send_to_peer(send); },
+                 [&](core::WatchBroker& watch) { lines_.carry_out(std::move(watch)); },
                  [&](core::WriteSnapshot& snapshot) { log_->write_snapshot(std::move(snapshot)); },
                  [&](core::WriteSnapshotPart& part) {
                    log_end_ = part.last ? part.id.end : log_end_;
@@ -322,6 +324,7 @@ void Driver::set_log_end(Offset end) {
 void Driver::shut_down() {
   if (std::exchange(shutting_down_, true)) return;
   if (peers_ != nullptr) peers_->stop();
+  lines_.stop();
   reads_.stop();
   net_->stop([this] {
     log_->close([this] {

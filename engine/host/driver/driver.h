@@ -17,7 +17,7 @@
 #include "engine/core/shards/deaf_time.h"
 #include "engine/core/shards/shard_leases.h"
 #include "engine/host/driver/batch_times.h"
-#include "engine/host/driver/crash_watch.h"
+#include "engine/host/driver/broker_lines.h"
 #include "engine/host/driver/driver_settings.h"
 #include "engine/host/driver/ports.h"
 #include "engine/host/driver/replica_reads.h"
@@ -110,7 +110,7 @@ class Driver {
   ShardSet* shards_ = nullptr;
 
   core::ShardLeases leases_;  // owns leases only if there are no other shards
-  CrashWatch crashes_;
+  BrokerLines lines_;
   core::DeafTime deaf_time_;
   ReplicaReads reads_;
   Offset log_end_;

@@ -103,7 +103,6 @@ struct ControllerMetrics {
   Histogram sync;              // from the append of a batch until it is on stable storage
   Counter unwritten_since_ns;  // append time of the oldest batch that is not on stable storage yet; 0: no such batch
   PeerMetrics peers;
-  Counter watched_brokers;  // unfenced brokers with a port that has accepted a probe
 };
 
 }  // namespace hayward::metrics

@@ -56,6 +56,9 @@ class Port {
   // The next two functions write the address of the socket, or of its peer, into `out`. They return 0 or -errno.
   virtual int local_address(Fd, sockaddr_storage& out) = 0;
   virtual int peer_address(Fd, sockaddr_storage& out) = 0;
+  // Lets the kernel send a keepalive after each second without input. One second after `tries` of them in a row have
+  // got no answer, the connection ends with ETIMEDOUT.
+  virtual void keep_alive(Fd, int tries) = 0;
 
   // --- sockets. A socket can have one operation that receives and one that sends at a time. Both must have ended
   // before the socket is closed. Any completion of a multishot operation can be its last one (more == false), even

@@ -60,6 +60,14 @@ int SystemPort::peer_address(Fd fd, sockaddr_storage& out) {
   return ::getpeername(fd, reinterpret_cast<sockaddr*>(&out), &length) == 0 ? 0 : -errno;
 }
 
+void SystemPort::keep_alive(Fd fd, int tries) {
+  const int seconds = 1;
+  setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds);
+  setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds);
+  setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &tries, sizeof tries);
+  turn_on(fd, SOL_SOCKET, SO_KEEPALIVE);
+}
+
 std::int64_t SystemPort::now_ns() const {
   timespec now{};
   clock_gettime(CLOCK_MONOTONIC, &now);

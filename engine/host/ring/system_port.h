@@ -15,6 +15,7 @@ class SystemPort : public Port {
   Fd make_listener(const sockaddr* address, socklen_t length, int backlog) override;
   int local_address(Fd, sockaddr_storage& out) override;
   int peer_address(Fd, sockaddr_storage& out) override;
+  void keep_alive(Fd, int tries) override;
 
   std::int64_t now_ns() const override;
   std::int64_t wall_ms() const override;

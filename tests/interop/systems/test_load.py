@@ -161,7 +161,7 @@ def test_a_broker_that_has_returned_can_crash_again(cluster):
     assert not any("Hayward waited" in warning for warning in found["verdict"]["warnings"])
 
 
-@pytest.mark.parametrize("detection, crashes, reason", [("refused", 3, "three or more crashes"), ("off", 1, "has not connected")])
+@pytest.mark.parametrize("detection, crashes, reason", [("refused", 3, "no broker is left"), ("off", 1, "has not connected")])
 def test_the_report_says_why_a_crash_took_a_whole_session(cluster, detection, crashes, reason):
     controller = cluster.hayward(settings={"broker.session.timeout.ms": 2000, "hayward.broker.crash.detection": detection})
     done = run_load(controller, "--phases", "register,unfence,kill", "--brokers", 3, "--kill", crashes, "--crash",

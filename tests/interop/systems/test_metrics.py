@@ -188,8 +188,8 @@ def test_alerts_fire_when_they_should(cluster):
     wait_until(lambda: f"a scrape: {prometheus.targets()}", lambda: prometheus.targets() == [("up", "")] * 2, 60, 0.2)
     time.sleep(3)  # enough time to evaluate the alert rules several times
     # On a busy machine, a scrape can time out. Alerts then fire until the next one.
-    wait_until(lambda: f"no alert, found {prometheus.firing()} {prometheus.targets()}",
-               lambda: prometheus.targets() == [("up", "")] * 2 and prometheus.firing() == set(), 60, 0.2)
+    wait_until(lambda: f"only that the model brokers have no ports, found {prometheus.firing()} {prometheus.targets()}",
+               lambda: prometheus.targets() == [("up", "")] * 2 and prometheus.firing() == {"BrokersNotWatched"}, 60, 0.2)
     assert scrape.metrics(http)["hayward_disk_size_bytes"] == scrape.metrics(backup_http)["hayward_disk_size_bytes"] == 64 << 20
     pathlib.Path(f"/proc/{controller.process.pid}/root{controller.data}/ballast").write_bytes(bytes(56 << 20))
     brokers.stop()
@@ -230,10 +230,25 @@ def test_the_alerts_of_a_backup_over_a_quarter_of_an_hour(tmp_path, series, expe
 ])
 def test_the_alert_of_forgotten_throttles_over_an_hour(tmp_path, throttles, mark, moving, fires):
     series = {"hayward_forgotten_throttles": throttles, "hayward_moving_mark": mark, "hayward_reassigning_partitions": moving}
+    expect_within_an_hour(tmp_path, series, "ForgottenThrottles" if fires else None)
+
+
+@pytest.mark.parametrize("name, values, expected", [
+    ("hayward_mistaken_fences_total", "0x30 1x29", "BrokerFencedByMistake"),
+    ("hayward_mistaken_fences_total", "1x30 0x29", None),  # an old mistake, and then a restart
+    ("hayward_unwatched_brokers", "0x10 1x49", "BrokersNotWatched"),
+    ("hayward_unwatched_brokers", "0x10 1 0x10 1 0x37", None),  # brokers that have just been unfenced
+    ("hayward_stalled_brokers", "0x10 1 0x48", "BrokerStalled"),
+])
+def test_the_alerts_of_crash_detection_over_an_hour(tmp_path, name, values, expected):
+    expect_within_an_hour(tmp_path, {name: values}, expected)
+
+
+def expect_within_an_hour(tmp_path, series, alert):
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(ROOT / "docs/alerts.yml")], "evaluation_interval": "1m", "tests": [{
         "interval": "1m",
         "input_series": [{"series": f'{name}{{job="controllers"}}', "values": values} for name, values in series.items()],
         "promql_expr_test": [{"expr": 'count by (alertname) (last_over_time(ALERTS{alertstate="firing"}[1h]))', "eval_time": "1h",
-                              "exp_samples": [{"labels": '{alertname="ForgottenThrottles"}', "value": 1}] if fires else []}]}]}))
+                              "exp_samples": [{"labels": f'{{alertname="{alert}"}}', "value": 1}] if alert else []}]}]}))
     done = subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr

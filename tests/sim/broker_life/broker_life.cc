@@ -35,7 +35,7 @@ BrokerLife::BrokerLife(const Options& options)
       operator_(*operator_port_, controller_hosts(), 1,
                 {.received = [this](auto connection, Bytes) { operator_.close(connection); }, .ended = [](auto) {}}) {
   add_process(operator_port_);
-  judge_.has_accepted_since = [this](Host host, std::int64_t at_ns) { return broker_has_accepted_since(host, at_ns); };
+  judge_.has_looked_alive = [this](const core::BrokerIncarnation& broker) { return broker_has_looked_alive(broker); };
   network_.max_latency_ns = 3 * ms;
   network_.late_one_in = 50;
 }

@@ -43,7 +43,7 @@ TEST_P(BrokerLifeTest, InvariantsHoldOverManySeeds) {  // cases.md rows 1, 4, P6
   if (!seeds.are_enough()) return;
   for (const char* what : {"pause", "crash", "slow disk", "busy controller", "silent broker", "killed broker",
                            "shutdown", "granted shutdown", "quick restart", "refused duplicate id", "expired lease",
-                           "detected pause", "ignored heartbeat", "unknown epoch", "partition", "L10", "L11"})
+                           "detected pause", "ignored heartbeat", "unknown epoch", "partition", "L10", "L11", "L13"})
     EXPECT_GT(all[what], 0u) << what;
   if (GetParam() == 1) return;
   EXPECT_GT(all["heartbeat at another shard"], 0u);

@@ -1,6 +1,8 @@
 // See lease_judge.h.
 #include "tests/sim/broker_life/lease_judge.h"
 
+#include <algorithm>
+
 #include "schemas/messages/broker_heartbeat_request.h"
 #include "schemas/messages/broker_heartbeat_response.h"
 #include "tests/sim/cluster/names.h"
@@ -27,6 +29,9 @@ LeaseJudge::LeaseJudge(const SimClock& clock, Story& story, const core::NodeConf
         return shards == 1 ? std::size_t{0} : 1 + static_cast<std::size_t>(id.value) % (shards - 1u);
       }) {
   commits = [this](const EncodedBatch& batch) { leases_.committed(batch.bytes); };
+  decides = [this](const core::BrokerIncarnation& broker, Verdict verdict) {
+    if (verdict == Verdict::fence) leases_.broker_crashed({broker.id, broker.epoch});
+  };
 }
 
 void LeaseJudge::recovered(Machine& machine, const core::LogState& state, const std::vector<Buffer>& batches) {
@@ -82,8 +87,6 @@ void LeaseJudge::before(Machine& machine, const core::Event& event) {
   } else if (const auto* mail = std::get_if<core::LeasesExpired>(&event)) {
     if (machine.shards() == 1) leases_.mailed(incarnations(*mail), clock_.now_ns());
     leases_.expired(incarnations(*mail));
-  } else if (const auto* crashed = std::get_if<core::BrokerCrashed>(&event)) {
-    leases_.broker_crashed({crashed->broker.id, crashed->broker.epoch});
   } else if (const auto* contacts = std::get_if<core::BrokerContacts>(&event)) {
     for (const auto& contact : contacts->brokers)
       leases_.metadata_offset_reported({contact.broker.id, contact.broker.epoch}, contact.metadata_offset);
@@ -103,6 +106,7 @@ void LeaseJudge::after(Machine& machine, const core::Event* event, const core::E
   std::vector<LeaseOracle::Incarnation> granted;
   bool activated = false;
   for (const core::Effect& effect : effects) {
+    if (const auto* drop = std::get_if<core::DropLease>(&effect)) leases_.dropped(drop->broker);
     if (const auto* append = std::get_if<core::Append>(&effect))
       leases_.appended(log_.emplace_back(append->batch)->bytes, clock_.now_ns());
     if (std::holds_alternative<core::ResetLeases>(effect)) activated = true;
@@ -113,7 +117,13 @@ void LeaseJudge::after(Machine& machine, const core::Event* event, const core::E
   if (request != nullptr && unanswered_.contains(request->connection))
     leases_.decided(unanswered_.at(request->connection));
   if (activated) leases_.activated(clock_.now_ns(), granted);
-  if (const auto* mail = std::get_if<core::LeasesExpired>(event)) leases_.expiry_handled(incarnations(*mail));
+  if (const auto* mail = std::get_if<core::LeasesExpired>(event)) {
+    std::vector<LeaseOracle::Incarnation> ended = incarnations(*mail);
+    std::erase_if(ended, [&](const auto& broker) { return std::ranges::count(granted, broker) > 0; });
+    leases_.expiry_handled(ended);
+    for (const LeaseOracle::Incarnation& broker : granted) leases_.extended(broker, clock_.now_ns());
+    if (!granted.empty()) story_.count("L13");
+  }
   for (const core::Effect& effect : effects) {
     if (const auto* reply = std::get_if<core::Reply>(&effect)) check_reply(*reply);
   }

@@ -40,6 +40,7 @@ void LeaseOracle::restarted(const std::vector<Bytes>& survives, Offset snapshot_
 
 void LeaseOracle::activated(std::int64_t now_ns, const std::vector<Incarnation>& granted) {
   active_ = true;
+  activated_ns_ = now_ns;
   ++activations;
   std::set<Incarnation> once(granted.begin(), granted.end());
   if (once.size() != granted.size()) fail("L3: two leases at activation for one broker");
@@ -179,6 +180,7 @@ void LeaseOracle::metadata_offset_reported(const Incarnation& broker, Offset rec
   const auto contact = contacts_.find(broker.id);
   if (contact == contacts_.end() || contact->second.epoch != broker.epoch) return;
   contact->second.recorded_by_node = std::max(contact->second.recorded_by_node, recorded);
+  contact->second.is_known = true;
 }
 
 void LeaseOracle::mailed(const std::vector<Incarnation>& brokers, std::int64_t now_ns) {
@@ -223,6 +225,26 @@ void LeaseOracle::expiry_handled(const std::vector<Incarnation>& brokers) {
     ++fenced_in_slices;
     fencing_[broker.id] = {broker.epoch, loops_[0].last_iteration_ns, before};
   }
+}
+
+void LeaseOracle::extended(const Incarnation& broker, std::int64_t now_ns) {
+  constexpr std::int64_t most_sessions = 7;
+  Contact& contact = contacts_.at(broker.id);
+  if (contact.is_known) fail("L13: the lease of " + text(broker) + " is extended after its first heartbeat");
+  if (now_ns - activated_ns_ > most_sessions * session_ns_) fail("L13: the wait for " + text(broker) + " does not end");
+  contact.mailed = contact.confirmed = false;
+  contact.extended_ns = now_ns;
+}
+
+void LeaseOracle::dropped(NodeId broker) {
+  const auto contact = contacts_.find(broker);
+  const auto* known = appended_.broker(broker);
+  if (contact == contacts_.end() || !contact->second.extended_ns || contact->second.is_known || known == nullptr)
+    return;
+  const Incarnation given_up{broker, contact->second.epoch};
+  contact->second.fenced_before = known->fenced_at;
+  crashed_.insert(given_up);
+  expiry_handled({given_up});
 }
 
 bool LeaseOracle::being_fenced(const Incarnation& broker) const {
@@ -284,7 +306,9 @@ void LeaseOracle::check_not_late(std::int64_t now_ns) {
     const std::int64_t slack_ns = session_ns_ / 4 + tick_ns_ + mail_ns_;
     if (contact.mailed && !contact.confirmed && as_of_ns - contact.mailed_ns > slack_ns)
       contact.mailed = false;  // the controller was not told that the lease has expired
-    const std::int64_t overdue_ns = as_of_ns - contact.at_ns - session_ns_ - slack_ns;
+    const std::int64_t due_ns =
+        std::max(contact.at_ns + session_ns_, contact.extended_ns.value_or(0) + session_ns_ / 16);
+    const std::int64_t overdue_ns = as_of_ns - due_ns - slack_ns;
     if (!contact.mailed && overdue_ns > 0 && overdue_ns > any_shard_paused_ns(contact.at_ns)) {
       fail("L2: " + text({id, broker.epoch}) + " is silent and not fenced");
     }

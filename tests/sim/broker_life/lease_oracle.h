@@ -71,6 +71,10 @@ class LeaseOracle {
   void expired(const std::vector<Incarnation>& brokers);
   // The controller has handled the expired leases: the brokers are now fenced, or are being fenced in slices.
   void expiry_handled(const std::vector<Incarnation>& brokers);
+  // Instead of fencing the broker, the controller waits longer for its first heartbeat (L13).
+  void extended(const Incarnation& broker, std::int64_t now_ns);
+  // The controller ends a lease. If it had been extended, this counts as its expiration.
+  void dropped(NodeId broker);
   // The controller has evidence of a crash, which the Judge checks (L11). It may now fence and replace the broker.
   void broker_crashed(const Incarnation& broker) { crashed_.insert(broker); }
   void appended(Bytes batch, std::int64_t now_ns);
@@ -105,6 +109,8 @@ class LeaseOracle {
     Offset fenced_before{-1};     // offset of the last record that had fenced the broker before the expiration
     bool leased = false;          // the controller considers the broker alive
     bool may_stop = false;        // the broker's shutdown was granted
+    bool is_known = false;        // the controller has heard of a heartbeat since its activation
+    std::optional<std::int64_t> extended_ns{};  // when the lease was last extended
   };
   // How long the broker has been silent, without the pauses of its owner shard.
   std::int64_t silent_ns(const Contact& contact, std::int64_t now_ns) const {
@@ -131,6 +137,7 @@ class LeaseOracle {
   std::vector<Loop> loops_;                           // by shard
   std::multimap<std::int64_t, std::int64_t> pauses_;  // of all shards, from their beginning to their end
   bool active_ = false;
+  std::int64_t activated_ns_ = 0;
   Offset snapshot_end_{0};
   std::map<NodeId, Contact> contacts_;
   struct Early {  // the last heartbeat that arrived before the controller was active

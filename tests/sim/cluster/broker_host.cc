@@ -29,6 +29,7 @@ void BrokerHost::start() {
       Connections::Events{.received = [this](auto connection, Bytes frame) { received(connection, frame); },
                           .ended = [this](auto connection) { ended(connection); }});
   newest_ = {};
+  has_looked_dead_ = front_ == Front::stopped_proxy;
   const IncarnationId incarnation{prng_.uuid()};
   broker_.start(incarnation, prng_.chance(1, 2), now_ms());
   update_listener();
@@ -44,6 +45,13 @@ void BrokerHost::kill() {
 void BrokerHost::set_front(Front front) {
   front_ = front;
   update_listener();
+  if (front != Front::stopped_proxy || !runs()) return;
+  has_looked_dead_ = true;
+  connections_->change_server();
+}
+
+bool BrokerHost::has_always_looked_alive(const core::BrokerIncarnation& broker) const {
+  return runs() && !has_looked_dead_ && broker_.id() == broker.id && broker_.epoch() == broker.epoch;
 }
 
 void BrokerHost::update_listener() {
@@ -54,7 +62,6 @@ void BrokerHost::update_listener() {
   listener_->attach(network_, host_, {.recv_buffers = 0, .recv_buffer_bytes = 0});
   const sockaddr_in at = SimNetwork::address(host_, broker_.port());
   listener_->make_listener(reinterpret_cast<const sockaddr*>(&at), sizeof at, 100);
-  listens_since_ns_ = clock_.now_ns();
 }
 
 void BrokerHost::received(Connections::Number connection, Bytes frame) {

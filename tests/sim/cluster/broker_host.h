@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include "engine/core/types.h"
 #include "tests/sim/brokers/model_broker.h"
 #include "tests/sim/cluster/connections.h"
 
@@ -26,11 +27,12 @@ class BrokerHost {
   const ModelBroker& broker() const { return broker_; }
   Host host() const { return host_; }
 
-  // What stands before the broker's port: a firewall always refuses, and a proxy always accepts.
-  enum class Front : std::uint8_t { nothing, firewall, proxy };
+  // What stands before the broker's port. A proxy always accepts, also for a dead broker. When it stops, it closes the
+  // broker's connections in both directions with FIN, and then refuses.
+  enum class Front : std::uint8_t { nothing, stopped_proxy, proxy };
   void set_front(Front front);
-  // Whether the port was closed at any time from `at_ns` on.
-  bool has_refused_since(std::int64_t at_ns) const { return !listener_ || listens_since_ns_ >= at_ns; }
+  // Whether this incarnation runs, and its port has never looked like that of a process that has ended.
+  bool has_always_looked_alive(const core::BrokerIncarnation& broker) const;
 
  private:
   static Connections::Number number(Channel channel, std::uint32_t connection) {
@@ -54,7 +56,7 @@ class BrokerHost {
   std::array<std::uint32_t, channel_count> newest_{};  // the newest connection of each channel
   Front front_ = Front::nothing;
   std::unique_ptr<SimPort> listener_;  // null while the port refuses; connections only enter its backlog
-  std::int64_t listens_since_ns_ = 0;
+  bool has_looked_dead_ = false;       // since the start of the process
   bool wants_other_server_ = false;
 };
 

@@ -102,6 +102,9 @@ void ClusterWorld::make_fault(Fault kind) {
     case Fault::broker_directory:
     case Fault::refusing_firewall:
     case Fault::accepting_proxy:
+    case Fault::restarting_proxy:
+    case Fault::broker_unplugged:
+    case Fault::stale_address:
     case Fault::broker_shutdown: return disturb_broker(kind);
     case Fault::duplicate_broker:
       if (twin_) return;
@@ -228,10 +231,20 @@ void ClusterWorld::disturb_broker(Fault kind) {
     if (host.broker().state() == ModelBroker::State::running) shutdowns_[host.broker().id()] = clock_.now_ns();
     return host.broker().begin_shutdown(clock_.now_ns() / ms);
   }
-  if (kind == Fault::broker_cut || kind == Fault::refusing_firewall) {
+  if (kind == Fault::refusing_firewall) return reset_and_refuse(host, pick(0, 2000));
+  if (kind == Fault::stale_address) {
+    const Machine& controller = any_machine();
+    return keep_stale_address(host, controller, pick(1000, 15'000));
+  }
+  if (kind == Fault::broker_unplugged) {
+    set_plugged(host.host(), false);
+    return plan(pick(500, 8000), [this, &host] { set_plugged(host.host(), true); });
+  }
+  if (kind == Fault::broker_cut || kind == Fault::restarting_proxy) {
     const std::int64_t length_ms = pick(0, 2000);
-    if (kind == Fault::refusing_firewall) host.set_front(BrokerHost::Front::firewall);
-    for (const auto& machine : machines_) network_.reset(static_cast<Host>(machine->id()), host.host());
+    if (kind == Fault::restarting_proxy) host.set_front(BrokerHost::Front::stopped_proxy);
+    else
+      for (const auto& machine : machines_) network_.reset(static_cast<Host>(machine->id()), host.host());
     host.broker().be_silent(clock_.now_ns() / ms + length_ms);
     return plan(length_ms, [&host] { host.set_front(BrokerHost::Front::nothing); });
   }

@@ -1,6 +1,7 @@
 // Checks whether a ClusterWorld is healthy after the faults have ended (invariants V1 to V9).
 // Owner: ClusterWorld.
 #include <algorithm>
+#include <memory>
 
 #include "engine/core/image/image.h"
 #include "engine/core/node/report.h"
@@ -96,6 +97,35 @@ std::optional<std::string> ClusterWorld::check_that_cluster_stays_healthy() {
   if (judge_.voters_have_changed()) story_.count("V6");
   if (network_.late_messages > 0) story_.count("V8");
   if (setting_.voters > 1) story_.count("V9");
+  return std::nullopt;
+}
+
+// L14: whatever the faults were, they must not have left the detection of crashes blind. CrashWorld checks whether the
+// decision is the right one.
+std::optional<std::string> ClusterWorld::check_that_a_crash_is_noticed() {
+  if (machines_.front()->config().crash_detection == core::CrashDetection::off) return std::nullopt;
+  const auto is_watching = [this] {
+    const Machine* leader = active_controller();
+    return leader != nullptr && leader->node().report({{clock_.now_ns()}, clock_.wall_ms()}).unwatched_brokers == 0;
+  };
+  for (const std::int64_t end_ns = clock_.now_ns() + max_healing_ms * ms; !is_watching(); run_for(100)) {
+    if (has_failed()) return judge_.violation();
+    if (clock_.now_ns() >= end_ns) return "L14: the active controller has no line to a broker";
+  }
+  BrokerHost& victim = *brokers_[brokers_.front().get() == dead_ ? 1 : 0];
+  const BrokerView::Broker* known = judge_.committed().broker(victim.broker().id());
+  if (!victim.runs() || known == nullptr || !known->may_join()) return std::nullopt;  // an administrator has removed it
+  if (story_.is_told) story_.tell("broker " + std::to_string(victim.broker().id().value) + " is killed");
+  const auto has_decided = std::make_shared<bool>(false);
+  judge_.decides = [has_decided, id = victim.broker().id()](const core::BrokerIncarnation& broker, Judge::Verdict) {
+    if (broker.id == id) *has_decided = true;
+  };
+  victim.kill();
+  for (const std::int64_t end_ns = clock_.now_ns() + 1000 * ms; !*has_decided; run_for(10)) {
+    if (has_failed()) return judge_.violation();
+    if (clock_.now_ns() >= end_ns) return "L14: after the faults, a crash is not noticed within a second";
+  }
+  story_.count("L14");
   return std::nullopt;
 }
 

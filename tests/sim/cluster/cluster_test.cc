@@ -8,6 +8,7 @@
 
 #include "tests/sim/cluster/abort_note.h"
 #include "tests/sim/cluster/coverage.h"
+#include "tests/sim/cluster/crashes/crash_world.h"
 #include "tests/sim/cluster/harmless/harmless_world.h"
 #include "tests/sim/cluster/lost/lost_world.h"
 #include "tests/sim/cluster/mutants.h"
@@ -128,6 +129,18 @@ TEST(LostDisks, TheAlarmComesAndTheBrokersKeepTheirCopies) {
   EXPECT_EQ(cases_that_never_occurred(all), std::vector<std::string>{});
 }
 
+TEST(Crashes, AreFencedEarlyUnlessThereIsAnObstacleAndRollsFenceNobody) {
+  const Seeds seeds = Seeds::scaled(60);
+  Tally all;
+  for (const std::uint64_t seed : seeds) {
+    CrashWorld world({.seed = seed});
+    ASSERT_EQ(world.run(), std::nullopt) << "To see the story, run: hayward-sim --crashes --seed " << seed;
+    for (const auto& [what, times] : world.tally()) all[what] += times;
+  }
+  if (!seeds.are_enough()) return;
+  EXPECT_EQ(crash_cases_that_never_occurred(all), std::vector<std::string>{});
+}
+
 #ifdef HAYWARD_MUTANTS
 class Mutants : public testing::TestWithParam<KnownMutant> {};
 
@@ -141,6 +154,7 @@ TEST_P(Mutants, TheSimulationDetectsTheMutant) {
     for (std::uint64_t i = 0; i < max_seeds; ++i) {
       const std::uint64_t seed = GetParam().seed + i;
       const auto violation = GetParam().needs_harmless_world() ? HarmlessWorld({.seed = seed}).run()
+                             : GetParam().needs_crash_world()  ? CrashWorld({.seed = seed}).run()
                              : GetParam().needs_lost_world()   ? LostWorld({.seed = seed}).run()
                                                                : ClusterWorld(GetParam().options(seed)).run();
       if (!violation || !violation->contains(std::string(GetParam().found_by) + ":")) continue;

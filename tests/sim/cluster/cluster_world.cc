@@ -66,7 +66,7 @@ ClusterWorld::ClusterWorld(const Options& options)
       judge_(clock_, story_, ids_up_to(setting_.voters), fetch_timeout_ms * ms, setting_.session_ms * ms) {
   judge_.voted = [this](Machine& machine) { voted(machine); };
   judge_.downloads = [this] { snapshot_download_begins(); };
-  judge_.has_accepted_since = [this](Host host, std::int64_t at_ns) { return broker_has_accepted_since(host, at_ns); };
+  judge_.has_looked_alive = [this](const core::BrokerIncarnation& broker) { return broker_has_looked_alive(broker); };
   build();
 }
 
@@ -79,6 +79,7 @@ core::NodeConfig ClusterWorld::config_of(Id id) const {
   config.broker_session_timeout_ms = setting_.session_ms;
   config.broker_heartbeat_interval_ms = setting_.heartbeat_ms;
   if (options_.seed % 4 == 0) config.crash_detection = core::CrashDetection::off;
+  if (options_.seed % 8 == 2) config.crash_detection = core::CrashDetection::silent;
   if (options_.seed % 4 == 3) config.crash_detection = core::CrashDetection::disconnected;
   if (options_.seed % 3 == 1) config.leader_imbalance_check_interval_s = 5;
   config.spread_leaders = options_.seed % 3 == 0;
@@ -248,6 +249,7 @@ std::optional<std::string> ClusterWorld::run() {
   }
   if (const auto why = check_that_cluster_stays_healthy()) return why;
   client_->check_remaining_requests();
+  if (const auto why = check_that_a_crash_is_noticed()) return why;
   story_.count("reset within a message", network_.cut_messages);
   story_.count("message of a closed connection", network_.late_messages);
   story_.count("impossible length of a request", stranger_->wrong_lengths());

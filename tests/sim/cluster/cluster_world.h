@@ -123,6 +123,7 @@ class ClusterWorld final : public SimCluster {
   void count_health_checks();
   void check_shutdown(const ModelBroker& stopped);
   std::optional<std::string> check_that_cluster_stays_healthy();
+  std::optional<std::string> check_that_a_crash_is_noticed();
   std::optional<std::string> find_leaked_resource() const;
   std::optional<std::string> why_not_healthy() const;
   std::optional<std::string> why_controllers_differ(const Machine*& leader) const;

@@ -117,7 +117,6 @@ void Judge::before(Machine& machine, const core::Event& event) {
   if (const auto* closed = std::get_if<core::ConnectionClosed>(&event)) seen.requesters.erase(closed->connection);
   if (std::holds_alternative<core::SnapshotDamaged>(event)) story_.count("damaged snapshot that is not sent");
   if (const auto* expired = std::get_if<core::LeasesExpired>(&event)) check_expired(machine, seen, *expired);
-  if (const auto* crashed = std::get_if<core::BrokerCrashed>(&event)) check_crashed(machine, seen, *crashed);
   if (const auto* part = std::get_if<core::SnapshotPartWritten>(&event)) {
     if (part->installed) {
       seen.image_offset = -1;
@@ -157,6 +156,7 @@ void Judge::after(Machine& machine, const core::Event* event, const core::Effect
     }
     const auto* persist = std::get_if<core::PersistQuorumState>(&effect);
     if (persist != nullptr && persist->state.voted != no_node) voted(machine);
+    if (const auto* line = std::get_if<core::LogLine>(&effect)) check_crashed(machine, seen, line->text);
     seen.log.note(effect);
   }
   disks_[machine.id()] = seen.log.view();

@@ -78,8 +78,11 @@ class Judge : public MachineWatch {
   std::function<void(const EncodedBatch& batch)> commits;
   std::function<void(Machine& machine, bool is_start, const core::Effects& effects)> stepped;
   std::function<void(NodeId broker, Offset log_end)> registers;
-  // Whether the port of the broker on this host has been open all the time from `at_ns` on.
-  std::function<bool(Host host, std::int64_t at_ns)> has_accepted_since;
+  // Whether this incarnation runs, and its port has never looked like that of a process that has ended.
+  std::function<bool(const core::BrokerIncarnation& broker)> has_looked_alive;
+  // Called when a controller has made its decision on a broker that seems to have crashed.
+  enum class Verdict : std::uint8_t { fence, observe, wait_for_lease };
+  std::function<void(const core::BrokerIncarnation& broker, Verdict verdict)> decides = [](const auto&, Verdict) {};
 
   void recovered(Machine& machine, const core::LogState& state, const std::vector<Buffer>& batches) override;
   void arrived(Machine& machine, const core::Request& request) override;
@@ -147,7 +150,7 @@ class Judge : public MachineWatch {
   void check_vote(Machine& machine, Seen& seen, const core::QuorumState& durable);
   void observe_role(Machine& machine, Seen& seen, const core::NodeView& view);
   void check_expired(Machine& machine, Seen& seen, const core::LeasesExpired& expired);
-  void check_crashed(Machine& machine, Seen& seen, const core::BrokerCrashed& crashed);
+  void check_crashed(Machine& machine, Seen& seen, const std::string& line);
   void observe(Machine& machine, Seen& seen);
   void observe_image(Machine& machine, Seen& seen, const core::Image& image);
   void check_message(Machine& machine, Seen& seen, const core::Effect& effect);

@@ -1,7 +1,10 @@
 // The part of the Judge that checks the leases of brokers.
 #include <algorithm>
+#include <string>
+#include <string_view>
 #include <utility>
 
+#include "engine/core/control/configs/switches.h"
 #include "engine/core/shards/shard_of_broker.h"
 #include "schemas/messages/broker_heartbeat_request.h"
 #include "schemas/runtime/reader.h"
@@ -66,19 +69,31 @@ void Judge::handled(Machine& machine, std::uint16_t shard, const core::Request& 
 }
 
 // L11: only evidence fences a broker before its lease ends. The evidence is compared with what has really happened.
-void Judge::check_crashed(Machine& machine, Seen& seen, const core::BrokerCrashed& crashed) {
+void Judge::check_crashed(Machine& machine, Seen& seen, const std::string& line) {
+  if (!line.contains(") seems to have crashed: ") || line.contains("; waiting, because ")) return;
+  const auto number_after = [&](std::string_view word) {
+    return std::stoll(line.substr(line.find(word) + word.size()));
+  };
+  const core::BrokerIncarnation broker{NodeId{static_cast<std::int32_t>(number_after("broker "))},
+                                       BrokerEpoch{number_after("(epoch ")}};
+  const Verdict verdict = line.ends_with("; fencing it now")      ? Verdict::fence
+                          : line.ends_with(" would fence it now") ? Verdict::observe
+                                                                  : Verdict::wait_for_lease;
+  decides(broker, verdict);
+  if (verdict != Verdict::fence) return;
   story_.count("L11");
-  expired_.insert(crashed.broker);
+  expired_.insert(broker);
   const std::string claim =
-      "L11: " + text(machine.id()) + " takes broker " + std::to_string(crashed.broker.id.value) + " for crashed, but ";
-  const bool refused = crashed.refusing_port != 0;
-  const core::CrashDetection mode = machine.config().crash_detection;
-  if (mode == core::CrashDetection::off || (!refused && mode != core::CrashDetection::disconnected))
+      "L11: " + text(machine.id()) + " takes broker " + std::to_string(broker.id.value) + " for crashed, but ";
+  using enum core::CrashDetection;
+  const core::CrashDetection mode =
+      core::switches_in_force(machine.config(), machine.node().image().configs()).crash_detection;
+  const bool is_absent = line.contains("has not connected again"), is_silent = line.contains("does not answer");
+  if (mode == off || mode == observe || (is_absent && mode != disconnected) || (is_silent && mode != silent))
     report(claim + "its settings do not allow this evidence");
-  if (refused && has_accepted_since(crashed.address.bytes[3], crashed.closed_at.ns)) report(claim + "its port is open");
-  const std::int64_t absent_ns = clock_.now_ns() - crashed.closed_at.ns;
-  if (absent_ns < ms_to_ns(refused ? 50 : 1000)) report(claim + "it has had no time to connect again");
-  if (silence_of(machine, seen, crashed.broker).ns < absent_ns) report(claim + "a heartbeat has arrived since");
+  if (!is_absent && !is_silent && has_looked_alive(broker)) report(claim + "its kernel has not closed its port");
+  if (is_absent && silence_of(machine, seen, broker).ns < ms_to_ns(1000))
+    report(claim + "it has had no time to connect again");
 }
 
 void Judge::check_expired(Machine& machine, Seen& seen, const core::LeasesExpired& expired) {

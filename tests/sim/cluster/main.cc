@@ -20,6 +20,7 @@
 
 #include "tests/sim/cluster/abort_note.h"
 #include "tests/sim/cluster/coverage.h"
+#include "tests/sim/cluster/crashes/crash_world.h"
 #include "tests/sim/cluster/harmless/harmless_world.h"
 #include "tests/sim/cluster/lost/lost_world.h"
 #include "tests/sim/cluster/mutants.h"
@@ -37,6 +38,7 @@ constexpr std::string_view usage =
     "  --topic-rules  the administrators also protect topics, and set rules for them\n"
     "  --harmless   only harmless events, which must cause no fence, no election and no alarm\n"
     "  --lost-disks  voters get empty or old disks, which must raise the alarm and harm no broker\n"
+    "  --crashes    controllers are rolled or lost, which must fence nobody; then brokers crash\n"
     "  --marks      the administrators also drain and demote brokers\n"
     "  --story      print what happens, even if nothing fails\n"
     "  --report=F   write the numbers of faults and checks to this file, as Markdown tables\n"
@@ -58,6 +60,7 @@ struct Arguments {
   bool tell = false;
   bool harmless = false;
   bool lost_disks = false;
+  bool crashes = false;
   bool marks = false;
   const KnownMutant* mutant = nullptr;
   std::string report;
@@ -132,6 +135,10 @@ bool parse(int count, char** words, Arguments& out) {
       out.lost_disks = true;
       continue;
     }
+    if (word == "--crashes") {
+      out.crashes = true;
+      continue;
+    }
     if (word == "--marks") {
       out.marks = true;
       continue;
@@ -146,6 +153,7 @@ bool parse(int count, char** words, Arguments& out) {
       if (out.mutant == nullptr) return false;
       out.harmless = out.harmless || out.mutant->needs_harmless_world();
       out.lost_disks = out.mutant->needs_lost_world();
+      out.crashes = out.mutant->needs_crash_world();
       continue;
     }
     char* end = nullptr;
@@ -179,8 +187,11 @@ void explain(const ClusterWorld::Options& options, const std::string& violation)
 // Prints how often each fault occurred and each invariant was checked. Returns false if one of these numbers is still 0
 // after many simulations.
 bool report(const Arguments& arguments, std::uint64_t seeds, const std::string& summary, const Tally& all) {
-  const auto table_of = arguments.lost_disks ? lost_disks_table : arguments.harmless ? harmless_table : coverage_tables;
+  const auto table_of = arguments.lost_disks                      ? lost_disks_table
+                        : arguments.harmless || arguments.crashes ? harmless_table
+                                                                  : coverage_tables;
   const auto missing_in = arguments.lost_disks ? cases_that_never_occurred
+                          : arguments.crashes  ? crash_cases_that_never_occurred
                           : arguments.harmless ? mishaps_that_never_occurred
                                                : never_reached;
   const std::string tables = table_of(all);
@@ -241,6 +252,9 @@ Result run_seeds(const Arguments& arguments, std::uint64_t process) {
     if (arguments.lost_disks) {
       note_on_abort("To see the story, run: hayward-sim --lost-disks --story --seed " + std::to_string(seed) + "\n");
       run_world<LostWorld>({.seed = seed, .tell = tell}, lost_disks_in, result.short_lived, result);
+    } else if (arguments.crashes) {
+      note_on_abort("To see the story, run: hayward-sim --crashes --story --seed " + std::to_string(seed) + "\n");
+      run_world<CrashWorld>({.seed = seed, .tell = tell}, crashes_in, result.short_lived, result);
     } else if (arguments.harmless) {
       run_world<HarmlessWorld>({.seed = seed, .tell = tell}, mishaps_in, result.short_lived, result);
     } else {
@@ -346,6 +360,7 @@ int run(const Arguments& arguments) {
   if (!result.violations.empty() && arguments.seconds == 0 && arguments.save_to.empty()) {
     const auto& [seed, violation] = *result.violations.begin();
     if (arguments.lost_disks) LostWorld({.seed = seed, .tell = !arguments.tell}).run();
+    else if (arguments.crashes) CrashWorld({.seed = seed, .tell = !arguments.tell}).run();
     else if (!arguments.harmless) explain(options_of(arguments, seed), violation);
     else if (!arguments.tell || arguments.mutant != nullptr) HarmlessWorld({.seed = seed, .tell = true}).run();
   }

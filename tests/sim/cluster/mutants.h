@@ -24,6 +24,7 @@ struct KnownMutant {
   // The invariants H1, H2, ... are checked in a HarmlessWorld, which needs only the seed.
   bool needs_harmless_world() const { return found_by.starts_with('H'); }
   bool needs_lost_world() const { return found_by.starts_with('G'); }
+  bool needs_crash_world() const { return found_by == "L12" || found_by == "L13" || found_by == "L14"; }
   ClusterWorld::Options options(std::uint64_t for_seed) const {
     // None of the bugs is in the probes of fast failover, and a simulation without them is faster.
     return {.seed = for_seed, .often = often, .work = work, .fast_failover = for_seed % 5 == 4};
@@ -87,7 +88,7 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::repeats_producer_ids, "repeats_producer_ids", "C18", 1},
     KnownMutant{Mutant::stops_brokers_early, "stops_brokers_early", "C19", 1, Fault::broker_shutdown},
     KnownMutant{Mutant::leaks_input, "leaks_input", "V8", 3, Fault::garbage},
-    KnownMutant{Mutant::ignores_open_port, "ignores_open_port", "L11", 1, Fault::accepting_proxy},
+    KnownMutant{Mutant::trusts_reset, "trusts_reset", "L11", 1, Fault::refusing_firewall},
     KnownMutant{Mutant::fences_after_failover, "fences_after_failover", "L3", 1},
     KnownMutant{Mutant::loses_responses, "loses_responses", "V2", 172, Fault::slow_disk},
     KnownMutant{Mutant::drops_batches_early, "drops_batches_early", "S1", 3, Fault::count_, Work::everything},
@@ -106,6 +107,9 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::leads_in_failed_directory, "leads_in_failed_directory", "C27", 2, Fault::broker_directory,
                 Work::everything},
     KnownMutant{Mutant::fences_a_crowd, "fences_a_crowd", "H1", 10},
+    KnownMutant{Mutant::keeps_first_topics_setting, "keeps_first_topics_setting", "L12", 1},
+    KnownMutant{Mutant::ignores_late_brokers, "ignores_late_brokers", "L13", 1},
+    KnownMutant{Mutant::keeps_old_connection, "keeps_old_connection", "L14", 1},
     KnownMutant{Mutant::lists_acls_at_once, "lists_acls_at_once", "H2", 46},
     KnownMutant{Mutant::follows_outsider, "follows_outsider", "H4", 5},
     KnownMutant{Mutant::believes_one_fetch, "believes_one_fetch", "H4", 3},

@@ -102,9 +102,34 @@ std::vector<Host> SimCluster::controller_hosts() const {
   return hosts;
 }
 
-bool SimCluster::broker_has_accepted_since(Host host, std::int64_t at_ns) const {
-  return std::ranges::any_of(
-      brokers_, [&](const auto& broker) { return broker->host() == host && !broker->has_refused_since(at_ns); });
+bool SimCluster::broker_has_looked_alive(const core::BrokerIncarnation& broker) const {
+  return std::ranges::any_of(brokers_, [&](const auto& host) { return host->has_always_looked_alive(broker); });
+}
+
+void SimCluster::set_plugged(Host host, bool is_plugged) {
+  std::vector<Host> others = controller_hosts();
+  for (const auto& broker : brokers_) others.push_back(broker->host());
+  for (const Host other : others) {
+    for (const auto& [from, to] : {std::pair(host, other), std::pair(other, host)})
+      is_plugged ? network_.heal(from, to) : network_.cut(from, to);
+  }
+}
+
+void SimCluster::reset_and_refuse(const BrokerHost& broker, std::int64_t length_ms) {
+  for (const Host voter : controller_hosts()) {
+    network_.reset(voter, broker.host());
+    for (const auto& [from, to] : {std::pair(voter, broker.host()), std::pair(broker.host(), voter)}) {
+      network_.refuse(from, to);
+      plan(length_ms, [this, link = std::pair(from, to)] { network_.admit(link.first, link.second); });
+    }
+  }
+}
+
+void SimCluster::keep_stale_address(const BrokerHost& broker, const Machine& controller, std::int64_t length_ms) {
+  const Host from = broker.host();
+  const auto to = static_cast<Host>(controller.id());
+  network_.misdirect(from, to);
+  plan(length_ms, [this, from, to] { network_.redirect(from, to); });
 }
 
 Machine* SimCluster::active_controller() const {

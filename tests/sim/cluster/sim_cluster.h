@@ -77,8 +77,14 @@ class SimCluster {
   // Builds the port of a client on this host. It needs add_process(), too.
   std::unique_ptr<SimPort> make_client_port(Host host);
   std::vector<Host> controller_hosts() const;
-  // Whether one of `brokers_` is on this host, and its port has been open all the time from `at_ns` on.
-  bool broker_has_accepted_since(Host host, std::int64_t at_ns) const;
+  // Whether one of `brokers_` runs as this incarnation, and its port has never looked like that of a dead process.
+  bool broker_has_looked_alive(const core::BrokerIncarnation& broker) const;
+  // Cuts or heals all links between this host and the controllers and brokers.
+  void set_plugged(Host host, bool is_plugged);
+  // A firewall resets the connections between a broker and the controllers, and refuses new ones for this time.
+  void reset_and_refuse(const BrokerHost& broker, std::int64_t length_ms);
+  // For this time, the broker's new connections to the controller go to an address that does not answer.
+  void keep_stale_address(const BrokerHost& broker, const Machine& controller, std::int64_t length_ms);
 
   // From now on, the process runs whenever it is due. The pointer must stay at its place, but may be null at times.
   // Processes that are due at the same time run in the order in which they were added.

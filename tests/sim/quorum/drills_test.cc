@@ -50,6 +50,25 @@ TEST(QuorumDrill, FiveHundredKilledLeadersAreReplacedInTime) {
   RecordProperty("p99_ms", static_cast<int>(percentile_99(took_ms)));
 }
 
+// Brokers may still have the old address of a voter that has just restarted, so it should not become the leader.
+TEST(QuorumDrill, AStoppingLeaderProposesTheVoterThatHasRunLongest) {
+  for (const std::uint64_t seed : Seeds::up_to(20)) {
+    QuorumWorld quorum(three_or_five(seed));
+    quorum.wait_until_healthy();
+    std::vector<Machine*> others = quorum.all_but(quorum.leader());
+    std::ranges::rotate(others, others.begin() + quorum.pick(0, std::ssize(others) - 1));
+    for (Machine* each : others) {
+      quorum.restart(*each);
+      quorum.keep_leader(1500);
+      quorum.wait_until_healthy();
+    }
+    const core::NodeView lost = view_of(quorum.leader());
+    quorum.leader().stop();
+    quorum.wait_for_successor(lost);
+    EXPECT_EQ(quorum.leader().id(), others.front()->id());
+  }
+}
+
 // These pauses test the fetch timeout. silence_test.cc has the pauses with fast failover.
 TEST(QuorumDrill, PausedLeadersAreReplacedInTime) {  // cases.md row 73
   std::vector<std::int64_t> took_ms;

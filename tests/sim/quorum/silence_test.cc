@@ -70,6 +70,18 @@ TEST(SilentLeader, IsReplacedInHalfASecond) {
   }
 }
 
+TEST(SilentLeader, AKilledOneIsReplacedInATenthOfASecond) {
+  for (const std::uint64_t seed : Seeds::scaled(30)) {
+    QuorumWorld quorum(all_watch(seed));
+    settle(quorum, 2200);
+    quorum.pause_writes(1000);  // a process that dies with unread input resets that connection
+    quorum.keep_leader(quorum.pick(100, 600));
+    const core::NodeView lost = view_of(quorum.leader());
+    quorum.crash(quorum.leader());
+    EXPECT_LE(quorum.wait_for_successor(lost), 120);
+  }
+}
+
 TEST(SilentLeader, HalfAnHourOfDisturbancesCausesNoElection) {
   for (const std::uint64_t seed : Seeds::scaled(10)) {
     QuorumWorld quorum(all_watch(seed));

@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::uint32_t net = 10u << 24;
 constexpr std::uint32_t loopback = 127u << 24 | 1;
+constexpr std::int64_t keepalive_interval_ns = 1'000'000'000;
 
 }  // namespace
 
@@ -52,7 +53,38 @@ void SimNetwork::notify(SimSocket& socket, std::int64_t at_ns) {
 
 // --- faults
 
-void SimNetwork::cut(Host from, Host to) { ++cuts_[{from, to}]; }
+bool SimNetwork::is_cut_off(const SimSocket& socket) const {
+  return is_cut(socket.name.host, socket.peer_name.host) || is_cut(socket.peer_name.host, socket.name.host);
+}
+
+void SimNetwork::cut(Host from, Host to) {
+  if (++cuts_[{from, to}] > 1) return;
+  for (const auto& weak : connections_) {
+    const SocketPtr socket = weak.lock();
+    if (socket == nullptr || socket->keepalive_tries == 0 || socket->timeout_ns != SimSocket::never) continue;
+    if (!is_cut_off(*socket)) continue;
+    const auto until_next_ns = static_cast<std::int64_t>(prng_.below(keepalive_interval_ns));
+    socket->timeout_ns = clock_.now_ns() + until_next_ns + socket->keepalive_tries * keepalive_interval_ns;
+    notify(*socket, socket->timeout_ns);
+  }
+}
+
+void SimNetwork::forget_connections(Host host) {
+  for (const auto& weak : connections_) {
+    const SocketPtr socket = weak.lock();
+    if (socket == nullptr || socket->name.host != host || socket->peer == nullptr) continue;
+    std::erase_if(socket->peer->inbound, [](const auto& segment) { return segment.arrives_ns == SimSocket::never; });
+    socket->peer->peer = nullptr;
+    socket->peer = nullptr;
+  }
+}
+
+void SimNetwork::close_unaccepted(Host host) {
+  for (const auto& [name, listeners] : listeners_) {
+    if (name.host != host) continue;
+    for (auto& [at_ns, waiting] : std::exchange(listeners.front()->backlog, {})) close(waiting);
+  }
+}
 
 void SimNetwork::heal(Host from, Host to) {
   const auto cut = cuts_.find({from, to});
@@ -61,6 +93,12 @@ void SimNetwork::heal(Host from, Host to) {
   forget_closed();
   for (const auto& weak : connections_) {
     const SocketPtr socket = weak.lock();
+    // The last keepalive leaves one interval before the timeout. A peer that has forgotten the connection resets it.
+    if (socket->timeout_ns != SimSocket::never && clock_.now_ns() < socket->timeout_ns - keepalive_interval_ns &&
+        !is_cut_off(*socket)) {
+      socket->timeout_ns = SimSocket::never;
+      if (socket->peer == nullptr && socket->inbound.empty()) send_reset(*socket);
+    }
     if (socket->name.host != to || socket->peer_name.host != from) continue;
     const std::int64_t at_ns = clock_.now_ns() + latency_ns();
     for (auto& segment : socket->inbound) {
@@ -148,10 +186,13 @@ int SimNetwork::listen(const SocketPtr& socket, const sockaddr* address, int bac
 
 SimNetwork::Connect SimNetwork::connect(const SocketPtr& socket, SocketName to) {
   const Host from = socket->name.host;
-  if (is_cut(from, to.host) || is_cut(to.host, from)) return Connect::waits;
+  if (is_cut(from, to.host) || is_cut(to.host, from) || misdirected_.contains({from, to.host})) return Connect::waits;
   const auto found = listeners_.find(to);
   if (found == listeners_.end() || refusals_.contains({from, to.host})) return Connect::refused;
   SimSocket& listener = *found->second[prng_.below(found->second.size())];
+  // The port of a model broker never accepts, so the connections that have ended must not fill its backlog.
+  if (listener.backlog.size() >= listener.backlog_limit && listener.waiting.empty())
+    std::erase_if(listener.backlog, [](const auto& entry) { return entry.second->peer == nullptr; });
   if (listener.backlog.size() >= listener.backlog_limit) return Connect::waits;
   socket->name.port = free_port(from);
   socket->peer_name = to;
@@ -180,7 +221,7 @@ SocketPtr SimNetwork::accept(SimSocket& listener, SocketUser& user) {
 }
 
 std::int64_t SimNetwork::next_input_ns(const SimSocket& socket) const {
-  std::int64_t at_ns = socket.reset_ns;
+  std::int64_t at_ns = std::min(socket.reset_ns, socket.timeout_ns);
   if (!socket.inbound.empty()) at_ns = std::min(at_ns, socket.inbound.front().arrives_ns);
   if (!socket.backlog.empty()) at_ns = std::min(at_ns, socket.backlog.front().first);
   return at_ns;
@@ -190,7 +231,8 @@ std::int32_t SimNetwork::recv(SimSocket& socket, MutableBytes into) {
   if (socket.read_shut) return 0;
   if (!socket.connected) return -ENOTCONN;
   if (socket.inbound.empty() || socket.inbound.front().arrives_ns > clock_.now_ns()) {
-    return socket.reset_ns <= clock_.now_ns() ? -ECONNRESET : -EAGAIN;
+    if (std::min(socket.reset_ns, socket.timeout_ns) > clock_.now_ns()) return -EAGAIN;
+    return socket.reset_ns <= socket.timeout_ns ? -ECONNRESET : -ETIMEDOUT;
   }
   auto& segment = socket.inbound.front();
   if (segment.bytes.empty()) return 0;  // the end of the stream stays in the queue for later reads

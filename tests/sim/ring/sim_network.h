@@ -1,6 +1,7 @@
 // The network between simulated ports, with TCP as programs see it. Data arrives in order, after a random delay, and in
 // pieces that differ from those that were sent. If one direction is cut, its data waits until the direction is healed,
-// because TCP does not lose data. Connections can be reset. Host h has the address 10.0.0.h.
+// because TCP does not lose data. A connection ends with FIN, with a reset, or, if it has keepalives, after silence.
+// Host h has the address 10.0.0.h.
 // Owner: one simulation. Must outlive its ports.
 #pragma once
 
@@ -55,6 +56,8 @@ struct SimSocket {
   bool write_shut = false;
   std::int64_t reset_ns = never;  // when a reset arrives; reads then return the remaining data, and after it ECONNRESET
   bool reset_held = false;        // a reset waits because the direction is cut
+  int keepalive_tries = 0;        // 0: no keepalives
+  std::int64_t timeout_ns = never;  // from then on, reads return ETIMEDOUT, because the keepalives got no answer
   std::shared_ptr<SimSocket> peer;
   std::deque<Segment> inbound;
   std::size_t unread_bytes = 0;  // number of bytes in `inbound`
@@ -85,6 +88,13 @@ class SimNetwork {
   // Resets all connections between two hosts immediately. Data in flight is lost, except that its first bytes may still
   // arrive.
   void reset(Host a, Host b);
+  // Lets new connections from `from` to `to` go unanswered, as if `from` had an outdated address of `to`.
+  void misdirect(Host from, Host to) { misdirected_.insert({from, to}); }
+  void redirect(Host from, Host to) { misdirected_.extract({from, to}); }
+  // The host forgets its connections without a word, as after a loss of power. Cut it off first.
+  void forget_connections(Host host);
+  // Closes the connections that wait in the backlogs of this host with FIN, as a server closes idle ones.
+  void close_unaccepted(Host host);
   // The number of connections that are closed at the other end, but still open at this host.
   std::size_t count_half_closed(Host host) const;
   std::uint64_t cut_messages = 0;   // messages of which only the beginning arrived before a reset
@@ -114,6 +124,7 @@ class SimNetwork {
   void deliver_beginning(SimSocket& socket);
   void reset_at(SimSocket& socket, std::int64_t at_ns);
   void send_reset(SimSocket& to);
+  bool is_cut_off(const SimSocket& socket) const;
   void notify(SimSocket& socket, std::int64_t at_ns);
   std::uint16_t free_port(Host host);
   void forget_closed();
@@ -124,6 +135,7 @@ class SimNetwork {
   std::vector<std::weak_ptr<SimSocket>> connections_;  // in order of creation
   std::map<std::pair<Host, Host>, int> cuts_;          // the number of active cuts of each direction
   std::multiset<std::pair<Host, Host>> refusals_;
+  std::multiset<std::pair<Host, Host>> misdirected_;
   std::uint16_t last_port_ = 40000;
 };
 

@@ -70,6 +70,7 @@ class SimPort final : public ring::Port, private SocketUser {
   Fd make_listener(const sockaddr* address, socklen_t length, int backlog) override;
   int local_address(Fd, sockaddr_storage& out) override;
   int peer_address(Fd, sockaddr_storage& out) override;
+  void keep_alive(Fd, int tries) override;
   void accept_multishot(Operation&, Fd listener) override;
   void connect(Operation&, Fd, const sockaddr* address, socklen_t length) override;
   void recv_multishot(Operation&, Fd) override;

@@ -70,6 +70,11 @@ int SimPort::peer_address(Fd fd, sockaddr_storage& out) {
   return 0;
 }
 
+void SimPort::keep_alive(Fd fd, int tries) {
+  const DescriptionPtr found = description_of(fd);
+  if (found != nullptr && found->socket != nullptr) found->socket->keepalive_tries = tries;
+}
+
 Fd SimPort::take_over(SimPort& from, Fd fd) {
   DescriptionPtr moved = from.description_of(fd);
   from.descriptors_.erase(fd);

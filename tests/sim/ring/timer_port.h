@@ -37,6 +37,7 @@ class TimerPort : public ring::Port {
   Fd make_listener(const sockaddr*, socklen_t, int) override { return unsupported(); }
   int local_address(Fd, sockaddr_storage&) override { return unsupported(); }
   int peer_address(Fd, sockaddr_storage&) override { return unsupported(); }
+  void keep_alive(Fd, int) override { unsupported(); }
   void accept_multishot(Operation&, Fd) override { unsupported(); }
   void connect(Operation&, Fd, const sockaddr*, socklen_t) override { unsupported(); }
   void recv_multishot(Operation&, Fd) override { unsupported(); }

@@ -31,7 +31,8 @@ constexpr Key keys[] = {
 };
 
 constexpr Key own_keys[] = {
-    {"hayward.broker.crash.detection", Type::text, "refused", "[off, refused, disconnected]", Use::honoured},
+    {"hayward.broker.crash.detection", Type::text, "refused", "[off, refused, disconnected, silent, observe]",
+     Use::honoured},
     {"hayward.http.events", Type::text, "auto", "[auto, all]", Use::honoured},
     {"hayward.http.listener", Type::text, "", "", Use::honoured},
     {"hayward.http.topics", Type::text, "auto", "[auto, all, off]", Use::honoured},

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "engine/core/control/configs/switches.h"
 #include "tools/server/config/authorizer_config.h"
 #include "tools/server/config/jmx_exporter.h"
 #include "tools/server/config/key_checks.h"
@@ -91,9 +92,8 @@ void read_controller(Settings& s, core::NodeConfig& node) {
   s.integer("leader.imbalance.check.interval.seconds", node.leader_imbalance_check_interval_s);
   node.leader_imbalance_check_interval_s = std::min(node.leader_imbalance_check_interval_s, century_ms / 1000);
   node.snapshot_interval_ms = std::min(node.snapshot_interval_ms, century_ms);
-  const std::string detection = s.text("hayward.broker.crash.detection");
-  if (detection == "off") node.crash_detection = core::CrashDetection::off;
-  if (detection == "disconnected") node.crash_detection = core::CrashDetection::disconnected;
+  node.crash_detection =
+      core::parse_crash_detection(s.text("hayward.broker.crash.detection")).value_or(node.crash_detection);
   node.spread_leaders = s.boolean("hayward.leader.election.spread");
   node.delete_topic_enable = s.boolean("delete.topic.enable");
   node.auto_leader_rebalance_enable = s.boolean("auto.leader.rebalance.enable");

@@ -36,6 +36,8 @@ std::string why_not_ready(const Status& status) {
   }
   if (report.applied < report.high_watermark || report.unapplied_records > 0)
     return "committed records are still being applied";
+  if (report.awaits_leader_call)
+    return "the leader has not reached this node yet; a name server may still give out its old address";
   return "";
 }
 

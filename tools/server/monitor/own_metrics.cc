@@ -87,6 +87,28 @@ void add_brokers(const core::Report& report, MetricsText& text) {
   }
 }
 
+void add_watch(const core::Report& report, MetricsText& text) {
+  text.gauge("hayward_watched_brokers",
+             "Brokers to which this voter has a line, so that it notices their crash at once", report.watched_brokers);
+  text.gauge("hayward_unwatched_brokers", "Unfenced brokers without a line; only on the active controller",
+             report.unwatched_brokers);
+  text.gauge("hayward_stalled_brokers",
+             "Brokers that send heartbeats, but have not applied new metadata for a session; only on the active "
+             "controller",
+             report.stalled_brokers);
+  const auto add_observed = [&](std::string_view name, std::string_view help, auto value_of) {
+    text.family(name, "counter", help);
+    text.sample(value_of(report.observed_closed), label("evidence", "closed"));
+    text.sample(value_of(report.observed_silent), label("evidence", "silent"));
+  };
+  add_observed("hayward_observed_fences_total", "Early fences that the mode observe has only logged",
+               [](const core::ObservedCounts& counts) { return counts.fences; });
+  add_observed("hayward_observed_mistakes_total", "Observed fences after which the same process came back",
+               [](const core::ObservedCounts& counts) { return counts.mistakes; });
+  add_observed("hayward_observed_saved_seconds_total", "Time from the observed fences until the end of the leases",
+               [](const core::ObservedCounts& counts) { return static_cast<double>(counts.saved_ns) / 1e9; });
+}
+
 void add_quorum(const Status& status, MetricsText& text) {
   const core::Report& report = *status.report;
   text.family("hayward_leader_changes_total", "counter", "Changes of the quorum's leader that this node has seen");
@@ -153,8 +175,7 @@ void add_own_metrics(const Status& status, MetricsText& text) {
   text.gauge("hayward_longest_step_cpu_seconds", "CPU time of the controller's longest step since the start",
              static_cast<double>(std::uint64_t{status.controller.longest_step_cpu_ns}) / 1e9);
   add_brokers(report, text);
-  text.gauge("hayward_watched_brokers", "Brokers with a port that the active controller can probe after a crash",
-             std::uint64_t{status.controller.watched_brokers});
+  add_watch(report, text);
   add_quorum(status, text);
   add_moves_and_rules(report, text);
   text.gauge(

@@ -20,8 +20,13 @@ namespace {
 
 // The lock, the flush mark, two segments with their indexes, snapshots, small files and their directory.
 constexpr int descriptors_of_log = 20 + log::max_files_for_replicas;
-// Other controllers, probes of brokers, name servers, identity providers, key stores, systemd, and events for threads.
-constexpr int descriptors_of_services = 76;
+// Other controllers, name servers, identity providers, key stores, systemd, and events for threads.
+constexpr int descriptors_of_services = 60;
+// A broker needs its own connections more than the controller needs a line to it. So a low limit allows only the fewest
+// lines, and a higher one gives them a share of the rest.
+constexpr int fewest_lines = 16;
+constexpr int low_limit = 1024;
+constexpr int descriptors_per_line = 8;
 constexpr int descriptors_of_shard = 4;  // with its thread for handshakes
 constexpr int descriptors_of_listener = 1 + ring::max_accepts_at_once;
 constexpr int fewest_clients = 32;
@@ -34,10 +39,11 @@ int open_descriptors() {
 
 }  // namespace
 
-std::int32_t max_client_connections(const config::ServerConfig& config, const net::LogLine& log_line) {
+SocketBudget socket_budget(const config::ServerConfig& config, const net::LogLine& log_line) {
   const std::int32_t limit = descriptor_limit();
   const auto http = read_http_settings(config.node.static_configs);
-  const int reserved = open_descriptors() + descriptors_of_log + descriptors_of_services +
+  const int lines = fewest_lines + std::max(limit - low_limit, 0) / descriptors_per_line;
+  const int reserved = open_descriptors() + descriptors_of_log + descriptors_of_services + lines +
                        descriptors_of_shard * shard_count(config.shards) +
                        descriptors_of_listener * static_cast<int>(config.net.listeners.size()) +
                        static_cast<int>(net::Admission::max_waiting) +
@@ -49,7 +55,7 @@ std::int32_t max_client_connections(const config::ServerConfig& config, const ne
     log_line(core::LogLevel::warn,
              subject + "is too low to keep enough of them for the log; raise it to 1024 or more (ulimit -n)");
   }
-  return clients;
+  return {clients, static_cast<std::size_t>(lines)};
 }
 
 void limit_request_memory(const config::ServerConfig& config, net::ServerConfig& server, const net::LogLine& log_line) {

@@ -3,6 +3,7 @@
 // Owner: the server. Runs at start-up.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "net/inbound/server.h"
@@ -10,8 +11,12 @@
 
 namespace hayward::tools {
 
-// Returns how many clients the limit of open files allows, on all listeners together.
-std::int32_t max_client_connections(const config::ServerConfig& config, const net::LogLine& log_line);
+// What the limit of open files allows.
+struct SocketBudget {
+  std::int32_t clients;  // on all listeners together
+  std::size_t lines;     // to brokers
+};
+SocketBudget socket_budget(const config::ServerConfig& config, const net::LogLine& log_line);
 
 // Lowers the memory for unfinished requests in `server` to queued.max.request.bytes, and to an eighth of the memory of
 // the cgroup. The largest request always fits.

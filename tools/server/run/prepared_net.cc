@@ -35,7 +35,9 @@ std::expected<PreparedNet, std::string> prepare_net(const config::ServerConfig& 
                                                     std::shared_ptr<const net::sasl::LoginStore> logins,
                                                     key_store::Certificates::Log log) {
   PreparedNet prepared;
-  prepared.most_clients = max_client_connections(config, log);
+  const SocketBudget sockets = socket_budget(config, log);
+  prepared.most_clients = sockets.clients;
+  prepared.most_lines = sockets.lines;
   prepared.listeners = listener_specs(config.net);
   prepared.server = net_config(config.net);
   prepared.server.handshake_helpers = shard_count(config.shards) - 1u;

@@ -10,6 +10,7 @@
 #include "engine/core/authorizer/address_text.h"
 #include "engine/core/control/configs/alter_client_quotas.h"
 #include "engine/core/control/configs/broker_configs.h"
+#include "engine/core/control/configs/switches.h"
 #include "engine/core/control/configs/topic_configs.h"
 #include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/image/configs.h"
@@ -104,6 +105,9 @@ bool is_mark(std::string_view name) {
 std::string reason_for_broker_config(const records::ConfigRecord& record, const ConfigScope& scope) {
   if (const auto fault = core::check_topic_rule(record.resource_name, record.name, *record.value))
     return printable(*fault) + ". Correct it or delete it (docs/operating/topics.md)";
+  if (const auto fault = core::check_switch(record.resource_name, record.name, *record.value))
+    return printable(*fault) + ". Correct it or delete it; until then, the value of server.properties holds";
+  if (core::is_switch(record.name)) return "";
   if (record.resource_name.empty() && (core::is_topic_rule(record.name) || is_mark(record.name))) return "";
   if (!record.resource_name.empty() && record.resource_name != scope.node_id) return "";
   const bool prefixed = record.name.starts_with("listener.name.");

@@ -223,7 +223,7 @@ class Controller {
                  .shards = shards_,
                  .shard_metrics = monitor_ ? monitor_->shard_metrics.data() : nullptr,
                  .controller_metrics = monitor_ ? &monitor_->controller_metrics : nullptr,
-                 .crash_detection = node_config_.crash_detection};
+                 .max_lines = prepared_.most_lines};
     driver_ =
         std::make_unique<driver::Driver>(*port_, settings_, log_->state().end, std::move(controller), write_line());
     return exit_ok;

@@ -12,11 +12,13 @@ namespace hayward::core {
 void BrokerStates::activate(const Cluster& cluster, Epoch controller_epoch, MonoTime now, Effects& out,
                             std::int64_t unknown_for_ns) {
   controller_epoch_ = controller_epoch;
+  activated_at_ = now;
+  first_heartbeat_at_ = mono_never;
   states_.clear();
   out.push_back(ResetLeases{controller_epoch, unknown_for_ns});
   for (const auto& [id, registration] : cluster.brokers()) {
     if (registration.fenced) continue;
-    states_[id] = {.epoch = registration.epoch, .leased = true, .last_contact = now};
+    states_[id] = {.epoch = registration.epoch, .leased = true, .last_contact = now, .is_awaited = true};
     out.push_back(GrantLease{{id, registration.epoch}, no_offset, now});
   }
 }
@@ -41,6 +43,12 @@ Offset BrokerStates::lowest_active_offset(const Cluster& cluster) const {
   return lowest;
 }
 
+void BrokerStates::note_heartbeat(BrokerState& state, MonoTime arrival) {
+  state.last_contact = std::max(state.last_contact, arrival);
+  state.is_awaited = false;
+  first_heartbeat_at_ = std::min(first_heartbeat_at_, arrival);
+}
+
 void BrokerStates::apply(const BrokerStateUpdate& update, Effects& out) {
   BrokerState& state = states_[update.broker.id];
   if (state.epoch != update.broker.epoch) state = {.epoch = update.broker.epoch};
@@ -63,7 +71,7 @@ void BrokerStates::apply(const BrokerStateUpdate& update, Effects& out) {
   }
   state.metadata_offset = std::max(state.metadata_offset, update.metadata_offset);
   state.shutdown_offset = update.shutdown_offset;
-  state.last_contact = std::max(state.last_contact, update.arrival);
+  note_heartbeat(state, update.arrival);
   if (update.lease == LeaseChange::end) state.may_stop = true;
   if (update.lease == LeaseChange::end && state.leased) {
     state.leased = false;
@@ -74,10 +82,11 @@ void BrokerStates::apply(const BrokerStateUpdate& update, Effects& out) {
   }
 }
 
-void BrokerStates::note_early_fence(NodeId broker, MonoTime now, bool replaceable) {
+void BrokerStates::note_early_fence(NodeId broker, MonoTime now, bool replaceable, bool fell_silent) {
   BrokerState& state = states_.at(broker);
   state.fenced_early_at = now;
   state.replaceable = replaceable;
+  state.fell_silent = fell_silent;
   state.shutdown_offset = no_offset;  // fencing ends a controlled shutdown
   ++early_fences_;
 }
@@ -102,7 +111,7 @@ void BrokerStates::note_contacts(const BrokerContacts& contacts) {
     if (found == states_.end() || found->second.epoch != contact.broker.epoch || !found->second.leased) continue;
     BrokerState& state = found->second;
     state.metadata_offset = std::max(state.metadata_offset, contact.metadata_offset);
-    state.last_contact = std::max(state.last_contact, contact.last_contact);
+    note_heartbeat(state, contact.last_contact);
   }
 }
 

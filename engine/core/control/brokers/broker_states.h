@@ -29,9 +29,11 @@ struct BrokerState {
   bool leased = false;
   bool may_stop = false;    // the controller has allowed the broker to stop
   MonoTime last_contact{};  // when the last heartbeat arrived
+  bool is_awaited = false;  // no heartbeat has arrived since this controller became active
   std::uint64_t ignored_heartbeats = 0;
   // When the broker was fenced on evidence of a crash. Only a heartbeat that arrives later shows that it lives.
   MonoTime fenced_early_at = mono_never;
+  bool fell_silent = false;        // the evidence was that its machine does not answer
   bool replaceable = false;        // a new process with the same log directories need not wait for the lease
   bool fenced_by_mistake = false;  // it came back after an early fence, so only the lease may fence it again
 
@@ -86,12 +88,19 @@ class BrokerStates {
   std::vector<BrokerIncarnation> take_expired(const LeasesExpired& expired);
 
   // The broker, which has a lease, is being fenced on evidence of a crash.
-  void note_early_fence(NodeId broker, MonoTime now, bool replaceable);
+  void note_early_fence(NodeId broker, MonoTime now, bool replaceable, bool fell_silent);
   // Both count from the start of this process.
   std::uint64_t early_fences() const { return early_fences_; }
   std::uint64_t mistaken_fences() const { return mistaken_fences_; }
+  // When this node became active, and when the first heartbeat of any broker arrived after that (or mono_never).
+  MonoTime activated_at() const { return activated_at_; }
+  MonoTime first_heartbeat_at() const { return first_heartbeat_at_; }
 
  private:
+  void note_heartbeat(BrokerState& state, MonoTime arrival);
+
+  MonoTime activated_at_{};
+  MonoTime first_heartbeat_at_ = mono_never;
   std::uint64_t early_fences_ = 0;
   std::uint64_t mistaken_fences_ = 0;
   Epoch controller_epoch_{-1};

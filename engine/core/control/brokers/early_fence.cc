@@ -9,28 +9,42 @@
 #include "engine/core/image/image.h"
 
 namespace hayward::core {
-namespace {
 
-// Why the broker must stay in the ISR of this replicated partition; null if it need not.
-const char* obstacle_in(const Partition& partition, NodeId broker, bool unclean, const Eligibility& eligibility) {
-  if (!partition.in_isr(broker)) return nullptr;
+std::optional<EarlyFence> CrashSuspect::obstacle_in(const Partition& partition, bool unclean,
+                                                    const Eligibility& eligibility, const IsWitness& is_witness) {
+  const NodeId broker = evidence_.broker.id;
+  if (!partition.in_isr(broker)) return std::nullopt;
   if (unclean && partition.isr().size() < partition.replicas().size())
-    return " allows unclean elections and has a replica that is not in sync";
-  const auto can_take_over = [&](NodeId other) { return other != broker && eligibility.may_lead(partition, other); };
-  if (partition.has_leader() && std::ranges::none_of(partition.isr(), can_take_over)) return " would have no leader";
-  return nullptr;
+    return EarlyFence{.obstacle = " allows unclean elections and has a replica that is not in sync"};
+  if (!partition.has_leader()) return std::nullopt;
+  bool has_successor = false;
+  for (const NodeId other : partition.isr()) {
+    if (other == broker || !eligibility.may_lead(partition, other)) continue;
+    has_successor = true;
+    const auto [known, is_new] = witnesses_.try_emplace(other);
+    if (is_new) known->second = is_witness(other);
+    if (known->second) return std::nullopt;
+  }
+  if (!has_successor) return EarlyFence{.obstacle = " would have no leader"};
+  return EarlyFence{.obstacle = " would have no leader that has been heard since", .lacks_witness = true};
 }
 
-}  // namespace
-
-bool CrashSuspect::is_outdated(const Cluster& cluster, const BrokerState& state) const {
-  const BrokerRegistration* broker = cluster.broker(evidence_.broker.id);
-  if (broker == nullptr || broker->epoch != evidence_.broker.epoch || broker->fenced) return true;
-  return !state.leased || state.fenced_early() || state.last_contact > evidence_.closed_at;
+// A witness can fail during a long walk. A broker without replicated partitions needs any witness, unless it is alone.
+bool CrashSuspect::has_witnesses(const Cluster& cluster, const IsWitness& is_witness, WalkBudget& budget) const {
+  if (!witnesses_.empty())
+    return std::ranges::all_of(witnesses_, [&](const auto& known) { return !known.second || is_witness(known.first); });
+  bool is_alone = true;
+  for (const auto& [id, other] : cluster.brokers()) {
+    if (id == evidence_.broker.id || other.fenced) continue;
+    if (is_witness(id)) return true;
+    budget.charge(1);
+    is_alone = false;
+  }
+  return is_alone;
 }
 
 std::optional<EarlyFence> CrashSuspect::decide(const HandlerContext& context, const BrokerState& state,
-                                               WalkBudget& budget) {
+                                               const IsWitness& is_witness, WalkBudget& budget) {
   if (state.fenced_by_mistake) return EarlyFence{.obstacle = "this process was fenced by mistake before"};
   // If another broker has left since the last step, it may have been the successor in a partition that was read.
   const std::uint64_t broker_changes = context.image.cluster().broker_changes();
@@ -53,11 +67,15 @@ std::optional<EarlyFence> CrashSuspect::decide(const HandlerContext& context, co
       unclean = configs.unclean_election_enabled(&context.image.configs().of(ConfigResourceType::topic, topic->name));
     }
     if (unclean) allows_unclean_elections_ = true;
-    if (const char* obstacle = obstacle_in(partition, evidence_.broker.id, unclean, eligibility))
-      return EarlyFence{.obstacle = topic->name + "-" + std::to_string(partition.index.value) + obstacle};
+    if (std::optional<EarlyFence> found = obstacle_in(partition, unclean, eligibility, is_witness)) {
+      found->obstacle.insert(0, topic->name + "-" + std::to_string(partition.index.value));
+      return found;
+    }
   }
+  if (!has_witnesses(context.image.cluster(), is_witness, budget))
+    return EarlyFence{.obstacle = "the other brokers have not been heard since", .lacks_witness = true};
   // With unclean elections, the new process would be an outdated replica that can be elected.
-  return EarlyFence{.replaceable = evidence_.refusing_port != 0 && !allows_unclean_elections_};
+  return EarlyFence{.replaceable = evidence_.kind == CrashEvidence::Kind::closed && !allows_unclean_elections_};
 }
 
 }  // namespace hayward::core

@@ -8,6 +8,7 @@
 
 #include "engine/core/control/configs/broker_configs.h"
 #include "engine/core/control/configs/resource_checks.h"
+#include "engine/core/control/configs/switches.h"
 #include "engine/core/control/configs/topic_configs.h"
 #include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/image/image.h"
@@ -116,6 +117,7 @@ bool is_sublist(std::string_view wanted, const std::string* present) {
 std::optional<ApiError> check_broker_change(const HandlerContext& context, const ConfigResource& resource,
                                             std::string_view key, const NewValue& value, const std::string* present) {
   if (auto error = value ? check_topic_rule(resource.name, key, *value) : std::nullopt) return invalid_config(*error);
+  if (auto error = value ? check_switch(resource.name, key, *value) : std::nullopt) return invalid_config(*error);
   const Features& features = context.image.features();
   if (key == min_insync_replicas && features.elr_enabled()) {
     if (!resource.name.empty()) {

@@ -2,6 +2,7 @@
 #include "engine/core/control/configs/secret_configs.h"
 
 #include "engine/core/control/configs/broker_configs.h"
+#include "engine/core/control/configs/switches.h"
 #include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/image/configs.h"
 
@@ -10,7 +11,7 @@ namespace hayward::core {
 bool is_secret_config(std::int8_t resource_type, std::string_view key) {
   if (!is_supported_config(resource_type, key)) return true;
   if (static_cast<ConfigResourceType>(resource_type) != ConfigResourceType::broker) return false;
-  if (is_topic_rule(key)) return false;
+  if (is_topic_rule(key) || is_switch(key)) return false;
   return is_sensitive(broker_config_type(key)) || key.ends_with(".url");
 }
 

@@ -6,6 +6,7 @@
 #include "engine/core/control/partitions/draining_brokers.h"
 #include "engine/core/control/partitions/marked_brokers.h"
 #include "engine/core/image/image.h"
+#include "schemas/runtime/assert.h"
 
 namespace hayward::core {
 namespace {

@@ -109,6 +109,9 @@ EnvelopeResponse error_response(const EnvelopeRequest&, ErrorCode error, Arena&)
 HaywardStatusResponse error_response(const HaywardStatusRequest&, ErrorCode error, Arena&) {
   return top_level_error<HaywardStatusResponse>(error);
 }
+HaywardBrokerAddressesResponse error_response(const HaywardBrokerAddressesRequest&, ErrorCode error, Arena&) {
+  return top_level_error<HaywardBrokerAddressesResponse>(error);
+}
 HaywardTransferResponse error_response(const HaywardTransferRequest&, ErrorCode error, Arena&) {
   return top_level_error<HaywardTransferResponse>(error);
 }

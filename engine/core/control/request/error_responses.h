@@ -60,6 +60,8 @@
 #include "schemas/messages/envelope_response.h"
 #include "schemas/messages/expire_delegation_token_request.h"
 #include "schemas/messages/expire_delegation_token_response.h"
+#include "schemas/messages/hayward_broker_addresses_request.h"
+#include "schemas/messages/hayward_broker_addresses_response.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/hayward_status_response.h"
 #include "schemas/messages/hayward_transfer_request.h"
@@ -123,6 +125,8 @@ messages::EndQuorumEpochResponse error_response(const messages::EndQuorumEpochRe
 messages::EnvelopeResponse error_response(const messages::EnvelopeRequest&, ErrorCode, Arena&);
 messages::ExpireDelegationTokenResponse error_response(const messages::ExpireDelegationTokenRequest&, ErrorCode,
                                                        Arena&);
+messages::HaywardBrokerAddressesResponse error_response(const messages::HaywardBrokerAddressesRequest&, ErrorCode,
+                                                        Arena&);
 messages::HaywardStatusResponse error_response(const messages::HaywardStatusRequest&, ErrorCode, Arena&);
 messages::HaywardTransferResponse error_response(const messages::HaywardTransferRequest&, ErrorCode, Arena&);
 messages::IncrementalAlterConfigsResponse error_response(const messages::IncrementalAlterConfigsRequest&, ErrorCode,

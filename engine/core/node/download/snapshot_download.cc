@@ -102,6 +102,7 @@ void install(NodeState& node, Effects& out) {
   node.image.take(std::move(download.image()));
   node.image.advance(Offset{id.end.value - 1});
   refresh_authorizer(node, out);
+  node.brokers.watch.follow_all(node.brokers.watch.mode(), out);
   node.image_end = id.end;
   node.last_append_wall_ms = download.last_contained_wall_ms();
   node.raft.committed = std::max(node.raft.committed, id.end);

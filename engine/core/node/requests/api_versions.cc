@@ -6,6 +6,7 @@
 
 #include "engine/core/metadata_version.h"
 #include "engine/core/node/requests/served_apis.h"
+#include "schemas/messages/hayward_broker_addresses_request.h"
 
 namespace hayward::core {
 namespace {
@@ -70,8 +71,11 @@ ApiVersionsResponse api_versions(const FeatureView& features, std::int16_t versi
     response.error_code = ErrorCode::invalid_request;
     return response;
   }
+  // A standby must not send its request for the addresses of brokers to a leader that would close the connection.
+  const bool is_hayward = request.client_software_name == "hayward";
   for (const ServedApi& api : served_apis()) {
-    if (api.advertised) add_api(api, arena, response);
+    if (api.advertised || (is_hayward && api.key == messages::HaywardBrokerAddressesRequest::api_key))
+      add_api(api, arena, response);
   }
   for (const FeatureInfo& info : known_features()) {
     add_supported(supported_feature(info.name, features.unstable), version, arena, response);

@@ -68,6 +68,8 @@ FetchResponse::PartitionData partition_response(const RaftState& raft, const Fet
 }
 
 void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::FetchOutcome& outcome, Effects& out) {
+  if (node.stop.holds_fetches && node.raft.voters.last().find(call.replica.id) == nullptr)
+    return node.waiting.fetches.add(call, mono_never);
   FetchResponse response;
   const bool sends_on = must_send_to_leader(node, call);
   if (must_send_away(node.raft, call.replica.id) || (sends_on && outcome.error == ErrorCode::unknown_leader_epoch)) {

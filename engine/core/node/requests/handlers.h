@@ -23,6 +23,7 @@ Outcome handle_broker_registration(HandlerCall& call);
 Outcome handle_broker_heartbeat(HandlerCall& call);
 Outcome handle_unregister_broker(HandlerCall& call);
 Outcome handle_describe_cluster(HandlerCall& call);
+Outcome handle_broker_addresses(HandlerCall& call);
 
 // handlers_topics.cc: topics, configs and quotas
 Outcome handle_create_topics(HandlerCall& call);

@@ -3,6 +3,7 @@
 #include "engine/core/control/brokers/describe_cluster.h"
 #include "engine/core/control/brokers/register_broker.h"
 #include "engine/core/control/brokers/unregister_broker.h"
+#include "engine/core/node/brokers/broker_addresses.h"
 #include "engine/core/node/events/event_notes.h"
 #include "engine/core/node/requests/handlers.h"
 #include "engine/core/node/requests/waiting_for_leader.h"
@@ -24,6 +25,11 @@ Outcome handle_broker_registration(HandlerCall& call) {
   if (!call.is_active()) return refuse_request(call, request, ErrorCode::not_controller);
   ActiveBrokers& brokers = call.node.brokers;
   brokers.ahead.note_broker(request.broker_id);
+  if (brokers.late.is_replaced_by(request, call.node)) {
+    Outcome after_the_fence;
+    after_the_fence.wait = WaitFor::broker_turn;
+    return after_the_fence;
+  }
   const RegisterBrokerOutcome decided =
       register_broker(call.handler(), brokers.states, call.node.raft.voters.kraft_version(), request, call.records);
   Outcome outcome = encode_and_append(call, request, decided.response);
@@ -92,6 +98,13 @@ Outcome handle_describe_cluster(HandlerCall& call) {
   }
   const DescribeClusterResponse response = describe_cluster(call.handler(), request, call.node.raft.quorum.leader());
   return outcome_with(call, response, is_error(response) ? WaitFor::nothing : WaitFor::commit);
+}
+
+Outcome handle_broker_addresses(HandlerCall& call) {
+  HaywardBrokerAddressesRequest request;
+  if (auto refused = decode_request(call, request)) return std::move(*refused);
+  return outcome_with(call, broker_addresses(call.node.brokers.watch, call.context.client_address, call.node.arena),
+                      WaitFor::nothing);
 }
 
 }  // namespace hayward::core

@@ -24,6 +24,7 @@ template <class Request, class Handle>
 Outcome handle_election_request(HandlerCall& call, Handle&& handle) {
   Request request;
   if (auto refused = decode_request(call, request)) return std::move(*refused);
+  call.node.was_reached = true;
   raft::Context context = call.node.raft_context(call.now, call.out);
   return outcome_with(call, handle(context, call.raft(), request), WaitFor::nothing);
 }
@@ -47,7 +48,7 @@ Outcome handle_api_versions(HandlerCall& call) {
   }
   ApiVersionsRequest request;
   if (auto refused = decode_request(call, request)) return std::move(*refused);
-  if (const auto response = raft::probe_response(call.node.config, request, call.node.arena)) {
+  if (const auto response = raft::probe_response(call.node.raft.quorum.watch().is_on(), request, call.node.arena)) {
     return outcome_with(call, *response, WaitFor::nothing);
   }
   // The response contains only committed feature levels, so it need not wait for a commit. A node that has just started

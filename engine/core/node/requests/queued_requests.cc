@@ -28,6 +28,7 @@ ImageUse image_use(const Request& request) {
     case Key::sasl_handshake:
     case Key::sasl_authenticate: return ImageUse::none;
     case Key::describe_quorum:
+    case Key::hayward_broker_addresses:
     case Key::hayward_status: return ImageUse::counts;
     case Key::describe_acls:
     case Key::describe_cluster:

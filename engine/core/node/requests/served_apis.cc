@@ -70,6 +70,7 @@ constexpr Row rows[] = {
     {ApiKey::unregister_controller, handle_unregister_controller, needs_alter},
     {ApiKey::hayward_status, handle_status, needs_describe},
     {ApiKey::hayward_transfer, handle_transfer, needs_alter},
+    {ApiKey::hayward_broker_addresses, handle_broker_addresses, needs_cluster_action},
 };
 
 constexpr auto apis = [] {

@@ -6,7 +6,6 @@
 #include <optional>
 #include <string_view>
 
-#include "engine/core/start.h"
 #include "schemas/messages/api_versions_request.h"
 #include "schemas/messages/api_versions_response.h"
 
@@ -16,11 +15,6 @@ inline constexpr std::int16_t leader_probe_version = 3;
 inline constexpr std::string_view leader_probe_name = "hayward-leader-probe";
 inline constexpr std::int16_t leader_probe_mark = 32000;  // no API has this key
 
-// Whether this node watches its leader, and agrees to be watched. A larger fetch timeout asks for patience.
-inline bool uses_leader_probes(const NodeConfig& config) {
-  return config.fast_failover && config.fetch_timeout_ms <= default_fetch_timeout_ms;
-}
-
 inline messages::ApiVersionsRequest probe_request() {
   messages::ApiVersionsRequest request;
   request.client_software_name = leader_probe_name;
@@ -29,10 +23,10 @@ inline messages::ApiVersionsRequest probe_request() {
 }
 
 // Returns nullopt if the request must get the normal response.
-inline std::optional<messages::ApiVersionsResponse> probe_response(const NodeConfig& config,
+inline std::optional<messages::ApiVersionsResponse> probe_response(bool agrees,
                                                                    const messages::ApiVersionsRequest& request,
                                                                    Arena& arena) {
-  if (request.client_software_name != leader_probe_name || !uses_leader_probes(config)) return std::nullopt;
+  if (request.client_software_name != leader_probe_name || !agrees) return std::nullopt;
   messages::ApiVersionsResponse response;
   response.api_keys.push_back(arena).api_key = leader_probe_mark;
   return response;

@@ -9,6 +9,7 @@
 #include "engine/core/raft/requests/peer_answer.h"
 #include "engine/core/raft/requests/vote.h"
 #include "engine/core/raft/state/context.h"
+#include "schemas/messages/fetch_request.h"
 
 namespace hayward::core::raft {
 namespace {
@@ -16,6 +17,8 @@ namespace {
 // Together, these two leave 150 ms of half a second for the election.
 constexpr std::int64_t between_probes_ns = ms_to_ns(100);
 constexpr std::int64_t least_silence_ns = ms_to_ns(250);
+// The other voters need a moment to notice the end of the leader's process, too.
+constexpr std::int64_t silence_after_end_ns = ms_to_ns(40);
 
 constexpr std::int64_t delay_period_ns = ms_to_ns(30'000);
 constexpr std::int64_t between_looks_ns = ms_to_ns(25);  // while a probe is late
@@ -38,8 +41,17 @@ std::int64_t RecentDelays::limit_ns() const {
   return std::max(least_silence_ns, 2 * std::max(longest_ns_, longest_before_ns_));
 }
 
+void LeaderWatch::turn(Context& context, bool fast_failover) {
+  const bool on = fast_failover && context.config.fetch_timeout_ms <= default_fetch_timeout_ms;
+  if (std::exchange(is_on_, on) == on) return;
+  end_early_pre_vote(context);
+  if (auto* follower = context.quorum.as<Follower>()) follower->leader_silent = false;
+  wait_.reset();
+  watched_ = {};
+}
+
 MonoTime LeaderWatch::poll(Context& context) {
-  if (!uses_leader_probes(context.config)) return mono_never;
+  if (!is_on_) return mono_never;
   Quorum& quorum = context.quorum;
   if (quorum.epoch() != watched_.epoch) wait_.reset();
   if (quorum.epoch() != watched_.epoch || quorum.as<Prospective>() == nullptr) interrupted_.reset();
@@ -80,7 +92,7 @@ MonoTime LeaderWatch::judge(Context& context, Follower& follower) {
   if (wait_->has_asked || now >= follower.fetch_deadline) return mono_never;
   count_wait(now);
   if (!wait_->silent) {
-    if (wait_->ns < delays_.limit_ns()) return wait_->look_at;
+    if (wait_->ns < (wait_->has_ended ? silence_after_end_ns : delays_.limit_ns())) return wait_->look_at;
     wait_->silent = follower.leader_silent = true;
     const MonoTime since = now + -wait_->ns;
     const std::int64_t timeout_ns = ms_to_ns(context.config.fetch_timeout_ms);
@@ -152,6 +164,7 @@ void LeaderWatch::peer_replied(Context& context, const PeerReply& reply) {
   }
   if (reply.peer != watched_.leader || context.quorum.epoch() != watched_.epoch) return;
   if (is_probe) watched_.probe_failed = reply.failed;
+  if (reply.ended && (is_probe || reply.api_key == messages::FetchRequest::api_key)) leader_has_ended(context.now.mono);
   if (reply.failed) return;
   if (is_probe) {
     const auto response = read_answer<messages::ApiVersionsResponse>(context, reply);
@@ -161,6 +174,13 @@ void LeaderWatch::peer_replied(Context& context, const PeerReply& reply) {
     watched_.consent = Consent::unknown;
   }
   leader_answered(context);
+}
+
+void LeaderWatch::leader_has_ended(MonoTime now) {
+  if (watched_.consent != Consent::given) return;
+  if (!wait_) wait_ = Wait{.counted_until = now, .look_at = mono_never};
+  wait_->has_ended = true;
+  wait_->look_at = std::min(wait_->look_at, now + silence_after_end_ns);
 }
 
 void LeaderWatch::leader_answered(Context& context) {

@@ -10,7 +10,8 @@
 // the last minute. Only the time in which this node was running counts, because after its own pause the response may
 // already be in the socket.
 //
-// A refused connection is only silence, too, because a proxy before a living leader can refuse for a moment.
+// A refused connection is only silence, too, because a proxy before a living leader can refuse for a moment. But if the
+// leader's kernel has first closed the connection with FIN, its process has ended, and a much shorter wait is enough.
 //
 // Silence begins an early pre-vote, so a majority must miss the leader before anything changes. The voters notice the
 // silence at different times, so those that refuse are asked again. The early pre-vote ends when the leader answers, or
@@ -46,6 +47,12 @@ class RecentDelays {
 
 class LeaderWatch {
  public:
+  // Whether this node watches its leader, and agrees to be watched. A larger fetch timeout asks for patience.
+  bool is_on() const { return is_on_; }
+  void turn(Context& context, bool fast_failover);
+  // Whether the leader of `epoch` has shown that it is Java's, or has fast failover turned off.
+  bool was_refused_in(Epoch epoch) const { return watched_.epoch == epoch && watched_.consent == Consent::refused; }
+
   // Sends probes, and begins the early pre-vote. Call it before the role does its work. Returns when to call it again.
   MonoTime poll(Context& context);
   bool in_early_pre_vote() const { return interrupted_.has_value(); }
@@ -78,6 +85,7 @@ class LeaderWatch {
     MonoTime counted_until;
     MonoTime look_at;  // if this node runs again only after this time, it was paused
     std::int64_t ns = 0;
+    bool has_ended = false;  // the leader has closed a connection, and refuses new ones
     bool silent = false;
     bool has_asked = false;  // there is only one early pre-vote for each silence
   };
@@ -90,8 +98,10 @@ class LeaderWatch {
   MonoTime probe(Context& context, const Follower& follower);
   void count_wait(MonoTime now);
   MonoTime judge(Context& context, Follower& follower);
+  void leader_has_ended(MonoTime now);
   void leader_answered(Context& context);
 
+  bool is_on_ = false;
   RecentDelays delays_;
   Watched watched_;
   std::optional<Wait> wait_;

@@ -98,6 +98,15 @@ const Voter* Leader::update_of(NodeId id) const {
   return at == updates_.end() ? nullptr : &at->second;
 }
 
+std::optional<MonoTime> Leader::last_fetch_of(NodeId id) const {
+  std::optional<MonoTime> last;
+  if (const VoterProgress* progress = voter(id); progress != nullptr && progress->last_fetch_wall_ms >= 0)
+    last = progress->last_fetch;
+  for (auto at = observers_.lower_bound({id, {}}); at != observers_.end() && at->first.id == id; ++at)
+    last = std::max(last.value_or(at->second.last_fetch), at->second.last_fetch);
+  return last;
+}
+
 bool Leader::has_caught_up(const ReplicaKey& observer, MonoTime now) const {
   const auto at = observers_.find(observer);
   return at != observers_.end() && at->second.last_caught_up_wall_ms > 0 &&

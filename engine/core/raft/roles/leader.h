@@ -70,6 +70,8 @@ class Leader {
 
   // Returns nullptr if `id` is this node, or is not a voter.
   const VoterProgress* voter(NodeId id) const;
+  // When a voter or an observer with this id has last fetched; nullopt if none has.
+  std::optional<MonoTime> last_fetch_of(NodeId id) const;
   // Whether this observer has had the complete log at least once, and has fetched within observer_session_ms.
   bool has_caught_up(const ReplicaKey& observer, MonoTime now) const;
   // The observers that have fetched within observer_session_ms, in the order of their keys.

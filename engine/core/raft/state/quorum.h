@@ -103,6 +103,7 @@ class Quorum {
   // Writes quorum-state if it has changed.
   void persist(Effects& out);
   LeaderWatch& watch() { return watch_; }
+  const LeaderWatch& watch() const { return watch_; }
   DiskWatch& disk() { return disk_; }
   const DiskWatch& disk() const { return disk_; }
 

@@ -61,6 +61,25 @@ def test_other_leaders_get_the_whole_fetch_timeout(cluster, jvm, kind, own):
         assert f"controller {FIRST_ID} has been silent" not in node.log()
 
 
+def test_a_cluster_wide_config_turns_fast_failover_off_and_on(cluster, jvm):
+    quorum = Quorum(cluster, jvm, ["hayward"] * 3)
+    broker = cluster.broker(quorum, 7, settings=quorum.quorum_properties)
+
+    def switch(value, *change):
+        jvm.tool("configs", "--bootstrap-server", broker.bootstrap, "--entity-type", "brokers", "--entity-default", "--alter", *change)
+        for node in quorum.nodes.values():
+            node.wait_for_log(f"{FAST_FAILOVER} is now {value}")
+    switch("false", "--add-config", f"{FAST_FAILOVER}=false")
+    _, logged, _ = freeze_the_leader(quorum)
+    assert "starting an election" in logged and "has been silent" not in logged, logged
+    switch("true", "--delete-config", FAST_FAILOVER)
+
+    def is_replaced_early():
+        old, logged, _ = freeze_the_leader(quorum)
+        assert f"controller {old} has been silent for" in logged, logged
+    repeat_after_stall(is_replaced_early)
+
+
 def test_the_soak_bench_reports_elections_and_idle_cpu(tmp_path):
     done = subprocess.run([ROOT / "bench/steady_leader.py", "--minutes", "0.05", "--idle-seconds", "1", "--out", tmp_path / "soak"],
                           capture_output=True, text=True, timeout=600)

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -27,40 +26,20 @@ struct Excuses {
   // Fast failover waits 250 ms. Ordinary steps and round trips may add the rest to a silence.
   static constexpr std::int64_t long_silence_ms = 200;
   static constexpr std::int64_t reconnect_ms = 100;
-  static constexpr std::size_t max_wrong_fences = 2;
 
   std::map<std::pair<Id, Id>, Link> links;  // by follower and leader
   Id restarted_controller = 0;
   NodeId restarted_broker = no_node;
-  std::set<NodeId> refusing_brokers;  // their connections were cut, and their ports refused
-  bool crowd_is_hidden = false;       // the leader may not notice some of them
   // A client that keeps fetching beyond the end of the log looks like a broker that is ahead, until this time.
   std::int64_t client_ahead_until_ns = 0;
 
-  // The reactions that were excused, and excuse others in turn:
+  // A reaction that was excused, and excuses others in turn:
   bool has_elected = false;
-  std::size_t wrong_fences = 0;
-  std::set<NodeId> fenced_before_shutdown;  // wrong fences while the restarted broker was still in service
 
   void end_episode() {
     const std::int64_t until_ns = client_ahead_until_ns;
     *this = {};
     client_ahead_until_ns = until_ns;
-  }
-
-  // The documented wrong fence: one or two such brokers look exactly like crashed ones. So do the first two of a crowd
-  // that the leader cannot see, for example because most brokers have not found it yet.
-  bool looks_crashed(NodeId broker) const {
-    const bool seems_few = refusing_brokers.size() <= max_wrong_fences || crowd_is_hidden;
-    return refusing_brokers.contains(broker) && seems_few && wrong_fences < max_wrong_fences;
-  }
-
-  // A wrong fence shrinks an ISR. As in Kafka, its last member may then shut down.
-  bool stops_after_wrong_fence(const std::vector<NodeId>& replicas) const {
-    const auto was_fenced = [this](NodeId id) { return fenced_before_shutdown.contains(id); };
-    const auto remaining = std::ranges::find_if_not(replicas, was_fenced);
-    return remaining != replicas.end() && *remaining == restarted_broker &&
-           std::all_of(remaining + 1, replicas.end(), was_fenced);
   }
 
   bool misses(Id follower, Id leader) const {

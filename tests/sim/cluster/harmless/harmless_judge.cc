@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <variant>
 
-#include "engine/core/image/image.h"
 #include "engine/core/node/problems.h"
 #include "tests/sim/cluster/names.h"
 
@@ -20,11 +19,7 @@ bool HarmlessJudge::is_voter(const Machine& machine) const {
   return std::ranges::find(voters_, machine.id()) != voters_.end();
 }
 
-void HarmlessJudge::before(Machine& machine, const core::Event&) {
-  const NodeId restarted = excuses.restarted_broker;
-  step_began_in_shutdown_ = restarted != no_node && !machine.node().image().cluster().is_active(restarted);
-  meter_.begin_step();
-}
+void HarmlessJudge::before(Machine&, const core::Event&) { meter_.begin_step(); }
 
 void HarmlessJudge::after(Machine& machine, const core::Event* event, const core::Effects& effects) {
   const std::int64_t work_ns = event != nullptr && has_begun_ ? meter_.end_step(effects) : 0;
@@ -57,7 +52,6 @@ void HarmlessJudge::check_election(const Machine& machine, const core::NodeView&
   if (view.active && view.epoch == epoch_) leader_ = machine.id();
   if (replaced == 0 || !has_begun_) return;
   excuses.has_elected = true;
-  elected_ns_ = clock_.now_ns();
   if (replaced == excuses.restarted_controller) {
     story_.count("excused: election after the orderly stop of the leader");
   } else if (machine.config().fast_failover && excuses.looks_dead(replaced, voters_)) {
@@ -83,27 +77,13 @@ void HarmlessJudge::check_fences() {
   for (const auto& [id, broker] : committed_.brokers()) {
     if (!broker.fenced) unfenced_.insert(id);
     if (!broker.fenced || unfenced_.erase(id) == 0 || !has_begun_ || id == excuses.restarted_broker) continue;
-    // A broker may need most of a session to find a new leader.
-    if (clock_.now_ns() < elected_ns_ + 9000 * ms) excuses.crowd_is_hidden = true;
-    if (!excuses.looks_crashed(id)) {
-      return report("H1: the living broker " + std::to_string(id.value) + " is fenced; the ports of " +
-                    std::to_string(excuses.refusing_brokers.size()) + " brokers have refused");
-    }
-    ++excuses.wrong_fences;
-    story_.count(excuses.refusing_brokers.size() <= Excuses::max_wrong_fences
-                     ? "excused: wrong fence of a broker that looks crashed"
-                     : "excused: wrong fence in a crowd that the leader cannot see");
+    return report("H1: the living broker " + std::to_string(id.value) + " is fenced");
   }
 }
 
 void HarmlessJudge::check_partitions() {
   for (const auto& [key, partition] : committed_.partitions()) {
     if (partition.leader != no_node || partition.replicas.size() == 1) continue;
-    if (excuses.stops_after_wrong_fence(partition.replicas)) {
-      if (offline_.insert({key, partition.leader_epoch}).second)
-        story_.count("excused: offline partition, because its last replica shuts down after a wrong fence");
-      continue;
-    }
     std::string replicas;
     for (const NodeId replica : partition.replicas) replicas += " " + std::to_string(replica.value);
     return report("H3: a partition has no leader; its replicas are" + replicas);
@@ -124,16 +104,8 @@ void HarmlessJudge::check_status(const Machine& machine) {
 
 void HarmlessJudge::line(Machine& machine, core::LogLevel level, const std::string& line) {
   if (story_.is_told && has_begun_) story_.tell(text(machine.id()) + " says: " + line);
-  if (line.ends_with("fencing it now")) note_early_fence(line);
+  if (line.contains("has not applied new metadata")) check_alarm("the log of " + text(machine.id()), line);
   if (level == core::LogLevel::error && is_voter(machine)) check_alarm("the log of " + text(machine.id()), line);
-}
-
-// The records of a fence can follow those of a shutdown that began after its decision. Only the line shows the order.
-void HarmlessJudge::note_early_fence(const std::string& line) {
-  if (step_began_in_shutdown_) return;
-  for (const NodeId broker : excuses.refusing_brokers) {
-    if (line.starts_with("broker " + std::to_string(broker.value) + " ")) excuses.fenced_before_shutdown.insert(broker);
-  }
 }
 
 // A client that keeps fetching beyond the log's end looks exactly like a broker that is ahead. The controller may

@@ -49,22 +49,18 @@ class HarmlessJudge final : public MachineWatch {
   void follow_commits(const Seen& seen, Offset high_watermark);
   void check_fences();
   void check_partitions();
-  void note_early_fence(const std::string& line);
   void check_alarm(const std::string& where, const std::string& alarm);
 
   const SimClock& clock_;
   Story& story_;
   const std::vector<Id> voters_;
   bool has_begun_ = false;
-  bool step_began_in_shutdown_ = false;  // of the restarted broker
   WorkMeter meter_;
   std::map<Id, Seen> seen_;
   BrokerView committed_;
   std::set<NodeId> unfenced_;
-  std::set<std::pair<PartitionKey, LeaderEpoch>> offline_;  // so that each excused one is counted once
-  Epoch epoch_{0};                                          // the highest one of any voter
-  Id leader_ = 0;                                           // the active controller of this epoch; 0 during an election
-  std::int64_t elected_ns_ = INT64_MIN;                     // when the last election began
+  Epoch epoch_{0};  // the highest one of any voter
+  Id leader_ = 0;   // the active controller of this epoch; 0 during an election
   std::optional<std::string> violation_;
 };
 

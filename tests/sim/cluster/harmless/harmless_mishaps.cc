@@ -20,6 +20,8 @@ void HarmlessWorld::begin(Mishap mishap) {
     case Mishap::slow_network: return slow_down_network();
     case Mishap::firewall_before_brokers: return refuse_before_brokers();
     case Mishap::firewall_before_controllers: return refuse_before_controllers();
+    case Mishap::proxies_before_brokers: return restart_proxies();
+    case Mishap::idle_lines: return close_idle_lines();
     case Mishap::stray_controller: return stop_or_start_stray();
     case Mishap::old_client: return send_as_old_client();
     case Mishap::leftover_connection: return leave_connection();
@@ -121,30 +123,19 @@ void HarmlessWorld::refuse_before_brokers() {
   const std::int64_t spread_ms = prng_.chance(1, 2) ? 0 : 20;
   const std::int64_t most_until_reset_ms = prng_.chance(2, 3) ? 0 : std::min<std::int64_t>(length_ms, 500);
   const bool both_ways = prng_.chance(3, 4);
-  bool some_seem_connected = most_until_reset_ms > 0;
   std::string details;
   for (const BrokerHost* broker : some_brokers()) {
-    if (broker->broker().id() == judge_.excuses.restarted_broker) continue;
-    judge_.excuses.refusing_brokers.insert(broker->broker().id());
     details += " " + std::to_string(broker->broker().id().value);
-    if (leftover_until_ns_[broker->broker().id()] > clock_.now_ns()) some_seem_connected = true;
     const std::int64_t until_reset_ms = pick(0, most_until_reset_ms);
     end_after(pick(0, spread_ms), [this, host = broker->host(), length_ms, until_reset_ms, both_ways] {
       for (const Id id : setting_.voters) {
         const auto voter = static_cast<Host>(id);
         refuse(voter, host, length_ms);
         if (both_ways) refuse(host, voter, length_ms);
-        end_after(until_reset_ms, [this, voter, host] {
-          // A broken link holds the reset back, so the broker still seems to be connected.
-          if (network_.is_cut(host, voter)) judge_.excuses.crowd_is_hidden = true;
-          network_.reset(voter, host);
-        });
+        end_after(until_reset_ms, [this, voter, host] { network_.reset(voter, host); });
       }
     });
   }
-  const bool every_probe_is_refused =
-      judge_.excuses.refusing_brokers.size() == brokers_.size() && spread_ms == 0 && has_one_mishap_;
-  judge_.excuses.crowd_is_hidden = some_seem_connected && !every_probe_is_refused;
   happens(Mishap::firewall_before_brokers, "brokers" + details + for_ms(length_ms) + (both_ways ? ", both ways" : "") +
                                                (most_until_reset_ms > 0 ? ", with late resets" : ""));
 }
@@ -170,6 +161,29 @@ void HarmlessWorld::refuse_before_controllers() {
     }
   }
   happens(Mishap::firewall_before_controllers, "hosts " + details + "are refused" + for_ms(length_ms));
+}
+
+// Each of these proxies looks like a crash of its broker, but no broker is left as a witness. Together with another
+// mishap, some brokers would come back long before the others.
+void HarmlessWorld::restart_proxies() {
+  if (!has_one_mishap_) return;
+  const std::int64_t length_ms = length_for_brokers_ms();
+  for (const auto& broker : brokers_) {
+    end_after(pick(0, 20), [this, &host = *broker, until_ms = clock_.now_ns() / ms + 20 + length_ms] {
+      host.set_front(BrokerHost::Front::stopped_proxy);
+      host.broker().be_silent(until_ms);
+      end_after(until_ms - clock_.now_ns() / ms, [&host] { host.set_front(BrokerHost::Front::nothing); });
+    });
+  }
+  happens(Mishap::proxies_before_brokers, "all" + for_ms(length_ms));
+}
+
+// A broker closes an idle connection with FIN after connections.max.idle.ms. If the next one fails at the same moment,
+// that is a crash as far as anyone can tell.
+void HarmlessWorld::close_idle_lines() {
+  if (!has_one_mishap_) return;
+  for (const BrokerHost* broker : some_brokers()) network_.close_unaccepted(broker->host());
+  happens(Mishap::idle_lines, "of some brokers");
 }
 
 // --- nodes and clients that do not belong here
@@ -214,7 +228,6 @@ void HarmlessWorld::leave_connection() {
   const Id to = any_voter().id();
   const std::int64_t length_ms = prng_.chance(1, 2) ? pick(1, 1000) : pick(1000, 30'000);
   hold_connection(to, ordinary_fetch(broker, leader_), length_ms);
-  leftover_until_ns_[broker] = std::max(leftover_until_ns_[broker], clock_.now_ns() + length_ms * ms);
   happens(Mishap::leftover_connection,
           "of broker " + std::to_string(broker.value) + " at " + text(to) + for_ms(length_ms));
 }
@@ -290,7 +303,6 @@ void HarmlessWorld::restart_controller() {
 
 void HarmlessWorld::restart_broker() {
   ModelBroker& broker = any_broker().broker();
-  if (judge_.excuses.refusing_brokers.contains(broker.id())) return;
   judge_.excuses.restarted_broker = broker.id();
   happens(Mishap::broker_restart, "broker " + std::to_string(broker.id().value));
   broker.begin_shutdown(clock_.now_ns() / ms);

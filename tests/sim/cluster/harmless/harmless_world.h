@@ -75,6 +75,8 @@ class HarmlessWorld final : public SimCluster {
   void slow_down_network();
   void refuse_before_brokers();
   void refuse_before_controllers();
+  void restart_proxies();
+  void close_idle_lines();
   void refuse(Host from, Host to, std::int64_t length_ms);
   void stop_or_start_stray();
   void send_as_old_client();
@@ -104,7 +106,6 @@ class HarmlessWorld final : public SimCluster {
   Connections users_;
   Connections::Number last_connection_ = 0;
   std::map<Connections::Number, std::vector<Buffer>> unsent_;  // of each ask() that is not finished; the last is next
-  std::map<NodeId, std::int64_t> leftover_until_ns_;           // when the last leftover connection of each broker ends
   std::size_t topics_ = 0;
 
   // The present episode:

@@ -72,12 +72,14 @@ Buffer epoch_news(NodeId leader, Epoch epoch) {
 
 }  // namespace
 
-Buffer topic_creation(std::size_t number, const std::vector<std::vector<NodeId>>& partitions) {
+Buffer topic_creation(std::size_t number, const std::vector<std::vector<NodeId>>& partitions,
+                      const std::map<std::string, std::string>& configs) {
   Arena arena;
   messages::CreateTopicsRequest request;
   auto& topic = request.topics.push_back(arena);
   topic.name = arena.copy(topic_name(number));
   topic.num_partitions = topic.replication_factor = -1;
+  for (const auto& [name, value] : configs) topic.configs.push_back(arena, {name, value});
   for (std::size_t index = 0; index < partitions.size(); ++index) {
     auto& assignment = topic.assignments.push_back(arena);
     assignment.partition_index = PartitionIndex{static_cast<std::int32_t>(index)};

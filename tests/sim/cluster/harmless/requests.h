@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,7 +16,8 @@
 namespace hayward::sim {
 
 // Creates the topic with this number. `partitions` has the replicas of each partition.
-Buffer topic_creation(std::size_t number, const std::vector<std::vector<NodeId>>& partitions);
+Buffer topic_creation(std::size_t number, const std::vector<std::vector<NodeId>>& partitions,
+                      const std::map<std::string, std::string>& configs = {});
 // Creates `count` ACLs, with numbers from `first` on.
 Buffer acl_creation(std::size_t first, std::size_t count);
 

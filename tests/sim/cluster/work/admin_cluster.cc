@@ -25,6 +25,8 @@
 #include "schemas/messages/describe_quorum_response.h"
 #include "schemas/messages/expire_delegation_token_request.h"
 #include "schemas/messages/expire_delegation_token_response.h"
+#include "schemas/messages/hayward_broker_addresses_request.h"
+#include "schemas/messages/hayward_broker_addresses_response.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/hayward_status_response.h"
 #include "schemas/messages/hayward_transfer_request.h"
@@ -154,7 +156,8 @@ void Admin::transfer_leadership() {
 
 void Admin::describe() {
   using namespace messages;
-  switch (prng_.below(9)) {
+  switch (prng_.below(10)) {
+    case 8: return call<HaywardBrokerAddressesResponse>(HaywardBrokerAddressesRequest{});
     case 0: return call<ApiVersionsResponse>(ApiVersionsRequest{"simulator", "1"});
     case 1: return call<SaslHandshakeResponse>(SaslHandshakeRequest{"PLAIN"});
     case 2: return call<SaslAuthenticateResponse>(SaslAuthenticateRequest{});

@@ -78,6 +78,7 @@ const std::map<std::int16_t, std::optional<Right>> expected_rights = {
     {94, Right{AclOperation::alter}},
     {hayward_status_key, Right{AclOperation::describe}},
     {30001, Right{AclOperation::alter}},
+    {30002, Right{AclOperation::cluster_action}},
 };
 
 // Whether the right to `operation` includes the right to `wanted`.

@@ -1,23 +1,37 @@
 // What the controller does with evidence that a broker has crashed.
-#include "engine/core/node/report.h"
-#include "tests/unit/engine/core/node/broker_slices.h"
+#include <optional>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "schemas/messages/incremental_alter_configs_request.h"
+#include "schemas/messages/incremental_alter_configs_response.h"
+#include "tests/unit/engine/core/node/watched_brokers.h"
 
 namespace hayward::core {
 namespace {
 
-class FenceCrashed : public BrokerSlices {
+class FenceCrashed : public WatchedBrokers {
  protected:
   FenceCrashed() {
     start_brokers(3);
     create_topic("t", 12, {1, 2, 3});
+    watch_all();
   }
-  BrokerCrashed evidence(std::int32_t id) {
-    return {machine.node().view().epoch, {NodeId{id}, broker(id).epoch}, machine.now().mono, {}, 9092};
+  LineNews evidence(std::int32_t id) {
+    std::vector<std::int32_t> others{1, 2, 3};
+    std::erase(others, id);
+    return end_line(id, others);
   }
-  bool fences(const BrokerCrashed& crashed) {
-    machine.step(crashed);
-    finish();
-    return broker(crashed.broker.id.value).fenced;
+  ErrorCode set_config(std::string_view name, std::optional<std::string_view> value, std::string_view of_broker = "") {
+    IncrementalAlterConfigsRequest request;
+    request.resources.push_back(arena, {4, of_broker})
+        .configs.push_back(arena, {name, static_cast<std::int8_t>(value ? 0 : 1), value});
+    return machine.asked<IncrementalAlterConfigsResponse>(request).responses[0].error_code;
+  }
+  void set_mode(std::string_view mode) {
+    ASSERT_EQ(set_config("hayward.broker.crash.detection", mode), ErrorCode::none);
+    watch_all();
   }
 };
 
@@ -34,15 +48,134 @@ TEST_F(FenceCrashed, ThePartitionsThatItLedComeFirst) {
 }
 
 TEST_F(FenceCrashed, OutdatedEvidenceIsIgnored) {
-  BrokerCrashed other_leader = evidence(1), other_process = evidence(1);
-  --other_leader.controller_epoch.value;
+  const LineNews attempt = evidence(1);
+  LineNews other_process = attempt;
   --other_process.broker.epoch.value;
-  EXPECT_FALSE(fences(other_leader));
   EXPECT_FALSE(fences(other_process));
-  const BrokerCrashed before_heartbeat = evidence(1);
-  machine.advance_time_ms(1);
   beat(1);
-  EXPECT_FALSE(fences(before_heartbeat));
+  EXPECT_FALSE(fences(attempt));
+}
+
+TEST_F(FenceCrashed, OnlyALineThatHasEndedWithFinIsEvidence) {
+  machine.advance_time_ms(1000);
+  disconnect(1);
+  EXPECT_FALSE(fences(end_line(1, {2, 3}, State::lost)));
+  EXPECT_FALSE(fences(end_line(1, {2, 3}, State::silent)));
+  EXPECT_TRUE(fences(end_line(1, {2, 3}, State::closed)));
+}
+
+TEST_F(FenceCrashed, ABrokerThatIsStillConnectedIsNotFenced) {
+  const LineNews attempt = evidence(1);
+  machine.step(ConnectionNews{Kind::fetches, connection_of(1, Kind::fetches), incarnation(1), address_of(1)});
+  EXPECT_FALSE(fences(attempt));
+}
+
+TEST_F(FenceCrashed, AnOlderConnectionDoesNotHideACrash) {
+  for (const Kind kind : {Kind::fetches, Kind::heartbeats})
+    machine.step(ConnectionNews{kind, {7, kind == Kind::fetches ? 1u : 2u, 0}, incarnation(1), address_of(1)});
+  watch(1);
+  EXPECT_TRUE(fences(evidence(1)));
+}
+
+TEST_F(FenceCrashed, TheFenceWaitsForAWitnessOfEachPartition) {
+  create_topic("pair", 1, {1, 3});
+  LineNews attempt = end_line(1, {2});
+  EXPECT_FALSE(fences(attempt));
+  machine.advance_time_ms(1000);
+  EXPECT_FALSE(fences(attempt));
+  EXPECT_TRUE(log.contains("waiting, because pair-0 would have no leader that has been heard since")) << log;
+  disconnect(3);
+  connect(3, address_of(3));
+  hear(3);
+  EXPECT_FALSE(fences(attempt)) << "a proxy may have come back for all brokers since this attempt";
+  attempt.tried_at = machine.now().mono;
+  EXPECT_TRUE(fences(attempt));
+}
+
+TEST_F(FenceCrashed, TheFirstAttemptThatFailsWakesTheWitnesses) {
+  const Offset end = machine.disk.end();
+  machine.step(LineNews{incarnation(1), State::closed, 9092, machine.now().mono, machine.now().mono, 1});
+  finish();
+  EXPECT_EQ(machine.disk.end().value, end.value + 1) << "a no-op record, whose commit answers all fetches";
+}
+
+TEST_F(FenceCrashed, LinesThatReachTheSameAddressAndPortSayNothing) {
+  connect(2, address_of(1));
+  set_line(2, State::open);
+  EXPECT_EQ(report().unwatched_brokers, 2u);
+  EXPECT_FALSE(fences(evidence(1)));
+}
+
+TEST_F(FenceCrashed, SilenceFencesInItsModeIfNoRequestCameForASecond) {
+  set_mode("silent");
+  hear(1);
+  const LineNews attempt = end_line(1, {2, 3}, State::silent);
+  EXPECT_FALSE(fences(attempt));
+  machine.advance_time_ms(1000);
+  EXPECT_TRUE(fences(attempt));
+  EXPECT_EQ(register_broker(1, 50).error_code, ErrorCode::duplicate_broker_registration) << "it may still run";
+}
+
+TEST_F(FenceCrashed, TheObservingModeCountsMistakesAndSavedTime) {
+  set_mode("observe");
+  EXPECT_FALSE(fences(evidence(1)));
+  machine.advance_time_ms(1000);
+  EXPECT_FALSE(fences(end_line(2, {3}, State::silent)));
+  machine.advance_time_ms(6000);
+  hear(2);
+  expire({1});
+  const Report found = report();
+  EXPECT_EQ(std::tuple(found.observed_closed.fences, found.observed_closed.mistakes, found.observed_closed.saved_ns),
+            std::tuple(1u, 0u, ms_to_ns(7050)));
+  EXPECT_EQ(std::tuple(found.observed_silent.fences, found.observed_silent.mistakes, found.observed_silent.saved_ns),
+            std::tuple(1u, 1u, 0));
+  EXPECT_EQ(found.early_fences, 0u);
+}
+
+TEST_F(FenceCrashed, ConnectionsThatComeAndGoDoNotHideTheOnesThatAWitnessUses) {
+  for (const std::int32_t id : {2, 3}) {
+    for (std::uint32_t slot = 1000; slot < 1020; ++slot) {
+      const ConnectionId stray{slot, 0, 0};
+      machine.step(
+          ConnectionNews{slot % 2 == 0 ? Kind::fetches : Kind::heartbeats, stray, incarnation(id), address_of(id)});
+      machine.step(ConnectionNews{Kind::closed_by_peer, stray, incarnation(id)});
+    }
+  }
+  EXPECT_TRUE(fences(evidence(1)));
+}
+
+TEST_F(FenceCrashed, AClusterWideConfigOverridesTheFile) {
+  constexpr std::string_view key = "hayward.broker.crash.detection";
+  EXPECT_EQ(set_config(key, "of"), ErrorCode::invalid_config);
+  EXPECT_EQ(set_config(key, "off", "1"), ErrorCode::invalid_config);
+  EXPECT_EQ(set_config("hayward.quorum.fast.failover", "no"), ErrorCode::invalid_config);
+  set_mode(" off ");
+  EXPECT_EQ(report().watched_brokers + report().unwatched_brokers, 0u);
+  EXPECT_FALSE(fences(evidence(1)));
+  EXPECT_EQ(set_config(key, std::nullopt), ErrorCode::none);
+  EXPECT_TRUE(log.contains("hayward.broker.crash.detection is now refused")) << log;
+  watch_all();
+  EXPECT_TRUE(fences(evidence(1)));
+}
+
+TEST_F(FenceCrashed, AnAbsenceFencesOneBrokerInItsMode) {
+  set_mode("disconnected");
+  const auto is_fenced_after = [&](std::int32_t id, std::int64_t ms) {
+    machine.advance_time_ms(1);
+    hear(3);
+    machine.advance_time_ms(ms - 1);
+    finish();
+    return broker(id).fenced;
+  };
+  disconnect(1);
+  disconnect(2);
+  EXPECT_FALSE(is_fenced_after(1, 2000)) << "two absent brokers point to the network";
+  connect(2, address_of(2));
+  EXPECT_FALSE(is_fenced_after(1, 900));
+  EXPECT_TRUE(is_fenced_after(1, 100));
+  EXPECT_EQ(register_broker(1, 52).error_code, ErrorCode::duplicate_broker_registration);
+  disconnect(2);
+  EXPECT_FALSE(is_fenced_after(2, 2000)) << "only one in a session";
 }
 
 TEST_F(FenceCrashed, OnlyANewHeartbeatUnfencesAndThenOnlyTheLeaseCounts) {
@@ -51,7 +184,9 @@ TEST_F(FenceCrashed, OnlyANewHeartbeatUnfencesAndThenOnlyTheLeaseCounts) {
   machine.advance_time_ms(1);
   EXPECT_FALSE(beat(1).is_fenced);
   EXPECT_EQ(register_broker(1, 50).error_code, ErrorCode::duplicate_broker_registration);
+  watch(1);
   EXPECT_FALSE(fences(evidence(1)));
+  EXPECT_TRUE(log.contains("because this process was fenced by mistake before")) << log;
   const Report report = machine.node().report(machine.now());
   EXPECT_EQ(report.early_fences, 1u);
   EXPECT_EQ(report.mistaken_fences, 1u);
@@ -66,20 +201,15 @@ TEST_F(FenceCrashed, OnlyAProcessWithTheSameDirectoriesRegistersAtOnce) {
   twin.broker_id = NodeId{1};
   EXPECT_EQ(machine.asked<BrokerRegistrationResponse>(twin).error_code, ErrorCode::duplicate_broker_registration);
   EXPECT_EQ(register_broker(1, 51).error_code, ErrorCode::none);
-
-  BrokerCrashed only_absent = evidence(2);
-  only_absent.refusing_port = 0;
-  ASSERT_TRUE(fences(only_absent));
-  EXPECT_EQ(register_broker(2, 52).error_code, ErrorCode::duplicate_broker_registration);
 }
 
 // Invariant L12 in docs/internals/invariants.md.
 TEST_F(FenceCrashed, TheLastReplicaInSyncIsLeftToItsLease) {
   create_topic("pair", 2, {1, 2});
   create_topic("single", 1, {1});
-  const BrokerCrashed first = evidence(1), second = evidence(2);
-  machine.step(first);
-  EXPECT_FALSE(fences(second));
+  machine.step(evidence(1));
+  finish();
+  EXPECT_FALSE(fences(evidence(2)));
   EXPECT_TRUE(broker(1).fenced) << "a partition with one replica is no obstacle";
   EXPECT_EQ(partition("pair", 0).leader, NodeId{2});
   EXPECT_EQ(partition("pair", 1).leader, NodeId{2});
@@ -92,8 +222,8 @@ class FenceCrashedInSteps : public FenceCrashed {
  protected:
   FenceCrashedInSteps() {
     machine.config.partitions_per_scan = 2;
-    machine.restart_and_start();
-    finish();
+    restart();
+    watch_all();
   }
   std::uint64_t early_fences() { return machine.node().report(machine.now()).early_fences; }
 };
@@ -109,8 +239,7 @@ TEST_F(FenceCrashedInSteps, TheDecisionOnManyReplicasTakesSeveralSteps) {
 
 TEST_F(FenceCrashedInSteps, AHeartbeatDisprovesEvidenceThatWaits) {
   machine.step(evidence(1));
-  machine.step(
-      BrokerContacts{machine.node().view().epoch, {{evidence(1).broker, machine.now().mono + ms_to_ns(1), no_offset}}});
+  hear(1);
   finish();
   EXPECT_FALSE(broker(1).fenced);
 }
@@ -127,10 +256,17 @@ TEST_F(FenceCrashedInSteps, TheDecisionBeginsAgainIfASuccessorLeaves) {
   EXPECT_EQ(partition("pair", 0).leader, NodeId{1});
 }
 
+TEST_F(FenceCrashedInSteps, AWitnessThatFailsDuringTheDecisionDoesNotCount) {
+  machine.step(end_line(1, {2}));
+  disconnect(2);
+  finish();
+  EXPECT_FALSE(broker(1).fenced);
+}
+
 TEST_F(FenceCrashed, AnUncleanElectionWaitsForTheLease) {
   machine.config.static_configs["unclean.leader.election.enable"] = "true";
-  machine.restart_and_start();
-  finish();
+  restart();
+  watch_all();
   create_topic("pair", 1, {1, 2});
   ASSERT_TRUE(fences(evidence(2))) << "all replicas are in sync";
   EXPECT_EQ(register_broker(2, 50).error_code, ErrorCode::duplicate_broker_registration);

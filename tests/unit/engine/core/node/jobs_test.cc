@@ -11,19 +11,19 @@
 #include "schemas/messages/envelope_request.h"
 #include "schemas/messages/envelope_response.h"
 #include "schemas/messages/fetch_request.h"
-#include "tests/unit/engine/core/node/broker_slices.h"
 #include "tests/unit/engine/core/node/envelope.h"
 #include "tests/unit/engine/core/node/peer_script.h"
+#include "tests/unit/engine/core/node/watched_brokers.h"
 
 namespace hayward::core {
 namespace {
 
-class Jobs : public BrokerSlices {
+class Jobs : public WatchedBrokers {
  protected:
   static constexpr std::size_t per_step = 20;
   static constexpr std::size_t all_partitions = 300;
 
-  Jobs() : BrokerSlices({.format = Format::static_voters}) {
+  Jobs() : WatchedBrokers({.format = Format::static_voters}) {
     machine.config.records_per_step = per_step;
     machine.config.freed_per_step = per_step;
     machine.restart_and_start();
@@ -95,7 +95,8 @@ TEST_F(Jobs, ADeletionTakesManyStepsAndIsOneBatch) {
 }
 
 TEST_F(Jobs, EvidenceOfACrashWaitsForTheEndOfAChange) {
-  const BrokerCrashed crashed{machine.node().view().epoch, {NodeId{1}, broker(1).epoch}, machine.now().mono, {}, 9092};
+  watch_all();
+  const LineNews crashed = end_line(1, {2});
   machine.ask(1, deletion({"a", "b"}));
   machine.step(crashed);
   EXPECT_EQ(machine.node().report(machine.now()).early_fences, 0u);

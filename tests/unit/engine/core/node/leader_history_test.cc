@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/core/effect.h"
 #include "engine/core/raft/state/quorum.h"
 
 namespace hayward::core {

@@ -32,6 +32,7 @@
 #include "schemas/messages/expire_delegation_token_request.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_snapshot_request.h"
+#include "schemas/messages/hayward_broker_addresses_request.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/hayward_transfer_request.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
@@ -64,6 +65,7 @@ class Samples {
     topics();
     security();
     add("ApiVersions", api_versions());
+    add("HaywardBrokerAddresses", HaywardBrokerAddressesRequest{});
     add("HaywardStatus", HaywardStatusRequest{});
     add("HaywardTransfer", HaywardTransferRequest{});
     return std::move(samples_);

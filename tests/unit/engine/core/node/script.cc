@@ -39,6 +39,12 @@ std::string claim_answer(const std::optional<Response>& response) {
          std::to_string(p.leader_epoch.value);
 }
 
+// Broker 100 opens or closes its connection for heartbeats.
+void tell_of_heartbeat_connection(Machine& machine, bool is_open) {
+  const auto kind = is_open ? ConnectionNews::Kind::heartbeats : ConnectionNews::Kind::closed_by_peer;
+  machine.step(ConnectionNews{kind, {50, 0, 0}, {NodeId{100}, BrokerEpoch{0}}});
+}
+
 std::string error(ErrorCode code) { return "error " + std::to_string(static_cast<int>(code)); }
 
 }  // namespace
@@ -65,6 +71,7 @@ std::vector<std::string> Script::run(const std::string& command) {
   else if (name == "flushed") machine_->flush();
   else if (name == "pass") machine_->advance_time_ms(number(words, "", 0));
   else if (name == "finish-writes") machine_->finish_all_writes();
+  else if (name == "connected" || name == "disconnected") tell_of_heartbeat_connection(*machine_, name == "connected");
   else if (run_peer_command(*machine_, name, words)) return lines();
   else if (name == "log-start") machine_->step(LogStartMoved{Offset{number(words, "", 0)}});
   else ask(name, words);

@@ -17,6 +17,7 @@ namespace hayward::core {
 //   register conn C broker B [incarnation N]        BrokerRegistration
 //   heartbeat conn C broker B [offset O] [fence] [shutdown]
 //   expire broker B                                 the lease of the broker expires
+//   connected | disconnected                        broker 100 opens or closes its connection for heartbeats
 //   create-topic conn C name NAME [partitions N]
 //   fetch conn C [replica R] [offset O] [last-epoch E] [epoch E] [high-watermark H] [wait MS]
 //   commands for the other voters: see peer_script.h

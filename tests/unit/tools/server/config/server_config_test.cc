@@ -54,7 +54,8 @@ TEST(ServerConfig, SegmentsAreSmallerThanKafkasUnlessTheirSizeIsSet) {
 TEST(ServerConfig, ClosedConnectionsAloneFenceABrokerOnlyOnRequest) {
   using enum core::CrashDetection;
   EXPECT_EQ(read_server_config(minimal())->node.crash_detection, refused);
-  for (const auto& [value, mode] : {std::pair("off", off), std::pair("disconnected", disconnected)})
+  for (const auto& [value, mode] : {std::pair("off", off), std::pair("disconnected", disconnected),
+                                    std::pair("silent", silent), std::pair("observe", observe)})
     EXPECT_EQ(read_server_config(with("hayward.broker.crash.detection", value))->node.crash_detection, mode);
 }
 

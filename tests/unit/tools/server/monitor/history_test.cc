@@ -54,6 +54,7 @@ TEST(History, EveryApiIsAChangeUnlessItIsListedHere) {
                            describe_cluster,
                            list_partition_reassignments,
                            hayward_status,
+                           hayward_broker_addresses,
                            envelope};  // the request inside it counts
   for (const core::ServedApi& api : core::served_apis()) {
     std::vector<metrics::ShardMetrics> shards(1);

@@ -1,0 +1,220 @@
+// See broker_watch.h.
+#include "engine/core/control/brokers/broker_watch.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "engine/core/effect.h"
+#include "engine/core/image/cluster.h"
+
+namespace hayward::core {
+namespace {
+
+using Kind = ConnectionNews::Kind;
+using State = LineNews::State;
+
+// An outage does not reach all brokers at the same moment. After this time, those behind it are no longer witnesses.
+constexpr std::int64_t settle_ns = ms_to_ns(50);
+// A living broker fetches twice a second.
+constexpr std::int64_t without_requests_ns = ms_to_ns(1000);
+constexpr std::size_t max_links = 8;
+
+std::vector<std::uint16_t> ports_of(const BrokerRegistration& broker) {
+  std::vector<std::uint16_t> ports;
+  for (const Endpoint& endpoint : broker.endpoints) {
+    if (endpoint.port != 0) ports.push_back(endpoint.port);
+  }
+  return ports;
+}
+
+}  // namespace
+
+bool BrokerWatch::Known::is_connected() const { return std::ranges::any_of(links, &Link::is_newest); }
+
+const BrokerWatch::Link* BrokerWatch::Known::last(Kind kind) const {
+  const auto is_of_kind = [kind](const Link& link) { return link.opened.kind == kind; };
+  const auto found = std::find_if(links.rbegin(), links.rend(), is_of_kind);
+  return found == links.rend() ? nullptr : &*found;
+}
+
+const BrokerWatch::Known* BrokerWatch::find(NodeId id) const {
+  const auto found = brokers_.find(id);
+  return found == brokers_.end() ? nullptr : &found->second;
+}
+
+// --- which lines are wanted
+
+void BrokerWatch::follow_all(CrashDetection mode, Effects& out) {
+  mode_ = mode;
+  std::set<NodeId> ids;
+  for (const auto& [id, known] : brokers_) ids.insert(id);
+  for (const auto& [id, registration] : cluster_.brokers()) ids.insert(id);
+  for (const NodeId id : ids) follow(id, out);
+}
+
+void BrokerWatch::follow(NodeId id, Effects& out) {
+  const BrokerRegistration* broker = cluster_.broker(id);
+  Known& known = brokers_[id];
+  // A client that only sends heartbeats is a tool, and its registered ports mean nothing.
+  const Link* heartbeats = known.last(Kind::heartbeats);
+  if (broker != nullptr && heartbeats != nullptr && heartbeats->opened.broker.epoch == broker->epoch &&
+      known.last(Kind::fetches) != nullptr) {
+    known.address_epoch = broker->epoch;
+    known.address = heartbeats->opened.address;
+  }
+  const bool is_wanted = broker != nullptr && !broker->fenced && mode_ != CrashDetection::off;
+  std::optional<WatchBroker> watch;
+  if (is_wanted && known.address_epoch == broker->epoch)
+    watch = WatchBroker{{id, broker->epoch}, known.address, ports_of(*broker), counts_silence()};
+  if (!is_wanted || watch) without_address_.erase(id);
+  else if (without_address_.insert(id).second) ++addresses_missed_;
+  if (watch != known.watch) {
+    out.push_back(watch.value_or(WatchBroker{.broker = {id, BrokerEpoch{-1}}}));
+    set_line(known, {});
+    known.watch = std::move(watch);
+    known.is_settled = false;
+    absent_.erase(id);
+  }
+  if (broker == nullptr && known.links.empty()) brokers_.erase(id);
+}
+
+void BrokerWatch::learn_address(BrokerIncarnation broker, const ClientAddress& address, Effects& out) {
+  const BrokerRegistration* registration = cluster_.broker(broker.id);
+  if (registration == nullptr || registration->epoch != broker.epoch) return;
+  Known& known = brokers_[broker.id];
+  known.address_epoch = broker.epoch;
+  known.address = address;
+  follow(broker.id, out);
+}
+
+void BrokerWatch::activate() {
+  absent_.clear();
+  for (auto& [id, known] : brokers_) known.is_settled = known.has_doubted = false;
+}
+
+// --- news
+
+void BrokerWatch::note(const ConnectionNews& news, MonoTime now, Effects& out) {
+  const NodeId id = news.broker.id;
+  const BrokerRegistration* broker = cluster_.broker(id);
+  if (news.kind == Kind::heartbeats && broker != nullptr && news.broker.epoch < broker->epoch) return;
+  if (news.kind == Kind::heartbeats || news.kind == Kind::fetches) open(brokers_[id], news, now);
+  else close(brokers_[id], news, now);
+  follow(id, out);
+}
+
+void BrokerWatch::open(Known& known, const ConnectionNews& news, MonoTime now) {
+  forget(known, news.connection);
+  for (Link& link : known.links) link.is_newest = link.is_newest && link.opened.kind != news.kind;
+  // At most two links are the newest of their kind.
+  if (known.links.size() == max_links)
+    forget(known, std::ranges::find(known.links, false, &Link::is_newest)->opened.connection);
+  known.links.push_back({news, now});
+  if (news.kind == Kind::heartbeats) ++heartbeat_connections_;
+  known.is_settled = false;
+  absent_.erase(news.broker.id);
+}
+
+void BrokerWatch::forget(Known& known, ConnectionId connection) {
+  const auto is_same = [connection](const Link& link) { return link.opened.connection == connection; };
+  const auto found = std::ranges::find_if(known.links, is_same);
+  if (found == known.links.end()) return;
+  if (found->opened.kind == Kind::heartbeats) --heartbeat_connections_;
+  known.links.erase(found);
+}
+
+void BrokerWatch::close(Known& known, const ConnectionNews& news, MonoTime now) {
+  const bool was_connected = known.is_connected();
+  forget(known, news.connection);
+  if (!was_connected || known.is_connected()) return;
+  known.gone_at = now;
+  if (known.watch && news.kind == Kind::closed_by_peer) absent_.insert(news.broker.id);
+}
+
+bool BrokerWatch::note(const LineNews& news) {
+  const auto found = brokers_.find(news.broker.id);
+  if (found == brokers_.end()) return false;
+  Known& known = found->second;
+  if (!known.watch || known.watch->broker != news.broker) return false;
+  set_line(known, news);
+  if (news.state == State::open) known.is_settled = known.has_doubted = false;
+  return true;
+}
+
+void BrokerWatch::set_line(Known& known, const LineNews& line) {
+  if (known.watch && line.port != known.line.port) {
+    const auto old = line_ends_.find({known.watch->address, known.line.port});
+    if (old != line_ends_.end() && --old->second == 0) line_ends_.erase(old);
+    if (line.port != 0) ++line_ends_[{known.watch->address, line.port}];
+  }
+  known.line = line;
+}
+
+// --- what is known
+
+// Behind NAT or a proxy, the heartbeats of several brokers come from one address. If their ports are equal, too, the
+// lines reach the same process, and say nothing about any one of them.
+LineNews::State BrokerWatch::line_of(NodeId id) const {
+  const Known* known = find(id);
+  if (known == nullptr || !known->watch || known->line.state == State::none) return State::none;
+  return line_ends_.at({known->watch->address, known->line.port}) > 1 ? State::none : known->line.state;
+}
+
+bool BrokerWatch::has_address(BrokerIncarnation broker) const {
+  const Known* known = find(broker.id);
+  return known != nullptr && known->address_epoch == broker.epoch;
+}
+
+bool BrokerWatch::was_connected_at(NodeId id, MonoTime time) const {
+  const Known* known = find(id);
+  return known != nullptr && !known->links.empty() && known->links.front().since <= time;
+}
+
+// --- evidence
+
+std::optional<CrashEvidence> BrokerWatch::evidence_of_line(NodeId id, MonoTime now) const {
+  const Known* known = find(id);
+  if (known == nullptr || !known->watch) return std::nullopt;
+  const LineNews& line = known->line;
+  if (line.failures == 0 || now - line.ended_at < settle_ns) return std::nullopt;
+  const bool is_silent = line.state == State::silent && counts_silence();
+  const CrashEvidence evidence{
+      .broker = line.broker,
+      .kind = is_silent ? CrashEvidence::Kind::silent : CrashEvidence::Kind::closed,
+      .since = line.ended_at,
+      .tried_at = line.tried_at,
+      .quiet_from = is_silent ? now + -without_requests_ns : std::max(line.ended_at, known->gone_at),
+      .address = known->watch->address,
+      .port = line.port};
+  return still_holds(evidence) ? std::optional(evidence) : std::nullopt;
+}
+
+std::optional<CrashEvidence> BrokerWatch::evidence_of_absence(MonoTime now) const {
+  const Known* known = absent_.size() == 1 ? find(*absent_.begin()) : nullptr;
+  if (known == nullptr || !known->watch) return std::nullopt;
+  const CrashEvidence evidence{.broker = known->watch->broker,
+                               .kind = CrashEvidence::Kind::absent,
+                               .since = known->gone_at,
+                               .tried_at = now,
+                               .quiet_from = known->gone_at,
+                               .address = known->watch->address};
+  return still_holds(evidence) ? std::optional(evidence) : std::nullopt;
+}
+
+bool BrokerWatch::still_holds(const CrashEvidence& evidence) const {
+  const NodeId id = evidence.broker.id;
+  const Known* known = find(id);
+  if (known == nullptr || !known->watch || known->watch->broker != evidence.broker || known->is_settled) return false;
+  switch (evidence.kind) {
+    case CrashEvidence::Kind::closed: return line_of(id) == State::closed && !known->is_connected();
+    case CrashEvidence::Kind::silent: return line_of(id) == State::silent;
+    case CrashEvidence::Kind::absent: return mode_ == CrashDetection::disconnected && absent_.contains(id);
+  }
+  return false;
+}
+
+void BrokerWatch::settle(NodeId id) { brokers_.at(id).is_settled = true; }
+
+bool BrokerWatch::take_first_doubt(NodeId id) { return !std::exchange(brokers_.at(id).has_doubted, true); }
+
+}  // namespace hayward::core

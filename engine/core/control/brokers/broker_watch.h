@@ -1,0 +1,129 @@
+// What a voter knows about the process of each unfenced broker, and whether this is evidence of its end (invariant
+// L11). Owner: the node. Runs on shard 0 of every voter, so that a new active controller knows it from its first
+// moment.
+//
+// Silence proves nothing, because a paused JVM is silent too. So the voter asks the broker's kernel: it keeps one idle
+// connection to the broker, the line. When a process ends, its kernel closes the line with FIN and accepts no new one.
+// A firewall sends RST or nothing, and a paused JVM keeps the line open.
+//
+// The line goes to the address from which the heartbeats come, with a port of the registration. This needs no DNS, and
+// a registration cannot send the controller to a third host.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "engine/core/event.h"
+#include "engine/core/network_effects.h"
+#include "engine/core/start.h"
+
+namespace hayward::core {
+
+class Cluster;
+class Effects;  // engine/core/effect.h
+
+struct CrashEvidence {
+  enum class Kind : std::uint8_t {
+    closed,  // the line has ended with FIN, the port accepts no new one, and the broker has no connection
+    silent,  // neither the line nor a new attempt was answered
+    absent,  // the broker has closed its connections, and has not come back
+  };
+  BrokerIncarnation broker;
+  Kind kind = Kind::closed;
+  MonoTime since;       // only a broker that was heard after this time is known to live
+  MonoTime tried_at;    // ... and only if it was connected at this time, when the suspect's port was tried
+  MonoTime quiet_from;  // a later request of the suspect disproves the evidence
+  ClientAddress address{};
+  std::uint16_t port = 0;
+};
+
+class BrokerWatch {
+ public:
+  // The cluster is a part of the node's image, and must outlive this object.
+  explicit BrokerWatch(const Cluster& cluster) : cluster_(cluster) {}
+
+  CrashDetection mode() const { return mode_; }
+  bool counts_silence() const { return mode_ == CrashDetection::silent || mode_ == CrashDetection::observe; }
+  // Also call this when the whole image was replaced.
+  void follow_all(CrashDetection mode, Effects& out);
+  // Call this when the registration of the broker has changed.
+  void follow(NodeId id, Effects& out);
+  void note(const ConnectionNews& news, MonoTime now, Effects& out);
+  // Returns false if the news is about a line that is no longer wanted.
+  bool note(const LineNews& news);
+  // A standby sees no heartbeats, so it learns the addresses from the leader.
+  void learn_address(BrokerIncarnation broker, const ClientAddress& address, Effects& out);
+  // Brokers that have left a standby are not absent.
+  void activate();
+
+  // Returns what the last news of the broker's line proves in the present mode.
+  std::optional<CrashEvidence> evidence_of_line(NodeId id, MonoTime now) const;
+  // Returns nullopt unless exactly one broker is absent. If several are, the network is the more likely cause.
+  std::optional<CrashEvidence> evidence_of_absence(MonoTime now) const;
+  bool still_holds(const CrashEvidence& evidence) const;
+  // The evidence has been used. There is none against this broker until its line is open again, or it has connected.
+  void settle(NodeId id);
+  // Returns true only once for each end of a line.
+  bool take_first_doubt(NodeId id);
+
+  bool was_connected_at(NodeId id, MonoTime time) const;
+  LineNews::State line_of(NodeId id) const;
+  bool has_address(BrokerIncarnation broker) const;
+  template <class Visit>
+  void for_each_address(Visit visit) const {
+    for (const auto& [id, known] : brokers_) {
+      if (known.watch) visit(known.watch->broker, known.watch->address);
+    }
+  }
+  // Counts the unfenced brokers that have been found without an address since the start.
+  std::uint64_t addresses_missed() const { return addresses_missed_; }
+  bool misses_addresses() const { return !without_address_.empty(); }
+  bool has_lines() const { return !line_ends_.empty(); }
+  bool hears_heartbeats() const { return heartbeat_connections_ > 0; }
+
+ private:
+  // A broker uses one connection for heartbeats and one for fetches. An older one may never be closed, for example if
+  // it belongs to an earlier life on a machine that has died. So only the newest of each kind can keep a
+  // broker from being fenced. The older ones are kept, because the newest may be a second process with the same id.
+  struct Link {
+    ConnectionNews opened;
+    MonoTime since;
+    bool is_newest = true;
+  };
+  struct Known {
+    std::vector<Link> links;        // the oldest is first
+    MonoTime gone_at{INT64_MIN};    // when the last of the newest links was closed
+    BrokerEpoch address_epoch{-1};  // `address` belongs to this incarnation
+    ClientAddress address{};
+    std::optional<WatchBroker> watch;
+    LineNews line;
+    bool is_settled = false;
+    bool has_doubted = false;
+
+    bool is_connected() const;
+    const Link* last(ConnectionNews::Kind kind) const;
+  };
+  using LineEnd = std::pair<ClientAddress, std::uint16_t>;
+
+  const Known* find(NodeId id) const;
+  void open(Known& known, const ConnectionNews& news, MonoTime now);
+  void forget(Known& known, ConnectionId connection);
+  void close(Known& known, const ConnectionNews& news, MonoTime now);
+  void set_line(Known& known, const LineNews& line);
+
+  const Cluster& cluster_;
+  CrashDetection mode_ = CrashDetection::off;
+  std::map<NodeId, Known> brokers_;
+  std::map<LineEnd, std::size_t> line_ends_;  // how many brokers have, or have had, their line at this address and port
+  std::set<NodeId> without_address_;
+  std::set<NodeId> absent_;
+  std::uint64_t addresses_missed_ = 0;
+  std::size_t heartbeat_connections_ = 0;
+};
+
+}  // namespace hayward::core

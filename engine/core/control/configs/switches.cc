@@ -1,0 +1,58 @@
+// See switches.h.
+#include "engine/core/control/configs/switches.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+
+#include "engine/base/text.h"
+#include "engine/core/control/configs/config_definition.h"
+#include "engine/core/control/configs/topic_rules.h"
+#include "engine/core/image/configs.h"
+
+namespace hayward::core {
+namespace {
+
+// In the order of CrashDetection.
+constexpr std::array<std::string_view, 5> detection_names = {"off", "refused", "disconnected", "silent", "observe"};
+
+std::optional<bool> parse_boolean(std::string_view text) {
+  constexpr ConfigKey key{.name = fast_failover_key, .type = ConfigType::boolean, .default_value = {}};
+  const auto value = canonical_value(key, text);
+  return value ? std::optional(*value == "true") : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<CrashDetection> parse_crash_detection(std::string_view text) {
+  const auto* found = std::ranges::find(detection_names, trim(text));
+  if (found == detection_names.end()) return std::nullopt;
+  return static_cast<CrashDetection>(found - detection_names.begin());
+}
+
+std::string_view name(CrashDetection mode) { return detection_names.at(static_cast<std::size_t>(mode)); }
+
+Switches switches_in_force(const NodeConfig& file, const Configs& configs) {
+  Switches switches{file.crash_detection, file.fast_failover};
+  const ConfigMap& cluster = configs.of(ConfigResourceType::broker, "");
+  if (const auto stored = cluster.find(crash_detection_key); stored != cluster.end())
+    switches.crash_detection = parse_crash_detection(stored->second).value_or(file.crash_detection);
+  if (const auto stored = cluster.find(fast_failover_key); stored != cluster.end())
+    switches.fast_failover = parse_boolean(stored->second).value_or(file.fast_failover);
+  return switches;
+}
+
+std::optional<std::string> check_switch(std::string_view broker, std::string_view name, std::string_view value) {
+  if (!is_switch(name)) return std::nullopt;
+  if (!broker.empty()) {
+    return std::string(name) +
+           " would have no effect: it works only as a cluster-wide config (--entity-default), and not for one broker";
+  }
+  const bool is_mode = name == crash_detection_key;
+  if (is_mode ? parse_crash_detection(value).has_value() : parse_boolean(value).has_value()) return std::nullopt;
+  return "Invalid value " + shortened_rule(value) + " for configuration " + std::string(name) + ": " +
+         (is_mode ? "String must be one of: off, refused, disconnected, silent, observe"
+                  : "Expected value to be either true or false");
+}
+
+}  // namespace hayward::core

@@ -1,0 +1,36 @@
+// The two settings that turn Hayward's early reactions on and off. An operator needs them in the middle of an incident,
+// so a cluster-wide broker config of the same name overrides server.properties at once. Hayward refuses an invalid
+// value, but Java's controller stores any value. Then the value of the file holds.
+// Owner: plain values and pure functions. Runs on any shard.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "engine/core/start.h"
+
+namespace hayward::core {
+
+class Configs;
+
+inline constexpr std::string_view crash_detection_key = "hayward.broker.crash.detection";
+inline constexpr std::string_view fast_failover_key = "hayward.quorum.fast.failover";
+
+struct Switches {
+  CrashDetection crash_detection = CrashDetection::off;
+  bool fast_failover = false;
+};
+
+Switches switches_in_force(const NodeConfig& file, const Configs& configs);
+
+std::optional<CrashDetection> parse_crash_detection(std::string_view text);
+std::string_view name(CrashDetection mode);
+
+inline bool is_switch(std::string_view name) { return name == crash_detection_key || name == fast_failover_key; }
+
+// Returns why a broker config must not get this value; nullopt if it may, or if it is no switch. `broker` is empty for
+// a cluster-wide config.
+std::optional<std::string> check_switch(std::string_view broker, std::string_view name, std::string_view value);
+
+}  // namespace hayward::core

@@ -1,0 +1,82 @@
+// See late_brokers.h.
+#include "engine/core/node/brokers/late_brokers.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+
+#include "engine/base/counted.h"
+#include "engine/core/node/node_state.h"
+
+namespace hayward::core {
+
+bool LateBrokers::is_worth_waiting_for(const NodeState& node, BrokerIncarnation broker, MonoTime now) const {
+  const BrokerStates& states = node.brokers.states;
+  const BrokerState state = states.of(broker);
+  const std::int64_t session_ns = ms_to_ns(node.config.broker_session_timeout_ms);
+  if (!state.leased || !state.is_awaited || state.fenced_early()) return false;
+  if (now - states.activated_at() >= (max_reconnect_sessions + 1) * session_ns) return false;
+  const LineNews::State line = node.brokers.watch.line_of(broker.id);
+  if (line != LineNews::State::none) return line == LineNews::State::open;
+  return !has_seen_restart_ && now + -session_ns < states.first_heartbeat_at();
+}
+
+LeasesExpired LateBrokers::review(const NodeState& node, const LeasesExpired& expired, MonoTime now, Effects& out) {
+  LeasesExpired rest{expired.controller_epoch, {}};
+  if (expired.controller_epoch != node.raft.quorum.epoch()) return rest;
+  const MonoTime activated_at = node.brokers.states.activated_at();
+  const std::int64_t session_ns = ms_to_ns(node.config.broker_session_timeout_ms);
+  // The lease grows in small steps, because the reason to wait can end at any time.
+  const std::int64_t extra_ns = (now - activated_at) - session_ns + session_ns / 16;
+  std::size_t new_ones = 0;
+  NodeId example = no_node;
+  for (const BrokerIncarnation& broker : expired.brokers) {
+    if (!is_worth_waiting_for(node, broker, now)) {
+      overdue_.erase(broker);
+      rest.brokers.push_back(broker);
+      continue;
+    }
+    out.push_back(GrantLease{broker, no_offset, activated_at, extra_ns});
+    if (overdue_.insert(broker).second && new_ones++ == 0) example = broker.id;
+  }
+  if (new_ones > 0) {
+    const std::string who = "broker " + std::to_string(example.value) +
+                            (new_ones > 1 ? " and " + counted(new_ones - 1, "other broker") + " have" : " has");
+    out.push_back(
+        LogLine{LogLevel::warn, who + " not found this controller yet; the first heartbeat may take up to " +
+                                    std::to_string((max_reconnect_sessions + 1) * session_ns / ms_to_ns(1000)) +
+                                    " s after a failover"});
+  }
+  return rest;
+}
+
+bool LateBrokers::is_replaced_by(const messages::BrokerRegistrationRequest& request, const NodeState& node) {
+  const BrokerRegistration* old = node.image.cluster().broker(request.broker_id);
+  if (request.cluster_id != node.config.cluster_id || old == nullptr || old->incarnation_id == request.incarnation_id ||
+      !overdue_.contains({old->id, old->epoch}))
+    return false;
+  replaced_.insert({old->id, old->epoch});
+  return true;
+}
+
+LeasesExpired LateBrokers::take_given_up(const NodeState& node, Effects& out) {
+  LeasesExpired given_up{node.raft.quorum.epoch(), {}};
+  if (replaced_.empty()) return given_up;
+  const auto is_awaited = [&](const BrokerIncarnation& broker) {
+    const BrokerState state = node.brokers.states.of(broker);
+    return state.leased && state.is_awaited;
+  };
+  std::erase_if(overdue_, [&](const BrokerIncarnation& broker) { return !is_awaited(broker); });
+  has_seen_restart_ = has_seen_restart_ || std::ranges::any_of(replaced_, is_awaited);
+  std::erase_if(overdue_, [&](const BrokerIncarnation& broker) {
+    const bool has_line = node.brokers.watch.line_of(broker.id) == LineNews::State::open;
+    if (!replaced_.contains(broker) && (has_line || !has_seen_restart_)) return false;
+    given_up.brokers.push_back(broker);
+    out.push_back(DropLease{broker.id});
+    return true;
+  });
+  replaced_.clear();
+  return given_up;
+}
+
+}  // namespace hayward::core

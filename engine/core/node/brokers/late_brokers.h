@@ -1,0 +1,42 @@
+// After a failover, waits for the first heartbeat of brokers that have not found this controller yet (invariant L13).
+// Owner: the node. Runs on shard 0 of the active controller.
+//
+// A broker cannot be told who leads. It asks the controllers at random, also a dead one, and its JVM keeps the old
+// address of a restarted pod for 30 s. A connection to such an address hangs for up to 30 s more. So a healthy broker
+// can be much later than its lease allows. Its first lease goes on, for at most max_reconnect_sessions more sessions:
+//   - while its line is open, because then its process lives;
+//   - if it never had a line, until one session after the first heartbeat of any broker.
+// A broker whose line has ended gets no more time than Java's controller would give it.
+#pragma once
+
+#include <set>
+
+#include "engine/core/effect.h"
+#include "engine/core/event.h"
+#include "schemas/messages/broker_registration_request.h"
+
+namespace hayward::core {
+
+struct NodeState;
+
+class LateBrokers {
+ public:
+  // Extends the leases of the brokers that are worth waiting for, and returns the others.
+  LeasesExpired review(const NodeState& node, const LeasesExpired& expired, MonoTime now, Effects& out);
+
+  // A restarted broker must not wait longer than under Java. If this returns true, the request must be handled again
+  // after take_given_up().
+  bool is_replaced_by(const messages::BrokerRegistrationRequest& request, const NodeState& node);
+  // Call this after each event. Ends the extended leases of replaced brokers. Those without a line go with them:
+  // perhaps the whole cluster was down, and a broker that never returns must not remain the last one in its ISRs.
+  LeasesExpired take_given_up(const NodeState& node, Effects& out);
+
+ private:
+  bool is_worth_waiting_for(const NodeState& node, BrokerIncarnation broker, MonoTime now) const;
+
+  std::set<BrokerIncarnation> overdue_;  // Java's controller would have fenced them
+  std::set<BrokerIncarnation> replaced_;
+  bool has_seen_restart_ = false;
+};
+
+}  // namespace hayward::core

@@ -1,0 +1,55 @@
+// Tells the controller what the system knows about the processes of brokers: keeps the lines that it asks for, and
+// collects the news of these lines and of the brokers' connections on all shards. Owner: the driver. BrokerLines runs
+// on shard 0, with_connection_news() on any shard.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "engine/core/effect.h"
+#include "engine/core/shards/cluster_access.h"
+#include "engine/host/driver/broker_line.h"
+#include "engine/host/driver/driver_settings.h"
+#include "engine/host/driver/ports.h"
+
+namespace hayward::driver {
+
+// Returns callbacks that do the same as `events`, and also `tell` when a connection of a broker begins or ends.
+// `allows` says whether the client of a request may do CLUSTER_ACTION.
+NetEvents with_connection_news(NetEvents events, std::function<bool(const core::Request&)> allows,
+                               const std::function<void(const core::ConnectionNews&)>& tell);
+
+class BrokerLines {
+ public:
+  BrokerLines(ring::Port& port, const Settings& settings);
+
+  // Adds the news to the callbacks for the connections of shard 0.
+  NetEvents watch(NetEvents events);
+  void note(const core::ConnectionNews& news) { news_.emplace_back(news); }
+  void set_access(const core::PublishClusterAccess& access) { access_.replace(access.rules); }
+  void carry_out(core::WatchBroker&& watch);
+  // Call these two at the end of each loop iteration. The first returns events for the controller.
+  std::vector<core::Event> take_news() { return std::exchange(news_, {}); }
+  void begin_attempts();
+  // Closes all lines.
+  void stop();
+
+ private:
+  void retire(std::unique_ptr<BrokerLine> line);
+
+  const std::size_t max_lines_;
+  BrokerLine::Owner owner_;
+  core::ClusterAccess access_;
+  std::map<NodeId, std::unique_ptr<BrokerLine>> lines_;
+  std::deque<std::unique_ptr<BrokerLine>> retired_;  // until their operations have ended
+  std::deque<NodeId> due_;
+  std::vector<core::Event> news_;
+  std::int64_t next_attempts_ns_ = 0;
+  ring::DeadlineTimer timer_;  // only wakes the loop
+};
+
+}  // namespace hayward::driver

@@ -1,0 +1,206 @@
+// See crash_world.h. This file disturbs the cluster, crashes brokers, and says what the controller must then do.
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include "tests/sim/cluster/crashes/crash_world.h"
+
+namespace hayward::sim {
+namespace {
+
+constexpr std::string_view rolled = "controllers are rolled, and get new addresses";
+constexpr std::string_view leader_lost = "the machine of the active controller dies";
+constexpr std::string_view rebooted = "a broker's machine reboots, and leaves its connections open";
+constexpr std::string_view firewalled = "a firewall resets the links of a broker";
+constexpr std::string_view unplugged_briefly = "a broker is unplugged for a second";
+constexpr std::string_view switched = "the mode changes";
+// In the order of CrashWorld::Death.
+constexpr std::array<std::string_view, 4> deaths = {
+    "brokers are killed", "brokers are killed, and their addresses vanish",
+    "brokers are killed with the active controller", "the machines of brokers die"};
+constexpr std::string_view fenced_early = "early fence";
+constexpr std::string_view only_observed = "observed fence";
+constexpr std::string_view last_in_sync = "obstacle: the last replica in sync";
+constexpr std::string_view unclean_election = "obstacle: unclean elections and a replica out of sync";
+constexpr std::string_view without_witness = "obstacle: no witness";
+constexpr std::string_view harmless_unclean = "no obstacle: unclean elections, but all replicas in sync";
+constexpr std::string_view harmless_lag = "no obstacle: a replica out of sync, but no unclean elections";
+
+// A JVM keeps an address for 30 s, and a connection that began in this time hangs longer.
+constexpr std::int64_t longest_stale_address_ms = 40'000;
+
+}  // namespace
+
+// --- what must fence no living broker
+
+void CrashWorld::disturb() {
+  using enum core::CrashDetection;
+  switch (prng_.below(7)) {
+    case 0:
+    case 1: return roll_controllers();
+    case 2: return lose_machine_of_leader();
+    case 3: return reboot_broker();
+    case 4: {
+      happens(firewalled);
+      const BrokerHost& host = any_living_broker();
+      reset_and_refuse(host, pick(1, 5000));
+      return run_for(session_ms);
+    }
+    case 5: {
+      happens(unplugged_briefly);
+      const Host host = any_living_broker().host();
+      set_plugged(host, false);
+      run_for(pick(1, 1000));
+      set_plugged(host, true);
+      return run_for(3000);
+    }
+    default:
+      happens(switched);
+      switch_to(off);
+      run_until(1000, [this] { return why_not_whole(); });
+      switch_to(std::array{refused, silent, silent, observe}[prng_.below(4)]);
+  }
+}
+
+void CrashWorld::give_new_address(const Machine& controller) {
+  for (const auto& broker : brokers_) {
+    if (prng_.chance(1, 3)) continue;
+    const std::int64_t length_ms = pick(1000, longest_stale_address_ms);
+    keep_stale_address(*broker, controller, length_ms);
+    calm_ns_ = std::max(calm_ns_, clock_.now_ns() + length_ms * ms);
+  }
+}
+
+// Like a StatefulSet: the highest id first, and the next one a moment after the last one is ready.
+void CrashWorld::roll_controllers() {
+  happens(rolled);
+  for (auto voter = machines_.rbegin(); voter != machines_.rend() && !has_failed(); ++voter) {
+    Machine& machine = **voter;
+    machine.stop();
+    run_until(6000,
+              [&] { return machine.exists() ? std::optional<std::string>("a voter does not stop") : std::nullopt; });
+    if (has_failed()) return;
+    give_new_address(machine);
+    run_for(pick(500, 2000));
+    machine.start({});
+    run_for(pick(1500, 3000));
+  }
+}
+
+void CrashWorld::lose_machine_of_leader() {
+  happens(leader_lost);
+  Machine& leader = *active_controller();
+  const auto host = static_cast<Host>(leader.id());
+  set_plugged(host, false);
+  network_.forget_connections(host);
+  leader.end(Machine::Loss::power);
+  run_for(pick(5000, 25'000));
+  set_plugged(host, true);
+  leader.start({});
+}
+
+void CrashWorld::reboot_broker() {
+  happens(rebooted);
+  BrokerHost& host = any_living_broker();
+  may_be_fenced_.insert(host.broker().id());
+  kill({&host}, Death::machine);
+  run_for(pick(1000, 12'000));
+  set_plugged(host.host(), true);
+  host.start();
+}
+
+// --- crashes
+
+void CrashWorld::kill(const std::vector<BrokerHost*>& victims, Death death) {
+  for (BrokerHost* host : victims) {
+    if (death == Death::machine) {
+      set_plugged(host->host(), false);
+      network_.forget_connections(host->host());
+    }
+    host->kill();
+    if (death == Death::process_and_address) set_plugged(host->host(), false);
+  }
+  if (death != Death::with_the_leader) return;
+  Machine& leader = *active_controller();
+  leader.end(Machine::Loss::process);
+  plan(pick(1000, 5000), [&leader] { leader.start({}); });
+}
+
+// Works only from the committed log and the topics' settings, and shares no code with the controller.
+CrashWorld::Expected CrashWorld::expectation(NodeId victim, Death death) {
+  if (death == Death::machine && mode_ == core::CrashDetection::refused) return Expected::lease;
+  std::set<std::string_view> obstacles, others;
+  bool depends_on_order = false;
+  for (const auto& [key, partition] : judge_.committed().partitions()) {
+    if (partition.replicas.size() == 1 || std::ranges::count(partition.isr, victim) == 0) continue;
+    const auto dead = std::ranges::count_if(partition.isr, [this](NodeId id) { return may_be_fenced_.contains(id); });
+    const bool unclean = allows_unclean_.at(key.topic), lags = partition.isr.size() < partition.replicas.size();
+    if (unclean && lags) obstacles.insert(unclean_election);
+    else if (partition.isr.size() == 1) obstacles.insert(last_in_sync);
+    else if (dead == std::ssize(partition.isr)) obstacles.insert(without_witness);
+    else if (unclean && dead > 1) depends_on_order = true;  // after the first fence, a replica is out of sync
+    else if (unclean || lags) others.insert(unclean ? harmless_unclean : harmless_lag);
+  }
+  if (obstacles.size() == 1) story_.count(*obstacles.begin());
+  if (!obstacles.empty()) return Expected::lease;
+  if (depends_on_order) return Expected::either;
+  for (const std::string_view what : others) story_.count(what);
+  return Expected::early;
+}
+
+void CrashWorld::crash_brokers() {
+  const auto death = static_cast<Death>(prng_.below(deaths.size()));
+  happens(deaths.at(static_cast<std::size_t>(death)));
+  std::vector<BrokerHost*> victims;
+  for (std::int64_t left = pick(1, 3); left > 0; --left) {
+    BrokerHost& host = any_living_broker();
+    if (may_be_fenced_.insert(host.broker().id()).second) victims.push_back(&host);
+  }
+  std::map<NodeId, Expected> expected;
+  for (const BrokerHost* host : victims) expected[host->broker().id()] = expectation(host->broker().id(), death);
+  verdicts_.clear();
+  const std::int64_t killed_ns = clock_.now_ns();
+  kill(victims, death);
+
+  // After a failover, the witnesses must first find the new leader, and the leases begin anew.
+  const std::int64_t early_ms = death == Death::machine ? 3000 : death == Death::with_the_leader ? 2500 : 1000;
+  run_until(session_ms + (death == Death::with_the_leader ? 3000 : 500), [&]() -> std::optional<std::string> {
+    const auto is_unfenced = [this](const auto& victim) { return unfenced_.contains(victim.first); };
+    return std::ranges::any_of(expected, is_unfenced) ? std::optional("a dead broker is not fenced") : std::nullopt;
+  });
+  for (const auto& [victim, outcome] : expected) check_verdict(victim, outcome, early_ms, killed_ns);
+  for (BrokerHost* host : victims) {
+    if (death == Death::machine || death == Death::process_and_address) set_plugged(host->host(), true);
+    host->start();
+  }
+}
+
+void CrashWorld::check_verdict(NodeId victim, Expected expected, std::int64_t limit_ms, std::int64_t killed_ns) {
+  const auto found = verdicts_.find(victim);
+  const bool is_early = found != verdicts_.end() && found->second.first != Judge::Verdict::wait_for_lease;
+  const std::string who = "broker " + std::to_string(victim.value);
+  if (is_early) story_.count(found->second.first == Judge::Verdict::fence ? fenced_early : only_observed);
+  if (expected == Expected::lease && is_early) judge_.report("L12: " + who + " is fenced early, despite an obstacle");
+  if (expected == Expected::early && (!is_early || found->second.second - killed_ns > limit_ms * ms))
+    judge_.report("L14: " + who + " is not fenced within " + std::to_string(limit_ms) + " ms");
+}
+
+std::vector<std::string> crash_cases_that_never_occurred(const Tally& tally) {
+  std::vector<std::string> missing;
+  for (const std::string_view what : {rolled, leader_lost, rebooted, firewalled, unplugged_briefly, switched, deaths[0],
+                                      deaths[1], deaths[2], deaths[3], fenced_early, only_observed, last_in_sync,
+                                      unclean_election, without_witness, harmless_unclean, harmless_lag}) {
+    if (!tally.contains(what)) missing.emplace_back(what);
+  }
+  return missing;
+}
+
+std::uint64_t crashes_in(const Tally& tally) {
+  std::uint64_t sum = 0;
+  for (const std::string_view what : deaths) {
+    if (const auto found = tally.find(what); found != tally.end()) sum += found->second;
+  }
+  return sum;
+}
+
+}  // namespace hayward::sim

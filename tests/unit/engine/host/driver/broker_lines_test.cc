@@ -1,0 +1,105 @@
+// Lines to real ports on loopback. A line that went to a wrong address, or took a reset for FIN, could fence a living
+// broker.
+#include "engine/host/driver/broker_lines.h"
+
+#include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <poll.h>
+
+#include <cstring>
+#include <deque>
+#include <variant>
+
+#include "tests/unit/real_port.h"
+#include "tests/unit/reserved_port.h"
+
+namespace hayward::driver {
+namespace {
+
+using State = core::LineNews::State;
+
+class Lines : public testing::Test {
+ protected:
+  ~Lines() override {
+    lines_.stop();
+    for (int i = 0; i < 10; ++i) port_->run_once(false);
+    port_.reset();
+  }
+
+  void watch(std::int32_t id, const core::ClientAddress& address, std::vector<std::uint16_t> ports) {
+    lines_.carry_out({{NodeId{id}, BrokerEpoch{7}}, address, std::move(ports)});
+  }
+  core::LineNews next() {
+    while (news_.empty()) {
+      lines_.begin_attempts();
+      port_->run_once(true);
+      for (const core::Event& event : lines_.take_news()) news_.push_back(std::get<core::LineNews>(event));
+    }
+    const core::LineNews first = news_.front();
+    news_.pop_front();
+    return first;
+  }
+  // Returns the broker's end of the line.
+  int open_line(const ReservedPort& listener, const core::ClientAddress& address) {
+    const ReservedPort refusing;
+    EXPECT_EQ(::listen(listener.fd(), 4), 0);
+    watch(1, address, {refusing.number(), listener.number()});
+    const core::LineNews news = next();
+    EXPECT_EQ(news.state, State::open);
+    EXPECT_EQ(news.port, listener.number());
+    return ::accept4(listener.fd(), nullptr, nullptr, SOCK_CLOEXEC);
+  }
+
+  static constexpr core::ClientAddress second_loopback{{127, 0, 0, 2}, 4};
+
+ private:
+  std::unique_ptr<ring::Port> port_ = open_real_port();
+  BrokerLines lines_{*port_, Settings{.session_timeout_ms = 600'000, .max_lines = 1}};
+  std::deque<core::LineNews> news_;
+};
+
+TEST_F(Lines, TheEndOfAProcessIsFollowedByAttemptsThatFail) {
+  const ReservedPort listener("127.0.0.2");
+  const int line = open_line(listener, second_loopback);
+  ::shutdown(listener.fd(), SHUT_RDWR);
+  EXPECT_EQ(::write(line, "alert", 5), 5);
+  ::close(line);
+  for (int failures = 0; failures < 3; ++failures) {
+    const core::LineNews news = next();
+    EXPECT_EQ(news.state, State::closed);
+    EXPECT_EQ(news.failures, failures);
+  }
+}
+
+TEST_F(Lines, AResetIsNoEvidenceAndTheLineIsOpenedAgain) {
+  const ReservedPort listener("127.0.0.2");
+  const int line = open_line(listener, second_loopback);
+  const linger with_reset{.l_onoff = 1, .l_linger = 0};
+  ::setsockopt(line, SOL_SOCKET, SO_LINGER, &with_reset, sizeof with_reset);
+  ::close(line);
+  EXPECT_EQ(next().state, State::lost);
+  EXPECT_EQ(next().state, State::open);
+}
+
+TEST_F(Lines, ALineWaitsForAFreeDescriptor) {
+  const ReservedPort listener("127.0.0.2");
+  const int line = open_line(listener, second_loopback);
+  watch(2, second_loopback, {listener.number()});
+  watch(1, {}, {});
+  EXPECT_EQ(next().broker.id, NodeId{2});
+  char byte = 0;
+  EXPECT_EQ(::read(line, &byte, 1), 0) << "the first line is closed, and nothing was ever sent on it";
+  ::close(line);
+}
+
+TEST_F(Lines, ReachAnIpv6Port) {
+  const ReservedPort listener("::1");
+  if (listener.number() == 0) GTEST_SKIP() << "no IPv6 here";
+  core::ClientAddress address{{}, sizeof in6addr_loopback};
+  std::memcpy(address.bytes.data(), &in6addr_loopback, sizeof in6addr_loopback);
+  ::close(open_line(listener, address));
+  EXPECT_EQ(next().state, State::closed);
+}
+
+}  // namespace
+}  // namespace hayward::driver
