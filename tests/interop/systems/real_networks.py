@@ -54,6 +54,12 @@ class Drill:
                             "--entity-default", *change)
         self.changed_configs.add(key)
 
+    def watch_in_mode(self, mode):
+        """A voter replaces its connections to the brokers if the new mode needs other keepalives, and sees no crash meanwhile."""
+        self.set_config(DETECTION, mode)
+        time.sleep(1)  # so that the metrics no longer count the old connections
+        self.wait_settled()
+
     def remove_configs(self):
         for key in list(self.changed_configs):
             self.set_config(key, None)
@@ -139,7 +145,7 @@ def test_a_killed_broker_whose_address_vanishes_is_fenced_early(day):
 
 @drill
 def test_a_dead_machine_is_fenced_early_when_silence_counts(day):
-    day.set_config(DETECTION, "silent")
+    day.watch_in_mode("silent")
     day.center.power_off(LONE_BROKER)
     day.wait_fenced_early(LONE_BROKER)
 
@@ -172,7 +178,7 @@ def test_fast_failover_can_be_turned_off_at_run_time(day):
 @drill
 def test_the_observing_mode_tells_what_it_would_have_done(day):
     killed, silent = RACK[:2]
-    day.set_config(DETECTION, "observe")
+    day.watch_in_mode("observe")
     day.kafka.kill(killed)
     day.center.power_off(silent)
     day.wait_fenced(killed, silent)
