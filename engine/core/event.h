@@ -127,8 +127,9 @@ struct LineNews {
   State state = State::none;
   std::uint16_t port = 0;
   MonoTime ended_at{};
-  MonoTime tried_at{};  // when the attempt that has failed began
-  int failures = 0;     // of attempts since ended_at; 0: this event reports no attempt
+  MonoTime tried_at{};       // when the attempt that has failed began
+  int failures = 0;          // of attempts since ended_at; 0: this event reports no attempt
+  bool was_refused = false;  // that attempt got RST, and not just no answer
 };
 
 // The latest heartbeat of each broker whose lease was renewed since the previous BrokerContacts event. The controller

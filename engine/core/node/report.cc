@@ -38,11 +38,12 @@ Report::Replica describe(NodeId id, const std::vector<Endpoint>& endpoints, cons
 
 // A name server can keep the old address of a restarted pod for 30 s. Until then, the pod fetches, but gets no requests
 // for votes, so the next voter must not stop. Hayward's leader calls each voter every second, but Java's does not.
+// Only the probes tell the two apart.
 bool awaits_leader_call(const NodeState& node, MonoTime now) {
   constexpr std::int64_t longest_wait_ns = ms_to_ns(60'000);
   const raft::Quorum& quorum = node.raft.quorum;
   return !node.was_reached && quorum.as<raft::Follower>() != nullptr && quorum.is_voter() &&
-         now - node.started < longest_wait_ns && !quorum.watch().was_refused_in(quorum.epoch());
+         now - node.started < longest_wait_ns && quorum.watch().probes_in(quorum.epoch());
 }
 
 void add_quorum(const NodeState& node, const Time& now, Report& report) {

@@ -109,6 +109,7 @@ void BrokerLine::on_submitted() {
 
 void BrokerLine::on_connected(std::int32_t result) {
   if (step_ != Step::connecting) return close_when_unused();
+  news_.was_refused = result == -ECONNREFUSED;
   if (result < 0) return fail_attempt();
   step_ = Step::young;
   if (!is_suspect()) connect_ns_ = now() - tried_at_;

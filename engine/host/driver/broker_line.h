@@ -30,8 +30,6 @@ class BrokerLine {
   BrokerLine& operator=(const BrokerLine&) = delete;
 
   NodeId broker() const { return watch_.broker.id; }
-  // Whether the last line has ended in a way that can be evidence of a crash.
-  bool is_suspect() const;
   // Does nothing unless the line is due.
   void attempt();
   // Closes the line for good. The object may be destroyed when it is quiet.
@@ -42,6 +40,8 @@ class BrokerLine {
   enum class Step : std::uint8_t { due, connecting, young, open, closing, resting, retired };
 
   MonoTime now() const { return {owner_.port.now_ns()}; }
+  // Whether the last line has ended in a way that can be evidence of a crash.
+  bool is_suspect() const;
   std::int64_t patience_ns() const;
   void on_submitted();
   void on_connected(std::int32_t result);

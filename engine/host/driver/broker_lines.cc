@@ -49,12 +49,13 @@ NetEvents with_connection_news(NetEvents events, std::function<bool(const core::
 
 BrokerLines::BrokerLines(ring::Port& port, const Settings& settings)
     : max_lines_(settings.max_lines),
-      owner_{
-          .port = port,
-          .session_ns = ms_to_ns(settings.session_timeout_ms),
-          .tell = [this](const core::LineNews& news) { news_.emplace_back(news); },
-          .due =
-              [this](BrokerLine& line) { due_.insert(line.is_suspect() ? due_.begin() : due_.end(), line.broker()); }},
+      owner_{.port = port,
+             .session_ns = ms_to_ns(settings.session_timeout_ms),
+             .tell = [this](const core::LineNews& news) { note_line(news); },
+             .due =
+                 [this](BrokerLine& line) {
+                   due_.insert(ended_.contains(line.broker()) ? due_.begin() : due_.end(), line.broker());
+                 }},
       timer_(port, [](void*) {}, this) {}
 
 NetEvents BrokerLines::watch(NetEvents events) {
@@ -74,6 +75,7 @@ void BrokerLines::carry_out(core::WatchBroker&& watch) {
 
 void BrokerLines::retire(std::unique_ptr<BrokerLine> line) {
   std::erase(due_, line->broker());
+  ended_.erase(line->broker());
   std::erase_if(news_, [&](const core::Event& event) {
     const auto* news = std::get_if<core::LineNews>(&event);
     return news != nullptr && news->broker.id == line->broker();
@@ -82,13 +84,25 @@ void BrokerLines::retire(std::unique_ptr<BrokerLine> line) {
   retired_.push_back(std::move(line));
 }
 
+void BrokerLines::note_line(const core::LineNews& news) {
+  using State = core::LineNews::State;
+  if (news.state == State::closed || news.state == State::silent) ended_.insert(news.broker.id);
+  else ended_.erase(news.broker.id);
+  news_.emplace_back(news);
+}
+
+// A line that has ended needs its socket for the next attempt, so no waiting broker may take it.
+bool BrokerLines::may_attempt() const {
+  return !due_.empty() && owner_.sockets + (ended_.contains(due_.front()) ? 0 : ended_.size()) < max_lines_;
+}
+
 void BrokerLines::begin_attempts() {
   while (!retired_.empty() && retired_.front()->quiet()) retired_.pop_front();
-  if (due_.empty() || owner_.sockets >= max_lines_) return;
+  if (!may_attempt()) return;
   const std::int64_t now_ns = owner_.port.now_ns();
   if (now_ns >= next_attempts_ns_) {
     next_attempts_ns_ = now_ns + between_attempts_ns;
-    for (int i = 0; i < attempts_at_once && !due_.empty() && owner_.sockets < max_lines_; ++i) {
+    for (int i = 0; i < attempts_at_once && may_attempt(); ++i) {
       lines_.at(due_.front())->attempt();
       due_.pop_front();
     }

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "engine/core/effect.h"
@@ -40,6 +41,8 @@ class BrokerLines {
 
  private:
   void retire(std::unique_ptr<BrokerLine> line);
+  void note_line(const core::LineNews& news);
+  bool may_attempt() const;
 
   const std::size_t max_lines_;
   BrokerLine::Owner owner_;
@@ -47,6 +50,7 @@ class BrokerLines {
   std::map<NodeId, std::unique_ptr<BrokerLine>> lines_;
   std::deque<std::unique_ptr<BrokerLine>> retired_;  // until their operations have ended
   std::deque<NodeId> due_;
+  std::set<NodeId> ended_;  // their lines are closed or silent, so their attempts come first
   std::vector<core::Event> news_;
   std::int64_t next_attempts_ns_ = 0;
   ring::DeadlineTimer timer_;  // only wakes the loop

@@ -73,6 +73,8 @@ class BrokerWatch {
 
   bool was_connected_at(NodeId id, MonoTime time) const;
   LineNews::State line_of(NodeId id) const;
+  // Call this only if the broker has a line that has ended.
+  MonoTime line_ended_at(NodeId id) const { return brokers_.at(id).line.ended_at; }
   bool has_address(BrokerIncarnation broker) const;
   template <class Visit>
   void for_each_address(Visit visit) const {

@@ -9,6 +9,12 @@
 #include "engine/core/node/node_state.h"
 
 namespace hayward::core {
+namespace {
+
+// A broker closes an idle line, and a lost packet can end one. A new line is open within this time.
+constexpr std::int64_t renewal_ns = ms_to_ns(3000);
+
+}  // namespace
 
 bool LateBrokers::is_worth_waiting_for(const NodeState& node, BrokerIncarnation broker, MonoTime now) const {
   const BrokerStates& states = node.brokers.states;
@@ -17,7 +23,8 @@ bool LateBrokers::is_worth_waiting_for(const NodeState& node, BrokerIncarnation 
   if (!state.leased || !state.is_awaited || state.fenced_early()) return false;
   if (now - states.activated_at() >= (max_reconnect_sessions + 1) * session_ns) return false;
   const LineNews::State line = node.brokers.watch.line_of(broker.id);
-  if (line != LineNews::State::none) return line == LineNews::State::open;
+  if (line == LineNews::State::open) return true;
+  if (line != LineNews::State::none) return now - node.brokers.watch.line_ended_at(broker.id) < renewal_ns;
   return !has_seen_restart_ && now + -session_ns < states.first_heartbeat_at();
 }
 

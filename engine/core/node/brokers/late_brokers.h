@@ -4,9 +4,9 @@
 // A broker cannot be told who leads. It asks the controllers at random, also a dead one, and its JVM keeps the old
 // address of a restarted pod for 30 s. A connection to such an address hangs for up to 30 s more. So a healthy broker
 // can be much later than its lease allows. Its first lease goes on, for at most max_reconnect_sessions more sessions:
-//   - while its line is open, because then its process lives;
+//   - while its line is open or being renewed, because then its process lives;
 //   - if it never had a line, until one session after the first heartbeat of any broker.
-// A broker whose line has ended gets no more time than Java's controller would give it.
+// A broker whose line does not come back gets no more time than Java's controller would give it.
 #pragma once
 
 #include <set>

@@ -50,8 +50,8 @@ class LeaderWatch {
   // Whether this node watches its leader, and agrees to be watched. A larger fetch timeout asks for patience.
   bool is_on() const { return is_on_; }
   void turn(Context& context, bool fast_failover);
-  // Whether the leader of `epoch` has shown that it is Java's, or has fast failover turned off.
-  bool was_refused_in(Epoch epoch) const { return watched_.epoch == epoch && watched_.consent == Consent::refused; }
+  // Whether this node probes the leader of `epoch`. It stops as soon as the leader shows that it is Java's.
+  bool probes_in(Epoch epoch) const { return watched_.epoch == epoch && watched_.consent != Consent::refused; }
 
   // Sends probes, and begins the early pre-vote. Call it before the role does its work. Returns when to call it again.
   MonoTime poll(Context& context);

@@ -38,9 +38,29 @@ TEST_F(AfterFailover, ABrokerIsAwaitedWhileItsLineIsOpenButNotForEver) {
   EXPECT_EQ(fenced_after(9001, 3), Ids{});
   EXPECT_TRUE(log.contains("broker 1 and 1 other broker have not found this controller yet")) << log;
   set_line(2, State::lost);
-  EXPECT_EQ(fenced_after(600, 3), Ids{2});
-  EXPECT_EQ(fenced_after(53'000, 3), Ids{2});
+  EXPECT_EQ(fenced_after(2900, 3), Ids{}) << "the line may only be renewed";
+  EXPECT_EQ(fenced_after(700, 3), Ids{2});
+  EXPECT_EQ(fenced_after(50'000, 3), Ids{2});
   EXPECT_EQ(fenced_after(600, 3), (Ids{1, 2}));
+}
+
+TEST_F(AfterFailover, AnUnansweredAttemptIsNoEvidenceAgainstABrokerThatHasNotArrived) {
+  watch_all();
+  LineNews attempt = end_line(1, {2});
+  attempt.was_refused = false;
+  EXPECT_FALSE(fences(attempt));
+  attempt.was_refused = true;
+  EXPECT_TRUE(fences(attempt));
+}
+
+TEST_F(AfterFailover, TheSilenceOfABrokerThatHasNotArrivedNeedsMoreAttempts) {
+  restart(CrashDetection::silent);
+  watch_all();
+  machine.advance_time_ms(2000);
+  LineNews attempt = end_line(1, {2}, State::silent);
+  EXPECT_FALSE(fences(attempt));
+  ++attempt.failures;
+  EXPECT_TRUE(fences(attempt));
 }
 
 TEST_F(AfterFailover, OnlyTheFirstLeaseIsExtended) {

@@ -60,7 +60,7 @@ class WatchedBrokers : public BrokerSlices {
     if (state == State::closed) disconnect(id);
     machine.advance_time_ms(50);
     for (const std::int32_t witness : witnesses) hear(witness);
-    return {incarnation(id), state, 9092, ended_at, machine.now().mono, 2};
+    return {incarnation(id), state, 9092, ended_at, machine.now().mono, 2, state == State::closed};
   }
   bool fences(const LineNews& attempt) {
     machine.step(attempt);

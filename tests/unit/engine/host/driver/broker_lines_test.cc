@@ -92,6 +92,21 @@ TEST_F(Lines, ALineWaitsForAFreeDescriptor) {
   ::close(line);
 }
 
+TEST_F(Lines, ALineThatHasEndedKeepsItsDescriptor) {
+  const ReservedPort listener("127.0.0.2");
+  const ReservedPort other("127.0.0.2");
+  const int line = open_line(listener, second_loopback);
+  EXPECT_EQ(::listen(other.fd(), 4), 0);
+  watch(2, second_loopback, {other.number()});
+  ::shutdown(listener.fd(), SHUT_RDWR);
+  ::close(line);
+  for (int failures = 0; failures < 4; ++failures) {
+    const core::LineNews news = next();
+    ASSERT_EQ(news.broker.id, NodeId{1});
+    EXPECT_EQ(news.was_refused, failures > 0);
+  }
+}
+
 TEST_F(Lines, ReachAnIpv6Port) {
   const ReservedPort listener("::1");
   if (listener.number() == 0) GTEST_SKIP() << "no IPv6 here";
