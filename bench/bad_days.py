@@ -69,6 +69,7 @@ class Results:
         counts = sorted({len(outcomes) for kinds in self.outcomes.values() for outcomes in kinds.values() if outcomes}) or [0]
         samples = f"{counts[0]} to {counts[-1]}" if len(counts) > 1 else counts[0]
         head = (f"Each cell is Hayward / Java, and waits are in seconds. Samples for each mishap and controller: {samples}. "
+                + ("Brokers and producers have short timeouts. " if self.options.short_timeouts else "")
                 + results.conditions_text("bench/bad_days.py", self.conditions))
         shown = [mishap for mishap in CATALOGUE if mishap.name in (*self.options.only, *self.outcomes)]
         return f"{results.paragraph(head)}\n\n{report.tables(shown, self.outcomes)}"
@@ -110,7 +111,8 @@ def run_catalogue(kind: str, mishaps: list[Mishap], machine: Machine, found: Res
         with found.noting_failure(f"{kind}, the cluster"), contextlib.ExitStack() as cleanup:
             say(f"{kind}: starting a cluster")
             folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
-            cluster = RunningCluster(kind, machine, folder, out.with_name(f"{out.name}-logs") / time.strftime(f"%H%M%S-{kind}"), cleanup)
+            cluster = RunningCluster(kind, machine, folder, out.with_name(f"{out.name}-logs") / time.strftime(f"%H%M%S-{kind}"), cleanup,
+                                     found.options.short_timeouts)
             while left and measure(left.pop(0), cluster, found, is_last=not left):
                 pass
         if len(left) == count:
@@ -128,12 +130,16 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--kinds", type=words, default="hayward,java", help="kinds of controllers; default: %(default)s")
     parser.add_argument("--update", action="store_true", help="keep the results in --out for all other mishaps and kinds")
     parser.add_argument("--manual", action="store_true", help="write the table into docs/reference/bad-days.md")
+    parser.add_argument("--short-timeouts", action="store_true",
+                        help="give brokers and producers the settings of docs/operating/failures.md")
     results.add_options(parser, "bad-days")
     options = parser.parse_args()
     if unknown := sorted(set(options.only) - set(names)):
         parser.error(f"there is no mishap {unknown[0]}; see --list")
     if options.repeats < 1 or not set(options.kinds) <= {"hayward", "java"}:
         parser.error("expected at least one repeat, and the kinds hayward or java")
+    if options.short_timeouts and (options.manual or options.update):
+        parser.error("--short-timeouts cannot be combined with --manual or --update, because their tables are for the default settings")
     if options.update and not options.out.with_suffix(".json").exists():
         parser.error(f"--update needs the results of an earlier run in {options.out.with_suffix('.json')}")
     return options

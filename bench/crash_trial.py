@@ -48,12 +48,12 @@ def now_ms() -> int:
 class Producer:
     """Runs PacedProducer.java. `records` has the due time and the wait of all records up to the first unanswered one."""
 
-    def __init__(self, trio: Trio, topic: str, out: pathlib.Path, acks: str = "all") -> None:
+    def __init__(self, trio: Trio, topic: str, out: pathlib.Path, acks: str = "all", settings: Mapping[str, str] | None = None) -> None:
         self.out, self.position = out, 0
         self.records: list[tuple[int, int]] = []
         self.ahead: dict[int, tuple[int, int]] = {}
-        command = kafka_jars.java(str(ROOT / "bench/PacedProducer.java"), trio.bootstrap, topic, INTERVAL_MS, acks, heap="256m",
-                                  options=["-Dlog4j2.level=OFF"])
+        command = kafka_jars.java(str(ROOT / "bench/PacedProducer.java"), trio.bootstrap, topic, INTERVAL_MS, acks,
+                                  *(f"{key}={value}" for key, value in (settings or {}).items()), heap="256m", options=["-Dlog4j2.level=OFF"])
         with out.open("w") as file:
             self.process = subprocess.Popen(command, stdout=file, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
 

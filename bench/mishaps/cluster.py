@@ -8,6 +8,7 @@ from typing import Any
 
 from bench import failover
 from bench.crash_trial import Producer, now_ms
+from bench.mishaps.short_timeouts import advised_for
 from tests.harness import wire
 from tests.harness.data_center import ASSIGNMENTS, VOTERS, DataCenter
 from tests.harness.machine import Machine
@@ -22,18 +23,21 @@ HEAL_S = 90
 class RunningCluster:
     """Runs until `cleanup` is closed. The logs of all processes are then copied to `logs`."""
 
-    def __init__(self, kind: str, machine: Machine, folder: pathlib.Path, logs: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
+    def __init__(self, kind: str, machine: Machine, folder: pathlib.Path, logs: pathlib.Path, cleanup: contextlib.ExitStack,
+                 short_timeouts: bool = False) -> None:
         self.kind, self.jvm, self.folder = kind, machine.jvm, folder
         self.center = DataCenter(machine, folder, cleanup, with_disks=(*VOTERS, BROKER_WITH_DISK))
         self.maker, self.islands, self.disks = self.center.maker, self.center.islands, self.center.disks
         cleanup.callback(self.save_logs, logs)
         self.spare_port = free_port()  # the voters have it in their bootstrap list, but only a stray controller listens on it
-        self.center.start(kind, dynamic=True, settings=AUTHORIZER, make=self.make_voter)
+        self.center.start(kind, dynamic=True, settings=AUTHORIZER, make=self.make_voter,
+                          of_brokers=advised_for("broker") if short_timeouts else {})
         self.quorum, self.kafka, self.brokers = self.center.quorum, self.center.kafka, self.center.kafka.brokers
         self.topics = {acks: self.kafka.create(ASSIGNMENTS, "min.insync.replicas=2") for acks in ("all", "1")}
         self.producers: dict[str, Producer] = {}
         for acks, topic in self.topics.items():
-            self.producers[acks] = Producer(self.kafka, topic, folder / f"producer-{acks}.out", acks)
+            self.producers[acks] = Producer(self.kafka, topic, folder / f"producer-{acks}.out", acks,
+                                            advised_for("Java producer") if short_timeouts else {})
             cleanup.callback(self.producers[acks].process.wait)
             cleanup.callback(self.producers[acks].process.kill)
 

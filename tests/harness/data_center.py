@@ -74,8 +74,8 @@ class DataCenter:
         self.forgotten_at = 0.0  # from this time on, no JVM has an old address
         self.publish_names()
 
-    def start(self, kind, make=quorums.make, **options):
-        """`options` are those of a Quorum."""
+    def start(self, kind, make=quorums.make, of_brokers=None, **options):
+        """`of_brokers` are further settings of the brokers, and `options` are those of a Quorum."""
         def make_voter(kind, folder, node_id, port, settings):
             own = {"listeners": f"CONTROLLER://:{port}", "hayward.http.listener": f"127.0.0.1:{HTTP_PORT}",
                    "log.dirs": self.data_folder(node_id, folder)}
@@ -85,14 +85,14 @@ class DataCenter:
             return voter
         self.quorum = quorums.Quorum(self.maker, self.machine.jvm, [kind] * 3, make=make_voter,
                                      hosts={node: name_of(node) for node in VOTERS}, **options)
-        self.kafka = FiveBrokers(self.machine.jvm, self.quorum, {node: self.make_broker(node) for node in BROKERS})
+        self.kafka = FiveBrokers(self.machine.jvm, self.quorum, {node: self.make_broker(node, of_brokers or {}) for node in BROKERS})
         self.servers = {**self.quorum.nodes, **self.kafka.brokers}
         return self
 
-    def make_broker(self, node):
+    def make_broker(self, node, more):
         folder = self.maker.folder / f"broker-{node}"
         settings = {**self.quorum.quorum_properties, "broker.rack": f"rack-{RACK[0] if node in RACK else node}",
-                    "log.dirs": self.data_folder(node, folder)}
+                    "log.dirs": self.data_folder(node, folder), **more}
         broker = Broker(folder, node, self.islands.inside[node], settings).format(self.machine.jvm)
         broker.data = settings["log.dirs"]
         self.maker.started.append(broker)

@@ -127,7 +127,7 @@ def test_a_mishap_that_fails_costs_only_its_cluster(monkeypatch, tmp_path):
     monkeypatch.setattr(bad_days, "RunningCluster", lambda *arguments: clusters.append(arguments) or len(clusters))
     monkeypatch.setattr(bad_days, "measure", measure)
     monkeypatch.setattr(bad_days.results, "conditions", lambda *arguments, **more: {})
-    found = bad_days.Results(types.SimpleNamespace(out=tmp_path / "results", note="", update=False))
+    found = bad_days.Results(types.SimpleNamespace(out=tmp_path / "results", note="", update=False, short_timeouts=False))
     bad_days.run_catalogue("hayward", CATALOGUE[:4], None, found)
     assert tried == list(zip(CATALOGUE, (1, 1, 2, 2)))
     assert len(found.problems) == 1
