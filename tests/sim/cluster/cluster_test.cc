@@ -130,14 +130,15 @@ TEST(LostDisks, TheAlarmComesAndTheBrokersKeepTheirCopies) {
 }
 
 TEST(Crashes, AreFencedEarlyUnlessThereIsAnObstacleAndRollsFenceNobody) {
-  const Seeds seeds = Seeds::scaled(60);
+  constexpr std::uint64_t seeds_for_all_cases = 60;
+  const Seeds seeds = Seeds::scaled(seeds_for_all_cases);
   Tally all;
   for (const std::uint64_t seed : seeds) {
     CrashWorld world({.seed = seed});
     ASSERT_EQ(world.run(), std::nullopt) << "To see the story, run: hayward-sim --crashes --seed " << seed;
     for (const auto& [what, times] : world.tally()) all[what] += times;
   }
-  if (!seeds.are_enough()) return;
+  if (seeds.size() < seeds_for_all_cases) return;
   EXPECT_EQ(crash_cases_that_never_occurred(all), std::vector<std::string>{});
 }
 
