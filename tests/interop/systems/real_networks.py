@@ -190,7 +190,7 @@ def test_the_observing_mode_tells_what_it_would_have_done(day):
     assert day.wait_counted("hayward_early_fences_total", 0) == 0
 
 
-@pytest.mark.skipif(not can_mount_disks(), reason="cannot mount a loop device")
+@pytest.mark.skipif(not can_mount_disks(), reason="LEFT OUT: cannot mount a loop device")
 @drill
 def test_a_broker_whose_disk_hangs_is_named_and_killing_it_frees_its_partitions(day):
     with contextlib.ExitStack() as cleanup, day.center.disks[LONE_BROKER].hanging():
