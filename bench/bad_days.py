@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Lets a catalogue of mishaps happen to a cluster with Hayward's controllers and to one with Java's, and compares the costs.
 
-    bench/bad_days.py --manual                              all mishaps; also writes the table into docs/reference/bad-days.md
+    bench/bad_days.py --if-different 3 --manual             all mishaps; also writes the table into docs/reference/bad-days.md
     bench/bad_days.py --only broker-killed --repeats 5      --list has the names
     bench/bad_days.py --only disk-hangs --update --manual   replaces one row of the last results, and keeps the others
+    bench/bad_days.py --if-different 3 --resume             continues the last run, until each row that differs has three samples
 
 Writes bad-days.{json,md} after each mishap, and the servers' logs to bad-days-logs (see --out). The exit code is 1 if a mishap
 could not be measured, or if a record with acks=all was lost. docs/reference/bad-days.md explains the method and the columns.
@@ -25,7 +26,7 @@ from collections.abc import Iterator
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
-from bench import controllers, results  # noqa: E402
+from bench import busy, controllers, results  # noqa: E402
 from bench.mishaps import report  # noqa: E402
 from bench.mishaps.catalogue import CATALOGUE, Mishap  # noqa: E402
 from bench.mishaps.cluster import RunningCluster  # noqa: E402
@@ -47,14 +48,22 @@ class Results:
         self.outcomes: dict[str, dict[str, list[Outcome]]] = {}
         self.problems: list[str] = []
         self.conditions = results.conditions(self.load_before, note=options.note)  # this starts a JVM, so it is done only once
-        if options.update:
+        if options.update or options.resume:
             for name, kinds in json.loads(options.out.with_suffix(".json").read_text())["outcomes"].items():
                 self.outcomes[name] = {kind: [Outcome(**fields) for fields in outcomes] for kind, outcomes in kinds.items()
-                                       if name not in options.only or kind not in options.kinds}
+                                       if options.resume or name not in options.only or kind not in options.kinds}
 
     def add(self, mishap: Mishap, kind: str, outcome: Outcome) -> None:
         self.outcomes.setdefault(mishap.name, {}).setdefault(kind, []).append(outcome)
         self.save()
+
+    def is_due(self, mishap: Mishap, kind: str, number: int) -> bool:
+        """Whether the sample with this number, from 1 on, is wanted and missing. Once a row has differed, it gets all its samples."""
+        kinds = self.outcomes.get(mishap.name, {})
+        if mishap.name not in self.options.only or len(kinds.get(kind, ())) >= number:
+            return False
+        first = {each: outcomes[:self.options.repeats] for each, outcomes in kinds.items()}
+        return bool(number <= self.options.repeats) or report.differs(mishap, first)
 
     @contextlib.contextmanager
     def noting_failure(self, what: str) -> Iterator[None]:
@@ -66,11 +75,13 @@ class Results:
             say(self.problems[-1])
 
     def text(self) -> str:
-        counts = sorted({len(outcomes) for kinds in self.outcomes.values() for outcomes in kinds.values() if outcomes}) or [0]
-        samples = f"{counts[0]} to {counts[-1]}" if len(counts) > 1 else counts[0]
-        head = (f"Each cell is Hayward / Java, and waits are in seconds. Samples for each mishap and controller: {samples}. "
+        readings = [outcome.other_work for kinds in self.outcomes.values() for outcomes in kinds.values() for outcome in outcomes
+                    if outcome.other_work]
+        # The load average would show only the cluster's own work, and only that of the last run.
+        conditions = {key: value for key, value in self.conditions.items() if not key.startswith("load_average")}
+        head = ("Each cell is Hayward / Java, and waits are in seconds. "
                 + ("Brokers and producers have short timeouts. " if self.options.short_timeouts else "")
-                + results.conditions_text("bench/bad_days.py", self.conditions))
+                + f"{results.conditions_text('bench/bad_days.py', conditions)} {busy.notice(readings)}")
         shown = [mishap for mishap in CATALOGUE if mishap.name in (*self.options.only, *self.outcomes)]
         return f"{results.paragraph(head)}\n\n{report.tables(shown, self.outcomes)}"
 
@@ -86,9 +97,10 @@ def measure(mishap: Mishap, cluster: RunningCluster, found: Results, is_last: bo
     """Returns whether the cluster is fit for the next mishap."""
     what, measured = f"{cluster.kind}, {mishap.name}", False
     with found.noting_failure(what), contextlib.ExitStack() as cleanup:
-        day = Observation(cluster, cleanup)
+        day, meter = Observation(cluster, cleanup), busy.Meter()
         mishap.happen(day)
         day.finish()
+        day.outcome.other_work = meter.read(what)
         measured = True
     if not measured:
         return False
@@ -127,8 +139,12 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--list", action="store_true", help="print the names of the mishaps")
     parser.add_argument("--only", type=words, default=names, metavar="NAME,...", help="default: all mishaps")
     parser.add_argument("--repeats", type=int, default=1, help="each repeat has new clusters, and the kinds take turns; default: 1")
+    parser.add_argument("--if-different", type=int, default=0, metavar="N",
+                        help="if one controller is worse in a row after the repeats, go on until it has N samples")
     parser.add_argument("--kinds", type=words, default="hayward,java", help="kinds of controllers; default: %(default)s")
-    parser.add_argument("--update", action="store_true", help="keep the results in --out for all other mishaps and kinds")
+    earlier = parser.add_mutually_exclusive_group()
+    earlier.add_argument("--update", action="store_true", help="keep the results in --out for all other mishaps and kinds")
+    earlier.add_argument("--resume", action="store_true", help="keep all results in --out, and take only the samples that they lack")
     parser.add_argument("--manual", action="store_true", help="write the table into docs/reference/bad-days.md")
     parser.add_argument("--short-timeouts", action="store_true",
                         help="give brokers and producers the settings of docs/operating/failures.md")
@@ -138,10 +154,10 @@ def parse_options() -> argparse.Namespace:
         parser.error(f"there is no mishap {unknown[0]}; see --list")
     if options.repeats < 1 or not set(options.kinds) <= {"hayward", "java"}:
         parser.error("expected at least one repeat, and the kinds hayward or java")
-    if options.short_timeouts and (options.manual or options.update):
-        parser.error("--short-timeouts cannot be combined with --manual or --update, because their tables are for the default settings")
-    if options.update and not options.out.with_suffix(".json").exists():
-        parser.error(f"--update needs the results of an earlier run in {options.out.with_suffix('.json')}")
+    if options.short_timeouts and (options.manual or options.update or options.resume):
+        parser.error("--short-timeouts cannot be combined with --manual, --update or --resume, because their tables are for the default settings")
+    if (options.update or options.resume) and not options.out.with_suffix(".json").exists():
+        parser.error(f"--update and --resume need the results of an earlier run in {options.out.with_suffix('.json')}")
     return options
 
 
@@ -158,9 +174,9 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that disks are thawed and servers are ended
     found = Results(options)
     try:
-        for _ in range(options.repeats):
+        for number in range(1, max(options.repeats, options.if_different) + 1):
             for kind in options.kinds:
-                run_catalogue(kind, [mishap for mishap in CATALOGUE if mishap.name in options.only], machine, found)
+                run_catalogue(kind, [mishap for mishap in CATALOGUE if found.is_due(mishap, kind, number)], machine, found)
     finally:
         machine.end()
         found.save()

@@ -20,6 +20,7 @@ class Outcome:
     errors: list[str] = dataclasses.field(default_factory=list)
     fence_wait_ms: int | None = None  # until the last dead broker was fenced; None if no broker died
     watched: int | None = None  # the brokers that Hayward's active controller watched when the mishap began
+    other_work: dict[str, Any] | None = None  # a reading of bench/busy.py
     remark: str = ""  # what the mishap itself has seen
 
 

@@ -54,6 +54,14 @@ def worse_columns(mishap: Mishap, hayward: Summary, java: Summary) -> list[str]:
             if ours is not None and theirs is not None and is_worse(column, ours, theirs, mishap.harmless)]
 
 
+def differs(mishap: Mishap, outcomes: Mapping[str, Sequence[Outcome]]) -> bool:
+    """Whether one of the controllers is worse than the other."""
+    if not outcomes.get("hayward") or not outcomes.get("java"):
+        return False
+    hayward, java = summarize(outcomes["hayward"]), summarize(outcomes["java"])
+    return hayward.recovered != java.recovered or bool(worse_columns(mishap, hayward, java) or worse_columns(mishap, java, hayward))
+
+
 def columns(harmless: bool) -> list[str]:
     return [column for column in COLUMNS if column != FENCE_WAIT or not harmless]
 
@@ -76,7 +84,8 @@ def row(mishap: Mishap, outcomes: Mapping[str, Sequence[Outcome]]) -> str:
     elif any("?" in text for text in cells):
         verdict.append("incomplete")
     verdict += [f"{name} did not recover" for name, summary in (("Hayward", hayward), ("Java", java)) if summary and not summary.recovered]
-    return "| " + " | ".join([f"{mishap.title} (`{mishap.name}`)", *cells, "; ".join(verdict)]) + " |"
+    samples = " / ".join(str(len(outcomes.get(kind, ()))) for kind in ("hayward", "java"))
+    return "| " + " | ".join([f"{mishap.title} (`{mishap.name}`)", samples, *cells, "; ".join(verdict)]) + " |"
 
 
 def tables(mishaps: Sequence[Mishap], outcomes: Outcomes) -> str:
@@ -84,7 +93,7 @@ def tables(mishaps: Sequence[Mishap], outcomes: Outcomes) -> str:
     lines = []
     for harmless, heading in ((True, "harmless mishap"), (False, "real mishap")):
         if rows := [row(mishap, outcomes.get(mishap.name, {})) for mishap in mishaps if mishap.harmless == harmless]:
-            titles = [COLUMNS[column] for column in columns(harmless)]
+            titles = ["samples", *(COLUMNS[column] for column in columns(harmless))]
             lines += [f"| {heading} | {' | '.join(titles)} | verdict |", "|---|" + "--:|" * len(titles) + "---|", *rows, ""]
     return "\n".join(lines)
 

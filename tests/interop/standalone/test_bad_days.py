@@ -19,7 +19,7 @@ def sample(lost_all=0, lost_1=0, **figures):
 
 
 def cells(mishap, hayward, java):
-    return [cell.strip() for cell in report.row(mishap, {"hayward": hayward, "java": java}).split("|")[2:-1]]
+    return [cell.strip() for cell in report.row(mishap, {"hayward": hayward, "java": java}).split("|")[3:-1]]
 
 
 def test_a_record_is_lost_if_it_was_acknowledged_during_the_mishap_and_is_not_in_the_topic():
@@ -116,6 +116,26 @@ def test_the_manual_gets_a_row_for_each_mishap_and_keeps_its_text():
     assert filled.startswith(page.partition(report.BEGIN)[0]) and filled.endswith(page.partition(report.END)[2])
 
 
+def test_a_resumed_run_takes_the_missing_samples_and_repeats_only_the_rows_that_differ(monkeypatch, tmp_path):
+    def begin(*more):
+        monkeypatch.setattr("sys.argv", ["bad_days.py", "--out", str(tmp_path / "days"), "--if-different", "3", *more])
+        return bad_days.Results(bad_days.parse_options())
+
+    def due(kind, number):
+        return [mishap for mishap in CATALOGUE[:3] if resumed.is_due(mishap, kind, number)]
+
+    monkeypatch.setattr(bad_days.results, "conditions", lambda *arguments, **more: {})
+    monkeypatch.setattr(bad_days.results, "conditions_text", lambda *arguments: "")
+    first = begin()
+    for mishap, kind, wait_ms in ((HARMLESS, "hayward", 100), (HARMLESS, "java", 900),
+                                  (REAL, "hayward", 300), (REAL, "java", 9000), (REAL, "hayward", 18_000)):
+        first.add(mishap, kind, sample(producer_wait_ms=wait_ms))
+    resumed = begin("--resume")
+    assert [due("hayward", number) for number in (1, 2, 3)] == [[CATALOGUE[2]], [], [REAL]]
+    assert due("java", 2) == [REAL]
+    assert f"(`{REAL.name}`) | 2 / 1 |" in resumed.text()
+
+
 def test_a_mishap_that_fails_costs_only_its_cluster(monkeypatch, tmp_path):
     clusters, tried = [], []
 
@@ -127,7 +147,7 @@ def test_a_mishap_that_fails_costs_only_its_cluster(monkeypatch, tmp_path):
     monkeypatch.setattr(bad_days, "RunningCluster", lambda *arguments: clusters.append(arguments) or len(clusters))
     monkeypatch.setattr(bad_days, "measure", measure)
     monkeypatch.setattr(bad_days.results, "conditions", lambda *arguments, **more: {})
-    found = bad_days.Results(types.SimpleNamespace(out=tmp_path / "results", note="", update=False, short_timeouts=False))
+    found = bad_days.Results(types.SimpleNamespace(out=tmp_path / "results", note="", update=False, resume=False, short_timeouts=False))
     bad_days.run_catalogue("hayward", CATALOGUE[:4], None, found)
     assert tried == list(zip(CATALOGUE, (1, 1, 2, 2)))
     assert len(found.problems) == 1
