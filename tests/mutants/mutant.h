@@ -85,6 +85,8 @@ enum class Mutant : std::uint8_t {
   fences_a_crowd,               // an early fence needs no witness, so all brokers behind one proxy are fenced
   keeps_first_topics_setting,   // the decision on an early fence takes the setting of the first topic for all topics
   ignores_late_brokers,         // a broker whose line is open gets no more time to find the new leader
+  hurries_without_lines,        // in a rolling restart, a broker without a line gets no more time either
+  trusts_returned_proxy,        // the first broker whose proxy is back is a witness against the others
   keeps_old_connection,         // a connection of a broker's earlier life hides its crash
   lists_acls_at_once,           // DescribeAcls sorts and lists all ACLs in one step
   follows_outsider,             // a voter takes the epoch of a leader outside its voters without a comparison

@@ -22,7 +22,6 @@ constexpr int needed_looks = 10;
 constexpr std::int64_t between_looks_ns = ms_to_ns(100);
 // Usually the witnesses are only a moment late, which is not worth a line in the log.
 constexpr std::int64_t witnesses_overdue_ns = ms_to_ns(1000);
-constexpr int failures_without_contact = 3;
 
 std::string finding_of(const CrashEvidence& evidence, MonoTime now) {
   const std::string host = to_host_text(evidence.address);
@@ -53,12 +52,6 @@ bool is_outdated(const NodeState& node, const CrashEvidence& evidence, const Bro
   if (broker == nullptr || broker->epoch != evidence.broker.epoch || broker->fenced) return true;
   return !state.leased || state.fenced_early() || !node.brokers.watch.still_holds(evidence) ||
          was_heard_after(node, evidence.broker.id, evidence.quiet_from);
-}
-
-// A broker that has not found this controller yet has no connection and sends no request, although it may be healthy.
-// So the line alone must prove more: a full backlog also leaves an attempt unanswered, and so does a lost packet.
-bool is_enough_without_contact(const LineNews& news) {
-  return news.state == LineNews::State::closed ? news.was_refused : news.failures >= failures_without_contact;
 }
 
 // A decision that is under way goes on, or a broker with very many partitions would never get one.
@@ -92,12 +85,12 @@ void act_on(NodeState& node, const CrashEvidence& evidence, const EarlyFence& de
 }  // namespace
 
 void note_line(NodeState& node, const LineNews& news, const Time& now, Effects& out) {
-  if (!node.brokers.watch.note(news) || !node.active) return;
+  if (!node.brokers.watch.note(news, now.mono) || !node.active) return;
   // A commit answers all waiting fetches, so the living brokers fetch again at once, and are witnesses.
   if (news.failures == 1 && (news.state == LineNews::State::closed || node.brokers.watch.counts_silence()))
     node.jobs.due.set(Job::no_op);
-  if (node.brokers.states.of(news.broker).is_awaited && !is_enough_without_contact(news)) return;
-  if (const auto evidence = node.brokers.watch.evidence_of_line(news.broker.id, now.mono)) {
+  const bool is_awaited = node.brokers.states.of(news.broker).is_awaited;
+  if (const auto evidence = node.brokers.watch.evidence_of_line(news.broker.id, is_awaited, now.mono)) {
     suspect(node, *evidence);
     start_job(Job::early_fences, node, now, out);
   }
@@ -136,7 +129,7 @@ void fence_crashed(NodeState& node, WalkBudget& budget, const Time& now, Effects
   }
   // If a proxy has come back for the witness, it would also have accepted the attempt at the suspect's port.
   const auto is_witness = [&](NodeId id) {
-    return node.brokers.watch.was_connected_at(id, evidence.tried_at) && was_heard_after(node, id, evidence.since);
+    return node.brokers.watch.was_spared(id, evidence) && was_heard_after(node, id, evidence.since);
   };
   RequestContext request;
   request.now = now;

@@ -183,6 +183,8 @@ MonoTime watch_brokers(NodeState& node, const Time& now, Effects& out) {
     node.brokers.watch.follow(id, out);
     node.brokers.stalled.forget(id);
   }
+  if (const auto* follower = node.raft.quorum.as<raft::Follower>(); follower != nullptr && follower->fetched)
+    node.has_fetched = true;
   if (!node.active) return node.brokers.addresses.poll(node, now, out);
   node.published.brokers.update(changed, node.brokers.work.ineligible(), node.image.cluster(), node.raft.log.end(),
                                 node.raft.high_watermark(), now.mono, out);

@@ -195,6 +195,7 @@ struct NodeState {
   bool stopped = false;      // after the effect Stopped: ignores all events
   bool failed = false;       // after the effect Fail: ignores all events
   bool was_reached = false;  // since the start, another voter has connected to this node by its address
+  bool has_fetched = false;  // since the start, a leader has answered a fetch of this node
   Stopping stop;
 
   // A stopping leader still answers raft requests if there are other voters, because they must fetch the last records.

@@ -31,3 +31,9 @@ def test_rolls_without_pauses_fence_no_broker(measure):
     rolls = measure(["hayward"], rolls=4, has_pauses=False, dns_cache_s=0)
     assert all(len(roll.leaders) > 1 for roll in rolls), "each roll must have stopped the leader"
     assert [roll for roll in rolls if roll.fences] == []
+
+
+def test_a_migration_without_pauses_fences_no_broker(measure):
+    """On the way back, a Java leader decides, so those rolls are not judged."""
+    rolls = measure(["hayward", "java", "hayward", "java"], rolls=0, has_pauses=False, dns_cache_s=0)
+    assert [roll.fences for roll in rolls if roll.controllers == "Java to Hayward"] == [[], []]

@@ -65,7 +65,8 @@ void ClusterWorld::check_shutdown(const ModelBroker& stopped) {
     const BrokerView::Broker* registered = judge_.committed().broker(other.id());
     const bool is_active = host->runs() && registered != nullptr && registered->may_join() &&
                            registered->epoch == other.epoch() && other.options().misbehaviour.offset_beyond == 0;
-    if (is_active && leads(other.view()))
+    const bool may_be_overdue = judge_.has_expired({other.id(), other.epoch()});  // Java would have fenced it (L13)
+    if (is_active && !may_be_overdue && leads(other.view()))
       judge_.report("C19: " + who + " has shut down, but broker " + std::to_string(other.id().value) +
                     " still regards it as a leader");
   }

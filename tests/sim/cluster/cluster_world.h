@@ -63,7 +63,7 @@ class ClusterWorld final : public SimCluster {
     std::int64_t snapshot_interval_ms = 3'600'000;
   };
   static constexpr Host operator_host = 51;
-  static constexpr std::int64_t max_healing_ms = 60'000;
+  static constexpr std::int64_t max_healing_ms = 80'000;  // longer than the wait for a late broker (L13)
   static Setting choose(Prng& prng, const Options& options);
 
   core::NodeConfig config_of(Id id) const;

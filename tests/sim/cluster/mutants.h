@@ -109,6 +109,8 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::fences_a_crowd, "fences_a_crowd", "H1", 3},
     KnownMutant{Mutant::keeps_first_topics_setting, "keeps_first_topics_setting", "L12", 61},
     KnownMutant{Mutant::ignores_late_brokers, "ignores_late_brokers", "L13", 1},
+    KnownMutant{Mutant::hurries_without_lines, "hurries_without_lines", "L13", 1},
+    KnownMutant{Mutant::trusts_returned_proxy, "trusts_returned_proxy", "H1", 1},
     KnownMutant{Mutant::keeps_old_connection, "keeps_old_connection", "L14", 9},
     KnownMutant{Mutant::lists_acls_at_once, "lists_acls_at_once", "H2", 23},
     KnownMutant{Mutant::follows_outsider, "follows_outsider", "H4", 2},

@@ -38,14 +38,15 @@ BrokerState BrokerStates::of(BrokerIncarnation broker) const {
 Offset BrokerStates::lowest_active_offset(const Cluster& cluster) const {
   Offset lowest{INT64_MAX};
   for (const auto& [id, registration] : cluster.brokers()) {
-    if (registration.active()) lowest = std::min(lowest, of({id, registration.epoch}).metadata_offset);
+    const BrokerState state = of({id, registration.epoch});
+    if (registration.active() && !state.is_overdue) lowest = std::min(lowest, state.metadata_offset);
   }
   return lowest;
 }
 
 void BrokerStates::note_heartbeat(BrokerState& state, MonoTime arrival) {
   state.last_contact = std::max(state.last_contact, arrival);
-  state.is_awaited = false;
+  state.is_awaited = state.is_overdue = false;
   first_heartbeat_at_ = std::min(first_heartbeat_at_, arrival);
 }
 
@@ -121,7 +122,7 @@ std::vector<BrokerIncarnation> BrokerStates::take_expired(const LeasesExpired& e
   for (const BrokerIncarnation& broker : expired.brokers) {
     const auto found = states_.find(broker.id);
     if (found == states_.end() || found->second.epoch != broker.epoch || !found->second.leased) continue;
-    found->second.leased = false;
+    found->second.leased = found->second.is_overdue = false;
     found->second.shutdown_offset = no_offset;  // fencing ends a controlled shutdown
     if (!found->second.fenced_early()) brokers.push_back(broker);
   }

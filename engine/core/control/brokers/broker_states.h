@@ -30,6 +30,7 @@ struct BrokerState {
   bool may_stop = false;    // the controller has allowed the broker to stop
   MonoTime last_contact{};  // when the last heartbeat arrived
   bool is_awaited = false;  // no heartbeat has arrived since this controller became active
+  bool is_overdue = false;  // ... and its lease goes on, although Java's controller would have fenced it
   std::uint64_t ignored_heartbeats = 0;
   // When the broker was fenced on evidence of a crash. Only a heartbeat that arrives later shows that it lives.
   MonoTime fenced_early_at = mono_never;
@@ -72,6 +73,7 @@ class BrokerStates {
   bool has_lease(BrokerIncarnation broker) const { return of(broker).leased; }
   // The lowest metadata offset of all active brokers (unfenced and not in controlled shutdown). A broker that has not
   // reported an offset counts as -1. INT64_MAX if no broker is active.
+  // An overdue broker does not count, or a controlled shutdown could take much longer than under Java.
   Offset lowest_active_offset(const Cluster& cluster) const;
 
   // Applies the result of a heartbeat. Logs only the first ignored heartbeat of each incarnation.
@@ -87,6 +89,8 @@ class BrokerStates {
   // controller granted or that belong to an old incarnation.
   std::vector<BrokerIncarnation> take_expired(const LeasesExpired& expired);
 
+  // The first lease of this awaited broker has been extended.
+  void note_overdue(NodeId broker) { states_.at(broker).is_overdue = true; }
   // The broker, which has a lease, is being fenced on evidence of a crash.
   void note_early_fence(NodeId broker, MonoTime now, bool replaceable, bool fell_silent);
   // Both count from the start of this process.

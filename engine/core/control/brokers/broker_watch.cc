@@ -18,6 +18,7 @@ constexpr std::int64_t settle_ns = ms_to_ns(50);
 // A living broker fetches twice a second.
 constexpr std::int64_t without_requests_ns = ms_to_ns(1000);
 constexpr std::size_t max_links = 8;
+constexpr int failures_without_contact = 3;
 
 std::vector<std::uint16_t> ports_of(const BrokerRegistration& broker) {
   std::vector<std::uint16_t> ports;
@@ -25,6 +26,12 @@ std::vector<std::uint16_t> ports_of(const BrokerRegistration& broker) {
     if (endpoint.port != 0) ports.push_back(endpoint.port);
   }
   return ports;
+}
+
+// A broker that has not found this controller yet has no connection and sends no request, although it may be healthy.
+// So the line alone must prove more: a full backlog also leaves an attempt unanswered, and so does a lost packet.
+bool is_enough_without_contact(const LineNews& news) {
+  return news.state == State::closed ? news.was_refused : news.failures >= failures_without_contact;
 }
 
 }  // namespace
@@ -131,13 +138,16 @@ void BrokerWatch::close(Known& known, const ConnectionNews& news, MonoTime now) 
   if (known.watch && news.kind == Kind::closed_by_peer) absent_.insert(news.broker.id);
 }
 
-bool BrokerWatch::note(const LineNews& news) {
+bool BrokerWatch::note(const LineNews& news, MonoTime now) {
   const auto found = brokers_.find(news.broker.id);
   if (found == brokers_.end()) return false;
   Known& known = found->second;
   if (!known.watch || known.watch->broker != news.broker) return false;
   set_line(known, news);
-  if (news.state == State::open) known.is_settled = known.has_doubted = false;
+  if (news.state == State::open) {
+    known.line_opened_at = now;
+    known.is_settled = known.has_doubted = false;
+  }
   return true;
 }
 
@@ -165,18 +175,24 @@ bool BrokerWatch::has_address(BrokerIncarnation broker) const {
   return known != nullptr && known->address_epoch == broker.epoch;
 }
 
-bool BrokerWatch::was_connected_at(NodeId id, MonoTime time) const {
+// Proxies that stop together do not come back at the same moment, so a broker that is merely back proves nothing. It
+// must have kept its connection for heartbeats all the time. After a failover, it can only have kept its line.
+bool BrokerWatch::was_spared(NodeId id, const CrashEvidence& evidence) const {
   const Known* known = find(id);
-  return known != nullptr && !known->links.empty() && known->links.front().since <= time;
+  if (known == nullptr || known->links.empty() || known->links.front().since > evidence.tried_at) return false;
+  const Link* heartbeats = known->last(Kind::heartbeats);
+  if (heartbeats != nullptr && heartbeats->is_newest && heartbeats->since <= evidence.since) return true;
+  return line_of(id) == State::open && known->line_opened_at <= evidence.since;
 }
 
 // --- evidence
 
-std::optional<CrashEvidence> BrokerWatch::evidence_of_line(NodeId id, MonoTime now) const {
+std::optional<CrashEvidence> BrokerWatch::evidence_of_line(NodeId id, bool is_awaited, MonoTime now) const {
   const Known* known = find(id);
   if (known == nullptr || !known->watch) return std::nullopt;
   const LineNews& line = known->line;
   if (line.failures == 0 || now - line.ended_at < settle_ns) return std::nullopt;
+  if (is_awaited && !is_enough_without_contact(line)) return std::nullopt;
   const bool is_silent = line.state == State::silent && counts_silence();
   const CrashEvidence evidence{
       .broker = line.broker,

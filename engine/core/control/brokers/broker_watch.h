@@ -55,14 +55,15 @@ class BrokerWatch {
   void follow(NodeId id, Effects& out);
   void note(const ConnectionNews& news, MonoTime now, Effects& out);
   // Returns false if the news is about a line that is no longer wanted.
-  bool note(const LineNews& news);
+  bool note(const LineNews& news, MonoTime now);
   // A standby sees no heartbeats, so it learns the addresses from the leader.
   void learn_address(BrokerIncarnation broker, const ClientAddress& address, Effects& out);
   // Brokers that have left a standby are not absent.
   void activate();
 
   // Returns what the last news of the broker's line proves in the present mode.
-  std::optional<CrashEvidence> evidence_of_line(NodeId id, MonoTime now) const;
+  // A broker `is_awaited` if it has not found this controller yet.
+  std::optional<CrashEvidence> evidence_of_line(NodeId id, bool is_awaited, MonoTime now) const;
   // Returns nullopt unless exactly one broker is absent. If several are, the network is the more likely cause.
   std::optional<CrashEvidence> evidence_of_absence(MonoTime now) const;
   bool still_holds(const CrashEvidence& evidence) const;
@@ -71,7 +72,8 @@ class BrokerWatch {
   // Returns true only once for each end of a line.
   bool take_first_doubt(NodeId id);
 
-  bool was_connected_at(NodeId id, MonoTime time) const;
+  // Whether the trouble that has caused this evidence against another broker has spared this one.
+  bool was_spared(NodeId id, const CrashEvidence& evidence) const;
   LineNews::State line_of(NodeId id) const;
   // Call this only if the broker has a line that has ended.
   MonoTime line_ended_at(NodeId id) const { return brokers_.at(id).line.ended_at; }
@@ -104,6 +106,7 @@ class BrokerWatch {
     ClientAddress address{};
     std::optional<WatchBroker> watch;
     LineNews line;
+    MonoTime line_opened_at{};
     bool is_settled = false;
     bool has_doubted = false;
 

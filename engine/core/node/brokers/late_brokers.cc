@@ -14,6 +14,18 @@ namespace {
 // A broker closes an idle line, and a lost packet can end one. A new line is open within this time.
 constexpr std::int64_t renewal_ns = ms_to_ns(3000);
 
+std::int64_t longest_wait_ns(const NodeState& node) {
+  return (max_reconnect_sessions + 1) * ms_to_ns(node.config.broker_session_timeout_ms);
+}
+
+// A Java leader tells no addresses, so the first leader after a migration has no lines. But if this node has just
+// restarted beside a working leader, a silent broker is far more likely to have its old address than to be dead. That
+// is not so after a restart of the whole quorum, because the same power cut may have ended brokers.
+bool is_in_rolling_restart(const NodeState& node, MonoTime now) {
+  return node.has_fetched && now - node.started < longest_wait_ns(node) &&
+         node.brokers.watch.mode() != CrashDetection::off;
+}
+
 }  // namespace
 
 bool LateBrokers::is_worth_waiting_for(const NodeState& node, BrokerIncarnation broker, MonoTime now) const {
@@ -21,14 +33,14 @@ bool LateBrokers::is_worth_waiting_for(const NodeState& node, BrokerIncarnation 
   const BrokerState state = states.of(broker);
   const std::int64_t session_ns = ms_to_ns(node.config.broker_session_timeout_ms);
   if (!state.leased || !state.is_awaited || state.fenced_early()) return false;
-  if (now - states.activated_at() >= (max_reconnect_sessions + 1) * session_ns) return false;
+  if (now - states.activated_at() >= longest_wait_ns(node)) return false;
   const LineNews::State line = node.brokers.watch.line_of(broker.id);
   if (line == LineNews::State::open) return true;
   if (line != LineNews::State::none) return now - node.brokers.watch.line_ended_at(broker.id) < renewal_ns;
-  return !has_seen_restart_ && now + -session_ns < states.first_heartbeat_at();
+  return !has_seen_restart_ && (now + -session_ns < states.first_heartbeat_at() || is_in_rolling_restart(node, now));
 }
 
-LeasesExpired LateBrokers::review(const NodeState& node, const LeasesExpired& expired, MonoTime now, Effects& out) {
+LeasesExpired LateBrokers::review(NodeState& node, const LeasesExpired& expired, MonoTime now, Effects& out) {
   LeasesExpired rest{expired.controller_epoch, {}};
   if (expired.controller_epoch != node.raft.quorum.epoch()) return rest;
   const MonoTime activated_at = node.brokers.states.activated_at();
@@ -39,20 +51,19 @@ LeasesExpired LateBrokers::review(const NodeState& node, const LeasesExpired& ex
   NodeId example = no_node;
   for (const BrokerIncarnation& broker : expired.brokers) {
     if (!is_worth_waiting_for(node, broker, now)) {
-      overdue_.erase(broker);
       rest.brokers.push_back(broker);
       continue;
     }
     out.push_back(GrantLease{broker, no_offset, activated_at, extra_ns});
-    if (overdue_.insert(broker).second && new_ones++ == 0) example = broker.id;
+    if (!node.brokers.states.of(broker).is_overdue && new_ones++ == 0) example = broker.id;
+    node.brokers.states.note_overdue(broker.id);
   }
   if (new_ones > 0) {
     const std::string who = "broker " + std::to_string(example.value) +
                             (new_ones > 1 ? " and " + counted(new_ones - 1, "other broker") + " have" : " has");
-    out.push_back(
-        LogLine{LogLevel::warn, who + " not found this controller yet; the first heartbeat may take up to " +
-                                    std::to_string((max_reconnect_sessions + 1) * session_ns / ms_to_ns(1000)) +
-                                    " s after a failover"});
+    out.push_back(LogLine{LogLevel::warn, who + " not found this controller yet; the first heartbeat may take up to " +
+                                              std::to_string(longest_wait_ns(node) / ms_to_ns(1000)) +
+                                              " s after a failover"});
   }
   return rest;
 }
@@ -60,7 +71,7 @@ LeasesExpired LateBrokers::review(const NodeState& node, const LeasesExpired& ex
 bool LateBrokers::is_replaced_by(const messages::BrokerRegistrationRequest& request, const NodeState& node) {
   const BrokerRegistration* old = node.image.cluster().broker(request.broker_id);
   if (request.cluster_id != node.config.cluster_id || old == nullptr || old->incarnation_id == request.incarnation_id ||
-      !overdue_.contains({old->id, old->epoch}))
+      !node.brokers.states.of({old->id, old->epoch}).is_overdue)
     return false;
   replaced_.insert({old->id, old->epoch});
   return true;
@@ -69,19 +80,16 @@ bool LateBrokers::is_replaced_by(const messages::BrokerRegistrationRequest& requ
 LeasesExpired LateBrokers::take_given_up(const NodeState& node, Effects& out) {
   LeasesExpired given_up{node.raft.quorum.epoch(), {}};
   if (replaced_.empty()) return given_up;
-  const auto is_awaited = [&](const BrokerIncarnation& broker) {
-    const BrokerState state = node.brokers.states.of(broker);
-    return state.leased && state.is_awaited;
-  };
-  std::erase_if(overdue_, [&](const BrokerIncarnation& broker) { return !is_awaited(broker); });
-  has_seen_restart_ = has_seen_restart_ || std::ranges::any_of(replaced_, is_awaited);
-  std::erase_if(overdue_, [&](const BrokerIncarnation& broker) {
-    const bool has_line = node.brokers.watch.line_of(broker.id) == LineNews::State::open;
-    if (!replaced_.contains(broker) && (has_line || !has_seen_restart_)) return false;
+  const auto is_overdue = [&](const BrokerIncarnation& broker) { return node.brokers.states.of(broker).is_overdue; };
+  has_seen_restart_ = has_seen_restart_ || std::ranges::any_of(replaced_, is_overdue);
+  for (const auto& [id, registration] : node.image.cluster().brokers()) {
+    const BrokerIncarnation broker{id, registration.epoch};
+    if (!is_overdue(broker)) continue;
+    const bool has_line = node.brokers.watch.line_of(id) == LineNews::State::open;
+    if (!replaced_.contains(broker) && (has_line || !has_seen_restart_)) continue;
     given_up.brokers.push_back(broker);
-    out.push_back(DropLease{broker.id});
-    return true;
-  });
+    out.push_back(DropLease{id});
+  }
   replaced_.clear();
   return given_up;
 }

@@ -5,7 +5,8 @@
 // address of a restarted pod for 30 s. A connection to such an address hangs for up to 30 s more. So a healthy broker
 // can be much later than its lease allows. Its first lease goes on, for at most max_reconnect_sessions more sessions:
 //   - while its line is open or being renewed, because then its process lives;
-//   - if it never had a line, until one session after the first heartbeat of any broker.
+//   - if it never had a line, until one session after the first heartbeat of any broker, and in a rolling restart
+//     for as long as it can be stuck at the old address of this node.
 // A broker whose line does not come back gets no more time than Java's controller would give it.
 #pragma once
 
@@ -22,7 +23,7 @@ struct NodeState;
 class LateBrokers {
  public:
   // Extends the leases of the brokers that are worth waiting for, and returns the others.
-  LeasesExpired review(const NodeState& node, const LeasesExpired& expired, MonoTime now, Effects& out);
+  LeasesExpired review(NodeState& node, const LeasesExpired& expired, MonoTime now, Effects& out);
 
   // A restarted broker must not wait longer than under Java. If this returns true, the request must be handled again
   // after take_given_up().
@@ -34,7 +35,6 @@ class LateBrokers {
  private:
   bool is_worth_waiting_for(const NodeState& node, BrokerIncarnation broker, MonoTime now) const;
 
-  std::set<BrokerIncarnation> overdue_;  // Java's controller would have fenced them
   std::set<BrokerIncarnation> replaced_;
   bool has_seen_restart_ = false;
 };

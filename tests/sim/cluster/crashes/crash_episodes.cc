@@ -9,6 +9,7 @@ namespace hayward::sim {
 namespace {
 
 constexpr std::string_view rolled = "controllers are rolled, and get new addresses";
+constexpr std::string_view rolled_blindly = "restarted controllers get no lines, as under a Java leader";
 constexpr std::string_view leader_lost = "the machine of the active controller dies";
 constexpr std::string_view rebooted = "a broker's machine reboots, and leaves its connections open";
 constexpr std::string_view firewalled = "a firewall resets the links of a broker";
@@ -36,7 +37,7 @@ constexpr std::int64_t longest_stale_address_ms = 40'000;
 void CrashWorld::disturb() {
   using enum core::CrashDetection;
   switch (prng_.below(7)) {
-    case 0:
+    case 0: return roll_without_lines();
     case 1: return roll_controllers();
     case 2: return lose_machine_of_leader();
     case 3: return reboot_broker();
@@ -85,6 +86,25 @@ void CrashWorld::roll_controllers() {
     machine.start({});
     run_for(pick(1500, 3000));
   }
+}
+
+// A broker that dies meanwhile looks like one with a stale address, but the wait for it must end.
+void CrashWorld::roll_without_lines() {
+  happens(rolled_blindly);
+  const auto set_firewall = [this](void (SimNetwork::*rule)(Host, Host)) {
+    for (const Host voter : controller_hosts()) {
+      for (const auto& broker : brokers_) (network_.*rule)(voter, broker->host());
+    }
+  };
+  set_firewall(&SimNetwork::refuse);
+  roll_controllers();
+  BrokerHost& victim = any_living_broker();
+  may_be_fenced_.insert(victim.broker().id());
+  victim.kill();
+  run_for(7 * session_ms);
+  if (unfenced_.contains(victim.broker().id())) judge_.report("L13: the wait for a dead broker does not end");
+  set_firewall(&SimNetwork::admit);
+  victim.start();
 }
 
 void CrashWorld::lose_machine_of_leader() {
@@ -187,9 +207,10 @@ void CrashWorld::check_verdict(NodeId victim, Expected expected, std::int64_t li
 
 std::vector<std::string> crash_cases_that_never_occurred(const Tally& tally) {
   std::vector<std::string> missing;
-  for (const std::string_view what : {rolled, leader_lost, rebooted, firewalled, unplugged_briefly, switched, deaths[0],
-                                      deaths[1], deaths[2], deaths[3], fenced_early, only_observed, last_in_sync,
-                                      unclean_election, without_witness, harmless_unclean, harmless_lag}) {
+  for (const std::string_view what :
+       {rolled, rolled_blindly, leader_lost, rebooted, firewalled, unplugged_briefly, switched, deaths[0], deaths[1],
+        deaths[2], deaths[3], fenced_early, only_observed, last_in_sync, unclean_election, without_witness,
+        harmless_unclean, harmless_lag}) {
     if (!tally.contains(what)) missing.emplace_back(what);
   }
   return missing;

@@ -51,6 +51,7 @@ class CrashWorld final : public SimCluster {
   // Defined in crash_episodes.cc:
   void disturb();
   void roll_controllers();
+  void roll_without_lines();
   void lose_machine_of_leader();
   void reboot_broker();
   void give_new_address(const Machine& controller);

@@ -168,8 +168,10 @@ void HarmlessWorld::refuse_before_controllers() {
 void HarmlessWorld::restart_proxies() {
   if (!has_one_mishap_) return;
   const std::int64_t length_ms = length_for_brokers_ms();
+  const std::int64_t spread_ms = length_ms > 300 ? 1000 : 0;  // slow proxies do not come back together
   for (const auto& broker : brokers_) {
-    end_after(pick(0, 20), [this, &host = *broker, until_ms = clock_.now_ns() / ms + 20 + length_ms] {
+    const std::int64_t until_ms = clock_.now_ns() / ms + 20 + length_ms + pick(0, spread_ms);
+    end_after(pick(0, 20), [this, &host = *broker, until_ms] {
       host.set_front(BrokerHost::Front::stopped_proxy);
       host.broker().be_silent(until_ms);
       end_after(until_ms - clock_.now_ns() / ms, [&host] { host.set_front(BrokerHost::Front::nothing); });

@@ -92,6 +92,28 @@ TEST_F(FenceCrashed, TheFenceWaitsForAWitnessOfEachPartition) {
   EXPECT_TRUE(fences(attempt));
 }
 
+TEST_F(FenceCrashed, ABrokerWhoseProxyIsOnlyTheFirstToComeBackIsNoWitness) {
+  for (const State end_of_line : {State::closed, State::lost, State::none}) {
+    LineNews attempt = end_line(1, {});
+    set_line(2, end_of_line);
+    disconnect(2);
+    machine.advance_time_ms(500);
+    connect(2, address_of(2));
+    hear(2);
+    attempt.tried_at = machine.now().mono;
+    EXPECT_FALSE(fences(attempt));
+    set_line(2, State::open);
+    EXPECT_FALSE(fences(attempt));
+    watch(1);
+  }
+  EXPECT_TRUE(fences(end_line(1, {2}))) << "it is a witness of a later crash";
+}
+
+TEST_F(FenceCrashed, AWitnessThatHasStayedConnectedNeedsNoLine) {
+  set_line(2, State::lost);
+  EXPECT_TRUE(fences(end_line(1, {2})));
+}
+
 TEST_F(FenceCrashed, TheFirstAttemptThatFailsWakesTheWitnesses) {
   const Offset end = machine.disk.end();
   machine.step(LineNews{incarnation(1), State::closed, 9092, machine.now().mono, machine.now().mono, 1});

@@ -87,6 +87,18 @@ TEST_F(AfterFailover, ARestartedBrokerWaitsNoLongerThanUnderJava) {
   EXPECT_TRUE(broker(3).fenced) << "it may never return, and must not remain as the last replica in sync";
 }
 
+TEST_F(AfterFailover, ALateBrokerHoldsUpAControlledShutdownNoLongerThanUnderJava) {
+  watch_all();
+  request_controlled_shutdown(1);
+  finish();
+  EXPECT_FALSE(request_controlled_shutdown(1).should_shut_down);
+  ASSERT_EQ(fenced_after(9001, 1), Ids{});
+  hear(2, Offset{0});
+  EXPECT_FALSE(request_controlled_shutdown(1).should_shut_down) << "broker 2 has arrived, so it must catch up";
+  beat(2);
+  EXPECT_TRUE(request_controlled_shutdown(1).should_shut_down);
+}
+
 class Stalled : public WatchedBrokers {
  protected:
   Stalled() {
