@@ -56,6 +56,7 @@ bool Mover::round() {
 }
 
 bool Mover::step(const Cluster& cluster, Reading reading) {
+  if (ending_.is_half_ended(cluster, session_.console.now_s())) return false;
   notice_ended_moves(cluster);
   if (!check_marks(cluster)) return false;
   const std::vector<PartitionRef> own = own_moves(cluster);
@@ -295,7 +296,10 @@ void Mover::start(const Cluster& cluster, std::vector<Move> next) {
 
   std::vector<Reassignment> reassignments;
   reassignments.reserve(next.size());
-  for (const Move& move : next) reassignments.push_back({move, move.target});
+  for (const Move& move : next) {
+    reassignments.push_back({move, move.target});
+    ending_.expect(move);
+  }
   const std::vector<Refusal> refusals = session_.admin.reassign(reassignments, goal_.kind == Goal::Kind::factor);
   for (const Move& move : next) {
     started_[move.name()] = {move.topic->name,      move.topic->id, move.partition->index, move.target, {},

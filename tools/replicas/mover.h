@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "tools/replicas/ending_moves.h"
 #include "tools/replicas/plan/planner.h"
 #include "tools/replicas/session.h"
 #include "tools/replicas/stalls.h"
@@ -70,6 +71,7 @@ class Mover {
   std::set<std::string> elected_;
   std::map<std::string, double> marks_due_s_;  // from this time on, each mark must be there
   std::set<NodeId> seen_cordons_, refused_cordons_;
+  EndingMoves ending_;
   Stalls stalls_;
   Reading reading_ = Reading::quick;
   std::string given_up_;       // why no further move starts

@@ -186,6 +186,8 @@ def drain_while_java_takes_over(replicas, brokers):
         try:
             old_leader = quorum.leader()
             old_leader.kill()
+            # Slow commits widen the moment in which Java no longer lists a move, although the brokers do not know of its end.
+            quorum.extra = {**quorum.extra, "controller.quorum.append.linger.ms": 250}
             quorum.replace(old_leader.node_id, "java")
             run_until(0, f"{old_leader.node_id} is the leader", "quorum", "transfer", old_leader.node_id, "--controller", quorum.bootstrap)
             brokers.tool("configs", "--alter", "--broker-defaults", "--add-config", "follower.replication.throttled.rate=100000000")

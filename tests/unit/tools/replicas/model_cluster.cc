@@ -162,8 +162,9 @@ void ModelCluster::advance(double seconds) {
         if (copy.bytes == partition.bytes()) partition.isr.push_back(copy.broker);
       }
       const Nodes awaited = partition.removing.size() > partition.adding.size() ? partition.target() : partition.adding;
-      if (std::ranges::all_of(awaited, [&](NodeId id) { return contains(partition.isr, id); }))
-        settle(partition, partition.target());
+      if (!std::ranges::all_of(awaited, [&](NodeId id) { return contains(partition.isr, id); })) continue;
+      uncommitted_ends_[PartitionRef{&each, &partition}.name()] = {clock_s + commit_s, partition.replicas};
+      settle(partition, partition.target());
     }
   }
 }
@@ -225,8 +226,11 @@ Cluster ModelCluster::read(Reading) {
     if (!each.is_up()) each.directories.clear();
   }
   for (Topic& each : seen.topics) {
-    for (Partition& partition : each.partitions)
+    for (Partition& partition : each.partitions) {
       std::erase_if(partition.copies, [&](const Copy& copy) { return !seen.find(copy.broker)->is_up(); });
+      const auto end = uncommitted_ends_.find(PartitionRef{&each, &partition}.name());
+      if (end != uncommitted_ends_.end() && clock_s < end->second.first) partition.replicas = end->second.second;
+    }
   }
   count_request(false);
   return seen;

@@ -61,6 +61,7 @@ class ModelCluster final : public Admin, public Console {
   bool interrupted = false, has_rights = true, obeys_directories = true, obeys_demotion = true;
   std::optional<Refusal> refusal;  // of every new move
   double clock_s = 0;
+  double commit_s = 0;  // as under Java, the end of a move has left the list this long before the brokers know of it
 
   std::vector<std::string> lines;
   std::vector<Progress> progress;
@@ -78,6 +79,7 @@ class ModelCluster final : public Admin, public Console {
   void elect(Partition& partition);
 
   std::map<std::pair<NodeId, std::string>, std::string> named_directories_;
+  std::map<std::string, std::pair<double, Nodes>> uncommitted_ends_;  // until when, and all replicas of the move
 };
 
 // From 3 to 12 brokers with and without racks, small and large disks, and topics of all sizes and factors.

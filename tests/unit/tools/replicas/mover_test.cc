@@ -138,6 +138,30 @@ TEST_F(Moving, TwoRunsWithTheSameGoalBothSucceed) {
   expect_clean();
 }
 
+TEST_F(Moving, AnEndThatTheBrokersDoNotKnowYetIsNotTheWorkOfAnotherCommand) {
+  model.add_topic("empty", {{3, 1}}, 0);  // no reading lists this move
+  model.commit_s = 2;
+  EXPECT_EQ(model.run(drain_3), "");
+  EXPECT_TRUE(model.has_said("Moved 6 partitions"));
+  EXPECT_EQ(model.new_replicas, 6);
+  expect_clean();
+}
+
+TEST_F(Moving, SuchAnEndOfAForeignMoveIsNotPlannedAgain) {
+  model.add_broker(5);
+  model.topic("logs").configs.throttled_followers = {"*"};
+  model.move("logs", 0, {1, 2, 4});
+  model.commit_s = 2;
+  EXPECT_EQ(model.run(drain_3, {.force = true}), "");
+  EXPECT_EQ(model.topic("logs").partitions[0].replicas, nodes({1, 2, 4}));
+}
+
+TEST_F(Moving, APartitionThatKeepsItsOldAndNewReplicasWasChangedByAnotherCommand) {
+  meanwhile([this] { model.topic("orders").partitions[0].removing.clear(); });
+  EXPECT_HAS(model.run(drain_3), "another command has cancelled or changed the move of orders-0");
+  expect_clean();
+}
+
 TEST_F(Moving, TheRefusalOfARuleDoesNotAdviseAnotherRun) {
   model.refusal = {"", ErrorCode::policy_violation, "Refused by a rule."};
   const std::string error = model.run(drain_3);
