@@ -109,6 +109,12 @@ class Islands:
         self.run(node, "iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--syn", "-j", "DROP")
         self.bad.add(node)
 
+    def ignore_answers(self, node, ports):
+        """This node gets no answer from these ports, as if it had an old address of their servers. Its own ports still work."""
+        for port in ports:
+            self.run(node, "iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--sport", port, "-j", "DROP")
+        self.bad.add(node)
+
     def refuse(self, some, others, seconds):
         """A firewall before each of `some` resets its connections with `others`, and refuses new ones in both directions for
         this time. Returns how many connections were reset."""

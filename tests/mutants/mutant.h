@@ -86,6 +86,7 @@ enum class Mutant : std::uint8_t {
   keeps_first_topics_setting,   // the decision on an early fence takes the setting of the first topic for all topics
   ignores_late_brokers,         // a broker whose line is open gets no more time to find the new leader
   hurries_without_lines,        // in a rolling restart, a broker without a line gets no more time either
+  lets_partitions_wait,         // a late broker keeps its lease, although a partition has changed and waits for it
   trusts_returned_proxy,        // the first broker whose proxy is back is a witness against the others
   keeps_old_connection,         // a connection of a broker's earlier life hides its crash
   lists_acls_at_once,           // DescribeAcls sorts and lists all ACLs in one step

@@ -184,7 +184,8 @@ HandlerContext handler_context(NodeState& node, const RequestContext& request) {
           /*mutation_quota=*/nullptr,
           &node.denied,
           &node.topic_defaults,
-          &node.topic_rules};
+          &node.topic_rules,
+          awaited_brokers_for_elections(node)};
 }
 
 std::expected<void, Unstorable> append_frames(NodeState& node, std::span<const Bytes> frames, const Time& now,

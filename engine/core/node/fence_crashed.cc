@@ -41,7 +41,7 @@ bool was_heard_after(const NodeState& node, NodeId id, MonoTime time) {
   const BrokerRegistration* broker = node.image.cluster().broker(id);
   if (broker == nullptr) return false;
   const BrokerState state = node.brokers.states.of({id, broker->epoch});
-  if (state.leased && !state.is_awaited && state.last_contact > time) return true;
+  if (state.leased && !node.brokers.states.awaited().has(id) && state.last_contact > time) return true;
   const raft::Leader* leader = node.raft.quorum.leading();
   return leader != nullptr && leader->last_fetch_of(id).value_or(time) > time;
 }
@@ -89,7 +89,7 @@ void note_line(NodeState& node, const LineNews& news, const Time& now, Effects& 
   // A commit answers all waiting fetches, so the living brokers fetch again at once, and are witnesses.
   if (news.failures == 1 && (news.state == LineNews::State::closed || node.brokers.watch.counts_silence()))
     node.jobs.due.set(Job::no_op);
-  const bool is_awaited = node.brokers.states.of(news.broker).is_awaited;
+  const bool is_awaited = node.brokers.states.awaited().has(news.broker.id);
   if (const auto evidence = node.brokers.watch.evidence_of_line(news.broker.id, is_awaited, now.mono)) {
     suspect(node, *evidence);
     start_job(Job::early_fences, node, now, out);

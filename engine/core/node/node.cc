@@ -226,7 +226,7 @@ void begin(NodeState& node, const Time& now, Effects& out) {
 // The work that follows every event.
 void follow_up(NodeState& node, const Time& now, Effects& out) {
   if (node.active && !node.failed) {
-    const LeasesExpired given_up = node.brokers.late.take_given_up(node, out);
+    const LeasesExpired given_up = node.brokers.late.take_given_up(node, now.mono, out);
     if (!given_up.brokers.empty()) fence_expired(node, given_up, now, out);
   }
   if (!node.failed) follow_image(node, now, out);

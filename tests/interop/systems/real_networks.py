@@ -67,6 +67,11 @@ class Drill:
     def fenced(self):
         return sorted(fencings(self.quorum.records(self.kafka.jvm), self.before["high_watermark"]))
 
+    def elected(self):
+        changes = [record for record in self.quorum.records(self.kafka.jvm)
+                   if record["type"] == "PartitionChangeRecord" and record["offset"] >= self.before["high_watermark"]]
+        return {change["data"].get("leader", -2) for change in changes} - {-1, -2}
+
     def wait_fenced(self, *brokers):
         wait_until(lambda: f"{brokers} are fenced: {self.quorum.logs()}", lambda: set(brokers) <= set(self.fenced()), RESTORE_S, 0.5)
         assert self.fenced() == sorted(brokers), self.logged()
@@ -213,6 +218,29 @@ def test_the_death_of_the_active_controllers_machine_fences_nobody(center, repea
         day.wait_all_arrived()
         assert day.fenced() == [], day.logged()
     story(center)
+
+
+@drill
+def test_a_late_broker_is_not_elected_and_is_fenced_only_if_a_partition_works_without_it(day):
+    late, other_leader = 3, 4
+    lenient = day.kafka.create([(other_leader, late, 1)], "min.insync.replicas=1")
+    try:
+        day.center.islands.ignore_answers(late, day.quorum.ports.values())
+        day.leader.kill()
+        wait_until(day.logged, lambda: day.named("has not found this controller yet") == {late}, RESTORE_S, 0.2)
+        day.kafka.kill(LONE_BROKER)
+        day.wait_fenced_early(LONE_BROKER)
+        time.sleep(2)  # the controller reviews a late broker's lease twice a second
+        assert day.fenced() == [LONE_BROKER], "min.insync.replicas=2 needs the late broker"
+        assert day.elected() and late not in day.elected()
+        day.kafka.brokers[other_leader].signal(signal.SIGTERM)
+        wait_until(day.logged, lambda: day.named("one of its partitions has changed") == {late} and late in day.fenced(), RESTORE_S, 0.5)
+        subprocess.run(["kcat", "-P", "-b", day.kafka.brokers[1].bootstrap, "-t", lenient, "-X", "acks=all"],
+                       input="record", text=True, check=True, timeout=RESTORE_S)
+    finally:
+        day.kafka.kill(other_leader)
+        day.center.restore([day.center.topic])
+        day.kafka.tool("topics", "--delete", "--topic", lenient)
 
 
 @drill

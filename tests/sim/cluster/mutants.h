@@ -24,7 +24,9 @@ struct KnownMutant {
   // The invariants H1, H2, ... are checked in a HarmlessWorld, which needs only the seed.
   bool needs_harmless_world() const { return found_by.starts_with('H'); }
   bool needs_lost_world() const { return found_by.starts_with('G'); }
-  bool needs_crash_world() const { return found_by == "L12" || found_by == "L13" || found_by == "L14"; }
+  bool needs_crash_world() const {
+    return found_by == "L12" || found_by == "L13" || found_by == "L14" || found_by == "L15";
+  }
   ClusterWorld::Options options(std::uint64_t for_seed) const {
     // None of the bugs is in the probes of fast failover, and a simulation without them is faster.
     return {.seed = for_seed, .often = often, .work = work, .fast_failover = for_seed % 5 == 4};
@@ -65,7 +67,7 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::elects_outside_isr, "elects_outside_isr", "C1", 2},
     KnownMutant{Mutant::empties_isr, "empties_isr", "C3", 1},
     KnownMutant{Mutant::fences_one_by_one, "fences_one_by_one", "C4", 16, Fault::broker_kill},
-    KnownMutant{Mutant::elects_no_returned_broker, "elects_no_returned_broker", "V5", 2},
+    KnownMutant{Mutant::elects_no_returned_broker, "elects_no_returned_broker", "V5", 3},
     KnownMutant{Mutant::keeps_leader_epoch, "keeps_leader_epoch", "C5", 5},
     KnownMutant{Mutant::keeps_partition_epoch, "keeps_partition_epoch", "C7", 1},
     KnownMutant{Mutant::reuses_broker_epoch, "reuses_broker_epoch", "C8", 1},
@@ -93,7 +95,7 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::loses_responses, "loses_responses", "V2", 20, Fault::slow_disk},
     KnownMutant{Mutant::drops_batches_early, "drops_batches_early", "S1", 3, Fault::count_, Work::everything},
     KnownMutant{Mutant::confirms_lost_parts, "confirms_lost_parts", "C12", 70, Fault::partition, Work::reassignments},
-    KnownMutant{Mutant::overlooks_old_tokens, "overlooks_old_tokens", "C23", 5, Fault::pause, Work::logins},
+    KnownMutant{Mutant::overlooks_old_tokens, "overlooks_old_tokens", "C23", 6, Fault::pause, Work::logins},
     KnownMutant{Mutant::refuses_huge_isr_change, "refuses_huge_isr_change", "V10", 8, Fault::count_, Work::everything},
     KnownMutant{Mutant::postpones_logins, "postpones_logins", "C23", 1, Fault::slow_disk, Work::logins},
     KnownMutant{Mutant::clears_needed_elr, "clears_needed_elr", "C24", 3, Fault::broker_kill, Work::min_isr},
@@ -107,10 +109,11 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::leads_in_failed_directory, "leads_in_failed_directory", "C27", 2, Fault::broker_directory,
                 Work::everything},
     KnownMutant{Mutant::fences_a_crowd, "fences_a_crowd", "H1", 3},
-    KnownMutant{Mutant::keeps_first_topics_setting, "keeps_first_topics_setting", "L12", 61},
+    KnownMutant{Mutant::keeps_first_topics_setting, "keeps_first_topics_setting", "L12", 47},
     KnownMutant{Mutant::ignores_late_brokers, "ignores_late_brokers", "L13", 1},
-    KnownMutant{Mutant::hurries_without_lines, "hurries_without_lines", "L13", 1},
-    KnownMutant{Mutant::trusts_returned_proxy, "trusts_returned_proxy", "H1", 1},
+    KnownMutant{Mutant::hurries_without_lines, "hurries_without_lines", "L13", 6},
+    KnownMutant{Mutant::lets_partitions_wait, "lets_partitions_wait", "L15", 13},
+    KnownMutant{Mutant::trusts_returned_proxy, "trusts_returned_proxy", "H1", 7},
     KnownMutant{Mutant::keeps_old_connection, "keeps_old_connection", "L14", 9},
     KnownMutant{Mutant::lists_acls_at_once, "lists_acls_at_once", "H2", 23},
     KnownMutant{Mutant::follows_outsider, "follows_outsider", "H4", 2},

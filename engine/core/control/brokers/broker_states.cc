@@ -15,10 +15,12 @@ void BrokerStates::activate(const Cluster& cluster, Epoch controller_epoch, Mono
   activated_at_ = now;
   first_heartbeat_at_ = mono_never;
   states_.clear();
+  awaited_ = {};
   out.push_back(ResetLeases{controller_epoch, unknown_for_ns});
   for (const auto& [id, registration] : cluster.brokers()) {
     if (registration.fenced) continue;
-    states_[id] = {.epoch = registration.epoch, .leased = true, .last_contact = now, .is_awaited = true};
+    states_[id] = {.epoch = registration.epoch, .leased = true, .last_contact = now};
+    awaited_.add(id);
     out.push_back(GrantLease{{id, registration.epoch}, no_offset, now});
   }
 }
@@ -26,6 +28,7 @@ void BrokerStates::activate(const Cluster& cluster, Epoch controller_epoch, Mono
 void BrokerStates::deactivate(Effects& out) {
   controller_epoch_ = Epoch{-1};
   states_.clear();
+  awaited_ = {};
   out.push_back(ResetLeases{controller_epoch_});
 }
 
@@ -38,15 +41,15 @@ BrokerState BrokerStates::of(BrokerIncarnation broker) const {
 Offset BrokerStates::lowest_active_offset(const Cluster& cluster) const {
   Offset lowest{INT64_MAX};
   for (const auto& [id, registration] : cluster.brokers()) {
-    const BrokerState state = of({id, registration.epoch});
-    if (registration.active() && !state.is_overdue) lowest = std::min(lowest, state.metadata_offset);
+    if (registration.active() && !awaited_.is_overdue(id))
+      lowest = std::min(lowest, of({id, registration.epoch}).metadata_offset);
   }
   return lowest;
 }
 
-void BrokerStates::note_heartbeat(BrokerState& state, MonoTime arrival) {
+void BrokerStates::note_heartbeat(NodeId broker, BrokerState& state, MonoTime arrival) {
   state.last_contact = std::max(state.last_contact, arrival);
-  state.is_awaited = state.is_overdue = false;
+  awaited_.remove(broker);
   first_heartbeat_at_ = std::min(first_heartbeat_at_, arrival);
 }
 
@@ -72,7 +75,7 @@ void BrokerStates::apply(const BrokerStateUpdate& update, Effects& out) {
   }
   state.metadata_offset = std::max(state.metadata_offset, update.metadata_offset);
   state.shutdown_offset = update.shutdown_offset;
-  note_heartbeat(state, update.arrival);
+  note_heartbeat(update.broker.id, state, update.arrival);
   if (update.lease == LeaseChange::end) state.may_stop = true;
   if (update.lease == LeaseChange::end && state.leased) {
     state.leased = false;
@@ -103,6 +106,7 @@ void BrokerStates::forget(NodeId broker, Effects& out) {
   if (found == states_.end()) return;
   if (found->second.leased) out.push_back(DropLease{broker});
   states_.erase(found);
+  awaited_.remove(broker);
 }
 
 void BrokerStates::note_contacts(const BrokerContacts& contacts) {
@@ -112,7 +116,7 @@ void BrokerStates::note_contacts(const BrokerContacts& contacts) {
     if (found == states_.end() || found->second.epoch != contact.broker.epoch || !found->second.leased) continue;
     BrokerState& state = found->second;
     state.metadata_offset = std::max(state.metadata_offset, contact.metadata_offset);
-    note_heartbeat(state, contact.last_contact);
+    note_heartbeat(contact.broker.id, state, contact.last_contact);
   }
 }
 
@@ -122,7 +126,8 @@ std::vector<BrokerIncarnation> BrokerStates::take_expired(const LeasesExpired& e
   for (const BrokerIncarnation& broker : expired.brokers) {
     const auto found = states_.find(broker.id);
     if (found == states_.end() || found->second.epoch != broker.epoch || !found->second.leased) continue;
-    found->second.leased = found->second.is_overdue = false;
+    found->second.leased = false;
+    awaited_.remove(broker.id);
     found->second.shutdown_offset = no_offset;  // fencing ends a controlled shutdown
     if (!found->second.fenced_early()) brokers.push_back(broker);
   }

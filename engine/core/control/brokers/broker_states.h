@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "engine/base/time.h"
+#include "engine/core/control/partitions/awaited_brokers.h"
 #include "engine/core/event.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/ids.h"
@@ -29,8 +30,6 @@ struct BrokerState {
   bool leased = false;
   bool may_stop = false;    // the controller has allowed the broker to stop
   MonoTime last_contact{};  // when the last heartbeat arrived
-  bool is_awaited = false;  // no heartbeat has arrived since this controller became active
-  bool is_overdue = false;  // ... and its lease goes on, although Java's controller would have fenced it
   std::uint64_t ignored_heartbeats = 0;
   // When the broker was fenced on evidence of a crash. Only a heartbeat that arrives later shows that it lives.
   MonoTime fenced_early_at = mono_never;
@@ -89,8 +88,9 @@ class BrokerStates {
   // controller granted or that belong to an old incarnation.
   std::vector<BrokerIncarnation> take_expired(const LeasesExpired& expired);
 
-  // The first lease of this awaited broker has been extended.
-  void note_overdue(NodeId broker) { states_.at(broker).is_overdue = true; }
+  AwaitedBrokers& awaited() { return awaited_; }
+  const AwaitedBrokers& awaited() const { return awaited_; }
+
   // The broker, which has a lease, is being fenced on evidence of a crash.
   void note_early_fence(NodeId broker, MonoTime now, bool replaceable, bool fell_silent);
   // Both count from the start of this process.
@@ -101,7 +101,7 @@ class BrokerStates {
   MonoTime first_heartbeat_at() const { return first_heartbeat_at_; }
 
  private:
-  void note_heartbeat(BrokerState& state, MonoTime arrival);
+  void note_heartbeat(NodeId broker, BrokerState& state, MonoTime arrival);
 
   MonoTime activated_at_{};
   MonoTime first_heartbeat_at_ = mono_never;
@@ -109,6 +109,7 @@ class BrokerStates {
   std::uint64_t mistaken_fences_ = 0;
   Epoch controller_epoch_{-1};
   std::map<NodeId, BrokerState> states_;
+  AwaitedBrokers awaited_;
 };
 
 }  // namespace hayward::core

@@ -144,13 +144,14 @@ bool PartitionChangeBuilder::is_valid_leader(NodeId node) const {
 }
 
 std::optional<NodeId> PartitionChangeBuilder::best_valid_leader(bool is_demoted) const {
-  std::optional<NodeId> best;
+  std::optional<NodeId> best, first_awaited;
   for (NodeId node : replicas_) {
     if (!is_valid_leader(node) || rules_.demoted.has(node) != is_demoted) continue;
-    if (!leaderships_) return node;
-    if (!best || leaderships_(node) < leaderships_(*best)) best = node;
+    if (eligibility_.is_awaited(node)) first_awaited = first_awaited.value_or(node);
+    else if (!leaderships_) return node;
+    else if (!best || leaderships_(node) < leaderships_(*best)) best = node;
   }
-  return best;
+  return best ? best : first_awaited;
 }
 
 // If both ISR and ELR are empty, the last known leader can be elected, because it probably has the most records.
@@ -161,7 +162,7 @@ bool PartitionChangeBuilder::can_elect_last_known_leader() const {
 
 PartitionChangeBuilder::Elected PartitionChangeBuilder::elect() const {
   const bool wants_first = election_ == Election::preferred && !replicas_.empty() && !rules_.demoted.has(replicas_[0]);
-  if (wants_first && is_valid_leader(replicas_[0])) return {replicas_[0]};
+  if (wants_first && is_valid_leader(replicas_[0]) && !eligibility_.is_awaited(replicas_[0])) return {replicas_[0]};
   const bool may_stay = is_valid_leader(partition_.leader);
   if (may_stay && !(election_ == Election::hand_over && rules_.demoted.has(partition_.leader)))
     return {partition_.leader};

@@ -56,6 +56,8 @@ std::int64_t PartitionChanges::leaderships(NodeId broker) const {
 bool PartitionChanges::add(const Partition& partition, PartitionChangeBuilder& builder) {
   const records::PartitionChangeRecord* record = builder.build();
   if (record == nullptr) return false;
+  if (context_.awaited_brokers != nullptr)
+    context_.awaited_brokers->note_change(now(partition), *record, settings_of(topics().topic_of(partition)).min_isr);
   if (!keeps_changes_ && !context_.config.spread_leaders && has_room_in_epochs(partition)) {
     records_.add(*record);
     return true;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "engine/base/counted.h"
+#include "engine/core/image/sorted_search.h"
 #include "engine/core/node/node_state.h"
 
 namespace hayward::core {
@@ -26,17 +27,40 @@ bool is_in_rolling_restart(const NodeState& node, MonoTime now) {
          node.brokers.watch.mode() != CrashDetection::off;
 }
 
+bool has_living_line(const BrokerWatch& watch, NodeId id, MonoTime now) {
+  const LineNews::State line = watch.line_of(id);
+  return line == LineNews::State::open || (line != LineNews::State::none && now - watch.line_ended_at(id) < renewal_ns);
+}
+
+// A broker looks for the leader twice, and its fetches often find it long before its heartbeats do.
+bool holds_up_partition(const NodeState& node, NodeId id) {
+  const raft::Leader* leader = node.raft.quorum.leading();
+  const AwaitedBrokers& awaited = node.brokers.states.awaited();
+  const auto has_old_metadata = [&](NodeId broker) {
+    return awaited.has(broker) && (leader == nullptr || !leader->last_fetch_of(broker));
+  };
+  const auto can_serve = [&](NodeId other) {
+    return node.image.cluster().is_active(other) && !contains_sorted(node.brokers.work.ineligible(), other) &&
+           !has_old_metadata(other);
+  };
+  return has_old_metadata(id) && awaited.holds_up_partition(id, can_serve);
+}
+
 }  // namespace
+
+AwaitedBrokers* awaited_brokers_for_elections(NodeState& node) {
+  AwaitedBrokers& awaited = node.brokers.states.awaited();
+  return !awaited.empty() && (node.has_fetched || node.brokers.watch.has_lines()) ? &awaited : nullptr;
+}
 
 bool LateBrokers::is_worth_waiting_for(const NodeState& node, BrokerIncarnation broker, MonoTime now) const {
   const BrokerStates& states = node.brokers.states;
   const BrokerState state = states.of(broker);
   const std::int64_t session_ns = ms_to_ns(node.config.broker_session_timeout_ms);
-  if (!state.leased || !state.is_awaited || state.fenced_early()) return false;
+  if (!state.leased || !states.awaited().has(broker.id) || state.fenced_early()) return false;
   if (now - states.activated_at() >= longest_wait_ns(node)) return false;
-  const LineNews::State line = node.brokers.watch.line_of(broker.id);
-  if (line == LineNews::State::open) return true;
-  if (line != LineNews::State::none) return now - node.brokers.watch.line_ended_at(broker.id) < renewal_ns;
+  if (node.brokers.watch.line_of(broker.id) != LineNews::State::none)
+    return has_living_line(node.brokers.watch, broker.id, now);
   return !has_seen_restart_ && (now + -session_ns < states.first_heartbeat_at() || is_in_rolling_restart(node, now));
 }
 
@@ -54,9 +78,17 @@ LeasesExpired LateBrokers::review(NodeState& node, const LeasesExpired& expired,
       rest.brokers.push_back(broker);
       continue;
     }
+    if (holds_up_partition(node, broker.id)) {
+      out.push_back(
+          LogLine{LogLevel::warn, "broker " + std::to_string(broker.id.value) +
+                                      " has not found this controller, and one of its partitions has changed and "
+                                      "waits for it; its session ends now"});
+      rest.brokers.push_back(broker);
+      continue;
+    }
     out.push_back(GrantLease{broker, no_offset, activated_at, extra_ns});
-    if (!node.brokers.states.of(broker).is_overdue && new_ones++ == 0) example = broker.id;
-    node.brokers.states.note_overdue(broker.id);
+    if (!node.brokers.states.awaited().is_overdue(broker.id) && new_ones++ == 0) example = broker.id;
+    node.brokers.states.awaited().note_overdue(broker.id);
   }
   if (new_ones > 0) {
     const std::string who = "broker " + std::to_string(example.value) +
@@ -71,21 +103,23 @@ LeasesExpired LateBrokers::review(NodeState& node, const LeasesExpired& expired,
 bool LateBrokers::is_replaced_by(const messages::BrokerRegistrationRequest& request, const NodeState& node) {
   const BrokerRegistration* old = node.image.cluster().broker(request.broker_id);
   if (request.cluster_id != node.config.cluster_id || old == nullptr || old->incarnation_id == request.incarnation_id ||
-      !node.brokers.states.of({old->id, old->epoch}).is_overdue)
+      !node.brokers.states.awaited().is_overdue(old->id))
     return false;
   replaced_.insert({old->id, old->epoch});
   return true;
 }
 
-LeasesExpired LateBrokers::take_given_up(const NodeState& node, Effects& out) {
+LeasesExpired LateBrokers::take_given_up(const NodeState& node, MonoTime now, Effects& out) {
   LeasesExpired given_up{node.raft.quorum.epoch(), {}};
   if (replaced_.empty()) return given_up;
-  const auto is_overdue = [&](const BrokerIncarnation& broker) { return node.brokers.states.of(broker).is_overdue; };
+  const auto is_overdue = [&](const BrokerIncarnation& broker) {
+    return node.brokers.states.awaited().is_overdue(broker.id);
+  };
   has_seen_restart_ = has_seen_restart_ || std::ranges::any_of(replaced_, is_overdue);
   for (const auto& [id, registration] : node.image.cluster().brokers()) {
     const BrokerIncarnation broker{id, registration.epoch};
     if (!is_overdue(broker)) continue;
-    const bool has_line = node.brokers.watch.line_of(id) == LineNews::State::open;
+    const bool has_line = has_living_line(node.brokers.watch, id, now);
     if (!replaced_.contains(broker) && (has_line || !has_seen_restart_)) continue;
     given_up.brokers.push_back(broker);
     out.push_back(DropLease{id});

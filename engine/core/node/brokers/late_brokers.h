@@ -7,7 +7,8 @@
 //   - while its line is open or being renewed, because then its process lives;
 //   - if it never had a line, until one session after the first heartbeat of any broker, and in a rolling restart
 //     for as long as it can be stuck at the old address of this node.
-// A broker whose line does not come back gets no more time than Java's controller would give it.
+// A broker whose line does not come back gets no more time than Java's controller would give it. Nor does one that
+// holds up a partition (awaited_brokers.h).
 #pragma once
 
 #include <set>
@@ -18,7 +19,11 @@
 
 namespace hayward::core {
 
+class AwaitedBrokers;
 struct NodeState;
+
+// Returns nullptr if no broker is awaited, or if this node knows no more about the brokers than Java's controller.
+AwaitedBrokers* awaited_brokers_for_elections(NodeState& node);
 
 class LateBrokers {
  public:
@@ -30,7 +35,7 @@ class LateBrokers {
   bool is_replaced_by(const messages::BrokerRegistrationRequest& request, const NodeState& node);
   // Call this after each event. Ends the extended leases of replaced brokers. Those without a line go with them:
   // perhaps the whole cluster was down, and a broker that never returns must not remain the last one in its ISRs.
-  LeasesExpired take_given_up(const NodeState& node, Effects& out);
+  LeasesExpired take_given_up(const NodeState& node, MonoTime now, Effects& out);
 
  private:
   bool is_worth_waiting_for(const NodeState& node, BrokerIncarnation broker, MonoTime now) const;

@@ -11,6 +11,9 @@ namespace {
 constexpr std::string_view rolled = "controllers are rolled, and get new addresses";
 constexpr std::string_view rolled_blindly = "restarted controllers get no lines, as under a Java leader";
 constexpr std::string_view leader_lost = "the machine of the active controller dies";
+constexpr std::string_view beside_late = "a broker ends while another one has not found the new leader";
+constexpr std::string_view late_holds_up = "a partition would work without the late broker";
+constexpr std::string_view late_is_needed = "a changed partition needs the late broker";
 constexpr std::string_view rebooted = "a broker's machine reboots, and leaves its connections open";
 constexpr std::string_view firewalled = "a firewall resets the links of a broker";
 constexpr std::string_view unplugged_briefly = "a broker is unplugged for a second";
@@ -36,7 +39,7 @@ constexpr std::int64_t longest_stale_address_ms = 40'000;
 
 void CrashWorld::disturb() {
   using enum core::CrashDetection;
-  switch (prng_.below(7)) {
+  switch (prng_.below(8)) {
     case 0: return roll_without_lines();
     case 1: return roll_controllers();
     case 2: return lose_machine_of_leader();
@@ -55,6 +58,7 @@ void CrashWorld::disturb() {
       set_plugged(host, true);
       return run_for(3000);
     }
+    case 6: return end_broker_beside_late_one();
     default:
       happens(switched);
       switch_to(off);
@@ -98,8 +102,10 @@ void CrashWorld::roll_without_lines() {
   };
   set_firewall(&SimNetwork::refuse);
   roll_controllers();
+  if (prng_.chance(1, 2)) run_for(longest_stale_address_ms + session_ms);
+  // From now on, a late broker can hold up the victim's partitions (L15).
+  for (const auto& broker : brokers_) may_be_fenced_.insert(broker->broker().id());
   BrokerHost& victim = any_living_broker();
-  may_be_fenced_.insert(victim.broker().id());
   victim.kill();
   run_for(7 * session_ms);
   if (unfenced_.contains(victim.broker().id())) judge_.report("L13: the wait for a dead broker does not end");
@@ -117,6 +123,49 @@ void CrashWorld::lose_machine_of_leader() {
   run_for(pick(5000, 25'000));
   set_plugged(host, true);
   leader.start({});
+}
+
+// Java's controller fences the late broker in any case. This one must do so exactly if that helps a partition (L15).
+void CrashWorld::end_broker_beside_late_one() {
+  BrokerHost& late = any_living_broker();
+  BrokerHost& victim = any_living_broker();
+  if (&late == &victim) return;
+  happens(beside_late);
+  const NodeId late_id = late.broker().id(), victim_id = victim.broker().id();
+  may_be_fenced_.insert({late_id, victim_id});
+  calm_ns_ = clock_.now_ns() + longest_stale_address_ms * ms;
+  for (const auto& voter : machines_) keep_stale_address(late, *voter, longest_stale_address_ms);
+  for (const Host voter : controller_hosts()) network_.reset(late.host(), voter);
+  run_for(1000);  // the lines are open again
+  Machine& leader = *active_controller();
+  leader.end(Machine::Loss::process);
+  plan(1000, [&leader] { leader.start({}); });
+  run_for(pick(5000, 12'000));
+
+  const auto before = judge_.committed().partitions();
+  if (prng_.chance(1, 2)) victim.kill();
+  else victim.broker().begin_shutdown(clock_.now_ns() / ms);
+  run_until(session_ms + 1000, [&]() -> std::optional<std::string> {
+    return judge_.committed().broker(victim_id)->may_join() ? std::optional("a broker does not leave") : std::nullopt;
+  });
+  run_for(session_ms);
+  bool holds_up = false;
+  for (const auto& [key, partition] : before) {
+    const auto is_in_sync = [&](NodeId id) { return std::ranges::count(partition.isr, id) > 0; };
+    if (!is_in_sync(late_id) || !is_in_sync(victim_id) ||
+        (partition.leader != late_id && partition.leader != victim_id))
+      continue;
+    const bool works_without = partition.isr.size() - 2 >= min_isr_.at(key.topic);
+    story_.count(works_without ? late_holds_up : late_is_needed);
+    holds_up = holds_up || works_without;
+    if (partition.leader == victim_id && partition.isr.size() > 2 &&
+        judge_.committed().partitions().at(key).leader == late_id)
+      judge_.report("L15: the late broker is elected, although another one could lead");
+  }
+  if (holds_up == unfenced_.contains(late_id))
+    judge_.report(holds_up ? "L15: a partition waits for a late broker" : "L13: a late broker is fenced for nothing");
+  victim.kill();
+  victim.start();
 }
 
 void CrashWorld::reboot_broker() {
@@ -208,9 +257,10 @@ void CrashWorld::check_verdict(NodeId victim, Expected expected, std::int64_t li
 std::vector<std::string> crash_cases_that_never_occurred(const Tally& tally) {
   std::vector<std::string> missing;
   for (const std::string_view what :
-       {rolled, rolled_blindly, leader_lost, rebooted, firewalled, unplugged_briefly, switched, deaths[0], deaths[1],
-        deaths[2], deaths[3], fenced_early, only_observed, last_in_sync, unclean_election, without_witness,
-        harmless_unclean, harmless_lag}) {
+       {rolled,       rolled_blindly,   leader_lost,       late_holds_up,    late_is_needed,
+        rebooted,     firewalled,       unplugged_briefly, switched,         deaths[0],
+        deaths[1],    deaths[2],        deaths[3],         fenced_early,     only_observed,
+        last_in_sync, unclean_election, without_witness,   harmless_unclean, harmless_lag}) {
     if (!tally.contains(what)) missing.emplace_back(what);
   }
   return missing;

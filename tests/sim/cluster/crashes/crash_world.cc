@@ -76,7 +76,7 @@ void CrashWorld::set_up() {
   });
 }
 
-// The topics differ in their number of replicas, and in whether they allow unclean elections.
+// The topics differ in their number of replicas, in min.insync.replicas, and in whether they allow unclean elections.
 void CrashWorld::create_topic(std::size_t number) {
   const auto replicas = static_cast<std::size_t>(prng_.chance(1, 2) ? 3 : pick(1, 2));
   std::vector<std::vector<NodeId>> partitions(Judge::partitions_per_topic);
@@ -90,12 +90,17 @@ void CrashWorld::create_topic(std::size_t number) {
   const bool has_own_setting = prng_.chance(1, 2);
   const bool unclean = has_own_setting ? prng_.chance(1, 2) : unclean_by_default_;
   if (has_own_setting) configs[std::string(unclean_key)] = unclean ? "true" : "false";
+  const std::size_t min_isr = prng_.chance(1, 2) ? 1 : 2;
+  configs["min.insync.replicas"] = std::to_string(min_isr);
   const std::size_t wanted = judge_.committed().partitions().size() + partitions.size();
   tell_leader(topic_creation(number, partitions, configs));
   run_until(recovery_limit_ms, [&]() -> std::optional<std::string> {
     return judge_.committed().partitions().size() < wanted ? std::optional("a topic is not created") : std::nullopt;
   });
-  for (const auto& [key, partition] : judge_.committed().partitions()) allows_unclean_.try_emplace(key.topic, unclean);
+  for (const auto& [key, partition] : judge_.committed().partitions()) {
+    allows_unclean_.try_emplace(key.topic, unclean);
+    min_isr_.try_emplace(key.topic, min_isr);
+  }
 }
 
 void CrashWorld::switch_to(core::CrashDetection mode) {

@@ -53,6 +53,7 @@ class CrashWorld final : public SimCluster {
   void roll_controllers();
   void roll_without_lines();
   void lose_machine_of_leader();
+  void end_broker_beside_late_one();
   void reboot_broker();
   void give_new_address(const Machine& controller);
   void crash_brokers();
@@ -67,6 +68,7 @@ class CrashWorld final : public SimCluster {
   Connections users_;
   Connections::Number requests_ = 0;
   std::map<TopicId, bool> allows_unclean_;
+  std::map<TopicId, std::size_t> min_isr_;
   std::set<NodeId> may_be_fenced_;  // the first broker is always among them: it retires, and so is out of sync
   std::set<NodeId> unfenced_;
   std::map<NodeId, std::pair<Judge::Verdict, std::int64_t>> verdicts_;  // of the present episode, with their times

@@ -4,8 +4,14 @@
 
 #include "engine/core/control/brokers/broker_watch.h"
 #include "engine/core/node/brokers/broker_addresses.h"
+#include "schemas/messages/alter_partition_reassignments_request.h"
+#include "schemas/messages/alter_partition_reassignments_response.h"
+#include "schemas/messages/elect_leaders_request.h"
+#include "schemas/messages/elect_leaders_response.h"
 #include "schemas/messages/hayward_broker_addresses_request.h"
 #include "schemas/messages/hayward_broker_addresses_response.h"
+#include "schemas/messages/incremental_alter_configs_request.h"
+#include "schemas/messages/incremental_alter_configs_response.h"
 #include "tests/unit/engine/core/node/watched_brokers.h"
 
 namespace hayward::core {
@@ -29,10 +35,19 @@ class AfterFailover : public WatchedBrokers {
     std::erase_if(ids, [&](std::int32_t id) { return !broker(id).fenced; });
     return ids;
   }
+  void set_min_isr(int count) {
+    constexpr std::int8_t of_topic = 2, set_value = 0;
+    const std::string value = std::to_string(count);
+    IncrementalAlterConfigsRequest request;
+    request.resources.push_back(arena, {of_topic, "t"})
+        .configs.push_back(arena, {"min.insync.replicas", set_value, value});
+    ASSERT_EQ(machine.asked<IncrementalAlterConfigsResponse>(request).responses[0].error_code, ErrorCode::none);
+  }
   using Ids = std::vector<std::int32_t>;
 };
 
 TEST_F(AfterFailover, ABrokerIsAwaitedWhileItsLineIsOpenButNotForEver) {
+  set_min_isr(2);
   watch_all();
   hear(3);
   EXPECT_EQ(fenced_after(9001, 3), Ids{});
@@ -87,13 +102,122 @@ TEST_F(AfterFailover, ARestartedBrokerWaitsNoLongerThanUnderJava) {
   EXPECT_TRUE(broker(3).fenced) << "it may never return, and must not remain as the last replica in sync";
 }
 
+TEST_F(AfterFailover, AnotherRegistrationDoesNotEndTheWaitForABrokerWhoseLineIsBeingRenewed) {
+  watch_all();
+  ASSERT_EQ(fenced_after(9001), Ids{});
+  set_line(2, State::lost);
+  machine.ask(1, registration(1, 50));
+  finish();
+  EXPECT_EQ(machine.answer<BrokerRegistrationResponse>(1).value().error_code, ErrorCode::none);
+  EXPECT_FALSE(broker(2).fenced);
+}
+
+TEST_F(AfterFailover, AnElectionAvoidsALateBrokerWhichIsThenFencedIfThePartitionWorksWithoutIt) {
+  watch_all();
+  hear(3);
+  ASSERT_TRUE(fences(end_line(1, {3})));
+  EXPECT_EQ(partition("t", 0).leader, NodeId{3});
+  EXPECT_EQ(fenced_after(9001, 3), (Ids{1, 2}));
+  EXPECT_TRUE(log.contains("broker 2 has not found this controller, and one of its partitions has changed")) << log;
+}
+
+TEST_F(AfterFailover, ALateBrokerIsKeptIfAPartitionCannotTakeWritesWithoutIt) {
+  set_min_isr(2);
+  watch_all();
+  hear(3);
+  ASSERT_TRUE(fences(end_line(1, {3})));
+  EXPECT_EQ(fenced_after(9001, 3), Ids{1});
+}
+
+TEST_F(AfterFailover, ALateLeaderIsFencedIfItsIsrHasShrunk) {
+  watch_all();
+  hear(2);
+  hear(3);
+  ASSERT_TRUE(fences(end_line(2, {3})));
+  EXPECT_EQ(fenced_after(9001, 3), (Ids{1, 2}));
+}
+
+TEST_F(AfterFailover, ALateFollowerIsKeptWhileItsLeaderStays) {
+  watch_all();
+  hear(1);
+  ASSERT_TRUE(fences(end_line(2, {1})));
+  EXPECT_EQ(fenced_after(9001, 1), Ids{2});
+}
+
+TEST_F(AfterFailover, ALateBrokerThatHadToBeElectedGivesWayToOneThatArrives) {
+  set_min_isr(2);
+  watch_all();
+  request_controlled_shutdown(1);
+  finish();
+  ASSERT_EQ(partition("t", 0).leader, NodeId{2});
+  hear(3);
+  machine.advance_time_ms(9001);
+  report_expired({2});
+  finish();
+  EXPECT_EQ(partition("t", 0).leader, NodeId{3});
+}
+
+TEST_F(AfterFailover, OneLateBrokerIsNoSubstituteForAnother) {
+  watch_all();
+  request_controlled_shutdown(1);
+  finish();
+  ASSERT_EQ(partition("t", 0).leader, NodeId{2});
+  EXPECT_EQ(fenced_after(9001, 1), Ids{});
+}
+
+TEST_F(AfterFailover, ALateBrokerIsNoLongerNeededWhenTheMissingOneIsBack) {
+  set_min_isr(2);
+  watch_all();
+  hear(3);
+  ASSERT_TRUE(fences(end_line(1, {3})));
+  ASSERT_EQ(fenced_after(9001, 3), Ids{1});
+  ASSERT_EQ(register_broker(1, 50).error_code, ErrorCode::none);
+  beat(1);
+  report_expired({2});
+  finish();
+  EXPECT_TRUE(broker(2).fenced);
+}
+
+TEST_F(AfterFailover, ANewPartitionLeavesOutOverdueBrokersUnlessItHasNoOthers) {
+  watch_all();
+  hear(3);
+  ASSERT_EQ(fenced_after(9001, 3), Ids{});
+  create_topic("mixed", 1, {1, 3});
+  create_topic("late", 1, {1, 2});
+  EXPECT_EQ(partition("mixed", 0).leader, NodeId{3});
+  EXPECT_EQ(partition("mixed", 0).isr().size(), 1u);
+  EXPECT_EQ(partition("late", 0).isr().size(), 2u);
+  EXPECT_EQ(fenced_after(600, 3), Ids{});
+}
+
+TEST_F(AfterFailover, APreferredElectionWaitsUntilTheBrokerHasArrived) {
+  watch_all();
+  AlterPartitionReassignmentsRequest reorder;
+  auto& topic = reorder.topics.push_back(arena);
+  topic.name = "t";
+  const NodeId order[] = {NodeId{2}, NodeId{1}, NodeId{3}};
+  topic.partitions.push_back(arena).replicas = std::span<const NodeId>(order);
+  ASSERT_EQ(machine.asked<AlterPartitionReassignmentsResponse>(reorder).error_code, ErrorCode::none);
+  ElectLeadersRequest everywhere;
+  everywhere.topic_partitions = decltype(everywhere.topic_partitions)::null();
+  machine.asked<ElectLeadersResponse>(everywhere);
+  EXPECT_EQ(partition("t", 0).leader, NodeId{1});
+  hear(2);
+  machine.asked<ElectLeadersResponse>(everywhere);
+  EXPECT_EQ(partition("t", 0).leader, NodeId{2});
+}
+
 TEST_F(AfterFailover, ALateBrokerHoldsUpAControlledShutdownNoLongerThanUnderJava) {
+  set_min_isr(2);
   watch_all();
   request_controlled_shutdown(1);
   finish();
   EXPECT_FALSE(request_controlled_shutdown(1).should_shut_down);
-  ASSERT_EQ(fenced_after(9001, 1), Ids{});
   hear(2, Offset{0});
+  machine.advance_time_ms(9001);
+  report_expired({3});
+  finish();
+  ASSERT_FALSE(broker(3).fenced);
   EXPECT_FALSE(request_controlled_shutdown(1).should_shut_down) << "broker 2 has arrived, so it must catch up";
   beat(2);
   EXPECT_TRUE(request_controlled_shutdown(1).should_shut_down);
