@@ -64,6 +64,7 @@ struct ControllerRegistration {
   bool zk_migration_ready = false;
   std::vector<Endpoint> endpoints;
   std::vector<FeatureRange> features;
+  Offset register_offset = no_offset;  // shows the order in which the controllers have started, back to the snapshot
   friend bool operator==(const ControllerRegistration&, const ControllerRegistration&) = default;
 };
 

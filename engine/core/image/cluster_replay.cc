@@ -156,6 +156,7 @@ Applied apply(ReplayContext& context, const records::RegisterControllerRecord& r
   registration.zk_migration_ready = record.zk_migration_ready;
   registration.endpoints = endpoints_of(record.end_points);
   registration.features = features_of(record.features);
+  registration.register_offset = context.offset;
   context.apply_change(
       std::make_unique<ControllerChange>(ControllerChange{record.controller_id, std::move(registration)}));
   return {};

@@ -158,10 +158,9 @@ void keep_messages_until_durable(NodeState& node, std::size_t from, Effects& out
   out.erase(std::remove_if(first, out.end(), is_message), out.end());
 }
 
-// The switches take effect on standbys too, and so do the registrations of brokers and controllers.
+// The switches take effect on standbys too.
 void follow_image(NodeState& node, const Time& now, Effects& out) {
   if (!node.image_work.idle() || std::exchange(node.followed_end, node.image_end) == node.image_end) return;
-  node.starts.follow(node.image.cluster(), node.image_end);
   const Switches switches = switches_in_force(node.config, node.image.configs());
   raft::Context context = node.raft_context(now, out);
   node.raft.quorum.watch().turn(context, switches.fast_failover);

@@ -131,9 +131,8 @@ struct NodeState {
   Offset image_end{
       0};  // the next record to replay; the image of a follower contains only committed records (invariant C15)
   ImageWork image_work;
-  Offset followed_end = no_offset;  // `switches` and `starts` are those of the image with this end
+  Offset followed_end = no_offset;  // `switches` are those of the image with this end
   Switches switches;
-  ControllerStarts starts;
 
   // The state of process_commits().
   Offset seen_commit{0};             // raft.committed at the last call

@@ -24,6 +24,12 @@ constexpr std::int64_t successor_grace_ms = 200;
 // A broker repeats a refused fetch after 20 ms, so it learns of the new leader well within this time.
 constexpr std::int64_t redirection_ms = 250;
 
+// A controller registers at each start. One that has not registered counts as the newest.
+Offset start_of(const NodeState& node, NodeId id) {
+  const ControllerRegistration* controller = node.image.cluster().controller(id);
+  return controller == nullptr ? Offset{INT64_MAX} : controller->register_offset;
+}
+
 // Whether the voter that has run longest is only a moment behind one that has the whole log.
 bool waits_for_successor(NodeState& node, const raft::Leader& leader, MonoTime now) {
   std::vector<raft::ReplicaKey> voters = leader.successors(node.raft.voters.last());
@@ -32,7 +38,7 @@ bool waits_for_successor(NodeState& node, const raft::Leader& leader, MonoTime n
     return progress.last_fetch_wall_ms < 0 || now - progress.last_fetch >= ms_to_ns(resignation_grace_ms);
   });
   const auto oldest =
-      std::ranges::min_element(voters, {}, [&](const raft::ReplicaKey& voter) { return node.starts.of(voter.id); });
+      std::ranges::min_element(voters, {}, [&](const raft::ReplicaKey& voter) { return start_of(node, voter.id); });
   if (oldest == voters.end() || leader.voter(oldest->id)->end == leader.voter(voters.front().id)->end) return false;
   if (!node.timers.is_set(Timer::successor_grace))
     node.timers.set(Timer::successor_grace, now + ms_to_ns(successor_grace_ms));
@@ -42,7 +48,7 @@ bool waits_for_successor(NodeState& node, const raft::Leader& leader, MonoTime n
 void resign_for_stop(NodeState& node, const raft::Leader& leader, const Time& now, Effects& out) {
   std::vector<raft::ReplicaKey> successors = leader.successors(node.raft.voters.last());
   std::ranges::sort(successors, {}, [&](const raft::ReplicaKey& voter) {
-    return std::tuple(-leader.voter(voter.id)->end.value, node.starts.of(voter.id), voter);
+    return std::tuple(-leader.voter(voter.id)->end.value, start_of(node, voter.id), voter);
   });
   node.raft.quorum.resign(mono_never);
   node.raft.quorum.as<raft::Resigned>()->successors = std::move(successors);
@@ -85,18 +91,6 @@ bool may_end(NodeState& node, const Time& now) {
 }
 
 }  // namespace
-
-void ControllerStarts::follow(const Cluster& cluster, Offset image_end) {
-  for (const auto& [id, controller] : cluster.controllers()) {
-    Start& start = starts_.try_emplace(id, Start{controller.incarnation_id, image_end}).first->second;
-    if (start.incarnation != controller.incarnation_id) start = {controller.incarnation_id, image_end};
-  }
-}
-
-Offset ControllerStarts::of(NodeId id) const {
-  const auto found = starts_.find(id);
-  return found == starts_.end() ? Offset{INT64_MAX} : found->second.seen_at;
-}
 
 void begin_stop(NodeState& node, const Time& now, Effects& out) {
   if (node.stopping) return;

@@ -8,30 +8,12 @@
 // leader, a broker asks a controller at random. So their fetches wait until the election is over.
 #pragma once
 
-#include <map>
-
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
 
 namespace hayward::core {
 
-class Cluster;
 struct NodeState;
-
-// The order in which the controllers have started, as their registrations show it.
-class ControllerStarts {
- public:
-  void follow(const Cluster& cluster, Offset image_end);
-  // A controller that has not registered counts as the newest.
-  Offset of(NodeId id) const;
-
- private:
-  struct Start {
-    IncarnationId incarnation;
-    Offset seen_at;
-  };
-  std::map<NodeId, Start> starts_;
-};
 
 struct Stopping {
   bool sends_brokers_on = false;        // brokers were connected when the node began to stop

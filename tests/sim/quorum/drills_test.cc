@@ -62,10 +62,19 @@ TEST(QuorumDrill, AStoppingLeaderProposesTheVoterThatHasRunLongest) {
       quorum.keep_leader(1500);
       quorum.wait_until_healthy();
     }
-    const core::NodeView lost = view_of(quorum.leader());
-    quorum.leader().stop();
-    quorum.wait_for_successor(lost);
-    EXPECT_EQ(quorum.leader().id(), others.front()->id());
+    // The first leader sees the others start. Each later one has restarted itself, and knows the order only from its
+    // log.
+    others.push_back(&quorum.leader());
+    for (std::size_t turn = 0; turn <= others.size(); ++turn) {
+      Machine& leader = quorum.leader();
+      const core::NodeView lost = view_of(leader);
+      leader.stop();
+      quorum.wait_for_successor(lost);
+      ASSERT_EQ(quorum.leader().id(), others[turn % others.size()]->id());
+      quorum.restart(leader);
+      quorum.keep_leader(1500);
+      quorum.wait_until_healthy();
+    }
   }
 }
 
