@@ -1,7 +1,7 @@
 # Simulates whole clusters with the real code of the controllers. The program hayward-sim runs any seed. If a seed
 # fails, it searches for a simpler simulation that also fails, and prints what happens in it.
 set(world wire.cc connections.cc broker_host.cc topic_client.cc topic_history.cc seen_log.cc
-  stranger.cc judge.cc judge_leases.cc judge_votes.cc producer_ids.cc coverage.cc machine.cc machine_shards.cc sim_cluster.cc
+  stranger.cc judge.cc judge_leases.cc judge_votes.cc producer_ids.cc coverage.cc machine.cc machine_shards.cc offline_disk.cc sim_cluster.cc
   cluster_world.cc cluster_faults.cc cluster_network.cc cluster_disks.cc cluster_health.cc shrink.cc)
 add_library(hayward_sim_cluster STATIC ${world})
 hayward_group_sources(hayward_sim_cluster)
@@ -22,6 +22,9 @@ set_source_files_properties(${harmless} PROPERTIES UNITY_GROUP harmless)
 hayward_sources(lost lost)
 target_sources(hayward_sim_cluster PRIVATE ${lost})
 set_source_files_properties(${lost} PROPERTIES UNITY_GROUP harmless)
+hayward_sources(procedures procedures)
+target_sources(hayward_sim_cluster PRIVATE ${procedures})
+set_source_files_properties(${procedures} PROPERTIES UNITY_GROUP procedures)
 hayward_sources(crashes crashes)
 target_sources(hayward_sim_cluster PRIVATE ${crashes})
 set_source_files_properties(${crashes} PROPERTIES UNITY_GROUP harmless)

@@ -12,6 +12,7 @@
 #include "tests/sim/cluster/harmless/harmless_world.h"
 #include "tests/sim/cluster/lost/lost_world.h"
 #include "tests/sim/cluster/mutants.h"
+#include "tests/sim/cluster/procedures/procedure_world.h"
 #include "tests/sim/cluster/shrink.h"
 #include "tests/sim/seeds.h"
 
@@ -129,6 +130,18 @@ TEST(LostDisks, TheAlarmComesAndTheBrokersKeepTheirCopies) {
   EXPECT_EQ(cases_that_never_occurred(all), std::vector<std::string>{});
 }
 
+TEST(Procedures, OfTheManualEndWithAHealthyQuorum) {
+  const Seeds seeds = Seeds::scaled(60);
+  Tally all;
+  for (const std::uint64_t seed : seeds) {
+    ProcedureWorld world({.seed = seed});
+    ASSERT_EQ(world.run(), std::nullopt) << "To see the story, run: hayward-sim --procedures --seed " << seed;
+    for (const auto& [what, times] : world.tally()) all[what] += times;
+  }
+  if (!seeds.are_enough()) return;
+  EXPECT_EQ(procedures_that_never_occurred(all), std::vector<std::string>{});
+}
+
 TEST(Crashes, AreFencedEarlyUnlessThereIsAnObstacleAndRollsFenceNobody) {
   constexpr std::uint64_t seeds_for_all_cases = 60;
   const Seeds seeds = Seeds::scaled(seeds_for_all_cases);
@@ -154,10 +167,11 @@ TEST_P(Mutants, TheSimulationDetectsTheMutant) {
     active_mutant = GetParam().mutant;
     for (std::uint64_t i = 0; i < max_seeds; ++i) {
       const std::uint64_t seed = GetParam().seed + i;
-      const auto violation = GetParam().needs_harmless_world() ? HarmlessWorld({.seed = seed}).run()
-                             : GetParam().needs_crash_world()  ? CrashWorld({.seed = seed}).run()
-                             : GetParam().needs_lost_world()   ? LostWorld({.seed = seed}).run()
-                                                               : ClusterWorld(GetParam().options(seed)).run();
+      const auto violation = GetParam().needs_harmless_world()    ? HarmlessWorld({.seed = seed}).run()
+                             : GetParam().needs_crash_world()     ? CrashWorld({.seed = seed}).run()
+                             : GetParam().needs_lost_world()      ? LostWorld({.seed = seed}).run()
+                             : GetParam().needs_procedure_world() ? ProcedureWorld({.seed = seed}).run()
+                                                                  : ClusterWorld(GetParam().options(seed)).run();
       if (!violation || !violation->contains(std::string(GetParam().found_by) + ":")) continue;
       std::fprintf(stderr, "seed %d: %s", static_cast<int>(seed), violation->c_str());
       std::_Exit(1);

@@ -141,6 +141,7 @@ void Machine::start(const SimFaults& faults) {
   again_ns_ = SimPort::never;
   refused_damage_ = false;
   config_.incarnation_id = core::hayward_incarnation(prng_.uuid());
+  if (is_java) config_.incarnation_id.value.hi ^= 0xC000;  // from version 8 of a UUID to version 4
   config_.random_seed = prng_.next();
   port_ = std::make_unique<SimPort>(clock_, disk_, prng_.next(), faults);
   port_->attach(network_, static_cast<Host>(id()), {.entries = 64, .recv_buffers = 8, .recv_buffer_bytes = 4096});

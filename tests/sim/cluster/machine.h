@@ -95,6 +95,10 @@ class Machine {
   void empty_disk();
   // The next process finds this id in meta.properties.
   void set_directory_id(DirectoryId id) { config_.directory_id = id; }
+  // The settings of the next process.
+  core::NodeConfig& settings() { return config_; }
+  // The next process registers as Java's controller does. The world imitates the other differences.
+  bool is_java = false;
 
   std::int32_t id() const { return config_.node_id.value; }
   bool exists() const { return port_ != nullptr; }

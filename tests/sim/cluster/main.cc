@@ -24,6 +24,7 @@
 #include "tests/sim/cluster/harmless/harmless_world.h"
 #include "tests/sim/cluster/lost/lost_world.h"
 #include "tests/sim/cluster/mutants.h"
+#include "tests/sim/cluster/procedures/procedure_world.h"
 #include "tests/sim/cluster/shrink.h"
 
 namespace hayward::sim {
@@ -38,6 +39,7 @@ constexpr std::string_view usage =
     "  --topic-rules  the administrators also protect topics, and set rules for them\n"
     "  --harmless   only harmless events, which must cause no fence, no election and no alarm\n"
     "  --lost-disks  voters get empty or old disks, which must raise the alarm and harm no broker\n"
+    "  --procedures  an operator follows the manual, and no guard may stand in the way\n"
     "  --crashes    controllers are rolled or lost, which must fence nobody; then brokers crash\n"
     "  --marks      the administrators also drain and demote brokers\n"
     "  --story      print what happens, even if nothing fails\n"
@@ -60,6 +62,7 @@ struct Arguments {
   bool tell = false;
   bool harmless = false;
   bool lost_disks = false;
+  bool procedures = false;
   bool crashes = false;
   bool marks = false;
   const KnownMutant* mutant = nullptr;
@@ -120,27 +123,18 @@ ClusterWorld::Options options_of(const Arguments& arguments, std::uint64_t seed)
 }
 
 bool parse(int count, char** words, Arguments& out) {
+  const std::map<std::string_view, bool*> flags = {{"--topic-rules", &out.topic_rules},
+                                                   {"--story", &out.tell},
+                                                   {"--harmless", &out.harmless},
+                                                   {"--lost-disks", &out.lost_disks},
+                                                   {"--procedures", &out.procedures},
+                                                   {"--crashes", &out.crashes},
+                                                   {"--marks", &out.marks}};
   bool has_seed = false;
   for (int i = 1; i < count; ++i) {
     const std::string_view word = words[i];
-    if (word == "--topic-rules") {
-      out.topic_rules = true;
-      continue;
-    }
-    if (word == "--story" || word == "--harmless") {
-      (word == "--story" ? out.tell : out.harmless) = true;
-      continue;
-    }
-    if (word == "--lost-disks") {
-      out.lost_disks = true;
-      continue;
-    }
-    if (word == "--crashes") {
-      out.crashes = true;
-      continue;
-    }
-    if (word == "--marks") {
-      out.marks = true;
+    if (const auto flag = flags.find(word); flag != flags.end()) {
+      *flag->second = true;
       continue;
     }
     if (word.starts_with("--report=") || word.starts_with("--save=")) {
@@ -153,6 +147,7 @@ bool parse(int count, char** words, Arguments& out) {
       if (out.mutant == nullptr) return false;
       out.harmless = out.harmless || out.mutant->needs_harmless_world();
       out.lost_disks = out.mutant->needs_lost_world();
+      out.procedures = out.mutant->needs_procedure_world();
       out.crashes = out.mutant->needs_crash_world();
       continue;
     }
@@ -187,13 +182,14 @@ void explain(const ClusterWorld::Options& options, const std::string& violation)
 // Prints how often each fault occurred and each invariant was checked. Returns false if one of these numbers is still 0
 // after many simulations.
 bool report(const Arguments& arguments, std::uint64_t seeds, const std::string& summary, const Tally& all) {
-  const auto table_of = arguments.lost_disks                      ? lost_disks_table
-                        : arguments.harmless || arguments.crashes ? harmless_table
-                                                                  : coverage_tables;
-  const auto missing_in = arguments.lost_disks ? cases_that_never_occurred
-                          : arguments.crashes  ? crash_cases_that_never_occurred
-                          : arguments.harmless ? mishaps_that_never_occurred
-                                               : never_reached;
+  const auto table_of = arguments.lost_disks || arguments.procedures ? lost_disks_table
+                        : arguments.harmless || arguments.crashes    ? harmless_table
+                                                                     : coverage_tables;
+  const auto missing_in = arguments.lost_disks   ? cases_that_never_occurred
+                          : arguments.procedures ? procedures_that_never_occurred
+                          : arguments.crashes    ? crash_cases_that_never_occurred
+                          : arguments.harmless   ? mishaps_that_never_occurred
+                                                 : never_reached;
   const std::string tables = table_of(all);
   std::printf("%s\n%s\n", tables.c_str(), summary.c_str());
   if (!arguments.report.empty()) std::ofstream(arguments.report) << report_head << summary << "\n\n" << tables;
@@ -252,6 +248,9 @@ Result run_seeds(const Arguments& arguments, std::uint64_t process) {
     if (arguments.lost_disks) {
       note_on_abort("To see the story, run: hayward-sim --lost-disks --story --seed " + std::to_string(seed) + "\n");
       run_world<LostWorld>({.seed = seed, .tell = tell}, lost_disks_in, result.short_lived, result);
+    } else if (arguments.procedures) {
+      note_on_abort("To see the story, run: hayward-sim --procedures --story --seed " + std::to_string(seed) + "\n");
+      run_world<ProcedureWorld>({.seed = seed, .tell = tell}, procedures_in, result.short_lived, result);
     } else if (arguments.crashes) {
       note_on_abort("To see the story, run: hayward-sim --crashes --story --seed " + std::to_string(seed) + "\n");
       run_world<CrashWorld>({.seed = seed, .tell = tell}, crashes_in, result.short_lived, result);
@@ -360,6 +359,7 @@ int run(const Arguments& arguments) {
   if (!result.violations.empty() && arguments.seconds == 0 && arguments.save_to.empty()) {
     const auto& [seed, violation] = *result.violations.begin();
     if (arguments.lost_disks) LostWorld({.seed = seed, .tell = !arguments.tell}).run();
+    else if (arguments.procedures) ProcedureWorld({.seed = seed, .tell = !arguments.tell}).run();
     else if (arguments.crashes) CrashWorld({.seed = seed, .tell = !arguments.tell}).run();
     else if (!arguments.harmless) explain(options_of(arguments, seed), violation);
     else if (!arguments.tell || arguments.mutant != nullptr) HarmlessWorld({.seed = seed, .tell = true}).run();

@@ -23,7 +23,8 @@ struct KnownMutant {
 
   // The invariants H1, H2, ... are checked in a HarmlessWorld, which needs only the seed.
   bool needs_harmless_world() const { return found_by.starts_with('H'); }
-  bool needs_lost_world() const { return found_by.starts_with('G'); }
+  bool needs_lost_world() const { return found_by.starts_with('G') && !needs_procedure_world(); }
+  bool needs_procedure_world() const { return found_by == "G4" || found_by == "G5"; }
   bool needs_crash_world() const {
     return found_by == "L12" || found_by == "L13" || found_by == "L14" || found_by == "L15";
   }

@@ -4,8 +4,7 @@
 
 #include <algorithm>
 
-#include "engine/core/raft/voters/voters_record.h"
-#include "schemas/batch/control.h"
+#include "tests/sim/cluster/offline_disk.h"
 #include "tests/sim/quorum/quorum_world.h"
 #include "tests/sim/seeds.h"
 
@@ -133,26 +132,7 @@ TEST(LostMajority, AShortFirstEpochDoesNotHideTheSecondHistory) {
 // Changes the disk of a stopped controller like `hayward recover`: it becomes the only voter, in a much later epoch.
 void recover_standalone(Machine& machine) {
   machine.set_directory_id(directory_of(100));
-  SimClock clock;  // the cluster does not run meanwhile
-  SimPort port(clock, machine.disk(), 1);
-  const std::unique_ptr<log::Log> log = log::Log::open(port, machine.log_options()).value();
-
-  const std::vector<core::Voter> voters{{NodeId{machine.id()}, directory_of(100), machine.config().advertised, 0, 1}};
-  Arena arena;
-  auto batch = std::make_shared<EncodedBatch>();
-  batch->base = batch->last = log->state().end;
-  batch->epoch = Epoch{2000};
-  batch->control = true;
-  BatchBuilder builder(batch->base, batch->epoch, clock.wall_ms(), BatchKind::control);
-  add_control(builder, core::raft::to_record(voters, arena));
-  batch->bytes = builder.finish();
-
-  bool flushed = false;
-  driver::LogEvents events;
-  events.flushed = [&](Offset end) { flushed = end > batch->last; };
-  log->start(events);
-  log->append(batch);
-  while (!flushed) port.run_once(true);
+  make_only_voter(machine, Epoch{2000}, SimClock().wall_ms());
 }
 
 TEST(LostMajority, AnOldMajorityStaysApart) {

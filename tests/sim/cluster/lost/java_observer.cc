@@ -2,6 +2,7 @@
 #include "tests/sim/cluster/lost/java_observer.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "schemas/batch/batch_reader.h"
@@ -20,6 +21,11 @@ constexpr Connections::Number registration_connection = 100, heartbeat_connectio
 constexpr std::int16_t observer_fetch_version = 18, registration_version = 4;
 
 }  // namespace
+
+BatchMark mark_of(Bytes batch) {
+  const BatchHeader header = *parse_batch_header(batch);
+  return {Offset{header.last_offset().value + 1}, header.epoch, header.crc};
+}
 
 JavaObserver::JavaObserver(SimClock& clock, SimNetwork& network, SimDisk& no_disk, Options options, std::uint64_t seed)
     : clock_(clock), network_(network), no_disk_(no_disk), options_(std::move(options)), prng_(seed) {}
@@ -142,7 +148,8 @@ bool JavaObserver::handle(const messages::FetchResponse::PartitionData& answer) 
   const bool is_news = leader_ == no_node && leader != no_node;
   if (is_news) leader_ = leader;
   if (error != ErrorCode::none) return is_news;
-  if (answer.diverging_epoch.epoch >= Epoch{0} || answer.snapshot_id.epoch >= Epoch{0}) suffer(Harm::cut);
+  if (const auto& at = answer.diverging_epoch; at.epoch >= Epoch{0}) truncate(at.end_offset, at.epoch);
+  else if (answer.snapshot_id.epoch >= Epoch{0}) load_snapshot(answer.snapshot_id.end_offset);
   else append(answer);
   return true;
 }
@@ -151,10 +158,32 @@ void JavaObserver::append(const messages::FetchResponse::PartitionData& answer) 
   Bytes records = answer.records.value_or(Bytes{});
   if (!records.empty() && !options_.continues(asked_, copy_)) return suffer(Harm::mixed);
   while (const auto header = check_batch(records)) {
-    copy_.push_back({Offset{header->last_offset().value + 1}, header->epoch, header->crc});
+    copy_.push_back(mark_of(records));
     records = records.subspan(header->size());
   }
+  if (options_.uncommitted) std::ranges::copy(options_.uncommitted(asked_, copy_), std::back_inserter(copy_));
   if (answer.high_watermark >= Offset{0}) high_watermark_ = std::min(answer.high_watermark, end());
+}
+
+void JavaObserver::truncate(Offset end, Epoch epoch) {
+  if (options_.committed == nullptr) return suffer(Harm::cut);
+  while (!copy_.empty() && (copy_.back().end > end || copy_.back().epoch > epoch)) {
+    if (std::ranges::find(*options_.committed, copy_.back()) != options_.committed->end()) return suffer(Harm::cut);
+    copy_.pop_back();
+  }
+}
+
+void JavaObserver::load_snapshot(Offset end) {
+  if (options_.committed == nullptr || end < high_watermark_) return suffer(Harm::cut);
+  const History& committed = *options_.committed;
+  copy_.assign(committed.begin(), std::ranges::upper_bound(committed, end, {}, &BatchMark::end));
+  high_watermark_ = end;
+}
+
+std::string JavaObserver::describe(Harm harm, Host controller) const {
+  constexpr std::array<std::string_view, 3> harms = {" exits", " must cut its copy", " mixes two histories"};
+  return "broker " + std::to_string(id().value) + std::string(harms.at(static_cast<std::size_t>(harm))) +
+         " because of " + text(static_cast<Id>(controller));
 }
 
 void JavaObserver::suffer(Harm harm) {

@@ -1,7 +1,7 @@
 // A broker's Raft client, with the reactions of Kafka's own that matter when controllers have lost records. It stays
 // with the leader that it knows, and asks others only after a failure. It ignores lower epochs, exits if it hears of
 // another leader of its epoch, and believes whatever a successful response says. It also registers and sends
-// heartbeats. Owner: LostWorld.
+// heartbeats. Owner: LostWorld or ProcedureWorld.
 #pragma once
 
 #include <functional>
@@ -23,6 +23,8 @@ struct BatchMark {
 };
 using History = std::vector<BatchMark>;
 
+BatchMark mark_of(Bytes batch);
+
 class JavaObserver {
  public:
   enum class Harm : std::uint8_t { exits, cut, mixed };
@@ -35,6 +37,10 @@ class JavaObserver {
     std::function<bool(Host controller, const History& copy)> continues;
     // After a harm, the broker stays stopped.
     std::function<void(JavaObserver& broker, Host controller, Harm harm)> harmed;
+    // All committed batches. With them, the broker can load snapshots and drop other batches without harm.
+    const History* committed = nullptr;
+    // What Java's leader would send after this copy, beyond the committed records.
+    std::function<History(Host controller, const History& copy)> uncommitted = nullptr;
   };
   JavaObserver(SimClock& clock, SimNetwork& network, SimDisk& no_disk, Options options, std::uint64_t seed);
 
@@ -48,6 +54,9 @@ class JavaObserver {
   bool runs() const { return port_ != nullptr; }
   const History& copy() const { return copy_; }
   Epoch epoch() const { return epoch_; }
+  // Whether the fetches of this broker now say that its records are committed.
+  bool shows_high_watermark() const { return options_.sends_high_watermark && high_watermark_ != no_offset; }
+  std::string describe(Harm harm, Host controller) const;
 
  private:
   void send_fetch();
@@ -57,6 +66,8 @@ class JavaObserver {
   // Returns false if the broker must ask another controller next.
   bool handle(const messages::FetchResponse::PartitionData& answer);
   void append(const messages::FetchResponse::PartitionData& answer);
+  void truncate(Offset end, Epoch epoch);
+  void load_snapshot(Offset end);
   void suffer(Harm harm);
   Offset end() const { return copy_.empty() ? Offset{0} : copy_.back().end; }
 

@@ -3,7 +3,6 @@
 #include <array>
 
 #include "engine/core/node/report.h"
-#include "schemas/batch/batch_reader.h"
 #include "tests/sim/cluster/lost/lost_world.h"
 #include "tests/sim/cluster/names.h"
 
@@ -17,11 +16,6 @@ constexpr std::int64_t first_records_of_a_leader = 12;
 
 constexpr std::array<std::string_view, 6> lost_cases = {
     "empty disk", "old disk", "one recovered voter", "alarm of a leader", "alarm of an empty voter", "no alarm needed"};
-
-BatchMark mark_of(Bytes batch) {
-  const BatchHeader header = *parse_batch_header(batch);
-  return {Offset{header.last_offset().value + 1}, header.epoch, header.crc};
-}
 
 std::string broker_name(const JavaObserver& broker) { return "broker " + std::to_string(broker.id().value); }
 
@@ -79,9 +73,7 @@ std::optional<std::string> LostWorld::why_nobody_can_know(const JavaObserver& br
 }
 
 void LostWorld::judge_harm(const JavaObserver& broker, Host controller, JavaObserver::Harm harm) {
-  constexpr std::array<std::string_view, 3> harms = {" exits", " must cut its copy", " mixes two histories"};
-  const std::string what = broker_name(broker) + std::string(harms.at(static_cast<std::size_t>(harm))) +
-                           " because of " + text(static_cast<Id>(controller));
+  const std::string what = broker.describe(harm, controller);
   const auto excuse = why_nobody_can_know(broker, controller, harm);
   if (!excuse) return report("G1: " + what);
   story_.tell(what + ": " + *excuse);

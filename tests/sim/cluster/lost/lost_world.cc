@@ -4,27 +4,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "log/io/names.h"
 #include "tests/sim/cluster/names.h"
+#include "tests/sim/cluster/offline_disk.h"
 
 namespace hayward::sim {
-namespace {
-
-// A copy of the whole SimDisk would also have the locks of the running process.
-SimDisk image_of(SimDisk& disk) {
-  const std::string folder = log::join_path("/m", log::partition_directory_name);
-  SimDisk image(1);
-  image.put_directory("/m");
-  std::vector<std::string> names;
-  disk.list(folder, names);
-  for (const std::string& name : names) {
-    const std::string path = log::join_path(folder, name);
-    image.put(path, disk.content(path));
-  }
-  return image;
-}
-
-}  // namespace
 
 LostWorld::LostWorld(const Options& options) : SimCluster(options.seed, options.tell) { build(); }
 
