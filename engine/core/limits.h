@@ -36,7 +36,7 @@ inline constexpr std::size_t max_registration_items = 1000;
 // The leader remembers at most this many observers. If there are more, it forgets the one with the oldest fetch. The
 // number is limited because any client can claim to be an observer.
 inline constexpr std::size_t max_observers = 10'000;
-// A request may raise the epoch of the quorum by at most this much.
+// A request may raise the epoch by at most this much, unless it comes from a voter and there is no leader.
 inline constexpr std::int32_t max_epoch_jump = 10'000;
 // For this many sessions after an activation, a queue of handshakes extends the leases (shards/deaf_time.h). So
 // does the wait for brokers that have not found this controller yet (node/brokers/late_brokers.h).

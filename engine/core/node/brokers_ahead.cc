@@ -6,7 +6,7 @@
 
 #include "engine/core/limits.h"
 #include "engine/core/node/node_state.h"
-#include "engine/core/node/own_incarnation.h"
+#include "schemas/messages/fetch_snapshot_request.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core {
@@ -16,9 +16,6 @@ constexpr std::int64_t suspect_silence_ns = ms_to_ns(raft::Leader::observer_sess
 // A running broker fetches twice a second, but may pause, or wait for other controllers in between.
 constexpr std::int64_t broker_silence_ns = ms_to_ns(10'000);
 constexpr std::int64_t suspect_repeat_ns = ms_to_ns(60'000);
-
-// A follower registers as soon as it has fetched, and tries again after a second.
-constexpr std::int64_t registration_time_ns = ms_to_ns(3'000);
 
 // If the sender has records that this node lacks: an offset from which on all its records are of that kind.
 std::optional<Offset> start_of_surplus(const NodeState& node, const raft::FetchParameters& call) {
@@ -42,19 +39,11 @@ bool has_epoch_too_early(const NodeState& node, const raft::FetchParameters& cal
          log.check(call.fetch_offset, call.last_fetched_epoch).kind == raft::FetchPosition::Kind::valid;
 }
 
-bool sends_high_watermark(const raft::FetchParameters& call) {
-  return call.known_high_watermark >= Offset{0} && call.known_high_watermark != raft::FetchParameters::not_sent;
-}
-
-// In old metadata versions, controllers do not register, so any other voter may be Java's.
-bool has_java_voter(const NodeState& node) {
-  const auto version = node.image.features().metadata_version();
-  return std::ranges::any_of(node.raft.voters.last().all(), [&](const Voter& voter) {
-    if (voter.id == node.config.node_id) return false;
-    const ControllerRegistration* known = node.image.cluster().controller(voter.id);
-    return known != nullptr ? !is_hayward_incarnation(known->incarnation_id)
-                            : version && !version->controller_registration();
-  });
+bool proves_loss(const NodeState& node, const raft::FetchParameters& call) {
+  const auto surplus = start_of_surplus(node, call);
+  if (!surplus) return has_epoch_too_early(node, call);
+  if (call.last_fetched_epoch == node.raft.quorum.epoch()) return true;  // a leader has all records of its epoch
+  return call.committed() > *surplus || call.committed() >= call.fetch_offset;
 }
 
 // The number of registered brokers that follow this leader. `ahead` is sorted.
@@ -82,17 +71,25 @@ bool must_send_to_leader(const NodeState& node, const raft::FetchParameters& cal
   return fetches_like_a_broker(node, call) && (start_of_surplus(node, call) || has_epoch_too_early(node, call));
 }
 
+void warn_of_truncation(NodeState& node, const raft::FetchParameters& call, const Time& now, Effects& out) {
+  const bool knows_of_commits = call.committed() > Offset{0};
+  if (knows_of_commits || !fetches_like_a_broker(node, call) || !start_of_surplus(node, call)) return;
+  // Anybody can claim any id, so all senders share one limit for this warning.
+  node.raft_context(now, out).warn_about(
+      no_node, messages::FetchSnapshotRequest::api_key,
+      "node " + std::to_string(call.replica.id.value) + " must drop records that the leader lacks, up to offset " +
+          std::to_string(call.fetch_offset.value) +
+          ". This is normal after a failover from Java's controller. But if controllers "
+          "have got empty or old disks, stop them now; see docs/operating/recovery.md");
+}
+
 LostMetadata lost_metadata(const NodeState& node, MonoTime now) {
   if (node.active) return {node.brokers.ahead.brokers(now).size(), node.brokers.ahead.problem(node, now)};
   const raft::EmptyStart& start = node.raft.empty_start;
   return {start.brokers(node.raft.quorum, now).size(), start.problem(node.raft.quorum, now)};
 }
 
-void BrokersAhead::activate(MonoTime now) {
-  all_heard_at_ = now + broker_silence_ns;
-  voters_known_at_ = now + registration_time_ns;
-  knows_voters_ = false;
-}
+void BrokersAhead::activate(MonoTime now) { all_heard_at_ = now + broker_silence_ns; }
 
 BrokersAhead::Position BrokersAhead::position_of(const raft::FetchParameters& call) {
   return {call.replica.directory, call.last_fetched_epoch, call.fetch_offset};
@@ -102,13 +99,6 @@ bool BrokersAhead::are_most(const NodeState& node, const std::vector<NodeId>& ah
   if (now >= all_heard_at_) return ahead.size() > count_agreeing(node, ahead, now);
   const auto may_agree = [&](const auto& entry) { return !std::ranges::binary_search(ahead, entry.first); };
   return std::ssize(ahead) > std::ranges::count_if(node.image.cluster().brokers(), may_agree);
-}
-
-bool BrokersAhead::has_committed_beyond(const NodeState& node, const raft::FetchParameters& call, Offset end) const {
-  if (call.last_fetched_epoch == node.raft.quorum.epoch()) return true;  // a leader has all records of its epoch
-  const Offset committed = call.known_high_watermark;
-  if (sends_high_watermark(call)) return committed > end || committed >= call.fetch_offset;
-  return node.active && !has_java_voter(node);
 }
 
 // A quorum with an empty or old log may know none of the running brokers, and they do not register again.
@@ -121,7 +111,6 @@ bool BrokersAhead::is_reported(const NodeState& node, NodeId id, MonoTime now) c
 void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters& call, MonoTime now, Effects& out) {
   const Epoch epoch = node.raft.quorum.epoch();
   if (node.raft.quorum.leading() == nullptr || !fetches_like_a_broker(node, call)) return;
-  knows_voters_ = now >= voters_known_at_;
   auto known = suspects_.find(call.replica.id);
   if (known != suspects_.end() &&
       (known->second.position != position_of(call) || (!known->second.proven && known->second.leader_epoch != epoch))) {
@@ -130,9 +119,7 @@ void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters
     known = suspects_.end();
   }
   if (known == suspects_.end()) {
-    const auto surplus = start_of_surplus(node, call);
-    const bool contradicts = has_epoch_too_early(node, call);
-    const bool has_more = contradicts || (surplus && has_committed_beyond(node, call, *surplus));
+    const bool has_more = proves_loss(node, call);
     if (!has_more && call.last_fetched_epoch <= epoch) return;
     const bool proven = has_more && call.current_leader_epoch <= epoch;
     if (suspects_.size() >= max_observers && now >= next_cleanup_) {
@@ -143,8 +130,7 @@ void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters
       std::erase_if(brokers_, [&](NodeId id) { return !suspects_.contains(id); });
     }
     if (suspects_.size() >= max_observers) return;
-    const bool may_be_from_java = !contradicts && call.last_fetched_epoch < epoch && !sends_high_watermark(call);
-    const Suspect found{position_of(call), epoch, node.raft.log.end(), now, proven, may_be_from_java};
+    const Suspect found{position_of(call), epoch, node.raft.log.end(), now, proven};
     known = suspects_.emplace(call.replica.id, found).first;
   } else {
     known->second.repeats = now - known->second.last_fetch <= broker_silence_ns;
@@ -172,24 +158,7 @@ bool BrokersAhead::withholds(const NodeState& node, const raft::FetchParameters&
     return false;
   const auto known = suspects_.find(call.replica.id);
   if (known != suspects_.end() && known->second.proven && known->second.position == position_of(call)) return true;
-  if (outcome.error != ErrorCode::none) return false;
-  if (has_epoch_too_early(node, call)) return true;
-  const auto surplus = start_of_surplus(node, call);
-  // The registrations are known only when this leader is active. An old disk can bring back outdated ones.
-  const bool is_too_soon = !node.active || (!knows_voters_ && !sends_high_watermark(call));
-  return surplus && (is_too_soon || has_committed_beyond(node, call, *surplus));
-}
-
-bool BrokersAhead::wants_short_log(const NodeState& node, MonoTime now) const {
-  const Epoch epoch = node.raft.quorum.epoch();
-  std::vector<NodeId> ahead;
-  for (const auto& [id, suspect] : suspects_) {
-    if (!suspect.proven && suspect.leader_epoch == epoch) return false;  // its proof needs a commit
-    const bool may_be_passed =
-        std::get<Epoch>(suspect.position) == epoch && std::get<Offset>(suspect.position) > node.raft.log.end();
-    if (suspect.proven && may_be_passed) ahead.push_back(id);
-  }
-  return !ahead.empty() && ahead.size() > count_agreeing(node, ahead, now);
+  return outcome.error == ErrorCode::none && proves_loss(node, call);
 }
 
 std::vector<NodeId> BrokersAhead::brokers(MonoTime now) const {
@@ -205,10 +174,6 @@ std::string BrokersAhead::problem(const NodeState& node, MonoTime now) const {
   const std::vector<NodeId> ids = brokers(now);
   if (ids.empty()) return {};
   const Position& position = suspects_.at(ids.front()).position;
-  const bool in_doubt = std::ranges::all_of(ids, [&](NodeId id) { return suspects_.at(id).may_be_from_java; });
-  const char* const other_cause =
-      ". But if no controller has lost its disk, and this broker was down since Java's controller led, the records "
-      "were never committed: stop the broker, move its __cluster_metadata-0 away, and start it";
   const std::size_t agreeing = count_agreeing(node, ids, now);
   const std::string finding =
       "broker " + std::to_string(ids.front().value) + " has records that the leader lacks, up to offset " +
@@ -216,15 +181,14 @@ std::string BrokersAhead::problem(const NodeState& node, MonoTime now) const {
       std::to_string(std::get<Epoch>(position).value) + " (brokers ahead: " + std::to_string(ids.size()) +
       ", brokers that agree with the leader: " + std::to_string(agreeing) + "). ";
   // `hayward quorum` reads the first two words.
-  const std::string text =
-      are_most(node, ids, now)
-          ? "lost metadata: " + finding +
-                "Leave the brokers running, stop all controllers, and use `hayward recover`; see "
-                "docs/operating/recovery.md"
-          : "broker ahead: " + finding +
-                "This does not show that the quorum has lost metadata. Keep this broker's copy, and check whether "
-                "another program uses its id, or a controller got an empty or old disk; see docs/operating/recovery.md";
-  return in_doubt ? text + other_cause : text;
+  return are_most(node, ids, now)
+             ? "lost metadata: " + finding +
+                   "Leave the brokers running, stop all controllers, and use `hayward recover`; see "
+                   "docs/operating/recovery.md"
+             : "broker ahead: " + finding +
+                   "This does not show that the quorum has lost metadata. Keep this broker's copy, and check whether "
+                   "another program uses its id, or a controller got an empty or old disk; see "
+                   "docs/operating/recovery.md";
 }
 
 }  // namespace hayward::core

@@ -1,10 +1,9 @@
 // R25: a broker with committed records that the leader lacks shows that the quorum has lost metadata. Its copy is the
 // way back. So the leader does not tell it to truncate, and sends it neither records nor a snapshot.
 //
-// A diverging log alone proves nothing, because Java's leaders also send uncommitted records to brokers. The records
-// count as committed if the broker's high watermark says so. Old and restarted brokers send none; then the records
-// count unless one of the present voters is Java's. They may still be from an earlier leader that was Java's, so the
-// operator is told of the doubt. Only a leader can judge, so other nodes send such a broker on.
+// A diverging log alone proves nothing, because Java's leaders also send uncommitted records to brokers. A loss is
+// proven by the broker's high watermark, or by a position that no single history can have. Without proof, the broker
+// gets Kafka's answer. Only a leader can judge, so other nodes send such a broker on.
 //
 // The quorum itself goes on, so a false claim only harms its sender. A broker fetches before it registers, so every
 // observer is protected, but strangers are reported only if no registered broker follows the leader.
@@ -32,6 +31,10 @@ bool fetches_like_a_broker(const NodeState& node, const raft::FetchParameters& c
 // ignores a lower epoch and asks the same node for ever, and it exits if it hears of another leader of its epoch.
 bool must_send_to_leader(const NodeState& node, const raft::FetchParameters& call);
 
+// Called when the leader tells a broker to drop records. That is normal after Java's leader, but may be the only sign
+// of a loss that nothing proves.
+void warn_of_truncation(NodeState& node, const raft::FetchParameters& call, const Time& now, Effects& out);
+
 // What this node reports in any role: the number of brokers that are ahead, and a sentence if there are any.
 struct LostMetadata {
   std::size_t brokers = 0;
@@ -49,9 +52,6 @@ class BrokersAhead {
   void note_broker(NodeId id);
   // Whether the sender must not get `outcome`.
   bool withholds(const NodeState& node, const raft::FetchParameters& call, const raft::FetchOutcome& outcome) const;
-  // Whether the log must not grow without need. If the leader has reused the epoch of such brokers and passes their
-  // offsets, the logs seem to match, and only this process knows better.
-  bool wants_short_log(const NodeState& node, MonoTime now) const;
 
   // The brokers that may be ahead. Their fetches must come here, and not be answered by a shard.
   const std::set<NodeId>& suspected_brokers() const { return brokers_; }
@@ -75,19 +75,15 @@ class BrokersAhead {
     Offset leader_end;
     MonoTime last_fetch;
     bool proven = false;
-    bool may_be_from_java = false;  // only the present registrations speak against it
-    bool repeats = false;           // its last fetch came soon after the one before it
+    bool repeats = false;  // its last fetch came soon after the one before it
   };
   static Position position_of(const raft::FetchParameters& call);
   bool are_most(const NodeState& node, const std::vector<NodeId>& ahead, MonoTime now) const;
   bool is_reported(const NodeState& node, NodeId id, MonoTime now) const;
-  bool has_committed_beyond(const NodeState& node, const raft::FetchParameters& call, Offset end) const;
 
-  std::map<NodeId, Suspect> suspects_;   // at most max_observers
-  std::set<NodeId> brokers_;             // the suspects that are no strangers
-  MonoTime voters_known_at_{INT64_MIN};  // by then, the running voters have replaced their old registrations
-  bool knows_voters_ = false;            // that time had come at the last fetch
-  MonoTime all_heard_at_{INT64_MIN};     // by then, all running brokers have found this leader
+  std::map<NodeId, Suspect> suspects_;  // at most max_observers
+  std::set<NodeId> brokers_;            // the suspects that are no strangers
+  MonoTime all_heard_at_{INT64_MIN};    // by then, all running brokers have found this leader
   MonoTime next_log_{INT64_MIN};
   MonoTime next_cleanup_{INT64_MIN};
 };

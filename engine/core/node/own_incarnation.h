@@ -1,5 +1,6 @@
 // Tells the registrations of Hayward's controllers from those of Java's. An incarnation id is a UUID. Java's have
-// version 4 (random), and Hayward's version 8 (custom). Kafka only compares these ids.
+// version 4 (random), and Hayward's version 8 (custom). Kafka only compares these ids, but earlier
+// releases of Hayward in the same quorum read the version.
 // Owner: none; these are pure functions.
 #pragma once
 
@@ -10,7 +11,5 @@ namespace hayward::core {
 constexpr IncarnationId hayward_incarnation(Uuid random) {
   return IncarnationId{Uuid{(random.hi & ~0xF000ull) | 0x8000ull, random.lo}};
 }
-
-constexpr bool is_hayward_incarnation(IncarnationId id) { return id == hayward_incarnation(id.value); }
 
 }  // namespace hayward::core

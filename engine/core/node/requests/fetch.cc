@@ -140,14 +140,11 @@ void handle_fetch(NodeState& node, const Request& request, Decision access, cons
     return;
   }
   raft::FetchOutcome outcome = raft::fetch(node.raft_view(), call);
-  if (call.fetch_offset > Offset{0}) {
-    raft::Context context = node.raft_context(now, out);
-    node.raft.history.note_log_of(context, call.replica.id);
-  }
   if (fetches_like_a_broker(node, call)) node.raft.empty_start.note_fetch(call, now.mono);
   node.brokers.ahead.note_fetch(node, call, now.mono, out);
   const bool withheld = node.brokers.ahead.withholds(node, call, outcome);
   if (!withheld) note_progress(node.raft, call, outcome, now);
+  if (!withheld && outcome.error == ErrorCode::none) warn_of_truncation(node, call, now, out);
   // The fetch may have raised the high watermark, so build the response again.
   if (outcome.error == ErrorCode::none) outcome = raft::fetch(node.raft_view(), call);
   if (withheld || raft::may_wait(outcome, call)) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/core/limits.h"
+#include "engine/core/raft/requests/vote.h"
 #include "engine/core/raft/state/context.h"
 
 namespace hayward::core::raft {
@@ -26,11 +27,13 @@ bool lacks_records_of(EpochEnd log, EpochEnd copy) {
   return copy.epoch == unknown_epoch ? log.end < copy.end : is_behind(log, copy);
 }
 
-// Java's leaders also send uncommitted records. Then the epoch of the last committed record is unknown.
+// Java's leaders also send uncommitted records. Then the epoch of the last committed record is unknown. Without a high
+// watermark, only a long log proves a commit: until its first commit, each leader writes one record, and the very first
+// leader three.
 EpochEnd committed_end(const FetchParameters& call) {
-  const Offset committed = call.known_high_watermark;
-  if (committed >= Offset{0} && committed < call.fetch_offset) return {unknown_epoch, committed};
-  return {call.last_fetched_epoch, call.fetch_offset};
+  if (call.committed() >= call.fetch_offset) return {call.last_fetched_epoch, call.fetch_offset};
+  const bool is_long = call.fetch_offset.value - 2 > call.last_fetched_epoch.value;
+  return {unknown_epoch, std::max(call.committed(), Offset{is_long ? 1 : 0})};
 }
 
 }  // namespace
@@ -39,7 +42,7 @@ void EmptyStart::note_fetch(const FetchParameters& call, MonoTime now) {
   if (!applies_) return;
   if (call.fetch_offset == Offset{0}) copies_.erase(call.replica.id);
   else if (copies_.size() < max_observers || copies_.contains(call.replica.id))
-    copies_.insert_or_assign(call.replica.id, Copy{committed_end(call), now});
+    copies_.insert_or_assign(call.replica.id, Copy{committed_end(call), call.fetch_offset, now});
 }
 
 void EmptyStart::end() {
@@ -50,7 +53,7 @@ void EmptyStart::end() {
 std::vector<NodeId> EmptyStart::brokers_beyond(EpochEnd end, MonoTime now) const {
   std::vector<NodeId> ids;
   for (const auto& [id, copy] : copies_) {
-    if (now - copy.last_fetch <= copy_lifetime_ns && lacks_records_of(end, copy.end)) ids.push_back(id);
+    if (now - copy.last_fetch <= copy_lifetime_ns && lacks_records_of(end, copy.committed)) ids.push_back(id);
   }
   return ids;
 }
@@ -83,14 +86,28 @@ std::vector<NodeId> EmptyStart::brokers(const Quorum& quorum, MonoTime now) cons
 std::string EmptyStart::problem(const Quorum& quorum, MonoTime now) const {
   const std::vector<NodeId> ids = brokers(quorum, now);
   if (ids.empty()) return {};
-  const EpochEnd end = copies_.at(ids.front()).end;
+  const Offset end = copies_.at(ids.front()).log_end;
   // `hayward quorum` reads the first two words.
   return "lost metadata: broker " + std::to_string(ids.front().value) + " has records up to offset " +
-         std::to_string(end.end.value) + ", but " + name_of(quorum.self().id) +
+         std::to_string(end.value) + ", but " + name_of(quorum.self().id) +
          " has started with an empty log, and no candidate has them (brokers ahead: " + std::to_string(ids.size()) +
          "). So it elects no leader. Leave the brokers running, and start a controller that has the metadata. If none "
          "has it, stop all controllers, and use `hayward recover`. For a new cluster, stop these brokers and empty "
          "their disks; see docs/operating/recovery.md";
+}
+
+MonoTime poll_guarded_prospective(Context& context) {
+  Prospective& prospective = *context.quorum.as<Prospective>();
+  if (!prospective.election.won(context.voters.last()) || context.quorum.is_only_voter())
+    return poll_prospective(context);
+  const auto is_silent = [&](const Voter* voter) { return !prospective.election.answered(voter->id); };
+  if (context.log.end() == Offset{0} && context.now.mono < prospective.timeout_at &&
+      std::ranges::any_of(other_voters(context), is_silent))
+    return std::min(ask_for_votes(context, prospective.election, true), prospective.timeout_at);
+  if (!context.empty_start.refuses(context, context.config.node_id, {context.log.last_epoch(), context.log.end()}))
+    return poll_prospective(context);
+  give_up_pre_vote(context);
+  return context.now.mono;
 }
 
 }  // namespace hayward::core::raft

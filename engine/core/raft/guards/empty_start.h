@@ -1,7 +1,11 @@
-// R29: a voter that has started with an empty log may have lost records that it had acknowledged, so a majority with
-// its vote proves nothing. But every broker has a copy of the committed records, and names its end in each fetch. So
-// until this voter has caught up with a leader, it helps to elect nobody whose log is behind a broker's, not even
-// itself. Empty voters then wait for the one that was recovered, instead of beginning a second history.
+// R23: a voter that has started with an empty log may have lost records that it had acknowledged, so a majority with
+// its vote proves nothing. Until it has caught up with a leader, it therefore helps to elect nobody, not even itself,
+// who lacks records that are known to be committed. Empty voters then wait for the one that survived or was recovered,
+// instead of beginning a second history. There are two kinds of witnesses:
+//
+// - A broker's fetch shows committed records by its high watermark, or by the length of its log.
+// - A voter with a log refuses the pre-vote of an empty node. So that node needs the pre-votes of all voters. One
+//   that does not answer within the election timeout is left out, so a majority can start a new cluster.
 //
 // A broker of a new cluster has no records, and the leader of a healthy quorum has all of them. So neither is delayed.
 // Owner: the node. Runs on shard 0.
@@ -38,7 +42,8 @@ class EmptyStart {
 
  private:
   struct Copy {
-    EpochEnd end;
+    EpochEnd committed;
+    Offset log_end;
     MonoTime last_fetch;
   };
   std::vector<NodeId> brokers_beyond(EpochEnd end, MonoTime now) const;
@@ -51,5 +56,8 @@ class EmptyStart {
   EpochEnd longest_;
   MonoTime next_log_{INT64_MIN};
 };
+
+// Like poll_prospective(), but a node that has started empty first hears the witnesses.
+MonoTime poll_guarded_prospective(Context& context);
 
 }  // namespace hayward::core::raft

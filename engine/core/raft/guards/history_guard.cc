@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "engine/core/raft/requests/fetch_from_leader.h"
-#include "engine/core/raft/requests/vote.h"
 #include "engine/core/raft/state/context.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/control.h"
@@ -79,8 +78,10 @@ Likeness likeness_of(const HistoryGuard::Sample& sample, const messages::FetchRe
   const Offset asked = asked_offset(sample);
   if (!header || header->base_offset > asked || header->last_offset() < asked) return Likeness::no_batch;
   if (std::ranges::equal(bytes.first(header->size()), own.bytes)) return Likeness::same;
-  // Only a later leader replaces a batch, and only one that is not committed.
-  if (header->epoch <= own.epoch || own.base < sample.committed) return Likeness::other;
+  // An uncommitted batch may be replaced by one of any other epoch. But except at offset 0, the leader has confirmed
+  // that it has this epoch too, and an epoch has only one beginning.
+  const bool begins_later = header->epoch < own.epoch && asked > Offset{0};
+  if (header->epoch == own.epoch || begins_later || own.base < sample.committed) return Likeness::other;
   return sample.has_fallback ? Likeness::try_fallback : Likeness::unknown;
 }
 
@@ -89,20 +90,6 @@ bool has_chosen(const Quorum& quorum, NodeId leader, Epoch epoch) {
 }
 
 }  // namespace
-
-void HistoryGuard::note_log_of(Context& context, NodeId peer) {
-  if (context.log.end() > Offset{0} || peer == context.config.node_id || context.voters.last().find(peer) == nullptr)
-    return;
-  if (!yields(context)) {
-    context.log_line(LogLevel::info, "the log of this node is empty, so it leaves the election to " + name_of(peer));
-  }
-  // This is long enough for the other voter to miss its leader, and to begin an election.
-  yields_until_ = context.fetch_timeout() + 4 * ms_to_ns(context.config.election_timeout_ms);
-}
-
-bool HistoryGuard::yields(const Context& context) const {
-  return context.log.end() == Offset{0} && context.now.mono < yields_until_;
-}
 
 bool HistoryGuard::must_compare(const Context& context) {
   if (!conflict_.empty()) compared_in_ = Epoch{-1};  // only a comparison ends a conflict
@@ -215,22 +202,6 @@ void HistoryGuard::stay_apart(Context& context, NodeId leader, const std::string
   if (context.peer_requests.may_warn(no_node, messages::FetchRequest::api_key, context.now.mono) || is_news)
     context.log_line(LogLevel::error, conflict_);
   context.leader_search.note_answer(context.quorum.leader(), "has another history");
-}
-
-MonoTime poll_guarded_prospective(Context& context) {
-  Prospective& prospective = *context.quorum.as<Prospective>();
-  const EpochEnd own{context.log.last_epoch(), context.log.end()};
-  if (prospective.election.won(context.voters.last()) && !context.quorum.is_only_voter() &&
-      context.empty_start.refuses(context, context.config.node_id, own)) {
-    give_up_pre_vote(context);
-    return context.now.mono;
-  }
-  const auto is_silent = [&](const Voter* voter) { return !prospective.election.answered(voter->id); };
-  const bool waits = context.log.end() == Offset{0} && context.now.mono < prospective.timeout_at &&
-                     may_start_election(context) && prospective.election.won(context.voters.last()) &&
-                     std::ranges::any_of(other_voters(context), is_silent);
-  if (!waits) return poll_prospective(context);
-  return std::min(ask_for_votes(context, prospective.election, true), prospective.timeout_at);
 }
 
 }  // namespace hayward::core::raft

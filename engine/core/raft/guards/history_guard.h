@@ -2,9 +2,6 @@
 // each other, or lost voters return after `hayward recover`. Both histories use the same epochs and offsets, so Raft's
 // own checks would join them, or erase one. This guard uses only Kafka's requests, so it works with Java's peers, too.
 //
-// R23: a voter with an empty log hears all voters before it becomes a candidate, and yields to one that has a log. A
-// voter that does not answer within the election timeout is left out, so a majority can start a new cluster.
-//
 // R24: before a node takes anything from a new leader, it fetches one of its own batches again, and compares the bytes.
 // If this proves another history, the node stays apart: it keeps its log, and takes no part in elections. This lasts
 // until a leader has that batch, or until a restart.
@@ -28,11 +25,6 @@ struct Context;
 
 class HistoryGuard {
  public:
-  // Called when a message of `peer` shows that it has a log.
-  void note_log_of(Context& context, NodeId peer);
-  // Whether this node is empty, and has lately heard of a voter that is not.
-  bool yields(const Context& context) const;
-
   // Whether this follower has yet to compare its log with that of its leader.
   bool must_compare(const Context& context);
   // Empty voters can elect the old leader's id in the old epoch. So a follower compares again if it has lost its
@@ -79,7 +71,6 @@ class HistoryGuard {
   void end_comparison(const Context& context);
   void stay_apart(Context& context, NodeId leader, const std::string& evidence);
 
-  MonoTime yields_until_{INT64_MIN};
   Epoch compared_in_{-1};
   Epoch repeats_in_{-1};  // the last epoch in which one comparison was not enough
   Sample sample_;
@@ -91,9 +82,5 @@ class HistoryGuard {
   std::string conflict_;
   Outsider outsider_;
 };
-
-// Like poll_prospective(), but with an empty log, a majority of pre-votes is enough only at the timeout.
-// It is never enough while a broker has records that an emptied node lacks (R29).
-MonoTime poll_guarded_prospective(Context& context);
 
 }  // namespace hayward::core::raft

@@ -3,6 +3,7 @@
 // Owner: engine/core/raft. Runs on shard 0.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -39,6 +40,11 @@ struct FetchParameters {
   Offset known_high_watermark = not_sent;
   std::int32_t max_bytes = 0;
   std::int32_t max_wait_ms = 0;
+
+  // The sender knows that its records below this offset are committed. Old and restarted brokers know of none.
+  Offset committed() const {
+    return known_high_watermark == not_sent ? Offset{0} : std::max(known_high_watermark, Offset{0});
+  }
 };
 
 struct FetchOutcome {

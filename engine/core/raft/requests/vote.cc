@@ -101,12 +101,10 @@ VoteResponse vote(Context& context, const RequestInfo& call, const VoteRequest& 
     if (!may_raise_epoch(context, candidate, p->replica_epoch)) return answer(ErrorCode::unknown_leader_epoch);
     note_leader(context, p->replica_epoch, no_node, {});
   }
-  if (p->last_offset > Offset{0}) context.history.note_log_of(context, candidate.id);
-  // A node that yields still grants pre-votes, because an empty candidate takes a refusal as the sign of a log (R23).
-  const bool yields = !p->pre_vote && p->last_offset == Offset{0} && context.history.yields(context);
+  // An empty candidate takes a refused pre-vote as the sign of a log (R23).
   const bool lacks_records = (!p->pre_vote || p->last_offset > Offset{0}) &&
                              context.empty_start.refuses(context, candidate.id, {p->last_offset_epoch, p->last_offset});
-  const bool granted = !yields && !lacks_records && context.history.conflict().empty() &&
+  const bool granted = !lacks_records && context.history.conflict().empty() &&
                        (p->pre_vote ? grants_pre_vote(context, *p) : grants_vote(context, candidate, *p));
   VoteResponse response = answer(ErrorCode::none);
   response.topics[0].partitions[0].vote_granted = granted;
@@ -145,10 +143,15 @@ RequestResult vote_answered(Context& context, const PeerReply& reply, const InFl
                                       p->vote_granted ? "votes for this node" : "does not vote for this node");
   if (p == nullptr) return RequestResult::nothing;
   note_leader_in(context, *response, *p);
-  if (request.pre_vote && p->error_code == ErrorCode::none && !p->vote_granted)
-    context.history.note_log_of(context, reply.peer);
   Election* election = election_of(context, request);
   if (election == nullptr) return RequestResult::progress;
+  if (request.pre_vote && p->error_code == ErrorCode::none && !p->vote_granted && context.log.end() == Offset{0}) {
+    if (context.peer_requests.may_warn(reply.peer, VoteRequest::api_key, context.now.mono))
+      context.log_line(LogLevel::info,
+                       "the log of this node is empty, so it leaves the election to " + name_of(reply.peer));
+    give_up_pre_vote(context);
+    return RequestResult::progress;
+  }
   if (p->error_code == ErrorCode::none && p->vote_granted) election->granted_by(reply.peer);
   else if (p->error_code == ErrorCode::none || p->error_code == ErrorCode::invalid_voter_key)
     election->refused_by(reply.peer);

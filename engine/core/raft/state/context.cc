@@ -81,13 +81,14 @@ bool in_last_epoch(const Context& context) {
 bool vote_counts(const Context& context) { return context.quorum.is_only_voter() || !context.log.must_refetch(); }
 
 bool may_start_election(const Context& context) {
-  if (context.history.yields(context) || !context.history.conflict().empty()) return false;
+  if (!context.history.conflict().empty()) return false;
   return context.quorum.may_become_candidate() && vote_counts(context);
 }
 
 bool may_raise_epoch(const Context& context, const ReplicaKey& sender, Epoch epoch) {
-  if (std::int64_t{epoch.value} - context.quorum.epoch().value > max_epoch_jump) return false;
-  return context.voters.last().matches_a_voter(sender) || !context.quorum.has_live_leader(context.now.mono);
+  const bool is_voter = context.voters.last().matches_a_voter(sender);
+  const bool is_near = std::int64_t{epoch.value} - context.quorum.epoch().value <= max_epoch_jump;
+  return context.quorum.has_live_leader(context.now.mono) ? is_voter && is_near : is_voter || is_near;
 }
 
 void resign(Context& context, const std::string& why) {

@@ -135,9 +135,9 @@ bool may_start_election(const Context& context);
 // leader has sent them again. The only voter is an exception, because no other node has its records.
 bool vote_counts(const Context& context);
 
-// Whether a request from `sender` may move this node to the higher `epoch`. Returns false if the quorum has a working
-// leader and `sender` is not a voter. Also returns false if `epoch` is more than max_epoch_jump higher, because no
-// series of elections explains such a jump.
+// Whether a request from `sender` may move this node to the higher `epoch`. A stranger must not disturb a working
+// leader, or use up the epochs with a jump of more than max_epoch_jump. A voter may jump that far if there is no
+// leader, because it may have been recovered while this node was formatted.
 bool may_raise_epoch(const Context& context, const ReplicaKey& sender, Epoch epoch);
 
 // Gives up leadership: the role becomes Resigned.

@@ -11,8 +11,6 @@ namespace {
 
 // An election, and the 10 s in which a new leader waits for all brokers.
 constexpr std::int64_t alarm_limit_ms = 18'000;
-// Before it first hears of a broker, a new leader writes its first batch, the registrations and a few no-ops.
-constexpr std::int64_t first_records_of_a_leader = 12;
 
 constexpr std::array<std::string_view, 6> lost_cases = {
     "empty disk", "old disk", "one recovered voter", "alarm of a leader", "alarm of an empty voter", "no alarm needed"};
@@ -58,18 +56,17 @@ bool LostWorld::continues(Host controller, const History& copy) const {
 std::optional<std::string> LostWorld::why_nobody_can_know(const JavaObserver& broker, Host controller,
                                                           JavaObserver::Harm harm) const {
   const History& log = logs_.at(controller);
-  if (!has_lost_disks_ || harm == JavaObserver::Harm::cut) return std::nullopt;
+  if (!has_lost_disks_) return std::nullopt;
+  if (harm == JavaObserver::Harm::cut) {
+    const bool may_be_uncommitted = !broker.shows_high_watermark() && broker.copy().back().epoch < broker.epoch();
+    if (may_be_uncommitted) return "a broker sends no high watermark, and its records are of an earlier epoch";
+    return std::nullopt;
+  }
   if (continues(controller, broker.copy())) return "a broker knows the leader of an epoch, but none of its records";
   const BatchMark last = broker.copy().back();
   const auto there = std::ranges::lower_bound(log, last.end, {}, &BatchMark::end);
   if (there == log.end() || there->epoch != last.epoch) return std::nullopt;
-  const auto first = std::ranges::find(log, last.epoch, &BatchMark::epoch);
-  if (last.end.value - first->end.value <= first_records_of_a_leader)
-    return "a leader reuses an epoch, and passes a broker's offset with its first records";
-  if (were_stopped_.contains(broker.id())) return "a leader reuses an epoch, and passes the offset of a stopped broker";
-  const auto agrees = [&](const auto& other) { return continues(controller, other->copy()); };
-  if (std::ranges::any_of(observers_, agrees)) return "a leader reuses an epoch, and serves other brokers";
-  return std::nullopt;
+  return "a leader reuses an epoch, and passes a broker's offset";
 }
 
 void LostWorld::judge_harm(const JavaObserver& broker, Host controller, JavaObserver::Harm harm) {
@@ -78,6 +75,7 @@ void LostWorld::judge_harm(const JavaObserver& broker, Host controller, JavaObse
   if (!excuse) return report("G1: " + what);
   story_.tell(what + ": " + *excuse);
   story_.count("not guarded: " + *excuse);
+  alarm_may_last_until_ns_ = clock_.now_ns() + 10'000 * ms;
 }
 
 void LostWorld::check_alarm() {
@@ -98,7 +96,8 @@ void LostWorld::check_alarm() {
     const bool has_cause = std::ranges::any_of(observers_, is_ahead);
     if (has_cause && !has_alarm && !(has_conflict && leader == nullptr))
       report("G2: a broker has records that no leader has, and there is no alarm");
-    if (!has_cause && has_alarm) report("G3: there is an alarm, but no running broker is ahead");
+    if (!has_cause && has_alarm && clock_.now_ns() > alarm_may_last_until_ns_)
+      report("G3: there is an alarm, but no running broker is ahead");
     if (has_alarm) seen = leader != nullptr ? "alarm of a leader" : "alarm of an empty voter";
     run_for(200);
   }

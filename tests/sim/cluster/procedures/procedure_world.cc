@@ -151,8 +151,10 @@ void ProcedureWorld::stop_all() {
 }
 
 Machine& ProcedureWorld::leader_or_any() {
-  Machine* leader = prng_.chance(2, 3) ? active_controller() : nullptr;
-  return leader != nullptr ? *leader : any_machine();
+  Machine& any = any_machine();
+  const NodeId leader = any.serves() && prng_.chance(2, 3) ? any.node().view().leader : no_node;
+  const auto found = std::ranges::find(machines_, leader.value, &Machine::id);
+  return found != machines_.end() ? **found : any;
 }
 
 void ProcedureWorld::format(Machine& controller, bool with_voters) {

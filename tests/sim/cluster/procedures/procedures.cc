@@ -37,14 +37,15 @@ void ProcedureWorld::found_cluster() {
   }
   if (has_wrong_ports) {
     story_.count("wrong port");
-    run_for(pick(3000, 15'000));
-    if (!all_are_wrong)
-      await([this] { return committed_.empty() ? "a majority with right ports commits nothing" : ""; });
+    run_for(pick(2000, 6000));
+    for (std::int64_t tries = pick(0, 2); tries > 0; --tries) restart_a_voter();
+    const bool all_at_once = prng_.chance(1, 2);
+    if (all_at_once) stop_all();
     for (const auto& voter : machines_) {
-      if (std::exchange(port_of(*voter), Machine::tcp_port) == Machine::tcp_port) continue;
       stop(*voter);
+      port_of(*voter) = Machine::tcp_port;
       start(*voter);
-      run_for(pick(0, 2000));
+      run_for(pick(0, all_at_once ? 100 : 2000));
     }
   }
   await([this] { return active_controller() == nullptr ? "there is no leader" : ""; });

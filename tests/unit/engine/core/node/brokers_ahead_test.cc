@@ -1,9 +1,6 @@
 // R25: what a leader does with an observer that has more than the leader.
 #include <gtest/gtest.h>
 
-#include "engine/core/control/quorum/self_registration.h"
-#include "engine/core/image/image.h"
-#include "engine/core/node/own_incarnation.h"
 #include "schemas/messages/broker_registration_request.h"
 #include "schemas/messages/broker_registration_response.h"
 #include "schemas/messages/describe_quorum_request.h"
@@ -21,15 +18,11 @@ class ObserverAhead : public ::testing::Test {
  protected:
   enum class Told { nothing, truncate, go_on };
 
-  explicit ObserverAhead(const MachineOptions& options = {}) : machine(options) {}
-
-  // Epoch 1 ends at `old_end`, and Hayward leads epoch 2.
-  void start(bool java_led_before) {
-    if (!java_led_before) machine.config.incarnation_id = hayward_incarnation(Uuid{1, 1});
+  // Epoch 1 ends at `old_end`, and this node leads epoch 2.
+  void SetUp() override {
     machine.boot_and_start();
     register_broker(100);
     old_end = machine.disk.end().value;
-    machine.config.incarnation_id = hayward_incarnation(Uuid{1, 2});
     machine.restart_and_start();
   }
   void register_broker(int id) {
@@ -84,7 +77,6 @@ class ObserverAhead : public ::testing::Test {
 };
 
 TEST_F(ObserverAhead, RecordsFromJavaAreKeptOnlyBelowTheHighWatermark) {
-  start(true);
   EXPECT_EQ(fetch(100, old_end + 5, 1, old_end), Told::truncate);
   EXPECT_FALSE(is_reported());
   EXPECT_EQ(fetch(100, old_end + 5, 1, old_end + 1), Told::nothing);
@@ -92,69 +84,63 @@ TEST_F(ObserverAhead, RecordsFromJavaAreKeptOnlyBelowTheHighWatermark) {
   EXPECT_TRUE(is_reported());
 }
 
-TEST_F(ObserverAhead, RecordsFromHaywardAreKeptUntilTheOperatorRemovesThem) {
-  start(false);
-  EXPECT_EQ(fetch_twice(100, old_end + 5, 1, -1), Told::nothing);
+TEST_F(ObserverAhead, CommittedRecordsAreKeptUntilTheOperatorRemovesThem) {
+  EXPECT_EQ(fetch_twice(100, old_end + 5, 1, old_end + 5), Told::nothing);
   EXPECT_TRUE(is_reported());
   EXPECT_EQ(fetch(100, 0, 0, -1), Told::go_on);
   EXPECT_FALSE(is_reported());
 }
 
-TEST_F(ObserverAhead, ALaterLeaderNamesTheRemedyForRecordsFromJava) {
-  start(true);
-  EXPECT_EQ(fetch_twice(100, old_end + 5, 1, -1), Told::nothing);
-  EXPECT_TRUE(is_reported("move its __cluster_metadata-0 away"));
-  EXPECT_EQ(fetch(100, 0, 0, -1), Told::go_on);
-  EXPECT_FALSE(is_reported());
-  EXPECT_EQ(fetch_twice(100, old_end + 5, 1, old_end + 5), Told::nothing);
-  EXPECT_TRUE(is_reported());
-  EXPECT_FALSE(is_reported("move its")) << "the high watermark leaves no doubt";
+TEST_F(ObserverAhead, WithoutAHighWatermarkItMustTruncateAndTheLeaderWarnsOnce) {
+  int warnings = 0;
+  machine.watch = [&](const Effect& effect) {
+    const auto* line = std::get_if<LogLine>(&effect);
+    if (line != nullptr && line->text.starts_with("node 100 must drop records")) ++warnings;
+  };
+  EXPECT_EQ(fetch(100, old_end + 5, 1, old_end), Told::truncate);
+  EXPECT_EQ(warnings, 0) << "the high watermark shows that these records were not committed";
+  for (const std::int64_t none : {std::int64_t{-1}, INT64_MAX})
+    EXPECT_EQ(fetch_twice(100, old_end + 5, 1, none), Told::truncate);
+  EXPECT_EQ(warnings, 1);
+  EXPECT_FALSE(is_reported("ahead"));
 }
 
 TEST_F(ObserverAhead, AStrangerIsReportedOnlyWhenItRegisters) {
-  start(false);
-  EXPECT_EQ(fetch_twice(7, old_end + 5, 1, -1), Told::nothing);
+  EXPECT_EQ(fetch_twice(7, old_end + 5, 1, old_end + 5), Told::nothing);
   EXPECT_FALSE(is_reported());
   register_broker(7);
-  fetch(7, old_end + 5, 1, -1);
+  fetch(7, old_end + 5, 1, old_end + 5);
   EXPECT_TRUE(is_reported());
 }
 
 TEST_F(ObserverAhead, TheVerdictStaysWhenTheLeaderPassesTheOffset) {
-  start(false);
   const std::int64_t offset = machine.disk.end().value + 2;
   for (int i = 0; i < 8; ++i) EXPECT_EQ(fetch(100, offset, 2, offset), Told::nothing);
-  EXPECT_LT(machine.disk.end().value, offset) << "there are no no-ops";
   for (int id = 101; id < 105; ++id) register_broker(id);
   ASSERT_GT(machine.disk.end().value, offset + 1);
   EXPECT_EQ(fetch(100, offset, 2, offset), Told::nothing);
 }
 
-TEST_F(ObserverAhead, OneSenderDoesNotStopTheNoOpsOfOtherBrokers) {
-  start(false);
-  register_broker(101);
-  fetch(101, old_end, 1, -1);
-  const Offset end = machine.disk.end();
+TEST_F(ObserverAhead, TheNoOpsGoOn) {
   fetch_twice(100, 1'000'000, 2, -1);
+  const Offset end = machine.disk.end();
+  pass_seconds(1);
   EXPECT_GT(machine.disk.end(), end);
 }
 
 TEST_F(ObserverAhead, AnEpochThatBeginsLaterInTheLeadersLogIsAnotherHistory) {
-  start(false);
   EXPECT_EQ(fetch(100, old_end + 1, 2, -1), Told::go_on);
   EXPECT_EQ(fetch_twice(100, old_end, 2, -1), Told::nothing);
   EXPECT_TRUE(is_reported());
 }
 
 TEST_F(ObserverAhead, AStrangerIsReportedIfNoRegisteredBrokerFollows) {
-  start(false);
   pass_seconds(10);
-  fetch_twice(7, old_end + 5, 1, -1);
+  fetch_twice(7, old_end + 5, 1, old_end + 5);
   EXPECT_TRUE(is_reported());
 }
 
 TEST_F(ObserverAhead, AHigherEpochCountsOnlyIfTheLeaderStillCommits) {
-  start(true);
   fetch(100, 3, 9, -1);
   EXPECT_FALSE(is_reported());
   fetch(100, 3, 9, -1);
@@ -162,7 +148,6 @@ TEST_F(ObserverAhead, AHigherEpochCountsOnlyIfTheLeaderStillCommits) {
 }
 
 TEST_F(ObserverAhead, OneFetchRaisesNoAlarm) {
-  start(false);
   EXPECT_EQ(fetch(100, 1'000'000, 2, -1), Told::nothing);
   EXPECT_FALSE(is_reported("ahead"));
   pass_seconds(11);
@@ -171,7 +156,6 @@ TEST_F(ObserverAhead, OneFetchRaisesNoAlarm) {
 }
 
 TEST_F(ObserverAhead, TheAlarmEndsWhenTheSenderHasGoneButItsCopyStaysProtected) {
-  start(false);
   const std::int64_t offset = machine.disk.end().value + 5;
   fetch_twice(100, offset, 2, -1);
   EXPECT_TRUE(is_reported());
@@ -184,72 +168,32 @@ TEST_F(ObserverAhead, TheAlarmEndsWhenTheSenderHasGoneButItsCopyStaysProtected) 
 }
 
 TEST_F(ObserverAhead, ANewLeaderWaitsForTheOtherBrokersBeforeItAdvisesARecovery) {
-  start(false);
   register_broker(101);
-  fetch_twice(100, old_end + 5, 1, -1);
+  fetch_twice(100, old_end + 5, 1, old_end + 5);
   EXPECT_TRUE(is_reported("broker ahead:"));
   pass_seconds(9);
-  fetch(100, old_end + 5, 1, -1);
+  fetch(100, old_end + 5, 1, old_end + 5);
   EXPECT_TRUE(is_reported("lost metadata:"));
 }
 
 TEST_F(ObserverAhead, ARecoveryIsAdvisedOnlyIfMoreBrokersAreAheadThanAgree) {
-  start(false);
   register_broker(101);
   register_broker(102);
   for (const int id : {101, 102, 7}) EXPECT_EQ(fetch(id, old_end, 1, -1), Told::go_on);  // 7 is no broker
-  fetch_twice(100, old_end + 5, 1, -1);
+  fetch_twice(100, old_end + 5, 1, old_end + 5);
   EXPECT_TRUE(is_reported("(brokers ahead: 1, brokers that agree with the leader: 2)"));
   EXPECT_FALSE(is_reported("lost metadata:"));
   EXPECT_FALSE(is_reported("hayward recover"));
 
-  fetch_twice(101, old_end + 5, 1, -1);
+  fetch_twice(101, old_end + 5, 1, old_end + 5);
   EXPECT_TRUE(is_reported("(brokers ahead: 2, brokers that agree with the leader: 1)"));
   EXPECT_TRUE(is_reported("lost metadata:"));
   EXPECT_TRUE(is_reported("hayward recover"));
 }
 
-class ObserverAheadOfThreeVoters : public ObserverAhead {
- protected:
-  // This node leads epoch 6, and its log has no earlier epoch.
-  ObserverAheadOfThreeVoters() : ObserverAhead({.voters = 3}) {
-    machine.boot_and_start();
-    peer("vote", {{"conn", "6"}, {"from", "3"}, {"epoch", "5"}, {"pre", ""}});
-    machine.advance_time_ms(2000);
-    for (const char* voter : {"3", "2", "2"}) peer("granted", {{"peer", voter}});
-    follow_for_seconds(4);
-  }
-  void peer(const std::string& name, const Words& words) {
-    ASSERT_TRUE(run_peer_command(machine, name, words));
-    machine.finish_all_writes();
-  }
-  void follow_for_seconds(int seconds) {
-    for (int i = 0; i < 2 * seconds; ++i) fetch(2, machine.disk.end().value, 6, -1);
-  }
-  void register_controller(int id, IncarnationId incarnation) {
-    NodeConfig other = machine.config;
-    other.node_id = NodeId{id};
-    other.incarnation_id = incarnation;
-    machine.ask(7, registration_of_self(other, arena));
-    follow_for_seconds(1);
-    ASSERT_NE(machine.node().image().cluster().controller(NodeId{id}), nullptr);
-  }
-};
-
-TEST_F(ObserverAheadOfThreeVoters, OnlyAPresentVoterOfJavaTurnsTheProtectionOff) {
-  const IncarnationId of_java{Uuid{0x4000, 1}};
-  register_controller(9, of_java);
-  EXPECT_EQ(fetch(100, 50, 3, -1), Told::nothing) << "controller 9 is no voter";
-  register_controller(3, of_java);
-  EXPECT_NE(fetch(101, 50, 3, -1), Told::nothing);
-  EXPECT_EQ(fetch(101, 50, 3, 50), Told::nothing) << "the high watermark leaves no doubt";
-  register_controller(3, hayward_incarnation(Uuid{1, 3}));
-  EXPECT_EQ(fetch(102, 50, 3, -1), Told::nothing);
-}
-
-// R29
+// R23
 TEST(EmptyVoter, VotesOnlyForALogWithTheCommittedRecordsOfABroker) {
-  const auto gets_vote = [](std::int64_t high_watermark, std::int64_t candidate_end) {
+  const auto gets_vote = [](std::int64_t high_watermark, std::int64_t candidate_end, std::int64_t broker_end = 100) {
     Machine machine({.voters = 3});
     machine.boot_and_start();
     Arena arena;
@@ -260,7 +204,7 @@ TEST(EmptyVoter, VotesOnlyForALogWithTheCommittedRecordsOfABroker) {
     topic.topic_id = metadata_topic_id;
     auto& partition = topic.partitions.push_back(arena);
     partition.current_leader_epoch = partition.last_fetched_epoch = Epoch{1};
-    partition.fetch_offset = Offset{100};
+    partition.fetch_offset = Offset{broker_end};
     partition.high_watermark = Offset{high_watermark};
     machine.ask(1, fetch);
     const std::string offset = std::to_string(candidate_end);
@@ -271,7 +215,9 @@ TEST(EmptyVoter, VotesOnlyForALogWithTheCommittedRecordsOfABroker) {
   };
   EXPECT_TRUE(gets_vote(100, 100));
   EXPECT_FALSE(gets_vote(100, 99));
-  EXPECT_FALSE(gets_vote(-1, 99));
+  EXPECT_TRUE(gets_vote(-1, 99)) << "nothing shows that the last record is committed";
+  EXPECT_FALSE(gets_vote(-1, 0)) << "but so long a log has committed records";
+  EXPECT_TRUE(gets_vote(-1, 0, 3)) << "this is only the first batch";
   EXPECT_TRUE(gets_vote(90, 90)) << "Java's leader has sent uncommitted records";
   EXPECT_FALSE(gets_vote(90, 89));
 }

@@ -4,6 +4,7 @@
 
 #include "engine/core/node/report.h"
 #include "engine/core/raft/state/rpc_context.h"
+#include "schemas/batch/control.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"
 #include "schemas/messages/begin_quorum_epoch_response.h"
 #include "schemas/messages/fetch_request.h"
@@ -64,6 +65,40 @@ TEST(HistoryConflict, ANodeFetchesWithoutItsIdUntilItsLeaderHasTheComparedBatch)
 
   answer_as_leader(2, batch->bytes);
   EXPECT_EQ(id_sent_to(2), NodeId{1});
+}
+
+// A leader that nobody has fetched from has written the first batch of epoch 2. Its successor has that of epoch 1.
+TEST(HistoryConflict, AnUncommittedFirstBatchMayGiveWayToOneOfALowerEpoch) {
+  Machine source({.format = Format::static_voters});
+  source.boot_and_start();
+  const Buffer older = source.disk.batches.front()->bytes;
+  BatchBuilder newer(Offset{0}, Epoch{2}, 1, BatchKind::control);
+  add_control(newer, records::LeaderChangeMessage{});
+  const Buffer own = newer.finish();
+
+  Arena arena;
+  Machine machine({.format = Format::static_voters, .voters = 3});
+  const auto answer = [&](int peer, int epoch, Bytes records) {
+    messages::FetchResponse response;
+    auto& topic = response.responses.push_back(arena);
+    topic.topic_id = metadata_topic_id;
+    auto& partition = topic.partitions.push_back(arena);
+    partition.current_leader = {NodeId{peer}, Epoch{epoch}};
+    partition.high_watermark = no_offset;
+    partition.records = records;
+    machine.send_response_from_peer(NodeId{peer}, response);
+    machine.finish_all_writes();
+    machine.advance_time_ms(100);
+  };
+  machine.boot_and_start();
+  machine.advance_time_ms(100);
+  answer(2, 2, {});
+  answer(2, 2, own);
+  ASSERT_EQ(machine.disk.batches.size(), 1u);
+  answer(3, 3, {});
+  ASSERT_EQ(machine.node().view().leader, NodeId{3});
+  answer(3, 3, older);
+  EXPECT_EQ(machine.node().report(machine.now()).history_conflict, "");
 }
 
 // This node is one of three voters. It has one batch, and has just lost its leader.
