@@ -64,6 +64,8 @@ def go_back_before_the_last_election(site):
     quorum.start(*(node for node in quorum.voters if node != leader.node_id)).leader()
     quorum.start(leader.node_id).wait_caught_up()
     site.expect_alarm(copy)
+    if site.broker.version == "4.0.2":  # it sends no high watermark, so the leader of a later epoch has no proof
+        return copy
     kill(successor := quorum.leader())
     quorum.leader()
     quorum.start(successor.node_id)
