@@ -14,25 +14,30 @@ namespace hayward::tools {
 
 std::expected<ClientSecurity, std::string> load_client_security(const std::string& path, const std::string& source) {
   if (path.empty()) return ClientSecurity{};
-  const auto fault = [&](const std::string& text) { return std::unexpected(source + " " + path + ": " + text); };
   const auto properties = config::load_properties(path, {});
   if (!properties) return std::unexpected(source + " " + properties.error().front());
-  const auto resolved = config::resolve_variables(*properties, config::make_config_provider);
-  if (!resolved) return fault(resolved.error());
+  auto security = client_security_from(*properties);
+  if (!security) return std::unexpected(source + " " + path + ": " + security.error());
+  return security;
+}
+
+std::expected<ClientSecurity, std::string> client_security_from(const Properties& properties) {
+  const auto resolved = config::resolve_variables(properties, config::make_config_provider);
+  if (!resolved) return std::unexpected(resolved.error());
   const auto settings = read_client_security(resolved->values);
-  if (!settings) return fault(settings.error());
+  if (!settings) return std::unexpected(settings.error());
   ClientSecurity security;
   if (settings->sasl) {
     auto mechanism = make_client_mechanism(*settings->sasl);
-    if (!mechanism) return fault(mechanism.error());
+    if (!mechanism) return std::unexpected(mechanism.error());
     security.login = std::move(*mechanism);
   }
   if (settings->tls) {
     const auto identity = key_store::load_identity(*settings->tls);
-    if (!identity) return fault(identity.error());
+    if (!identity) return std::unexpected(identity.error());
     for (const std::string& note : identity->notes) report_error(exit_ok, "warning: " + note);
     auto context = key_store::make_tls_context(*identity, *settings->tls, net::tls::Role::client);
-    if (!context) return fault(context.error());
+    if (!context) return std::unexpected(context.error());
     security.tls = std::move(*context);
   }
   return security;

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "engine/base/properties.h"
 #include "net/sasl/mechanism.h"
 #include "net/tls/context.h"
 
@@ -21,6 +22,9 @@ struct ClientSecurity {
 // encrypted. The error is one line, and begins with `source`: the option or variable that has named the file.
 std::expected<ClientSecurity, std::string> load_client_security(const std::string& path,
                                                                 const std::string& source = "--command-config");
+
+// The same for settings that are in no file, such as those of a container.
+std::expected<ClientSecurity, std::string> client_security_from(const Properties& properties);
 
 // The description of the option for --help.
 inline constexpr const char* command_config_help =

@@ -21,6 +21,7 @@ void add_backup(CLI::App& app, Command& chosen);
 void add_list_replicas(CLI::App& app, Command& chosen);
 void add_load(CLI::App& app, Command& chosen);
 void add_quorum(CLI::App& app, Command& chosen);
+void add_refill(CLI::App& quorum, Command& chosen);
 void add_replicas(CLI::App& app, Command& chosen);
 void add_status(CLI::App& app, Command& chosen);
 void add_info(CLI::App& app, Command& chosen);

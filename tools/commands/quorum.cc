@@ -42,6 +42,8 @@ Examples:
     hayward quorum remove 3001 --controller 10.0.0.1:9093
   Let another voter lead, without a restart:
     hayward quorum transfer 3002 --controller 10.0.0.1:9093
+  Replace the disk of a voter of a static quorum. Stop it, and run on its machine (its own help has the exit codes):
+    hayward quorum refill --config server.properties
 States of a voter: "current" has fetched the whole log within the last --patience-ms; "behind" fetches, but does not have the
 whole log; "silent" does not fetch. All times are by the leader's clock. A voter that does not answer this tool ("no answer")
 counts as not up to date, even if the leader has not noticed yet. The leader needs a majority of the voters to commit anything.
@@ -297,6 +299,7 @@ void add_quorum(CLI::App& app, Command& chosen) {
   transfer_command->add_option("node", options->node, "id of the new leader; default: the voter with the longest log")
       ->check(CLI::Range(0, INT32_MAX));
   add_change_options(transfer_command, options);
+  add_refill(*quorum, chosen);
 }
 
 }  // namespace hayward::tools

@@ -70,6 +70,7 @@ def test_the_help_of_all_commands_has_the_same_flags_for_the_address():
     assert "$HAYWARD_CONTROLLER, or else 127.0.0.1:9093" in shared
     connecting = {name: text for name, text in helps.items() if re.search(r"^  \S*(--command-config|--controller\b|--bootstrap)", text, re.M)}
     del connecting["hayward recover"]  # takes the addresses from the copies of the log
+    del connecting["hayward quorum refill"]  # takes them from the node's settings
     connecting = {name: text for name, text in connecting.items() if not name.startswith("hayward replicas")}  # a client of the brokers
     assert set(connecting) == {f"hayward {command}" for command in COMMANDS}
     assert [name for name, text in connecting.items() if shared not in text or "\n  --timeout-ms " not in text] == []

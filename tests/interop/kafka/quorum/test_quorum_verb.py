@@ -2,6 +2,7 @@
 import itertools
 import json
 import re
+import shutil
 import subprocess
 import time
 
@@ -84,7 +85,8 @@ def check_status_of_java(quorum, leader, standby, temporary):
 @pytest.mark.parametrize("kind", KINDS)
 def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     """With static voters, `status` needs the address of only one voter, and `remove` is refused. After the leader is
-    killed, `status` names it, and `may-stop` answers that no other node may be stopped."""
+    killed, `status` names it, and `may-stop` answers that no other node may be stopped. It comes back on a new disk
+    that `refill` has filled."""
     begun_ms = int(time.time() * 1000)
     quorum = quorums.Quorum(cluster, jvm, [kind] * 3, settings=PATIENT)
     first = quorum.leader()
@@ -128,6 +130,8 @@ def test_quorum_commands_report_a_killed_leader(cluster, jvm, kind):
     text = run("status", "--bootstrap-controller", quorum.bootstrap, exit_code=1)
     assert "NONE CAN FAIL" in text and "NO: " in text
 
+    shutil.rmtree(first.data)
+    assert f"leader {second.node_id}: " in run("refill", "-c", first.config, "--timeout-ms", 30000)
     quorum.start(first.node_id)
     quorum.wait_caught_up()
     wait_until_healthy(quorum.bootstrap)

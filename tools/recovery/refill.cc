@@ -1,0 +1,270 @@
+// See refill.h.
+#include "tools/recovery/refill.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include "engine/base/prng.h"
+#include "log/io/names.h"
+#include "schemas/messages/fetch_response.h"
+#include "schemas/runtime/assert.h"
+#include "tools/client/metadata_fetch.h"
+#include "tools/quorum/confirm_leader.h"
+#include "tools/quorum/lost_metadata.h"
+#include "tools/quorum/node_role.h"
+#include "tools/recovery/backup.h"
+#include "tools/recovery/backup_source.h"
+#include "tools/recovery/install.h"
+#include "tools/recovery/stop.h"
+#include "tools/server/run/random_seed.h"
+
+namespace hayward::tools::recovery {
+namespace {
+
+// The leader's log is first copied to this folder of the metadata directory.
+constexpr const char* download_name = "unfinished-refill";
+constexpr int one_voter_ms = 2000;
+
+[[noreturn]] void refuse_dynamic_quorum(NodeId self) {
+  refuse(
+      "expected a voter of a static quorum (controller.quorum.voters, kraft.version 0), found none. A dynamic quorum "
+      "tells a new disk from the old one: run `hayward quorum remove {}`, format the node with "
+      "--no-initial-controllers, start it, and run `hayward quorum add`",
+      self.value);
+}
+
+// Every voter names its epoch when it refuses a fetch of an older epoch. Such a fetch changes nothing.
+std::expected<Epoch, std::string> epoch_at(const std::string& address, const std::string& cluster_id,
+                                           const ClientSecurity& security) {
+  constexpr std::int16_t version = 17;
+  auto client = Client::connect(address, one_voter_ms, security);
+  if (!client) return std::unexpected(client.error());
+  Arena arena;
+  auto request = metadata_fetch(Epoch{0}, Offset{0}, Epoch{0}, arena);
+  request.cluster_id = cluster_id;
+  const auto answer = client->call<messages::FetchResponse>(request, version);
+  if (!answer) return std::unexpected(answer.error());
+  ErrorCode error = answer->error_code;
+  if (error == ErrorCode::none && answer->responses.size() == 1 && answer->responses[0].partitions.size() == 1) {
+    const auto& partition = answer->responses[0].partitions[0];
+    if (partition.current_leader.leader_epoch >= Epoch{0}) return partition.current_leader.leader_epoch;
+    error = partition.error_code;
+  }
+  const bool denied = error == ErrorCode::cluster_authorization_failed;
+  return std::unexpected(fmt::format("{}: expected an epoch, found {}{}", address, name(error),
+                                     denied ? "; this needs the right CLUSTER_ACTION on the cluster" : ""));
+}
+
+// The copy contains credentials, so it must not stay behind after an error.
+class Download {
+ public:
+  explicit Download(fs::path path) : path_(std::move(path)) { fs::remove_all(path_); }
+  Download(const Download&) = delete;
+  Download& operator=(const Download&) = delete;
+  ~Download() {
+    std::error_code ignored;
+    fs::remove_all(path_, ignored);
+  }
+  const fs::path& path() const { return path_; }
+
+ private:
+  fs::path path_;
+};
+
+class Refill {
+ public:
+  Refill(const RefillOptions& options, const config::ServerConfig& config)
+      : options_(options), config_(config), self_(config.node.node_id), directory_(config.log.metadata_dir) {
+    result_.cluster_id = options.cluster_id;
+    search_.security = options.security;
+    search_.timeout_ms = options.timeout_ms;
+  }
+
+  Refilled run() {
+    read_voters();
+    auto lock = lock_if_used(directory_);
+    for (const fs::path& directory : config_.log.log_dirs) check_directory(directory);
+    repeat_until_timeout([this] { return confirm_leader(); });
+    if (fs::exists(directory_ / log::partition_directory_name)) {
+      check_old_log();
+      result_.old_log = place_for_old_log(directory_).string();
+    }
+    if (options_.dry_run) return result_;
+    make_directories(directory_);
+    // If the lock file exists now, another process has used the directory since the checks.
+    if (!lock) lock.emplace(directory_ / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
+    const Download download(directory_ / download_name);
+    repeat_until_timeout([&] { return copy_log(download.path()); });
+    install_copy();
+    return result_;
+  }
+
+ private:
+  // `step` returns an objection that time can end, or else an empty text. Its first try can take long.
+  void repeat_until_timeout(const std::function<std::string()>& step) const {
+    std::string objection = step();
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(options_.timeout_ms);
+    while (!objection.empty()) {
+      if (std::chrono::steady_clock::now() >= deadline) refuse("{}", objection);
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+      objection = step();
+    }
+  }
+
+  bool is_assumed_down(const std::string& address) const {
+    return std::ranges::count(options_.assumed_down, address) > 0;
+  }
+
+  void read_voters() {
+    for (const core::Voter& voter : config_.node.static_voters) {
+      const std::string address = address_of(voter.endpoints.at(0));
+      if (voter.id == self_) {
+        own_address_ = address;
+        continue;
+      }
+      others_.push_back({voter.id, address, Epoch{0}, is_assumed_down(address)});
+      search_.servers += (search_.servers.empty() ? "" : ",") + address;
+    }
+    if (own_address_.empty()) refuse_dynamic_quorum(self_);
+    if (others_.size() < 2) {
+      refuse(
+          "expected at least three voters, found {}, so there is no leader without this node. Use `hayward recover` "
+          "(docs/operating/recovery.md)",
+          others_.size() + 1);
+    }
+  }
+
+  void check_cluster(const std::string& source, const std::string& id) {
+    if (result_.cluster_id.empty()) result_.cluster_id = id;
+    if (!id.empty() && id != result_.cluster_id)
+      refuse("{}: expected the cluster id {}, found {}", source, result_.cluster_id, id);
+  }
+
+  void check_directory(const fs::path& directory) {
+    fs::path existing = fs::absolute(directory);
+    while (!fs::exists(existing)) existing = existing.parent_path();
+    struct stat status{};
+    if (::geteuid() == 0 && ::stat(existing.c_str(), &status) == 0 && status.st_uid != 0) {
+      refuse("{} belongs to user {}, who could not write to files of root. Run the command as that user",
+             existing.string(), status.st_uid);
+    }
+    if (cluster_of_backup(directory)) refuse("{}: expected a log directory, found a backup", directory.string());
+    if (directory != directory_ && fs::exists(directory / log::partition_directory_name)) {
+      refuse("expected the metadata log in {}, found one in {}. Correct metadata.log.dir", directory_.string(),
+             directory.string());
+    }
+    const auto meta = read_meta(directory);
+    if (!meta) return;
+    if (meta->node_id != self_) {
+      refuse("{}: expected node.id {} as in the settings, found {}", directory.string(), self_.value,
+             meta->node_id.value_or(no_node).value);
+    }
+    check_cluster(directory, meta->cluster_id.value_or(""));
+    if (directory == directory_) directory_id_ = meta->directory_id;
+  }
+
+  // Only a majority can begin an epoch. So a record beyond the leader's epoch proves that the others have lost theirs.
+  void check_old_log() const {
+    Epoch last{0};
+    try {
+      last = read_log(directory_ / log::partition_directory_name).epoch;
+    } catch (const Stop&) {
+      return;  // a damaged log proves nothing
+    }
+    if (last <= result_.epoch) return;
+    refuse(
+        "expected a leader that is not behind the log of this node, found epoch {} there, and epoch {} here. If the "
+        "others have started on empty or old disks, use `hayward recover` (docs/operating/recovery.md). If this log is "
+        "the wrong one, move it away",
+        result_.epoch.value, last.value);
+  }
+
+  std::string confirm_leader() {
+    // A process that hangs can still have a vote or a fetch to send.
+    if (!is_assumed_down(own_address_) && Client::connect(own_address_, one_voter_ms, {})) {
+      return fmt::format(
+          "expected that node {0} is stopped, found that {1} accepts connections. Stop it. If that is no controller, "
+          "for example a proxy, add --assume-down {1}",
+          self_.value, own_address_);
+    }
+    auto found = find_leader(search_);
+    if (!found) throw Stop(exit_unavailable, found.error());
+    check_cluster(found->address, find_role(search_, *found, self_).cluster_id);
+    if (result_.cluster_id.empty()) throw Stop(exit_usage, "the leader did not tell its cluster id. Add --cluster-id");
+    const auto [leader, alarms] = choose_source(search_, std::move(*found));
+    const QuorumView& view = leader.view;
+    for (const std::string& alarm : alarms) {
+      if (!is_about_few_brokers(alarm)) refuse("the leader's log may be the wrong one. The controllers show {}", alarm);
+    }
+    if (std::ranges::any_of(view.voters, [](const ReplicaView& voter) { return !voter.directory.is_zero(); }))
+      refuse_dynamic_quorum(self_);
+    for (VoterEpoch& other : others_) other.epoch = epoch_at(other.address, result_.cluster_id, options_.security);
+    leader_address_ = leader.address;
+    result_.leader = view.leader;
+    result_.epoch = view.epoch;
+    result_.end = Offset{view.log_end};
+    return objection_to_refilling(view, self_, others_);
+  }
+
+  // A backup takes only committed records. A committed record of a later leader follows all that were ever committed
+  // before it, so an election during the copy does no harm.
+  std::string copy_log(const fs::path& target) {
+    BackupOptions backup;
+    backup.directory = target;
+    backup.cluster_id = result_.cluster_id;
+    backup.search = search_;
+    backup.search.servers = leader_address_ + "," + search_.servers;
+    backup.quiet = true;
+    const mode_t mask = ::umask(077);  // back_up() sets this mask, but the node's files get the usual one
+    back_up(backup);
+    ::umask(mask);
+    copy_ = read_copy(target);
+    if (covers_confirmed_log()) return {};
+    return fmt::format(
+        "expected that the leader commits its log up to offset {} of epoch {}, found offset {} of epoch {}. Check the "
+        "other voters with `hayward quorum status`",
+        result_.end.value, result_.epoch.value, copy_.end.value, copy_.epoch.value);
+  }
+
+  bool covers_confirmed_log() const {
+    return std::pair(copy_.epoch, copy_.end) >= std::pair(result_.epoch, result_.end);
+  }
+
+  void install_copy() {
+    HAYWARD_ASSERT(covers_confirmed_log(), "a refilled voter has all that it has acknowledged");
+    if (!Metadata(copy_).voters.empty()) refuse_dynamic_quorum(self_);  // kraft.version was raised during the copy
+    Plan plan;
+    plan.cluster_id = result_.cluster_id;
+    plan.copies = {copy_};
+    plan.voters = config_.node.static_voters;
+    plan.directory_id = directory_id_.value_or(DirectoryId{Prng(random_seed()).uuid()});
+    plan.epoch = result_.epoch = copy_.epoch;
+    plan.end = result_.end = copy_.end;
+    install(plan, config_);
+  }
+
+  const RefillOptions& options_;
+  const config::ServerConfig& config_;
+  NodeId self_;
+  fs::path directory_;
+  std::optional<DirectoryId> directory_id_;
+  std::string own_address_, leader_address_;
+  std::vector<VoterEpoch> others_;
+  LeaderSearchOptions search_;
+  Copy copy_;
+  Refilled result_;
+};
+
+}  // namespace
+
+Refilled refill(const RefillOptions& options, const config::ServerConfig& config) {
+  return Refill(options, config).run();
+}
+
+}  // namespace hayward::tools::recovery
