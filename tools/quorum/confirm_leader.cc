@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <set>
 
+#include "engine/base/counted.h"
+
 namespace hayward::tools {
 namespace {
 
@@ -41,8 +43,8 @@ std::string objection_to_epochs(const QuorumView& view, const std::vector<VoterE
   const auto agreeing = static_cast<std::size_t>(
       std::ranges::count_if(others, [&](const VoterEpoch& other) { return other.epoch == view.epoch; }));
   if (agreeing >= view.majority()) return {};
-  return fmt::format("expected {} other voters in the leader's epoch {}, found {}. Start more voters", view.majority(),
-                     view.epoch.value, agreeing);
+  return fmt::format("expected {} in the leader's epoch {}, found {}. Start more voters",
+                     counted(view.majority(), "other voter"), view.epoch.value, agreeing);
 }
 
 }  // namespace

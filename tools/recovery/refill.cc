@@ -47,7 +47,7 @@ std::expected<Epoch, std::string> epoch_at(const std::string& address, const std
   if (!client) return std::unexpected(client.error());
   Arena arena;
   auto request = metadata_fetch(Epoch{0}, Offset{0}, Epoch{0}, arena);
-  request.cluster_id = cluster_id;
+  if (!cluster_id.empty()) request.cluster_id = cluster_id;
   const auto answer = client->call<messages::FetchResponse>(request, version);
   if (!answer) return std::unexpected(answer.error());
   ErrorCode error = answer->error_code;
@@ -196,7 +196,6 @@ class Refill {
     auto found = find_leader(search_);
     if (!found) throw Stop(exit_unavailable, found.error());
     check_cluster(found->address, find_role(search_, *found, self_).cluster_id);
-    if (result_.cluster_id.empty()) throw Stop(exit_usage, "the leader did not tell its cluster id. Add --cluster-id");
     const auto [leader, alarms] = choose_source(search_, std::move(*found));
     const QuorumView& view = leader.view;
     for (const std::string& alarm : alarms) {
@@ -240,7 +239,7 @@ class Refill {
     HAYWARD_ASSERT(covers_confirmed_log(), "a refilled voter has all that it has acknowledged");
     if (!Metadata(copy_).voters.empty()) refuse_dynamic_quorum(self_);  // kraft.version was raised during the copy
     Plan plan;
-    plan.cluster_id = result_.cluster_id;
+    plan.cluster_id = result_.cluster_id = copy_.cluster_id;
     plan.copies = {copy_};
     plan.voters = config_.node.static_voters;
     plan.directory_id = directory_id_.value_or(DirectoryId{Prng(random_seed()).uuid()});
