@@ -87,11 +87,17 @@ std::string objection_to_adding(const QuorumView& view, const core::Voter& voter
         "listed as an observer",
         voter.id.value);
   }
-  if (known->voter)
-    return fmt::format("{} is already a voter, with directory {}", voter.id.value, known->directory.to_string());
-  if (known->directory != voter.directory) {
-    return fmt::format("{} fetches with directory {}, expected {}; use the directory.id from its meta.properties",
-                       voter.id.value, known->directory.to_string(), voter.directory.to_string());
+  if (known->voter) {
+    return fmt::format("{0} is already a voter, with directory {1}{2}", voter.id.value, known->directory.to_string(),
+                       known->directory == voter.directory ? "" : "; if that disk is lost, remove this voter first");
+  }
+  const DirectoryId newest = known->directory;
+  known = view.find(voter.id, voter.directory);
+  if (known == nullptr) {
+    return fmt::format(
+        "{} fetches with directory {}, expected {}; start it on its new disk, or use the directory.id from its "
+        "meta.properties",
+        voter.id.value, newest.to_string(), voter.directory.to_string());
   }
   if (known->state == ReplicaState::silent)
     return fmt::format("{} has stopped fetching; check that it runs and can reach the leader", voter.id.value);

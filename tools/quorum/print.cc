@@ -72,7 +72,7 @@ void add_replica(Json& json, const QuorumView& view, const ReplicaView& r) {
       r.lag);
   json.key("implementation").value(r.implementation.empty() ? std::string("unknown") : r.implementation);
   json.key("fetched_ago_ms").value(r.fetched_ago_ms).key("caught_up_ago_ms").value(r.caught_up_ago_ms);
-  const Verdict verdict = may_stop(view, r.id);
+  const Verdict verdict = may_stop(view, r);
   json.key("may_stop").begin_object().key("allowed").value(verdict.allowed).key("reason").value(verdict.reason);
   json.key("advice").value(verdict.advice).key("partitions_checked").value(false).end_object().end_object();
 }
@@ -132,7 +132,7 @@ std::string status_text(const QuorumView& view, const std::vector<LeaderChange>&
       text += terminal::format(
           "{:>11}  {:<13} {:<22} {:<8} {:>7}  {:<13} {}\n", fmt::format("{}{}", r.id.value, r.voter ? "" : " (obs.)"),
           answer_text(r), or_dash(r.address), name(r.state), r.lag, ago_text(r.fetched_ago_ms),
-          r.voter || !r.address.empty() ? verdict_text(may_stop(view, r.id))
+          r.voter || !r.address.empty() ? verdict_text(may_stop(view, r))
                                         : "ask " + access.advise("quorum may-stop", std::to_string(r.id.value)));
   return text;
 }

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tools/quorum/confirm_leader.h"
 #include "tools/quorum/history.h"
 #include "tools/quorum/print.h"
 
@@ -31,6 +32,12 @@ class QuorumDescription {
     add(partition_->observers, id, 90, 100, 100);
     return *this;
   }
+  // The leader lists a node once for each directory with which it has fetched.
+  QuorumDescription& observer_on(int id, DirectoryId directory, std::int64_t fetched_ago_ms) {
+    add(partition_->observers, id, 90, fetched_ago_ms, fetched_ago_ms);
+    partition_->observers[partition_->observers.size() - 1].replica_directory_id = directory;
+    return *this;
+  }
   QuorumView view() const { return make_view(response_, patience_ms); }
 
  private:
@@ -51,6 +58,56 @@ class QuorumDescription {
 ReplicaState state(const QuorumView& view, int id) { return view.find(NodeId{id})->state; }
 bool can_stop(const QuorumView& view, int id) { return may_stop(view, NodeId{id}).allowed; }
 bool can_remove(const QuorumView& view, int id) { return may_remove(view, NodeId{id}).allowed; }
+
+const DirectoryId old_disk{*Uuid::parse("BBBBBBBBBBBBBBBBBBBBBA")}, new_disk{*Uuid::parse("ZZZZZZZZZZZZZZZZZZZZZA")};
+
+TEST(QuorumTool, OfTwoObserversWithOneIdTheOneThatHasFetchedLastCounts) {
+  for (const QuorumView& view :
+       {QuorumDescription().voter(1).observer_on(4, old_disk, 9000).observer_on(4, new_disk, 10).view(),
+        QuorumDescription().voter(1).observer_on(4, new_disk, 10).observer_on(4, old_disk, 9000).view()}) {
+    EXPECT_EQ(view.find(NodeId{4})->directory, new_disk);
+    EXPECT_EQ(view.find(NodeId{4}, old_disk)->state, ReplicaState::silent);
+    EXPECT_EQ(view.find(NodeId{1}, old_disk), nullptr);
+  }
+}
+
+TEST(QuorumTool, AnObserverWithTheIdOfAVoterIsNotThatVoter) {
+  const QuorumView view = QuorumDescription().voter(1).observer_on(1, old_disk, 0).view();
+  EXPECT_EQ(view.log_end, 100);
+  EXPECT_EQ(view.observers[0].state, ReplicaState::current);
+  EXPECT_FALSE(can_stop(view, 1));
+  EXPECT_TRUE(may_stop(view, view.observers[0]).allowed);
+}
+
+TEST(QuorumTool, ARefillNeedsAStoppedVoterOfThisQuorum) {
+  const auto objection = [](const QuorumView& view, int lost, int first, int second) {
+    return objection_to_refilling(view, NodeId{lost}, {{NodeId{first}, "", Epoch{7}}, {NodeId{second}, "", Epoch{7}}});
+  };
+  QuorumView view = QuorumDescription().voter(1).voter(2).voter(3, 90, 1000, 1000).view();
+  EXPECT_EQ(objection(view, 3, 1, 2), "");
+  EXPECT_TRUE(objection(view, 1, 2, 3).contains("found that it leads"));
+  EXPECT_TRUE(objection(view, 2, 1, 3).contains("found that it fetches"));
+  EXPECT_TRUE(objection(view, 4, 1, 2).contains("expected the voters 1,2,4"));
+  view.high_watermark = -1;
+  EXPECT_TRUE(objection(view, 3, 1, 2).contains("has not committed"));
+}
+
+TEST(QuorumTool, ARefillNeedsAMajorityInTheLeadersEpochAndNoVoterBeyondIt) {
+  const QuorumView view = QuorumDescription().voter(1).voter(2).voter(3).voter(4).voter(5, 0, -1, -1).view();
+  const auto objection = [&](Epoch third, const std::expected<Epoch, std::string>& fourth, bool assumed_down) {
+    return objection_to_refilling(view, NodeId{5},
+                                  {{NodeId{1}, "", Epoch{7}},
+                                   {NodeId{2}, "", Epoch{7}},
+                                   {NodeId{3}, "", third},
+                                   {NodeId{4}, "", fourth, assumed_down}});
+  };
+  const std::unexpected<std::string> silent("no answer");
+  EXPECT_EQ(objection(Epoch{7}, Epoch{6}, false), "");
+  EXPECT_EQ(objection(Epoch{7}, silent, true), "");
+  EXPECT_TRUE(objection(Epoch{7}, silent, false).contains("no answer from 4"));
+  EXPECT_TRUE(objection(Epoch{7}, Epoch{8}, true).contains("found 4 in epoch 8"));
+  EXPECT_TRUE(objection(Epoch{6}, silent, true).contains("expected 3 other voters"));
+}
 
 TEST(QuorumTool, AVotersStateDependsOnItsFetches) {
   const QuorumView view = QuorumDescription()

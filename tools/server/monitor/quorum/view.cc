@@ -22,8 +22,7 @@ std::optional<std::int64_t> ago(std::int64_t then_ms, std::int64_t now_ms) {
   return std::max<std::int64_t>(0, now_ms - then_ms);
 }
 
-ReplicaState state_of(const ReplicaView& r, NodeId leader, std::int64_t patience_ms) {
-  if (r.id == leader) return ReplicaState::leader;
+ReplicaState state_of(const ReplicaView& r, std::int64_t patience_ms) {
   if (!r.fetched_ago_ms || *r.fetched_ago_ms > patience_ms) return ReplicaState::silent;
   if (!r.caught_up_ago_ms || *r.caught_up_ago_ms > patience_ms) return ReplicaState::behind;
   return ReplicaState::current;
@@ -92,11 +91,14 @@ bool ReplicaView::is_stalled_leader() const {
   return state == ReplicaState::leader && caught_up_ago_ms.value_or(0) >= core::raft::stalled_write_ms;
 }
 
-const ReplicaView* QuorumView::find(NodeId id) const {
-  for (const auto* group : {&voters, &observers})
-    for (const auto& r : *group)
-      if (r.id == id) return &r;
-  return nullptr;
+const ReplicaView* QuorumView::find(NodeId id, std::optional<DirectoryId> directory) const {
+  const auto matches = [&](const ReplicaView& r) { return r.id == id && (!directory || r.directory == *directory); };
+  if (const auto voter = std::ranges::find_if(voters, matches); voter != voters.end()) return &*voter;
+  const auto age = [](const ReplicaView& r) { return r.fetched_ago_ms.value_or(INT64_MAX); };
+  const ReplicaView* last = nullptr;
+  for (const ReplicaView& r : observers)
+    if (matches(r) && (last == nullptr || age(r) < age(*last))) last = &r;
+  return last;
 }
 
 std::size_t QuorumView::up_to_date(NodeId except) const {
@@ -128,16 +130,17 @@ QuorumView make_view(const DescribeQuorumResponse& response, std::int64_t patien
     r.fetched_ago_ms = ago(replica.last_fetch_timestamp, view.now_ms);
     r.caught_up_ago_ms = ago(replica.last_caught_up_timestamp, view.now_ms);
     r.address = address_of(response, r.id);
-    if (r.id == view.leader) view.log_end = r.log_end;
     (voter ? view.voters : view.observers).push_back(std::move(r));
   };
   for (const auto& v : partition.current_voters) take(v, true);
   for (const auto& o : partition.observers) take(o, false);
+  for (auto* group : {&view.voters, &view.observers}) std::ranges::sort(*group, {}, &ReplicaView::id);
+  const ReplicaView* leader = view.find(view.leader);
+  if (leader != nullptr) view.log_end = leader->log_end;
   for (auto* group : {&view.voters, &view.observers}) {
-    std::ranges::sort(*group, {}, &ReplicaView::id);
     for (auto& r : *group) {
       r.lag = std::max<std::int64_t>(0, view.log_end - std::max<std::int64_t>(0, r.log_end));
-      r.state = state_of(r, view.leader, patience_ms);
+      r.state = &r == leader ? ReplicaState::leader : state_of(r, patience_ms);
     }
   }
   return view;
@@ -145,9 +148,7 @@ QuorumView make_view(const DescribeQuorumResponse& response, std::int64_t patien
 
 Verdict may_stop(const QuorumView& view, NodeId id) {
   const ReplicaView* node = view.find(id);
-  if (node != nullptr && !node->voter)
-    return {true, "it is an observer, which does not vote",
-            "for a broker, `hayward quorum may-stop` also checks its partitions"};
+  if (node != nullptr && !node->voter) return may_stop(view, *node);
   if (view.voters.size() == 1) {
     return {false, "it is the only voter; nothing can be changed while it is stopped", "add two more voters first"};
   }
@@ -168,6 +169,12 @@ Verdict may_stop(const QuorumView& view, NodeId id) {
   if (id == view.leader) verdict.advice = "it is the leader; stop it with SIGTERM, so that it hands over immediately";
   else if (stay == needed) verdict.advice = "no other voter can fail while it is stopped";
   return verdict;
+}
+
+Verdict may_stop(const QuorumView& view, const ReplicaView& replica) {
+  if (replica.voter) return may_stop(view, replica.id);
+  return {true, "it is an observer, which does not vote",
+          "for a broker, `hayward quorum may-stop` also checks its partitions"};
 }
 
 Verdict may_remove(const QuorumView& view, NodeId id) {

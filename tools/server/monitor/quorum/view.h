@@ -50,7 +50,9 @@ struct QuorumView {
   std::vector<ReplicaView> voters;     // by id
   std::vector<ReplicaView> observers;  // by id
 
-  const ReplicaView* find(NodeId id) const;
+  // The leader lists an observer for minutes after its last fetch, so a node with a new disk is there with both of its
+  // directories. Without `directory`, this returns the voter, or else the observer that has fetched last.
+  const ReplicaView* find(NodeId id, std::optional<DirectoryId> directory = std::nullopt) const;
   std::size_t majority() const { return voters.size() / 2 + 1; }
   // The number of voters that are up to date: their state is `leader` or `current`. Does not count the voter `except`,
   // nor voters that did not answer this tool, nor a stalled leader.
@@ -72,6 +74,8 @@ struct Verdict {
 };
 // Whether the quorum can commit while `id` is stopped. `id` must be in the view.
 Verdict may_stop(const QuorumView& view, NodeId id);
+// The same for one entry of the view, which can be an observer with the id of a voter.
+Verdict may_stop(const QuorumView& view, const ReplicaView& replica);
 // Whether the quorum can commit if `id` is removed from the voters. `id` must be a voter.
 Verdict may_remove(const QuorumView& view, NodeId id);
 
