@@ -39,6 +39,13 @@ log.dirs=/var/lib/kafka/data
 // The container uses this value if the settings do not contain the key.
 constexpr std::pair http_listener{"hayward.http.listener", "0.0.0.0:9404"};
 
+// A lost volume looks like a first start. The operator reads this when the node runs, and has usually caught up.
+constexpr const char* advice_after_formatting =
+    "If this controller has lost its disk, leave the others running, so that it catches up from their leader. In a "
+    "static quorum, it then needs nothing more; for a dynamic one, see docs/operating/recovery.md#replace-one-voter. "
+    "If "
+    "most disks are lost, and `hayward recover` has not run on any controller yet, follow that guide from its start";
+
 // The text of the mounted file, followed by the settings from environment variables. If a key occurs twice, the last
 // value counts.
 std::expected<Properties, config::Faults> read_settings() {
@@ -78,7 +85,7 @@ int run_container(FormatOptions first_start, bool accept_data_loss) {
     first_start.ignore_formatted = true;
     if (const int code = format(first_start, properties); code != exit_ok) return code;
     notes.push_back(settings->log.metadata_dir.string() + " has been formatted for a new node. " +
-                    advice_for_lost_disk);
+                    advice_after_formatting);
   }
   const auto identity = read_identity(settings->log, settings->node.node_id);
   if (has_cluster_id && identity && identity->cluster_id != cluster_id)

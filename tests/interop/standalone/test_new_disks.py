@@ -1,12 +1,14 @@
 """What the commands say and do while a controller with a new disk comes back."""
 import pytest
 
-from tests.harness.processes import CLUSTER_ID, wait_until, write_properties
+from tests.harness import commands, one_step
+from tests.harness.processes import CLUSTER_ID, HAYWARD, Process, wait_until, write_properties
 from tests.harness.quorum import Quorum
-from tests.harness.recovery_guide import lose
+from tests.harness.recovery_guide import hayward, lose
 from tests.harness.single_voter import succeed
 
 LOW, HIGH = "BBBBBBBBBBBBBBBBBBBBBA", "ZZZZZZZZZZZZZZZZZZZZZA"
+PATIENT = {"controller.quorum.fetch.timeout.ms": 600000}  # an election after a stall would be a problem in the status
 
 
 @pytest.mark.parametrize("old, new", [(LOW, HIGH), (HIGH, LOW)])
@@ -29,3 +31,50 @@ def test_a_node_is_added_although_the_leader_still_lists_its_old_directory(clust
     assert len(succeed("quorum", "replication", *where)["observers"]) == 2
     told = succeed("quorum", "add", "-c", node.config, *where, "--patience-ms", 60000)
     assert [voter["directory_id"] for voter in told["voters"] if voter["id"] == node.node_id] == [new]
+
+
+def test_no_message_warns_against_the_next_step_of_a_recovery(cluster):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, settings=PATIENT)
+    first, second, _ = quorum.nodes.values()
+    where, copy = ("--controller", quorum.bootstrap), cluster.folder / "backup"
+    succeed("backup", copy, *where, "--timeout-ms", 60000)
+    lose(*quorum.nodes.values())
+    one_step.recover(quorum, copy)
+    commands.run_until(4, "start more voters", "quorum", "status", *where, "--timeout-ms", 100)
+
+    quorum.start(first.node_id)
+    problem = commands.run_until(0, "PROBLEM:", "status", *where).stdout
+    assert "start the other voters" in problem and "empty disks only after `hayward recover` has run" in problem
+    assert "do not format" not in problem
+    assert "format it only after `hayward recover` has run" in hayward("run", "-c", second.config).stderr
+
+    one_step.run_step(quorum, 2, second.node_id, copy)
+    quorum.start(second.node_id)
+    status = commands.run_until(0, "active controller", "status", *where).stdout
+    assert "PROBLEM" not in status and "voter 3003 has not fetched" in status
+    assert "recover`" not in commands.run_until(1, "2 of 3 up to date", "quorum", "status", *where).stderr
+
+
+class Container(Process):
+    def __init__(self, cluster, node):
+        super().__init__("container", node.folder)
+        settings = {**node.settings, "hayward.http.listener": ""}
+        self.variables = [f"KAFKA_{key.upper().replace('.', '_')}={value}" for key, value in settings.items()]
+        cluster.started.append(self)
+
+    def command(self):
+        return ["env", f"CLUSTER_ID={CLUSTER_ID}", *self.variables, str(HAYWARD), "container"]
+
+
+def test_a_container_that_has_formatted_itself_and_caught_up_needs_nothing(cluster):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, settings=PATIENT)
+    leader = quorum.wait_caught_up()["leader"]
+    lost = next(node for node in quorum.nodes.values() if node.node_id != leader)
+    lose(lost)
+    assert "`hayward quorum refill -c CONFIG`" in hayward("run", "-c", lost.config).stderr
+    container = Container(cluster, lost).start()
+    container.wait_for_log("leave the others running, so that it catches up from their leader. In a static quorum, it then needs nothing")
+    commands.run_until(0, "metadata:  version", "status", "--controller", lost.bootstrap)
+    assert commands.run_until(0, "3 of 3 up to date", "quorum", "status", "--controller", quorum.bootstrap).stderr == ""
+    status = commands.run_until(0, "metadata:  version", "status", "--controller", lost.bootstrap).stdout
+    assert "PROBLEM" not in status and "WARNING" not in status

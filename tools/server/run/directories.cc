@@ -19,6 +19,12 @@ namespace {
 // Advice to format or to restore would bring back older metadata than the brokers have, and they would delete data.
 constexpr const char* repair_advice = "; keep the log, and follow docs/operating/recovery.md#repair-a-single-file";
 
+// An empty directory looks the same for a new node and for one that has lost its disk.
+constexpr const char* advice_for_lost_disk =
+    "If this controller has lost its disk, and the others have a leader, replace this voter; in a static quorum, run "
+    "`hayward quorum refill -c CONFIG`. If most disks are lost, format it only after `hayward recover` has run on "
+    "another controller; see docs/operating/recovery.md";
+
 std::string node_mismatch(const std::string& path, NodeId expected, NodeId found) {
   return path + ": expected node.id=" + std::to_string(expected.value) + " as in the configuration, found " +
          std::to_string(found.value) + "; use the configuration that belongs to this directory";

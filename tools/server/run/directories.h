@@ -16,11 +16,6 @@
 
 namespace hayward::tools {
 
-// An empty directory looks the same for a new node and for one that has lost its disk.
-inline constexpr const char* advice_for_lost_disk =
-    "If this controller has lost its disk, follow docs/operating/recovery.md instead: replace this voter if the others "
-    "have a leader, or use `hayward recover` if most disks are lost";
-
 struct Identity {
   std::string cluster_id;
   DirectoryId directory_id{};  // the id of the metadata directory
