@@ -63,7 +63,8 @@ def replace(site: Deployment, mishap: Mishap) -> None:
         site.quorum.change_voter(voter, lambda: assert_success(site.quorum_command("remove", voter)))
         join(site, voter)
     else:
-        repeat_after_stall(lambda: assert_success(recovery_guide.hayward("quorum", "refill", "-c", process.config)), site.voters.values())
+        refill = ("quorum", "refill", "-c", process.config, "--timeout-ms", PATIENCE_S * 1000)
+        repeat_after_stall(lambda: assert_success(recovery_guide.hayward(*refill)), site.voters.values())
         site.quorum.start(voter)
 
 

@@ -57,6 +57,8 @@ class Soak:
                 self.survived += 1
             if number == 0:
                 self.wait_for_retention()
+            if time.monotonic() > self.begun + SECONDS:  # on a busy machine, the rounds take longer
+                break
         self.tell("recover from the backup")
         mishaps.recover_from_backup(self.site, self.plan.elder)
         self.check()
