@@ -12,6 +12,7 @@ from tests.runner.selection import ALL, LONG, QUICK, contains
 
 STAGE = "interop"
 FOLDERS = ("tests/compatibility", "tests/conformance", "tests/interop", "tests/differential", "tests/runner")
+SOAK = "tests/soak"  # it mostly waits, so it has a job of its own, which runs beside the others
 # These tests need only the program `hayward`, the newest release of Kafka, and the packages of the quick form.
 IN_QUICK_FORM = ("tests/interop/kafka/test_first_cluster.py", "tests/compatibility", "tests/runner")
 KAFKA_SUITE = "kafka_suite"
@@ -20,7 +21,7 @@ PYTEST = (sys.executable, "-m", "pytest", "-q", "-rs", "-p", "no:cacheprovider",
 
 def collect():
     """Returns the names of all tests, and the files that cannot be imported."""
-    listed = subprocess.run([*PYTEST, "-rE", "--collect-only", *FOLDERS], cwd=ROOT, capture_output=True, text=True)
+    listed = subprocess.run([*PYTEST, "-rE", "--collect-only", *FOLDERS, SOAK], cwd=ROOT, capture_output=True, text=True)
     lines = listed.stdout.splitlines()
     tests = [line for line in lines if line.startswith("tests/") and "::" in line.split()[0]]
     if not tests:
@@ -90,7 +91,8 @@ class PythonTests:
 
     def jobs(self, folder):
         """The jobs that need the release build in `folder`."""
-        jobs = [self.kafka_suite(folder)] if self.has_kafka_suite else []
+        jobs = [self.pytest("soak", folder, "-n", 2, SOAK, cores=0)] if self.is_whole and self.form != QUICK else []
+        jobs += [self.kafka_suite(folder)] if self.has_kafka_suite else []
         # Most tests with Kafka wait most of the time, so there are more processes than cores.
         parallel = ("-n", CORES + 1, "--dist", "loadfile")
         if self.chosen:
@@ -107,7 +109,7 @@ class PythonTests:
             jobs.append(self.pytest("alone", folder, "-m", "alone", *FOLDERS))
         return jobs
 
-    def pytest(self, name, folder, *options):
+    def pytest(self, name, folder, *options, cores=CORES):
         def work(job):
             self.preparation.ended.wait()
             report = folder / f"pytest-{name}.xml"
@@ -125,7 +127,7 @@ class PythonTests:
                 job.remark = "; ".join(re.findall(r"^SKIPPED \[\d+\] \S+ (.*)$", job.output(), re.M))
             if self.form == LONG and self.is_whole and report.exists():
                 job.run([sys.executable, "tests/long_forms.py", *folder.glob("pytest-*.xml")], 60)
-        return Job(STAGE, f"pytest, {name}", work, CORES, whole=self.whole)
+        return Job(STAGE, f"pytest, {name}", work, cores, whole=self.whole)
 
     def kafka_suite(self, folder):
         """The job for Apache Kafka's own tests. It waits most of the time, so it runs beside the other tests with Kafka."""
