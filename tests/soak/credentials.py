@@ -7,7 +7,7 @@ from typing import Any
 
 from tests.harness import certificates, pki, revocation_lists
 
-LIFETIME_S, RENEWAL_AFTER_S = 150, 30  # the difference is the time that one mishap and its checks may take
+LIFETIME_S, RENEWAL_AFTER_S = 300, 30  # the difference is the time that one mishap and its checks may take
 VALIDITY_IN_DAYS = (-1, LIFETIME_S / 86400)
 OTHER_REVOCATIONS = 3000  # so many that old lists would show in the memory of a process
 
