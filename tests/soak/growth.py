@@ -7,8 +7,8 @@ import statistics
 import time
 
 FEWEST_SAMPLES = 8
-# The allocator keeps some freed memory, and connections come and go.
-ALLOWED_MIB, ALLOWED_FILES = 16, 10
+# The allocator keeps some freed memory, and the number of connections changes with the role and with each election.
+ALLOWED_MIB, ALLOWED_FILES = 16, 20
 
 
 def early_and_late(samples: list[float]) -> tuple[float, float]:
