@@ -38,7 +38,7 @@ MEANINGS = {
         "`controller.quorum.fetch.timeout.ms` has passed. A fetch timeout above its default also turns this off. A cluster-wide config "
         "overrides it at run time.",
     "hayward.set.aside.bytes":
-        "The disk space for [records that were truncated from the log](../operating/recovery.md#use-what-was-set-aside). The default is "
+        "The disk space for [records that were truncated from the log](formats.md#set-aside-files). The default is "
         "limited to a tenth of the volume. 0 deletes such records, including those that were kept earlier.",
     "hayward.set.aside.ms":
         "How long these records are kept. Only the time in which the node works in a quorum counts. -1 means no limit.",

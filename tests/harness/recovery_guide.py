@@ -17,7 +17,8 @@ def hayward(*arguments, before=(), **options):
 
 def commands_of(section, block, **words):
     """A block of commands, with the given values in place of its placeholders."""
-    text = (ROOT / "docs/operating/recovery.md").read_text().split(f"\n## {section}\n")[1].split("\n## ")[0]
+    pages = "".join((ROOT / "docs/operating" / page).read_text() for page in ("recovery.md", "backups.md"))
+    text = pages.split(f"\n## {section}\n")[1].split("\n## ")[0]
     script = re.findall(r"```sh\n(.*?)```", text, re.S)[block]
     return re.sub("|".join(map(re.escape, words)), lambda word: str(words[word[0]]), script)
 
