@@ -16,6 +16,7 @@
 #include "schemas/records/producer_ids_record.h"
 #include "schemas/records/remove_topic_record.h"
 #include "schemas/records/topic_record.h"
+#include "schemas/runtime/assert.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/config/text.h"
 
@@ -58,6 +59,7 @@ class Adoption {
       : image_(image), plan_(plan), records_(plan.end, image.features()), unclean_(unclean_by_default) {}
 
   void run(const std::vector<Listing>& listings) {
+    HAYWARD_ASSERT(!listings.empty(), "without listings, every partition would look lost");
     if (image_.in_transaction()) {
       const Offset offset = records_.add(records::AbortTransactionRecord{});
       if (const auto done = image_.replay(records_[0], offset); !done) refuse("{}", done.error().to_string());

@@ -10,15 +10,15 @@
 #include <thread>
 
 #include "engine/base/json.h"
-#include "engine/base/properties.h"
-#include "log/formats/flush_mark.h"
 #include "log/io/batch_check.h"
 #include "log/io/names.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/messages/fetch_response.h"
 #include "schemas/messages/fetch_snapshot_response.h"
+#include "schemas/runtime/assert.h"
 #include "tools/client/metadata_fetch.h"
 #include "tools/quorum/lost_metadata.h"
+#include "tools/recovery/backup_directory.h"
 #include "tools/recovery/backup_metrics.h"
 #include "tools/recovery/backup_source.h"
 #include "tools/recovery/copy.h"
@@ -71,12 +71,13 @@ class Backup {
   explicit Backup(const BackupOptions& options)
       : options_(options),
         search_(options.search),
-        directory_(options.directory),
-        folder_(directory_ / log::partition_directory_name),
-        lock_(lock_if_used(directory_)) {}
+        files_(options.directory),
+        directory_(files_.path()),
+        copy_(files_.copy()),
+        cluster_id_(files_.cluster_id().value_or(options.cluster_id)) {}
 
   void run() {
-    read_directory();
+    if (!options_.cluster_id.empty()) check_cluster(options_.cluster_id);
     if (options_.http) metrics_.emplace(*options_.http, directory_, copy_);
     progress_at_ = Clock::now();
     std::string last_problem;
@@ -97,26 +98,8 @@ class Backup {
   }
 
  private:
-  bool never_gives_up() const { return options_.follow && (prepared_ || options_.patient); }
+  bool never_gives_up() const { return options_.follow && (files_.is_prepared() || options_.patient); }
   bool overdue() const { return Clock::now() - progress_at_ >= std::chrono::milliseconds(search_.timeout_ms); }
-
-  void read_directory() {
-    const auto stored = cluster_of_backup(directory_);
-    cluster_id_ = stored.value_or(options_.cluster_id);
-    if (!options_.cluster_id.empty()) check_cluster(options_.cluster_id);
-    if (!fs::exists(directory_)) return;
-    for (const auto& entry : fs::directory_iterator(directory_)) {
-      const std::string file = entry.path().filename();
-      const bool harmless = file == log::lock_name || file == "lost+found" || file.starts_with(backup_properties_name);
-      if (!stored && !harmless)
-        refuse("{}: expected a backup or an empty directory, found {} in it", directory_.string(), file);
-    }
-    try {
-      copy_ = read_log(folder_);
-    } catch (const Stop& stop) {
-      refuse("{}. Make a new backup in another directory", stop.what());
-    }
-  }
 
   void check_cluster(const std::string& id) {
     if (cluster_id_.empty()) cluster_id_ = id;
@@ -157,7 +140,7 @@ class Backup {
       terminal::print("Cluster {}, leader {}: bring {} from offset {} to {}.\n", cluster_id_, view.leader.value,
                       directory_.string(), copy_.end.value, view.high_watermark);
     if (options_.dry_run) return report(false, view.high_watermark);
-    if (!prepared_) prepare_directory();
+    if (!files_.is_prepared()) prepare_directory();
     if (metrics_) metrics_->update(copy_.end, Offset{view.high_watermark});
     while (copy_.end.value < view.high_watermark) {
       if (stop_requested) return;
@@ -165,7 +148,7 @@ class Backup {
       show_progress("fetching the offsets of", directory_, copy_.end.value, view.high_watermark);
     }
     if (!std::exchange(checked_, true)) {
-      const Metadata replayed(read_log(folder_));  // refuses a backup on which no controller could start
+      const Metadata replayed(read_log(copy_.folder));  // refuses a backup on which no controller could start
     }
     if (options_.older_records) try_older_records(*client);
     report(true, copy_.end.value);
@@ -226,19 +209,7 @@ class Backup {
 
   void prepare_directory() {
     is_writing = true;
-    make_directories(directory_);
-    if (!lock_) lock_.emplace(directory_ / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
-    write_whole(directory_ / backup_properties_name,
-                as_bytes("version=1\ncluster.id=" + escape_property_value(cluster_id_) + "\n"));
-    // A crash can leave half a batch, or batches without a sync.
-    if (const auto files = fs::exists(folder_) ? list_segments(folder_) : std::vector<Segment>{}; !files.empty()) {
-      if (copy_.segments.empty() && files.back().base != copy_.end)
-        refuse("{} is damaged: its segments end before its snapshot. Make a new backup in another directory",
-               folder_.string());
-      fs::resize_file(files.back().path, copy_.segments.empty() ? 0 : copy_.segments.back().size);
-      sync_path(files.back().path);
-    }
-    prepared_ = true;
+    files_.prepare(cluster_id_);
     is_writing = false;
   }
 
@@ -286,8 +257,7 @@ class Backup {
       if (copy_.end > Offset{0})
         report_error(0, "the leader's log begins after the backup. The old backup is kept in " +
                             place_for_old_log(directory_).string());
-      finish_stage(directory_, backup_properties_name);
-      copy_ = read_log(folder_);
+      files_.use_stage();
     } else if (!append_committed(fetched)) {
       std::this_thread::sleep_for(std::chrono::milliseconds(5));  // Java's leaders send uncommitted batches at once
       return false;
@@ -300,41 +270,23 @@ class Backup {
 
   bool append_committed(const Fetched& fetched) {
     const Bytes bytes = fetched.records.value_or(Bytes{});
-    log::FlushMark mark;
-    mark.end = copy_.end;
-    mark.epoch = copy_.epoch;
+    std::optional<BatchHeader> last;
     std::size_t size = 0;
     while (true) {
+      const Offset next = last ? log::end_of(*last) : copy_.end;
+      const Epoch epoch = last ? last->epoch : copy_.epoch;
       const auto header = check_batch(bytes.subspan(size));
       if (!header && header.error() == BatchError::truncated) break;
-      if (!header || header->base_offset != mark.end || header->epoch < mark.epoch || header->epoch > leader_epoch_)
+      if (!header || header->base_offset != next || header->epoch < epoch || header->epoch > leader_epoch_)
         unavailable(
-            fmt::format("expected an intact batch at offset {} from the leader, found other bytes", mark.end.value));
+            fmt::format("expected an intact batch at offset {} from the leader, found other bytes", next.value));
       if (header->last_offset() >= fetched.high_watermark) break;
       size += header->size();
-      mark.end = log::end_of(*header);
-      mark.epoch = header->epoch;
-      mark.batch_crc = header->crc;
+      last = *header;
     }
-    if (size == 0) return false;
-    make_directories(folder_);
-    if (copy_.segments.empty() || copy_.segments.back().size >= options_.segment_bytes)
-      copy_.segments.push_back({folder_ / log::segment_file_name(copy_.end, log::log_suffix), copy_.end, 0});
-    Segment& segment = copy_.segments.back();
-    File file(segment.path, O_WRONLY | O_CREAT | O_APPEND);
-    file.write(bytes.first(size));
-    file.sync();
-    if (segment.size == 0) sync_path(folder_);
-    segment.size += static_cast<std::int64_t>(size);
-    // The mark shows later whether the backup has lost its end, for example on its way to another machine.
-    mark.segment_base = segment.base;
-    mark.position = segment.size;
-    Buffer slots(log::flush_mark_file_bytes);
-    std::ranges::copy(log::encode_flush_mark(mark), slots.begin());
-    write_whole(folder_ / log::flush_mark_name, slots);
-    copy_.end = mark.end;
-    copy_.epoch = mark.epoch;
-    copy_.last_crc = mark.batch_crc;
+    if (!last) return false;
+    files_.append(bytes.first(size), *last, options_.segment_bytes);
+    HAYWARD_ASSERT(copy_.end <= fetched.high_watermark, "a backup has only committed records");
     return true;
   }
 
@@ -367,16 +319,8 @@ class Backup {
   void trim(Client& client) {
     const auto id = offered_snapshot(fetch(client, Offset{0}, Epoch{0}));
     if (!id || id->end <= copy_.snapshot_end() || id->end > copy_.end) return;
-    download(client, *id, folder_);
-    copy_.snapshot = id;
-    while (copy_.segments.size() > 1 && copy_.segments[1].base <= id->end) {
-      fs::remove(copy_.segments.front().path);
-      sync_path(folder_);  // or a power failure could leave a gap
-      copy_.segments.erase(copy_.segments.begin());
-    }
-    for (const auto& entry : fs::directory_iterator(folder_))
-      if (const auto other = log::parse_snapshot_file_name(entry.path().filename().string()); other && other < id)
-        fs::remove(entry.path());
+    download(client, *id, copy_.folder);
+    files_.drop_before(*id);
   }
 
   // The copy is complete without the older records, so a failure only makes its history shorter.
@@ -403,11 +347,11 @@ class Backup {
     Bytes bytes = batches_at(Offset{start.value + 1}, leader_epoch_);
     if (start > Offset{0}) {
       const core::SnapshotId oldest{start, check_batch(bytes)->epoch};
-      download(client, oldest, folder_);
+      download(client, oldest, copy_.folder);
       bytes = batches_at(start, oldest.epoch);
     }
     const Offset base = check_batch(bytes)->base_offset;
-    const fs::path path = folder_ / "older.part";
+    const fs::path path = copy_.folder / "older.part";
     File file(path, O_WRONLY | O_CREAT | O_TRUNC);
     std::int64_t size = 0;
     for (Offset next = base;; bytes = batches_at(next, leader_epoch_)) {
@@ -424,21 +368,20 @@ class Backup {
       if (next >= until) break;
       show_progress("fetching the older offsets of", directory_, next.value, until.value);
     }
-    fs::rename(path, folder_ / log::segment_file_name(base, log::log_suffix));
+    fs::rename(path, copy_.folder / log::segment_file_name(base, log::log_suffix));
   }
 
   const BackupOptions& options_;
   LeaderSearchOptions search_;
-  fs::path directory_, folder_;
-  std::optional<File> lock_;
+  BackupDirectory files_;
+  const fs::path& directory_;
+  const Copy& copy_;
   std::string cluster_id_, last_alarm_;
-  Copy copy_;
   std::optional<BackupMetrics> metrics_;
   Epoch leader_epoch_{0};
   Clock::time_point progress_at_;
-  bool prepared_ = false;  // a leader was accepted, and the directory is ready for its batches
-  bool checked_ = false;   // the backup was read back once
-  bool current_ = false;   // it has caught up with the present leader
+  bool checked_ = false;  // the backup was read back once
+  bool current_ = false;  // it has caught up with the present leader
 };
 
 }  // namespace

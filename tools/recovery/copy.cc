@@ -124,6 +124,14 @@ std::optional<Offset> find_break(const fs::path& folder) {
   return is_damage ? std::nullopt : found;
 }
 
+// Reads the segments only up to `end`.
+void read_files_until(Copy& copy, Offset end, const std::optional<log::FlushMark>& mark) {
+  std::erase_if(copy.segments, [&](const Segment& segment) { return segment.base >= end; });
+  if (!copy.segments.empty()) copy.segments.back().until = end;
+  read_files(copy, mark);
+  copy.torn = false;
+}
+
 Copy read_log_up_to_break(const fs::path& folder) {
   try {
     return read_log(folder);
@@ -137,11 +145,8 @@ Copy read_log_up_to_break(const fs::path& folder) {
       if (id && id->end <= *end) copy.snapshot = std::max(copy.snapshot, id);
     }
     copy.segments = list_segments(folder);
-    std::erase_if(copy.segments, [&](const Segment& segment) { return segment.base >= *end; });
-    if (copy.segments.empty()) throw;
-    copy.segments.back().until = *end;
-    read_files(copy, std::nullopt);
-    copy.torn = false;
+    if (copy.segments.empty() || copy.segments.front().base >= *end) throw;
+    read_files_until(copy, *end, std::nullopt);
     copy.has_break = true;
     return copy;
   }
@@ -217,9 +222,18 @@ Copy read_log(const fs::path& folder) {
   for (const auto& entry : fs::directory_iterator(folder))
     copy.snapshot = std::max(copy.snapshot, log::parse_snapshot_file_name(entry.path().filename().string()));
   copy.segments = list_segments(folder);
-  read_files(copy, mark);
+  const bool is_marked_backup = mark && fs::exists(folder.parent_path() / backup_properties_name);
+  const Copy unread = copy;
+  try {
+    read_files(copy, mark);
+  } catch (const Stop&) {
+    // A power cut can keep later sectors of the last write, and lose earlier ones. See backup_directory.h.
+    if (!is_marked_backup) throw;
+    copy = unread;
+    read_files_until(copy, mark->end, mark);
+  }
   // A mark of an earlier epoch says nothing: Java's controller may have used the directory since.
-  if (mark && mark->epoch >= copy.epoch) {
+  if (mark && (mark->epoch >= copy.epoch || is_marked_backup)) {
     if (mark->end > copy.end)
       refuse("{} is damaged: expected records up to offset {}, which were flushed, found the end at {}",
              folder.string(), mark->end.value, copy.end.value);

@@ -22,6 +22,16 @@ bool progress_is_hidden = false;
   throw Stop(exit_failed, fmt::format("{}: cannot {}: {}", path.string(), action, reason));
 }
 
+// A command that was killed may have created this directory without a sync, and then it is still empty. But it can also
+// be a mount point, whose parent we cannot open or sync. So an error does not count.
+void sync_parent_if_empty(const fs::path& directory) {
+  if (std::error_code error; !fs::is_empty(directory, error)) return;
+  const int parent = ::open((directory / "..").c_str(), O_RDONLY | O_CLOEXEC);
+  if (parent < 0) return;
+  ::fsync(parent);
+  ::close(parent);
+}
+
 }  // namespace
 
 File::File(fs::path path, int flags) : path_(std::move(path)), fd_(::open(path_.c_str(), flags | O_CLOEXEC, 0640)) {
@@ -72,7 +82,7 @@ std::optional<File> lock_if_used(const fs::path& directory) {
 void sync_path(const fs::path& path) { File(path, O_RDONLY).sync(); }
 
 void make_directories(const fs::path& path) {
-  if (fs::exists(path)) return;
+  if (fs::exists(path)) return sync_parent_if_empty(path);
   const fs::path parent = fs::absolute(path).parent_path();
   make_directories(parent);
   fs::create_directory(path);

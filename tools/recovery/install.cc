@@ -9,6 +9,7 @@
 #include "engine/base/prng.h"
 #include "log/formats/quorum_state.h"
 #include "log/io/names.h"
+#include "schemas/runtime/assert.h"
 #include "tools/inspect/file_bytes.h"
 #include "tools/quorum/find_leader.h"
 #include "tools/recovery/stop.h"
@@ -77,6 +78,8 @@ void check_controllers_stopped(const Plan& plan, const std::vector<std::string>&
 }
 
 void install(const Plan& plan, const config::ServerConfig& config) {
+  HAYWARD_ASSERT(!plan.copies.empty() && plan.end >= plan.newest().end, "the new log has all of the newest copy");
+  HAYWARD_ASSERT(plan.epoch >= plan.newest().epoch, "the node knows each epoch of its log");
   const fs::path folder = begin_stage(config.log.metadata_dir);
   write_log(plan, folder);
   const Copy written = read_log(folder);
@@ -96,7 +99,10 @@ void install(const Plan& plan, const config::ServerConfig& config) {
   // The node gets the identity of a voter only after it has the log.
   for (const fs::path& directory : config.log.log_dirs) {
     const bool has_log = directory == config.log.metadata_dir;
-    if (!has_log && read_meta(directory)) continue;
+    if (!has_log && read_meta(directory)) {
+      sync_path(directory);  // a command that was killed may have written the file
+      continue;
+    }
     const log::MetaProperties meta{1, plan.cluster_id, config.node.node_id,
                                    has_log ? plan.directory_id : DirectoryId{Prng(random_seed()).uuid()}};
     make_directories(directory);

@@ -11,6 +11,7 @@
 #include "engine/core/raft/voters/voters_record.h"
 #include "log/io/names.h"
 #include "schemas/batch/control.h"
+#include "schemas/runtime/assert.h"
 #include "tools/quorum/history.h"
 #include "tools/recovery/adopt.h"
 #include "tools/recovery/stop.h"
@@ -93,6 +94,9 @@ class Planner {
     if (options_.standalone || !listings.empty()) begin_epoch();
     if (!listings.empty()) adopt_replicas(listings, metadata.image, options_.unclean_by_default, plan_);
     if (fs::exists(own_folder_)) plan_.old_log = place_for_old_log(log_.metadata_dir).string();
+    HAYWARD_ASSERT(std::ranges::count(plan_.voters, node_.node_id, &core::Voter::id) > 0, "this node can lead");
+    for (const Copy& copy : plan_.copies) HAYWARD_ASSERT(plan_.epoch > copy.epoch, "no epoch is used twice");
+    HAYWARD_ASSERT(plan_.batches.empty() == (plan_.end == plan_.newest().end), "only the batches move the end");
     return std::move(plan_);
   }
 
