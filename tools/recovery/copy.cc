@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <set>
 
 #include "engine/base/properties.h"
 #include "engine/core/raft/state/control_records.h"
@@ -170,6 +171,15 @@ std::vector<Landmark> landmarks_of(const Copy& copy) {
   return marks;
 }
 
+// An epoch has one leader, so two logs of one quorum cannot both have records of it after they have parted.
+bool share_an_epoch_after(Offset offset, const std::vector<Landmark>& first, const std::vector<Landmark>& second) {
+  std::set<Epoch> epochs;
+  for (const Landmark& mark : first)
+    if (mark.end > offset) epochs.insert(mark.epoch);
+  return std::ranges::any_of(second,
+                             [&](const Landmark& mark) { return mark.end > offset && epochs.contains(mark.epoch); });
+}
+
 }  // namespace
 
 fs::path Copy::path_of(core::SnapshotId id) const {
@@ -273,28 +283,39 @@ Epoch heard_epoch(const fs::path& folder) {
 
 Offset flushed_end(const fs::path& folder) { return flush_mark_of(folder).value_or(log::FlushMark{}).end; }
 
-std::vector<const Copy*> check_one_history(const Copy& newest, const std::vector<Copy>& copies) {
+void refuse_histories(const Copy& newest, const Copy& other, Offset at, std::string_view advice) {
+  refuse(
+      "expected one history, found different histories at offset {}: {} ends at offset {} in epoch {}, and {} at "
+      "offset {} in epoch {}. {}Keep the one that the brokers have, and leave the other out (--ignore-own-log, if it "
+      "is this node's)",
+      at.value, newest.folder.string(), newest.end.value, newest.epoch.value, other.folder.string(), other.end.value,
+      other.epoch.value, advice);
+}
+
+Comparison compare_histories(const Copy& newest, const std::vector<Copy>& copies) {
   const std::vector<Landmark> known = landmarks_of(newest);
   if (known.empty()) refuse("{}: expected a metadata log, found no records", newest.folder.string());
-  std::vector<const Copy*> too_old;
+  Comparison result;
   for (const Copy& copy : copies) {
     if (&copy == &newest) continue;
-    if (copy.end < known.front().end) too_old.push_back(&copy);
-    for (const Landmark& mark : landmarks_of(copy)) {
+    if (copy.end < known.front().end) result.too_old.push_back(&copy);
+    const std::vector<Landmark> marks = landmarks_of(copy);
+    std::optional<Offset> common_end;
+    for (const Landmark& mark : marks) {
       if (mark.end < known.front().end && mark.epoch <= known.front().epoch) continue;
       const auto same = std::ranges::lower_bound(known, mark.end, {}, &Landmark::end);
       if (same != known.end() && same->end == mark.end && same->epoch == mark.epoch &&
-          (!same->crc || !mark.crc || same->crc == mark.crc))
+          (!same->crc || !mark.crc || same->crc == mark.crc)) {
+        common_end = mark.end;
         continue;
-      refuse(
-          "expected one history, found different histories at offset {}: {} ends at offset {} in epoch {}, and {} at "
-          "offset {} in epoch {}. Keep the one that the brokers have, and leave the other out (--ignore-own-log, if it "
-          "is this node's)",
-          mark.end.value - 1, newest.folder.string(), newest.end.value, newest.epoch.value, copy.folder.string(),
-          copy.end.value, copy.epoch.value);
+      }
+      if (!common_end || share_an_epoch_after(*common_end, known, marks))
+        refuse_histories(newest, copy, Offset{mark.end.value - 1}, "");
+      result.forks.push_back({&copy, *common_end});
+      break;
     }
   }
-  return too_old;
+  return result;
 }
 
 void Metadata::add(const fs::path& folder, Offset start, core::ReplaySource source, const BatchHeader& header,

@@ -63,8 +63,20 @@ Copy read_copy(const fs::path& path, AtBreak at_break = AtBreak::refuse);
 Epoch heard_epoch(const fs::path& folder);
 Offset flushed_end(const fs::path& folder);
 
-// Refuses unless `newest` continues each of `copies`. Returns those that end too early to be compared.
-std::vector<const Copy*> check_one_history(const Copy& newest, const std::vector<Copy>& copies);
+// A copy that has the records of the newest one up to `at`, and then others, of epochs that the newest one lacks there.
+// This is what an election leaves if those records were not committed. But controllers on old disks leave the same.
+struct Fork {
+  const Copy* copy;
+  Offset at;
+};
+struct Comparison {
+  std::vector<const Copy*> too_old;  // they end too early to be compared
+  std::vector<Fork> forks;
+};
+// Refuses if one of `copies` differs from `newest` in a way that no election explains.
+Comparison compare_histories(const Copy& newest, const std::vector<Copy>& copies);
+// `advice` is added to the message.
+[[noreturn]] void refuse_histories(const Copy& newest, const Copy& other, Offset at, std::string_view advice);
 
 // The result of all records of a copy.
 struct Metadata {

@@ -86,6 +86,7 @@ class Planner {
     for (const auto& entry : metadata.image.cluster().brokers())
       if (listings.empty()) brokers.push_back(&entry.second);
     plan_.brokers = ask(plan_, brokers);
+    check_forks(metadata.image, comparison_, plan_);
     check_witnesses(metadata.image, listings, options_.without_brokers, plan_);
     warn_of_other_voters();
     if (options_.standalone) become_only_voter();
@@ -182,7 +183,8 @@ class Planner {
                      return std::pair(copy.epoch, copy.end);
                    }));
     plan_.end = plan_.newest().end;
-    const auto too_old = check_one_history(plan_.newest(), plan_.copies);
+    comparison_ = compare_histories(plan_.newest(), plan_.copies);
+    const auto& too_old = comparison_.too_old;
     if (plan_.newest().cluster_id.empty() && too_old.size() + 1 == plan_.copies.size())
       refuse(
           "{} has no meta.properties, and no offset in common with another copy. Restore that file, or add "
@@ -286,6 +288,7 @@ class Planner {
   std::string own_cluster_;
   std::string cluster_source_ = "--cluster-id";
   Plan plan_;
+  Comparison comparison_;  // points into plan_.copies
 };
 
 }  // namespace

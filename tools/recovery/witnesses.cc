@@ -101,7 +101,39 @@ void check_silent_brokers(const core::Image& image, const std::vector<Listing>& 
                     kind, fmt::join(left_out, ",")));
 }
 
+bool is_backup(const Copy& copy) { return copy.node == no_node; }
+
+// Backups and snapshots have only committed records, and a broker applies no others.
+bool was_committed(const Fork& fork, const Plan& plan) {
+  const BrokerAnswer* answer = answer_of(plan, fork.copy->node);
+  return is_backup(*fork.copy) || fork.copy->snapshot_end() > fork.at || (answer != nullptr && answer->end > fork.at);
+}
+
 }  // namespace
+
+void check_forks(const core::Image& image, const Comparison& comparison, Plan& plan) {
+  const auto is_witness = [&](const Copy& copy) {
+    const bool is_broker = image.cluster().broker(copy.node) != nullptr &&
+                           std::ranges::count(plan.voters, copy.node, &core::Voter::id) == 0;
+    return (is_backup(copy) || is_broker) && std::ranges::count(comparison.too_old, &copy) == 0 &&
+           std::ranges::count(comparison.forks, &copy, &Fork::copy) == 0;
+  };
+  for (const Fork& fork : comparison.forks) {
+    const Copy& copy = *fork.copy;
+    if (was_committed(fork, plan)) refuse_histories(plan.newest(), copy, fork.at, "");
+    const auto has_followed = [&](const Copy& other) { return is_witness(other) && other.epoch > copy.epoch; };
+    const auto witness = std::ranges::find_if(plan.copies, has_followed);
+    if (witness == plan.copies.end())
+      refuse_histories(plan.newest(), copy, fork.at,
+                       "Either an election has replaced uncommitted records, or controllers have run on old disks. A "
+                       "current backup or the copy of a running broker can show the first, so add one. ");
+    plan.warnings.push_back(fmt::format(
+        "{} ends with {} that a later leader has replaced, as {} shows. This is normal after an election, and loses "
+        "nothing. But if controllers have run on old or empty disks, do not continue.",
+        copy.folder.string(), counted(static_cast<std::size_t>(copy.end.value - fork.at.value), "record"),
+        witness->folder.string()));
+  }
+}
 
 void check_witnesses(const core::Image& image, const std::vector<Listing>& listings,
                      const std::vector<std::string>& waived, Plan& plan) {
