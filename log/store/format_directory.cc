@@ -27,7 +27,6 @@ Result<void> check_request(const FormatRequest& request) {
     return std::unexpected(
         LogError{LogError::Kind::invalid_argument, "format", std::move(expected), std::move(found), ""});
   };
-  if (request.cluster_id.empty()) return invalid("a cluster id", "no cluster id");
   if (request.node_id < NodeId{0}) return invalid("a node id of 0 or more", std::to_string(request.node_id.value));
   if (std::find(request.directories.begin(), request.directories.end(), request.metadata_directory) ==
       request.directories.end())

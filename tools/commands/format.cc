@@ -94,6 +94,11 @@ int format(const FormatOptions& options, const std::expected<Properties, config:
   const auto plan = plan_format(options.arguments, *settings, new_directory_id);
   if (!plan) return report_error(exit_usage, plan.error());
   if (!accept_addresses(options.arguments, *settings)) return exit_usage;
+  // This is usually an unset variable. But Kafka runs such clusters, and they need new nodes, too.
+  if (plan->cluster_id.empty())
+    report_error(exit_ok,
+                 "warning: the cluster id is empty. Unless the other nodes have an empty id, too, delete what this "
+                 "command writes, and format again with the right id; `hayward random-uuid` makes a new one");
   auto opened = ring::open_port({}, ring::Backend::epoll);
   if (!opened) return report_error(exit_unavailable, opened.error().what);
   const auto work = log::format_directories(*opened->port, make_request(options, *settings, *plan), options.dry_run);

@@ -150,7 +150,7 @@ void add_backup(CLI::App& app, Command& chosen) {
   command->add_option("directory", options->directory, "a new or empty directory, or a backup to bring up to date")
       ->required();
   add_access_flags(*command, *access);
-  command->add_option("-t,--cluster-id", options->cluster_id, "refuse any other cluster");
+  const auto* cluster_id = command->add_option("-t,--cluster-id", options->cluster_id, "refuse any other cluster");
   command->add_flag("--follow", options->follow, "stay current until SIGTERM, also across changes of the leader");
   auto listener = std::make_shared<std::string>();
   command->add_option("--http-listener", *listener, "host:port at which to serve /metrics; empty: nowhere")
@@ -172,7 +172,8 @@ void add_backup(CLI::App& app, Command& chosen) {
       "copy a log although the controllers show lost metadata or two histories");
   command->add_flag("--dry-run", options->dry_run, "show the plan, but change nothing");
   command->add_flag("--json", options->json, "print a JSON object instead of text; with --follow, one for each leader");
-  command->callback([&chosen, options, access, listener, timeout] {
+  command->callback([&chosen, options, access, listener, timeout, cluster_id] {
+    options->has_cluster_id = cluster_id->count() > 0;
     options->patient = timeout->count() == 0 && !options->dry_run;
     chosen = [options, access, listener] {
       return run_until_stop(options->json, [&] {

@@ -61,14 +61,15 @@ std::optional<Cluster> leader_from_status(Client& client) {
 }
 
 // Adds the cluster id and the addresses of the controllers. A controller can have several listeners; DescribeCluster
-// returns the address of the listener that this tool can use.
-void add_cluster(Client& client, QuorumView& view) {
+// returns the address of the listener that this tool can use. Returns whether the controller has told them.
+bool add_cluster(Client& client, QuorumView& view) {
   const auto cluster = describe_cluster(client);
-  if (!cluster) return;
+  if (!cluster) return false;
   view.cluster_id = cluster->id;
   for (auto* group : {&view.voters, &view.observers})
     for (auto& r : *group)
       if (const auto at = cluster->addresses.find(r.id); at != cluster->addresses.end()) r.address = at->second;
+  return true;
 }
 
 class Search {
@@ -106,8 +107,8 @@ class Search {
     std::string fault;
     auto view = describe_quorum(*client, options_.patience_ms, fault);
     if (view) {
-      add_cluster(*client, *view);
-      return Leader{std::move(*client), address, std::move(*view)};
+      const bool told = add_cluster(*client, *view);
+      return Leader{std::move(*client), address, std::move(*view), told};
     }
     if (view.error() == ErrorCode::network_exception) {
       problems_[address] = fault;

@@ -22,6 +22,7 @@ struct Leader {
   Client client;
   std::string address;
   QuorumView view;
+  bool told_cluster_id = false;  // the id in `view` is empty if it did not, but a real id can be empty, too
 };
 
 // Only the leader describes the quorum; the others answer with an error code. If there is no response, the error is

@@ -19,7 +19,7 @@ struct NodeRole {
 
 inline NodeRole find_role(const LeaderSearchOptions& options, const Leader& leader, NodeId id) {
   NodeRole role{std::nullopt, leader.view.cluster_id};
-  if (!role.cluster_id.empty()) {  // DescribeCluster has answered
+  if (leader.told_cluster_id) {  // DescribeCluster has answered
     if (const ReplicaView* node = leader.view.find(id)) role.is_broker = node->address.empty();
     return role;
   }

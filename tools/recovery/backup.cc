@@ -74,7 +74,7 @@ class Backup {
         files_(options.directory),
         directory_(files_.path()),
         copy_(files_.copy()),
-        cluster_id_(files_.cluster_id().value_or(options.cluster_id)) {}
+        cluster_id_(files_.cluster_id()) {}
 
   void run() {
     if (!options_.cluster_id.empty()) check_cluster(options_.cluster_id);
@@ -102,16 +102,19 @@ class Backup {
   bool overdue() const { return Clock::now() - progress_at_ >= std::chrono::milliseconds(search_.timeout_ms); }
 
   void check_cluster(const std::string& id) {
-    if (cluster_id_.empty()) cluster_id_ = id;
-    if (id != cluster_id_) refuse("{}: expected the cluster id {}, found {}", directory_.string(), cluster_id_, id);
+    if (!cluster_id_) cluster_id_ = id;
+    if (id != cluster_id_)
+      refuse("{}: expected the cluster id {}, found {}", directory_.string(), shown_cluster_id(*cluster_id_),
+             shown_cluster_id(id));
   }
 
   Leader find_source() {
     auto leader = find_leader(search_);
     if (!leader) unavailable(leader.error());
     const QuorumView& view = leader->view;
-    if (!view.cluster_id.empty()) check_cluster(view.cluster_id);
-    if (cluster_id_.empty()) unavailable("the leader did not tell its cluster id. Add --cluster-id");
+    if (leader->told_cluster_id) check_cluster(view.cluster_id);
+    if (!cluster_id_ && options_.has_cluster_id) cluster_id_ = options_.cluster_id;
+    if (!cluster_id_) unavailable("the leader did not tell its cluster id. Add --cluster-id");
     if (view.high_watermark <= 0) unavailable("the leader has not committed anything yet");
     search_.servers = options_.search.servers;
     for (const auto& voter : view.voters)
@@ -137,8 +140,8 @@ class Backup {
     check_history(*client);
     warn_of_lost_metadata(leader);
     if (!options_.json && !options_.quiet)
-      terminal::print("Cluster {}, leader {}: bring {} from offset {} to {}.\n", cluster_id_, view.leader.value,
-                      directory_.string(), copy_.end.value, view.high_watermark);
+      terminal::print("Cluster {}, leader {}: bring {} from offset {} to {}.\n", shown_cluster_id(*cluster_id_),
+                      view.leader.value, directory_.string(), copy_.end.value, view.high_watermark);
     if (options_.dry_run) return report(false, view.high_watermark);
     if (!files_.is_prepared()) prepare_directory();
     if (metrics_) metrics_->update(copy_.end, Offset{view.high_watermark});
@@ -172,7 +175,7 @@ class Backup {
         .key("done")
         .value(done)
         .key("cluster_id")
-        .value(cluster_id_)
+        .value(*cluster_id_)
         .key("end_offset")
         .value(end)
         .end_object();
@@ -209,14 +212,14 @@ class Backup {
 
   void prepare_directory() {
     is_writing = true;
-    files_.prepare(cluster_id_);
+    files_.prepare(*cluster_id_);
     is_writing = false;
   }
 
   Fetched fetch(Client& client, Offset offset, Epoch last_epoch) {
     Arena arena;
     auto request = metadata_fetch(leader_epoch_, offset, last_epoch, arena);
-    request.cluster_id = cluster_id_;
+    request.cluster_id = *cluster_id_;
     request.max_wait_ms = fetch_wait_ms;
     const auto answer = client.call<messages::FetchResponse>(request, fetch_version);
     if (!answer) unavailable(answer.error());
@@ -295,7 +298,7 @@ class Backup {
     File file(path, O_WRONLY | O_CREAT | O_TRUNC);
     Arena arena;
     auto request = snapshot_fetch(leader_epoch_, id.end, id.epoch, 0, arena);
-    request.cluster_id = cluster_id_;
+    request.cluster_id = *cluster_id_;
     auto& wanted = request.topics[0].partitions[0];
     for (std::int64_t size = 1; wanted.position < size;) {
       const auto answer = client.call<messages::FetchSnapshotResponse>(request, fetch_snapshot_version);
@@ -376,7 +379,8 @@ class Backup {
   BackupDirectory files_;
   const fs::path& directory_;
   const Copy& copy_;
-  std::string cluster_id_, last_alarm_;
+  std::optional<std::string> cluster_id_;  // it is known once a leader was found
+  std::string last_alarm_;
   std::optional<BackupMetrics> metrics_;
   Epoch leader_epoch_{0};
   Clock::time_point progress_at_;

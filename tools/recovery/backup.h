@@ -25,6 +25,7 @@ struct BackupOptions {
   bool heed_alarms = false;    // ask all controllers, and copy nothing if they show lost metadata or two histories
   bool patient = false;        // with `follow`: the timeout does not end the wait for the first leader either
   std::optional<HttpSettings> http{};  // where to serve metrics
+  bool has_cluster_id = false;  // even an empty `cluster_id` counts, if neither the backup nor the leader has one
 };
 
 // With `follow`, SIGTERM or SIGINT makes it return, or ends the process with exit_ok if nothing is being written.

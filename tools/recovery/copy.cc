@@ -192,7 +192,9 @@ std::optional<std::string> cluster_of_backup(const fs::path& directory) {
   const auto text = read_whole(path);
   if (!text) return std::nullopt;
   auto properties = parse_properties(*text).value_or(Properties{});
-  if (properties["version"] != "1" || properties["cluster.id"].empty())
+  // Only the end of its line shows that an empty id was not cut off.
+  const bool has_id = properties.contains("cluster.id") && (!properties["cluster.id"].empty() || text->ends_with('\n'));
+  if (properties["version"] != "1" || !has_id)
     refuse("{}: expected version=1 and a cluster.id, found other content", path.string());
   return properties["cluster.id"];
 }

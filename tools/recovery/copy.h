@@ -17,6 +17,8 @@
 namespace hayward::tools::recovery {
 
 std::optional<std::string> cluster_of_backup(const fs::path& directory);
+// For messages. Kafka also runs with an empty cluster id, which a reader would not see.
+inline std::string shown_cluster_id(const std::string& id) { return id.empty() ? "\"\"" : id; }
 
 struct Segment {
   fs::path path;
@@ -27,7 +29,7 @@ struct Segment {
 
 struct Copy {
   fs::path folder;         // the partition folder
-  std::string cluster_id;  // empty: unknown
+  std::string cluster_id;  // only read_copy() sets it
   NodeId node = no_node;
   std::optional<core::SnapshotId> snapshot;  // the newest
   std::vector<Segment> segments;

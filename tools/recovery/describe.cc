@@ -19,7 +19,7 @@ std::string utc_text(std::int64_t time_ms) {
 }
 
 void print_plan(const Plan& plan, const config::ServerConfig& config) {
-  terminal::print("Copies of cluster {}:\n", plan.cluster_id);
+  terminal::print("Copies of cluster {}:\n", shown_cluster_id(plan.cluster_id));
   for (const Copy& copy : plan.copies)
     terminal::print("  {} {}: epoch {}, end offset {}, last record at {}, {}\n", &copy == &plan.newest() ? "*" : " ",
                     copy.node == no_node ? "backup" : "node " + std::to_string(copy.node.value), copy.epoch.value,

@@ -66,7 +66,7 @@ class Planner {
         own_folder_(log_.metadata_dir / log::partition_directory_name) {}
 
   Plan run(const AskBrokers& ask) {
-    plan_.cluster_id = options_.cluster_id;
+    if (!options_.cluster_id.empty()) check_cluster("--cluster-id", options_.cluster_id);
     check_own_directories();
     read_copies();
     choose_newest();
@@ -103,12 +103,13 @@ class Planner {
 
  private:
   void check_cluster(const std::string& path, const std::string& id) {
-    if (plan_.cluster_id.empty()) {
+    if (!cluster_source_) {
       plan_.cluster_id = id;
       cluster_source_ = path;
     }
     if (id != plan_.cluster_id)
-      refuse("{}: expected the cluster id {} as in {}, found {}", path, plan_.cluster_id, cluster_source_, id);
+      refuse("{}: expected the cluster id {} as in {}, found {}", path, shown_cluster_id(plan_.cluster_id),
+             *cluster_source_, shown_cluster_id(id));
   }
 
   void check_own_directories() {
@@ -132,7 +133,7 @@ class Planner {
                meta->node_id.value_or(no_node).value);
       if (meta->cluster_id) check_cluster(directory, *meta->cluster_id);
       if (directory != log_.metadata_dir) continue;
-      own_cluster_ = meta->cluster_id.value_or("");
+      own_cluster_ = meta->cluster_id;
       plan_.directory_id = meta->directory_id.value_or(plan_.directory_id);
     }
   }
@@ -141,7 +142,7 @@ class Planner {
     try {
       Copy own = options_.ignore_own_log ? Copy{} : read_log(own_folder_);
       own.node = node_.node_id;
-      own.cluster_id = own_cluster_;
+      own.cluster_id = own_cluster_.value_or("");
       if (own.end > Offset{0}) plan_.copies.push_back(std::move(own));
     } catch (const Stop& stop) {
       refuse("{}. Add --ignore-own-log to set this log aside, and to use only the other copies", stop.what());
@@ -154,7 +155,7 @@ class Planner {
       }
       check_cluster(path, plan_.copies.back().cluster_id);
     }
-    if (plan_.copies.empty() || plan_.cluster_id.empty())
+    if (plan_.copies.empty() || !cluster_source_)
       refuse("expected a copy of the metadata log with its cluster id, found none. Name the copies with --from");
     for (const Copy& copy : plan_.copies) {
       if (copy.has_break) accept_break(copy);
@@ -185,7 +186,7 @@ class Planner {
     plan_.end = plan_.newest().end;
     comparison_ = compare_histories(plan_.newest(), plan_.copies);
     const auto& too_old = comparison_.too_old;
-    if (plan_.newest().cluster_id.empty() && too_old.size() + 1 == plan_.copies.size())
+    if (plan_.newest().folder == own_folder_ && !own_cluster_ && too_old.size() + 1 == plan_.copies.size())
       refuse(
           "{} has no meta.properties, and no offset in common with another copy. Restore that file, or add "
           "--ignore-own-log",
@@ -285,8 +286,8 @@ class Planner {
   const core::NodeConfig& node_;
   const config::LogSettings& log_;
   fs::path own_folder_;
-  std::string own_cluster_;
-  std::string cluster_source_ = "--cluster-id";
+  std::optional<std::string> own_cluster_;
+  std::optional<std::string> cluster_source_;  // where the cluster id of the plan is from
   Plan plan_;
   Comparison comparison_;  // points into plan_.copies
 };

@@ -114,7 +114,7 @@ void JavaReader::complete(Report& report, const LeaderSearchOptions& options) {
   }
   add_quorum_view(report, leader->view);
   add_own_node(report, *leader);
-  if (leader->view.cluster_id.empty()) {
+  if (!leader->told_cluster_id) {
     report.why_no_metadata = "the leader did not tell the cluster id, which needs the right ALTER on the cluster";
     return;
   }
