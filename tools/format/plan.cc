@@ -211,7 +211,9 @@ std::expected<FormatPlan, std::string> plan_format(const FormatArguments& argume
   plan.metadata_directory_id = new_directory_id;
   // Kafka accepts any text as the cluster id. Hayward refuses obvious typing mistakes, such as an id that begins with
   // "=", because nodes with the right id could not join this cluster.
-  if (plan.cluster_id.starts_with('=') || config::trim(plan.cluster_id) != plan.cluster_id)
+  // An empty id is usually an unset variable. But Kafka runs such clusters, and they need new nodes, too.
+  const bool founds_without_id = plan.cluster_id.empty() && arguments.standalone;
+  if (founds_without_id || plan.cluster_id.starts_with('=') || config::trim(plan.cluster_id) != plan.cluster_id)
     return Fault("-t: expected a cluster id (hayward random-uuid makes one), found \"" + plan.cluster_id + "\"");
   const auto levels = parse_features(arguments.features);
   if (!levels) return Fault(levels.error());

@@ -1,13 +1,16 @@
 """Kafka formats and runs a cluster whose id is empty, for example after `-t "$UNSET"`. Such a cluster can be restored, too."""
 from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import wait_until, write_properties
+from tests.harness.quorum import directory_id
 from tests.harness.recovery_guide import hayward, log_bytes, lose
 from tests.harness.single_voter import QUIET, create, refuse, succeed
 
 
 def test_a_cluster_with_an_empty_id_is_restored(cluster, tmp_path):
     first = cluster.hayward(start=False, format=False, settings=QUIET)
-    assert "warning: the cluster id is empty" in hayward("format", "-t", "", "-c", first.config, "--standalone", check=True).stderr
+    voter = f"{first.node_id}@{first.bootstrap}:{directory_id()}"
+    formatted = hayward("format", "-t", "", "-c", first.config, "--initial-controllers", voter, check=True)
+    assert "warning: the cluster id is empty" in formatted.stderr
     first.start().wait_ready()
     ModelBrokers([(first.host, first.port)], [1], "").start_and_wait().stop()
     create(first, "precious")
