@@ -1,6 +1,7 @@
 #include "tools/client/client.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 
 #include "engine/base/parse_number.h"
@@ -21,6 +22,8 @@ constexpr int probe_ms = 1000;
 constexpr const char* needs_tls = "one that uses TLS; name a file with the TLS settings: --command-config FILE";
 constexpr const char* has_no_tls = "one without TLS; correct security.protocol in the file of --command-config";
 constexpr const char* needs_login = "one that needs a login; name a file with the SASL settings: --command-config FILE";
+constexpr const char* failed_handshake = ": the TLS handshake failed: ";
+constexpr const char* failed_login = ": the login with ";
 
 std::string fault(const std::string& address, const std::string& found) {
   return address + ": expected a controller's listener, found " + found;
@@ -33,10 +36,11 @@ std::expected<Client, std::string> Client::connect(const std::string& address, i
   if (!address.contains(':') || parse_number<std::int64_t>(address.substr(address.rfind(':') + 1)) > UINT16_MAX) {
     return std::unexpected("expected host:port, found \"" + address + "\"");
   }
-  auto channel = Channel::connect(address, timeout_ms, security.tls);
+  const ClientSecurity current = security.current();
+  auto channel = Channel::connect(address, timeout_ms, current.tls);
   if (!channel) return std::unexpected(fault(address, channel.error()));
-  Client client(std::move(*channel), address, timeout_ms, security);
-  if (security.login != nullptr) {
+  Client client(std::move(*channel), address, timeout_ms, current);
+  if (current.login != nullptr) {
     if (const auto logged_in = client.log_in(); !logged_in) return std::unexpected(logged_in.error());
   }
   return client;
@@ -45,7 +49,7 @@ std::expected<Client, std::string> Client::connect(const std::string& address, i
 std::expected<void, std::string> Client::log_in() {
   const std::string mechanism(security_.login->name());
   const auto failed = [&](const std::string& reason) {
-    return std::unexpected(address_ + ": the login with " + mechanism + " failed: " + reason);
+    return std::unexpected(address_ + failed_login + mechanism + " failed: " + reason);
   };
   messages::SaslHandshakeRequest handshake;
   handshake.mechanism = mechanism;
@@ -130,12 +134,17 @@ std::string Client::no_response() const {
     if (security_.login == nullptr && probe_login_needed(address_, timeout_ms, security_.tls) == Login::needed)
       return fault(address_, needs_login);
   }
-  if (!error.empty()) return address_ + ": the TLS handshake failed: " + error;
+  if (!error.empty()) return address_ + failed_handshake + error;
   return fault(address_, "no response (perhaps it is not a controller, or is overloaded)");
 }
 
 std::string Client::malformed_response() const {
   return address_ + ": expected the response of a controller, found other data (perhaps this is another server)";
+}
+
+bool is_about_security(std::string_view error) {
+  return std::ranges::any_of(std::array{failed_handshake, failed_login, needs_tls, has_no_tls, needs_login},
+                             [&](const char* text) { return error.contains(text); });
 }
 
 std::string about_a_broker(std::string error) {

@@ -6,6 +6,7 @@
 #include <expected>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -108,6 +109,8 @@ class Client {
   Arena arena_;
 };
 
+// Whether an error of a Client says that the server runs, but that TLS or the login has failed.
+bool is_about_security(std::string_view error);
 // The errors of a Client speak of controllers.
 std::string about_a_broker(std::string error);
 

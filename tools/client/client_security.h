@@ -13,9 +13,15 @@
 
 namespace hayward::tools {
 
+class SecurityFiles;
+
 struct ClientSecurity {
   std::shared_ptr<const net::tls::TlsContext> tls;            // null: connections are not encrypted
   std::shared_ptr<const net::sasl::ClientMechanism> login{};  // null: no login (SASL)
+  std::shared_ptr<SecurityFiles> files{};                     // where both come from; null: they are never renewed
+
+  // What a new connection must use, because the files may have changed.
+  ClientSecurity current() const;
 };
 
 // `path` is the value of --command-config. If the option was not given, `path` is empty, and connections are not

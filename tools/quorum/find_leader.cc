@@ -153,6 +153,13 @@ class Search {
                                  "expected a leader of the quorum within {} ms, found none (start more voters, or give "
                                  "more addresses; if a majority is lost for good, see `hayward recover`)",
                                  options_.timeout_ms);
+    // The quorum may be healthy, so this must not lead anybody to a recovery.
+    if (!not_authorized_ &&
+        std::ranges::any_of(problems_, [](const auto& each) { return is_about_security(each.second); }))
+      text = fmt::format(
+          "expected a leader of the quorum within {} ms, but TLS or the login has failed (check the certificates and "
+          "passwords that --command-config names, and those of the controllers)",
+          options_.timeout_ms);
     if (!not_authorized_ && !withholding_.empty())
       text = "expected the leader among these addresses, found none (give the addresses of all controllers)";
     // An error is one line, because report_error() escapes line breaks.
