@@ -25,10 +25,9 @@ SimDisk image_of(SimDisk& disk) {
   return image;
 }
 
-void put_quorum_state(Machine& machine, Epoch epoch, NodeId leader) {
+void put_quorum_state(Machine& machine, Epoch epoch) {
   core::QuorumState state;
   state.epoch = epoch;
-  state.leader = leader;
   for (const core::Voter& voter : machine.config().static_voters) state.voters.push_back(voter.id);
   state.kraft_version = state.voters.empty() ? 1 : 0;
   machine.disk().put(in_log_folder(log::quorum_state_name), log::render_quorum_state(state));

@@ -11,8 +11,8 @@ SimDisk image_of(SimDisk& disk);
 
 // The other functions need a stopped controller.
 
-// Replaces quorum-state. With a `leader`, the node cannot vote in this epoch.
-void put_quorum_state(Machine& machine, Epoch epoch, NodeId leader = no_node);
+// Replaces quorum-state by one without a leader and without a vote.
+void put_quorum_state(Machine& machine, Epoch epoch);
 // Like `hayward recover --standalone`: appends a batch of this epoch that makes the node the only voter.
 void make_only_voter(Machine& machine, Epoch epoch, std::int64_t wall_ms);
 

@@ -99,8 +99,8 @@ bool ProcedureWorld::remove_and_add() {
   return true;
 }
 
-// In a static quorum, the operator copies the leader's log, or a container formats itself. The second is only safe
-// because the other voters have had time to store all that the old disk had acknowledged.
+// In a static quorum, the operator refills the disk from the leader, or a container formats itself. The second is only
+// safe because the other voters have had time to store all that the old disk had acknowledged.
 bool ProcedureWorld::replace_a_disk() {
   disturb();
   Machine& voter = leader_or_any();
@@ -110,7 +110,7 @@ bool ProcedureWorld::replace_a_disk() {
   format(voter, false);
   if (Machine* leader = active_controller(); !dynamic_ && leader != nullptr && prng_.chance(1, 2)) {
     voter.disk() = image_of(leader->disk());
-    put_quorum_state(voter, leader->node().view().epoch, leader->config().node_id);
+    put_quorum_state(voter, leader->node().view().epoch);
   }
   start(voter);
   disturb();
