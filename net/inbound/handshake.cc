@@ -80,6 +80,7 @@ NewConnection Handshake::end(std::string error) {
   if (connection_.login != nullptr && connection_.login->got_too_large_request())
     connection_.limit = core::Limit::login_size;
   connection_.error = std::move(error);
+  connection_.context.reset();  // it may have been replaced, and the shard should not have to free it
   return std::move(connection_);
 }
 

@@ -23,7 +23,7 @@ struct NewConnection {
   ring::Fd fd = -1;
   const ListenerSecurity* security = nullptr;  // of the listener
   core::ClientAddress address;
-  std::shared_ptr<const tls::TlsContext> context;  // null: without TLS
+  std::shared_ptr<const tls::TlsContext> context;  // null: without TLS, or the handshake has ended
   std::unique_ptr<sasl::ServerLogin> login{};      // null: without SASL
   std::unique_ptr<tls::TlsStream> stream{};        // null until the client has sent something
   Buffer text{};                                   // what the client has already sent after the handshake and the login

@@ -150,6 +150,7 @@ AlgorithmResult set_signatures(SSL_CTX* context, const AlgorithmRules& rules) {
 // In TLS 1.2, a server chooses the size of its DH key alone. All other algorithms come from our lists.
 int permits_dh_key(const SSL*, const SSL_CTX*, int question, int, int, void* key, void* rules) {
   if (question != SSL_SECOP_TMP_DH) return 1;
+  if (rules == nullptr) return 0;  // the handshake is over
   const AlgorithmUse use = use_of_key(static_cast<const EVP_PKEY*>(key));
   return use.key_bits >= least_dh_bits && static_cast<const AlgorithmRules*>(rules)->permit(use) ? 1 : 0;
 }

@@ -11,7 +11,8 @@
 
 namespace hayward::net::tls {
 
-// `rules` must live as long as `context`. The error says which setting is wrong.
+// `rules` must live until the last handshake of `context` ends.
+// The error says which setting is wrong.
 std::expected<void, std::string> set_algorithms(SSL_CTX* context, const ContextOptions& options, AlgorithmRules& rules);
 
 }  // namespace hayward::net::tls

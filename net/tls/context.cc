@@ -5,6 +5,7 @@
 #include "net/tls/algorithms.h"
 #include "net/tls/key_choice.h"
 #include "net/tls/trust.h"
+#include "schemas/runtime/assert.h"
 
 namespace hayward::net::tls {
 namespace {
@@ -70,6 +71,21 @@ struct TlsContext::Rules {
 
 const std::vector<KeyEntry>& TlsContext::keys() const { return rules_->choice.keys; }
 
+SslPtr TlsContext::begin_handshake() const {
+  SslPtr ssl(SSL_new(context_.get()));
+  const bool has_trust = ssl != nullptr && use_trust(ssl.get(), &rules_->trust);
+  HAYWARD_ASSERT(has_trust, "OpenSSL has memory");
+  use_key_choice(ssl.get(), &rules_->choice);
+  return ssl;
+}
+
+void TlsContext::end_handshake(SSL* ssl) {
+  const bool is_returned = use_trust(ssl, nullptr);
+  HAYWARD_ASSERT(is_returned, "clearing a pointer needs no memory");
+  use_key_choice(ssl, nullptr);
+  SSL_set0_security_ex_data(ssl, nullptr);  // see set_algorithms()
+}
+
 std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(const Identity& identity,
                                                                                const ContextOptions& options) {
   forget_errors();
@@ -91,7 +107,6 @@ std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(c
   if (auto set = set_algorithms(context.get(), options, rules->algorithms); !set) return std::unexpected(set.error());
   if (auto set = set_handshake(context.get(), identity, options); !set) return std::unexpected(set.error());
   if (auto set = set_trust(context.get(), identity, rules->trust); !set) return std::unexpected(set.error());
-  set_key_choice(context.get(), rules->choice);
   std::shared_ptr<TlsContext> made(new TlsContext(std::move(context), options));
   made->rules_ = std::move(rules);
   return made;

@@ -1,6 +1,9 @@
 // TlsContext: the TLS settings for all connections of one listener, or for all our connections to other controllers. It
 // accepts every certificate that Java accepts; the differences from OpenSSL's defaults are commented in trust.cc.
-// Owner: shared by the connections that use it; never changes. Runs on any shard.
+//
+// A connection can outlive thousands of renewals, and OpenSSL lets it keep its SSL_CTX. So the SSL_CTX has only the
+// options. The stores and rules belong to this object, which lends them to a connection for its handshake.
+// Owner: shared by the handshakes that use it; never changes. Runs on any shard.
 #pragma once
 
 #include <expected>
@@ -37,6 +40,10 @@ class TlsContext {
                                                                             const ContextOptions& options);
 
   const ContextOptions& options() const { return options_; }
+  // Makes the SSL object of a new connection. This context must outlive it, or end_handshake() must be called.
+  SslPtr begin_handshake() const;
+  // Takes back what was lent. A second handshake would fail, but OpenSSL is told to allow none.
+  static void end_handshake(SSL* ssl);
   SSL_CTX* handle() const { return context_.get(); }
   const std::vector<KeyEntry>& keys() const;
 
@@ -45,7 +52,7 @@ class TlsContext {
 
   TlsContext(ContextPtr context, ContextOptions options) : context_(std::move(context)), options_(std::move(options)) {}
 
-  std::shared_ptr<const Rules> rules_;  // OpenSSL passes them to our functions during each handshake
+  std::shared_ptr<Rules> rules_;  // OpenSSL passes them to our functions during each handshake
   ContextPtr context_;
   ContextOptions options_;
 };

@@ -1,5 +1,5 @@
 // CurrentContext: the TLS context that new connections use. It is replaced when certificates are renewed; connections
-// that are open keep the context with which they began.
+// that are open stay open.
 // Owner: shared by a listener, or the connections to other controllers, and the code that renews certificates. Any
 // thread.
 #pragma once

@@ -11,7 +11,7 @@
 
 namespace hayward::net::tls {
 
-class Revocations;
+class CurrentRevocations;
 
 struct KeyEntry {
   KeyPtr key;                         // null: a server refuses every handshake, a client has no certificate
@@ -39,9 +39,9 @@ struct KeyEntries : KeyEntry {
 
 struct Identity : KeyEntries {
   std::vector<CertificatePtr> trusted;
-  std::shared_ptr<const Revocations> revocations;  // null: no certificate is checked against revocation lists
-  bool trust_public_authorities = false;           // true if no trust store is configured; Java does the same
-  std::vector<std::string> notes;                  // for the operator: what the files contain, but is not used
+  std::shared_ptr<CurrentRevocations> revocations;  // null: no certificate is checked against revocation lists
+  bool trust_public_authorities = false;            // true if no trust store is configured; Java does the same
+  std::vector<std::string> notes;                   // for the operator: what the files contain, but is not used
 };
 
 }  // namespace hayward::net::tls

@@ -67,6 +67,8 @@ int choose_key(SSL* ssl, void* argument) {
 
 }  // namespace
 
-void set_key_choice(SSL_CTX* context, KeyChoice& choice) { SSL_CTX_set_cert_cb(context, choose_key, &choice); }
+void use_key_choice(SSL* ssl, KeyChoice* choice) {
+  SSL_set_cert_cb(ssl, choice == nullptr ? nullptr : choose_key, choice);
+}
 
 }  // namespace hayward::net::tls

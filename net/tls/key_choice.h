@@ -18,7 +18,7 @@ struct KeyChoice {
   bool by_server_name = false;          // a server prefers a certificate for the host that the client asks for
 };
 
-// `choice` must live as long as `context`.
-void set_key_choice(SSL_CTX* context, KeyChoice& choice);
+// `choice` must live until this is called again with null.
+void use_key_choice(SSL* ssl, KeyChoice* choice);
 
 }  // namespace hayward::net::tls

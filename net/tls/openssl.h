@@ -28,6 +28,7 @@ using CertificatePtr = std::unique_ptr<X509, Free<X509_free>>;
 using ContextPtr = std::unique_ptr<SSL_CTX, Free<SSL_CTX_free>>;
 using RevocationListPtr = std::shared_ptr<X509_CRL>;
 using SslPtr = std::unique_ptr<SSL, Free<SSL_free>>;
+using StorePtr = std::unique_ptr<X509_STORE, Free<X509_STORE_free>>;
 
 // Returns one more owning pointer to the same certificate.
 inline CertificatePtr share(X509* certificate) {

@@ -6,7 +6,7 @@
 // - A certificate is revoked if any list of its authority names it, even a list that is not valid now. Only a newer
 //   current list of the same series can take that back.
 // - Otherwise it is good if current complete lists would have named it, whatever the reason of the revocation.
-// Owner: shared by the TlsContexts of a listener; never changes. Any thread may use it.
+// Owner: CurrentRevocations; never changes. Any thread may use it.
 #pragma once
 
 #include <cstdint>

@@ -23,8 +23,7 @@ bool expect_host(SSL* ssl, std::string& host) {
 }  // namespace
 
 TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, const std::string& host)
-    : context_(std::move(context)), host_(host), ssl_(SSL_new(context_->handle())) {
-  HAYWARD_ASSERT(ssl_ != nullptr, "OpenSSL has memory");
+    : context_(std::move(context)), host_(host), ssl_(context_->begin_handshake()) {
   BIO* bio = bytes_.make_bio();
   SSL_set_bio(ssl_.get(), bio, bio);
   if (context_->options().role == Role::server) {
@@ -41,7 +40,11 @@ TlsStream::State TlsStream::begin() { return state_ == State::failed ? state_ : 
 TlsStream::State TlsStream::do_handshake() {
   forget_errors();
   const int result = SSL_do_handshake(ssl_.get());
-  if (result == 1) return state_ = State::open;
+  if (result == 1) {
+    TlsContext::end_handshake(ssl_.get());
+    context_.reset();
+    return state_ = State::open;
+  }
   if (SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_READ) return state_;
   return fail();
 }

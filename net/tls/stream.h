@@ -55,7 +55,7 @@ class TlsStream {
   State do_handshake();
   State fail();
 
-  std::shared_ptr<const TlsContext> context_;
+  std::shared_ptr<const TlsContext> context_;  // null after the handshake
   std::string host_;
   EncryptedBytes bytes_;
   SslPtr ssl_;

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "net/tls/certificate_checks.h"
-#include "net/tls/revocations.h"
+#include "net/tls/current_revocations.h"
 
 namespace hayward::net::tls {
 namespace {
@@ -105,9 +105,7 @@ KeyPurpose purpose_of_peer(const SSL* ssl) {
                                                                         : KeyPurpose::signing_server;
 }
 
-int check_peer(X509_STORE_CTX* verification, const TrustRules& rules) {
-  const auto* ssl =
-      static_cast<const SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
+int check_peer(X509_STORE_CTX* verification, const SSL* ssl, const TrustRules& rules) {
   if (sk_X509_num(X509_STORE_CTX_get0_untrusted(verification)) > rules.max_chain_length)
     return X509_V_ERR_CERT_CHAIN_TOO_LONG;
   if (X509_verify_cert(verification) != 1) {
@@ -126,9 +124,18 @@ int check_peer(X509_STORE_CTX* verification, const TrustRules& rules) {
   return is_address(*host) ? X509_V_ERR_IP_ADDRESS_MISMATCH : X509_V_ERR_HOSTNAME_MISMATCH;
 }
 
-int verify_peer(X509_STORE_CTX* verification, void* rules) {
+// Where an SSL object keeps the pointer to its TrustRules.
+int index_of_rules() {
+  static const int index = SSL_get_ex_new_index(0, nullptr, nullptr, nullptr, nullptr);
+  return index;
+}
+
+int verify_peer(X509_STORE_CTX* verification, void* /*unused*/) {
+  const auto* ssl =
+      static_cast<const SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const auto* rules = static_cast<const TrustRules*>(SSL_get_ex_data(ssl, index_of_rules()));
   X509_STORE_CTX_set_verify_cb(verification, overrule_objection);
-  const int error = check_peer(verification, *static_cast<const TrustRules*>(rules));
+  const int error = rules == nullptr ? X509_V_ERR_APPLICATION_VERIFICATION : check_peer(verification, ssl, *rules);
   X509_STORE_CTX_set_error(verification, error);
   return error == X509_V_OK ? 1 : 0;
 }
@@ -136,10 +143,12 @@ int verify_peer(X509_STORE_CTX* verification, void* rules) {
 }  // namespace
 
 std::expected<void, std::string> set_trust(SSL_CTX* context, const Identity& identity, TrustRules& rules) {
-  X509_STORE* store = SSL_CTX_get_cert_store(context);
+  rules.store.reset(index_of_rules() > 0 ? X509_STORE_new() : nullptr);
+  X509_STORE* store = rules.store.get();
+  if (store == nullptr) return refused_option("a store for trusted certificates");
   X509_STORE_set_check_issued(store, is_issuer);
-  SSL_CTX_set_cert_verify_callback(context, verify_peer, &rules);
-  if (identity.trust_public_authorities && SSL_CTX_set_default_verify_paths(context) != 1)
+  SSL_CTX_set_cert_verify_callback(context, verify_peer, nullptr);
+  if (identity.trust_public_authorities && X509_STORE_set_default_paths(store) != 1)
     return refused_option("the system's certificate authorities");
   for (const CertificatePtr& trusted : identity.trusted)
     if (X509_STORE_add_cert(store, trusted.get()) != 1) return refused_option("a trusted certificate");
@@ -153,6 +162,13 @@ std::expected<void, std::string> set_trust(SSL_CTX* context, const Identity& ide
       X509_VERIFY_PARAM_add0_policy(parameters, OBJ_nid2obj(NID_any_policy)) != 1)
     return refused_option("the rules for certificates");
   return {};
+}
+
+// OpenSSL also needs the trusted certificates to complete our own chain.
+bool use_trust(SSL* ssl, TrustRules* rules) {
+  X509_STORE* store = rules == nullptr ? nullptr : rules->store.get();
+  return SSL_set_ex_data(ssl, index_of_rules(), rules) == 1 && SSL_set1_verify_cert_store(ssl, store) == 1 &&
+         SSL_set1_chain_cert_store(ssl, store) == 1;
 }
 
 }  // namespace hayward::net::tls

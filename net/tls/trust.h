@@ -20,10 +20,12 @@ struct TrustRules {
   int max_chain_length = 0;
   bool verify_host_name = true;  // the application data of a client's SSL object is its host, a std::string
   bool public_authorities = false;
-  std::shared_ptr<const Revocations> revocations{};  // may be null
+  std::shared_ptr<const CurrentRevocations> revocations{};  // may be null
+  StorePtr store{};                                         // the trusted certificates; set_trust() makes it
 };
 
-// `rules` must live as long as `context`.
 std::expected<void, std::string> set_trust(SSL_CTX* context, const Identity& identity, TrustRules& rules);
+// `rules` must live until this is called again with null. Without rules, `ssl` accepts no certificate.
+[[nodiscard]] bool use_trust(SSL* ssl, TrustRules* rules);
 
 }  // namespace hayward::net::tls

@@ -1,15 +1,17 @@
 """A new file of revocation lists never locks out the clients that the old one let in, and no revocation in it is lost without a
 word. `hayward check` says no if the lists would refuse the node's own certificate."""
+import contextlib
 import socket
 import subprocess
 
 import pytest
 from cryptography import x509
 
+from bench.watch import resident_mb
 from tests.differential.listeners import answers
 from tests.harness import certificates
 from tests.harness.pki import hosts
-from tests.harness.processes import HAYWARD, wait_until
+from tests.harness.processes import HAYWARD, LONG, wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.revocation_lists import MINUTE, authority, issue, lists_at, make_list, pem, scope
 
@@ -85,6 +87,30 @@ def test_three_voters_elect_a_leader_after_a_wrong_file_and_obey_the_next_one(cl
     node.publish(make_list(node.root, revoked), to=survivors)
     assert [(node.serves(good, voter), node.serves(revoked, voter)) for voter in survivors] == [(True, False)] * 2
     quorum.start(old.node_id).wait_caught_up()
+
+
+def test_old_connections_keep_no_old_lists(node):
+    """The large list takes 15 MB. A reload needs room for two of them, which the allocator keeps."""
+    good, revoked = node.sign("good"), node.sign("revoked")
+    large, served = make_list(node.root, revoked, others=100_000), []
+    node.start(make_list(node.root, days=(-2, 7)))
+    before_mb = resident_mb(node.controller.process.pid)
+    with contextlib.ExitStack() as stack:
+        def connect():
+            return stack.enter_context(socket.create_connection(("127.0.0.1", node.controller.port), 60))
+
+        def begin_tls(plain, client):
+            return stack.enter_context(certificates.context(client.store).wrap_socket(plain))
+        silent = [connect(), connect()]
+        for _ in range(12 if LONG else 4):
+            served.append(begin_tls(connect(), good))
+            assert answers(served[-1], 60)
+            node.publish(large)
+            silent.append(connect())
+        assert resident_mb(node.controller.process.pid) - before_mb < 50
+        assert all(answers(connection, 60) for connection in served)
+        assert answers(begin_tls(silent[0], good), 60)
+        assert not answers(begin_tls(silent[1], revoked), 60), "a client cannot keep an old list by delaying its handshake"
 
 
 def test_a_list_is_used_when_its_time_comes(node):

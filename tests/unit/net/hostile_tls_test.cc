@@ -71,7 +71,7 @@ TEST_F(HostileTlsTest, AClientThatReadsNoTlsMessagesIsDisconnected) {
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const sockaddr_in address = loopback(listen_port_);
     EXPECT_EQ(::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)), 0);
-    const tls::SslPtr ssl(SSL_new(client_context_->handle()));
+    const tls::SslPtr ssl = client_context_->begin_handshake();
     std::string host = "localhost";
     SSL_set_app_data(ssl.get(), &host);  // the context checks the certificate against this host
     SSL_set_fd(ssl.get(), fd);

@@ -82,6 +82,32 @@ TEST_F(TlsStreamTest, TlsDataCanArriveInPartsOfAnySize) {
   }
 }
 
+// An open connection can outlive any number of renewals, so it must not keep the stores of its time.
+TEST_F(TlsStreamTest, AnOpenConnectionKeepsNeitherItsContextNorItsTrustStore) {
+  static int freed = 0;
+  freed = 0;
+  const auto count = [](void*, void* mark, CRYPTO_EX_DATA*, int, long, void*) { freed += mark == nullptr ? 0 : 1; };
+  const int index = X509_get_ex_new_index(0, nullptr, nullptr, nullptr, count);
+  const auto context_of = [&](const Certificate& own, const ContextOptions& options) {
+    const Certificate other = make_authority("other");
+    X509_set_ex_data(other.certificate.get(), index, &freed);
+    return make_context(make_identity(own, {&authority_, &other}), options);
+  };
+  auto of_server = context_of(node_, {.client_certificate = ClientCertificate::required});
+  auto of_client = context_of(alice_, {.role = Role::client});
+  Pair pair(of_server, of_client);
+  EXPECT_EQ(freed, 0);
+  of_server.reset();
+  of_client.reset();
+  EXPECT_EQ(freed, 2);
+  pair.client.encrypt(bytes_of("request"));
+  pair.server.encrypt(bytes_of("response"));
+  pair.exchange();
+  EXPECT_EQ(as_text(pair.at_server), "request");
+  EXPECT_EQ(as_text(pair.at_client), "response");
+  EXPECT_EQ(pair.client.peer_chain().size(), 2u);
+}
+
 TEST_F(TlsStreamTest, AClientWithoutACertificateIsRefusedOnlyIfOneIsRequired) {
   EXPECT_FALSE(Pair(server_context(), client_context({})).is_open());
   for (const ClientCertificate wanted : {ClientCertificate::none, ClientCertificate::requested}) {

@@ -8,6 +8,7 @@
 #include <ctime>
 #include <utility>
 
+#include "net/tls/current_revocations.h"
 #include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/security/listener_values.h"
 #include "tools/server/security/key_store/fips_mode.h"
@@ -238,6 +239,7 @@ void Certificates::keep_old_stores(const Listener& listener, const std::string& 
 void Certificates::renew(Listener& listener, std::int64_t now_s) {
   std::string changed;
   if (auto identity = load_successor(*listener.context->get(), listener.settings)) {
+    identity->revocations = listener.identity.revocations;
     listener.identity = std::move(*identity);
     changed = "the changed key store and trust store";
   } else {
@@ -266,15 +268,18 @@ std::expected<void, std::string> Certificates::use_identity(Listener& listener, 
   std::vector<std::string> notes = listener.identity.notes;
   if (listener.settings.revocation_lists) {
     for (std::string& note : listener.lists.renew(listener.identity, now_s)) notes.push_back(std::move(note));
-    listener.identity.revocations = listener.lists.revocations();
+    if (listener.identity.revocations == nullptr)
+      listener.identity.revocations = std::make_shared<net::tls::CurrentRevocations>(listener.lists.revocations());
   }
   auto context = make_tls_context(listener.identity, listener.settings, Role::server);
   if (!context) return std::unexpected(context.error());
-  if (listener.outgoing != nullptr) {
-    auto client = make_tls_context(listener.identity, listener.settings, Role::client);
-    if (!client) return std::unexpected("connections to other controllers: " + client.error());
-    listener.outgoing->set(std::move(*client));
-  }
+  auto client =
+      listener.outgoing == nullptr ? nullptr : make_tls_context(listener.identity, listener.settings, Role::client);
+  if (!client) return std::unexpected("connections to other controllers: " + client.error());
+  // A resumed session is not checked again, but only the context that began it can resume it. So the lists change
+  // first, and the new context has no session of a client that they revoke.
+  if (listener.identity.revocations != nullptr) listener.identity.revocations->set(listener.lists.revocations());
+  if (listener.outgoing != nullptr) listener.outgoing->set(std::move(*client));
   listener.certificates = own_certificates(**context);
   listener.context->set(std::move(*context));
   listener.warn_at_s.clear();

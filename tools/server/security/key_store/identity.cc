@@ -7,7 +7,7 @@
 
 #include "engine/base/counted.h"
 #include "engine/base/patterns/unicode.h"
-#include "net/tls/revocations.h"
+#include "net/tls/current_revocations.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/text.h"
 #include "tools/server/process/read_file.h"
@@ -122,8 +122,8 @@ std::expected<net::tls::Identity, std::string> load_identity(const config::TlsSe
   auto file = read_revocation_lists(*settings.revocation_lists);
   if (!file) return std::unexpected(file.error());
   identity->notes.insert(identity->notes.end(), file->notes.begin(), file->notes.end());
-  identity->revocations =
-      std::make_shared<net::tls::Revocations>(std::move(file->lists), file->certificates, *identity);
+  identity->revocations = std::make_shared<net::tls::CurrentRevocations>(
+      std::make_shared<net::tls::Revocations>(std::move(file->lists), file->certificates, *identity));
   return identity;
 }
 
