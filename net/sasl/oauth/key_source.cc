@@ -64,7 +64,7 @@ std::expected<JsonWebKeys, HttpError> KeySource::read() {
   };
   HttpRequest request;
   request.url = settings_.url;
-  request.access = settings_.access;
+  request.access = settings_.access();
   request.follow_redirects = true;
   request.headers = {"Cache-Control: no-cache"};  // a cache could keep a key that the provider has withdrawn
   request.connect_timeout = request.timeout = keys_timeout;

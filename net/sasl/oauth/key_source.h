@@ -23,7 +23,7 @@ namespace hayward::net::sasl {
 
 struct KeySourceSettings {
   std::string url;  // http, https or file
-  HttpAccess access{};
+  HttpAccessSource access = [] { return HttpAccess{}; };
   std::chrono::milliseconds refresh{3'600'000};
   std::chrono::milliseconds retry_backoff{100};
   std::chrono::milliseconds retry_backoff_max{10'000};

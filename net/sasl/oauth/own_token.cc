@@ -76,7 +76,7 @@ std::expected<std::string, std::string> request(const TokenEndpoint& endpoint) {
   };
   HttpRequest http;
   http.url = endpoint.url;
-  http.access = endpoint.access;
+  http.access = endpoint.access();
   http.follow_redirects = true;
   http.timeout = endpoint.timeout;
   http.headers = {

@@ -25,7 +25,7 @@ struct TokenEndpoint {
   std::string client_secret;
   std::string scope;        // "": not sent
   bool url_encode = false;  // whether to URL-encode the id, the secret and the scope
-  HttpAccess access;
+  HttpAccessSource access = [] { return HttpAccess{}; };
   std::chrono::milliseconds retry_backoff{100};
   std::chrono::milliseconds retry_backoff_max{10'000};
   std::chrono::milliseconds timeout{10'000};  // of one request

@@ -1,5 +1,5 @@
 // HttpAccess: how a web server is reached, and how both sides prove who they are.
-// Owner: the settings of those who send requests. Never changes after the start.
+// Owner: the settings of those who send requests. Any thread may use a copy.
 #pragma once
 
 #include <functional>
@@ -27,5 +27,8 @@ struct HttpAccess {
   // If it is set, it gets the context of each TLS connection before the handshake. With false, the request fails.
   std::function<bool(ssl_ctx_st*)> restrict_tls{};
 };
+
+// Gives the access for the next request, so that certificates can be renewed. It may block.
+using HttpAccessSource = std::function<HttpAccess()>;
 
 }  // namespace hayward::net

@@ -4,7 +4,10 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <memory>
+#include <mutex>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "tools/server/config/security/https_rules.h"
@@ -29,7 +32,9 @@ std::optional<std::string> to_pem(const std::vector<net::tls::CertificatePtr>& c
   return size > 0 ? std::string(data, static_cast<std::size_t>(size)) : std::string();
 }
 
-std::expected<void, std::string> read_provider_stores(const config::JaasLogin& login, net::HttpAccess& access) {
+// Returns what to tell the operator about the files. After an error, `access` is unchanged.
+std::expected<std::vector<std::string>, std::string> read_provider_stores(const config::JaasLogin& login,
+                                                                          net::HttpAccess& access) {
   Properties properties;
   for (const auto& [name, value] : login.options)
     if (name.starts_with("ssl.")) properties[name] = value.reveal();
@@ -37,15 +42,38 @@ std::expected<void, std::string> read_provider_stores(const config::JaasLogin& l
   if (!settings) return std::unexpected(settings.error());
   const auto identity = key_store::load_identity(*settings);
   if (!identity) return std::unexpected(identity.error());
-  for (const std::string& note : identity->notes) spdlog::warn("requests to the identity provider: " + note);
   const auto trusted = to_pem(identity->trusted, nullptr), chain = to_pem(identity->chain, nullptr),
              key = to_pem({}, identity->key.get());
   if (!trusted || !chain || !key) return std::unexpected("OpenSSL: " + net::tls::take_error());
   if (!identity->trust_public_authorities) access.authorities = trusted;
   access.certificate_chain = *chain;
   access.private_key = *key;
-  return {};
+  return identity->notes;
 }
+
+// A certificate expires long before the process ends, and without the provider nobody can log in. Requests are rare, so
+// each one reads the stores again.
+class RenewedAccess {
+ public:
+  RenewedAccess(config::JaasLogin login, net::HttpAccess access)
+      : login_(std::move(login)), access_(std::move(access)) {}
+
+  net::HttpAccess get() {
+    const std::lock_guard lock(mutex_);
+    const auto read = read_provider_stores(login_, access_);
+    const std::string error = read ? "" : read.error();
+    if (std::exchange(error_, error) != error && !error.empty())
+      spdlog::warn("requests to the identity provider cannot use the new certificates, and keep the old ones: " +
+                   error);
+    return access_;
+  }
+
+ private:
+  const config::JaasLogin login_;
+  std::mutex mutex_;  // guards the members below
+  net::HttpAccess access_;
+  std::string error_;  // of the last attempt
+};
 
 // The proxy that Java uses for URLs with this scheme; "" if there is none.
 std::string proxy_for(const config::JvmOptions& jvm, const std::string& scheme) {
@@ -78,8 +106,8 @@ std::optional<net::HttpProxies> read_proxies(const config::JvmOptions& jvm) {
 
 }  // namespace
 
-std::expected<net::HttpAccess, std::string> read_provider_access(const std::string& url,
-                                                                 const config::JaasLogin& login) {
+std::expected<net::HttpAccessSource, std::string> read_provider_access(const std::string& url,
+                                                                       const config::JaasLogin& login) {
   const auto jvm = config::JvmOptions::of_process();
   const std::string list = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
   if (const auto allowed = jvm.find(list); allowed && std::ranges::count(config::split_list(*allowed), url) == 0)
@@ -88,11 +116,12 @@ std::expected<net::HttpAccess, std::string> read_provider_access(const std::stri
   net::HttpAccess access;
   access.proxies = read_proxies(jvm);
   if (const auto agent = jvm.find("http.agent")) access.user_agent = *agent + " " + access.user_agent;
-  if (config::lower(url).starts_with("https:")) {
-    if (const auto read = read_provider_stores(login, access); !read) return std::unexpected(read.error());
-    if (const auto restricted = config::restrict_https(access); !restricted) return std::unexpected(restricted.error());
-  }
-  return access;
+  if (!config::lower(url).starts_with("https:")) return [access] { return access; };
+  const auto notes = read_provider_stores(login, access);
+  if (!notes) return std::unexpected(notes.error());
+  for (const std::string& note : *notes) spdlog::warn("requests to the identity provider: " + note);
+  if (const auto restricted = config::restrict_https(access); !restricted) return std::unexpected(restricted.error());
+  return [renewed = std::make_shared<RenewedAccess>(login, std::move(access))] { return renewed->get(); };
 }
 
 }  // namespace hayward::tools
