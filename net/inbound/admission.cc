@@ -11,19 +11,16 @@
 namespace hayward::net {
 namespace {
 
-constexpr std::int64_t never_ns = INT64_MAX;
-constexpr std::int64_t longest_trial_ns = ms_to_ns(5000);  // of a client above a limit of its address
-constexpr std::int64_t time_to_identify_ns = ms_to_ns(1000);
+constexpr std::int64_t time_to_identify_ns =
+    ms_to_ns(2000);  // by default, a voter gives up its request after this time
 constexpr int connections_of_a_voter = 4;
 
-// A trial includes a login. So where clients log in, the rates hold for trials, too: they limit how fast somebody can
-// guess passwords.
+// A login comes before the first request. So where clients log in, the rates hold for voters, too: they limit how fast
+// somebody can guess passwords.
 bool has_logins(const OpenListener& listener) {
   return listener.security != nullptr && listener.security->sasl != nullptr;
 }
-bool skips_rates(const Arrival& arrival) { return arrival.guarded && !has_logins(*arrival.listener); }
-
-std::int64_t refusal_time_ns(const Arrival& arrival) { return std::max(arrival.refuse_at_ns, arrival.trial_ends_ns); }
+bool skips_rates(const Arrival& arrival) { return arrival.may_be_voter && !has_logins(*arrival.listener); }
 
 }  // namespace
 
@@ -52,35 +49,26 @@ std::int64_t Admission::quota_wait_ns(const std::string& address, std::int64_t n
   return wait_ns;
 }
 
-// A limit of 0 bars an address, so its clients get no trial.
 std::optional<Limit> Admission::arrived(Arrival arrival, std::int64_t now_ns) {
-  arrival.arrived_ns = now_ns;
-  // Clients that only stay for their trial must not make each other, and all later ones, exceed the limit.
-  const auto is_only_on_trial = [&](const Arrival& other) {
-    return other.guarded && other.refusal && other.address.bytes == arrival.address.bytes;
+  // Clients that only stay to say who they are must not make each other, and all later ones, exceed the limit.
+  const auto is_not_counted = [&](const Arrival& other) {
+    return other.is_read && other.refusal && other.address.bytes == arrival.address.bytes;
   };
-  const auto from_address = addresses_.add(arrival.address) - std::ranges::count_if(arrivals_, is_only_on_trial);
   const std::string address = to_text(arrival.address);
-  const bool is_above_count = from_address > limits_.of_address(address);
-  if (limits_.of_address(address) == 0 || limits_.rate_of_address(address) == 0.0) arrival.guarded = false;
-  std::optional<Limit> exceeded;
-  arrival.refuse_at_ns = never_ns;
-  if (const std::int64_t wait_ns = is_above_count && !arrival.guarded ? 0 : quota_wait_ns(address, now_ns);
-      wait_ns > 0) {
-    exceeded = Limit::address_connection_rate;
-    arrival.guarded = skips_rates(arrival);
-    arrival.refusal = CloseReason::connects_too_often;
-    arrival.refuse_at_ns = now_ns + wait_ns;
-  } else if (is_above_count) {
-    exceeded = Limit::address_connections;
-    arrival.refusal = CloseReason::too_many_from_address;
-    arrival.refuse_at_ns = now_ns;
+  const bool is_above_count =
+      addresses_.add(arrival.address) - std::ranges::count_if(arrivals_, is_not_counted) > limits_.of_address(address);
+  const bool is_barred = limits_.of_address(address) == 0 || limits_.rate_of_address(address) == 0.0;
+  const bool may_exceed = arrival.may_be_voter && arrival.voter_is_missing && !is_barred;
+  const std::int64_t wait_ns = is_above_count && !may_exceed ? 0 : quota_wait_ns(address, now_ns);
+  if (wait_ns > 0 || is_above_count) {
+    arrival.refusal = wait_ns > 0 ? CloseReason::connects_too_often : CloseReason::too_many_from_address;
+    arrival.may_be_voter = may_exceed && (wait_ns == 0 || skips_rates(arrival));
   }
-  if (exceeded && !arrival.voter_is_missing) arrival.guarded = false;
-  if (arrival.guarded) arrival.trial_ends_ns = now_ns + longest_trial_ns;
-  if (arrival.guarded ? !skips_rates(arrival) : !exceeded) count(arrival.listener->name, now_ns);
+  arrival.stays_until_ns = now_ns + (arrival.may_be_voter ? time_to_identify_ns : wait_ns);
+  if (arrival.may_be_voter ? !skips_rates(arrival) : !arrival.refusal) count(arrival.listener->name, now_ns);
   arrivals_.push_back(arrival);
-  return exceeded;
+  if (!arrival.refusal) return std::nullopt;
+  return wait_ns > 0 ? Limit::address_connection_rate : Limit::address_connections;
 }
 
 std::optional<Limit> Admission::lacks_room(const std::string& listener, std::uint64_t connections) const {
@@ -99,7 +87,7 @@ std::optional<Limit> Admission::is_paused(const std::string& listener, std::int6
 
 std::optional<Arrival> Admission::next(std::uint64_t connections, std::int64_t now_ns) {
   auto at = std::ranges::find_if(arrivals_, [&](const Arrival& arrival) {
-    if (stopping_ || refusal_time_ns(arrival) <= now_ns) return true;
+    if (stopping_ || (arrival.refusal && arrival.stays_until_ns <= now_ns)) return true;
     if (arrival.refusal || lacks_room(arrival.listener->name, connections)) return false;
     return !skips_rates(arrival) || !is_paused(arrival.listener->name, now_ns);
   });
@@ -117,44 +105,33 @@ std::optional<Arrival> Admission::next(std::uint64_t connections, std::int64_t n
   return found;
 }
 
-// The newest arrival goes, unless it may be a voter. Voters keep their places, but only half of all: their dead
-// connections must not keep their new ones out. A voter may need some time for its handshake, so a client that has
-// not said who it is only goes if it is slow, or if its address has more connections here than a voter needs.
+// A newcomer that may be a voter pushes out the oldest client that can go; otherwise it goes itself. Voters keep their
+// places, but only half of all: their dead connections must not keep their new ones out. A voter needs some time for
+// its handshake, so an unknown client only goes early if its address has more of them here than a voter needs.
 std::list<Arrival>::iterator Admission::choose_surplus(std::int64_t now_ns) {
+  const auto can_go = [&](const Arrival& each) {
+    if (each.is_voter()) return std::cmp_greater(std::ranges::count_if(arrivals_, &Arrival::is_voter), max_waiting / 2);
+    const auto is_unknown_neighbour = [&](const Arrival& other) {
+      return !other.is_voter() && other.stays_until_ns > now_ns && other.address.bytes == each.address.bytes;
+    };
+    return each.stays_until_ns <= now_ns ||
+           std::ranges::count_if(arrivals_, is_unknown_neighbour) > connections_of_a_voter;
+  };
   const auto newest = std::prev(arrivals_.end());
-  if (!newest->guarded) return newest;
-  if (static_cast<std::size_t>(std::ranges::count(arrivals_, true, &Arrival::is_voter)) > max_waiting / 2)
-    return std::ranges::find(arrivals_, true, &Arrival::is_voter);
-  const auto oldest_unknown = std::ranges::find(arrivals_, false, &Arrival::is_identified);
-  if (oldest_unknown != arrivals_.end() && now_ns - oldest_unknown->arrived_ns >= time_to_identify_ns)
-    return oldest_unknown;
-  std::map<decltype(core::ClientAddress::bytes), int> unknown;
-  for (const Arrival& arrival : arrivals_) unknown[arrival.address.bytes] += arrival.is_identified ? 0 : 1;
-  const auto crowd_of = [&](const Arrival& each) { return each.is_identified ? 0 : unknown[each.address.bytes]; };
-  const auto oldest_of_crowd = std::ranges::max_element(arrivals_, {}, crowd_of);
-  if (crowd_of(*oldest_of_crowd) > connections_of_a_voter) return oldest_of_crowd;
-  const auto other_client =
-      std::ranges::find_if(arrivals_, [](const Arrival& each) { return each.is_identified && !each.is_voter; });
-  return other_client == arrivals_.end() ? newest : other_client;
+  return newest->may_be_voter ? std::find_if(arrivals_.begin(), newest, can_go) : newest;
 }
 
-std::optional<Arrival> Admission::next_trial() {
-  const auto at = std::ranges::find_if(arrivals_, [](const Arrival& each) { return each.guarded && each.trial == 0; });
-  if (at == arrivals_.end()) return std::nullopt;
-  at->trial = ++last_trial_;
-  return *at;
+Arrival* Admission::find(ring::Fd fd) {
+  const auto at = std::ranges::find(arrivals_, fd, &Arrival::fd);
+  return at == arrivals_.end() ? nullptr : &*at;
 }
 
-void Admission::identified(std::uint64_t trial, bool is_voter) {
-  const auto at = std::ranges::find(arrivals_, trial, &Arrival::trial);
-  if (at == arrivals_.end()) return;
-  at->is_identified = true;
-  at->is_voter = is_voter;
-  at->trial_ends_ns = is_voter ? never_ns : INT64_MIN;
+bool Admission::remove(ring::Fd fd) {
+  return std::erase_if(arrivals_, [fd](const Arrival& each) { return each.fd == fd; }) > 0;
 }
 
-void Admission::trial_ended(std::uint64_t trial) {
-  std::erase_if(arrivals_, [&](const Arrival& arrival) { return arrival.trial == trial; });
+std::uint64_t Admission::being_read() const {
+  return static_cast<std::uint64_t>(std::ranges::count_if(arrivals_, &Arrival::is_read));
 }
 
 std::optional<Limit> Admission::obstacle(const std::string& listener, std::uint64_t connections,
@@ -163,29 +140,20 @@ std::optional<Limit> Admission::obstacle(const std::string& listener, std::uint6
   return full ? full : is_paused(listener, now_ns);
 }
 
-// Clients that already wait here go first. A rate counts them only when they are served.
-bool Admission::may_accept(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const {
-  const auto waits = [&](const Arrival& each) {
-    return each.guarded && !each.refusal && each.listener->name == listener;
-  };
-  return !obstacle(listener, connections, now_ns) && std::ranges::none_of(arrivals_, waits);
-}
-
-// A client that was pushed out keeps its descriptor for a moment.
-bool Admission::may_accept_for_trial(const OpenListener& listener, std::uint64_t sockets, std::int64_t now_ns) const {
+// A client that was pushed out keeps its descriptor for a moment, and is among `connections` until then.
+bool Admission::may_look_for_voter(const OpenListener& listener, std::uint64_t connections, std::int64_t now_ns) const {
   if (has_logins(listener) && is_paused(listener.name, now_ns)) return false;
-  const auto unread = static_cast<std::uint64_t>(std::ranges::count(arrivals_, std::uint64_t{0}, &Arrival::trial));
-  return sockets + unread <= static_cast<std::uint64_t>(limits_.descriptors) + max_waiting;
+  return connections + arrivals_.size() <= static_cast<std::uint64_t>(limits_.descriptors) + max_waiting;
 }
 
 std::int64_t Admission::next_change_ns(std::int64_t now_ns) const {
-  std::int64_t next_ns = never_ns;
+  std::int64_t next_ns = INT64_MAX;
   const auto consider = [&](std::int64_t at_ns) {
     if (at_ns > now_ns) next_ns = std::min(next_ns, at_ns);
   };
   consider(pace_.paused_until_ns);
   for (const auto& [listener, pace] : listener_paces_) consider(pace.paused_until_ns);
-  for (const Arrival& arrival : arrivals_) consider(refusal_time_ns(arrival));
+  for (const Arrival& arrival : arrivals_) consider(arrival.stays_until_ns);
   return next_ns;
 }
 

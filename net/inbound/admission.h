@@ -3,10 +3,10 @@
 // accepted more connections than the limit allows. Up to 50 of these wait here until there is room, and the rest are
 // refused.
 //
-// Voters use the same listener as brokers and tools, and a voter in the backlog could neither vote nor fetch. So this
-// listener is *guarded*: it goes on accepting, and a connection that waits here is *on trial*. It does its handshake
-// and login, and its first request shows whether it comes from a voter. A voter is served, but keeps its place here, so
-// that the number of descriptors stays limited. A newcomer pushes an older client out, which then connects again. That
+// These 50 places are reserved for voters, because a voter in the backlog could neither vote nor fetch. But voters use
+// the same listener as brokers and tools, and an address proves nothing, so only the first request shows who has
+// connected. Therefore this listener goes on accepting, and the server reads from a connection while it waits here. A
+// voter is served in its place. Any other request waits, and its client loses the place when a newcomer needs it. That
 // costs handshakes, so while all voters are connected, clients wait in the backlog for most of the time.
 // Owner: the Server. Runs on the shard that accepts connections.
 #pragma once
@@ -28,21 +28,23 @@
 
 namespace hayward::net {
 
+class Connection;
+
 // An accepted connection that the limits do not allow yet.
 struct Arrival {
   ring::Fd fd = -1;
   const OpenListener* listener = nullptr;
   core::ClientAddress address;
-  bool guarded = false;  // it may come from a voter
+  bool may_be_voter = false;  // Admission clears this if not even a voter could exceed the limit
   bool voter_is_missing = true;
-  // Admission sets the other fields.
-  std::int64_t arrived_ns = 0;
+  bool is_read = false;                  // the server has begun to read from it
+  Connection* connection = nullptr;      // null: it is not read, or its handshake is still running
   std::optional<CloseReason> refusal{};  // nullopt: the connection is served as soon as the limits allow it
-  std::int64_t refuse_at_ns = 0;
-  std::uint64_t trial = 0;                 // the number of its trial; 0: the server has not begun to read from it
-  std::int64_t trial_ends_ns = INT64_MIN;  // the refusal also waits for this time
-  bool is_voter = false;
-  bool is_identified = false;  // it has sent a request
+  // From this time on, the refusal is due, and a newcomer can take the place. For a voter, that is never.
+  std::int64_t stays_until_ns = 0;
+
+  bool is_voter() const { return stays_until_ns == INT64_MAX; }
+  void identify(bool as_voter) { stays_until_ns = as_voter ? INT64_MAX : 0; }
 };
 
 class Admission {
@@ -60,21 +62,19 @@ class Admission {
   void stop() { stopping_ = true; }
 
   // The next client that must be served or refused now. `connections` is the number of open connections on all shards,
-  // without those on trial.
+  // without those that wait here.
   std::optional<Arrival> next(std::uint64_t connections, std::int64_t now_ns);
-  // The next client whose trial must begin. It still waits, so next() returns it later, unless the trial ends before.
-  std::optional<Arrival> next_trial();
-  // Call this for each request of a connection on trial.
-  void identified(std::uint64_t trial, bool is_voter);
-  // Call this when a connection on trial has closed.
-  void trial_ended(std::uint64_t trial);
+  // Returns null if this connection does not wait here.
+  Arrival* find(ring::Fd fd);
+  // Call this when a connection closes. Returns whether it has waited here.
+  bool remove(ring::Fd fd);
+  std::uint64_t being_read() const;
 
   // The limit for which a new client of this listener would have to wait.
   std::optional<Limit> obstacle(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const;
-  bool may_accept(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const;
-  // Like may_accept(), for the guarded listener. `sockets` includes the connections on trial.
-  bool may_accept_for_trial(const OpenListener& listener, std::uint64_t sockets, std::int64_t now_ns) const;
-  // Returns the time at which the results of next() and may_accept() can change even if no connection closes.
+  // Whether the listener of the voters may accept in spite of an obstacle.
+  bool may_look_for_voter(const OpenListener& listener, std::uint64_t connections, std::int64_t now_ns) const;
+  // Returns the time at which the results of next() and obstacle() can change even if no connection closes.
   // INT64_MAX: never.
   std::int64_t next_change_ns(std::int64_t now_ns) const;
 
@@ -96,7 +96,6 @@ class Admission {
   std::map<std::string, Pace> listener_paces_;
   std::map<std::string, ConnectionRate> address_rates_;  // only for addresses with a quota
   std::list<Arrival> arrivals_;                          // the oldest first
-  std::uint64_t last_trial_ = 0;
   bool stopping_ = false;
 };
 

@@ -58,8 +58,8 @@ struct ConnectionHost {
   virtual void on_active(Connection&) = 0;     // bytes were received or sent
   virtual void on_postponed(Connection&) = 0;  // call resume() in the next loop iteration
   virtual bool has_postponed() const = 0;
-  // For a connection on trial (admission.h). False: the request waits until resume() is called.
-  virtual bool passes_trial(Connection&, const core::Request& request) = 0;
+  // False: a limit holds the connection back (admission.h), and the request waits until resume() is called.
+  virtual bool may_handle(const Connection&, const core::Request& request) = 0;
   virtual void on_closing(Connection&, CloseReason, const std::string& detail) = 0;
   virtual void on_leaving(Connection&) = 0;   // the connection moves to another shard; on_released follows
   virtual void on_released(Connection&) = 0;  // the slot is free
@@ -92,6 +92,7 @@ class Connection {
   void stop();
 
   const core::ConnectionId& id() const { return id_; }
+  ring::Fd fd() const { return fd_; }
   const core::ClientAddress& address() const { return address_; }
   std::string_view listener() const { return listener_; }
   bool is_open() const { return state_ == State::open; }
@@ -101,7 +102,6 @@ class Connection {
   // The server uses these fields to find idle connections.
   std::int64_t active_ns = 0;
   std::list<Connection*>::iterator idle_entry;
-  std::uint64_t trial = 0;  // set by the server while the connection is on trial (admission.h)
 
  private:
   enum class State : std::uint8_t { free, open, closing };

@@ -157,7 +157,7 @@ bool Connection::handle_frame(const Input::WaitingFrame& frame, bool reported) {
     return true;
   }
   const core::Request request = make_request(header, frame);
-  if (trial != 0 && !host_.passes_trial(*this, request)) {
+  if (!host_.may_handle(*this, request)) {
     postponed_ = true;
     return false;
   }

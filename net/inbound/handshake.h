@@ -30,7 +30,6 @@ struct NewConnection {
   std::string error{};  // not empty: the handshake or the login has failed, and the descriptor is closed
   CloseReason reason = CloseReason::tls_error;  // the kind of `error`
   std::optional<core::Limit> limit{};           // that has caused `error`
-  std::uint64_t trial = 0;                      // see admission.h
 };
 
 class Handshake {

@@ -15,7 +15,6 @@
 #include <cstring>
 #include <iterator>
 #include <list>
-#include <map>
 #include <mutex>
 #include <optional>
 #include <span>
@@ -80,9 +79,7 @@ class Handshakes::Worker {
     for (const Pending& pending : queued_) ::close(pending.fd());
     for (const Pending& pending : held_) ::close(pending.fd());
     for (const NewConnection& connection : new_) ::close(connection.fd);
-    for (const NewConnection& connection : ended_) {
-      if (connection.error.empty()) ::close(connection.fd);
-    }
+    for (const NewConnection& connection : ended_) ::close(connection.fd);
     signal(ended_event_);
   }
 
@@ -91,14 +88,6 @@ class Handshakes::Worker {
     {
       const std::lock_guard lock(mutex_);
       new_.push_back(std::move(connection));
-    }
-    signal(event_);
-  }
-
-  void cancel(std::uint64_t trial) {
-    {
-      const std::lock_guard lock(mutex_);
-      cancelled_.push_back(trial);
     }
     signal(event_);
   }
@@ -154,7 +143,6 @@ class Handshakes::Worker {
         else if (pending->begun) receive(*pending);
         else enqueue(*pending);
       }
-      end_cancelled();
       begin_queued();
       end_idle();
       end_refused();
@@ -192,7 +180,6 @@ class Handshakes::Worker {
     {
       const std::lock_guard lock(mutex_);
       arrived.swap(new_);
-      to_cancel_.splice(to_cancel_.end(), cancelled_);
     }
     for (NewConnection& connection : arrived) {
       set_blocking(connection.fd, false);
@@ -200,15 +187,7 @@ class Handshakes::Worker {
       Pending& pending = pending_.back();
       pending.place = std::prev(pending_.end());
       pending.list = &pending_;
-      if (const std::uint64_t trial = pending.handshake.connection().trial; trial != 0) trials_[trial] = &pending;
       watch(pending.fd(), EPOLLIN | EPOLLONESHOT, &pending, EPOLL_CTL_ADD);
-    }
-  }
-
-  // Runs after the events of one epoll_wait(), because they point to the handshakes.
-  void end_cancelled() {
-    for (const std::uint64_t trial : std::exchange(to_cancel_, {})) {
-      if (const auto at = trials_.find(trial); at != trials_.end()) end(*at->second, "its trial is over");
     }
   }
 
@@ -285,10 +264,8 @@ class Handshakes::Worker {
     NewConnection connection = pending.handshake.end(std::move(error));
     waiting_bytes_ -= pending.waiting_bytes;
     if (limit) connection.limit = limit;
-    trials_.erase(connection.trial);
     pending.list->erase(pending.place);
     if (connection.error.empty()) set_blocking(connection.fd, true);
-    else ::close(connection.fd);
     {
       const std::lock_guard lock(mutex_);
       ended_.push_back(std::move(connection));
@@ -304,14 +281,11 @@ class Handshakes::Worker {
   std::list<Pending> pending_;  // the client that was silent for the longest time comes first
   std::list<Pending> held_;     // refused logins, the oldest first
   std::list<Pending> queued_;   // clients whose first bytes are still unread; epoll does not report them
-  std::map<std::uint64_t, Pending*> trials_;
-  std::list<std::uint64_t> to_cancel_;
   std::atomic<std::size_t>& waiting_bytes_;
   std::size_t running_ = 0;  // only the shard uses it
-  std::mutex mutex_;         // guards the three lists below; held for a few instructions only
+  std::mutex mutex_;         // guards the two lists below; held for a few instructions only
   std::list<NewConnection> new_;
   std::list<NewConnection> ended_;
-  std::list<std::uint64_t> cancelled_;
   std::atomic<bool> stopping_ = false;
   std::thread thread_;
 };
@@ -338,8 +312,13 @@ void Handshakes::begin(NewConnection connection) {
   (*std::ranges::min_element(workers_, {}, burden))->begin(std::move(connection));
 }
 
-void Handshakes::cancel(std::uint64_t trial) {
-  for (const auto& worker : workers_) worker->cancel(trial);
+// The worker notices the end of the connection. Only the shard closes descriptors, so `fd` cannot belong to another
+// one.
+void Handshakes::cancel(ring::Fd fd, CloseReason reason) {
+  ::shutdown(fd, SHUT_RDWR);
+  std::array<std::byte, handshake_read_bytes> unread;  // the worker would spend a millisecond on an answer to them
+  (void)!::recv(fd, unread.data(), unread.size(), MSG_DONTWAIT);
+  cancelled_[fd] = reason;
 }
 
 void Handshakes::wait() { port_.read(wake_up_, ended_event_, std::as_writable_bytes(std::span(&wake_ups_, 1)), 0); }
@@ -347,7 +326,15 @@ void Handshakes::wait() { port_.read(wake_up_, ended_event_, std::as_writable_by
 void Handshakes::on_wake_up() {
   if (stopped_) return stopped_();
   for (const auto& worker : workers_) {
-    for (NewConnection connection; worker->take(connection);) ended_(std::move(connection));
+    for (NewConnection connection; worker->take(connection);) {
+      if (const auto cancelled = cancelled_.extract(connection.fd)) {
+        connection.reason = cancelled.mapped();
+        connection.error = to_text(connection.reason);
+        connection.limit.reset();
+      }
+      if (!connection.error.empty()) ::close(connection.fd);
+      ended_(std::move(connection));
+    }
   }
   wait();
 }

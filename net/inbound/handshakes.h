@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -31,8 +32,8 @@ class Handshakes {
 
   // Takes over an accepted descriptor.
   void begin(NewConnection connection);
-  // Ends the handshake of a connection on trial with an error, unless it is over already.
-  void cancel(std::uint64_t trial);
+  // Lets a handshake end with an error. `ended` must not have been called for it yet.
+  void cancel(ring::Fd fd, CloseReason reason);
   // Closes the connections whose handshake is not complete. `ended` is not called any more. Calls `stopped` when
   // quiet() is true.
   void stop(std::function<void()> stopped);
@@ -48,6 +49,7 @@ class Handshakes {
   const int ended_event_;                       // readable when a worker has ended a handshake
   std::atomic<std::size_t> waiting_bytes_ = 0;  // of all workers
   std::vector<std::unique_ptr<Worker>> workers_;
+  std::map<ring::Fd, CloseReason> cancelled_;
   ring::Operation wake_up_;  // reads from ended_event_
   std::uint64_t wake_ups_ = 0;
   std::function<void()> stopped_;

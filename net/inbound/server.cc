@@ -56,8 +56,7 @@ void Server::Impl::on_closing(Connection& connection, CloseReason reason, const 
   ++stats.closed[static_cast<std::size_t>(reason)];
   report.closed(port.now_ns(), reason, connection.address(), detail);
   by_activity.erase(connection.idle_entry);
-  if (connection.trial == 0) count_listener(connection.listener(), -1);
-  else admission.trial_ended(connection.trial);
+  if (!admission.remove(connection.fd())) count_listener(connection.listener(), -1);
   if (connection.adopted()) events.moved_connection_closed(connection.address());
   else admission.closed(connection.address());
 }
@@ -70,7 +69,6 @@ void Server::Impl::on_leaving(Connection& connection) {
 void Server::Impl::on_released(Connection& connection) {
   share_buffered_bytes();
   --stats.connections;
-  trials.erase(std::exchange(connection.trial, 0));
   note_connections();
   free_slots.push_back(connection.id().slot);
   update_accepting();
@@ -84,13 +82,12 @@ void Server::Impl::on_timer() {
   resume_postponed();
   close_idle(now_ns);
   if (accept_again_ns <= now_ns) accept_again_ns = 0;
-  if (look_again_ns <= now_ns) look_again_ns = INT64_MAX;
-  update_accepting();
   if (stop_by_ns <= now_ns) {
     stop_by_ns = INT64_MAX;
     for (const auto& connection : slots) connection->close(CloseReason::stopping);
   }
   arm();
+  update_accepting();  // it may need the timer earlier
 }
 
 // A connection is not idle while its request waits for a response from this server.
@@ -114,8 +111,7 @@ void Server::Impl::arm() {
   std::int64_t next_ns = postponed.empty() ? stop_by_ns : port.now_ns() + ms_to_ns(1);
   if (!by_activity.empty()) next_ns = std::min(next_ns, by_activity.front()->active_ns + ms_to_ns(config.idle_ms));
   if (accept_again_ns != 0) next_ns = std::min(next_ns, accept_again_ns);
-  next_ns = std::min(next_ns, admission.next_change_ns(port.now_ns()));
-  timer.set(std::min(next_ns, look_again_ns));
+  timer.set(next_ns);
 }
 
 // --- stopping

@@ -49,10 +49,15 @@ void Server::Impl::on_accepted(const Acceptor& acceptor, ring::Fd fd) {
   const Arrival arrival{.fd = fd,
                         .listener = &listener,
                         .address = to_client_address(remote),
-                        .guarded = is_guarded(listener),
+                        .may_be_voter = is_guarded(listener),
                         .voter_is_missing = expects_voter(listener)};
   if (const auto limit = admission.arrived(arrival, port.now_ns()))
     limit_log->reached(*limit, port.now_ns(), arrival.address);
+  admit_arrivals();
+  if (Arrival* waiting = admission.find(fd); waiting != nullptr && waiting->may_be_voter) {
+    waiting->is_read = true;
+    serve(arrival);
+  }
   update_accepting();
 }
 
@@ -62,55 +67,47 @@ void Server::Impl::admit_arrivals() {
       note_obstacle(arrival->listener->name);
       limit_log->reached(Limit::waiting_connections, port.now_ns(), arrival->address);
     }
-    if (arrival->trial != 0) end_trial(*arrival);
+    count_listener(arrival->listener->name, 1);
+    if (arrival->is_read) end_waiting(*arrival);
     else arrival->refusal ? refuse(*arrival) : serve(*arrival);
   }
-  while (const auto arrival = admission.next_trial()) {
-    trials[arrival->trial] = {};
-    serve(*arrival);
-  }
 }
 
-// A connection on trial stays on this shard, because only this shard can end the trial.
-bool Server::Impl::passes_trial(Connection& connection, const core::Request& request) {
-  const bool is_voter = voters.have_sent(request) && !(events.owner && events.owner(request));
-  admission.identified(connection.trial, is_voter);
-  if (!is_voter) timer.set_if_earlier(port.now_ns());  // its refusal may be due
-  return is_voter;
+// A connection that waits stays on this shard, because only this shard can take its place away.
+bool Server::Impl::may_handle(const Connection& connection, const core::Request& request) {
+  Arrival* const waiting = admission.find(connection.fd());
+  if (waiting == nullptr) return true;
+  waiting->identify(voters.have_sent(request) && !(events.owner && events.owner(request)));
+  if (!waiting->is_voter()) timer.set_if_earlier(port.now_ns());  // its refusal may be due
+  return waiting->is_voter();
 }
 
-// Admits or refuses a connection on trial.
-void Server::Impl::end_trial(const Arrival& arrival) {
-  const auto trial = trials.find(arrival.trial);
-  HAYWARD_ASSERT(trial != trials.end(), "a closed connection no longer waits");
-  Connection* const connection = trial->second.connection;
-  if (!arrival.refusal) {
-    trials.erase(trial);
-    count_listener(arrival.listener->name, 1);
-    if (connection == nullptr) return;
-    connection->trial = 0;
-    on_postponed(*connection);
-  } else if (connection == nullptr) {
-    trial->second.refusal = arrival.refusal;
-    handshakes->cancel(arrival.trial);
-  } else if (arrival.refusal == CloseReason::stopping) {
-    connection->stop();
+// Admits or refuses a connection that is read already. A stop ends it like all others, after its last response.
+void Server::Impl::end_waiting(const Arrival& arrival) {
+  if (!arrival.refusal || stopping) {
+    if (arrival.connection != nullptr) on_postponed(*arrival.connection);
+  } else if (arrival.connection != nullptr) {
+    arrival.connection->close(*arrival.refusal);
   } else {
-    connection->close(*arrival.refusal);
+    handshakes->cancel(arrival.fd, *arrival.refusal);
   }
 }
 
 void Server::Impl::refuse(const Arrival& arrival) {
-  count_listener(arrival.listener->name, 1);
   Connection& connection = take_free_connection();
   connection.open(arrival.fd, arrival.listener->name, arrival.address);
   connection.close(*arrival.refusal);
 }
 
+Connection& Server::Impl::connection_for(ring::Fd fd) {
+  Connection& connection = take_free_connection();
+  if (Arrival* waiting = admission.find(fd)) waiting->connection = &connection;
+  return connection;
+}
+
 void Server::Impl::serve(const Arrival& arrival) {
   const OpenListener& listener = *arrival.listener;
   const ListenerSecurity* security = listener.security.get();
-  if (arrival.trial == 0) count_listener(listener.name, 1);
   const auto context = security == nullptr || security->tls == nullptr ? nullptr : security->tls->get();
   if (security != nullptr && handshakes != nullptr) {
     ++handshakes_running;
@@ -119,35 +116,23 @@ void Server::Impl::serve(const Arrival& arrival) {
          .security = security,
          .address = arrival.address,
          .context = context,
-         .login = security->sasl == nullptr ? nullptr : std::make_unique<sasl::ServerLogin>(security->sasl),
-         .trial = arrival.trial});
+         .login = security->sasl == nullptr ? nullptr : std::make_unique<sasl::ServerLogin>(security->sasl)});
   }
   Protection protection;
   if (context != nullptr)
     protection.encryption = std::make_unique<Encryption>(std::make_unique<tls::TlsStream>(context), *security);
-  Connection& connection = take_free_connection();
-  connection.trial = arrival.trial;
-  if (arrival.trial != 0) trials[arrival.trial].connection = &connection;
-  connection.open(arrival.fd, listener.name, arrival.address, std::move(protection));
+  connection_for(arrival.fd).open(arrival.fd, listener.name, arrival.address, std::move(protection));
 }
 
 void Server::Impl::on_handshake_ended(NewConnection&& handshake) {
   --handshakes_running;
   const ListenerSecurity& security = *handshake.security;
-  const auto trial = trials.find(handshake.trial);
-  const bool is_refused = trial != trials.end() && trial->second.refusal.has_value();
-  const CloseReason reason = is_refused ? *trial->second.refusal : handshake.reason;
   if (!handshake.error.empty()) {
-    ++stats.closed[static_cast<std::size_t>(reason)];
+    ++stats.closed[static_cast<std::size_t>(handshake.reason)];
     if (handshake.limit) limit_log->reached(*handshake.limit, port.now_ns(), handshake.address);
-    else report.closed(port.now_ns(), reason, handshake.address, handshake.error);
+    else report.closed(port.now_ns(), handshake.reason, handshake.address, handshake.error);
     admission.closed(handshake.address);
-    if (trial == trials.end()) {
-      count_listener(security.name, -1);
-    } else {
-      admission.trial_ended(trial->first);
-      trials.erase(trial);
-    }
+    if (!admission.remove(handshake.fd)) count_listener(security.name, -1);
     return update_accepting();
   }
   if (handshakes_running >= crowd_of_handshakes && events.crowded) events.crowded();
@@ -158,14 +143,8 @@ void Server::Impl::on_handshake_ended(NewConnection&& handshake) {
   if (handshake.login != nullptr) {
     protection.session = std::make_unique<ClientSession>(security.sasl, handshake.login->session(), port.now_ns());
   }
-  Connection& connection = take_free_connection();
-  if (trial != trials.end()) {
-    connection.trial = trial->first;
-    trial->second.connection = &connection;
-  }
-  if (is_refused) handshake.text.clear();
-  connection.open(handshake.fd, security.name, handshake.address, std::move(protection), handshake.text);
-  if (is_refused) connection.close(reason);
+  connection_for(handshake.fd)
+      .open(handshake.fd, security.name, handshake.address, std::move(protection), handshake.text);
 }
 
 void Server::Impl::on_accept_failed(const Acceptor& acceptor, int error) {
@@ -173,7 +152,7 @@ void Server::Impl::on_accept_failed(const Acceptor& acceptor, int error) {
   limit_log->reached(Limit::system_resources, now_ns,
                      "listener " + acceptor.listener().name + ": " + std::strerror(error));
   accept_again_ns = now_ns + accept_retry_ns;
-  arm();
+  timer.set_if_earlier(accept_again_ns);
 }
 
 // Clients in the backlog are invisible. So a limit is reported whenever it begins to hold new clients back.
@@ -191,14 +170,13 @@ void Server::Impl::update_accepting() {
   for (const auto& acceptor : acceptors) {
     const OpenListener& listener = acceptor->listener();
     note_obstacle(listener.name);
-    const bool may = expects_voter(listener)
-                         ? admission.may_accept_for_trial(listener, connections_on_all_shards(), now_ns)
-                         : admission.may_accept(listener.name, admitted_connections(), now_ns);
+    const bool is_held = obstacles[listener.name].has_value();
+    const bool may =
+        !is_held || (expects_voter(listener) && admission.may_look_for_voter(listener, admitted_connections(), now_ns));
     may&& accept_again_ns == 0 ? acceptor->resume() : acceptor->pause();
-    if ((!may || obstacles[listener.name]) && is_guarded(listener))
-      look_again_ns = std::min(look_again_ns, now_ns + between_looks_for_voters_ns);
+    if (is_held && is_guarded(listener)) timer.set_if_earlier(now_ns + between_looks_for_voters_ns);
   }
-  timer.set_if_earlier(std::min(admission.next_change_ns(now_ns), look_again_ns));
+  timer.set_if_earlier(admission.next_change_ns(now_ns));
 }
 
 // If too many connections are open, closes those that were inactive for the longest time. The number of open
@@ -206,12 +184,14 @@ void Server::Impl::update_accepting() {
 // shard closes only its own share of the surplus. If it closed the whole surplus here, it could close all connections
 // of this shard, including those of the other voters.
 void Server::Impl::set_limits(ConnectionLimits limits) {
+  const std::uint64_t before = admission.max_connections();
   admission.set_limits(std::move(limits));
   const std::uint64_t open = admitted_connections();
   const std::uint64_t most = admission.max_connections();
   std::vector<Connection*> admitted;
-  if (open > most)
-    std::ranges::copy_if(by_activity, std::back_inserter(admitted), [](auto* each) { return each->trial == 0; });
+  if (most < before)  // otherwise the surplus consists of refused connections that are about to close
+    std::ranges::copy_if(by_activity, std::back_inserter(admitted),
+                         [&](auto* each) { return !admission.find(each->fd()); });
   const std::uint64_t surplus = open > most ? (open - most) * admitted.size() / open : 0;
   for (std::uint64_t i = 0; i < surplus; ++i)
     admitted[i]->close_at_limit(Limit::connections, CloseReason::too_many_connections);

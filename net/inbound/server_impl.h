@@ -35,7 +35,7 @@ struct Server::Impl final : ConnectionHost {
   void on_active(Connection& connection) override;
   void on_postponed(Connection& connection) override;
   bool has_postponed() const override { return !postponed.empty(); }
-  bool passes_trial(Connection& connection, const core::Request& request) override;
+  bool may_handle(const Connection& connection, const core::Request& request) override;
   void on_closing(Connection& connection, CloseReason reason, const std::string& detail) override;
   void on_leaving(Connection& connection) override;
   void on_released(Connection& connection) override;
@@ -45,7 +45,8 @@ struct Server::Impl final : ConnectionHost {
   void admit_arrivals();
   void refuse(const Arrival& arrival);
   void serve(const Arrival& arrival);
-  void end_trial(const Arrival& arrival);
+  void end_waiting(const Arrival& arrival);
+  Connection& connection_for(ring::Fd fd);
   bool is_guarded(const OpenListener& listener) const { return listener.name == voters.listener && voters.exist(); }
   bool expects_voter(const OpenListener& listener) const;
   void note_obstacle(const std::string& listener);
@@ -58,8 +59,9 @@ struct Server::Impl final : ConnectionHost {
   void note_connections() {
     if (config.metrics != nullptr) config.metrics->connections = stats.connections;
   }
-  std::uint64_t connections_on_all_shards() const { return stats.connections + connections_moved + handshakes_running; }
-  std::uint64_t admitted_connections() const { return connections_on_all_shards() - trials.size(); }
+  std::uint64_t admitted_connections() const {
+    return stats.connections + connections_moved + handshakes_running - admission.being_read();
+  }
   Connection* find(core::ConnectionId id);
   void on_timer();
   void close_idle(std::int64_t now_ns);
@@ -72,15 +74,8 @@ struct Server::Impl final : ConnectionHost {
     if (config.listener_counts != nullptr) config.listener_counts->add(listener, change);
   }
 
-  // A connection on trial (admission.h). It stays one until it is admitted, or its descriptor is closed.
-  struct Trial {
-    Connection* connection = nullptr;      // null: its handshake is still running
-    std::optional<CloseReason> refusal{};  // decided during the handshake
-  };
-
   Admission admission;
   Voters voters;
-  std::map<std::uint64_t, Trial> trials;
   std::map<std::string, std::optional<Limit>> obstacles;  // for which new clients of each listener wait at present
   Report report;
   ring::DeadlineTimer timer;
@@ -93,7 +88,6 @@ struct Server::Impl final : ConnectionHost {
   std::list<Connection*> by_activity;         // the connection that was inactive for the longest time comes first
   std::vector<core::ConnectionId> postponed;  // connections whose next request waits for the next loop iteration
   std::int64_t accept_again_ns = 0;           // when to accept again after an error; 0: no error
-  std::int64_t look_again_ns = INT64_MAX;     // whether a voter is missing, while its listener does not accept
   std::int64_t stop_by_ns = INT64_MAX;
   std::function<void()> stopped;
   bool stopping = false;

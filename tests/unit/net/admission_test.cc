@@ -21,7 +21,7 @@ class AdmissionTest : public ::testing::Test {
     admission_.arrived({.fd = ++fd_,
                         .listener = &listener_,
                         .address = address(last),
-                        .guarded = guarded_,
+                        .may_be_voter = guarded_,
                         .voter_is_missing = voter_is_missing_},
                        now_ns_);
     return next();
@@ -31,12 +31,15 @@ class AdmissionTest : public ::testing::Test {
     if (found && !found->refusal) ++open_, counts_->add(listener_.name, 1);
     return found;
   }
-  // A client connects to the guarded listener, and has to wait. Returns the number of its trial.
-  std::uint64_t begin_trial(std::uint8_t last = 1) {
+  // A client connects to the listener of the voters, and is read while it waits. Returns its descriptor.
+  ring::Fd take_place(std::uint8_t last = 1) {
     EXPECT_FALSE(arrive(last));
-    return admission_.next_trial().value().trial;
+    EXPECT_TRUE(admission_.find(fd_)->may_be_voter);
+    admission_.find(fd_)->is_read = true;
+    return fd_;
   }
-  bool may_accept() { return admission_.may_accept(listener_.name, open_, now_ns_); }
+  void identify(ring::Fd fd, bool as_voter) { admission_.find(fd)->identify(as_voter); }
+  bool may_accept() { return !admission_.obstacle(listener_.name, open_, now_ns_); }
 
   std::shared_ptr<ListenerCounts> counts_ = std::make_shared<ListenerCounts>();
   Admission admission_{{}, counts_};
@@ -75,7 +78,7 @@ TEST_F(AdmissionTest, AListenerHasItsOwnLimit) {
   EXPECT_TRUE(arrive());
   EXPECT_FALSE(arrive());
   EXPECT_FALSE(may_accept());
-  EXPECT_TRUE(admission_.may_accept("OTHER", open_, now_ns_));
+  EXPECT_FALSE(admission_.obstacle("OTHER", open_, now_ns_));
   counts_->add("CONTROLLER", -1);
   EXPECT_TRUE(next());
 }
@@ -123,38 +126,38 @@ TEST_F(AdmissionTest, AStopRefusesWaitingConnections) {
 TEST_F(AdmissionTest, ANewcomerPushesOutTheOldestClientOfTheBusiestAddressButNoVoter) {
   guarded_ = true;
   admission_.set_limits({.connections = 0});
-  admission_.identified(begin_trial(1), true);
-  begin_trial(2);
-  const std::uint64_t oldest_of_crowd = begin_trial(1);
-  for (std::size_t i = 3; i < Admission::max_waiting; ++i) begin_trial(1);
-  EXPECT_TRUE(admission_.may_accept_for_trial(listener_, Admission::max_waiting, now_ns_));
+  identify(take_place(1), true);
+  take_place(2);
+  const ring::Fd oldest_of_crowd = take_place(1);
+  for (std::size_t i = 3; i < Admission::max_waiting; ++i) take_place(1);
+  EXPECT_TRUE(admission_.may_look_for_voter(listener_, 0, now_ns_));
   const Arrival pushed_out = arrive(3).value();
-  EXPECT_EQ(pushed_out.trial, oldest_of_crowd);
+  EXPECT_EQ(pushed_out.fd, oldest_of_crowd);
   EXPECT_EQ(pushed_out.refusal, CloseReason::too_many_connections);
 }
 
 TEST_F(AdmissionTest, ASlowHandshakeOutlastsClientsThatKeepConnecting) {
   guarded_ = true;
   admission_.set_limits({.connections = 0});
-  const std::uint64_t slow = begin_trial(200), broker = begin_trial(201);
-  for (std::uint8_t i = 2; i < Admission::max_waiting; ++i) begin_trial(i);
-  EXPECT_EQ(arrive(100).value().trial, 0u) << "nobody has had time yet, so the newcomer goes before its handshake";
-  admission_.identified(broker, false);
-  EXPECT_EQ(arrive(101).value().trial, broker);
-  now_ns_ += second_ns;
-  EXPECT_EQ(arrive(102).value().trial, slow);
+  const ring::Fd slow = take_place(200), broker = take_place(201);
+  for (std::uint8_t i = 2; i < Admission::max_waiting; ++i) take_place(i);
+  EXPECT_EQ(arrive(100).value().is_read, false) << "nobody has had time yet, so the newcomer goes before its handshake";
+  identify(broker, false);
+  EXPECT_EQ(arrive(101).value().fd, broker);
+  now_ns_ += 2 * second_ns;
+  EXPECT_EQ(arrive(102).value().fd, slow);
 }
 
-TEST_F(AdmissionTest, ClientsOnTrialDoNotKeepTheirAddressAboveItsLimit) {
+TEST_F(AdmissionTest, WaitingClientsDoNotKeepTheirAddressAboveItsLimit) {
   guarded_ = true;
   admission_.set_limits({.per_address = 1});
   EXPECT_FALSE(arrive().value().refusal);
-  for (int i = 0; i < 10; ++i) begin_trial();
+  for (int i = 0; i < 10; ++i) take_place();
   admission_.closed(address(1));
   EXPECT_FALSE(arrive().value().refusal);
 }
 
-TEST_F(AdmissionTest, WhileNoVoterIsMissingAnAddressAboveItsLimitGetsNoTrial) {
+TEST_F(AdmissionTest, WhileNoVoterIsMissingAnAddressAboveItsLimitGetsNoPlace) {
   guarded_ = true;
   voter_is_missing_ = false;
   admission_.set_limits({.per_address = 1});
@@ -165,64 +168,67 @@ TEST_F(AdmissionTest, WhileNoVoterIsMissingAnAddressAboveItsLimitGetsNoTrial) {
 TEST_F(AdmissionTest, OldConnectionsOfVotersDoNotKeepNewOnesOut) {
   guarded_ = true;
   admission_.set_limits({.connections = 0});
-  for (std::size_t i = 0; i < Admission::max_waiting; ++i) admission_.identified(begin_trial(), true);
-  EXPECT_EQ(arrive().value().trial, 1u);
+  for (std::size_t i = 0; i < Admission::max_waiting; ++i) identify(take_place(), true);
+  EXPECT_EQ(arrive().value().fd, 1);
 }
 
-TEST_F(AdmissionTest, TrialsNeedNoMoreDescriptorsThanWaitingConnections) {
+TEST_F(AdmissionTest, LookingForVotersNeedsNoMoreDescriptorsThanThePlaces) {
   admission_.set_limits({.connections = 10, .descriptors = 10});
   EXPECT_EQ(admission_.obstacle(listener_.name, 10, now_ns_), Limit::open_files);
-  EXPECT_TRUE(admission_.may_accept_for_trial(listener_, 10 + Admission::max_waiting, now_ns_));
-  EXPECT_FALSE(admission_.may_accept_for_trial(listener_, 11 + Admission::max_waiting, now_ns_));
+  guarded_ = true;
+  open_ = 10;
+  for (std::size_t i = 0; i < Admission::max_waiting; ++i) take_place();
+  EXPECT_TRUE(admission_.may_look_for_voter(listener_, 10, now_ns_));
+  EXPECT_FALSE(admission_.may_look_for_voter(listener_, 11, now_ns_)) << "a client that was pushed out is still open";
 }
 
 TEST_F(AdmissionTest, AboveTheLimitOfItsAddressOnlyAVoterStays) {
   guarded_ = true;
   admission_.set_limits({.per_address = 1});
   EXPECT_FALSE(arrive()->refusal);
-  const std::uint64_t voter = begin_trial(), client = begin_trial(), silent = begin_trial();
-  admission_.identified(voter, true);
-  admission_.identified(client, false);
-  EXPECT_EQ(next().value().trial, client);
+  const ring::Fd voter = take_place(), client = take_place(), silent = take_place();
+  identify(voter, true);
+  identify(client, false);
+  EXPECT_EQ(next().value().fd, client);
   EXPECT_FALSE(next());
   now_ns_ += 60 * second_ns;
   const Arrival late = next().value();
-  EXPECT_EQ(late.trial, silent);
+  EXPECT_EQ(late.fd, silent);
   EXPECT_EQ(late.refusal, CloseReason::too_many_from_address);
   EXPECT_FALSE(next());
 }
 
-TEST_F(AdmissionTest, ABarredAddressGetsNoTrial) {
+TEST_F(AdmissionTest, ABarredAddressGetsNoPlace) {
   guarded_ = true;
   admission_.set_limits({.per_address_overrides = {{"10.0.0.1", 0}}, .address_rates = {{"10.0.0.2", 0.0}}});
   EXPECT_EQ(arrive(1).value().refusal, CloseReason::too_many_from_address);
   EXPECT_FALSE(arrive(2));
-  EXPECT_FALSE(admission_.next_trial());
+  EXPECT_FALSE(admission_.find(fd_)->may_be_voter);
 }
 
-TEST_F(AdmissionTest, ClientsOnTrialAreAdmittedAtTheConfiguredRate) {
+TEST_F(AdmissionTest, WaitingClientsAreAdmittedAtTheConfiguredRate) {
   guarded_ = true;
   admission_.set_limits({.per_second = 5});
   for (int i = 0; i < 51; ++i) EXPECT_TRUE(arrive());
-  EXPECT_TRUE(admission_.may_accept_for_trial(listener_, open_, now_ns_));
-  const std::uint64_t first = begin_trial();
-  begin_trial();
+  EXPECT_TRUE(admission_.may_look_for_voter(listener_, open_, now_ns_));
+  const ring::Fd first = take_place();
+  take_place();
   now_ns_ = admission_.next_change_ns(now_ns_);
-  EXPECT_EQ(next().value().trial, first);
+  EXPECT_EQ(next().value().fd, first);
   EXPECT_FALSE(next());
 }
 
-TEST_F(AdmissionTest, TrialsDoNotSpeedUpTheGuessingOfPasswords) {
+TEST_F(AdmissionTest, PlacesDoNotSpeedUpTheGuessingOfPasswords) {
   guarded_ = true;
   auto security = std::make_shared<ListenerSecurity>();
   security->sasl = std::make_shared<sasl::LoginRules>();
   listener_.security = security;
   admission_.set_limits({.connections = 0, .per_second = 1, .address_rates = {{"10.0.0.2", 0.1}}});
-  begin_trial(2);
+  take_place(2);
   EXPECT_FALSE(arrive(2));
-  EXPECT_FALSE(admission_.next_trial()) << "this address is above its quota";
-  for (int i = 0; i < 10; ++i) begin_trial();
-  EXPECT_FALSE(admission_.may_accept_for_trial(listener_, 11, now_ns_));
+  EXPECT_FALSE(admission_.find(fd_)->may_be_voter) << "this address is above its quota";
+  for (int i = 0; i < 10; ++i) take_place();
+  EXPECT_FALSE(admission_.may_look_for_voter(listener_, 11, now_ns_));
 }
 
 }  // namespace

@@ -37,5 +37,28 @@ TEST_F(NetTest, SeveralThreadsServeACrowdOfHandshakesAndTheCrowdIsReported) {
   EXPECT_EQ(crowded_, 10);
 }
 
+TEST_F(NetTest, NewcomersPushOutHandshakesThatWaitAndEachConnectionIsCountedOnce) {
+  const auto context = tls::TlsContext::make(test::make_identity(test::make_certificate({}), {}), {}).value();
+  security_ = std::make_shared<const ListenerSecurity>(ListenerSecurity{
+      .name = "CONTROLLER", .tls = std::make_shared<tls::CurrentContext>(context), .sasl = {}, .user_name = {}});
+  voters_ = {.listener = "CONTROLLER", .exist = [] { return true; }, .are_connected = [] { return false; }};
+  const auto counts = std::make_shared<ListenerCounts>();
+  counts->add_listener("CONTROLLER");
+  start({.limits = {.listeners = {{"CONTROLLER", {.connections = 1}}}},
+         .listener_counts = counts,
+         .handshake_thread = true});
+  constexpr std::size_t surplus = 10;
+  std::deque<Client> clients;
+  while (clients.size() < 1 + max_waiting_arrivals + surplus) {
+    clients.emplace_back(listen_port_);
+    ASSERT_TRUE(until([&] { return server_->stats().accepted == clients.size(); }));
+  }
+  ASSERT_TRUE(until([&] { return closed_for(CloseReason::too_many_connections) == surplus; }));
+  EXPECT_EQ(counts->of("CONTROLLER"), 1);
+  clients.clear();
+  ASSERT_TRUE(until([&] { return closed_for(CloseReason::peer_closed) == 1 + max_waiting_arrivals; }));
+  EXPECT_EQ(counts->of("CONTROLLER"), 0);
+}
+
 }  // namespace
 }  // namespace hayward::net

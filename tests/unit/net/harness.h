@@ -188,7 +188,7 @@ class NetTest : public ::testing::Test {
                              .crowded = [this] { ++crowded_; }};
     server_ = std::make_unique<Server>(*port_, config, test_apis, std::move(events),
                                        [this](core::LogLevel, std::string text) { lines_.push_back(text); });
-    server_->listen(std::move(*listeners));
+    server_->listen(std::move(*listeners), voters_);
   }
 
   void handle(const core::Request& request) {
@@ -230,6 +230,7 @@ class NetTest : public ::testing::Test {
   std::unique_ptr<Server> server_;
   int crowded_ = 0;
   std::shared_ptr<const ListenerSecurity> security_;  // must be set before start(); null: PLAINTEXT
+  Voters voters_;                                     // must be set before start()
   std::uint16_t listen_port_ = 0;
   std::deque<KeptRequest> requests_;
   std::vector<KeptRequest> arrived_;
