@@ -60,6 +60,8 @@ int run_hayward(const std::vector<std::string>& given) {
   add_backup(app, chosen);
   add_recover(app, chosen);
   add_list_replicas(app, chosen);
+  add_pack(app, chosen);
+  add_pause(app, chosen);
   add_inspect(app, chosen);
   add_info(app, chosen);
   add_load(app, chosen);

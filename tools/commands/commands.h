@@ -19,6 +19,8 @@ void add_explain(CLI::App& app, Command& chosen);
 void add_recover(CLI::App& app, Command& chosen);
 void add_backup(CLI::App& app, Command& chosen);
 void add_list_replicas(CLI::App& app, Command& chosen);
+void add_pack(CLI::App& app, Command& chosen);
+void add_pause(CLI::App& app, Command& chosen);
 void add_load(CLI::App& app, Command& chosen);
 void add_quorum(CLI::App& app, Command& chosen);
 void add_refill(CLI::App& quorum, Command& chosen);

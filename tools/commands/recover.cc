@@ -11,11 +11,13 @@
 #include "tools/commands/commands.h"
 #include "tools/commands/container_directory.h"
 #include "tools/commands/steps.h"
+#include "tools/explain/private_copy.h"
 #include "tools/recovery/backup.h"
 #include "tools/recovery/describe.h"
 #include "tools/recovery/install.h"
 #include "tools/recovery/listing.h"
 #include "tools/recovery/stop.h"
+#include "tools/recovery/tar_stream.h"
 #include "tools/server/config/text.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
@@ -49,6 +51,21 @@ void confirm_recovery(bool json) {
     throw recovery::Stop(exit_usage, "the plan was not confirmed, and nothing was changed. --yes confirms it");
 }
 
+// Unpacks the archive of `--from -`, and puts its folder in the place of the "-". The result owns that folder.
+std::unique_ptr<explain::PrivateCopy> receive_copies(RecoverArguments& arguments) {
+  auto& copies = arguments.options.copies;
+  if (std::erase(copies, "-") == 0) return nullptr;
+  if (!arguments.yes && !arguments.dry_run)
+    throw recovery::Stop(exit_usage,
+                         "--from - uses standard input, so the plan cannot be confirmed there. Read the plan with "
+                         "--dry-run, and then repeat the command with --yes");
+  if (::isatty(STDIN_FILENO) == 1)
+    throw recovery::Stop(exit_usage, "--from -: expected a tar archive on standard input, found a terminal");
+  auto received = std::make_unique<explain::PrivateCopy>();
+  copies.push_back(recovery::unpack_copies(stdin, received->path()));
+  return received;
+}
+
 void recover(RecoverArguments& arguments) {
   if (arguments.container == !arguments.config.empty())
     throw recovery::Stop(exit_usage, "expected either --config FILE or --container");
@@ -61,6 +78,7 @@ void recover(RecoverArguments& arguments) {
   if (!settings) throw recovery::Stop(exit_usage, "the settings have errors");
   const auto unclean = properties->find("unclean.leader.election.enable");
   arguments.options.unclean_by_default = unclean != properties->end() && config::upper(unclean->second) != "FALSE";
+  const auto received = receive_copies(arguments);
   const auto& directory = settings->log.metadata_dir;
   auto lock = recovery::lock_if_used(directory);
   const std::string& security = arguments.command_config.empty() ? arguments.config : arguments.command_config;
@@ -116,7 +134,8 @@ void add_recover(CLI::App& app, Command& chosen) {
   command->add_option("-c,--config", arguments->config, "the controller's server.properties");
   command->add_flag("--container", arguments->container, "read the settings as `hayward container` does");
   command->add_option("--from", options.copies,
-                      "backups, log directories of brokers and controllers, copies of them, or a folder of copies");
+                      "backups, log directories of brokers and controllers, copies of them, or a folder of copies;\n"
+                      "- reads a tar archive of them from standard input into $TMPDIR, and needs --yes or --dry-run");
   command->add_option("-t,--cluster-id", options.cluster_id, "refuse copies of any other cluster");
   command->add_flag("--standalone", options.standalone, "make this node the only voter of a dynamic quorum");
   command->add_option("--replicas", options.listings,

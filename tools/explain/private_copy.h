@@ -19,6 +19,7 @@ class PrivateCopy {
   PrivateCopy& operator=(const PrivateCopy&) = delete;
   ~PrivateCopy();
 
+  const std::string& path() const { return path_; }
   // The files of the result exist as long as this object.
   recovery::Copy fetch(recovery::BackupOptions source) const;
 
