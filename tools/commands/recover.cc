@@ -88,6 +88,7 @@ void recover(RecoverArguments& arguments) {
     return recovery::ask_brokers(brokers, begun.cluster_id, security);
   };
   recovery::Plan plan = recovery::make_plan(arguments.options, *settings, ask_brokers);
+  plan.in_container = arguments.container;
   plan.warnings.insert(plan.warnings.end(), notes.begin(), notes.end());
   if (!arguments.json) recovery::print_plan(plan, *settings);
   std::fflush(stdout);

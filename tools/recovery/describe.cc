@@ -69,6 +69,9 @@ std::string plan_json(const Plan& plan, bool done) {
 }
 
 std::string next_step(const Plan& plan) {
+  if (plan.in_container && plan.voters.size() > 1 && !plan.copy_to_others)
+    return "Recover every other voter from the same copies. Start no controller before that, because empty containers "
+           "can elect a leader of their own.";
   if (!plan.dynamic && plan.voters.size() > 1)
     return "Start this controller. Give each other voter an empty directory, format it with this cluster id, and start "
            "it. A voter must not start on its old log, unless you have recovered it, too.";

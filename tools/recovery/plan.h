@@ -35,6 +35,7 @@ struct Plan {
   std::size_t topics = 0;  // in the newest copy
   bool dynamic = false;
   bool copy_to_others = false;  // the other voters need the result of this node
+  bool in_container = false;
   std::vector<core::Voter> voters;
   DirectoryId directory_id;
   Epoch epoch{0};                      // above all epochs that a copy knows
