@@ -84,9 +84,11 @@ class Site(kubernetes_rolls.Cluster):
         self.box.wait_until("the pods are replaced", lambda: pods <= self.present_pods().keys())
 
     @contextlib.contextmanager
-    def late_brokers(self) -> Iterator[None]:
-        """Meanwhile, no packet of a broker reaches a controller."""
-        rules = [("from", self.address_of(f"broker-{broker}"), "ipproto", "tcp", "dport", 9093, "blackhole") for broker in BROKERS]
+    def late_brokers(self, *cut_off_voters: int) -> Iterator[None]:
+        """Meanwhile, no packet of a broker reaches a controller, and these voters reach no other."""
+        pods = [*(f"broker-{broker}" for broker in BROKERS), *(f"hayward-{voter}" for voter in cut_off_voters)]
+        rules = [("from", address, "ipproto", "tcp", port, 9093, "blackhole")
+                 for address in map(self.address_of, pods) for port in ("dport", "sport")]
         for rule in rules:
             self.box.run("ip", "rule", "add", *rule)
         try:
@@ -94,6 +96,20 @@ class Site(kubernetes_rolls.Cluster):
         finally:
             for rule in rules:
                 self.box.run("ip", "rule", "delete", *rule)
+
+    def let_empty_pods_elect(self, *voters: int) -> None:
+        """Returns when all brokers have found the controllers again."""
+        self.lose_volumes(*voters)
+        with self.late_brokers(*set(VOTERS) - set(voters)):
+            for voter in voters:
+                self.follow(LOST_QUORUM, NEW_VOLUME, voter)
+            self.wait_until_ready(*(f"hayward-{voter}" for voter in voters))
+        addresses = [self.address_of(f"hayward-{voter}") for voter in VOTERS]
+
+        def is_connected(broker: int) -> bool:
+            connections = ("exec", f"broker-{broker}", "--", "ss", "-Htn", "state", "established", "dst")
+            return any(self.node.kubectl(*connections, address) for address in addresses)
+        self.box.wait_until("the brokers have found a controller", lambda: all(map(is_connected, BROKERS)))
 
     def recover_quorum(self, gone: tuple[int, ...], survivors: tuple[int, ...]) -> None:
         shutil.rmtree(self.desk / "copies", ignore_errors=True)
@@ -149,19 +165,14 @@ def site(jvm, tmp_path_factory):
             shutil.copytree(folder / "logs", tmp_path_factory.mktemp("kubelet") / "logs")
 
 
-def test_a_quorum_is_recovered_after_empty_pods_have_elected_a_leader(site, tell):
-    site.lose_volumes(*VOTERS)
-    with site.late_brokers():
-        for voter in VOTERS:
-            site.follow(LOST_QUORUM, NEW_VOLUME, voter)
-        site.wait_until_ready(*(f"hayward-{voter}" for voter in VOTERS))
-    site.box.wait_until("a broker has reached the empty pods", lambda: any(
-        "lost metadata" in site.node.kubectl("logs", f"hayward-{voter}") for voter in VOTERS))
-    site.recover_quorum(gone=(), survivors=())
+@pytest.mark.parametrize("survivors", [(), (1,)], ids=["alone", "beside_a_survivor"])
+def test_a_quorum_is_recovered_after_empty_pods_have_elected_a_leader(site, tell, survivors):
+    site.let_empty_pods_elect(*(voter for voter in VOTERS if voter not in survivors))
+    site.recover_quorum(gone=(), survivors=survivors)
     tell(**site.check_that_all_is_whole())
 
 
-def test_a_quorum_is_recovered_when_one_volume_has_survived(site, tell):
+def test_a_quorum_is_recovered_when_two_pods_cannot_start(site, tell):
     site.lose_volumes(0, 2)
     site.recover_quorum(gone=(0, 2), survivors=(1,))
     tell(**site.check_that_all_is_whole())
