@@ -148,7 +148,8 @@ class Backup {
     while (copy_.end.value < view.high_watermark) {
       if (stop_requested) return;
       if (!step(*client) && overdue()) unavailable("the leader sends no committed records");
-      show_progress("fetching the offsets of", directory_, copy_.end.value, view.high_watermark);
+      show_progress("fetching the offsets of", directory_, copy_.end.value,
+                    std::max(copy_.end.value, view.high_watermark));
     }
     if (!std::exchange(checked_, true)) {
       const Metadata replayed(read_log(copy_.folder));  // refuses a backup on which no controller could start

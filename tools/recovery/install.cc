@@ -3,6 +3,8 @@
 
 #include <fcntl.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 
@@ -75,6 +77,25 @@ void check_controllers_stopped(const Plan& plan, const std::vector<std::string>&
           "expected that all controllers are stopped, found that {0} accepts connections. Stop it. If it is no "
           "controller, for example a proxy, add --assume-down {0}",
           address);
+}
+
+std::optional<log::MetaProperties> check_log_directory(const fs::path& directory, const config::ServerConfig& config) {
+  fs::path existing = fs::absolute(directory);
+  while (!fs::exists(existing)) existing = existing.parent_path();
+  struct stat status{};
+  if (::geteuid() == 0 && ::stat(existing.c_str(), &status) == 0 && status.st_uid != 0)
+    refuse("{} belongs to user {}, who could not write to files of root. Run the command as that user",
+           existing.string(), status.st_uid);
+  if (cluster_of_backup(directory))
+    refuse("{}: expected a log directory, found a backup. Name it with `recover --from`", directory.string());
+  if (directory != config.log.metadata_dir && fs::exists(directory / log::partition_directory_name))
+    refuse("expected the metadata log in {}, found one in {}. Correct metadata.log.dir",
+           config.log.metadata_dir.string(), directory.string());
+  auto meta = read_meta(directory);
+  if (meta && meta->node_id != config.node.node_id)
+    refuse("{}: expected node.id {} as in the settings, found {}", directory.string(), config.node.node_id.value,
+           meta->node_id.value_or(no_node).value);
+  return meta;
 }
 
 void install(const Plan& plan, const config::ServerConfig& config) {

@@ -12,6 +12,9 @@ namespace hayward::tools::recovery {
 void check_controllers_stopped(const Plan& plan, const std::vector<std::string>& assumed_down,
                                const std::string& security_file);
 
+// Refuses one of the node's log directories if a log must not be installed there. Returns its meta.properties.
+std::optional<log::MetaProperties> check_log_directory(const fs::path& directory, const config::ServerConfig& config);
+
 // The caller holds the lock of the metadata directory.
 void install(const Plan& plan, const config::ServerConfig& config);
 

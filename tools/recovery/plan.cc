@@ -2,8 +2,6 @@
 #include "tools/recovery/plan.h"
 
 #include <fmt/ranges.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 
@@ -14,6 +12,7 @@
 #include "schemas/runtime/assert.h"
 #include "tools/quorum/history.h"
 #include "tools/recovery/adopt.h"
+#include "tools/recovery/install.h"
 #include "tools/recovery/stop.h"
 #include "tools/recovery/witnesses.h"
 #include "tools/server/config/listeners.h"
@@ -61,6 +60,7 @@ class Planner {
  public:
   Planner(const RecoverOptions& options, const config::ServerConfig& config)
       : options_(options),
+        config_(config),
         node_(config.node),
         log_(config.log),
         own_folder_(log_.metadata_dir / log::partition_directory_name) {}
@@ -115,22 +115,8 @@ class Planner {
   void check_own_directories() {
     plan_.directory_id = DirectoryId{Prng(random_seed()).uuid()};
     for (const fs::path& directory : log_.log_dirs) {
-      fs::path existing = fs::absolute(directory);
-      while (!fs::exists(existing)) existing = existing.parent_path();
-      struct stat status{};
-      if (::geteuid() == 0 && ::stat(existing.c_str(), &status) == 0 && status.st_uid != 0)
-        refuse("{} belongs to user {}, who could not write to files of root. Run the command as that user",
-               existing.string(), status.st_uid);
-      if (cluster_of_backup(directory))
-        refuse("{}: expected a log directory, found a backup. Name it with --from", directory.string());
-      if (directory != log_.metadata_dir && fs::exists(directory / log::partition_directory_name))
-        refuse("expected the metadata log in {}, found one in {}. Correct metadata.log.dir", log_.metadata_dir.string(),
-               directory.string());
-      const auto meta = read_meta(directory);
+      const auto meta = check_log_directory(directory, config_);
       if (!meta) continue;
-      if (meta->node_id != node_.node_id)
-        refuse("{}: expected node.id {} as in the settings, found {}", directory.string(), node_.node_id.value,
-               meta->node_id.value_or(no_node).value);
       if (meta->cluster_id) check_cluster(directory, *meta->cluster_id);
       if (directory != log_.metadata_dir) continue;
       own_cluster_ = meta->cluster_id;
@@ -283,6 +269,7 @@ class Planner {
   }
 
   const RecoverOptions& options_;
+  const config::ServerConfig& config_;
   const core::NodeConfig& node_;
   const config::LogSettings& log_;
   fs::path own_folder_;

@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -147,24 +146,8 @@ class Refill {
   }
 
   void check_directory(const fs::path& directory) {
-    fs::path existing = fs::absolute(directory);
-    while (!fs::exists(existing)) existing = existing.parent_path();
-    struct stat status{};
-    if (::geteuid() == 0 && ::stat(existing.c_str(), &status) == 0 && status.st_uid != 0) {
-      refuse("{} belongs to user {}, who could not write to files of root. Run the command as that user",
-             existing.string(), status.st_uid);
-    }
-    if (cluster_of_backup(directory)) refuse("{}: expected a log directory, found a backup", directory.string());
-    if (directory != directory_ && fs::exists(directory / log::partition_directory_name)) {
-      refuse("expected the metadata log in {}, found one in {}. Correct metadata.log.dir", directory_.string(),
-             directory.string());
-    }
-    const auto meta = read_meta(directory);
+    const auto meta = check_log_directory(directory, config_);
     if (!meta) return;
-    if (meta->node_id != self_) {
-      refuse("{}: expected node.id {} as in the settings, found {}", directory.string(), self_.value,
-             meta->node_id.value_or(no_node).value);
-    }
     check_cluster(directory, meta->cluster_id.value_or(""));
     if (directory == directory_) directory_id_ = meta->directory_id;
   }
