@@ -95,6 +95,7 @@ enum class Mutant : std::uint8_t {
   ignores_start_of_epoch,       // a broker's last record may have an epoch that begins later in the leader's log
   keeps_broker_at_follower,     // a follower does not send on a broker that knows a higher epoch
   names_second_leader,          // a follower tells a broker that is ahead of another leader of its epoch
+  grows_past_broker,            // a leader that reuses a broker's epoch writes no-ops past its offset
   guesses_commits,              // all records of a broker without a high watermark count as committed
   trusts_order_of_epochs,       // a leader's first batch of a lower epoch counts as another history
   empty_voters_go_ahead,        // empty voters elect each other although a broker has records

@@ -9,6 +9,7 @@
 #include "tools/commands/commands.h"
 #include "tools/commands/container_directory.h"
 #include "tools/commands/steps.h"
+#include "tools/recovery/copy.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
@@ -39,9 +40,9 @@ void print_refilled(const recovery::Refilled& done, const RefillArguments& argum
     json.key("end_offset").value(done.end.value).key("old_log").value(done.old_log.value_or(""));
     return terminal::print("{}\n", json.end_object().text());
   }
-  terminal::print("Cluster {}, leader {}: {} {} the log up to offset {} of epoch {}.\n", done.cluster_id,
-                  done.leader.value, settings.log.metadata_dir.string(), dry_run ? "would get" : "has", done.end.value,
-                  done.epoch.value);
+  terminal::print("Cluster {}, leader {}: {} {} the log up to offset {} of epoch {}.\n",
+                  recovery::shown_cluster_id(done.cluster_id), done.leader.value, settings.log.metadata_dir.string(),
+                  dry_run ? "would get" : "has", done.end.value, done.epoch.value);
   if (done.old_log) terminal::print("The old log {} kept in {}.\n", dry_run ? "would be" : "is", *done.old_log);
   if (dry_run) terminal::print("This was a dry run. Nothing was changed.\n");
   else terminal::print("Done. Start node {}.\n", settings.node.node_id.value);

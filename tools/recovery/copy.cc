@@ -294,6 +294,22 @@ void refuse_histories(const Copy& newest, const Copy& other, Offset at, std::str
       other.epoch.value, advice);
 }
 
+// Backups and snapshots have only committed records. And a leader that cannot commit resigns, by default after 3 s.
+bool shows_commit(const Fork& fork) {
+  constexpr std::uint64_t longest_uncommitted_ms = 10'000;
+  if (fork.copy->node == no_node || fork.copy->snapshot_end() > fork.at) return true;
+  std::map<Epoch, std::int64_t> first_time_ms;
+  bool has_led_on = false;
+  visit_segments(*fork.copy, [&](const BatchHeader& header, Bytes) {
+    if (header.base_offset < fork.at) return;
+    const std::int64_t first_ms = first_time_ms.try_emplace(header.epoch, header.max_timestamp_ms).first->second;
+    // The times come from a file, so a signed difference could overflow.
+    const auto span_ms = static_cast<std::uint64_t>(header.max_timestamp_ms) - static_cast<std::uint64_t>(first_ms);
+    has_led_on = has_led_on || (header.max_timestamp_ms > first_ms && span_ms > longest_uncommitted_ms);
+  });
+  return has_led_on;
+}
+
 Comparison compare_histories(const Copy& newest, const std::vector<Copy>& copies) {
   const std::vector<Landmark> known = landmarks_of(newest);
   if (known.empty()) refuse("{}: expected a metadata log, found no records", newest.folder.string());

@@ -71,6 +71,8 @@ struct Fork {
   const Copy* copy;
   Offset at;
 };
+// Whether the copy itself shows that its records after the fork were committed.
+bool shows_commit(const Fork& fork);
 struct Comparison {
   std::vector<const Copy*> too_old;  // they end too early to be compared
   std::vector<Fork> forks;

@@ -91,7 +91,7 @@ class Refill {
     for (const fs::path& directory : config_.log.log_dirs) check_directory(directory);
     repeat_until_timeout([this] { return confirm_leader(); });
     if (fs::exists(directory_ / log::partition_directory_name)) {
-      check_old_log();
+      read_old_log();
       result_.old_log = place_for_old_log(directory_).string();
     }
     if (options_.dry_run) return result_;
@@ -100,6 +100,7 @@ class Refill {
     if (!lock) lock.emplace(directory_ / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
     const Download download(directory_ / download_name);
     repeat_until_timeout([&] { return copy_log(download.path()); });
+    if (!copy_continues_old_log()) refuse_leaders_log();
     install_copy();
     return result_;
   }
@@ -149,23 +150,39 @@ class Refill {
     const auto meta = check_log_directory(directory, config_);
     if (!meta) return;
     check_cluster(directory, meta->cluster_id.value_or(""));
+    if (meta->cluster_id == "") has_empty_id_ = true;
     if (directory == directory_) directory_id_ = meta->directory_id;
   }
 
-  // Only a majority can begin an epoch. So a record beyond the leader's epoch proves that the others have lost theirs.
-  void check_old_log() const {
-    Epoch last{0};
+  // A damaged log proves nothing, so it counts as empty.
+  void read_old_log() {
     try {
-      last = read_log(directory_ / log::partition_directory_name).epoch;
+      old_ = read_log(directory_ / log::partition_directory_name);
+      old_.node = self_;
     } catch (const Stop&) {
-      return;  // a damaged log proves nothing
+      return;
     }
-    if (last <= result_.epoch) return;
+    // Only a majority can begin an epoch, and a leader has all records of its own.
+    if (std::pair(old_.epoch, old_.end) > std::pair(result_.epoch, result_.end)) refuse_leaders_log();
+  }
+
+  bool copy_continues_old_log() const {
+    if (old_.end == Offset{0}) return true;
+    const std::vector<Copy> logs{old_};
+    try {
+      return std::ranges::none_of(compare_histories(copy_, logs).forks, shows_commit);
+    } catch (const Stop&) {
+      return false;  // they have different histories
+    }
+  }
+
+  [[noreturn]] void refuse_leaders_log() const {
     refuse(
-        "expected a leader that is not behind the log of this node, found epoch {} there, and epoch {} here. If the "
+        "expected a leader that is not behind the log of this node, found that it lacks records up to offset {} of "
+        "epoch {}. If the "
         "others have started on empty or old disks, use `hayward recover` (docs/operating/recovery.md). If this log is "
         "the wrong one, move it away",
-        result_.epoch.value, last.value);
+        old_.end.value, old_.epoch.value);
   }
 
   std::string confirm_leader() {
@@ -221,6 +238,8 @@ class Refill {
   void install_copy() {
     HAYWARD_ASSERT(covers_confirmed_log(), "a refilled voter has all that it has acknowledged");
     if (!Metadata(copy_).voters.empty()) refuse_dynamic_quorum(self_);  // kraft.version was raised during the copy
+    if (has_empty_id_ && !copy_.cluster_id.empty())
+      refuse("expected directories with the cluster id {}, found one with an empty id", copy_.cluster_id);
     Plan plan;
     plan.cluster_id = result_.cluster_id = copy_.cluster_id;
     plan.copies = {copy_};
@@ -239,7 +258,8 @@ class Refill {
   std::string own_address_, leader_address_;
   std::vector<VoterEpoch> others_;
   LeaderSearchOptions search_;
-  Copy copy_;
+  Copy old_, copy_;
+  bool has_empty_id_ = false;  // a directory was formatted with it; elsewhere, an empty id means an unknown one
   Refilled result_;
 };
 

@@ -103,10 +103,10 @@ void check_silent_brokers(const core::Image& image, const std::vector<Listing>& 
 
 bool is_backup(const Copy& copy) { return copy.node == no_node; }
 
-// Backups and snapshots have only committed records, and a broker applies no others.
+// A broker applies only committed records.
 bool was_committed(const Fork& fork, const Plan& plan) {
   const BrokerAnswer* answer = answer_of(plan, fork.copy->node);
-  return is_backup(*fork.copy) || fork.copy->snapshot_end() > fork.at || (answer != nullptr && answer->end > fork.at);
+  return shows_commit(fork) || (answer != nullptr && answer->end > fork.at);
 }
 
 }  // namespace
@@ -128,8 +128,8 @@ void check_forks(const core::Image& image, const Comparison& comparison, Plan& p
                        "Either an election has replaced uncommitted records, or controllers have run on old disks. A "
                        "current backup or the copy of a running broker can show the first, so add one. ");
     plan.warnings.push_back(fmt::format(
-        "{} ends with {} that a later leader has replaced, as {} shows. This is normal after an election, and loses "
-        "nothing. But if controllers have run on old or empty disks, do not continue.",
+        "{} ends with {} that a later leader has replaced, as {} shows. This is normal after an election. But "
+        "if controllers have run on old or empty disks, these records are lost, so do not continue.",
         copy.folder.string(), counted(static_cast<std::size_t>(copy.end.value - fork.at.value), "record"),
         witness->folder.string()));
   }

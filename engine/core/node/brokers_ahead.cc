@@ -161,6 +161,16 @@ bool BrokersAhead::withholds(const NodeState& node, const raft::FetchParameters&
   return outcome.error == ErrorCode::none && proves_loss(node, call);
 }
 
+bool BrokersAhead::wants_short_log(const NodeState& node, MonoTime now) const {
+  std::vector<NodeId> ahead;
+  for (const auto& [id, suspect] : suspects_) {
+    const bool may_be_passed = std::get<Epoch>(suspect.position) == node.raft.quorum.epoch() &&
+                               std::get<Offset>(suspect.position) > node.raft.log.end();
+    if (suspect.proven && may_be_passed && now - suspect.last_fetch <= broker_silence_ns) ahead.push_back(id);
+  }
+  return !ahead.empty() && ahead.size() > count_agreeing(node, ahead, now);
+}
+
 std::vector<NodeId> BrokersAhead::brokers(MonoTime now) const {
   std::vector<NodeId> ids;
   for (const auto& [id, suspect] : suspects_) {
@@ -183,7 +193,7 @@ std::string BrokersAhead::problem(const NodeState& node, MonoTime now) const {
   // `hayward quorum` reads the first two words.
   return are_most(node, ids, now)
              ? "lost metadata: " + finding +
-                   "Leave the brokers running, stop all controllers, and use `hayward recover`; see "
+                   "Leave the brokers running, stop all controllers, the leader last, and use `hayward recover`; see "
                    "docs/operating/recovery.md"
              : "broker ahead: " + finding +
                    "This does not show that the quorum has lost metadata. Keep this broker's copy, and check whether "

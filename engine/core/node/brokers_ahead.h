@@ -52,6 +52,9 @@ class BrokersAhead {
   void note_broker(NodeId id);
   // Whether the sender must not get `outcome`.
   bool withholds(const NodeState& node, const raft::FetchParameters& call, const raft::FetchOutcome& outcome) const;
+  // Whether the log must not grow without need. If the leader has reused the epoch of such brokers and passes their
+  // offsets, the logs seem to match, and only this process knows better. This lasts only while they keep fetching.
+  bool wants_short_log(const NodeState& node, MonoTime now) const;
 
   // The brokers that may be ahead. Their fetches must come here, and not be answered by a shard.
   const std::set<NodeId>& suspected_brokers() const { return brokers_; }

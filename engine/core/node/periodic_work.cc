@@ -77,6 +77,7 @@ void plan_hand_over(NodeState& node, const Time& now) {
 void write_no_op(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
   budget.charge(1);
   finish_period(node, Job::no_op, Timer::no_op, now, node.config.max_idle_interval_ms);
+  if (node.brokers.ahead.wants_short_log(node, now.mono)) return;
   const Offset begin = node.raft.log.end();
   append_records_without_request(node, now, out, [](const HandlerContext& context, RecordList& records) {
     register_self(context, records);

@@ -14,6 +14,7 @@ from tests.harness.topic_writer import TopicWriter
 
 # A leader stays although no follower fetches, and a broker that has registered stays unfenced.
 PATIENT = {"controller.quorum.fetch.timeout.ms": 600000, "broker.session.timeout.ms": 600000}
+EMPTY_STATE = {"clusterId": "", "leaderId": -1, "votedId": -1, "appliedOffset": 0, "currentVoters": [], "data_version": 0}
 long_form_only = pytest.mark.skipif(not LONG, reason="LEFT OUT, in the long form only")
 
 
@@ -170,16 +171,31 @@ def test_a_log_beyond_the_leaders_epoch_is_not_replaced(cluster):
     """The others have begun again with empty disks, while the only good log was stopped."""
     quorum = Quorum(cluster, None, ["hayward"] * 3, start=False)
     node, *others = quorum.nodes.values()
-    state = {"clusterId": "", "leaderId": -1, "leaderEpoch": 100, "votedId": -1, "appliedOffset": 0, "currentVoters": [], "data_version": 0}
     for voter in quorum.nodes.values():
         voter.metadata_log.mkdir(exist_ok=True)
-        (voter.metadata_log / "quorum-state").write_text(json.dumps(state))
+        (voter.metadata_log / "quorum-state").write_text(json.dumps({**EMPTY_STATE, "leaderEpoch": 100}))
     quorum.start().wait_caught_up()
     kill(node)
     lose(*others)
     for voter in others:
         quorum.format(voter)
     quorum.start(*(voter.node_id for voter in others)).wait_caught_up()
+    refuse(node.data, "expected a leader that is not behind the log of this node", *refill(node))
+
+
+def test_a_log_of_another_history_is_not_replaced(cluster):
+    """The others have begun again with empty disks, and have passed the end of the only good log."""
+    quorum = Quorum(cluster, None, ["hayward"] * 3)
+    node, *others = quorum.nodes.values()
+    wait_until(node.log, lambda: b"metadata.version" in log_bytes(node.data))
+    kill(node)
+    epoch = quorum.wait_caught_up()["epoch"]
+    lose(*others)
+    for voter in others:
+        quorum.format(voter)
+        voter.metadata_log.mkdir(exist_ok=True)
+        (voter.metadata_log / "quorum-state").write_text(json.dumps({**EMPTY_STATE, "leaderEpoch": epoch}))
+    assert quorum.start(*(voter.node_id for voter in others)).wait_caught_up()["epoch"] > epoch
     refuse(node.data, "expected a leader that is not behind the log of this node", *refill(node))
 
 

@@ -122,6 +122,7 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::ignores_start_of_epoch, "ignores_start_of_epoch", "G1", 22},
     KnownMutant{Mutant::keeps_broker_at_follower, "keeps_broker_at_follower", "G2", 13},
     KnownMutant{Mutant::names_second_leader, "names_second_leader", "G1", 4},
+    KnownMutant{Mutant::grows_past_broker, "grows_past_broker", "G1", 37},
     KnownMutant{Mutant::guesses_commits, "guesses_commits", "G4", 16},
     KnownMutant{Mutant::trusts_order_of_epochs, "trusts_order_of_epochs", "G4", 9},
     KnownMutant{Mutant::empty_voters_go_ahead, "empty_voters_go_ahead", "G3", 3},

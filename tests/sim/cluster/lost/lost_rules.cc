@@ -11,6 +11,8 @@ namespace {
 
 // An election, and the 10 s in which a new leader waits for all brokers.
 constexpr std::int64_t alarm_limit_ms = 18'000;
+// Before it first hears of a broker, a new leader writes its first batch, the registrations and a few no-ops.
+constexpr std::int64_t first_records_of_a_leader = 12;
 
 constexpr std::array<std::string_view, 6> lost_cases = {
     "empty disk", "old disk", "one recovered voter", "alarm of a leader", "alarm of an empty voter", "no alarm needed"};
@@ -66,7 +68,13 @@ std::optional<std::string> LostWorld::why_nobody_can_know(const JavaObserver& br
   const BatchMark last = broker.copy().back();
   const auto there = std::ranges::lower_bound(log, last.end, {}, &BatchMark::end);
   if (there == log.end() || there->epoch != last.epoch) return std::nullopt;
-  return "a leader reuses an epoch, and passes a broker's offset";
+  const auto first = std::ranges::find(log, last.epoch, &BatchMark::epoch);
+  if (last.end.value - first->end.value <= first_records_of_a_leader)
+    return "a leader reuses an epoch, and passes a broker's offset with its first records";
+  if (were_stopped_.contains(broker.id())) return "a leader reuses an epoch, and passes the offset of a stopped broker";
+  const auto agrees = [&](const auto& other) { return continues(controller, other->copy()); };
+  if (std::ranges::any_of(observers_, agrees)) return "a leader reuses an epoch, and serves other brokers";
+  return std::nullopt;
 }
 
 void LostWorld::judge_harm(const JavaObserver& broker, Host controller, JavaObserver::Harm harm) {

@@ -72,10 +72,13 @@ void LostWorld::live() {
 
 void LostWorld::lose_disks() {
   has_lost_disks_ = true;
+  were_stopped_.clear();
   const std::int64_t kind = pick(0, 3);
   const std::uint64_t common_image = prng_.below(images_.size());
   for (const auto& broker : observers_) {
-    if (prng_.chance(1, 8)) broker->kill();
+    if (!prng_.chance(1, 8)) continue;
+    broker->kill();
+    were_stopped_.insert(broker->id());
   }
   for (std::size_t i = 0; i < machines_.size(); ++i) {
     Machine& voter = *machines_[i];
@@ -132,6 +135,7 @@ void LostWorld::restart_something() {
   if (what == 0) {
     JavaObserver& broker = *observers_[prng_.below(observers_.size())];
     story_.tell("broker " + std::to_string(broker.id().value) + " restarts");
+    were_stopped_.insert(broker.id());
     broker.kill();
     run_for(pick(0, 5000));
     return broker.start();

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,7 @@ class LostWorld final : public SimCluster, private MachineWatch {
   std::vector<std::vector<SimDisk>> images_;  // by time, and then by voter
   bool has_lost_disks_ = false;
   std::int64_t alarm_may_last_until_ns_ = 0;  // about a broker that has stopped after a harm
+  std::set<NodeId> were_stopped_;             // brokers, since the loss
   std::optional<std::string> violation_;
 };
 

@@ -52,10 +52,10 @@ ModelLog& ModelLog::elect(std::optional<Offset> kept) {
   return *this;
 }
 
-ModelLog& ModelLog::add_topics(int count) {
+ModelLog& ModelLog::add_topics(int count, std::int64_t later_ms) {
   for (int added = 0; added < count; ++added) {
     const std::string name = "topic-" + std::to_string(++topics_);
-    BatchBuilder batch(end(), epoch(), model_time_ms);
+    BatchBuilder batch(end(), epoch(), model_time_ms + later_ms);
     batch.add(records::TopicRecord{name, TopicId{Uuid{1, static_cast<std::uint64_t>(topics_)}}}, 0);
     append(batch, epoch());
   }

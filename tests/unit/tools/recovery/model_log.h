@@ -29,7 +29,7 @@ class ModelLog {
   // Begins the next epoch. As in Raft, the new leader can lack the records from `kept` on.
   ModelLog& elect(std::optional<Offset> kept = std::nullopt);
   // Appends one batch for each topic. Five of them fill a sector.
-  ModelLog& add_topics(int count);
+  ModelLog& add_topics(int count, std::int64_t later_ms = 0);
 
   Offset end() const { return batches_.back().end; }
   Epoch epoch() const { return batches_.back().epoch; }

@@ -215,6 +215,12 @@ TEST_F(RecoverTailTest, ASnapshotHasOnlyCommittedRecords) {
   EXPECT_TRUE(run().contains("different histories"));
 }
 
+TEST_F(RecoverTailTest, NoLeaderWritesForLongWithoutACommit) {
+  ModelLog(with_tail).add_topics(1, 11'000).write(directory, model_voter);
+  add_backup(elected);
+  EXPECT_TRUE(run().contains("different histories"));
+}
+
 TEST_F(RecoverTailTest, ABrokerAppliesOnlyCommittedRecords) {
   add_copy(with_tail, NodeId{1});
   add_copy(elected, NodeId{2});

@@ -121,10 +121,20 @@ TEST_F(ObserverAhead, TheVerdictStaysWhenTheLeaderPassesTheOffset) {
   EXPECT_EQ(fetch(100, offset, 2, offset), Told::nothing);
 }
 
-TEST_F(ObserverAhead, TheNoOpsGoOn) {
-  fetch_twice(100, 1'000'000, 2, -1);
+TEST_F(ObserverAhead, TheNoOpsPauseOnlyWhileTheBrokerKeepsFetching) {
+  fetch(100, 1'000'000, 2, -1);
   const Offset end = machine.disk.end();
-  pass_seconds(1);
+  for (int i = 0; i < 30; ++i) fetch(100, 1'000'000, 2, -1);
+  EXPECT_EQ(machine.disk.end(), end);
+  pass_seconds(11);
+  EXPECT_GT(machine.disk.end(), end);
+}
+
+TEST_F(ObserverAhead, OneSenderDoesNotStopTheNoOpsOfOtherBrokers) {
+  register_broker(101);
+  fetch(101, old_end, 1, -1);
+  const Offset end = machine.disk.end();
+  fetch_twice(100, 1'000'000, 2, -1);
   EXPECT_GT(machine.disk.end(), end);
 }
 
