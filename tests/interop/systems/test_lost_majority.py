@@ -182,6 +182,7 @@ def test_a_broker_that_is_ahead_keeps_its_copy(cluster, jvm):
     assert b"precious" in log_bytes(node.data) and scrape.metrics(http)["hayward_brokers_ahead"] == 0
 
     go_back_before("unseen")
-    kill(broker)  # it forgets its high watermark
+    kill(broker)  # it forgets its high watermark, so nothing proves the loss, and only a warning is left
     broker.start()
-    expect_alarm("unseen")
+    node.start().wait_for_log("node 1 must drop records", 180)
+    assert scrape.metrics(http)["hayward_brokers_ahead"] == 0

@@ -168,7 +168,7 @@ def test_javas_controllers_of_each_release_accept_all_marks_and_rules(cluster, j
         wait_until(lambda: f"Java {java.version} describes the configs", lambda: set(MARKS_AND_RULES) <= set(
             re.findall(r"hayward[\w.]+", jvm.tool("configs", "--bootstrap-controller", java.bootstrap, "--describe", "--entity-type", "brokers",
                                                   "--entity-default").out)), 60, 0.5)
-        assert " ERROR " not in java.log()
+        assert not re.search(" ERROR (?!EventPerformanceMonitor)", java.log())  # that one only reports a busy machine
 
     # Java stores an invalid pattern, and Hayward takes over its directory.
     with Connection(java.port) as connection:
