@@ -7,6 +7,7 @@ from tests.harness import one_step
 from tests.harness.processes import wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import FollowingBackup, check_that_java_starts, flip_bit, follow_guide, hayward, kill, log_bytes, lose
+from tests.harness.trio import knows
 
 PATIENT = {"broker.session.timeout.ms": 30000}
 
@@ -48,6 +49,9 @@ class Site:
         brokers = brokers or [broker.node_id for broker in self.brokers]
         wait_until(self.quorum.logs, lambda: self.tool("topics", "--create", "--if-not-exists", "--topic", topic,
                    "--replica-assignment", ":".join(map(str, brokers)), check=False).exit == 0, 120)
+        # Each broker finds a new leader of the quorum by itself, and kcat gives up if a second broker denies what the first has told.
+        wait_until(lambda: f"all brokers know {topic}: {self.quorum.logs()}",
+                   lambda: all(knows(broker, topic) for broker in self.brokers if broker.alive()), 60, 0.1)
         self.wait_for_isr(topic, *brokers)
         self.sent[topic] = []
         self.produce(topic)
