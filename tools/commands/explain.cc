@@ -9,9 +9,9 @@
 #include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/steps.h"
-#include "tools/explain/private_copy.h"
 #include "tools/recovery/backup.h"
 #include "tools/recovery/describe.h"
+#include "tools/recovery/private_copy.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/process/terminal.h"
 
@@ -68,7 +68,7 @@ std::string answer_json(const recovery::Copy& copy, const explain::Answer& answe
   return json.end_array().end_object().take();
 }
 
-recovery::Copy fetch_log(const explain::PrivateCopy& temporary, const recovery::BackupOptions& source) {
+recovery::Copy fetch_log(const recovery::PrivateCopy& temporary, const recovery::BackupOptions& source) {
   try {
     return temporary.fetch(source);
   } catch (const recovery::Stop& stop) {
@@ -85,12 +85,12 @@ void run_explain(ExplainArguments& arguments) {
     throw recovery::Stop(exit_usage, "expected either --controller or --from DIRECTORY, found both");
   if (arguments.has_from && source.directory.empty() && !arguments.access.controller)
     throw recovery::Stop(exit_usage, "--from: expected a directory, found an empty name");
-  std::unique_ptr<explain::PrivateCopy> temporary;
+  std::unique_ptr<recovery::PrivateCopy> temporary;
   if (source.directory.empty()) {
     if (const auto resolved = resolve_access(arguments.access, source.search); !resolved)
       throw recovery::Stop(exit_usage, resolved.error());
     source.older_records = arguments.question.most_events > 0;
-    temporary = std::make_unique<explain::PrivateCopy>();
+    temporary = std::make_unique<recovery::PrivateCopy>();
   }
   const auto copy = temporary ? fetch_log(*temporary, source) : recovery::read_copy(source.directory);
   const auto answer = explain::answer(copy, arguments.question);

@@ -11,11 +11,11 @@
 #include "tools/commands/commands.h"
 #include "tools/commands/container_directory.h"
 #include "tools/commands/steps.h"
-#include "tools/explain/private_copy.h"
 #include "tools/recovery/backup.h"
 #include "tools/recovery/describe.h"
 #include "tools/recovery/install.h"
 #include "tools/recovery/listing.h"
+#include "tools/recovery/private_copy.h"
 #include "tools/recovery/stop.h"
 #include "tools/recovery/tar_stream.h"
 #include "tools/server/config/text.h"
@@ -52,7 +52,7 @@ void confirm_recovery(bool json) {
 }
 
 // Unpacks the archive of `--from -`, and puts its folder in the place of the "-". The result owns that folder.
-std::unique_ptr<explain::PrivateCopy> receive_copies(RecoverArguments& arguments) {
+std::unique_ptr<recovery::PrivateCopy> receive_copies(RecoverArguments& arguments) {
   auto& copies = arguments.options.copies;
   if (std::erase(copies, "-") == 0) return nullptr;
   if (!arguments.yes && !arguments.dry_run)
@@ -61,7 +61,7 @@ std::unique_ptr<explain::PrivateCopy> receive_copies(RecoverArguments& arguments
                          "--dry-run, and then repeat the command with --yes");
   if (::isatty(STDIN_FILENO) == 1)
     throw recovery::Stop(exit_usage, "--from -: expected a tar archive on standard input, found a terminal");
-  auto received = std::make_unique<explain::PrivateCopy>();
+  auto received = std::make_unique<recovery::PrivateCopy>();
   copies.push_back(recovery::unpack_copies(stdin, received->path()));
   return received;
 }

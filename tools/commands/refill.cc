@@ -89,7 +89,7 @@ void add_refill(CLI::App& quorum, Command& chosen) {
   command->add_option("--timeout-ms", options.timeout_ms, "how long each step may take without progress")
       ->check(CLI::Range(1, 600000))
       ->capture_default_str();
-  command->add_flag("--dry-run", options.dry_run, "check everything, but change nothing");
+  command->add_flag("--dry-run", options.dry_run, "check everything with a copy in TMPDIR, but change nothing");
   command->add_flag("--json", arguments->json, "print one JSON object instead of text");
   command->callback([&chosen, arguments] {
     chosen = [arguments] { return run_until_stop(arguments->json, [&] { refill_voter(*arguments); }); };

@@ -4,7 +4,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/parse_number.h"
 #include "engine/base/text.h"
-#include "tools/explain/private_copy.h"
+#include "tools/recovery/private_copy.h"
 
 namespace hayward::tools::explain {
 namespace {
@@ -78,7 +78,7 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
 
 std::optional<Verdict> may_stop_broker(const recovery::BackupOptions& source, const QuorumView& view, NodeId id,
                                        int min_in_files) {
-  const PrivateCopy copy;
+  const recovery::PrivateCopy copy;
   const recovery::Metadata metadata(copy.fetch(source));
   if (metadata.image.cluster().broker(id) == nullptr) return std::nullopt;
   return judge_partitions(metadata.image, view, id, min_in_files);

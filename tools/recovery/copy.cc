@@ -297,7 +297,7 @@ void refuse_histories(const Copy& newest, const Copy& other, Offset at, std::str
 // Backups and snapshots have only committed records. And a leader that cannot commit resigns, by default after 3 s.
 bool shows_commit(const Fork& fork) {
   constexpr std::uint64_t longest_uncommitted_ms = 10'000;
-  if (fork.copy->node == no_node || fork.copy->snapshot_end() > fork.at) return true;
+  if (fork.copy->is_backup() || fork.copy->snapshot_end() > fork.at) return true;
   std::map<Epoch, std::int64_t> first_time_ms;
   bool has_led_on = false;
   visit_segments(*fork.copy, [&](const BatchHeader& header, Bytes) {

@@ -43,6 +43,7 @@ struct Copy {
   std::map<core::SnapshotId, fs::path> renamed_snapshots;
 
   fs::path path_of(core::SnapshotId id) const;
+  bool is_backup() const { return node == no_node; }
   Offset snapshot_end() const { return snapshot ? snapshot->end : Offset{0}; }
 };
 

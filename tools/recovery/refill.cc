@@ -20,6 +20,7 @@
 #include "tools/recovery/backup.h"
 #include "tools/recovery/backup_source.h"
 #include "tools/recovery/install.h"
+#include "tools/recovery/private_copy.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/run/random_seed.h"
 
@@ -60,22 +61,6 @@ std::expected<Epoch, std::string> epoch_at(const std::string& address, const std
                                      denied ? "; this needs the right CLUSTER_ACTION on the cluster" : ""));
 }
 
-// The copy contains credentials, so it must not stay behind after an error.
-class Download {
- public:
-  explicit Download(fs::path path) : path_(std::move(path)) { fs::remove_all(path_); }
-  Download(const Download&) = delete;
-  Download& operator=(const Download&) = delete;
-  ~Download() {
-    std::error_code ignored;
-    fs::remove_all(path_, ignored);
-  }
-  const fs::path& path() const { return path_; }
-
- private:
-  fs::path path_;
-};
-
 class Refill {
  public:
   Refill(const RefillOptions& options, const config::ServerConfig& config)
@@ -94,13 +79,15 @@ class Refill {
       read_old_log();
       result_.old_log = place_for_old_log(directory_).string();
     }
-    if (options_.dry_run) return result_;
+    if (options_.dry_run) {
+      fetch_and_check(PrivateCopy());
+      return result_;
+    }
     make_directories(directory_);
     // If the lock file exists now, another process has used the directory since the checks.
     if (!lock) lock.emplace(directory_ / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
-    const Download download(directory_ / download_name);
-    repeat_until_timeout([&] { return copy_log(download.path()); });
-    if (!copy_continues_old_log()) refuse_leaders_log();
+    const PrivateCopy download(directory_ / download_name);
+    fetch_and_check(download);
     install_copy();
     return result_;
   }
@@ -235,11 +222,16 @@ class Refill {
     return std::pair(copy_.epoch, copy_.end) >= std::pair(result_.epoch, result_.end);
   }
 
-  void install_copy() {
-    HAYWARD_ASSERT(covers_confirmed_log(), "a refilled voter has all that it has acknowledged");
+  void fetch_and_check(const PrivateCopy& download) {
+    repeat_until_timeout([&] { return copy_log(download.path()); });
+    if (!copy_continues_old_log()) refuse_leaders_log();
     if (!Metadata(copy_).voters.empty()) refuse_dynamic_quorum(self_);  // kraft.version was raised during the copy
     if (has_empty_id_ && !copy_.cluster_id.empty())
       refuse("expected directories with the cluster id {}, found one with an empty id", copy_.cluster_id);
+  }
+
+  void install_copy() {
+    HAYWARD_ASSERT(covers_confirmed_log(), "a refilled voter has all that it has acknowledged");
     Plan plan;
     plan.cluster_id = result_.cluster_id = copy_.cluster_id;
     plan.copies = {copy_};

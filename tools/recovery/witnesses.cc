@@ -101,8 +101,6 @@ void check_silent_brokers(const core::Image& image, const std::vector<Listing>& 
                     kind, fmt::join(left_out, ",")));
 }
 
-bool is_backup(const Copy& copy) { return copy.node == no_node; }
-
 // A broker applies only committed records.
 bool was_committed(const Fork& fork, const Plan& plan) {
   const BrokerAnswer* answer = answer_of(plan, fork.copy->node);
@@ -115,7 +113,7 @@ void check_forks(const core::Image& image, const Comparison& comparison, Plan& p
   const auto is_witness = [&](const Copy& copy) {
     const bool is_broker = image.cluster().broker(copy.node) != nullptr &&
                            std::ranges::count(plan.voters, copy.node, &core::Voter::id) == 0;
-    return (is_backup(copy) || is_broker) && std::ranges::count(comparison.too_old, &copy) == 0 &&
+    return (copy.is_backup() || is_broker) && std::ranges::count(comparison.too_old, &copy) == 0 &&
            std::ranges::count(comparison.forks, &copy, &Fork::copy) == 0;
   };
   for (const Fork& fork : comparison.forks) {

@@ -125,7 +125,7 @@ void JavaReader::complete(Report& report, const LeaderSearchOptions& options) {
 
 void JavaReader::add_metadata(Report& report, const recovery::BackupOptions& source) {
   try {
-    if (copy_ == nullptr) copy_ = std::make_unique<explain::PrivateCopy>();
+    if (copy_ == nullptr) copy_ = std::make_unique<recovery::PrivateCopy>();
     add_image(report, recovery::Metadata(copy_->fetch(source)).image);
   } catch (const std::runtime_error& error) {  // recovery::Stop, or an error of std::filesystem
     copy_.reset();                             // the next leader may have another history

@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "tools/explain/private_copy.h"
+#include "tools/recovery/private_copy.h"
 #include "tools/status/report.h"
 
 namespace hayward::tools::status {
@@ -18,7 +18,7 @@ class JavaReader {
  private:
   void add_metadata(Report& report, const recovery::BackupOptions& source);
 
-  std::unique_ptr<explain::PrivateCopy> copy_;  // is kept, so that `status --watch` fetches only new records
+  std::unique_ptr<recovery::PrivateCopy> copy_;  // is kept, so that `status --watch` fetches only new records
 };
 
 }  // namespace hayward::tools::status

@@ -1,12 +1,15 @@
 """`hayward quorum refill` replaces one disk of a static quorum while the other voters run."""
 import json
+import os
 import shutil
+import signal
 import struct
+import subprocess
 
 import pytest
 
 from tests.harness import certificates, commands, model_brokers, wire
-from tests.harness.processes import CLUSTER_ID, LONG, free_port, wait_until, write_properties
+from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import contents, flip_bit, follow_guide, hayward, interruptions, kill, log_bytes, lose
 from tests.harness.single_voter import SNAPSHOTS, refuse, register_broker, restore, snapshots, succeed
@@ -27,6 +30,13 @@ def is_refused(node, text, *options, code=3):
     before = contents(node.data)
     commands.run_until(code, text, "quorum", "refill", "-c", node.config, "--timeout-ms", 200, *options)
     assert contents(node.data) == before
+
+
+def interrupt_download(node, stop):
+    tracer = ["strace", "-o", os.devnull, "-e", "trace=fsync", "-e", f"inject=fsync:signal={stop.name}:when=2"]
+    command = subprocess.Popen([*tracer, HAYWARD, *map(str, refill(node))])
+    command.allow(-stop)
+    assert command.wait(120) == -stop
 
 
 def in_roles(quorum):
@@ -101,6 +111,12 @@ def test_the_node_gets_no_second_vote_and_keeps_its_damaged_log(cluster):
     damaged, identity, before = log_bytes(node.data), (node.data / "meta.properties").read_text(), contents(node.data)
     is_refused(node, "expected the cluster id", "--cluster-id", "another")
     assert not succeed(*refill(node, "--dry-run"))["done"] and contents(node.data) == before
+    (node.data / "meta.properties").write_text(identity.replace(CLUSTER_ID, ""))
+    refuse(node.data, "found one with an empty id", *refill(node))
+    (node.data / "meta.properties").write_text(identity)
+    for stop in (signal.SIGKILL, signal.SIGTERM):  # the copy contains credentials, and only SIGKILL may leave it behind
+        interrupt_download(node, stop)
+        assert (node.data / "unfinished-refill").exists() == (stop == signal.SIGKILL)
     variables = {"KAFKA_" + key.upper().replace(".", "_"): value for key, value in node.settings.items()}
     done = commands.run("quorum", "refill", "--container", "--json", "--timeout-ms", 60000, **variables)
     assert done.returncode == 0, done
@@ -196,7 +212,8 @@ def test_a_log_of_another_history_is_not_replaced(cluster):
         voter.metadata_log.mkdir(exist_ok=True)
         (voter.metadata_log / "quorum-state").write_text(json.dumps({**EMPTY_STATE, "leaderEpoch": epoch}))
     assert quorum.start(*(voter.node_id for voter in others)).wait_caught_up()["epoch"] > epoch
-    refuse(node.data, "expected a leader that is not behind the log of this node", *refill(node))
+    for options in ((), ("--dry-run",)):
+        refuse(node.data, "expected a leader that is not behind the log of this node", *refill(node, *options))
 
 
 def test_other_quorums_get_their_own_advice(cluster):

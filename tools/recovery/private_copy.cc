@@ -1,5 +1,5 @@
 // See private_copy.h.
-#include "tools/explain/private_copy.h"
+#include "tools/recovery/private_copy.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -11,8 +11,9 @@
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
+#include <utility>
 
-namespace hayward::tools::explain {
+namespace hayward::tools::recovery {
 namespace {
 
 std::atomic<const char*> present_copy{nullptr};
@@ -42,6 +43,12 @@ void remove_and_end(int number) {
   errno = error;
 }
 
+void remove_at_signals() {
+  for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE}) {
+    if (std::signal(number, remove_and_end) == SIG_IGN) std::signal(number, SIG_IGN);  // as under nohup
+  }
+}
+
 // A container with a read-only root may have no writable folder but /dev/shm, which is small and counts as memory.
 std::string temporary_folder() {
   for (const char* variable : {"TMPDIR", "TMP", "TEMP", "TEMPDIR"}) {
@@ -59,29 +66,32 @@ PrivateCopy::PrivateCopy() : path_(temporary_folder() + "/hayward-XXXXXX") {
   sigset_t all, before;
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_BLOCK, &all, &before);
-  for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE}) {
-    if (std::signal(number, remove_and_end) == SIG_IGN) std::signal(number, SIG_IGN);  // as under nohup
-  }
+  remove_at_signals();
   present_copy = ::mkdtemp(path_.data());
   const std::string reason = std::strerror(errno);
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (present_copy == nullptr)
-    throw recovery::Stop(exit_failed,
-                         "cannot create " + path_ + ": " + reason + ". Set TMPDIR to a writable directory");
+    throw Stop(exit_failed, "cannot create " + path_ + ": " + reason + ". Set TMPDIR to a writable directory");
 }
 
-recovery::Copy PrivateCopy::fetch(recovery::BackupOptions source) const {
+PrivateCopy::PrivateCopy(std::string path) : path_(std::move(path)) {
+  fs::remove_all(path_);
+  remove_at_signals();
+  present_copy = path_.c_str();
+}
+
+Copy PrivateCopy::fetch(BackupOptions source) const {
   source.directory = path_;
   source.quiet = true;
   try {
-    recovery::back_up(source);
-  } catch (const recovery::Stop& stop) {
+    back_up(source);
+  } catch (const Stop& stop) {
     const std::string line = stop.what();
     if (!line.contains(std::strerror(ENOSPC))) throw;
-    throw recovery::Stop(stop.exit_code,
-                         line + ". Set TMPDIR to a directory with more room, or use --history 0 or --from DIRECTORY");
+    throw Stop(stop.exit_code,
+               line + ". Set TMPDIR to a directory with more room, or use --history 0 or --from DIRECTORY");
   }
-  return recovery::read_copy(path_);
+  return read_copy(path_);
 }
 
 PrivateCopy::~PrivateCopy() {
@@ -89,4 +99,4 @@ PrivateCopy::~PrivateCopy() {
   present_copy = nullptr;
 }
 
-}  // namespace hayward::tools::explain
+}  // namespace hayward::tools::recovery

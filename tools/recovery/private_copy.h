@@ -8,23 +8,25 @@
 #include "tools/recovery/copy.h"
 #include "tools/recovery/stop.h"
 
-namespace hayward::tools::explain {
+namespace hayward::tools::recovery {
 
 // The copy contains credentials, so SIGINT, SIGTERM, SIGHUP, SIGQUIT and SIGPIPE remove it too. Only one may exist at a
 // time.
 class PrivateCopy {
  public:
   PrivateCopy();
+  // Uses this directory instead of a temporary one. What an earlier run has left there is removed.
+  explicit PrivateCopy(std::string path);
   PrivateCopy(const PrivateCopy&) = delete;
   PrivateCopy& operator=(const PrivateCopy&) = delete;
   ~PrivateCopy();
 
   const std::string& path() const { return path_; }
   // The files of the result exist as long as this object.
-  recovery::Copy fetch(recovery::BackupOptions source) const;
+  Copy fetch(BackupOptions source) const;
 
  private:
   std::string path_;
 };
 
-}  // namespace hayward::tools::explain
+}  // namespace hayward::tools::recovery
