@@ -43,8 +43,8 @@ constexpr std::pair http_listener{"hayward.http.listener", "0.0.0.0:9404"};
 constexpr const char* advice_after_formatting =
     "If this controller has lost its disk, leave the others running, so that it catches up from their leader. In a "
     "static quorum, it then needs nothing more; for a dynamic one, see docs/operating/recovery.md#replace-one-voter. "
-    "If "
-    "most disks are lost, and `hayward recover` has not run on any controller yet, follow that guide from its start";
+    "If most disks are lost, and `hayward recover` has not run on any controller yet, follow that guide from its "
+    "start";
 
 // The text of the mounted file, followed by the settings from environment variables. If a key occurs twice, the last
 // value counts.

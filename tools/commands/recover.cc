@@ -1,15 +1,12 @@
 // `hayward recover`, `hayward backup` and `hayward list-replicas`: the commands of docs/operating/recovery.md.
 // Owner: tools. Runs on the main thread.
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <iostream>
 
 #include "engine/base/json.h"
-#include "log/io/names.h"
 #include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
-#include "tools/commands/container_directory.h"
 #include "tools/commands/steps.h"
 #include "tools/recovery/backup.h"
 #include "tools/recovery/describe.h"
@@ -67,13 +64,8 @@ std::unique_ptr<recovery::PrivateCopy> receive_copies(RecoverArguments& argument
 }
 
 void recover(RecoverArguments& arguments) {
-  if (arguments.container == !arguments.config.empty())
-    throw recovery::Stop(exit_usage, "expected either --config FILE or --container");
-  auto properties = arguments.container ? read_container_settings() : config::load_properties(arguments.config, {});
   std::vector<std::string> notes;
-  if (properties && arguments.container)
-    if (const auto chosen = choose_container_directory(*properties, notes); !chosen)
-      recovery::refuse("{}", chosen.error());
+  const auto properties = read_node_settings(arguments.config, arguments.container, notes);
   const auto settings = check_settings(properties);
   if (!settings) throw recovery::Stop(exit_usage, "the settings have errors");
   const auto unclean = properties->find("unclean.leader.election.enable");
@@ -97,9 +89,7 @@ void recover(RecoverArguments& arguments) {
       confirm_recovery(arguments.json);
       recovery::check_controllers_stopped(plan, arguments.assumed_down, security);  // the answer may have taken long
     }
-    recovery::make_directories(directory);
-    // If the lock file exists now, another process has used the directory since the plan was made.
-    if (!lock) lock.emplace(directory / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
+    recovery::lock_for_writing(directory, lock);
     recovery::install(plan, *settings);
   }
   if (arguments.json) std::puts(recovery::plan_json(plan, !arguments.dry_run).c_str());

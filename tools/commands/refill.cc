@@ -7,7 +7,6 @@
 
 #include "engine/base/json.h"
 #include "tools/commands/commands.h"
-#include "tools/commands/container_directory.h"
 #include "tools/commands/steps.h"
 #include "tools/recovery/copy.h"
 #include "tools/recovery/stop.h"
@@ -49,15 +48,9 @@ void print_refilled(const recovery::Refilled& done, const RefillArguments& argum
 }
 
 void refill_voter(RefillArguments& arguments) {
-  if (arguments.container == !arguments.config.empty())
-    throw recovery::Stop(exit_usage, "expected either --config FILE or --container");
-  auto properties = arguments.container ? read_container_settings() : config::load_properties(arguments.config, {});
-  if (properties && arguments.container) {
-    std::vector<std::string> notes;
-    if (const auto chosen = choose_container_directory(*properties, notes); !chosen)
-      recovery::refuse("{}", chosen.error());
-    for (const std::string& note : notes) report_error(exit_ok, "warning: " + note);
-  }
+  std::vector<std::string> notes;
+  const auto properties = read_node_settings(arguments.config, arguments.container, notes);
+  for (const std::string& note : notes) report_error(exit_ok, "warning: " + note);
   const auto settings = check_settings(properties);
   if (!settings) throw recovery::Stop(exit_usage, "the settings have errors");
   auto security = arguments.command_config.empty() ? client_security_from(*properties)

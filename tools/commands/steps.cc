@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "tools/commands/container_directory.h"
+#include "tools/recovery/stop.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
 
@@ -12,6 +14,17 @@ std::optional<config::ServerConfig> check_settings(const std::expected<Propertie
   if (settings) return std::move(*settings);
   for (const auto& fault : settings.error()) report_error(exit_usage, fault);
   return std::nullopt;
+}
+
+std::expected<Properties, config::Faults> read_node_settings(const std::string& file, bool container,
+                                                             std::vector<std::string>& notes) {
+  if (container == !file.empty()) throw recovery::Stop(exit_usage, "expected either --config FILE or --container");
+  if (!container) return config::load_properties(file, {});
+  auto properties = read_container_settings();
+  if (!properties) return properties;
+  if (const auto chosen = choose_container_directory(*properties, notes); !chosen)
+    recovery::refuse("{}", chosen.error());
+  return properties;
 }
 
 }  // namespace hayward::tools

@@ -6,6 +6,8 @@
 #include <expected>
 #include <functional>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "engine/base/properties.h"
 #include "tools/format/plan.h"
@@ -19,6 +21,11 @@ std::optional<config::ServerConfig> check_settings(const std::expected<Propertie
 
 // The settings of `hayward container`, from its mounted file and its environment.
 std::expected<Properties, config::Faults> read_container_settings();
+
+// The settings of a stopped node, for a command with --config FILE and --container. Adds what the operator should know
+// to `notes`. Throws; see tools/recovery/stop.h.
+std::expected<Properties, config::Faults> read_node_settings(const std::string& file, bool container,
+                                                             std::vector<std::string>& notes);
 
 // Runs steps that can throw (see tools/recovery/stop.h), prints their error, and returns an ExitCode.
 int run_until_stop(bool json, const std::function<void()>& steps);

@@ -32,8 +32,7 @@ BackupDirectory::BackupDirectory(fs::path path)
 
 void BackupDirectory::prepare(const std::string& cluster_id) {
   HAYWARD_ASSERT(cluster_id_.value_or(cluster_id) == cluster_id, "a backup never changes its cluster");
-  make_directories(path_);
-  if (!lock_) lock_.emplace(path_ / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
+  lock_for_writing(path_, lock_);
   write_whole(path_ / backup_properties_name,
               as_bytes("version=1\ncluster.id=" + escape_property_value(cluster_id) + "\n"));
   if (fs::exists(copy_.folder)) remove_unfinished_write();

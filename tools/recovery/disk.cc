@@ -79,6 +79,11 @@ std::optional<File> lock_if_used(const fs::path& directory) {
   return file;
 }
 
+void lock_for_writing(const fs::path& directory, std::optional<File>& lock) {
+  make_directories(directory);
+  if (!lock) lock.emplace(directory / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
+}
+
 void sync_path(const fs::path& path) { File(path, O_RDONLY).sync(); }
 
 void make_directories(const fs::path& path) {

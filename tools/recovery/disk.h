@@ -37,6 +37,9 @@ class File {
 
 // Locks a log directory if it has a lock file. Creates nothing.
 std::optional<File> lock_if_used(const fs::path& directory);
+// Creates the directory, and locks it unless `lock`, the earlier result of lock_if_used(), has done so. If the lock
+// file has appeared since, another process has used the directory after the caller's checks, so this fails.
+void lock_for_writing(const fs::path& directory, std::optional<File>& lock);
 void sync_path(const fs::path& path);
 void make_directories(const fs::path& path);
 void rename_durably(const fs::path& from, const fs::path& to);

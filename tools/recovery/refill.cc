@@ -1,7 +1,6 @@
 // See refill.h.
 #include "tools/recovery/refill.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -83,9 +82,7 @@ class Refill {
       fetch_and_check(PrivateCopy());
       return result_;
     }
-    make_directories(directory_);
-    // If the lock file exists now, another process has used the directory since the checks.
-    if (!lock) lock.emplace(directory_ / log::lock_name, O_RDWR | O_CREAT | O_EXCL).lock();
+    lock_for_writing(directory_, lock);
     const PrivateCopy download(directory_ / download_name);
     fetch_and_check(download);
     install_copy();
@@ -166,9 +163,8 @@ class Refill {
   [[noreturn]] void refuse_leaders_log() const {
     refuse(
         "expected a leader that is not behind the log of this node, found that it lacks records up to offset {} of "
-        "epoch {}. If the "
-        "others have started on empty or old disks, use `hayward recover` (docs/operating/recovery.md). If this log is "
-        "the wrong one, move it away",
+        "epoch {}. If the others have started on empty or old disks, use `hayward recover` "
+        "(docs/operating/recovery.md). If this log is the wrong one, move it away",
         old_.end.value, old_.epoch.value);
   }
 
