@@ -19,6 +19,11 @@ def assert_plain_words(text: str) -> None:
     assert [line for line in text.splitlines() if UNCLEAR.search(line)] == []
 
 
+def container_variables(settings: dict[str, Any]) -> dict[str, str]:
+    """The environment from which `hayward container` reads these settings."""
+    return {"KAFKA_" + key.upper().replace(".", "_"): str(value) for key, value in settings.items()}
+
+
 def run(*arguments: Any, inside: Sequence[str] = (), cwd: pathlib.Path | None = None, **variables: Any) -> subprocess.CompletedProcess[str]:
     """The words of `inside` are put before the command, and `variables` are added to its environment."""
     environment = {**os.environ, **{name: str(value) for name, value in variables.items()}}

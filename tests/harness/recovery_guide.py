@@ -1,4 +1,5 @@
 """Runs the commands of docs/operating/recovery.md, and other helpers for the tests of `hayward recover` and `hayward backup`."""
+import json
 import os
 import pty
 import re
@@ -15,11 +16,14 @@ def hayward(*arguments, before=(), **options):
                           stdin=subprocess.DEVNULL, **options)
 
 
+def script_of(section, block, *pages):
+    text = "".join((ROOT / "docs/operating" / page).read_text() for page in pages).split(f"\n## {section}\n")[1].split("\n## ")[0]
+    return re.findall(r"```sh\n(.*?)```", text, re.S)[block]
+
+
 def commands_of(section, block, **words):
     """A block of commands, with the given values in place of its placeholders."""
-    pages = "".join((ROOT / "docs/operating" / page).read_text() for page in ("recovery.md", "backups.md"))
-    text = pages.split(f"\n## {section}\n")[1].split("\n## ")[0]
-    script = re.findall(r"```sh\n(.*?)```", text, re.S)[block]
+    script = script_of(section, block, "recovery.md", "backups.md")
     return re.sub("|".join(map(re.escape, words)), lambda word: str(words[word[0]]), script)
 
 
@@ -70,6 +74,14 @@ def lose(*nodes):
     kill(*nodes)
     for node in nodes:
         shutil.rmtree(node.data)
+
+
+def set_epoch(node, epoch, voters=()):
+    """The stopped node of a static quorum then has this epoch, no leader and no vote."""
+    node.metadata_log.mkdir(exist_ok=True)
+    (node.metadata_log / "quorum-state").write_text(json.dumps({
+        "clusterId": "", "leaderId": -1, "leaderEpoch": epoch, "votedId": -1, "appliedOffset": 0,
+        "currentVoters": [{"voterId": voter} for voter in voters], "data_version": 0}))
 
 
 def contents(folder):

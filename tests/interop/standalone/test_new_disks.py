@@ -59,7 +59,7 @@ class Container(Process):
     def __init__(self, cluster, node):
         super().__init__("container", node.folder)
         settings = {**node.settings, "hayward.http.listener": ""}
-        self.variables = [f"KAFKA_{key.upper().replace('.', '_')}={value}" for key, value in settings.items()]
+        self.variables = [f"{name}={value}" for name, value in commands.container_variables(settings).items()]
         cluster.started.append(self)
 
     def command(self):

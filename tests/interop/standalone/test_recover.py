@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from tests.conftest import Cluster
-from tests.harness import certificates, scrape, wire
+from tests.harness import certificates, commands, scrape, wire
 from tests.harness.login import login_settings
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum, directory_id
@@ -142,8 +142,7 @@ def test_running_controllers_are_refused(cluster, node):
 def test_settings_of_a_container_that_has_formatted_its_volume(node):
     lose(node)
     node.format()
-    variables = {"KAFKA_" + key.upper().replace(".", "_"): str(value) for key, value in node.settings.items()}
-    succeed("recover", "--container", *node.recover[3:], env={**os.environ, **variables})
+    succeed("recover", "--container", *node.recover[3:], env={**os.environ, **commands.container_variables(node.settings)})
     assert create(node.start().wait_ready(), "newer")
 
 

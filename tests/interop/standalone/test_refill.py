@@ -11,13 +11,12 @@ import pytest
 from tests.harness import certificates, commands, model_brokers, wire
 from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum
-from tests.harness.recovery_guide import contents, flip_bit, follow_guide, hayward, interruptions, kill, log_bytes, lose
+from tests.harness.recovery_guide import contents, flip_bit, follow_guide, hayward, interruptions, kill, log_bytes, lose, set_epoch
 from tests.harness.single_voter import SNAPSHOTS, refuse, register_broker, restore, snapshots, succeed
 from tests.harness.topic_writer import TopicWriter
 
 # A leader stays although no follower fetches, and a broker that has registered stays unfenced.
 PATIENT = {"controller.quorum.fetch.timeout.ms": 600000, "broker.session.timeout.ms": 600000}
-EMPTY_STATE = {"clusterId": "", "leaderId": -1, "votedId": -1, "appliedOffset": 0, "currentVoters": [], "data_version": 0}
 long_form_only = pytest.mark.skipif(not LONG, reason="LEFT OUT, in the long form only")
 
 
@@ -117,8 +116,7 @@ def test_the_node_gets_no_second_vote_and_keeps_its_damaged_log(cluster):
     for stop in (signal.SIGKILL, signal.SIGTERM):  # the copy contains credentials, and only SIGKILL may leave it behind
         interrupt_download(node, stop)
         assert (node.data / "unfinished-refill").exists() == (stop == signal.SIGKILL)
-    variables = {"KAFKA_" + key.upper().replace(".", "_"): value for key, value in node.settings.items()}
-    done = commands.run("quorum", "refill", "--container", "--json", "--timeout-ms", 60000, **variables)
+    done = commands.run("quorum", "refill", "--container", "--json", "--timeout-ms", 60000, **commands.container_variables(node.settings))
     assert done.returncode == 0, done
     told = json.loads(done.stdout)
     assert (told["cluster_id"], told["leader"], told["old_log"]) == (CLUSTER_ID, leader.node_id, str(node.data / "replaced.1"))
@@ -188,8 +186,7 @@ def test_a_log_beyond_the_leaders_epoch_is_not_replaced(cluster):
     quorum = Quorum(cluster, None, ["hayward"] * 3, start=False)
     node, *others = quorum.nodes.values()
     for voter in quorum.nodes.values():
-        voter.metadata_log.mkdir(exist_ok=True)
-        (voter.metadata_log / "quorum-state").write_text(json.dumps({**EMPTY_STATE, "leaderEpoch": 100}))
+        set_epoch(voter, 100)
     quorum.start().wait_caught_up()
     kill(node)
     lose(*others)
@@ -209,8 +206,7 @@ def test_a_log_of_another_history_is_not_replaced(cluster):
     lose(*others)
     for voter in others:
         quorum.format(voter)
-        voter.metadata_log.mkdir(exist_ok=True)
-        (voter.metadata_log / "quorum-state").write_text(json.dumps({**EMPTY_STATE, "leaderEpoch": epoch}))
+        set_epoch(voter, epoch)
     assert quorum.start(*(voter.node_id for voter in others)).wait_caught_up()["epoch"] > epoch
     for options in ((), ("--dry-run",)):
         refuse(node.data, "expected a leader that is not behind the log of this node", *refill(node, *options))

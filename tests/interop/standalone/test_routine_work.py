@@ -1,10 +1,8 @@
 """Routine work that loses no committed record. None of the guards against lost disks may stand in its way."""
-import json
-
 from tests.harness import one_step, wire
 from tests.harness.processes import free_port, wait_until
 from tests.harness.quorum import Quorum
-from tests.harness.recovery_guide import hayward, kill, log_bytes, lose
+from tests.harness.recovery_guide import hayward, kill, log_bytes, lose, set_epoch
 
 
 def expect_health(quorum):
@@ -21,10 +19,7 @@ def test_a_static_quorum_with_bootstrap_servers_is_recovered_at_a_high_epoch(clu
     quorum.extra["controller.quorum.bootstrap.servers"] = quorum.bootstrap
     for node in quorum.voters:
         quorum.nodes[node] = quorum.new(node, "hayward")
-        quorum.nodes[node].metadata_log.mkdir(exist_ok=True)
-        (quorum.nodes[node].metadata_log / "quorum-state").write_text(json.dumps({
-            "clusterId": "", "leaderId": -1, "leaderEpoch": 9000, "votedId": -1, "appliedOffset": 0,
-            "currentVoters": [{"voterId": voter} for voter in quorum.voters], "data_version": 0}))
+        set_epoch(quorum.nodes[node], 9000, quorum.voters)
     assert quorum.start().wait_caught_up()["epoch"] > 9000
     leader = quorum.leader()
     wait_until(leader.log, lambda: b"metadata.version" in log_bytes(leader.data))

@@ -15,9 +15,10 @@ from bench import kubernetes_rolls
 from bench.crash_trial import TOPIC, now_ms
 from tests.harness import kafka_jars
 from tests.harness.jvm import TOOLS, Jvm
-from tests.harness.processes import LONG, ROOT
+from tests.harness.processes import LONG
 from tests.harness.real_platforms import kafka_pods, kubernetes_node
 from tests.harness.real_platforms.kafka_pods import BROKERS
+from tests.harness.recovery_guide import script_of
 
 pytestmark = [pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only"), pytest.mark.alone]
 
@@ -37,9 +38,8 @@ class Site(kubernetes_rolls.Cluster):
         self.first_brokers, self.first_sets = self.lives("broker"), self.stateful_sets()
 
     def shell(self, section: str, block: int, voter: int | None = None) -> list[str]:
-        text = (ROOT / "docs/operating/kubernetes.md").read_text().split(f"\n## {section}\n")[1].split("\n## ")[0]
         words = {"N": str(voter), "BROKER": f"broker-{BROKERS[0]}", "DIRECTORY": f"{kafka_pods.DATA}/metadata"}
-        script = re.sub(rf"\b({'|'.join(words)})\b", lambda word: words[word[0]], re.findall(r"```sh\n(.*?)```", text, re.S)[block])
+        script = re.sub(rf"\b({'|'.join(words)})\b", lambda word: words[word[0]], script_of(section, block, "kubernetes.md"))
         return ["env", f"--chdir={self.desk}", f"KUBECONFIG={self.node.kubeconfig}", "bash", "-o", "pipefail", "-ec", script]
 
     def follow(self, section: str, block: int, voter: int | None = None) -> str:
