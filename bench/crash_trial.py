@@ -89,14 +89,19 @@ def start_brokers(cluster: Cluster, quorum: Quorum, settings: Mapping[str, objec
     return Trio(cluster, cluster.jvm, quorum, {**KAFKA_DEFAULTS, **settings})
 
 
+def summarise(node: int, records: list[tuple[int, int]], killed: int) -> Kill:
+    """On a busy machine, a record that still waits at the kill can be older than the plot. It counts for the longest wait."""
+    around = [(due - killed, wait) for due, wait in records if due >= killed - BEFORE_MS]
+    curve = [(bucket * BUCKET_MS, max(wait for _, wait in group))
+             for bucket, group in itertools.groupby(around, lambda record: record[0] // BUCKET_MS)]
+    return Kill(node, max(wait for due, wait in records if due + wait >= killed), curve)
+
+
 def crash(trio: Trio, producer: Producer, node: int, on_progress: Callable[[int], None] = lambda killed_ms: None) -> Kill:
     killed = now_ms()
     trio.kill(node)
     producer.wait_calm(lambda: on_progress(killed))
-    around = [(due - killed, wait) for due, wait in producer.records if due >= killed - BEFORE_MS]
-    curve = [(bucket * BUCKET_MS, max(wait for _, wait in records))
-             for bucket, records in itertools.groupby(around, lambda record: record[0] // BUCKET_MS)]
-    return Kill(node, max(wait for due, wait in around if due + wait >= 0), curve)
+    return summarise(node, producer.records, killed)
 
 
 def restore(trio: Trio, topic: str) -> None:

@@ -1,6 +1,7 @@
 """Runs tools/demo.sh, and follows docs/start.md in the cluster that it keeps."""
 import json
 import os
+import random
 import re
 import signal
 import subprocess
@@ -9,6 +10,7 @@ import urllib.request
 
 import pytest
 
+from bench import crash_trial
 from bench.demo import display
 from tests.harness.demo import Demo
 from tests.harness.processes import ROOT, wait_until
@@ -88,6 +90,17 @@ def test_a_row_shows_records_that_still_wait_and_those_that_waited_in_its_period
     assert display.longest_wait_ms(quick, 500, 1000) == 980
     slow = [*quick, *((due, 1200 - due) for due in range(20, 1200, 10)), *((due, 3) for due in range(1200, 2500, 10))]
     assert [display.longest_wait_ms(slow, begin, begin + 500) for begin in (0, 500, 1000, 1500)] == [480, 980, 1180, 3]
+
+
+def test_the_result_of_a_kill_is_the_highest_row_also_if_records_were_slow_before_it():
+    chance, killed = random.Random(1), 5000
+    for _ in range(50):
+        stalls = [(begin, begin + chance.randrange(6000)) for begin in chance.sample(range(8000), 2)]
+        records = [(due, max([2, *(end - due for begin, end in stalls if begin <= due)])) for due in range(0, 16_000, crash_trial.INTERVAL_MS)]
+        rows = [display.longest_wait_ms(records, begin, begin + display.ROW_MS) for begin in range(killed, 15_000, display.ROW_MS)]
+        kill = crash_trial.summarise(1, records, killed)
+        assert kill.longest_wait_ms == max(rows), stalls
+        assert kill.curve[0][0] > -crash_trial.BEFORE_MS - crash_trial.BUCKET_MS
 
 
 def test_the_benchmark_needs_only_the_standard_library_of_python():
