@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 #include <latch>
+#include <memory>
 #include <thread>
 
 #include "net/outbound/peers.h"
@@ -13,6 +14,7 @@
 namespace hayward::net::sasl {
 namespace {
 
+// A login step runs on a detached thread, which may still wait here when the test has ended. So it shares the gate.
 struct Gate {
   std::latch begun{1};
   std::latch may_end{1};
@@ -20,26 +22,26 @@ struct Gate {
 
 class SlowMechanism final : public ClientMechanism {
  public:
-  explicit SlowMechanism(Gate& gate) : gate_(gate) {}
+  explicit SlowMechanism(std::shared_ptr<Gate> gate) : gate_(std::move(gate)) {}
   std::string_view name() const override { return "SLOW"; }
   std::unique_ptr<Exchange> begin(const std::string&) const override { return std::make_unique<SlowExchange>(gate_); }
 
  private:
   struct SlowExchange final : Exchange {
-    explicit SlowExchange(Gate& with) : gate(with) {}
+    explicit SlowExchange(std::shared_ptr<Gate> with) : gate(std::move(with)) {}
     Step handle(Bytes, std::int64_t) override {
-      gate.begun.count_down();
-      gate.may_end.wait();
+      gate->begun.count_down();
+      gate->may_end.wait();
       return {.state = Step::State::complete};
     }
-    Gate& gate;
+    std::shared_ptr<Gate> gate;
   };
 
-  Gate& gate_;
+  std::shared_ptr<Gate> gate_;
 };
 
 TEST_F(NetTest, TheSaslMechanismLivesUntilTheLoginStepEnds) {
-  Gate gate;
+  const auto gate = std::make_shared<Gate>();
   Background background(*port_);
   auto mechanism = std::make_shared<const SlowMechanism>(gate);
   const std::weak_ptr<const SlowMechanism> kept = mechanism;
@@ -52,16 +54,16 @@ TEST_F(NetTest, TheSaslMechanismLivesUntilTheLoginStepEnds) {
     Writer writer(body);
     encode(writer, accepted, 1);
     login.receive(body);
-    gate.begun.wait();
+    gate->begun.wait();
   }
   EXPECT_FALSE(kept.expired());
-  gate.may_end.count_down();
+  gate->may_end.count_down();
   EXPECT_TRUE(until([&] { return kept.expired(); }));
   port_.reset();  // destroy the ring before `background`, which it uses
 }
 
 TEST_F(NetTest, ALoginStepMayEndAfterItsConnectionIsClosed) {
-  Gate gate;
+  const auto gate = std::make_shared<Gate>();
   const ListenerSpec spec{.name = "CONTROLLER", .host = "127.0.0.1"};
   const OpenListener listener = std::move(open_listeners({&spec, 1})->front());
   const auto resolver = make_resolver(*port_);
@@ -81,9 +83,9 @@ TEST_F(NetTest, ALoginStepMayEndAfterItsConnectionIsClosed) {
   EXPECT_TRUE(until([&] { return ::recv(first, request.data(), request.size(), MSG_DONTWAIT) > 0; }));
   const std::string_view accepted("\0\0\0\12\0\0\0\1\0\0\0\0\0\0", 14);  // SaslHandshake without an error
   ::send(first, accepted.data(), accepted.size(), MSG_NOSIGNAL);
-  EXPECT_TRUE(until([&] { return gate.begun.try_wait(); }));
+  EXPECT_TRUE(until([&] { return gate->begun.try_wait(); }));
   ::close(first);
-  gate.may_end.count_down();
+  gate->may_end.count_down();
   // The ring does not run during this pause, so it reports the end of the login step and the end of the connection
   // together.
   std::this_thread::sleep_for(std::chrono::milliseconds(50));
