@@ -122,6 +122,13 @@ def test_a_trial_as_root_leaves_a_flush_mark_that_is_replaced(trial):
         os.chown(trial.metadata_log / name, 0, 0)
     assert trial.verdict() == "yes" and mark.stat().st_uid == USER
 
+    # A record is only missing if no snapshot has it, and on a busy machine the newest snapshot can reach the end of the log.
+    trial.configure({"metadata.log.max.record.bytes.between.snapshots": 2**30})
+    trial.start()
+    wait_until("a record is committed", lambda: trial.write(60), 90)
+    assert trial.stop() == 0
+    trial.configure(trial.usual_settings)
+
     os.chown(mark, 0, 0)
     os.truncate(trial.segments()[-1], 0)  # root's mark still shows that acknowledged records are missing
     assert trial.verdict() == "no"
