@@ -22,7 +22,8 @@ TRIES = 3
 HERE = pathlib.Path(__file__).parent
 OUTPUT = HAYWARD.parent.resolve() / "kafka-suite"
 # One case of each of Kafka's two test kits. They must fail if the controller does not run.
-CONTROL = ("KRaftClusterTest.testCreateClusterAndClose", "DeleteTopicsRequestTest.testTopicDeletionClusterHasOfflinePartitions")
+# The first kit then deletes its directories, and a broker that is still starting ends the JVM. So its case has no broker.
+CONTROL = ("KRaftClusterTest.testSnapshotCount", "DeleteTopicsRequestTest.testTopicDeletionClusterHasOfflinePartitions")
 
 
 def lines_of(file):
