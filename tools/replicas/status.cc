@@ -59,7 +59,7 @@ void show_brokers(Session& session, const Cluster& cluster) {
       }
     }
   }
-  constexpr const char* states[] = {"up", "silent", "fenced", "unregistered"};
+  constexpr const char* states[] = {"up", "silent", "fenced", "unregistered", "no_listener"};
   session.console.say("brokers:");
   session.console.say("      id  replicas  leads        data  state");
   Json& json = session.json.key("brokers").begin_array();

@@ -28,7 +28,8 @@ struct Directory {
 
 struct Broker {
   // A silent broker is not fenced, but has not answered. An unregistered one still has replicas or marks.
-  enum class State : std::uint8_t { up, silent, fenced, unregistered };
+  // One with no listener is registered, but not for the command's listener, so its rack and its disks are unknown.
+  enum class State : std::uint8_t { up, silent, fenced, unregistered, no_listener };
 
   NodeId id;
   State state = State::unregistered;
