@@ -48,7 +48,8 @@ void Planning(benchmark::State& state, const Goal& goal) {
   const Cluster cluster = make_cluster(state.range(0));
   for (auto _ : state) {
     const Plan plan = make_plan(cluster, goal);
-    if (next_moves(cluster, plan, 2).empty() || !plan.obstacles.empty()) state.SkipWithError("the plan is incomplete");
+    if (next_moves(cluster, plan, {25'000'000, 2}).empty() || !plan.obstacles.empty())
+      state.SkipWithError("the plan is incomplete");
     state.counters["moves"] = static_cast<double>(plan.moves.size());
   }
 }

@@ -146,7 +146,8 @@ class ReplicasCommands {
         ->check(is_plausible)
         ->type_name("SIZE");
     sub->add_option("--moves", arguments->options.places,
-                    "how many moves go into and out of each broker at a time; small partitions count less")
+                    "how many moves go into and out of each broker at a time; partitions that the rate copies in half "
+                    "a second count less")
         ->check(CLI::Range(1, 100))
         ->capture_default_str();
     sub->add_option("--max-disk-percent", arguments->goal.max_disk_percent,
@@ -158,7 +159,8 @@ class ReplicasCommands {
                     "go on if the brokers that would keep a partition in its racks are down or full");
     }
     sub->add_flag("--force", arguments->options.force,
-                  "start beside the moves and throttles of other tools, and leave those as they are");
+                  "accept a plan that makes partitions weaker or stops their writes; also start beside the moves and "
+                  "throttles of other tools, and leave those as they are");
     return sub;
   }
 
@@ -193,7 +195,7 @@ void add_replicas(CLI::App& app, Command& chosen) {
   commands.add_brokers(
       commands.add_goal("fill", "give these brokers their share of the replicas and of the leaderships", Kind::fill),
       true);
-  commands.add_goal("racks", "let each partition use as many racks as it can", Kind::racks);
+  commands.add_goal("racks", "spread each partition as evenly as it can over the racks", Kind::racks);
   auto* factor = commands.add_goal("factor", "change the replication factor of a topic", Kind::factor);
   factor->add_option("topic", commands.arguments->goal.topic, "name of the topic")->required();
   factor->add_option("replicas", commands.arguments->goal.factor, "how many replicas each partition is to have")

@@ -47,7 +47,7 @@ CleanUp plan_clean_up(const Cluster& cluster, bool of_all_tools, const std::map<
   CleanUp work;
   Entries needed;
   for (const PartitionRef& move : moving_partitions(cluster)) {
-    if (!of_all_tools && !has_own_entry(move)) continue;
+    if (!of_all_tools && !is_own_move(cluster, move)) continue;
     const auto refusal = refused.find(move.name());
     if (refusal == refused.end() && move.partition->can_cancel()) {
       work.moves.push_back({move});
@@ -57,6 +57,9 @@ CleanUp plan_clean_up(const Cluster& cluster, bool of_all_tools, const std::map<
         fmt::format("{} ({})", move.name(), refusal != refused.end() ? refusal->second : "no old replica is in sync"));
     add_entries(move, needed);
   }
+  for (const PartitionRef& move : of_all_tools ? std::vector<PartitionRef>{} : strangers_on_own_rate(cluster))
+    work.stuck.push_back(move.name() +
+                         " (it may be another tool's, but this command's rate applies to it; --force cancels it)");
   work.topics = entry_removals(cluster, needed);
   if (!work.stuck.empty()) return work;
   work.cluster = end_throttling(cluster);

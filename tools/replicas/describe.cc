@@ -65,28 +65,43 @@ void add_table_of_brokers(const Cluster& cluster, const Plan& plan, std::vector<
   }
 }
 
-// A leader needs min.insync.replicas in sync, or all its replicas if it has fewer. That count includes the new ones.
-bool pauses_clients(const Move& move) {
-  const int needed = move.topic->configs.min_insync_replicas;
-  return !move.added.empty() && std::ssize(move.partition->replicas) < needed;
+constexpr const char* pause_text =
+    "a partition with fewer replicas than min.insync.replicas refuses acks=all while it is copied, and its consumers "
+    "wait";
+constexpr const char* no_spare_text =
+    "with only min.insync.replicas replicas, each restart of a broker stops the writes";
+
+std::string risks_text(const Risks& risks) {
+  return fmt::format("{}{}", risks.is_weaker || risks.has_no_spare ? "  weaker" : "",
+                     risks.pauses_clients ? "  pauses its clients" : "");
 }
 
-void add_warning_about_pauses(const Plan& plan, std::vector<std::string>& lines) {
-  std::vector<std::string> topics;
+void add_warnings(const Plan& plan, std::vector<std::string>& lines) {
+  std::vector<std::string> weaker, paused, no_spare, lowered, unclean;
   for (const Move& move : plan.moves) {
-    if (pauses_clients(move) && (topics.empty() || topics.back() != move.topic->name))
-      topics.push_back(move.topic->name);
+    const auto add_topic = [&](std::vector<std::string>& topics) {
+      if (topics.empty() || topics.back() != move.topic->name) topics.push_back(move.topic->name);
+    };
+    if (move.risks.is_weaker) weaker.push_back(move.name());
+    if (move.risks.pauses_clients) add_topic(paused);
+    if (move.target.size() < move.partition->target().size()) add_topic(move.risks.has_no_spare ? no_spare : lowered);
+    if (!move.added.empty() && move.topic->configs.elects_uncleanly) add_topic(unclean);
   }
-  if (topics.empty()) return;
-  lines.push_back(fmt::format(
-      "Warning: a partition with fewer replicas than min.insync.replicas refuses acks=all while it is copied, and "
-      "its consumers wait. To avoid that, first lower min.insync.replicas for {}.",
-      some_of(topics)));
+  const auto warn = [&](const std::vector<std::string>& names, const std::string& before) {
+    if (!names.empty()) lines.push_back(fmt::format("Warning: {} {}.", before, some_of(names)));
+  };
+  warn(weaker, "the loss of a rack will do more harm than it does now to");
+  warn(paused, fmt::format("{}. To avoid that, first lower min.insync.replicas for", pause_text));
+  warn(no_spare, fmt::format("{} to", no_spare_text));
+  warn(lowered, "with fewer replicas, it takes fewer failed brokers to lose the records of");
+  warn(unclean,
+       "if the replicas in sync fail during a move, an unclean election can choose the incomplete copy, and the other "
+       "records are lost. To avoid that, first turn off unclean.leader.election.enable for");
 }
 
 const char* json_name(Obstacle::Kind kind) {
-  constexpr const char* names[] = {"no_leader",   "too_few_brokers", "no_space",
-                                   "fewer_racks", "broker_down",     "cannot_give"};
+  constexpr const char* names[] = {"no_leader",   "too_few_brokers", "no_space", "fewer_racks",    "broker_down",
+                                   "cannot_give", "not_in_sync",     "weaker",   "pauses_clients", "no_spare_replica"};
   return names[static_cast<std::size_t>(kind)];
 }
 
@@ -106,6 +121,23 @@ std::string explain(Obstacle::Kind kind, const std::string& what, const Goal& go
           "the share is out of reach, because a partition stays in place while one of its brokers is down, cordoned or "
           "being drained. First start, restore or drain {}",
           what);
+    case Obstacle::Kind::not_in_sync: return "a factor cannot be lowered while too few replicas are in sync: " + what;
+    case Obstacle::Kind::weaker:
+      if (goal.kind == Goal::Kind::fill) {
+        return fmt::format(
+            "only some brokers have a known rack, so the rest of the share of {} might put the replicas of a partition "
+            "into one rack. Set broker.rack on every broker (--force accepts the risk)",
+            what);
+      }
+      return fmt::format(
+          "the loss of a rack would do more harm than it does now to {}, because no broker of the right rack can take "
+          "the replica (--force accepts this)",
+          what);
+    case Obstacle::Kind::pauses_clients:
+      return fmt::format("{}. First lower min.insync.replicas for {}{} (--force accepts the pause)", pause_text,
+                         goal.kind == Goal::Kind::fill ? "such topics, which have the rest of the share of " : "",
+                         what);
+    case Obstacle::Kind::no_spare_replica: return fmt::format("{} to {} (--force accepts this)", no_spare_text, what);
     case Obstacle::Kind::broker_down: break;
   }
   return "only a broker that is up and neither cordoned nor being drained can take replicas, unlike " + what;
@@ -148,14 +180,14 @@ std::vector<std::string> plan_lines(const Cluster& cluster, const Goal& goal, co
   for (std::size_t i = 0; i < shown; ++i) width = std::max(width, plan.moves[i].name().size());
   for (std::size_t i = 0; i < shown; ++i) {
     const Move& move = plan.moves[i];
-    lines.push_back(fmt::format("  {:<{}}  {} -> {}  {}", move.name(), width, ids_text(move.partition->target()),
-                                ids_text(move.target),
-                                move.added.empty() ? "no copy" : bytes_text(move.partition->bytes())));
+    lines.push_back(fmt::format(
+        "  {:<{}}  {} -> {}  {}{}", move.name(), width, ids_text(move.partition->target()), ids_text(move.target),
+        move.added.empty() ? "no copy" : bytes_text(move.partition->bytes()), risks_text(move.risks)));
   }
   if (shown < plan.moves.size())
     lines.push_back(fmt::format("  and {} more; --dry-run lists all", plan.moves.size() - shown));
   add_table_of_brokers(cluster, plan, lines);
-  const Remainder left = remainder_of(plan, rate, options.places);
+  const Remainder left = remainder_of(plan, {rate, options.places});
   lines.push_back(fmt::format("{}, with {} to copy.", counted(left.partitions, "partition moves", "partitions move"),
                               bytes_text(left.bytes)));
   if (left.bytes > 0)
@@ -165,10 +197,11 @@ std::vector<std::string> plan_lines(const Cluster& cluster, const Goal& goal, co
     lines.push_back(counted(plan.under_way.size(), "move is", "moves are") + " already under way.");
   if (!plan.elections.empty())
     lines.push_back(counted(plan.elections.size(), "leadership goes", "leaderships go") + " to the preferred replica.");
-  if (goal.kind == Goal::Kind::drain)
-    lines.push_back(fmt::format("No new partitions will be placed on {}.", brokers_text(goal.brokers)));
+  Nodes marked = goal.kind == Goal::Kind::drain ? goal.brokers : Nodes{};
+  std::erase_if(marked, [&](NodeId id) { return !cluster.is_registered(id); });
+  if (!marked.empty()) lines.push_back(fmt::format("No new partitions will be placed on {}.", brokers_text(marked)));
   if (!plan.obstacles.empty()) lines.push_back("Left out, because " + obstacles_text(plan.obstacles, goal) + ".");
-  add_warning_about_pauses(plan, lines);
+  add_warnings(plan, lines);
   return lines;
 }
 
@@ -203,7 +236,7 @@ void add_name(Json& json, const PartitionRef& partition) {
 }
 
 void add_plan(Json& json, const Cluster& cluster, const Plan& plan, std::int64_t rate, int places) {
-  const Remainder left = remainder_of(plan, rate, places);
+  const Remainder left = remainder_of(plan, {rate, places});
   json.key("plan").begin_object().key("partitions").value(left.partitions).key("bytes").value(left.bytes);
   json.key("rate").value(rate).key("seconds").value(std::ceil(left.seconds));
   json.key("under_way").value(plan.under_way.size()).key("elections").value(plan.elections.size());
@@ -212,7 +245,8 @@ void add_plan(Json& json, const Cluster& cluster, const Plan& plan, std::int64_t
     add_name(json.begin_object(), move);
     add_nodes(json, "from", move.partition->target());
     add_nodes(json, "to", move.target);
-    json.key("bytes").value(move.partition->bytes()).key("pauses_clients").value(pauses_clients(move));
+    json.key("bytes").value(move.partition->bytes()).key("pauses_clients").value(move.risks.pauses_clients);
+    json.key("weaker").value(move.risks.is_weaker || move.risks.has_no_spare);
     json.key("new_replicas").begin_array();
     for (const NewReplica& to : move.added) {
       json.begin_object().key("broker").value(to.broker.value);

@@ -7,7 +7,6 @@
 
 #include "engine/core/marks.h"
 #include "tools/replicas/describe.h"
-#include "tools/replicas/plan/pace.h"
 #include "tools/replicas/throttles.h"
 
 namespace hayward::tools::replicas {
@@ -15,11 +14,20 @@ namespace {
 
 // A refusal can come from a change between the reading and the request, so it counts only when it repeats.
 constexpr int most_setbacks = 3;
+// One partition must not hold up the others, but if this many fail, the cause is not theirs.
+constexpr std::size_t most_left_out = 20;
 constexpr double mark_delay_s = 10;
 constexpr std::size_t elections_in_one_round = 100;
 
 std::string key_of(const Obstacle& obstacle) {
   return obstacle.topic != nullptr ? obstacle.name() : std::to_string(obstacle.broker.value);
+}
+
+std::string left_out_text(const std::map<std::string, std::string>& left_out, const Plan& plan, const Goal& goal) {
+  std::vector<std::string> reasons;
+  for (const auto& [partition, reason] : left_out) reasons.push_back(reason);
+  return some_of(reasons) + (plan.obstacles.empty() ? "" : "; " + obstacles_text(plan.obstacles, goal)) +
+         ". Running the command again continues the work";
 }
 
 }  // namespace
@@ -32,6 +40,10 @@ Mover::Mover(Session& session, const Goal& goal, const Plan& first)
       rate_(session.options.rate.value_or(default_rate)),
       begun_s_(session.console.now_s()) {
   for (const Obstacle& obstacle : first.obstacles) first_obstacles_.insert(key_of(obstacle));
+  goal_.confirmed_risks.emplace();
+  for (const Move& move : first.moves) {
+    if (move.risks.any()) goal_.confirmed_risks->insert(move.name());
+  }
 }
 
 std::string Mover::run() {
@@ -63,11 +75,13 @@ bool Mover::step(const Cluster& cluster, Reading reading) {
   if (cancel_harmful_moves(cluster, own)) return false;
 
   const bool goes_on = given_up_.empty();
-  const Plan plan =
+  Plan plan =
       goes_on ? make_plan(cluster, goal_) : Plan{.moves = {}, .under_way = own, .elections = {}, .obstacles = {}};
-  std::vector<Move> next = next_moves(cluster, plan, session_.options.places);
+  if (!left_out_.empty())
+    std::erase_if(plan.moves, [this](const Move& move) { return left_out_.contains(move.name()); });
+  std::vector<Move> next = next_moves(cluster, plan, pace(), stalls_.partitions());
   const bool moves = !own.empty() || !next.empty();
-  set_marks(cluster, moves);
+  set_marks(cluster, own, next);
   if (goes_on) set_cordons(cluster);
   set_throttles(cluster, own, next);
   if (!next.empty()) start(cluster, std::move(next));
@@ -80,26 +94,49 @@ bool Mover::step(const Cluster& cluster, Reading reading) {
     blocked_since_.reset();
     return false;
   }
-  if (waits_for(plan)) return false;
+  if (waits_for(plan) || waits_for_strangers(cluster)) return false;
   // The end needs a full reading that found no own entry, because an earlier run can have left one on any topic.
   if (reading != Reading::full || !entry_removals(cluster, {}).empty()) {
     reading_ = Reading::full;
     return false;
   }
-  marks_due_s_.erase(std::string(core::moving_mark));
-  if (const ConfigChanges changes = end_throttling(cluster); !changes.empty()) session_.admin.change_cluster(changes);
-  if (goes_on) result_ = obstacles_text(plan.obstacles, goal_);
+  remove_marks(cluster);
+  if (goes_on && !left_out_.empty() && !is_reached(cluster)) result_ = left_out_text(left_out_, plan, goal_);
+  else if (goes_on) result_ = obstacles_text(plan.obstacles, goal_);
   else if (is_forbidden_) result_ = given_up_;
   else if (!is_reached(cluster)) result_ = given_up_ + ". Running the command again continues the work";
   return true;
+}
+
+bool Mover::waits_for_strangers(const Cluster& cluster) {
+  const std::vector<PartitionRef> strangers = strangers_on_own_rate(cluster);
+  if (!strangers.empty() && !std::exchange(has_named_strangers_, true)) {
+    session_.console.warn(
+        fmt::format("this command's rate also throttles the move of {}, so it waits for that move to end",
+                    strangers.front().name()));
+  }
+  return !strangers.empty();
+}
+
+// A new broker with the id of an unregistered one would inherit its mark.
+void Mover::remove_marks(const Cluster& cluster) {
+  marks_due_s_.erase(std::string(core::moving_mark));
+  ConfigChanges changes = end_throttling(cluster);
+  for (const NodeId id : drained_) {
+    const Broker* broker = cluster.find(id);
+    if (broker != nullptr && is_mark_outdated(cluster, *broker))
+      changes.push_back({ConfigChange::Operation::remove, core::mark_name(core::drain_mark, id)});
+  }
+  if (!changes.empty()) session_.admin.change_cluster(changes);
 }
 
 // The moves under way, or a second run of the same command, may have done the rest.
 bool Mover::is_reached(const Cluster& cluster) const {
   const Plan rest = make_plan(cluster, goal_);
   return rest.moves.empty() && rest.under_way.empty() && rest.elections.empty() && rest.obstacles.empty() &&
-         std::ranges::all_of(
-             drained_, [&](NodeId id) { return cluster.configs.contains(core::mark_name(core::drain_mark, id)); });
+         std::ranges::all_of(registered_and_drained(cluster), [&](NodeId id) {
+           return cluster.configs.contains(core::mark_name(core::drain_mark, id));
+         });
 }
 
 void Mover::give_up(const std::string& reason) {
@@ -113,7 +150,9 @@ void Mover::give_up(const std::string& reason) {
 }
 
 void Mover::count_setback(const std::string& partition, const std::string& reason) {
-  if (++setbacks_[partition] >= most_setbacks) give_up(reason);
+  if (++setbacks_[partition] < most_setbacks) return;
+  left_out_[partition] = reason;
+  if (left_out_.size() >= most_left_out) give_up(reason);
 }
 
 void Mover::notice_ended_moves(const Cluster& cluster) {
@@ -136,16 +175,29 @@ void Mover::notice_ended_moves(const Cluster& cluster) {
   if (!cancelled.empty()) give_up("another command has cancelled or changed the move of " + cancelled);
 }
 
+// An unregistered broker gets no partitions anyway, so it needs no mark.
+Nodes Mover::registered_and_drained(const Cluster& cluster) const {
+  Nodes ids = drained_;
+  std::erase_if(ids, [&](NodeId id) { return !cluster.is_registered(id); });
+  return ids;
+}
+
 // Returns false while the broker does not show a mark that was set a moment ago. A broker applies the cluster's configs
 // a little later than the rest of the metadata.
 bool Mover::check_marks(const Cluster& cluster) {
   std::vector<std::string> marks{std::string(core::moving_mark)};
-  for (const NodeId id : drained_) marks.push_back(core::mark_name(core::drain_mark, id));
+  const Nodes registered = registered_and_drained(cluster);
+  for (const NodeId id : drained_) {
+    if (contains(registered, id)) marks.push_back(core::mark_name(core::drain_mark, id));
+    else marks_due_s_.erase(core::mark_name(core::drain_mark, id));
+  }
   for (const std::string& mark : marks) {
     if (cluster.configs.contains(mark)) {
       marks_due_s_[mark] = 0;
+      missed_marks_.erase(mark);
     } else if (const auto due = marks_due_s_.find(mark); due != marks_due_s_.end()) {
-      if (session_.console.now_s() < due->second) return false;
+      // A mark goes when its broker is unregistered, and one reading can show the first without the second.
+      if (session_.console.now_s() < due->second || missed_marks_.insert(mark).second) return false;
       marks_due_s_.erase(due);
       give_up("another command has removed the mark " + mark);
     }
@@ -157,7 +209,7 @@ std::vector<PartitionRef> Mover::own_moves(const Cluster& cluster) {
   std::vector<PartitionRef> own;
   for (const PartitionRef& move : moving_partitions(cluster)) {
     const Partition& now = *move.partition;
-    if (has_own_entry(move))  // perhaps from an earlier run
+    if (is_own_move(cluster, move))  // perhaps from an earlier run
       started_.try_emplace(
           move.name(), Started{move.topic->name, move.topic->id, now.index, now.target(), {}, std::ssize(now.adding)});
     const auto started = started_.find(move.name());
@@ -187,8 +239,8 @@ bool Mover::cancel_harmful_moves(const Cluster& cluster, const std::vector<Parti
   std::map<std::string, std::string> reasons;
   for (const PartitionRef& move : own) {
     const bool overfills = std::ranges::count(overfilling, move.partition, &PartitionRef::partition) > 0;
-    const bool is_useless =
-        std::ranges::any_of(move.partition->adding, [&](NodeId id) { return cluster.find(id)->draining; });
+    const bool is_useless = std::ranges::any_of(
+        move.partition->adding, [&](NodeId id) { return cluster.find(id)->draining || contains(drained_, id); });
     if (!(overfills || is_useless) || !move.partition->can_cancel() || setbacks_[move.name()] > most_setbacks) continue;
     harmful.push_back({move});
     started_.at(move.name()).is_cancelled = true;
@@ -208,17 +260,20 @@ bool Mover::cancel_harmful_moves(const Cluster& cluster, const std::vector<Parti
 }
 
 // Every broker logs all its settings after a change of the cluster's configs, so these are written only when missing.
-void Mover::set_marks(const Cluster& cluster, bool moves) {
+void Mover::set_marks(const Cluster& cluster, const std::vector<PartitionRef>& own, const std::vector<Move>& next) {
+  const bool moves = !own.empty() || !next.empty();
   ConfigChanges changes;
   if (moves) {
     if (!rate_to_set_ && !cluster.configs.contains(follower_rate)) rate_to_set_ = rate_;
     changes = begin_throttling(cluster, rate_to_set_);
   }
-  for (const NodeId id : given_up_.empty() ? drained_ : Nodes{}) {
+  for (const NodeId id : given_up_.empty() ? registered_and_drained(cluster) : Nodes{}) {
     const std::string mark = core::mark_name(core::drain_mark, id);
     if (!cluster.configs.contains(mark)) changes.push_back({ConfigChange::Operation::set, mark, "true"});
   }
-  if (!changes.empty()) session_.admin.change_cluster(changes);
+  ConfigChanges all = moves ? stand_in_changes(cluster, own, next) : ConfigChanges{};
+  all.insert(all.end(), changes.begin(), changes.end());
+  if (!all.empty()) session_.admin.change_cluster(all);
   for (const ConfigChange& change : changes) marks_due_s_[change.key] = session_.console.now_s() + mark_delay_s;
   // The user may change the rate while the command runs.
   if (!rate_to_set_ || has_foreign_rate(cluster)) rate_ = rate_of(cluster).value_or(rate_);
@@ -348,7 +403,7 @@ bool Mover::waits_for(const Plan& plan) {
 }
 
 void Mover::show_progress(const Plan& plan) {
-  const Remainder left = remainder_of(plan, rate_, session_.options.places);
+  const Remainder left = remainder_of(plan, pace());
   if (left.partitions == 0) return;
   // The moves that will not start any more were not copied.
   if (!given_up_.empty() && !std::exchange(shows_only_own_moves_, true)) total_bytes_ = done_bytes_ + left.bytes;

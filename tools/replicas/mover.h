@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "tools/replicas/ending_moves.h"
+#include "tools/replicas/plan/pace.h"
 #include "tools/replicas/plan/planner.h"
 #include "tools/replicas/session.h"
 #include "tools/replicas/stalls.h"
@@ -46,37 +47,43 @@ class Mover {
   bool round();
   bool step(const Cluster& cluster, Reading reading);
   void notice_ended_moves(const Cluster& cluster);
+  Nodes registered_and_drained(const Cluster& cluster) const;
   bool check_marks(const Cluster& cluster);
   std::vector<PartitionRef> own_moves(const Cluster& cluster);
   bool cancel_harmful_moves(const Cluster& cluster, const std::vector<PartitionRef>& own);
-  void set_marks(const Cluster& cluster, bool moves);
+  void set_marks(const Cluster& cluster, const std::vector<PartitionRef>& own, const std::vector<Move>& next);
   void set_cordons(const Cluster& cluster);
   void set_throttles(const Cluster& cluster, const std::vector<PartitionRef>& own, const std::vector<Move>& next);
   void start(const Cluster& cluster, std::vector<Move> next);
   bool elect(const Plan& plan);
   bool waits_for(const Plan& plan);
+  bool waits_for_strangers(const Cluster& cluster);
+  void remove_marks(const Cluster& cluster);
   bool is_reached(const Cluster& cluster) const;
+  Pace pace() const { return {rate_, session_.options.places}; }
   void show_progress(const Plan& plan);
   void count_setback(const std::string& partition, const std::string& reason);
   void give_up(const std::string& reason);
 
   Session& session_;
-  const Goal& goal_;
+  Goal goal_;
   const Nodes drained_;
   std::optional<std::int64_t> rate_to_set_;
   std::int64_t rate_;
   std::set<std::string> first_obstacles_;
   std::map<std::string, Started> started_;  // by the name of the partition
   std::map<std::string, int> setbacks_;
+  std::map<std::string, std::string> left_out_;  // partitions with too many setbacks, and the last one
   std::set<std::string> elected_;
   std::map<std::string, double> marks_due_s_;  // from this time on, each mark must be there
+  std::set<std::string> missed_marks_;
   std::set<NodeId> seen_cordons_, refused_cordons_;
   EndingMoves ending_;
   Stalls stalls_;
   Reading reading_ = Reading::quick;
   std::string given_up_;       // why no further move starts
   bool is_forbidden_ = false;  // by a rule, so another run would fail too
-  bool shows_only_own_moves_ = false;
+  bool shows_only_own_moves_ = false, has_named_strangers_ = false;
   std::string result_;
   std::optional<double> blocked_since_;
   double begun_s_, next_warning_s_ = 0;

@@ -24,7 +24,7 @@ void check_that_nothing_else_moves(const Session& session, const Cluster& cluste
   if (session.options.force || has_moving_mark(cluster)) return;
   std::vector<std::string> found;
   for (const PartitionRef& move : moving_partitions(cluster)) {
-    if (!has_own_entry(move)) found.push_back(move.name() + " is being moved");
+    if (!is_own_move(cluster, move)) found.push_back(move.name() + " is being moved");
   }
   for (std::string& line : foreign_throttles(cluster)) found.push_back(std::move(line));
   if (found.empty()) return;
@@ -42,11 +42,21 @@ std::vector<std::string> topics_of(const Plan& plan) {
   return {topics.begin(), topics.end()};
 }
 
-bool lacks_marks(const Cluster& cluster, const Goal& goal) {
+bool changes_marks(const Cluster& cluster, const Goal& goal) {
   return goal.kind == Goal::Kind::drain && std::ranges::any_of(goal.brokers, [&](NodeId id) {
-           const Broker& broker = *cluster.find(id);
-           return !broker.draining || (broker.can_cordon && !broker.is_cordoned() && !has_partial_cordon(broker));
+           const Broker* broker = cluster.find(id);
+           if (broker == nullptr) return false;
+           if (broker->state == Broker::State::unregistered) return is_mark_outdated(cluster, *broker);
+           return !broker->draining || (broker->can_cordon && !broker->is_cordoned() && !has_partial_cordon(*broker));
          });
+}
+
+// An offline partition must not keep the others of a dead broker from getting their replicas back. And `fill` has a
+// choice, so it takes the replicas that are no risk.
+bool allows_the_rest(const Obstacle& obstacle) {
+  using enum Obstacle::Kind;
+  return obstacle.kind == no_leader || obstacle.kind == not_in_sync ||
+         (obstacle.topic == nullptr && (obstacle.kind == weaker || obstacle.kind == pauses_clients));
 }
 
 void warn_about_rates(Session& session, const Cluster& cluster) {
@@ -61,20 +71,20 @@ void warn_about_rates(Session& session, const Cluster& cluster) {
 
 }  // namespace
 
-void reach(Session& session, const Goal& goal) {
+void reach(Session& session, Goal goal) {
+  goal.accepts_risks = session.options.force;
   const Cluster cluster = session.first_reading();
   if (const std::string fault = check_goal(cluster, goal); !fault.empty()) throw Stop(exit_failed, fault);
   const Plan plan = make_plan(cluster, goal);
   const std::int64_t rate = expected_rate(cluster, session.options);
   add_plan(session.json, cluster, plan, rate, session.options.places);
-  // An offline partition must not keep the others of a dead broker from getting their replicas back.
   std::vector<Obstacle> fatal = plan.obstacles;
-  std::erase_if(fatal, [](const Obstacle& each) { return each.kind == Obstacle::Kind::no_leader; });
+  std::erase_if(fatal, allows_the_rest);
   if (!fatal.empty()) throw Stop(exit_failed, obstacles_text(fatal, goal) + ". Nothing was changed");
 
   const std::vector<std::string> topics = topics_of(plan);
   std::string miss = obstacles_text(plan.obstacles, goal);
-  if (!topics.empty() || lacks_marks(cluster, goal) || has_moving_mark(cluster) ||
+  if (!topics.empty() || changes_marks(cluster, goal) || !end_throttling(cluster).empty() ||
       !entry_removals(cluster, {}).empty()) {
     if (!topics.empty()) check_that_nothing_else_moves(session, cluster);
     session.insist([&] { session.admin.check_rights(topics); });

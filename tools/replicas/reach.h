@@ -9,6 +9,6 @@
 namespace hayward::tools::replicas {
 
 // Throws Stop if the goal is refused or not reached.
-void reach(Session& session, const Goal& goal);
+void reach(Session& session, Goal goal);
 
 }  // namespace hayward::tools::replicas

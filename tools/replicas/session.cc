@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 namespace hayward::tools::replicas {
 namespace {
@@ -30,13 +31,17 @@ void Session::insist(const std::function<void()>& request) {
 Cluster Session::first_reading(bool waits_for_all) {
   const double deadline = console.now_s() + options.patience_s;
   Cluster cluster;
+  std::set<NodeId> named;
   while (true) {
     insist([&] { cluster = admin.read(Reading::full); });
+    for (const Broker& broker : cluster.brokers) {
+      if ((!is_silent(broker) && broker.state != Broker::State::no_listener) || !named.insert(broker.id).second)
+        continue;
+      console.warn(is_silent(broker) ? fmt::format("broker {} does not answer: {}", broker.id.value, broker.error)
+                                     : broker.error);
+    }
     if (!waits_for_all || std::ranges::none_of(cluster.brokers, is_silent) || console.now_s() >= deadline) break;
     console.sleep(pause_after_error_s);
-  }
-  for (const Broker& broker : cluster.brokers) {
-    if (is_silent(broker)) console.warn(fmt::format("broker {} does not answer: {}", broker.id.value, broker.error));
   }
   json.key("cluster_id").value(cluster.id);
   return cluster;

@@ -16,7 +16,7 @@ namespace hayward::tools::replicas {
 
 struct Options {
   bool dry_run = false;
-  bool force = false;  // the moves and throttles of other tools are no reason to stop
+  bool force = false;  // neither the moves and throttles of other tools nor the risks of a plan are a reason to stop
   std::optional<std::int64_t> rate{};
   int places = 2;
   double patience_s = 30;

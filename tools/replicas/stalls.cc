@@ -38,7 +38,10 @@ std::vector<std::string> Stalls::check(const Cluster& cluster, const std::vector
   decltype(watches_) watches;
   std::map<NodeId, double> writes;
   std::map<NodeId, PartitionRef> stalled;
-  for (const PartitionRef& move : moves) {
+  partitions_.clear();
+  std::set<const Partition*> awaited;
+  for (const PartitionRef& move : moves) awaited.insert(move.partition);
+  for (const PartitionRef& move : moving_partitions(cluster)) {
     const Partition& now = *move.partition;
     // A move that lowers the replication factor waits for all replicas that stay.
     for (const NodeId broker : now.removing.size() > now.adding.size() ? now.target() : now.adding) {
@@ -50,9 +53,11 @@ std::vector<std::string> Stalls::check(const Cluster& cluster, const std::vector
       watch.written += std::max<std::int64_t>(0, fresh.size - std::exchange(watch.size, fresh.size));
       const double waited_s = now_s - watch.since_s;
       if (waited_s > 0) writes[broker] += static_cast<double>(watch.written) / waited_s;
-      if (!cluster.find(broker)->is_up() || (waited_s >= stall_s && fresh.lag >= watch.lag))
+      if (waited_s >= stall_s) watch = {now_s, fresh.lag, fresh.size, 0, fresh.lag >= watch.lag};
+      if (watch.is_stalled) partitions_.insert(key.second);
+      if (awaited.contains(&now) && (!cluster.find(broker)->is_up() || (waited_s >= stall_s && watch.is_stalled)))
         stalled.emplace(broker, move);
-      watches[key] = waited_s >= stall_s ? fresh : watch;
+      watches[key] = watch;
     }
   }
   watches_ = std::move(watches);

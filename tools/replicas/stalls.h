@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +19,8 @@ class Stalls {
   // Call this in each round. Returns one line for each broker that has held up a move for a minute, once in a minute.
   std::vector<std::string> check(const Cluster& cluster, const std::vector<PartitionRef>& moves, std::int64_t rate,
                                  double now_s);
+  // The partitions whose move, of whichever tool, has not gained on its leader in the last minute.
+  const std::set<std::string>& partitions() const { return partitions_; }
 
  private:
   struct Watch {
@@ -25,10 +28,12 @@ class Stalls {
     std::int64_t lag = 0;      // at that time
     std::int64_t size = 0;     // of the leader's log, in the last round
     std::int64_t written = 0;  // to the leader's log since then; retention is not subtracted
+    bool is_stalled = false;   // in the minute before that time
   };
 
   std::map<std::pair<NodeId, std::string>, Watch> watches_;
   std::map<NodeId, double> told_s_;
+  std::set<std::string> partitions_;
 };
 
 }  // namespace hayward::tools::replicas

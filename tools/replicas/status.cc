@@ -26,7 +26,7 @@ void show_moves(Session& session, const Cluster& cluster) {
     lines.push_back(fmt::format("  {}  {} -> {}  {} of {} left{}", move.name(), ids_text(now.origin()),
                                 ids_text(now.target()), bytes_text(left),
                                 bytes_text(now.bytes() * std::ssize(now.adding)),
-                                has_own_entry(move) ? "" : "  (not throttled by this command)"));
+                                is_own_move(cluster, move) ? "" : "  (not throttled by this command)"));
     add_name(json.begin_object(), move);
     add_nodes(json, "from", now.origin());
     add_nodes(json, "to", now.target());
@@ -35,7 +35,7 @@ void show_moves(Session& session, const Cluster& cluster) {
         .key("bytes_left")
         .value(left)
         .key("own")
-        .value(has_own_entry(move))
+        .value(is_own_move(cluster, move))
         .end_object();
   }
   json.end_array().key("bytes_left").value(all_left);

@@ -18,6 +18,14 @@ bool lists(const Topic& topic, std::string_view entry) {
   return std::ranges::find(topic.configs.throttled_followers, entry) != topic.configs.throttled_followers.end();
 }
 
+std::string stand_in(const PartitionRef& move, NodeId broker) {
+  return fmt::format("{}.{}.to.{}", core::moving_mark, move.name(), broker.value);
+}
+
+bool is_stand_in(std::string_view key) {
+  return key.starts_with(std::string(core::moving_mark) + ".") && key.contains(".to.");
+}
+
 }  // namespace
 
 std::string own_entry(PartitionIndex partition, NodeId broker) {
@@ -26,9 +34,10 @@ std::string own_entry(PartitionIndex partition, NodeId broker) {
 
 bool is_own_entry(std::string_view entry) { return entry.starts_with('0') && !entry.starts_with("0:"); }
 
-bool has_own_entry(const PartitionRef& move) {
+bool is_own_move(const Cluster& cluster, const PartitionRef& move) {
   return std::ranges::any_of(move.partition->adding, [&](NodeId broker) {
-    return lists(*move.topic, own_entry(move.partition->index, broker));
+    return lists(*move.topic, own_entry(move.partition->index, broker)) ||
+           cluster.configs.contains(stand_in(move, broker));
   });
 }
 
@@ -49,6 +58,15 @@ bool has_foreign_rate(const Cluster& cluster) {
 std::optional<std::int64_t> rate_of(const Cluster& cluster) {
   const auto rate = cluster.configs.find(follower_rate);
   return rate == cluster.configs.end() ? std::nullopt : parse_integer(rate->second, 1);
+}
+
+std::vector<PartitionRef> strangers_on_own_rate(const Cluster& cluster) {
+  if (!has_moving_mark(cluster) || has_foreign_rate(cluster)) return {};
+  std::vector<PartitionRef> moves = moving_partitions(cluster);
+  std::erase_if(moves, [&](const PartitionRef& move) {
+    return move.partition->adding.empty() || !lists(*move.topic, "*") || is_own_move(cluster, move);
+  });
+  return moves;
 }
 
 std::vector<std::string> foreign_throttles(const Cluster& cluster) {
@@ -104,6 +122,26 @@ std::vector<TopicChange> entry_additions(const Cluster& cluster, const Entries& 
   return additions;
 }
 
+ConfigChanges stand_in_changes(const Cluster& cluster, const std::vector<PartitionRef>& own,
+                               const std::vector<Move>& next) {
+  ConfigChanges changes;
+  std::set<std::string> wanted;
+  const auto want = [&](const PartitionRef& move, NodeId broker) {
+    const std::string& key = *wanted.insert(stand_in(move, broker)).first;
+    if (lists(*move.topic, "*") && !cluster.configs.contains(key)) changes.push_back({Operation::set, key, "true"});
+  };
+  for (const PartitionRef& move : own) {
+    for (const NodeId broker : move.partition->adding) want(move, broker);
+  }
+  for (const Move& move : next) {
+    for (const NewReplica& to : move.added) want(move, to.broker);
+  }
+  for (const auto& [key, value] : cluster.configs) {
+    if (is_stand_in(key) && !wanted.contains(key)) changes.push_back({Operation::remove, key});
+  }
+  return changes;
+}
+
 ConfigChanges begin_throttling(const Cluster& cluster, std::optional<std::int64_t> rate) {
   ConfigChanges changes;
   const bool is_foreign = has_foreign_rate(cluster);
@@ -119,9 +157,11 @@ ConfigChanges begin_throttling(const Cluster& cluster, std::optional<std::int64_
 }
 
 ConfigChanges end_throttling(const Cluster& cluster) {
-  if (!has_moving_mark(cluster)) return {};
-  return {{Operation::remove, std::string(core::moving_mark)},
-          {Operation::remove, has_foreign_rate(cluster) ? foreign_rate_mark : follower_rate}};
+  ConfigChanges changes = stand_in_changes(cluster, {}, {});
+  if (!has_moving_mark(cluster)) return changes;
+  changes.push_back({Operation::remove, std::string(core::moving_mark)});
+  changes.push_back({Operation::remove, has_foreign_rate(cluster) ? foreign_rate_mark : follower_rate});
+  return changes;
 }
 
 }  // namespace hayward::tools::replicas

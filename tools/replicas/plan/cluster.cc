@@ -70,6 +70,11 @@ const Partition* Topic::find(PartitionIndex index) const { return find_sorted(pa
 const Broker* Cluster::find(NodeId broker) const { return find_sorted(brokers, broker, &Broker::id); }
 const Topic* Cluster::find(std::string_view topic) const { return find_sorted(topics, topic, &Topic::name); }
 
+bool Cluster::is_registered(NodeId broker) const {
+  const Broker* found = find(broker);
+  return found != nullptr && found->state != Broker::State::unregistered;
+}
+
 std::string PartitionRef::name() const { return topic->name + "-" + std::to_string(partition->index.value); }
 
 std::vector<PartitionRef> moving_partitions(const Cluster& cluster) {
@@ -80,6 +85,24 @@ std::vector<PartitionRef> moving_partitions(const Cluster& cluster) {
     }
   }
   return moving;
+}
+
+std::set<NodeId> brokers_with_replicas(const Cluster& cluster) {
+  std::set<NodeId> brokers;
+  for (const Topic& topic : cluster.topics) {
+    for (const Partition& partition : topic.partitions)
+      brokers.insert(partition.replicas.begin(), partition.replicas.end());
+  }
+  return brokers;
+}
+
+bool is_mark_outdated(const Cluster& cluster, const Broker& broker) {
+  return broker.draining && broker.state == Broker::State::unregistered &&
+         !brokers_with_replicas(cluster).contains(broker.id);
+}
+
+bool is_left_over(const Broker& broker, const std::set<NodeId>& with_replicas) {
+  return broker.state == Broker::State::fenced && !with_replicas.contains(broker.id);
 }
 
 }  // namespace hayward::tools::replicas

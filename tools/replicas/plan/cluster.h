@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -75,6 +76,7 @@ struct Partition {
 struct TopicConfigs {
   int min_insync_replicas = 1;
   std::vector<std::string> throttled_followers{}, throttled_leaders{};  // the entries of the two lists
+  bool elects_uncleanly = false;
 };
 
 struct Topic {
@@ -94,6 +96,7 @@ struct Cluster {
 
   const Broker* find(NodeId broker) const;
   const Topic* find(std::string_view topic) const;
+  bool is_registered(NodeId broker) const;
 };
 
 // Points into a Cluster.
@@ -105,6 +108,12 @@ struct PartitionRef {
 };
 
 std::vector<PartitionRef> moving_partitions(const Cluster& cluster);
+
+std::set<NodeId> brokers_with_replicas(const Cluster& cluster);
+// A broker that was retired without being unregistered stays fenced for ever, so no plan waits for it.
+bool is_left_over(const Broker& broker, const std::set<NodeId>& with_replicas);
+// The broker is marked for draining, but is unregistered and has no replica.
+bool is_mark_outdated(const Cluster& cluster, const Broker& broker);
 
 bool contains(const Nodes& nodes, NodeId node);
 

@@ -2,16 +2,19 @@
 #include "tools/replicas/plan/fill.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
-#include <set>
 #include <tuple>
 #include <utility>
+
+#include "tools/replicas/plan/safety.h"
+#include "tools/replicas/plan/shares.h"
 
 namespace hayward::tools::replicas {
 namespace {
 
 // The early passes take an equal part of each topic, so that the broker gets its share of the traffic too.
-enum class Pass : std::uint8_t { part_rounded_down, part_rounded_up, anything };
+enum class Pass : std::uint8_t { part_rounded_down, part_rounded_up, anything, with_risks };
 
 // An order that has nothing to do with names or sizes, and is the same in each run (FNV-1a).
 std::uint64_t scatter(std::string_view text) {
@@ -22,8 +25,9 @@ std::uint64_t scatter(std::string_view text) {
 
 class Filler {
  public:
-  Filler(Layout& layout, Hosts receivers) : layout_(layout), receivers_(std::move(receivers)) {
-    compute_shares();
+  Filler(Layout& layout, const Goal& goal, Hosts receivers)
+      : layout_(layout), goal_(goal), receivers_(std::move(receivers)), shares_(shares_by_rack(layout)) {
+    count_totals();
     std::vector<std::pair<std::uint64_t, TopicDraft*>> keyed;
     for (TopicDraft& topic : layout_.topics()) keyed.emplace_back(scatter(topic.topic->name), &topic);
     std::ranges::sort(keyed);
@@ -32,7 +36,8 @@ class Filler {
 
   void take_replicas() {
     for (const Pass pass : {Pass::part_rounded_down, Pass::part_rounded_up}) take_replicas(pass);
-    while (take_replicas(Pass::anything)) {
+    for (const Pass pass : {Pass::anything, Pass::with_risks}) {
+      while (take_replicas(pass)) shares_ = shares_by_rack(layout_);
     }
   }
 
@@ -43,34 +48,22 @@ class Filler {
     }
   }
 
-  bool lacks_space(const Host& host) const { return wants_replicas(host) && too_full_.contains(host.id()); }
+  // Why the broker has not got its share, if it has passed over a replica.
+  std::optional<Obstacle::Kind> obstacle_of(const Host& host) const {
+    const auto found = obstacles_.find(host.id());
+    return wants_replicas(host) && found != obstacles_.end() ? std::optional(found->second) : std::nullopt;
+  }
   bool wants_replicas(const Host& host) const { return surplus(host) < 0; }
 
  private:
-  // A partition keeps its racks. So a rack holds at least one replica of each partition that has enough for all racks,
-  // and at most the replicas that the other racks leave. The average of all brokers counts only between these limits.
-  void compute_shares() {
-    const auto racks = static_cast<std::int64_t>(layout_.racks());
-    std::int64_t partitions = 0, least = 0, most = 0, brokers = 0, leaders = 0;
+  void count_totals() {
+    std::int64_t partitions = 0, leaders = 0;
     for (const TopicDraft& topic : layout_.topics()) {
-      for (const Draft& draft : topic.partitions) {
-        const auto factor = std::ssize(draft.replicas);
-        ++partitions;
-        replicas_ += factor;
-        least += factor >= racks;
-        most += std::max<std::int64_t>(1, factor - racks + 1);
-      }
+      partitions += std::ssize(topic.partitions);
+      for (const Draft& draft : topic.partitions) replicas_ += std::ssize(draft.replicas);
     }
-    for (const Host& host : layout_.hosts()) {
-      brokers += host.stays;
-      leaders += host.stays && !host.broker->demoted;
-    }
+    for (const Host& host : layout_.hosts()) leaders += host.counts && !host.broker->demoted;
     leader_share_ = partitions / std::max<std::int64_t>(1, leaders);
-    shares_.resize(layout_.hosts().size());
-    for (const Host& host : layout_.hosts()) {
-      const std::int64_t in_rack = layout_.brokers_in(host.rack);
-      if (host.stays) shares_[host.rack] = std::clamp(replicas_ / brokers, least / in_rack, most / in_rack);
-    }
   }
 
   std::int64_t surplus(const Host& host) const { return host.replicas - shares_[host.rack]; }
@@ -93,7 +86,7 @@ class Filler {
       for (const Draft& draft : topic->partitions) of_topic += std::ssize(draft.replicas);
       const std::int64_t rounding = pass == Pass::part_rounded_up ? replicas_ - 1 : 0;
       const auto wants_topic = [&](const Host& host) {
-        return pass == Pass::anything || (host.of_topic + 1) * replicas_ <= shares_[host.rack] * of_topic + rounding;
+        return pass >= Pass::anything || (host.of_topic + 1) * replicas_ <= shares_[host.rack] * of_topic + rounding;
       };
       layout_.visit(*topic, [&](Draft& draft) {
         if (!may_change(draft)) return;
@@ -106,29 +99,42 @@ class Filler {
   }
 
   bool take(Draft& draft, Host& receiver, Pass pass) {
+    if (draft.would_pause() && pass != Pass::with_risks) return false;
     const auto position = choose_giver(draft, receiver, pass);
     if (!position) return false;
     if (receiver.largest_fit < draft.bytes) {
-      too_full_.insert(receiver.id());
+      obstacles_[receiver.id()] = Obstacle::Kind::no_space;
       return false;
     }
     Hosts replicas = draft.replicas;
     replicas[*position] = &receiver;
-    layout_.assign(draft, std::move(replicas));
+    const Risks risks{weakening(layout_, draft, draft.replicas, replicas) != Weakening::none, draft.would_pause()};
+    if (const auto objection = goal_.objection(draft.ref(), risks)) {
+      obstacles_.try_emplace(receiver.id(), *objection);
+      return false;
+    }
+    layout_.assign(draft, std::move(replicas), risks);
     return true;
   }
 
-  std::optional<std::size_t> choose_giver(const Draft& draft, const Host& receiver, Pass pass) const {
+  // No share is worth a partition that is certainly weaker.
+  std::optional<std::size_t> choose_giver(const Draft& draft, Host& receiver, Pass pass) const {
     const Hosts& replicas = draft.replicas;
     const auto rank = [&](std::size_t i) { return std::tuple(replicas[i]->of_topic, surplus(*replicas[i])); };
+    const Weakening worst = pass == Pass::with_risks ? Weakening::possible : Weakening::none;
     std::optional<std::size_t> best;
     for (std::size_t i = 0; i < replicas.size(); ++i) {
       const Host& giver = *replicas[i];
-      if (surplus(giver) <= 0) continue;
-      if (i == 0 && pass != Pass::anything && !should_hand_over(giver, receiver)) continue;
-      const bool is_alone = std::ranges::count(replicas, giver.rack, &Host::rack) == 1;
-      if (is_alone && giver.rack != receiver.rack && uses_rack(replicas, receiver.rack)) continue;
-      if (!best || rank(i) > rank(*best)) best = i;
+      if (surplus(giver) <= 0 || !contains(draft.partition->replicas, giver.id())) continue;
+      if (i == 0 && pass < Pass::anything && !should_hand_over(giver, receiver)) continue;
+      if (best && rank(i) <= rank(*best)) continue;
+      if (giver.rack != receiver.rack) {
+        if (count_in(replicas, giver.rack) <= count_in(replicas, receiver.rack)) continue;
+        Hosts after = replicas;
+        after[i] = &receiver;
+        if (weakening(layout_, draft, replicas, after) > worst) continue;
+      }
+      best = i;
     }
     return best;
   }
@@ -147,11 +153,12 @@ class Filler {
   }
 
   Layout& layout_;
+  const Goal& goal_;
   Hosts receivers_;
-  std::vector<TopicDraft*> order_;
   std::vector<std::int64_t> shares_;  // of one broker, by rack
+  std::vector<TopicDraft*> order_;
   std::int64_t replicas_ = 0, leader_share_ = 0;
-  std::set<NodeId> too_full_;
+  std::map<NodeId, Obstacle::Kind> obstacles_;
 };
 
 void add_elections(Layout& layout, const Nodes& brokers, Plan& plan) {
@@ -168,18 +175,19 @@ void add_elections(Layout& layout, const Nodes& brokers, Plan& plan) {
 
 }  // namespace
 
-void plan_fill(Layout& layout, const Nodes& brokers, Plan& plan) {
+void plan_fill(Layout& layout, const Goal& goal, Plan& plan) {
+  const Nodes& brokers = goal.brokers;
   Hosts receivers;
   for (const NodeId id : brokers) {
     Host* host = layout.find(id);
     if (host != nullptr && host->is_open()) receivers.push_back(host);
     else plan.obstacles.push_back({{}, Obstacle::Kind::broker_down, id});
   }
-  Filler filler(layout, receivers);
+  Filler filler(layout, goal, receivers);
   filler.take_replicas();
   filler.take_leaderships();
   for (const Host* host : receivers) {
-    if (filler.lacks_space(*host)) plan.obstacles.push_back({{}, Obstacle::Kind::no_space, host->id()});
+    if (const auto obstacle = filler.obstacle_of(*host)) plan.obstacles.push_back({{}, *obstacle, host->id()});
   }
   if (std::ranges::any_of(receivers, [&](const Host* host) { return filler.wants_replicas(*host); })) {
     for (const Host& host : layout.hosts()) {

@@ -9,6 +9,6 @@
 namespace hayward::tools::replicas {
 
 // Changes `layout`, and adds the obstacles and the elections to `plan`.
-void plan_fill(Layout& layout, const Nodes& brokers, Plan& plan);
+void plan_fill(Layout& layout, const Goal& goal, Plan& plan);
 
 }  // namespace hayward::tools::replicas

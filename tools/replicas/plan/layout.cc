@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "schemas/runtime/assert.h"
 
@@ -58,8 +59,9 @@ void DiskRoom::take_everywhere(std::int64_t bytes) {
 
 bool Draft::is_on(const Host& host) const { return std::ranges::find(replicas, &host) != replicas.end(); }
 
-bool uses_rack(const Hosts& hosts, std::size_t rack) {
-  return std::ranges::any_of(hosts, [rack](const Host* host) { return host->rack == rack; });
+bool Draft::is_in_sync(const Host& host) const {
+  const NodeId id = host.id();
+  return contains(partition->isr, id) || !contains(partition->replicas, id) || contains(partition->adding, id);
 }
 
 std::size_t count_racks(const Hosts& hosts) {
@@ -71,6 +73,10 @@ std::size_t count_racks(const Hosts& hosts) {
 
 Layout::Layout(const Cluster& cluster, const Goal& goal) : brokers_in_rack_(cluster.brokers.size()) {
   std::map<std::string_view, std::size_t> rack_numbers;
+  std::set<std::size_t> racks;
+  const auto is_fenced = [](const Broker& broker) { return broker.state == Broker::State::fenced; };
+  const auto holders =
+      std::ranges::any_of(cluster.brokers, is_fenced) ? brokers_with_replicas(cluster) : std::set<NodeId>{};
   hosts_.reserve(cluster.brokers.size());
   for (const Broker& broker : cluster.brokers) {
     const std::size_t number = hosts_.size();
@@ -79,21 +85,25 @@ Layout::Layout(const Cluster& cluster, const Goal& goal) : brokers_in_rack_(clus
     host.is_drained = broker.draining || (goal.kind == Goal::Kind::drain && contains(goal.brokers, broker.id));
     host.rack = is_registered ? rack_numbers.try_emplace(broker.rack, number).first->second : number;
     host.stays = is_registered && !host.is_drained && !broker.is_cordoned();
-    if (host.stays && brokers_in_rack_[host.rack]++ == 0) ++racks_;
+    host.counts = host.stays && !is_left_over(broker, holders);
+    host.is_expected = host.counts && broker.state != Broker::State::no_listener;
+    if (host.counts && brokers_in_rack_[host.rack]++ == 0) ++racks_in_use_;
+    if (host.stays && broker.state != Broker::State::no_listener) racks.insert(host.rack);
     for (const Directory& directory : broker.directories) host.logs.push_back(directory.logs);
   }
+  racks_ = racks.size();
   topics_.reserve(cluster.topics.size());
   for (const Topic& topic : cluster.topics) {
     std::vector<Draft>& drafts = topics_.emplace_back(TopicDraft{&topic}).partitions;
     drafts.reserve(topic.partitions.size());
-    for (const Partition& partition : topic.partitions) drafts.push_back(draft_of(partition));
+    for (const Partition& partition : topic.partitions) drafts.push_back(draft_of(topic, partition));
   }
   for (Host& host : hosts_) update_largest_fit(host);
 }
 
-Draft Layout::draft_of(const Partition& partition) {
+Draft Layout::draft_of(const Topic& topic, const Partition& partition) {
   const Host* leader = find(partition.leader);
-  Draft draft{&partition, partition.bytes(), leader != nullptr && leader->broker->is_up()};
+  Draft draft{&topic, &partition, partition.bytes(), leader != nullptr && leader->broker->is_up()};
   // The mover cancels a move to a broker that is being drained.
   const bool goes_back = std::ranges::any_of(partition.adding, [this](NodeId id) { return find(id)->is_drained; }) &&
                          partition.can_cancel();
@@ -121,7 +131,10 @@ void Layout::count_topic(const TopicDraft& topic, int sign) {
   }
 }
 
-void Layout::assign(Draft& draft, Hosts replicas) {
+void Layout::assign(Draft& draft, Hosts replicas, const Risks& risks) {
+  draft.risks.is_weaker |= risks.is_weaker;
+  draft.risks.pauses_clients |= risks.pauses_clients;
+  draft.risks.has_no_spare |= risks.has_no_spare;
   for (Host* host : replicas) {
     if (!draft.is_on(*host)) draft.added.push_back({host->id(), take_room(*host, draft.bytes)});
     ++host->of_topic;
@@ -141,7 +154,7 @@ std::vector<Move> Layout::moves() const {
       for (const Host* host : draft.replicas) target.push_back(host->id());
       const Partition& now = *draft.partition;
       if (now.is_moving() ? target != now.target() : target != now.replicas)
-        moves.push_back({{topic.topic, &now}, target, draft.added});
+        moves.push_back({{topic.topic, &now}, target, draft.added, draft.risks});
     }
   }
   return moves;

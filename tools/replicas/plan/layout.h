@@ -3,6 +3,7 @@
 // Owner: one call of make_plan().
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -33,24 +34,34 @@ struct Host {
   // one of the first two, so a partition that moves leaves all such brokers. A fenced broker stays: it may restart.
   bool stays = false;
   bool is_drained = false;
+  bool counts = false;       // it stays, and is no leftover registration
+  bool is_expected = false;  // it counts, and would take replicas if it were up and had room
   std::int64_t replicas = 0, preferred = 0, bytes = 0;
   std::int64_t of_topic = 0;            // its replicas of the topic that Layout::visit() is at
   std::int64_t largest_fit = -1;        // the size of the largest replica that it can take
   std::vector<std::int64_t> logs = {};  // by directory
 
   NodeId id() const { return broker->id; }
+  bool has_rack() const { return !broker->rack.empty(); }
   bool is_open() const { return stays && broker->is_up(); }
 };
 using Hosts = std::vector<Host*>;
 
 struct Draft {
+  const Topic* topic = nullptr;
   const Partition* partition = nullptr;
   std::int64_t bytes = 0;
   bool has_leader = false;  // and the leader's broker answers
   Hosts replicas{};
   std::vector<NewReplica> added{};
+  Risks risks{};
 
+  PartitionRef ref() const { return {topic, partition}; }
   bool is_on(const Host& host) const;
+  // After the move, so a new replica is.
+  bool is_in_sync(const Host& host) const;
+  // A leader needs min.insync.replicas in sync, or all its replicas if it has fewer. That count includes the new ones.
+  bool would_pause() const { return std::ssize(partition->replicas) < topic->configs.min_insync_replicas; }
 };
 
 struct TopicDraft {
@@ -59,7 +70,9 @@ struct TopicDraft {
 };
 
 std::size_t count_racks(const Hosts& hosts);
-bool uses_rack(const Hosts& hosts, std::size_t rack);
+inline std::int64_t count_in(const Hosts& hosts, std::size_t rack) {
+  return std::ranges::count(hosts, rack, &Host::rack);
+}
 
 class Layout {
  public:
@@ -71,8 +84,10 @@ class Layout {
   std::vector<TopicDraft>& topics() { return topics_; }
   // Returns nullptr for an id that the cluster does not know.
   Host* find(NodeId broker);
-  // How many of the brokers that stay are in this rack, and how many racks have such a broker.
+  // How many of the brokers that count are in this rack, and how many racks have such a broker.
   std::int64_t brokers_in(std::size_t rack) const { return brokers_in_rack_[rack]; }
+  std::size_t racks_in_use() const { return racks_in_use_; }
+  // How many racks have a broker that stays.
   std::size_t racks() const { return racks_; }
 
   // Calls `work` for each partition of the topic, and keeps Host::of_topic true meanwhile.
@@ -84,18 +99,18 @@ class Layout {
   }
 
   // Call this only inside visit(). Each new replica must fit on its broker.
-  void assign(Draft& draft, Hosts replicas);
+  void assign(Draft& draft, Hosts replicas, const Risks& risks = {});
 
   std::vector<Move> moves() const;
 
  private:
   static void count_topic(const TopicDraft& topic, int sign);
-  Draft draft_of(const Partition& partition);
+  Draft draft_of(const Topic& topic, const Partition& partition);
 
   std::vector<Host> hosts_;
   std::vector<TopicDraft> topics_;
   std::vector<std::int64_t> brokers_in_rack_;
-  std::size_t racks_ = 0;
+  std::size_t racks_ = 0, racks_in_use_ = 0;
 };
 
 }  // namespace hayward::tools::replicas

@@ -10,25 +10,37 @@
 namespace hayward::tools::replicas {
 namespace {
 
-// By default, a partition adds at most this much to one response (replica.fetch.max.bytes). Smaller ones share a place.
-constexpr std::int64_t place_bytes = 1 << 20;
+// By default, a partition adds at most this much to one response (replica.fetch.max.bytes).
+constexpr std::int64_t smallest_place = 1 << 20;
+// A very high rate often only means that there is to be no throttle, and says nothing about the network.
+constexpr std::int64_t largest_place = 64 << 20;
+// How long a move holds its place if there is nothing to copy. It is the default of replica.fetch.wait.max.ms.
+constexpr double turn_s = 0.5;
+// What a broker needs to create a log, and the cluster to agree on the ISR and the replicas.
+constexpr double new_log_s = 0.01;
 // Creating a log and changing a leader also cost something, so even empty partitions move in steps.
 constexpr std::int64_t moves_in_one_place = 50;
 
-std::int64_t weight(std::int64_t bytes) { return std::clamp(bytes, place_bytes / moves_in_one_place, place_bytes); }
+std::int64_t place_bytes(Pace pace) {
+  return std::clamp(static_cast<std::int64_t>(static_cast<double>(pace.rate) * turn_s), smallest_place, largest_place);
+}
+
+std::int64_t weight(std::int64_t bytes, std::int64_t place) {
+  return std::clamp(bytes, place / moves_in_one_place, place);
+}
 
 class Places {
  public:
-  explicit Places(int places) : capacity_(places * place_bytes) {}
+  explicit Places(Pace pace) : place_(place_bytes(pace)), capacity_(pace.places * place_) {}
 
   void take(NodeId leader, NodeId receiver, std::int64_t bytes) {
-    out_[leader] += weight(bytes);
-    in_[receiver] += weight(bytes);
+    out_[leader] += weight(bytes, place_);
+    in_[receiver] += weight(bytes, place_);
   }
 
   bool try_take(const Move& move) {
     const NodeId leader = move.partition->leader;
-    const std::int64_t each = weight(move.added.empty() ? 0 : move.partition->bytes());
+    const std::int64_t each = weight(move.added.empty() ? 0 : move.partition->bytes(), place_);
     const std::int64_t all = each * std::max<std::int64_t>(1, std::ssize(move.added));
     // A move with more new replicas than places starts when it has its leader to itself.
     if (out_[leader] > 0 && out_[leader] + all > capacity_) return false;
@@ -40,15 +52,18 @@ class Places {
   }
 
  private:
-  std::int64_t capacity_;
+  std::int64_t place_, capacity_;
   std::map<NodeId, std::int64_t> in_, out_;
 };
 
 }  // namespace
 
-std::vector<Move> next_moves(const Cluster& cluster, const Plan& plan, int places) {
-  Places taken(places);
-  for (const auto& [topic, partition] : moving_partitions(cluster)) {
+std::vector<Move> next_moves(const Cluster& cluster, const Plan& plan, Pace pace,
+                             const std::set<std::string>& stalled) {
+  Places taken(pace);
+  for (const PartitionRef& moving : moving_partitions(cluster)) {
+    const Partition* partition = moving.partition;
+    if (partition->leader == no_node || stalled.contains(moving.name())) continue;
     for (const NodeId replica : partition->adding) {
       if (cluster.find(replica)->is_up() && !contains(partition->isr, replica))
         taken.take(partition->leader, replica, partition->bytes());
@@ -90,14 +105,26 @@ std::vector<PartitionRef> overfilling_moves(const Cluster& cluster, int max_perc
   return moving;
 }
 
-Remainder remainder_of(const Plan& plan, std::int64_t rate, int places) {
+Remainder remainder_of(const Plan& plan, Pace pace) {
+  struct Traffic {
+    double copying_s = 0, turns_s = 0;
+  };
   Remainder left;
-  std::map<NodeId, std::int64_t> in, out;
+  std::map<NodeId, Traffic> in, out;
+  const std::int64_t place = place_bytes(pace);
   const auto add = [&](const Partition& partition, NodeId receiver, std::int64_t bytes) {
     ++left.copies;
     left.bytes += bytes;
-    const std::int64_t slowest = std::max(in[receiver] += bytes, (out[partition.leader] += bytes) / places);
-    left.seconds = std::max(left.seconds, static_cast<double>(slowest) / static_cast<double>(rate));
+    const double copying_s = static_cast<double>(bytes) / static_cast<double>(pace.rate);
+    const double turns_s =
+        turn_s * static_cast<double>(weight(partition.bytes(), place)) / static_cast<double>(place * pace.places);
+    Traffic &to = in[receiver], &from = out[partition.leader];
+    to.copying_s += copying_s;
+    to.turns_s += turns_s + new_log_s;
+    from.copying_s += copying_s / pace.places;
+    from.turns_s += turns_s;
+    // A throttle limits an average, so the waits between the moves are made up for. Only the last one is not.
+    left.seconds = std::max(left.seconds, std::max({to.copying_s, to.turns_s, from.copying_s, from.turns_s}) + turn_s);
   };
   for (const Move& move : plan.moves) {
     for (const NewReplica& to : move.added) add(*move.partition, to.broker, move.partition->bytes());

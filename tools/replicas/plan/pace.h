@@ -3,10 +3,15 @@
 // A broker fetches all its partitions from one leader in one request, so the data of a move delays the acknowledgements
 // of other topics. A throttle alone does not prevent that, because it limits the average and not the size of one
 // response. So each broker has a few places for moves into it, and as many for moves out of it.
+//
+// A move also takes some time that does not depend on its size, mostly because a fetch that is waiting must end first.
+// So small partitions share a place, which holds the bytes that the rate allows in that time.
 // Owner: `hayward replicas`; pure functions.
 #pragma once
 
 #include <cstdint>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "tools/replicas/plan/cluster.h"
@@ -14,8 +19,15 @@
 
 namespace hayward::tools::replicas {
 
-// Partitions that lack replicas come first. The moves of other tools take places too.
-std::vector<Move> next_moves(const Cluster& cluster, const Plan& plan, int places);
+struct Pace {
+  std::int64_t rate = 0;  // what each broker may receive, in bytes per second
+  int places = 0;
+};
+
+// Partitions that lack replicas come first. The moves of other tools take places too. A move that does not get on takes
+// none, so that it cannot hold up the others; `stalled` names such partitions.
+std::vector<Move> next_moves(const Cluster& cluster, const Plan& plan, Pace pace,
+                             const std::set<std::string>& stalled = {});
 
 // The moves under way that would fill a volume above `max_percent`.
 std::vector<PartitionRef> overfilling_moves(const Cluster& cluster, int max_percent);
@@ -25,7 +37,6 @@ struct Remainder {
   double seconds = 0;  // if only the rate and the places limit the speed
 };
 
-// `rate` is what each broker may receive, in bytes per second.
-Remainder remainder_of(const Plan& plan, std::int64_t rate, int places);
+Remainder remainder_of(const Plan& plan, Pace pace);
 
 }  // namespace hayward::tools::replicas

@@ -7,6 +7,8 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,11 +16,39 @@
 
 namespace hayward::tools::replicas {
 
+struct Obstacle : PartitionRef {
+  enum class Kind : std::uint8_t {
+    no_leader,
+    too_few_brokers,
+    no_space,
+    fewer_racks,
+    broker_down,
+    cannot_give,
+    not_in_sync,
+    // The Risks that the user has not accepted.
+    weaker,
+    pauses_clients,
+    no_spare_replica,
+  };
+
+  Kind kind = Kind::no_leader;
+  NodeId broker = no_node;  // for `fill`, whose obstacles concern a broker and no partition
+};
+
+// The harm that a move does to its partition.
+struct Risks {
+  bool is_weaker = false;       // it survives fewer failures of racks afterwards (safety.h)
+  bool pauses_clients = false;  // while it is copied
+  bool has_no_spare = false;    // its factor falls to min.insync.replicas, so each restart of a broker stops its writes
+
+  bool any() const { return is_weaker || pauses_clients || has_no_spare; }
+};
+
 struct Goal {
   enum class Kind : std::uint8_t {
     drain,   // `brokers` hold no replica
     fill,    // `brokers` hold their share of the replicas and of the preferred leaderships
-    racks,   // each partition uses as many racks as it can
+    racks,   // each partition uses as many racks as it can, and as evenly
     factor,  // each partition of `topic` has `factor` replicas
   };
 
@@ -29,6 +59,12 @@ struct Goal {
   int max_disk_percent = 80;
   // Whether to go on if the brokers that would keep a partition in its racks are down or full.
   bool allow_fewer_racks = false;
+  bool accepts_risks = false;
+  // A broker that restarts during the work must not cause harm that the user has never seen. So once a plan is
+  // confirmed, this names the only partitions that may take a risk.
+  std::optional<std::set<std::string>> confirmed_risks{};
+
+  std::optional<Obstacle::Kind> objection(const PartitionRef& partition, const Risks& risks) const;
 };
 
 struct NewReplica {
@@ -39,13 +75,7 @@ struct NewReplica {
 struct Move : PartitionRef {
   Nodes target{};
   std::vector<NewReplica> added{};  // empty if the move only removes or reorders replicas
-};
-
-struct Obstacle : PartitionRef {
-  enum class Kind : std::uint8_t { no_leader, too_few_brokers, no_space, fewer_racks, broker_down, cannot_give };
-
-  Kind kind = Kind::no_leader;
-  NodeId broker = no_node;  // for `fill`, whose obstacles concern a broker and no partition
+  Risks risks{};
 };
 
 // Points into the Cluster that it was made for.

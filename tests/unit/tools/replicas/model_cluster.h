@@ -4,10 +4,10 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "engine/base/prng.h"
 #include "tools/replicas/plan/planner.h"
 #include "tools/replicas/session.h"
 
@@ -24,6 +24,12 @@ class ModelCluster final : public Admin, public Console {
   void add_topic(const std::string& name, const std::vector<std::vector<int>>& replicas, std::int64_t bytes);
   // The broker leaves all ISRs, or joins them again.
   void set_state(int id, Broker::State state);
+  // Its replicas leave the ISRs for good.
+  void fail_directory(int id, std::size_t directory);
+  // The follower leaves the ISR, and stays outside for this long.
+  void lag(const std::string& topic, int index, NodeId follower, double seconds);
+  // A producer writes with acks=all. The model fails the test if a leader ever lacks what was acknowledged, unless an
+  // unclean election has lost it.
   void grow(const std::string& topic, int index, std::int64_t bytes);
   void advance(double seconds);
   // Starts a move as another tool would.
@@ -59,15 +65,18 @@ class ModelCluster final : public Admin, public Console {
   std::function<void()> after_request = [] {};
   std::function<void()> after_sleep = [] {};
   bool interrupted = false, has_rights = true, obeys_directories = true, obeys_demotion = true;
-  std::optional<Refusal> refusal;  // of every new move
-  double clock_s = 0;
+  std::optional<Refusal> refusal;             // of every new move
+  std::set<std::string> refused, uncopyable;  // partitions that the controller does not move, or a broker cannot copy
+  double clock_s = 0, reading_s = 0;
   double commit_s = 0;  // as under Java, the end of a move has left the list this long before the brokers know of it
 
   std::vector<std::string> lines;
   std::vector<Progress> progress;
   int requests = 0, changes = 0, cluster_changes = 0;
-  std::int64_t new_replicas = 0, unthrottled_bytes = 0;
-  std::size_t most_moves_into_one = 0;
+  std::int64_t new_replicas = 0, unthrottled_bytes = 0;  // the second counts only the command's moves
+  std::int64_t most_bytes_into_one = 0;                  // at a time, if more than two moves went there
+  std::set<std::string> own_moves;                       // those that the command has started, until they end
+  int unclean_elections = 0, elections_of_partial_copies = 0;
 
  private:
   Partition& partition_of(const PartitionRef& ref);
@@ -75,14 +84,23 @@ class ModelCluster final : public Admin, public Console {
   void add_copy(const Topic& topic, Partition& partition, NodeId id, std::int64_t bytes);
   void resize(Copy& copy, std::int64_t bytes);
   void start(Topic& topic, Partition& partition, const Nodes& target);
-  void settle(Partition& partition, const Nodes& replicas);
-  void elect(Partition& partition);
+  void settle(const Topic& topic, Partition& partition, const Nodes& replicas);
+  void elect(const Topic& topic, Partition& partition);
+  bool can_serve(const Partition& partition, NodeId id) const;
+  void replicate(const Topic& topic, Partition& partition, const std::map<NodeId, std::int64_t>& moves_into,
+                 double seconds);
+  std::optional<Refusal> cancel_move(const Reassignment& request);
+  std::optional<Refusal> start_move(const Reassignment& request);
 
+  struct Records {
+    std::int64_t acknowledged = 0;
+    Nodes eligible{};  // the last ISR of a partition without a leader
+    std::map<NodeId, double> lags_until_s{};
+  };
+
+  std::map<std::string, Records> records_;
   std::map<std::pair<NodeId, std::string>, std::string> named_directories_;
   std::map<std::string, std::pair<double, Nodes>> uncommitted_ends_;  // until when, and all replicas of the move
 };
-
-// From 3 to 12 brokers with and without racks, small and large disks, and topics of all sizes and factors.
-void make_random(ModelCluster& model, Prng& prng, bool has_small_disks);
 
 }  // namespace hayward::tools::replicas

@@ -20,7 +20,7 @@ void make_cluster(ModelCluster& model) {
   for (const int id : {1, 2, 3}) model.add_broker(id);
   model.add_broker(4, "", {1000 * mb, 2000 * mb});
   model.add_topic("orders", {{1, 2, 3}, {2, 3, 1}, {3, 1, 2}, {3, 2, 1}}, 10 * mb);
-  model.add_topic("logs", {{1, 2, 3}}, 5 * mb);
+  model.add_topic("logs", {{1, 2, 3}}, 6 * mb);
 }
 
 class Moving : public testing::Test {
@@ -60,9 +60,9 @@ TEST_F(Moving, ADrainIsThrottledWritesTheClustersConfigsTwiceAndShowsItsProgress
   EXPECT_EQ(model.unthrottled_bytes, 0);
   expect_clean();
   EXPECT_TRUE(
-      model.has_said("5 partitions move, with 45.0 MB to copy. At 25.0 MB/s for each broker, this takes about 2 s."));
-  EXPECT_TRUE(model.has_said("Moved 5 partitions and copied 45.0 MB."));
-  EXPECT_EQ(model.progress.front().bytes_left, 45 * mb);
+      model.has_said("5 partitions move, with 46.0 MB to copy. At 25.0 MB/s for each broker, this takes about 3 s."));
+  EXPECT_TRUE(model.has_said("Moved 5 partitions and copied 46.0 MB."));
+  EXPECT_EQ(model.progress.front().bytes_left, 46 * mb);
   EXPECT_TRUE(std::ranges::is_sorted(model.progress, {}, &Progress::bytes_done));
 }
 
@@ -239,14 +239,26 @@ TEST_F(Moving, AFillIsNotCalledCompleteWhileAnOldBrokerIsDown) {
   EXPECT_EQ(model.replicas_on(4), 3);
 }
 
-TEST_F(Moving, ThePlanWarnsIfAMoveRaisesTheNumberOfReplicasThatMustBeInSync) {
+TEST_F(Moving, AMoveThatRaisesTheNumberOfReplicasThatMustBeInSyncNeedsForce) {
   model.topic("orders").configs.min_insync_replicas = 3;
   EXPECT_EQ(model.run(drain_3, {.dry_run = true}), "");
   EXPECT_FALSE(model.has_said("Warning"));
   model.add_topic("single", {{3}, {3}}, mb);
   model.topic("single").configs.min_insync_replicas = 2;
-  EXPECT_EQ(model.run(drain_3, {.dry_run = true}), "");
+  EXPECT_HAS(model.run(drain_3), "for single-0, single-1 (--force accepts the pause). Nothing was changed");
+  EXPECT_EQ(model.run(drain_3, {.force = true}), "");
   EXPECT_TRUE(model.has_said("first lower min.insync.replicas for single."));
+}
+
+TEST_F(Moving, ForceAcceptsOnlyTheRisksThatThePlanHasShown) {
+  model.add_broker(5, "a");
+  for (const int id : {1, 2, 3, 4}) model.broker(id).rack = id <= 2 ? "a" : "b";
+  model.add_broker(6, "b");
+  model.state.topics.clear();
+  model.add_topic("t", std::vector<std::vector<int>>(6, {1, 3, 2, 4}), 20 * mb);
+  model.after_sleep = [this] { model.set_state(6, model.clock_s < 20 ? Broker::State::fenced : Broker::State::up); };
+  EXPECT_EQ(model.run(drain_3, {.force = true}), "");
+  EXPECT_EQ(model.replicas_on(6), 6);
 }
 
 TEST_F(Moving, ARestartOfTheTargetOnlyDelaysTheDrain) {
@@ -267,6 +279,61 @@ TEST_F(Moving, AnOfflinePartitionIsNamedAndTheOthersMove) {
   model.add_topic("lonely", {{3}}, mb);
   model.set_state(3, Broker::State::unregistered);
   EXPECT_EQ(model.run(drain_3), "a partition cannot move while no leader answers: lonely-0");
+  EXPECT_EQ(model.replicas_on(3), 1);
+  EXPECT_EQ(model.state.configs, Configs{});
+}
+
+TEST_F(Moving, ADrainGoesOnIfItsBrokerIsUnregisteredAndLeavesNoMarkForTheNextOne) {
+  for (const bool controller_removes_mark : {true, false}) {
+    ModelCluster own;
+    make_cluster(own);
+    own.after_sleep = [&] {
+      own.set_state(3, Broker::State::unregistered);
+      if (controller_removes_mark) own.state.configs.erase("hayward.drain.3");
+    };
+    EXPECT_EQ(own.run(drain_3), "");
+    EXPECT_EQ(own.replicas_on(3), 0);
+    EXPECT_EQ(own.state.configs, Configs{});
+  }
+}
+
+TEST_F(Moving, TheDrainOfAnUnregisteredBrokerCleansUpAfterItsLastReplicaIsGone) {
+  model.set_state(3, Broker::State::unregistered);
+  model.after_sleep = [this] {
+    if (model.replicas_on(3) == 0) throw Killed{};
+  };
+  EXPECT_THROW(model.run(drain_3), Killed);
+  model.after_sleep = [] {};
+  EXPECT_EQ(model.run(drain_3), "");
+  EXPECT_EQ(model.state.configs, Configs{});
+}
+
+TEST_F(Moving, CancelEndsItsMovesInATopicThatThrottlesAllReplicas) {
+  model.topic("orders").configs.throttled_followers = {"*"};
+  meanwhile([] { throw Killed{}; });
+  EXPECT_THROW(model.run(drain_3, {.force = true}), Killed);
+  EXPECT_EQ(model.run(cancel), "");
+  EXPECT_TRUE(moving_partitions(model.state).empty());
+  EXPECT_EQ(model.state.configs, only_drain_mark);
+}
+
+TEST_F(Moving, TheRateStaysForAMoveWhoseEntryWasReplacedByAStar) {
+  kill_meanwhile();
+  model.topic("orders").configs.throttled_followers = {"*"};
+  EXPECT_HAS(model.run(cancel), "keep their throttles: orders-0 (it may be another tool's");
+  EXPECT_EQ(model.run({Goal::Kind::factor, {}, "logs", 3}), "");
+  EXPECT_TRUE(moving_partitions(model.state).empty());
+  EXPECT_EQ(model.unthrottled_bytes, 0);
+}
+
+TEST_F(Moving, PartitionsThatCannotBeCopiedOrAreRefusedDoNotHoldUpTheOthers) {
+  model.uncopyable = {"orders-0", "orders-1"};
+  model.refused = {"orders-2"};
+  model.reading_s = 0.5;
+  model.after_sleep = [this] {
+    if (model.replicas_on(3) == 3) model.uncopyable.clear();
+  };
+  EXPECT_HAS(model.run(drain_3), "the controller refuses to move orders-2");
   EXPECT_EQ(model.replicas_on(3), 1);
   expect_clean();
 }
@@ -314,7 +381,7 @@ TEST_F(Moving, ARefusalOfTheControllerEndsTheCommandWithoutAThrottle) {
 
 TEST_F(Moving, AMoveWithoutAnOldReplicaInSyncIsNotCancelled) {
   kill_meanwhile();
-  model.topic("orders").partitions[0].isr.clear();
+  for (const int id : {1, 2, 3}) model.set_state(id, Broker::State::fenced);
   EXPECT_HAS(model.run(cancel), "orders-0 (no old replica is in sync)");
 }
 

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "tests/sim/seeds.h"
-#include "tests/unit/tools/replicas/model_cluster.h"
+#include "tests/unit/tools/replicas/random_clusters.h"
 #include "tools/replicas/plan/pace.h"
 
 namespace hayward::tools::replicas {
@@ -60,7 +60,7 @@ TEST_F(Planner, AMoveLeavesEveryBrokerThatAControllerWouldRefuseButKeepsOneThatR
   EXPECT_EQ(targets(drain({1})), std::vector<Nodes>{nodes({7, 8, 9, 4, 5})});
 }
 
-TEST_F(Planner, ARackIsGivenUpOnlyIfItIsGoneOrTheUserAgrees) {
+TEST_F(Planner, ARackIsGivenUpOnlyIfItIsDeadOrTheUserAgrees) {
   add_brokers({"a", "b", "a", "b"});
   model.add_topic("t", {{1, 2}}, mb);
   model.set_state(4, Broker::State::fenced);
@@ -68,7 +68,78 @@ TEST_F(Planner, ARackIsGivenUpOnlyIfItIsGoneOrTheUserAgrees) {
   EXPECT_EQ(obstacle(goal), Obstacle::Kind::fewer_racks);
   goal.allow_fewer_racks = true;
   EXPECT_EQ(targets(goal), std::vector<Nodes>{nodes({1, 3})});
+  EXPECT_EQ(obstacle(drain({2, 4})), Obstacle::Kind::weaker);
+  model.set_state(2, Broker::State::fenced);
   EXPECT_EQ(targets(drain({2, 4})), std::vector<Nodes>{nodes({1, 3})});
+}
+
+TEST_F(Planner, FourReplicasOnTwoSitesEndAsTwoAndTwoWithEveryGoal) {
+  add_brokers({"a", "a", "b", "b", "a", "b"});
+  const auto check = [this](const std::vector<int>& replicas, const Goal& goal) {
+    model.state.topics.clear();
+    model.add_topic("t", std::vector(12, replicas), mb);
+    model.topic("t").configs.min_insync_replicas = 2;
+    const std::vector<Nodes> planned = targets(goal);
+    EXPECT_FALSE(planned.empty());
+    for (const Nodes& target : planned)
+      EXPECT_EQ(std::ranges::count(target, "a", [this](NodeId id) { return cluster.find(id)->rack; }), 2);
+  };
+  check({1, 3, 2, 4}, drain({3}));
+  check({1, 3, 2, 4}, {Goal::Kind::fill, nodes({5})});
+  check({1, 3}, factor(4));
+  check({1, 3, 4, 6, 2, 5}, factor(4));
+  check({1, 2, 5, 3}, {Goal::Kind::racks});
+}
+
+TEST_F(Planner, WritesThatSurviveTheLossOfOneSiteStillSurviveThatOfTheSameSite) {
+  add_brokers({"a", "a", "b", "b", "a"});
+  model.add_topic("t", {{1, 2, 3}}, mb);
+  model.add_topic("large", {{5}}, 100 * mb);
+  EXPECT_EQ(targets(drain({1})), std::vector<Nodes>{nodes({4, 2, 3})});
+  model.topic("t").configs.min_insync_replicas = 2;
+  EXPECT_EQ(targets(drain({1})), std::vector<Nodes>{nodes({5, 2, 3})});
+}
+
+TEST_F(Planner, ABrokerWithoutARackIsNotTakenForARackOfItsOwn) {
+  add_brokers({"a", "b", "", "b"});
+  model.add_topic("t", {{1, 2}}, mb);
+  model.add_topic("large", {{4}}, 100 * mb);
+  EXPECT_EQ(targets(drain({2})), std::vector<Nodes>{nodes({1, 4})});
+  EXPECT_EQ(obstacle(drain({1})), Obstacle::Kind::weaker);
+}
+
+TEST_F(Planner, ABrokerWithoutTheListenerKeepsItsReplicas) {
+  add_brokers({"", "", "", "", ""});
+  model.add_topic("t", {{1, 2, 3}}, mb);
+  model.set_state(3, Broker::State::no_listener);
+  EXPECT_EQ(targets(drain({2})), std::vector<Nodes>{nodes({1, 4, 3})});
+}
+
+TEST_F(Planner, ADemotedBrokerGetsAReplicaOnlyForItsRackAndNeverTheFirstPosition) {
+  add_brokers({"a", "b", "b", "a"});
+  model.add_topic("t", {{2}, {2, 1}}, mb);
+  model.add_topic("large", {{1}, {4}}, 100 * mb);
+  model.state.configs["hayward.demote.3"] = "true";
+  EXPECT_EQ(targets(drain({2})), (std::vector{nodes({4}), nodes({1, 3})}));
+}
+
+TEST_F(Planner, ALeftoverRegistrationNeitherBlocksRacksNorLowersAShare) {
+  add_brokers({"a", "a", "b", "b", "c", ""});
+  model.add_topic("t", std::vector<std::vector<int>>(8, {1, 2, 3}), mb);
+  for (const int id : {5, 6}) model.set_state(id, Broker::State::fenced);
+  EXPECT_EQ(model.run({Goal::Kind::racks}), "");
+  EXPECT_EQ(model.run({Goal::Kind::fill, nodes({4})}), "");
+  EXPECT_EQ(model.replicas_on(4), 6);
+}
+
+TEST_F(Planner, AFillThatCannotChangeTheSiteOfAReplicaLevelsItsOwnSite) {
+  add_brokers({"a", "a", "b", "b", "b"});
+  for (const char* name : {"first", "second"}) {
+    model.add_topic(name, {{1, 2, 3}, {1, 2, 4}, {3, 4, 1}, {3, 4, 2}}, mb);
+    model.topic(name).configs.min_insync_replicas = 2;
+  }
+  EXPECT_EQ(model.run({Goal::Kind::fill, nodes({5})}), "");
+  for (const int id : {3, 4, 5}) EXPECT_EQ(model.replicas_on(id), 4);
 }
 
 TEST_F(Planner, ALowerFactorKeepsTheLeaderTheRacksAndTheReplicasInSync) {
@@ -78,7 +149,10 @@ TEST_F(Planner, ALowerFactorKeepsTheLeaderTheRacksAndTheReplicasInSync) {
   EXPECT_EQ(targets(factor(2)), std::vector<Nodes>{nodes({1, 4})});
   model.topic("t").configs.min_insync_replicas = 2;
   EXPECT_NE(check_goal(model.state, factor(1)).find("min.insync.replicas=2"), std::string::npos);
+  EXPECT_EQ(obstacle(factor(2)), Obstacle::Kind::no_spare_replica);
   EXPECT_EQ(obstacle(factor(5)), Obstacle::Kind::too_few_brokers);
+  model.set_state(2, Broker::State::fenced);
+  EXPECT_EQ(obstacle(factor(3)), Obstacle::Kind::not_in_sync);
 }
 
 TEST_F(Planner, MovesUnderWayCountAgainstTheFreeSpace) {
@@ -119,15 +193,20 @@ TEST_F(Planner, TwoLargeMovesOrManySmallOnesStartAndThoseThatLackReplicasComeFir
   model.add_topic("large", std::vector<std::vector<int>>(5, {1, 2}), 10 * mb);
   model.topic("large").partitions[3].isr = nodes({1});
   const Plan large = plan(drain({2}));
-  const std::vector<Move> next = next_moves(cluster, large, 2);
+  const std::vector<Move> next = next_moves(cluster, large, {5 * mb, 2});
   ASSERT_EQ(next.size(), 2U);
   EXPECT_EQ(next[0].name(), "large-3");
-  EXPECT_DOUBLE_EQ(remainder_of(large, 5 * mb, 2).seconds, 10);
+  EXPECT_DOUBLE_EQ(remainder_of(large, {5 * mb, 2}).seconds, 10.5);
 
   model.state.topics.clear();
   model.add_topic("small", std::vector<std::vector<int>>(300, {1, 2}), 1000);
   const Plan small = plan(drain({2}));
-  EXPECT_EQ(next_moves(cluster, small, 2).size(), 100U);
+  EXPECT_EQ(next_moves(cluster, small, {5 * mb, 2}).size(), 100U);
+
+  model.state.topics.clear();
+  model.add_topic("medium", std::vector<std::vector<int>>(40, {1, 2}), 1'100'000);
+  const Plan medium = plan(drain({2}));
+  EXPECT_EQ(next_moves(cluster, medium, {25 * mb, 2}).size(), 22U) << "what the rate allows in a second";
 }
 
 // Judges a whole run by counting, without the planner's own bookkeeping.
@@ -149,7 +228,7 @@ class RandomCase {
   // Returns whether the goal was reached.
   bool run() {
     const Cluster before = model_.state;
-    const std::string error = model_.run(goal_, {.rate = 100 * mb});
+    const std::string error = model_.run(goal_, {.force = true, .rate = 100 * mb});
     if (!error.empty() && model_.changes == 0) {
       EXPECT_TRUE(has_small_disks_ || error.contains("too few other") || error.contains("has no rack")) << error;
       return false;
@@ -171,6 +250,13 @@ class RandomCase {
     return std::ssize(racks);
   }
 
+  std::int64_t changes_of_rack(const Nodes& from, const Nodes& to) const {
+    std::multiset<std::string> left;
+    for (const NodeId id : from) left.insert(model_.state.find(id)->rack);
+    for (const NodeId id : to) left.extract(model_.state.find(id)->rack);
+    return std::ssize(left);
+  }
+
   void check_disks_and_throttles() const {
     for (const Broker& broker : model_.state.brokers) {
       for (const Directory& directory : broker.directories) EXPECT_GE(directory.free_bytes, directory.total_bytes / 5);
@@ -178,7 +264,7 @@ class RandomCase {
     for (const Topic& topic : model_.state.topics) EXPECT_TRUE(topic.configs.throttled_followers.empty());
     for (const auto& [key, value] : model_.state.configs) EXPECT_TRUE(key.starts_with("hayward.drain.")) << key;
     EXPECT_EQ(model_.unthrottled_bytes, 0);
-    EXPECT_LE(model_.most_moves_into_one, 2U);
+    EXPECT_LE(model_.most_bytes_into_one, 100 * mb);
   }
 
   void check_partitions(const Cluster& before) {
@@ -200,7 +286,7 @@ class RandomCase {
         replicas += std::ssize(now);
         fewest_copies += std::max<std::int64_t>(0, std::ssize(now) - std::ssize(old.replicas));
         fewest_copies += std::ranges::count_if(old.replicas, [&](NodeId id) { return !contains(staying, id); });
-        if (goal_.kind == Goal::Kind::racks) fewest_copies += possible - racks_of(old.replicas);
+        if (goal_.kind == Goal::Kind::racks) fewest_copies += changes_of_rack(old.replicas, now);
         if (goal_.kind != Goal::Kind::fill) continue;
         for (const NodeId id : now) fewest_copies += contains(goal_.brokers, id) && !contains(old.replicas, id);
       }
