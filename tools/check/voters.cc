@@ -33,7 +33,7 @@ std::vector<std::string> other_controllers(const config::ServerConfig& settings,
 std::expected<ErrorCode, std::string> log_in(const std::string& address, const ClientSecurity& security,
                                              int timeout_ms) {
   auto client = Client::connect(address, timeout_ms, security);
-  if (!client) return std::unexpected(client.error());
+  if (!client) return std::unexpected(client.error().line);
   Arena arena;
   messages::DescribeQuorumRequest request;
   auto& topic = request.topics.push_back(arena);
@@ -47,7 +47,7 @@ std::expected<ErrorCode, std::string> log_in(const std::string& address, const C
 void check_quorum(const LeaderSearchOptions& search, NodeId self, const std::string& cluster_id, Findings& findings) {
   auto leader = find_leader(search);
   if (!leader)
-    return findings.problem(exit_unavailable, "quorum", config::joined(config::split_list(leader.error(), '\n')));
+    return findings.problem(exit_unavailable, "quorum", config::joined(config::split_list(leader.error().line, '\n')));
   QuorumView& view = leader->view;
   if (!cluster_id.empty() && !view.cluster_id.empty() && view.cluster_id != cluster_id) {
     return findings.problem(exit_usage, "quorum",

@@ -1,10 +1,9 @@
 #include "tools/client/client.h"
 
 #include <algorithm>
-#include <array>
+#include <chrono>
 #include <optional>
 
-#include "engine/base/parse_number.h"
 #include "engine/host/ring/wall_clock.h"
 #include "schemas/messages/api_keys.h"
 #include "schemas/messages/api_versions_request.h"
@@ -12,6 +11,8 @@
 #include "schemas/messages/sasl_authenticate_response.h"
 #include "schemas/messages/sasl_handshake_request.h"
 #include "schemas/messages/sasl_handshake_response.h"
+#include "tools/client/addresses.h"
+#include "tools/client/login_gate.h"
 #include "tools/client/probe.h"
 
 namespace hayward::tools {
@@ -22,8 +23,8 @@ constexpr int probe_ms = 1000;
 constexpr const char* needs_tls = "one that uses TLS; name a file with the TLS settings: --command-config FILE";
 constexpr const char* has_no_tls = "one without TLS; correct security.protocol in the file of --command-config";
 constexpr const char* needs_login = "one that needs a login; name a file with the SASL settings: --command-config FILE";
-constexpr const char* failed_handshake = ": the TLS handshake failed: ";
-constexpr const char* failed_login = ": the login with ";
+// A server delays its refusal on purpose. A client that left before it came would try the same password again.
+constexpr int login_verdict_ms = 10'000;
 
 std::string fault(const std::string& address, const std::string& found) {
   return address + ": expected a controller's listener, found " + found;
@@ -31,47 +32,74 @@ std::string fault(const std::string& address, const std::string& found) {
 
 }  // namespace
 
-std::expected<Client, std::string> Client::connect(const std::string& address, int timeout_ms,
+std::expected<Client, ClientError> Client::connect(const std::string& address, int timeout_ms,
                                                    const ClientSecurity& security) {
-  if (!address.contains(':') || parse_number<std::int64_t>(address.substr(address.rfind(':') + 1)) > UINT16_MAX) {
-    return std::unexpected("expected host:port, found \"" + address + "\"");
-  }
+  const auto host = host_in(address);
+  if (!host) return std::unexpected(ClientError{"expected host:port, found \"" + address + "\""});
   const ClientSecurity current = security.current();
+  if (current.login != nullptr) {
+    if (const auto objection = current.gate->objection(address, std::chrono::steady_clock::now()))
+      return std::unexpected(ClientError{*objection, true});
+  }
   auto channel = Channel::connect(address, timeout_ms, current.tls);
-  if (!channel) return std::unexpected(fault(address, channel.error()));
+  if (!channel) return std::unexpected(ClientError{fault(address, channel.error())});
   Client client(std::move(*channel), address, timeout_ms, current);
   if (current.login != nullptr) {
-    if (const auto logged_in = client.log_in(); !logged_in) return std::unexpected(logged_in.error());
+    if (const auto logged_in = client.log_in(*host); !logged_in) return std::unexpected(logged_in.error());
   }
   return client;
 }
 
-std::expected<void, std::string> Client::log_in() {
+void Client::set_timeout(int timeout_ms) {
+  timeout_ms_ = timeout_ms;
+  channel_.set_timeout(timeout_ms);
+}
+
+std::unexpected<ClientError> Client::refused_login(const std::string& reason) const {
   const std::string mechanism(security_.login->name());
-  const auto failed = [&](const std::string& reason) {
-    return std::unexpected(address_ + failed_login + mechanism + " failed: " + reason);
-  };
+  return std::unexpected(ClientError{address_ + ": the login with " + mechanism + " failed: " + reason, true});
+}
+
+std::expected<void, ClientError> Client::log_in(const std::string& host) {
   messages::SaslHandshakeRequest handshake;
-  handshake.mechanism = mechanism;
+  handshake.mechanism = security_.login->name();
   const auto offered = send<messages::SaslHandshakeResponse>(handshake, 1);
-  if (!offered) return std::unexpected(offered.error());
-  if (offered->error_code == ErrorCode::illegal_sasl_state) return failed("the listener needs no login");
+  if (!offered) return std::unexpected(ClientError{offered.error(), is_refused()});
+  if (offered->error_code == ErrorCode::illegal_sasl_state) return refused_login("the listener needs no login");
   if (offered->error_code != ErrorCode::none) {
     std::string names;
     for (const auto& name : offered->mechanisms) names += (names.empty() ? "" : ", ") + std::string(name);
-    return failed("the listener has only " + names);
+    return refused_login("the listener has only " + names);
   }
-  const auto exchange = security_.login->begin(address_.substr(0, address_.rfind(':')));
+  // The turn begins only after the handshake, so that a silent server does not delay the logins at others.
+  LoginGate& gate = *security_.gate;
+  const LoginGate::Turn turn = gate.wait_for_turn(std::chrono::steady_clock::now());
+  if (const auto objection = gate.objection(address_, std::chrono::steady_clock::now()))
+    return std::unexpected(ClientError{*objection, true});
+  channel_.set_timeout(std::max(timeout_ms_, login_verdict_ms));
+  auto verdict = authenticate(host);
+  channel_.set_timeout(timeout_ms_);
+  if (verdict) gate.accepted(address_, std::chrono::steady_clock::now());
+  else if (verdict.error().is_refusal)
+    gate.refused(address_, verdict.error().line, turn, std::chrono::steady_clock::now());
+  return verdict;
+}
+
+// A failure on our side counts as a refusal too, because Kerberos and OAuth show the password to another server.
+std::expected<void, ClientError> Client::authenticate(const std::string& host) {
+  const auto exchange = security_.login->begin(host);
   Buffer received;
   while (true) {
     const net::sasl::Step step = exchange->handle(received, ring::system_wall_ms());
-    if (step.state == net::sasl::Step::State::failed) return failed(step.reason.empty() ? step.error : step.reason);
+    if (step.state == net::sasl::Step::State::failed)
+      return refused_login(step.reason.empty() ? step.error : step.reason);
     if (step.state == net::sasl::Step::State::complete && step.token.empty()) return {};
     messages::SaslAuthenticateRequest request;
     request.auth_bytes = step.token;
     const auto answer = send<messages::SaslAuthenticateResponse>(request, 2);
-    if (!answer) return std::unexpected(answer.error());
-    if (answer->error_code != ErrorCode::none) return failed(std::string(answer->error_message.value_or("refused")));
+    if (!answer) return std::unexpected(ClientError{answer.error()});
+    if (answer->error_code != ErrorCode::none)
+      return refused_login(std::string(answer->error_message.value_or("refused")));
     if (step.state == net::sasl::Step::State::complete) return {};
     received.assign(answer->auth_bytes.begin(), answer->auth_bytes.end());
   }
@@ -104,47 +132,44 @@ std::expected<void, std::string> Client::check_known(std::int16_t api_key, std::
 }
 
 std::expected<void, std::string> Client::exchange(const Buffer& frame) {
-  if (!failure_.empty()) return std::unexpected(failure_);
+  if (!usable()) return std::unexpected(failure_.line);
   const bool first = !is_accepted_;
   Buffer size(4);
-  if (!channel_.send_frame(frame) || !channel_.receive(size)) {
-    failure_ = first ? no_response() : fault(address_, "a closed connection");
-    return std::unexpected(failure_);
+  while (!channel_.send_frame(frame) || !channel_.receive(size)) {
+    // The first request changes nothing, so it may be sent again.
+    if (correlation_id_ == 1 && channel_.tls_error().empty() && channel_.connect_to_next()) continue;
+    failure_ = first ? no_response() : ClientError{fault(address_, "a closed connection")};
+    return std::unexpected(failure_.line);
   }
   const std::int32_t length = Reader(size).read_i32();
   if (length <= 0 || length > max_response_bytes) {
     const bool other_protocol = first && security_.tls == nullptr && uses_tls(address_, probe_ms);
-    failure_ = other_protocol ? fault(address_, needs_tls) : malformed_response();
-    return std::unexpected(failure_);
+    failure_ = {other_protocol ? fault(address_, needs_tls) : malformed_response(), other_protocol};
+    return std::unexpected(failure_.line);
   }
   response_.resize(static_cast<std::size_t>(length));
   if (channel_.receive(response_)) return {};
-  failure_ = fault(address_, "an incomplete response");
-  return std::unexpected(failure_);
+  failure_ = {fault(address_, "an incomplete response")};
+  return std::unexpected(failure_.line);
 }
 
-std::string Client::no_response() const {
+ClientError Client::no_response() const {
   const std::string error = channel_.tls_error();
   const int timeout_ms = std::min(timeout_ms_, probe_ms);
   if (channel_.closed_by_peer() || !error.empty()) {
     // A server that has answered ApiVersions agrees about TLS. Java would log a stack trace for a probe.
-    if (!peer_ && security_.tls == nullptr && uses_tls(address_, timeout_ms)) return fault(address_, needs_tls);
+    if (!peer_ && security_.tls == nullptr && uses_tls(address_, timeout_ms)) return {fault(address_, needs_tls), true};
     if (!peer_ && security_.tls != nullptr && probe_login_needed(address_, timeout_ms, nullptr))
-      return fault(address_, has_no_tls);
+      return {fault(address_, has_no_tls), true};
     if (security_.login == nullptr && probe_login_needed(address_, timeout_ms, security_.tls) == Login::needed)
-      return fault(address_, needs_login);
+      return {fault(address_, needs_login), true};
   }
-  if (!error.empty()) return address_ + failed_handshake + error;
-  return fault(address_, "no response (perhaps it is not a controller, or is overloaded)");
+  if (!error.empty()) return {address_ + ": the TLS handshake failed: " + error, true};
+  return {fault(address_, "no response (perhaps it is not a controller, or is overloaded)")};
 }
 
 std::string Client::malformed_response() const {
   return address_ + ": expected the response of a controller, found other data (perhaps this is another server)";
-}
-
-bool is_about_security(std::string_view error) {
-  return std::ranges::any_of(std::array{failed_handshake, failed_login, needs_tls, has_no_tls, needs_login},
-                             [&](const char* text) { return error.contains(text); });
 }
 
 std::string about_a_broker(std::string error) {

@@ -23,11 +23,18 @@
 
 namespace hayward::tools {
 
+struct ClientError {
+  std::string line;
+  // The server runs, but TLS or the login has failed. Another attempt would most likely end in the same way. A
+  // connection that is closed without a reason is no refusal, because a restart looks like that.
+  bool is_refusal = false;
+};
+
 class Client {
  public:
   // `address` is host:port. Logs in if `security` has a login. The error is one line that says what was expected and
   // what was found.
-  static std::expected<Client, std::string> connect(const std::string& address, int timeout_ms,
+  static std::expected<Client, ClientError> connect(const std::string& address, int timeout_ms,
                                                     const ClientSecurity& security);
   Client(Client&& other) noexcept
       : channel_(std::move(other.channel_)),
@@ -39,7 +46,10 @@ class Client {
         peer_(std::move(other.peer_)) {}
   Client& operator=(Client&&) = delete;
   // After a failure, every call() returns the same error.
-  bool usable() const { return failure_.empty(); }
+  bool usable() const { return failure_.line.empty(); }
+  // Whether that failure is a refusal; see ClientError. Without a login, the first request finds out about TLS.
+  bool is_refused() const { return failure_.is_refusal; }
+  void set_timeout(int timeout_ms);
   // Writes the IP address and port of the controller to `out`. Returns the length of this address.
   socklen_t peer_address(sockaddr_storage& out) const { return channel_.peer_address(out); }
   std::vector<key_store::CertificateInfo> certificates() const { return channel_.certificates(); }
@@ -89,12 +99,14 @@ class Client {
         address_(std::move(address)),
         timeout_ms_(timeout_ms),
         security_(std::move(security)) {}
-  std::expected<void, std::string> log_in();
+  std::expected<void, ClientError> log_in(const std::string& host);
+  std::expected<void, ClientError> authenticate(const std::string& host);
+  std::unexpected<ClientError> refused_login(const std::string& reason) const;
   std::expected<void, std::string> check_known(std::int16_t api_key, std::int16_t version);
   // Sends one frame and receives one frame into response_.
   std::expected<void, std::string> exchange(const Buffer& frame);
   // Why the first request got no response.
-  std::string no_response() const;
+  ClientError no_response() const;
   std::string malformed_response() const;
 
   Channel channel_;
@@ -104,13 +116,11 @@ class Client {
   std::int32_t correlation_id_ = 0;
   bool is_accepted_ = false;  // a request other than ApiVersions, which needs no login, was answered
   std::optional<Peer> peer_;
-  std::string failure_;
+  ClientError failure_;
   Buffer response_;
   Arena arena_;
 };
 
-// Whether an error of a Client says that the server runs, but that TLS or the login has failed.
-bool is_about_security(std::string_view error);
 // The errors of a Client speak of controllers.
 std::string about_a_broker(std::string error);
 

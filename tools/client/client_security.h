@@ -10,6 +10,7 @@
 #include "engine/base/properties.h"
 #include "net/sasl/mechanism.h"
 #include "net/tls/context.h"
+#include "tools/client/login_gate.h"
 
 namespace hayward::tools {
 
@@ -19,6 +20,7 @@ struct ClientSecurity {
   std::shared_ptr<const net::tls::TlsContext> tls;            // null: connections are not encrypted
   std::shared_ptr<const net::sasl::ClientMechanism> login{};  // null: no login (SASL)
   std::shared_ptr<SecurityFiles> files{};                     // where both come from; null: they are never renewed
+  std::shared_ptr<LoginGate> gate = std::make_shared<LoginGate>();
 
   // What a new connection must use, because the files may have changed.
   ClientSecurity current() const;

@@ -7,12 +7,12 @@
 #include <cctype>
 
 #include "schemas/runtime/assert.h"
-#include "tools/server/config/text.h"
+#include "tools/client/addresses.h"
 #include "tools/server/process/report_error.h"
 
 namespace hayward::tools {
 
-std::vector<std::string> ControllerAccess::addresses() const { return config::split_list(servers); }
+std::vector<std::string> ControllerAccess::addresses() const { return split_addresses(servers); }
 
 int ControllerAccess::timeout_of_one_ms() const {
   const auto count = std::ssize(addresses());

@@ -74,7 +74,7 @@ bool report_lost_metadata(const std::vector<std::string>& lines) {
 int quorum_status(const QuorumOptions& options) {
   auto leader = find_leader(options.change.search);
   if (!leader) report_lost_metadata(find_lost_metadata(options.change.search, nullptr));
-  if (!leader) return report_error(exit_unavailable, leader.error());
+  if (!leader) return report_error(exit_unavailable, leader.error().line);
   if (options.change.search.probe) probe(leader->view, options.change.search.security, options.programs);
   const auto history = read_history(leader->client, leader->view, options.history);
   if (!history) report_error(0, "cannot read when the leader changed: " + history.error());
@@ -88,14 +88,14 @@ int quorum_status(const QuorumOptions& options) {
 
 int replication(const QuorumOptions& options) {
   const auto leader = find_leader(options.change.search);
-  if (!leader) return report_error(exit_unavailable, leader.error());
+  if (!leader) return report_error(exit_unavailable, leader.error().line);
   print(options.json ? replication_json(leader->view) : replication_text(leader->view));
   return leader->view.healthy() ? exit_ok : exit_failed;
 }
 
 int may_stop_command(const QuorumOptions& options) {
   auto leader = find_leader(options.change.search);
-  if (!leader) return report_error(exit_unavailable, leader.error());
+  if (!leader) return report_error(exit_unavailable, leader.error().line);
   const NodeId id{options.node};
   std::string cluster_id = leader->view.cluster_id;
   if (cluster_id.empty() && !options.cluster_id.empty())

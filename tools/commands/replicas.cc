@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <memory>
 
+#include "tools/client/addresses.h"
 #include "tools/client/controller_access.h"
 #include "tools/commands/commands.h"
 #include "tools/replicas/cancel.h"
@@ -57,11 +58,8 @@ std::string given_or_inherited(const std::optional<std::string>& flag, const cha
 int run_replicas(ReplicasArguments& arguments, const ReplicasWork& work) {
   const std::string servers = given_or_inherited(arguments.bootstrap, bootstrap_variable, default_bootstrap);
   const std::string file = given_or_inherited(arguments.command_config, command_config_variable, "");
-  const std::vector<std::string> addresses = config::split_list(servers);
-  const auto has_port = [](const std::string& address) {
-    return address.contains(':') && parse_integer(address.substr(address.rfind(':') + 1), 1, UINT16_MAX).has_value();
-  };
-  if (addresses.empty() || !std::ranges::all_of(addresses, has_port)) {
+  const std::vector<std::string> addresses = split_addresses(servers);
+  if (addresses.empty() || !std::ranges::all_of(addresses, is_host_and_port)) {
     return report_error(exit_usage,
                         fmt::format("{}: expected host:port[,host:port...], found \"{}\"",
                                     arguments.bootstrap ? "--bootstrap-server" : bootstrap_variable, servers));

@@ -93,7 +93,7 @@ Removed try_to_clean_up(const ControllerAccess& access, const std::string& clust
   std::vector<Client> clients;
   while (clients.size() < std::clamp<std::size_t>(footprint.brokers.size(), 1, most_removing_clients)) {
     auto client = Client::connect(found->address, removal_timeout_ms, access.security);
-    if (!client) return {.problem = client.error()};
+    if (!client) return {.problem = client.error().line};
     clients.push_back(std::move(*client));
   }
   Removed removed;

@@ -7,6 +7,7 @@
 #include "net/wire/request_frame.h"
 #include "schemas/runtime/assert.h"
 #include "schemas/runtime/writer.h"
+#include "tools/client/login_gate.h"
 
 namespace hayward::tools {
 namespace {
@@ -55,6 +56,7 @@ void LoadConnection::on_retry() {
 }
 
 void LoadConnection::dial() {
+  if (port_.now_ns() < next_login_ns_) return port_.timeout(retry_, port_.now_ns() + reconnect_ns);
   state_ = State::connecting;
   shut_ = false;
   fd_ = port_.make_socket(target_.address.ss_family);
@@ -118,7 +120,11 @@ void LoadConnection::log_in() {
 }
 
 void LoadConnection::login_ended(const std::string& error) {
-  if (!error.empty()) return fail(EACCES);
+  if (!error.empty()) {
+    next_login_ns_ = port_.now_ns() + std::chrono::nanoseconds(pause_after_refusals(++refused_logins_)).count();
+    return fail(EACCES);
+  }
+  refused_logins_ = 0;
   state_ = State::open;
   if (user_ != nullptr) user_->on_ready(*this);
 }

@@ -88,6 +88,8 @@ class LoadConnection {
   ring::Fd fd_ = -1;
   std::unique_ptr<net::tls::TlsStream> tls_;       // null: the connection is not encrypted
   std::unique_ptr<net::sasl::ClientLogin> login_;  // null: the connection has no login
+  int refused_logins_ = 0;                         // in a row
+  std::int64_t next_login_ns_ = 0;
   Buffer out_;
   std::size_t sent_ = 0;
   iovec rest_{};

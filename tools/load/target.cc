@@ -77,7 +77,7 @@ std::expected<FoundController, std::string> ask_in_turn(const ControllerAccess& 
   do {
     for (const std::string& address : std::exchange(addresses, {})) {
       auto client = Client::connect(address, access.timeout_of_one_ms(), access.security);
-      auto found = client ? find_active(*client, address) : std::unexpected(client.error());
+      auto found = client ? find_active(*client, address) : std::unexpected(client.error().line);
       if (found) return found;
       problems[address] = found.error();
       if (client && client->usable()) addresses.push_back(address);
@@ -96,7 +96,7 @@ std::expected<FoundController, std::string> find_controller(const ControllerAcce
   auto found = ask_in_turn(access);
   if (!found) return std::unexpected(access.with_sources(found.error()));
   auto active = Client::connect(found->address, access.timeout_ms, security);
-  if (!active) return std::unexpected(access.with_sources(active.error()));
+  if (!active) return std::unexpected(access.with_sources(active.error().line));
   found->fetch_version = fetch_version(*active);
   found->target.length = active->peer_address(found->target.address);
   found->identity = identify(*active, found->address);

@@ -51,7 +51,7 @@ std::unexpected<Refusal> refused_by(const Leader& leader, ErrorCode error, std::
 
 // Opens a new connection for a change. It needs a longer timeout than the search for the leader, because the leader
 // answers only when the change is committed.
-std::expected<Client, std::string> connect_for_change(const Leader& leader, const LeaderSearchOptions& options) {
+std::expected<Client, ClientError> connect_for_change(const Leader& leader, const LeaderSearchOptions& options) {
   constexpr int more_than_the_leader_ms = 1000;
   return Client::connect(leader.address, options.timeout_ms + more_than_the_leader_ms, options.security);
 }
@@ -111,7 +111,7 @@ std::string objection_to_adding(const QuorumView& view, const core::Voter& voter
 
 std::expected<QuorumView, Refusal> add_voter(const ChangeOptions& options, const core::Voter& voter) {
   auto leader = find_leader(options.search);
-  if (!leader) return unavailable(leader.error());
+  if (!leader) return unavailable(leader.error().line);
   announce_cluster(options.search, leader->view.cluster_id, leader->address);
   const auto is_added = [&voter](const QuorumView& view) {
     const ReplicaView* r = view.find(voter.id);
@@ -136,7 +136,7 @@ std::expected<QuorumView, Refusal> add_voter(const ChangeOptions& options, const
     listener.port = endpoint.port;
   }
   auto client = connect_for_change(*leader, options.search);
-  if (!client) return unavailable(client.error());
+  if (!client) return unavailable(client.error().line);
   const auto answer = client->call<messages::AddRaftVoterResponse>(request, 0);
   if (!answer) return unavailable(answer.error());
   const bool has_joined = answer->error_code == ErrorCode::duplicate_voter && !options.force;
@@ -148,7 +148,7 @@ std::expected<QuorumView, Refusal> add_voter(const ChangeOptions& options, const
 std::expected<QuorumView, Refusal> remove_voter(const ChangeOptions& options, NodeId id,
                                                 std::optional<DirectoryId> directory) {
   auto leader = find_leader(options.search);
-  if (!leader) return unavailable(leader.error());
+  if (!leader) return unavailable(leader.error().line);
   announce_cluster(options.search, leader->view.cluster_id, leader->address);
   if (options.search.probe) probe(leader->view, options.search.security, false);
   if (are_configured(leader->view)) return refuse(configured_voters);
@@ -174,7 +174,7 @@ std::expected<QuorumView, Refusal> remove_voter(const ChangeOptions& options, No
   request.voter_id = id;
   request.voter_directory_id = chosen;
   auto client = connect_for_change(*leader, options.search);
-  if (!client) return unavailable(client.error());
+  if (!client) return unavailable(client.error().line);
   const auto answer = client->call<messages::RemoveRaftVoterResponse>(request, 0);
   if (!answer) return unavailable(answer.error());
   if (answer->error_code != ErrorCode::none)

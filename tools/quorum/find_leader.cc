@@ -15,6 +15,7 @@
 #include "schemas/messages/describe_quorum_response.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/hayward_status_response.h"
+#include "tools/client/addresses.h"
 
 namespace hayward::tools {
 namespace {
@@ -76,8 +77,9 @@ class Search {
  public:
   explicit Search(const LeaderSearchOptions& options) : options_(options), candidates_(options.addresses()) {}
 
-  std::expected<Leader, std::string> run() {
-    if (candidates_.empty()) return std::unexpected("--controller: expected host:port[,host:port...], found nothing");
+  std::expected<Leader, ClientError> run() {
+    if (candidates_.empty())
+      return std::unexpected(ClientError{"--controller: expected host:port[,host:port...], found nothing"});
     const auto deadline = Clock::now() + std::chrono::milliseconds(options_.timeout_ms);
     do {
       for (std::size_t i = 0; i < candidates_.size(); ++i) {
@@ -89,15 +91,22 @@ class Search {
         const std::int64_t share = left / std::max<std::int64_t>(unasked, 1);
         if (auto leader = ask(candidates_[i], static_cast<int>(std::clamp<std::int64_t>(share, 1, one_controller_ms))))
           return std::move(*leader);
-        if (not_authorized_) return std::unexpected(error_text());
+        if (not_authorized_) return std::unexpected(ClientError{error_text()});
       }
+      const bool has_answer = !followers_.empty();
       for (const std::string& address : std::exchange(followers_, {})) read_addresses(address);
+      if (is_refused() && (!has_answer || leader_refuses_)) return std::unexpected(ClientError{error_text(), true});
+      if (std::ranges::none_of(candidates_, is_host_and_port)) break;
       std::this_thread::sleep_for(round_pause);
     } while (Clock::now() < deadline);
-    return std::unexpected(error_text());
+    return std::unexpected(ClientError{error_text()});
   }
 
  private:
+  bool is_refused() const {
+    return std::ranges::any_of(problems_, [](const auto& each) { return each.second.is_refusal; });
+  }
+
   std::optional<Leader> ask(const std::string& address, int timeout_ms) {
     auto client = Client::connect(address, timeout_ms, options_.security);
     if (!client) {
@@ -111,11 +120,11 @@ class Search {
       return Leader{std::move(*client), address, std::move(*view), told};
     }
     if (view.error() == ErrorCode::network_exception) {
-      problems_[address] = fault;
+      problems_[address] = {fault, client->is_refused()};
       return std::nullopt;
     }
     not_authorized_ = view.error() == ErrorCode::cluster_authorization_failed;
-    problems_[address] = fmt::format("{}: is not the leader ({})", address, name(view.error()));
+    problems_[address] = {fmt::format("{}: is not the leader ({})", address, name(view.error()))};
     followers_.push_back(address);
     return std::nullopt;
   }
@@ -137,11 +146,13 @@ class Search {
   void read_addresses(const std::string& address) {
     const auto cluster = withholding_.contains(address) ? std::nullopt : ask_for_others(address);
     if (withholding_.contains(address)) {
-      problems_[address] += ", and names the leader only to users with the right ALTER on the cluster";
+      problems_[address].line += ", and names the leader only to users with the right ALTER on the cluster";
       return;
     }
-    if (!cluster || cluster->active.empty()) problems_[address] += ", and it knows no other leader";
+    if (!cluster || cluster->active.empty()) problems_[address].line += ", and it knows no other leader";
     if (!cluster) return;
+    if (const auto active = problems_.find(cluster->active); active != problems_.end() && active->second.is_refusal)
+      leader_refuses_ = true;
     for (const auto& [id, other] : cluster->addresses)
       if (std::ranges::find(candidates_, other) == candidates_.end()) candidates_.push_back(other);
   }
@@ -154,26 +165,25 @@ class Search {
                                  "more addresses; if a majority is lost for good, see `hayward recover`)",
                                  options_.timeout_ms);
     // The quorum may be healthy, so this must not lead anybody to a recovery.
-    if (!not_authorized_ &&
-        std::ranges::any_of(problems_, [](const auto& each) { return is_about_security(each.second); }))
-      text = fmt::format(
-          "expected a leader of the quorum within {} ms, but TLS or the login has failed (check the certificates and "
-          "passwords that --command-config names, and those of the controllers)",
-          options_.timeout_ms);
+    if (!not_authorized_ && is_refused())
+      text =
+          "expected a leader of the quorum, but TLS or the login has failed (check the certificates and "
+          "passwords that --command-config names, and those of the controllers)";
     if (!not_authorized_ && !withholding_.empty())
       text = "expected the leader among these addresses, found none (give the addresses of all controllers)";
     // An error is one line, because report_error() escapes line breaks.
-    for (const auto& [address, line] : problems_) text += ". " + line;
+    for (const auto& [address, problem] : problems_) text += ". " + problem.line;
     return options_.with_sources(text);
   }
 
   const LeaderSearchOptions& options_;
   std::vector<std::string> candidates_;
   std::vector<std::string> followers_;  // controllers that were not the leader in this round
-  std::map<std::string, std::string> problems_;
+  std::map<std::string, ClientError> problems_;
   std::set<std::string> denied_;       // have denied DescribeCluster; they log each denial, so they are not asked again
   std::set<std::string> withholding_;  // those of them that have no other way to name the leader
   bool not_authorized_ = false;
+  bool leader_refuses_ = false;
 };
 
 std::string release_of_hayward(Client& client) {
@@ -213,7 +223,7 @@ std::expected<QuorumView, ErrorCode> describe_quorum(Client& client, std::int64_
   return make_view(*answer, patience_ms);
 }
 
-std::expected<Leader, std::string> find_leader(const LeaderSearchOptions& options) { return Search(options).run(); }
+std::expected<Leader, ClientError> find_leader(const LeaderSearchOptions& options) { return Search(options).run(); }
 
 void probe(QuorumView& view, const ClientSecurity& security, bool programs) {
   for (auto* group : {&view.voters, &view.observers})

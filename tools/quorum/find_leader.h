@@ -29,8 +29,9 @@ struct Leader {
 // network_exception, and `fault` says why.
 std::expected<QuorumView, ErrorCode> describe_quorum(Client& client, std::int64_t patience_ms, std::string& fault);
 
-// The error has one line for each controller that was asked, with its problem.
-std::expected<Leader, std::string> find_leader(const LeaderSearchOptions& options);
+// The error has one line for each controller that was asked, with its problem. A refusal ends the search before its
+// timeout if it comes from the leader, or if no other controller answers.
+std::expected<Leader, ClientError> find_leader(const LeaderSearchOptions& options);
 
 // Checks whether each replica answers at its address, and stores the result in `view`. This finds a node that has just
 // stopped, even if the leader does not know it yet. It also finds out which controllers are Java's, and

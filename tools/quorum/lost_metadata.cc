@@ -11,7 +11,6 @@
 
 #include "schemas/messages/describe_quorum_request.h"
 #include "schemas/messages/describe_quorum_response.h"
-#include "tools/server/config/text.h"
 
 namespace hayward::tools {
 namespace {
@@ -61,7 +60,7 @@ std::set<std::string> addresses_to_hear(const LeaderSearchOptions& options, cons
   std::set<std::string> addresses;
   if (leader != nullptr) addresses.insert(leader->address);
   if (!options.probe) return addresses;
-  for (std::string& address : config::split_list(options.servers)) addresses.insert(std::move(address));
+  for (std::string& address : options.addresses()) addresses.insert(std::move(address));
   if (leader == nullptr) return addresses;
   for (const auto* group : {&leader->view.voters, &leader->view.observers}) {
     for (const ReplicaView& replica : *group) {

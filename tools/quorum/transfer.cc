@@ -67,7 +67,7 @@ struct NoHandOver {
 
 std::expected<void, NoHandOver> ask_to_hand_over(const Leader& leader, NodeId to, const LeaderSearchOptions& options) {
   auto client = Client::connect(leader.address, options.timeout_ms, options.security);
-  if (!client) return std::unexpected(NoHandOver{{exit_unavailable, client.error()}});
+  if (!client) return std::unexpected(NoHandOver{{exit_unavailable, client.error().line}});
   messages::HaywardTransferRequest request;
   request.current_leader_epoch = leader.view.epoch;
   request.voter_id = to;
@@ -93,7 +93,7 @@ std::expected<QuorumView, Refusal> wait_for_successor(const QuorumView& before, 
   do {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     auto leader = find_leader(options);
-    if (!leader) return not_transferred(leader.error(), exit_unavailable);
+    if (!leader) return not_transferred(leader.error().line, exit_unavailable);
     if (leader->view.epoch > before.epoch && leader->view.high_watermark >= 0) return std::move(leader->view);
   } while (std::chrono::steady_clock::now() < deadline);
   return not_transferred(fmt::format("expected a new leader within {} ms, found none; the log of {} says why",
@@ -105,7 +105,7 @@ std::expected<QuorumView, Refusal> hand_over_again(NodeId to, const LeaderSearch
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(options.timeout_ms);
   while (true) {
     auto leader = find_leader(options);
-    if (!leader) return not_transferred(leader.error(), exit_unavailable);
+    if (!leader) return not_transferred(leader.error().line, exit_unavailable);
     if (leader->view.leader == to) return std::move(leader->view);
     if (const auto refusal = refusal_of_java(*leader)) return std::unexpected(*refusal);
     const auto asked = ask_to_hand_over(*leader, to, options);
@@ -137,7 +137,7 @@ std::expected<Transferred, Refusal> repeat_until_leading(NodeId wanted, QuorumVi
 
 std::expected<Transferred, Refusal> transfer_leadership(const ChangeOptions& options, std::optional<NodeId> wanted) {
   auto leader = find_leader(options.search);
-  if (!leader) return not_transferred(leader.error(), exit_unavailable);
+  if (!leader) return not_transferred(leader.error().line, exit_unavailable);
   announce_cluster(options.search, leader->view.cluster_id, leader->address);
   QuorumView& before = leader->view;
   if (wanted == before.leader) return Transferred{before.leader, before};

@@ -63,7 +63,7 @@ class Asker {
     // A listener with a login takes only one such request on each connection.
     for (const std::int16_t version : {first_with_identity, first_with_features}) {
       auto client = Client::connect(address, broker_patience_ms, *security);
-      if (!client) return std::unexpected(about_a_broker(client.error()));
+      if (!client) return std::unexpected(about_a_broker(client.error().line));
       const auto response = client->api_versions(request, version);
       if (response && response->error_code != ErrorCode::unsupported_version) return end_in(*response, address);
       error = response ? address + " is too old" : about_a_broker(response.error());

@@ -87,7 +87,7 @@ class Backup {
         return;
       } catch (const Stop& stop) {
         is_writing = false;
-        if (stop.exit_code != exit_unavailable || (!never_gives_up() && overdue())) throw;
+        if (stop.exit_code != exit_unavailable || (!never_gives_up() && (refused_ || overdue()))) throw;
         const bool lasts = never_gives_up() && last_problem == stop.what();
         if (std::exchange(current_, false) || last_problem != stop.what())
           report_error(0, std::string("trying again: ") + stop.what());
@@ -101,6 +101,11 @@ class Backup {
   bool never_gives_up() const { return options_.follow && (files_.is_prepared() || options_.patient); }
   bool overdue() const { return Clock::now() - progress_at_ >= std::chrono::milliseconds(search_.timeout_ms); }
 
+  [[noreturn]] void not_connected(const ClientError& error) {
+    refused_ = error.is_refusal;
+    unavailable(error.line);
+  }
+
   void check_cluster(const std::string& id) {
     if (!cluster_id_) cluster_id_ = id;
     if (id != cluster_id_)
@@ -110,7 +115,7 @@ class Backup {
 
   Leader find_source() {
     auto leader = find_leader(search_);
-    if (!leader) unavailable(leader.error());
+    if (!leader) not_connected(leader.error());
     const QuorumView& view = leader->view;
     if (leader->told_cluster_id) check_cluster(view.cluster_id);
     if (!cluster_id_ && options_.has_cluster_id) cluster_id_ = options_.cluster_id;
@@ -135,7 +140,7 @@ class Backup {
     const Leader leader = find_source();
     const QuorumView& view = leader.view;
     auto client = Client::connect(leader.address, search_.timeout_ms + fetch_wait_ms, search_.security);
-    if (!client) unavailable(client.error());
+    if (!client) not_connected(client.error());
     leader_epoch_ = view.epoch;
     check_history(*client);
     warn_of_lost_metadata(leader);
@@ -385,6 +390,7 @@ class Backup {
   std::optional<BackupMetrics> metrics_;
   Epoch leader_epoch_{0};
   Clock::time_point progress_at_;
+  bool refused_ = false;  // TLS or the login has failed
   bool checked_ = false;  // the backup was read back once
   bool current_ = false;  // it has caught up with the present leader
 };

@@ -43,7 +43,7 @@ std::expected<Epoch, std::string> epoch_at(const std::string& address, const std
                                            const ClientSecurity& security) {
   constexpr std::int16_t version = 17;
   auto client = Client::connect(address, one_voter_ms, security);
-  if (!client) return std::unexpected(client.error());
+  if (!client) return std::unexpected(client.error().line);
   Arena arena;
   auto request = metadata_fetch(Epoch{0}, Offset{0}, Epoch{0}, arena);
   if (!cluster_id.empty()) request.cluster_id = cluster_id;
@@ -177,7 +177,7 @@ class Refill {
           self_.value, own_address_);
     }
     auto found = find_leader(search_);
-    if (!found) throw Stop(exit_unavailable, found.error());
+    if (!found) throw Stop(exit_unavailable, found.error().line);
     check_cluster(found->address, find_role(search_, *found, self_).cluster_id);
     const auto [leader, alarms] = choose_source(search_, std::move(*found));
     const QuorumView& view = leader.view;

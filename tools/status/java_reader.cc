@@ -108,7 +108,7 @@ void JavaReader::complete(Report& report, const LeaderSearchOptions& options) {
   const auto leader = find_leader(source.search);
   if (!leader) {
     report.values.is_active = false;
-    report.values.problems.push_back(*report.arena, report.arena->copy(leader.error()));
+    report.values.problems.push_back(*report.arena, report.arena->copy(leader.error().line));
     report.why_no_metadata = "Java's controller tells it only through the leader of the quorum";
     return;
   }

@@ -50,7 +50,7 @@ std::expected<void, std::string> ask_whether_java_leads(Report& report) {
 std::expected<Report, std::string> ask_controller(const std::string& address, int timeout_ms,
                                                   const ClientSecurity& security) {
   auto client = Client::connect(address, timeout_ms, security);
-  if (!client) return std::unexpected(client.error());
+  if (!client) return std::unexpected(client.error().line);
   const auto peer = client->peer();
   if (!peer) return std::unexpected(peer.error());
   if (peer->implementation() == Implementation::no_controller) {
@@ -102,7 +102,7 @@ std::expected<Report, std::string> StatusReader::read() {
 
 std::expected<Report, std::string> StatusReader::read_active() {
   auto leader = find_leader(options_);
-  if (!leader) return std::unexpected(leader.error());
+  if (!leader) return std::unexpected(leader.error().line);
   probe(leader->view, options_.security, false);  // only the controllers that answer are asked for alarms
   for (const std::string& alarm : find_lost_metadata(options_, &*leader)) {
     if (!is_about_few_brokers(alarm)) return std::unexpected(alarm);

@@ -2,25 +2,28 @@
 #include "tools/replicas/kafka/connections.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
 namespace hayward::tools::replicas {
 
-void Connection::fail(const std::string& error) {
+void Connection::fail(const std::string& error, bool is_refusal) {
   const std::string text = about_a_broker(error);
   client_.reset();
+  if (is_refusal) throw RefusedConnection(text);
   throw Unavailable(text);
 }
 
-const Peer& Connection::peer() {
+const Peer& Connection::peer(int first_answers_ms) {
   if (client_) return *peer_;
-  auto client = Client::connect(address_, timeout_ms_, security_);
-  if (!client) fail(client.error());
+  auto client = Client::connect(address_, first_answers_ms, security_);
+  if (!client) fail(client.error().line, client.error().is_refusal);
   const auto peer = client->peer();
-  if (!peer) fail(peer.error());
+  if (!peer) fail(peer.error(), client->is_refused());
   if (peer->implementation() != Implementation::no_controller)
     throw Stop(exit_usage, address_ + ": expected a broker, found a controller; --bootstrap-server names brokers");
+  client->set_timeout(timeout_ms_);
   client_.emplace(std::move(*client));
   return peer_.emplace(*peer);
 }
@@ -34,17 +37,31 @@ Offset Connection::applied_end() {
 
 Connection& Connections::any() {
   if (any_) return *any_;
-  std::string errors;
-  for (std::size_t tried = 0; tried < candidates_.size(); ++tried) {
+  constexpr int one_of_several_ms = 2000;
+  constexpr std::size_t most_errors = 3;
+  std::vector<std::string> errors;
+  std::ptrdiff_t refusals = 0;  // they come first in `errors`
+  for (std::size_t left = candidates_.size(); left > 0; --left) {
     try {
-      any_.emplace(candidates_.front(), security_, timeout_ms_).peer();
+      // A silent address must leave time for the others. But if none has answered, they may all be slow.
+      const bool is_patient = left == 1 || all_have_failed_;
+      any_.emplace(candidates_.front(), security_, timeout_ms_)
+          .peer(is_patient ? timeout_ms_ : std::clamp(timeout_ms_ / 2, 1, one_of_several_ms));
+      has_reached_broker_ = true;
+      all_have_failed_ = false;
       return *any_;
+    } catch (const RefusedConnection& error) {
+      errors.emplace(errors.begin() + refusals++, error.what());
     } catch (const Unavailable& error) {
-      if (tried < 3) errors += (errors.empty() ? "" : ". ") + std::string(error.what());
-      try_another();
+      errors.emplace_back(error.what());
     }
+    try_another();
   }
-  throw Unavailable(errors);
+  all_have_failed_ = true;
+  errors.resize(std::min(errors.size(), most_errors));
+  const std::string text = fmt::format("{}", fmt::join(errors, ". "));
+  if (refusals > 0 && !has_reached_broker_) throw Stop(exit_unavailable, text);
+  throw Unavailable(text);
 }
 
 void Connections::try_another() {

@@ -15,6 +15,11 @@
 
 namespace hayward::tools::replicas {
 
+// TLS or the login has failed.
+struct RefusedConnection : Unavailable {
+  using Unavailable::Unavailable;
+};
+
 class Connection {
  public:
   Connection(std::string address, ClientSecurity security, int timeout_ms)
@@ -23,7 +28,9 @@ class Connection {
   const std::string& address() const { return address_; }
   bool knows(std::int16_t api_key, std::int16_t version) { return peer().knows(api_key, version); }
   // As it was when the connection was made.
-  const Peer& peer();
+  const Peer& peer() { return peer(timeout_ms_); }
+  // The same, but a new connection waits only so long for its first answers.
+  const Peer& peer(int first_answers_ms);
   // The offset after the last metadata record that the broker has applied.
   Offset applied_end();
 
@@ -50,7 +57,7 @@ class Connection {
   }
 
  private:
-  [[noreturn]] void fail(const std::string& error);
+  [[noreturn]] void fail(const std::string& error, bool is_refusal = false);
 
   std::string address_;
   ClientSecurity security_;
@@ -65,6 +72,8 @@ class Connections {
       : candidates_(std::move(bootstrap)), security_(std::move(security)), timeout_ms_(timeout_ms) {}
 
   // The same broker each time, until try_another() is called.
+  // A refusal ends a command that has not reached a broker yet. Later it is like an outage, because a password may be
+  // changing, and a command that ended would leave its throttles. LoginGate protects the account meanwhile.
   Connection& any();
   void try_another();
 
@@ -77,6 +86,8 @@ class Connections {
   ClientSecurity security_;
   int timeout_ms_;
   std::optional<Connection> any_;
+  bool has_reached_broker_ = false;
+  bool all_have_failed_ = false;  // in the last call of any()
   std::map<NodeId, Connection> brokers_;
 };
 

@@ -19,13 +19,22 @@ namespace {
 
 using net::tls::TlsStream;
 
+void set_socket_timeout(int fd, int timeout_ms) {
+  const timeval timeout{timeout_ms / 1000, (timeout_ms % 1000) * 1000};
+  setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+}
+
 // Connects to the first address that accepts a connection. If every address fails, returns -1 and sets errno.
-int connect_first(const net::Addresses& addresses, const timeval& timeout) {
-  for (const net::ResolvedAddress& address : addresses) {
+// Removes the addresses that it has tried.
+int connect_first(net::Addresses& addresses, int timeout_ms) {
+  constexpr int one_of_several_ms = 2000;  // enough to repeat a lost packet, and leaves time for the other addresses
+  while (!addresses.empty()) {
+    const net::ResolvedAddress address = addresses.front();
+    addresses.erase(addresses.begin());
     const int fd = socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) continue;
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+    set_socket_timeout(fd, addresses.empty() ? timeout_ms : std::min(timeout_ms, one_of_several_ms));
     if (::connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.length) == 0) return fd;
     const int error = errno;
     close(fd);
@@ -53,16 +62,40 @@ std::expected<Channel, std::string> Channel::connect(const std::string& address,
   if (!port) return std::unexpected("expected a port from 1 to 65535");
   const net::NameRecord found = net::look_up_record(host, *port);
   if (found.addresses.empty()) return std::unexpected(found.error);
-  const timeval timeout{timeout_ms / 1000, (timeout_ms % 1000) * 1000};
-  const int fd = connect_first(found.addresses, timeout);
-  if (fd < 0) return std::unexpected(std::strerror(errno));
-  Channel channel(fd);
-  if (tls != nullptr) channel.tls_ = std::make_unique<TlsStream>(std::move(tls), host);
+  Channel channel;
+  channel.timeout_ms_ = timeout_ms;
+  channel.host_ = std::move(host);
+  channel.untried_ = found.addresses;
+  channel.context_ = std::move(tls);
+  if (!channel.connect_to_next()) return std::unexpected(std::strerror(errno));
   return channel;
 }
 
+bool Channel::connect_to_next() {
+  const int fd = connect_first(untried_, timeout_ms_);
+  if (fd < 0) return false;
+  if (fd_ >= 0) close(fd_);
+  fd_ = fd;
+  set_socket_timeout(fd_, timeout_ms_);
+  if (context_ != nullptr) tls_ = std::make_unique<TlsStream>(context_, host_);
+  text_.clear();
+  closed_by_peer_ = false;
+  return true;
+}
+
+void Channel::set_timeout(int timeout_ms) {
+  timeout_ms_ = timeout_ms;
+  set_socket_timeout(fd_, timeout_ms);
+}
+
 Channel::Channel(Channel&& other) noexcept
-    : fd_(std::exchange(other.fd_, -1)), tls_(std::move(other.tls_)), text_(std::move(other.text_)) {}
+    : fd_(std::exchange(other.fd_, -1)),
+      timeout_ms_(other.timeout_ms_),
+      host_(std::move(other.host_)),
+      untried_(std::move(other.untried_)),
+      context_(std::move(other.context_)),
+      tls_(std::move(other.tls_)),
+      text_(std::move(other.text_)) {}
 
 Channel::~Channel() {
   if (fd_ >= 0) close(fd_);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "net/system/resolver.h"
 #include "net/tls/stream.h"
 #include "schemas/runtime/bytes.h"
 #include "tools/server/security/key_store/certificate_info.h"
@@ -24,6 +25,11 @@ class Channel {
   Channel(Channel&& other) noexcept;
   Channel& operator=(Channel&&) = delete;
   ~Channel();
+
+  // A name can have several IP addresses. This starts anew with the next one that accepts a connection. If there is
+  // none, it returns false and changes nothing.
+  bool connect_to_next();
+  void set_timeout(int timeout_ms);
 
   bool send(Bytes bytes);
   // Sends the size of the frame, and the frame.
@@ -41,14 +47,18 @@ class Channel {
   socklen_t peer_address(sockaddr_storage& out) const;
 
  private:
-  explicit Channel(int fd) : fd_(fd) {}
+  Channel() = default;
   bool handshake();
   bool send_raw(Bytes bytes);
   bool send_encrypted();
   // Receives some bytes, and decrypts them into text_.
   bool receive_more();
 
-  int fd_;
+  int fd_ = -1;
+  int timeout_ms_ = 0;
+  std::string host_;
+  net::Addresses untried_;
+  std::shared_ptr<const net::tls::TlsContext> context_;
   std::unique_ptr<net::tls::TlsStream> tls_;  // null: not encrypted
   Buffer text_;                               // received and decrypted, but not yet returned by receive()
   bool closed_by_peer_ = false;

@@ -1,0 +1,1 @@
+hayward_test(test_client LINKS hayward_client)

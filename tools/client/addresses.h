@@ -1,0 +1,21 @@
+// Reads the addresses that a user gives to a command, in the forms that Kafka's tools accept: host:port,
+// PLAINTEXT://host:port, [::1]:port, ::1:port, and :port for this machine.
+// Owner: tools. Pure functions, which run on any thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace hayward::tools {
+
+// Returns each entry of a list once, as host:port. A malformed entry stays, so that an error can show it.
+std::vector<std::string> split_addresses(std::string_view list);
+
+// The host of one such entry, without brackets; nullopt if the entry is malformed.
+std::optional<std::string> host_in(std::string_view address);
+
+inline bool is_host_and_port(std::string_view address) { return host_in(address).has_value(); }
+
+}  // namespace hayward::tools
