@@ -134,6 +134,10 @@ def fill_with_tls_and_a_login(replicas, brokers):
     config = replicas.folder / "mover.properties"
     write_properties(config, {**security.login("mover"), "security.protocol": "SASL_SSL", **certificates.trusting(brokers.authority.trust)})
     fill = f"fill 3 --bootstrap-server 127.0.0.1:{brokers.secure_ports[1]} --command-config {config}"
+    wrong = replicas.folder / "stranger.properties"
+    wrong.write_text(config.read_text().replace("mover-pw", "wrong-pw"))
+    assert "Invalid username or password" in replicas(fill.replace(str(config), str(wrong)) + " --timeout-ms 600000", 4)
+    wait_until("one refused login", lambda: brokers.brokers[1].log().count("Invalid username or password") == 1)
 
     def allow(*arguments, missing):
         brokers.tool("acls", "--add", "--allow-principal", "User:mover", *arguments)
@@ -149,20 +153,23 @@ def fill_with_tls_and_a_login(replicas, brokers):
     assert replicas.json(fill)["moved_partitions"] >= 5
 
 
-def start_slow_drain(replicas, node):
+def start_slow_drain(replicas, node, flags=""):
     """Brokers let the first fetch of each partition pass, whatever the rate is. The partitions of `orders` need three."""
-    drain = replicas.start(f"drain {node} --rate 10kB")
+    drain = replicas.start(f"drain {node} --rate 10kB {flags}")
     wait_until("a large partition moves", lambda: any(move["bytes"] >= PARTITION_BYTES and move["own"] for move in replicas.json("status")["moves"]))
     return drain
 
 
 def cancel_a_drain(replicas, brokers):
-    with start_slow_drain(replicas, 3) as drain:
+    """The list `*` of `orders` leaves no room for the command's own entries."""
+    brokers.tool("configs", "--alter", "--topic", "orders", "--add-config", "follower.replication.throttled.replicas=*")
+    with start_slow_drain(replicas, 3, "--force") as drain:
         drain.send_signal(signal.SIGINT)
         assert "No move and no throttle of this command is left" in replicas.follow("cancel")
         assert "the command was interrupted" in drain.communicate(timeout=120)[0] and drain.returncode == 1
     status = replicas.json("status")
-    assert status["moves"] == [] and status["throttles"] == [] and not status["moving_mark"]
+    assert status["moves"] == [] and [throttle["entries"] for throttle in status["throttles"]] == [["*"]] and not status["moving_mark"]
+    replicas("cancel --force")
     replicas("restore 3")
 
 
@@ -212,7 +219,7 @@ def work_under_java(replicas, brokers):
     del brokers.brokers[3]
     replicas("drain 3")
     brokers.wait_until_drained(3)
-    assert brokers.configs() == ["hayward.drain.2", "hayward.drain.3"]
+    assert brokers.configs() == ["hayward.drain.2"]
 
 
 def test_replicas_move_under_hayward_and_under_java_and_no_record_is_lost(cluster, jvm):
