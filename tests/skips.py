@@ -6,6 +6,7 @@ ALLOWED = (
     (r"tests\.interop\.kafka\.quorum\.test_move\..*_while_real_brokers_run", "in the long form only"),
     (r"tests\.interop\.kafka\.quorum\.test_quorum\.test_each_controller_of_a_mixed_quorum_leads\[.*", "in the long form only"),
     (r"tests\.interop\.standalone\.test_refill\..*", "in the long form only"),
+    (r"tests\.interop\.standalone\.test_replicas_reading\..*", "in the long form only"),
     (r"tests\.interop\.systems\.random_failures\..*", "in the long form only"),
     (r"tests\.interop\.systems\.test_(kubelet|kubelet_recovery|short_timeouts|systemd)\..*", "in the long form only"),
     (r"tests\.interop\.systems\.test_(archive|examples|other_builds)\..*", "only with HAYWARD_OTHER_SYSTEMS=1"),

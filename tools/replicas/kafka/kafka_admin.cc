@@ -100,6 +100,7 @@ void KafkaAdmin::change_cluster(const ConfigChanges& changes) {
 
 // Only the broker itself accepts a config with its id.
 void KafkaAdmin::change_broker(NodeId broker, const ConfigChanges& changes) {
+  reader_.forget(broker);
   alter_configs(connections_.to(broker), broker_resource, {{std::to_string(broker.value), changes}}, false);
 }
 
