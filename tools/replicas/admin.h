@@ -68,7 +68,8 @@ struct Refusal {
 // values, except for topics that are new, have a move or a throttle, or were changed through this Admin.
 // Listing all logs costs the brokers much work, too. A quick reading has fresh sizes for the partitions that move, or
 // whose replicas, ISR or leader have changed since the last reading, and fresh directories for their brokers. Other
-// sizes can be 30 s old. The directories and the silence of other brokers can be 1 s old.
+// sizes can be 30 s old. The directories and the silence of other brokers can be 1 s old, and that a broker is
+// unregistered 10 s.
 enum class Reading : std::uint8_t { quick, full };
 
 class Admin {

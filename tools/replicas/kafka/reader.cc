@@ -55,7 +55,7 @@ Cluster ClusterReader::read(Reading reading) {
   // The description of the partitions lies between two lists of moves, so a move cannot hide by beginning or ending.
   Moves moves;
   topics_.read_moves(moves);
-  wait_until_current();
+  const Nodes observers = wait_until_current();
   Nodes listed;
   for (const Broker& broker : cluster.brokers) listed.push_back(broker.id);
   cluster.topics = topics_.read_topics(listed);
@@ -70,6 +70,7 @@ Cluster ClusterReader::read(Reading reading) {
   read_topic_configs(cluster);
   read_cluster_configs(cluster);
   add_unregistered_brokers_and_marks(cluster);
+  if (unlisted_.identify(cluster, observers, may_alter_, reading)) find_late_brokers(cluster);
   const std::set<std::string> unknown = disks_.read(cluster, reading);
   if (reading == Reading::full) topics_.check_for_hidden_topics(unknown);
   return cluster;
@@ -97,7 +98,21 @@ void ClusterReader::read_brokers(Cluster& cluster) {
   }
 }
 
-void ClusterReader::wait_until_current() {
+// A broker that has registered since the list was read looks like one without the listener.
+void ClusterReader::find_late_brokers(Cluster& cluster) {
+  wait_until_current();
+  Cluster later;
+  read_brokers(later);
+  for (Broker& broker : cluster.brokers) {
+    const auto listed = std::ranges::find(later.brokers, broker.id, &Broker::id);
+    if (broker.state != Broker::State::no_listener || listed == later.brokers.end()) continue;
+    broker.state = listed->state;
+    broker.rack = listed->rack;
+    broker.error.clear();
+  }
+}
+
+Nodes ClusterReader::wait_until_current() {
   Arena arena;
   messages::DescribeQuorumRequest request;
   auto& topic = request.topics.push_back(arena);
@@ -111,12 +126,15 @@ void ClusterReader::wait_until_current() {
   const auto log = response.topics[0].partitions[0];
   check(log.error_code, log.error_message, "Describe on the cluster");
   if (log.high_watermark.value < 0) throw Unavailable("the leader of the controllers is not ready yet");
+  Nodes observers;
+  for (const auto& observer : log.observers) observers.push_back(observer.replica_id);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(request_ms);
   while (connection.applied_end() < log.high_watermark) {
     if (std::chrono::steady_clock::now() > deadline)
       throw Unavailable(connection.address() + " is behind the metadata log of the controllers");
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
+  return observers;
 }
 
 void ClusterReader::read_cluster_configs(Cluster& cluster) {

@@ -14,13 +14,14 @@
 #include "tools/replicas/kafka/disk_reader.h"
 #include "tools/replicas/kafka/requests.h"
 #include "tools/replicas/kafka/topic_reader.h"
+#include "tools/replicas/kafka/unlisted_brokers.h"
 
 namespace hayward::tools::replicas {
 
 class ClusterReader {
  public:
   explicit ClusterReader(Connections& connections)
-      : connections_(connections), topics_(connections), disks_(connections) {}
+      : connections_(connections), topics_(connections), unlisted_(connections), disks_(connections) {}
 
   Cluster read(Reading reading);
   // The next reading asks for the configs of this topic.
@@ -32,12 +33,15 @@ class ClusterReader {
 
  private:
   void read_brokers(Cluster& cluster);
-  void wait_until_current();
+  void find_late_brokers(Cluster& cluster);
+  // Returns the observers of the quorum.
+  Nodes wait_until_current();
   void read_cluster_configs(Cluster& cluster);
   void read_topic_configs(Cluster& cluster);
 
   Connections& connections_;
   TopicReader topics_;
+  UnlistedBrokers unlisted_;
   DiskReader disks_;
   std::string cluster_id_;
   bool may_alter_ = false;
