@@ -2,6 +2,7 @@
 #include "engine/core/control/partitions/draining_brokers.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "engine/core/image/sorted_search.h"
 
@@ -43,12 +44,15 @@ std::size_t replicas_per_rack(const std::vector<RackChoice>& racks, std::size_t 
   return passes;
 }
 
-// Uses up to `missing` more brokers of `group`, each from the rack that has the fewest.
+// Uses up to `missing` more brokers of `group`, each from the rack that has the fewest. Active brokers count first.
 void fill_up(std::vector<RackChoice>& racks, Group RackChoice::* group, std::size_t missing) {
+  const auto size_of = [&](const RackChoice& rack) {
+    return std::pair(group == &RackChoice::active ? rack.active.used : 0, rack.used());
+  };
   for (; missing > 0; --missing) {
     RackChoice* best = nullptr;
     for (RackChoice& rack : racks) {
-      if (!(rack.*group).spared.empty() && (best == nullptr || rack.used() < best->used())) best = &rack;
+      if (!(rack.*group).spared.empty() && (best == nullptr || size_of(rack) < size_of(*best))) best = &rack;
     }
     if (best == nullptr) return;
     (best->*group).use_one_more();
@@ -69,13 +73,14 @@ std::vector<NodeId> spared_brokers(const RackLayout& layout, std::span<const Nod
     return replication_factor - std::min(count, replication_factor);
   };
 
+  // This comes first, because the next step could find all missing brokers in a rack that already has the most.
+  fill_up(racks, &RackChoice::active, missing([](const RackChoice& rack) { return rack.active.used; }));
   // The first replica is always on an active broker, so a partition with one replica never gets a fenced one.
   const std::size_t per_rack = replication_factor == 1 ? 0 : replicas_per_rack(racks, replication_factor);
   for (RackChoice& rack : racks) {
     const std::size_t wanted = std::min(per_rack, rack.used());
     while (rack.active.used < wanted && !rack.active.spared.empty()) rack.active.use_one_more();
   }
-  fill_up(racks, &RackChoice::active, missing([](const RackChoice& rack) { return rack.active.used; }));
   fill_up(racks, &RackChoice::inactive, missing([](const RackChoice& rack) { return rack.used(); }));
 
   std::vector<NodeId> spared;

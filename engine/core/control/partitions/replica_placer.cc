@@ -1,11 +1,13 @@
 #include "engine/core/control/partitions/replica_placer.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "engine/core/control/partitions/draining_brokers.h"
 #include "engine/core/control/partitions/marked_brokers.h"
 #include "engine/core/image/image.h"
+#include "engine/core/image/sorted_search.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core {
@@ -28,6 +30,7 @@ ReplicaPlacer::ReplicaPlacer(const HandlerContext& context)
   std::erase_if(draining_, [&](NodeId broker) { return cluster_.broker(broker) == nullptr; });
   ineligible_ = context.ineligible_brokers;
   unregistering_ = context.unregistering_brokers;
+  avoid_as_leaders(MarkedBrokers(context.image.configs(), demote_mark).all());
 }
 
 ReplicaPlacer::ReplicaPlacer(Prng& prng, const Cluster& cluster, std::unique_ptr<RackLayout> own_layout)
@@ -58,6 +61,24 @@ std::expected<std::vector<std::vector<NodeId>>, std::string> ReplicaPlacer::plac
   return (draining_.empty() ? *this : without_spared_brokers(replicas)).choose(partitions, replicas);
 }
 
+// The followers take the racks in turn from any leader, so the choice of leaders does not change the spread over racks.
+void ReplicaPlacer::avoid_as_leaders(std::vector<NodeId> demoted) {
+  demoted_ = std::move(demoted);
+  if (demoted_.empty()) return;
+  const auto may_lead = [&](NodeId broker) { return !contains_sorted<NodeId>(demoted_, broker); };
+  const auto has_leader = [&](std::size_t rack) { return std::ranges::any_of(layout_.racks[rack].active, may_lead); };
+  if (std::ranges::none_of(leading_racks_, has_leader)) return;
+  std::erase_if(leading_racks_, std::not_fn(has_leader));
+  leaders_in_round_ = 0;
+  for (const std::size_t number : leading_racks_) {
+    const Rack& rack = layout_.racks[number];
+    const auto candidates = std::span(candidates_).subspan(rack.first, rack.active.size());
+    const auto avoided = std::ranges::stable_partition(candidates, may_lead, [&](auto at) { return rack.active[at]; });
+    rounds_[number].avoided = avoided.size();
+    leaders_in_round_ += candidates.size() - avoided.size();
+  }
+}
+
 ReplicaPlacer& ReplicaPlacer::without_spared_brokers(std::size_t replication_factor) {
   std::unique_ptr<ReplicaPlacer>& placer = sparing_placers_[replication_factor];
   if (placer) return *placer;
@@ -67,6 +88,7 @@ ReplicaPlacer& ReplicaPlacer::without_spared_brokers(std::size_t replication_fac
   auto layout = std::make_unique<RackLayout>(cluster_, ineligible_, left_out);
   HAYWARD_ASSERT(layout->brokers >= replication_factor && !layout->indexes.empty(), "enough brokers are left");
   placer = std::make_unique<ReplicaPlacer>(prng_, cluster_, std::move(layout));
+  placer->avoid_as_leaders(demoted_);
   return *placer;
 }
 
@@ -77,7 +99,7 @@ std::vector<std::vector<NodeId>> ReplicaPlacer::choose(std::size_t partitions, s
   // followers.
   for (std::size_t turn = prng_.next() & UINT32_MAX; placed.size() < partitions; ++turn) {
     begin_round();
-    const std::size_t count = std::min(partitions - placed.size(), active_brokers_);
+    const std::size_t count = std::min(partitions - placed.size(), leaders_in_round_);
     for (std::size_t i = 0; i < count; ++i) {
       placed.push_back(with_followers(take_leader(), turn, replication_factor));
     }
@@ -96,7 +118,7 @@ ReplicaPlacer::Position ReplicaPlacer::take_leader() {
   const std::size_t at = scaled(random, racks_in_pass_), number = leading_racks_[at];
   const Rack& rack = layout_.racks[number];
   RackRound& state = rounds_[number];
-  if (std::exchange(state.round, round_) != round_) state.left = rack.active.size();
+  if (std::exchange(state.round, round_) != round_) state.left = rack.active.size() - state.avoided;
   const std::size_t candidate = rack.first + scaled(random >> 32, state.left);
   const Position leader{number, candidates_[candidate]};
   std::swap(candidates_[candidate], candidates_[rack.first + --state.left]);
@@ -125,6 +147,9 @@ std::vector<NodeId> ReplicaPlacer::with_followers(Position leader, std::size_t t
     }
     if (broker != no_node) replicas.push_back(broker);
   }
+  // Java's controller ignores the mark, and elects the next replica in this order when the leader fails.
+  const auto is_not_demoted = [&](NodeId broker) { return !contains_sorted<NodeId>(demoted_, broker); };
+  if (!demoted_.empty()) std::stable_partition(replicas.begin() + 1, replicas.end(), is_not_demoted);
   return replicas;
 }
 

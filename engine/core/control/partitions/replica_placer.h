@@ -30,6 +30,8 @@ class ReplicaPlacer {
   // Every registered broker may get replicas, unless all its directories are cordoned or it is being unregistered.
   // Fenced brokers may get replicas too. Otherwise, no topic with a replica on every broker could be created while one
   // broker restarts. Brokers that are being drained get replicas only if they are needed (draining_brokers.h).
+  // A demoted broker comes last among the replicas, unless no other broker can lead. It stays a follower, because a
+  // demotion is usually short, and a placement that avoids the broker could use fewer racks for good.
   explicit ReplicaPlacer(const HandlerContext& context);
   // Uses all brokers of `own_layout`, or those of `cluster` if it is null, and ignores their marks.
   ReplicaPlacer(Prng& prng, const Cluster& cluster, std::unique_ptr<RackLayout> own_layout);
@@ -41,16 +43,19 @@ class ReplicaPlacer {
 
  private:
   // In a round, each active broker becomes a leader once. A round consists of passes, which take each rack once.
+  // avoid_as_leaders() takes brokers out of the rounds.
   using Rack = RackLayout::Rack;
   struct RackRound {
     std::size_t left = 0;     // the first `left` candidates of the rack have not led in this round
     std::uint64_t round = 0;  // the round for which `left` is valid
+    std::size_t avoided = 0;  // the last `avoided` candidates of the rack never lead
   };
   struct Position {
     std::size_t rack = 0;
     std::size_t index = 0;  // of Rack::active
   };
 
+  void avoid_as_leaders(std::vector<NodeId> demoted);
   ReplicaPlacer& without_spared_brokers(std::size_t replication_factor);
   std::vector<std::vector<NodeId>> choose(std::size_t partitions, std::size_t replication_factor);
   void begin_round();
@@ -72,7 +77,9 @@ class ReplicaPlacer {
   std::size_t racks_in_pass_ = 0;
   std::uint64_t round_ = 0;
   const std::size_t active_brokers_;
+  std::size_t leaders_in_round_ = active_brokers_;
 
+  std::vector<NodeId> demoted_;  // in ascending order
   std::vector<NodeId> draining_;
   std::span<const NodeId> ineligible_;
   std::span<const NodeId> unregistering_;

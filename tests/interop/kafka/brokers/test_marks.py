@@ -65,7 +65,9 @@ def fail_over_and_restart_broker_1(trio, quorum):
     trio.stop(1)
     trio.start(1)
     logged(quorum.leader(), "broker 1 registered with the mark hayward.demote.1", "`hayward replicas restore 1`")
-    assert sorted(partition["replicas"][0] for partition in create(trio, "new", 3)) == [1, 1, 2, 2, 3, 3]
+    assert sorted(partition["replicas"] for partition in create(trio, "new", 3)) == [[2, 3, 1]] * 3 + [[3, 2, 1]] * 3
+    assert sorted(partition["replicas"] for partition in create(trio, "one-copy", 1)) == [[2]] * 3 + [[3]] * 3
+    trio.tool("topics", "--delete", "--topic", "one-copy")
     wait_until_broker_1_only_follows(trio)
     refused = request_preferred_elections(trio)
     assert refused.exit != 0 and "The preferred leader is demoted." in refused.out + refused.err, refused

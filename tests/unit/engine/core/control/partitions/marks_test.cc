@@ -41,7 +41,7 @@ TEST(DrainMark, TheBrokerGetsNothingWhileEnoughOthersAreActive) {
 
 TEST(DrainMark, OnlyTheExactNameOfAClusterWideConfigCounts) {
   TestCluster cluster;
-  for (const char* name : {"hayward.drain.01", "hayward.drain.", "hayward.drain.1x", "hayward.demote.1"})
+  for (const char* name : {"hayward.drain.01", "hayward.drain.", "hayward.drain.1x", "hayward.demote.01"})
     cluster.set_config(4, "", name, "true");
   cluster.set_config(4, "1", "hayward.drain.1", "true");
   EXPECT_EQ(used_brokers(cluster, 1), (BrokerSet{1, 2, 3}));
@@ -77,6 +77,24 @@ TEST(DrainMark, ARackCanBeDrainedButAFencedBrokerDoesNotStandInForADrainingOne) 
   EXPECT_EQ(used_brokers(cluster, 1), (BrokerSet{1, 2, 3, 4}));
   put_mark(cluster, drain_mark, {6});
   EXPECT_EQ(used_brokers(cluster, 3), (BrokerSet{1, 2, 3, 4}));
+}
+
+TEST(DrainMark, TwoSitesKeepTwoReplicasEach) {
+  TestCluster cluster({.brokers = 0});
+  for (const int id : {1, 2, 5}) cluster.add_broker({.id = id, .rack = "a"});
+  for (const int id : {3, 4, 6}) cluster.add_broker({.id = id, .rack = "b"});
+  put_mark(cluster, drain_mark, {3});
+  const auto placed = placement_in(cluster, 4);
+  for (const auto& replicas : placed.value())
+    for (const int id : {4, 6}) EXPECT_EQ(std::ranges::count(replicas, NodeId{id}), 1);
+}
+
+TEST(DrainMark, IfADrainingBrokerIsNeededItComesFromTheEmptiestRack) {
+  TestCluster cluster({.brokers = 0});
+  cluster.add_broker({.id = 1, .rack = "a"});
+  for (const int id : {2, 3, 4}) cluster.add_broker({.id = id, .rack = "b", .fenced = id == 4});
+  put_mark(cluster, drain_mark, {1, 3});
+  EXPECT_EQ(used_brokers(cluster, 2), (BrokerSet{1, 2}));
 }
 
 TEST(DrainMark, NeverChangesWhetherAPlacementSucceeds) {
@@ -208,7 +226,22 @@ TEST_F(DemoteMark, AddedPartitionsBeginWithAnotherLeader) {
       [&](const HandlerContext& context, RecordList& records) { return create_partitions(context, request, records); });
   EXPECT_EQ(cluster.image.topics().in_isr_of(NodeId{1}).size(), 7u);
   EXPECT_EQ(cluster.image.topics().led_by(NodeId{1}).size(), 0u);
-  EXPECT_EQ(cluster.image.topics().imbalanced().size(), 2u) << "the broker stays a preferred leader, for later";
+  EXPECT_EQ(cluster.image.topics().imbalanced().size(), 0u);
+  for (std::int32_t index = 1; index < 7; ++index) EXPECT_EQ(cluster.partition("t", index).replicas()[2], NodeId{1});
+}
+
+TEST_F(DemoteMark, TheBrokerGetsASingleReplicaOnlyIfNoOtherBrokerCan) {
+  EXPECT_EQ(used_brokers(cluster, 1), (BrokerSet{2, 3}));
+  cluster.mark_fenced(2, true);
+  EXPECT_EQ(used_brokers(cluster, 1), BrokerSet{3});
+  put_mark(cluster, drain_mark, {3});
+  EXPECT_EQ(used_brokers(cluster, 1), BrokerSet{1}) << "broker 3 is about to be stopped for good";
+}
+
+TEST_F(DemoteMark, TheOnlyBrokerOfARackStaysAFollower) {
+  for (const int id : {1, 2, 3}) cluster.add_broker({.id = id, .rack = id == 1 ? "a" : "b"});
+  const auto placed = placement_in(cluster, 2);
+  for (const auto& replicas : placed.value()) EXPECT_EQ(replicas[1], NodeId{1});
 }
 
 }  // namespace
