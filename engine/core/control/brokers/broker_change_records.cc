@@ -3,11 +3,14 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "engine/core/control/partitions/leader_and_isr.h"
 #include "engine/core/image/image.h"
+#include "engine/core/marks.h"
 #include "schemas/records/broker_registration_change_record.h"
+#include "schemas/records/config_record.h"
 #include "schemas/records/unregister_broker_record.h"
 
 namespace hayward::core {
@@ -28,6 +31,28 @@ records::BrokerRegistrationChangeRecord change_of(BrokerIncarnation broker) {
   change.broker_id = broker.id;
   change.broker_epoch = broker.epoch;
   return change;
+}
+
+// A lowered limit for batches can split these records, and a failover can then lose the later ones. In this order, the
+// repeated request still finds the registration, and the mark that proves whose cordon it is.
+void remove_marks(const Configs& configs, NodeId broker, RecordList& records) {
+  const auto value_of = [&](std::string_view node, std::string_view key) {
+    return configs.value(ConfigResourceType::broker, node, key);
+  };
+  const auto remove = [&](std::string_view node, std::string_view key) {
+    records::ConfigRecord record;
+    record.resource_type = static_cast<std::int8_t>(ConfigResourceType::broker);
+    record.resource_name = node;
+    record.name = key;
+    record.value = std::nullopt;
+    if (value_of(node, key) != nullptr) records.add(record);
+  };
+  constexpr std::string_view cordon_key = "cordoned.log.dirs";
+  const std::string id = std::to_string(broker.value), drain = mark_name(drain_mark, broker);
+  const std::string* cordon = value_of(id, cordon_key);
+  if (value_of("", drain) != nullptr && cordon != nullptr && *cordon == "*") remove(id, cordon_key);
+  remove("", drain);
+  remove("", mark_name(demote_mark, broker));
 }
 
 }  // namespace
@@ -100,7 +125,10 @@ void add_offline_dirs_record(const HandlerContext& context, const BrokerRegistra
   records.add(change, version_with_log_dirs);
 }
 
-void add_unregister_record(BrokerIncarnation broker, RecordList& records) {
+void add_unregister_records(const HandlerContext& context, BrokerIncarnation broker, RecordList& records) {
+  const Image& image = context.image;
+  const bool is_in_use = image.cluster().is_active(broker.id) && !image.topics().replica_of(broker.id).empty();
+  if (!is_in_use) remove_marks(image.configs(), broker.id, records);
   records::UnregisterBrokerRecord record;
   record.broker_id = broker.id;
   record.broker_epoch = broker.epoch;

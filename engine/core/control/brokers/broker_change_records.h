@@ -46,8 +46,10 @@ void add_controlled_shutdown_record(const BrokerRegistration& broker, RecordList
 void add_offline_dirs_record(const HandlerContext& context, const BrokerRegistration& broker,
                              std::span<const DirectoryId> dirs, RecordList& records);
 
-// Adds the record that removes the broker's registration.
-void add_unregister_record(BrokerIncarnation broker, RecordList& records);
+// Adds the record that removes the broker's registration. The next broker with this id would inherit the marks
+// (marks.h) and the cordon of a drain, so records that remove them come first. A broker that is active and has replicas
+// keeps them: it was probably unregistered by mistake, and returns with the same disks.
+void add_unregister_records(const HandlerContext& context, BrokerIncarnation broker, RecordList& records);
 
 // Prepares the registration of a new incarnation: removes the old one from all ISRs and, after an unclean shutdown with
 // eligible leader replicas (ELR) enabled, from all ELRs. If more partitions must change than one event may change, the

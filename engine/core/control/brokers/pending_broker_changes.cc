@@ -132,7 +132,7 @@ PendingBrokerChanges::SliceResult PendingBrokerChanges::remove_leaving_brokers(c
     if (leaving.kind == BrokerChangeKind::fence) add_fence_record(broker, records);
     if (leaving.kind == BrokerChangeKind::controlled_shutdown) result.drained.push_back(broker);
     if (leaving.kind != BrokerChangeKind::unregister) continue;
-    add_unregister_record(broker, records);
+    add_unregister_records(context, broker, records);
     result.unregistered.push_back(broker);
   }
   result.registrations = true;

@@ -40,7 +40,7 @@ UnregisterBrokerOutcome unregister_broker(const HandlerContext& context,
     for (const Partition& partition : topics.in_elr_of(broker->id))
       if (partition.leader == no_node) update_leader_and_isr(partition, removed, changes);
   }
-  add_unregister_record(incarnation, records);
+  add_unregister_records(context, incarnation, records);
   return outcome;
 }
 

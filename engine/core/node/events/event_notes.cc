@@ -46,9 +46,11 @@ void note_broker_state(NodeState& node, const records::Frame& frame, Offset offs
 void note_unregistration(NodeState& node, const records::Frame& frame, Offset offset) {
   Arena arena;
   EventLog& log = node.events;
-  const auto asked = log.unregistering.extract(decoded<records::UnregisterBrokerRecord>(frame, arena).broker_id);
-  log.add(Kind::unregistered, offset, asked && log.caller.api_key < 0 ? asked.mapped() : log.caller,
-          [&] { return record_text(node.image, frame); });
+  const NodeId broker = decoded<records::UnregisterBrokerRecord>(frame, arena).broker_id;
+  const auto asked = log.unregistering.extract(broker);
+  const Caller& by = asked && log.caller.api_key < 0 ? asked.mapped() : log.caller;
+  log.add(Kind::unregistered, offset, by, [&] { return record_text(node.image, frame); });
+  note_kept_marks(node, broker, offset, by);
 }
 
 void note_new_partition(NodeState& node, const records::Frame& frame, Offset offset) {

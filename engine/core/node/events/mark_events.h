@@ -13,4 +13,7 @@ void note_changed_mark(NodeState& node, const records::Frame& frame, Offset offs
 // For a RegisterBrokerRecord. A mark belongs to an id, so it may have been meant for an earlier broker with this id.
 void note_inherited_marks(NodeState& node, const records::Frame& frame, Offset offset);
 
+// For an UnregisterBrokerRecord. Adds an event for each mark that the records before it have not removed.
+void note_kept_marks(NodeState& node, NodeId broker, Offset offset, const Caller& by);
+
 }  // namespace hayward::core::events

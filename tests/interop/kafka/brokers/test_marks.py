@@ -2,10 +2,12 @@
 import json
 import subprocess
 
+from tests.harness.commands import run_until
 from tests.harness.processes import wait_until
 from tests.harness.quorum import Quorum
+from tests.harness.replicas import Replicas
 from tests.harness.reports import logged
-from tests.harness.trio import Trio, consume
+from tests.harness.trio import BROKER, Trio, consume, knows
 
 
 def partitions(trio):
@@ -107,7 +109,35 @@ def drain_broker_3(trio):
     assert holders(trio.partitions(trio.create([(3,)])).values()) == {3}
 
 
-def test_brokers_are_demoted_restored_and_drained(cluster, jvm):
+def retire_broker_3(trio, quorum, replicas):
+    trio.tool("topics", "--delete", "--topic", "old|new|three-copies")
+    wait_until("the topics that need all brokers are gone",
+               lambda: not any(knows(broker, topic) for broker in trio.brokers.values() for topic in ("old", "new", "three-copies")), 60, 0.1)
+    assert "No replica is left on broker 3" in replicas("drain 3")
+    change_cluster_config(trio, "--add-config", "hayward.demote.3=true")
+    trio.stop(3)
+    del trio.brokers[3]
+    trio.jvm.tool("cluster", "unregister", "--bootstrap-server", trio.brokers[1].bootstrap, "--id", 3)
+    for what in ("the cordon of the drain", "the mark hayward.drain.3", "the mark hayward.demote.3"):
+        wait_until(f"{what} is removed", lambda: any(f"{what} of broker 3 was removed, because the broker is unregistered" in voter.log()
+                                                     for voter in quorum.nodes.values()), 60, 0.1)
+
+
+def start_a_new_broker_3(cluster, trio, quorum):
+    """A topic with three replicas fails if the broker is cordoned, and it leads nothing if it has a mark."""
+    new = cluster.broker(quorum, 3, start=False, name="new-broker-3", settings={**BROKER, **quorum.quorum_properties}).start()
+    leader = quorum.leader().node_id
+    java = next(node for node in quorum.nodes if node != leader)
+    quorum.replace(java, "java")
+    trio.brokers[3] = new.wait_running()
+    assert sorted(partition["replicas"][0] for partition in create(trio, "afterwards", 2)) == [1, 1, 2, 2, 3, 3]
+    run_until(0, f"{java} is the leader", "quorum", "transfer", java, "--controller", quorum.bootstrap)
+    assert all(3 in partition["isr"] for partition in create(trio, "under-java", 3))
+    assert "cordoned.log.dirs" not in trio.tool("configs", "--describe", "--broker", 3).out
+    assert "hayward." not in trio.tool("configs", "--describe", "--broker-defaults").out
+
+
+def test_brokers_are_demoted_restored_drained_and_replaced(cluster, jvm):
     quorum = Quorum(cluster, jvm, ["hayward"] * 3, dynamic=True)
     trio = Trio(cluster, jvm, quorum)
     demote_broker_1(trio, quorum)
@@ -115,3 +145,5 @@ def test_brokers_are_demoted_restored_and_drained(cluster, jvm):
     make_broker_1_the_last_replica_in_sync(trio)
     restore_broker_1(trio, quorum)
     drain_broker_3(trio)
+    retire_broker_3(trio, quorum, Replicas(jvm, trio.bootstrap, cluster.folder))
+    start_a_new_broker_3(cluster, trio, quorum)

@@ -5,9 +5,14 @@
 #include "schemas/messages/alter_configs_response.h"
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/alter_partition_response.h"
+#include "schemas/messages/envelope_request.h"
+#include "schemas/messages/envelope_response.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
+#include "schemas/messages/unregister_broker_request.h"
+#include "schemas/messages/unregister_broker_response.h"
 #include "tests/unit/engine/core/node/broker_slices.h"
+#include "tests/unit/engine/core/node/envelope.h"
 
 namespace hayward::core {
 namespace {
@@ -134,6 +139,14 @@ TEST_F(MarksOfBrokers, AManualAssignmentMayNameADrainingBroker) {
   EXPECT_EQ(led_by(1), 1u);
 }
 
+TEST_F(MarksOfBrokers, AManualAssignmentKeepsADemotedBrokerInItsPlace) {
+  start(false);
+  configure("hayward.demote.1");
+  create_topic("t", 1, {1, 2});
+  EXPECT_EQ(partition("t", 0).replicas()[0], NodeId{1});
+  EXPECT_EQ(partition("t", 0).leader, NodeId{2});
+}
+
 TEST_F(MarksOfBrokers, EventsTellOfMarksThatAreSetRemovedInheritedAndLost) {
   using Events = std::vector<std::string>;
   start(false);
@@ -164,6 +177,126 @@ TEST_F(MarksOfBrokers, EventsTellOfMarksThatAreSetRemovedInheritedAndLost) {
                                        "to set it again, run `hayward replicas drain 7`",
                                    "WARN the cluster lost the mark hayward.moving" + reason +
                                        "look for throttles with `hayward replicas status`"}));
+}
+
+// Broker 1 has both marks and the cordon of a drain, and broker 2 is demoted.
+class MarksAtUnregistration : public MarksOfBrokers {
+ protected:
+  using Texts = std::vector<std::string>;
+
+  MarksAtUnregistration() {
+    start(false);
+    for (const char* name : {"hayward.drain.1", "hayward.demote.1", "hayward.demote.2"}) configure(name);
+    cordon("*");
+    mark_events();
+  }
+  // Only a broker can set a cordon.
+  void cordon(std::string_view directories) {
+    IncrementalAlterConfigsRequest request;
+    request.resources.push_back(arena, {4, "1"}).configs.push_back(arena, {"cordoned.log.dirs", 0, directories});
+    const Buffer data = inner(request), user = principal(), address(4, std::byte{10});
+    machine.asked<EnvelopeResponse>(EnvelopeRequest{data, Bytes(user), address});
+    ASSERT_NE(image().configs().value(ConfigResourceType::broker, "1", "cordoned.log.dirs"), nullptr);
+  }
+  ErrorCode unregister(std::int32_t id) {
+    machine.ask(7, UnregisterBrokerRequest{NodeId{id}});
+    finish();
+    return machine.answer<UnregisterBrokerResponse>(7).value().error_code;
+  }
+  Texts marks_and_cordons() {
+    Texts names;
+    for (const char* node : {"", "1"}) {
+      for (const auto& [name, value] : image().configs().of(ConfigResourceType::broker, node))
+        if (name != "min.insync.replicas") names.push_back(name);
+    }
+    return names;
+  }
+
+  const Texts all{"hayward.demote.1", "hayward.demote.2", "hayward.drain.1", "cordoned.log.dirs"};
+  const Texts of_broker_2{"hayward.demote.2"};
+  const std::string reason = " was removed, because the broker is unregistered, and a new one may get its id";
+  const Texts removals{"the cordon of the drain of broker 1" + reason, "the mark hayward.drain.1 of broker 1" + reason,
+                       "the mark hayward.demote.1 of broker 1" + reason};
+};
+
+TEST_F(MarksAtUnregistration, TheyEndInTheSameBatchAndTheNextBrokerInheritsNothing) {
+  expire({1});
+  ASSERT_EQ(unregister(1), ErrorCode::none);
+  const std::string batch = describe_batch(machine.disk.batches.back()->bytes);
+  for (const char* part : {"cordoned.log.dirs=null", "hayward.drain.1=null", "hayward.demote.1=null", "Unregister"})
+    EXPECT_NE(batch.find(part), std::string::npos) << batch;
+  EXPECT_EQ(marks_and_cordons(), of_broker_2);
+  EXPECT_EQ(mark_events(), removals);
+  ASSERT_EQ(register_broker(1, 11).error_code, ErrorCode::none);
+  EXPECT_EQ(mark_events(), Texts{});
+}
+
+TEST_F(MarksAtUnregistration, ADrainedBrokerLosesThemAlsoWhileItRuns) {
+  ASSERT_EQ(unregister(1), ErrorCode::none);
+  EXPECT_EQ(marks_and_cordons(), of_broker_2);
+}
+
+TEST_F(MarksAtUnregistration, ADeadBrokerLosesThemInTheMiddleOfItsDrainButKeepsItsReplicas) {
+  create_topic("t", 2, {1, 2});
+  expire({1});
+  ASSERT_EQ(unregister(1), ErrorCode::none);
+  EXPECT_EQ(marks_and_cordons(), of_broker_2);
+  EXPECT_EQ(image().topics().replica_of(NodeId{1}).size(), 2u);
+}
+
+TEST_F(MarksAtUnregistration, InSlicesTheyEndWithTheLastOne) {
+  create_topic("t", 40, {1, 2});
+  finish();
+  request_controlled_shutdown(1);
+  machine.ask(7, UnregisterBrokerRequest{NodeId{1}});
+  std::size_t slices = 0;
+  for (; image().cluster().broker(NodeId{1}) != nullptr && slices < 100; ++slices) {
+    EXPECT_EQ(marks_and_cordons(), all);
+    run_slice();
+    machine.flush();
+  }
+  EXPECT_GT(slices, 1u);
+  EXPECT_EQ(marks_and_cordons(), of_broker_2);
+  EXPECT_EQ(mark_events(), removals);
+}
+
+TEST_F(MarksAtUnregistration, AnActiveBrokerWithReplicasKeepsThem) {
+  create_topic("t", 10, {1, 2});
+  ASSERT_EQ(unregister(1), ErrorCode::none);
+  EXPECT_EQ(marks_and_cordons(), all);
+  const std::string why =
+      ", because it was unregistered while it was active and had replicas: to remove the mark, run `hayward replicas "
+      "restore 1`";
+  EXPECT_EQ(mark_events(),
+            (Texts{"broker 1 keeps the mark hayward.drain.1" + why, "broker 1 keeps the mark hayward.demote.1" + why}));
+  EXPECT_EQ(unregister(1), ErrorCode::broker_id_not_registered);
+  ASSERT_EQ(register_broker(1, 11).error_code, ErrorCode::none);
+  EXPECT_EQ(marks_and_cordons(), all) << "neither a failed request nor a registration proves that they are outdated";
+  EXPECT_EQ(mark_events().size(), 2u) << "the registration warns of both marks";
+}
+
+TEST_F(MarksAtUnregistration, ARestartKeepsThemAlsoWithANewDisk) {
+  for (const std::int32_t disk : {1, 99}) {
+    expire({1});
+    auto request = registration(1, 100 + static_cast<std::uint64_t>(disk));
+    request.log_dirs = {};
+    request.log_dirs.push_back(arena, dir(disk));
+    ASSERT_EQ(machine.asked<BrokerRegistrationResponse>(request).error_code, ErrorCode::none);
+    beat(1);
+    EXPECT_EQ(marks_and_cordons(), all);
+  }
+}
+
+TEST_F(MarksAtUnregistration, ACordonOfSingleDirectoriesStays) {
+  cordon("/data/a");
+  ASSERT_EQ(unregister(1), ErrorCode::none);
+  EXPECT_EQ(marks_and_cordons(), (Texts{"hayward.demote.2", "cordoned.log.dirs"}));
+}
+
+TEST_F(MarksAtUnregistration, ACordonWithoutADrainStays) {
+  configure("hayward.drain.1", std::nullopt);
+  ASSERT_EQ(unregister(1), ErrorCode::none);
+  EXPECT_EQ(marks_and_cordons(), (Texts{"hayward.demote.2", "cordoned.log.dirs"}));
 }
 
 }  // namespace
