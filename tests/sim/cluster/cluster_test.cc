@@ -81,7 +81,9 @@ TEST(Cluster, MarkedBrokersAreAvoidedWithAllKindsOfFaults) {
     for (const auto& [what, times] : world.tally()) all[what] += times;
   }
   if (!seeds.are_enough()) return;
-  for (const char* what : {"M1", "M2", "M3", "draining broker that is needed", "demoted broker that must lead"})
+  for (const char* what :
+       {"M1", "M2", "M3", "M4", "M5", "draining broker that is needed", "demoted broker that must lead",
+        "mark that an unregistration keeps", "cordon that an unregistration removes"})
     EXPECT_GT(all[what], 0u) << what;
 }
 

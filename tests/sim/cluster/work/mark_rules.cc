@@ -6,12 +6,20 @@
 #include <utility>
 
 #include "engine/core/marks.h"
+#include "schemas/records/config_record.h"
+#include "schemas/records/unregister_broker_record.h"
 
 namespace hayward::sim {
 
 bool MarkRules::has_mark(std::string_view mark, NodeId broker) const {
   const core::Configs& configs = fresh_.image().configs();
   return configs.value(core::ConfigResourceType::broker, "", core::mark_name(mark, broker)) != nullptr;
+}
+
+std::string MarkRules::cordon_of(NodeId broker) const {
+  const core::Configs& configs = fresh_.image().configs();
+  const std::string* value = configs.value(core::ConfigResourceType::broker, std::to_string(broker.value), cordon_key);
+  return value == nullptr ? "" : *value;
 }
 
 bool MarkRules::can_lead(const core::Partition& partition, NodeId broker) const {
@@ -38,7 +46,11 @@ void MarkRules::commits(const EncodedBatch& batch) {
   constexpr std::int64_t patience_ms = 3000;
   constexpr std::size_t patience_batches = 50;
   wall_ms_ = batch.append_wall_ms;
-  if (std::exchange(epoch_, batch.epoch) != batch.epoch) suspicions_.clear();
+  cordoned_.clear();
+  if (std::exchange(epoch_, batch.epoch) != batch.epoch) {
+    suspicions_.clear();
+    unmarked_.clear();  // with a tiny limit for batches, a failover can lose the rest of an unregistration
+  }
   std::erase_if(suspicions_, [&](const Suspicion& suspicion) {
     return std::ranges::any_of(suspicion.passed_over, [&](const core::BrokerRegistration& then) {
       const core::BrokerRegistration* now = fresh_.image().cluster().broker(then.id);
@@ -51,8 +63,57 @@ void MarkRules::commits(const EncodedBatch& batch) {
   }
 }
 
+void MarkRules::applying(const records::Frame& frame) {
+  Arena arena;
+  if (frame.type == records::RecordType::unregister_broker)
+    return check_unregistration(records::decode_body<records::UnregisterBrokerRecord>(frame, arena)->broker_id);
+  if (frame.type != records::RecordType::config) {
+    if (unmarked_.empty()) return;
+    return judge_.report("M5: broker " + std::to_string(unmarked_[0].value) +
+                         " loses a mark or a cordon, although it is not unregistered");
+  }
+  const records::ConfigRecord record = *records::decode_body<records::ConfigRecord>(frame, arena);
+  if (record.name == key_of_administrators) unmarked_.clear();
+  if (record.value) return;
+  for (const std::string_view mark : {core::drain_mark, core::demote_mark}) {
+    const auto broker = core::marked_broker(mark, record.name);
+    if (!broker) continue;
+    unmarked_.push_back(*broker);
+    if (mark == core::drain_mark && has_mark(mark, *broker) && cordon_of(*broker) == "*") cordoned_.push_back(*broker);
+  }
+  if (record.name != cordon_key) return;
+  const NodeId broker{std::stoi(std::string(record.resource_name))};
+  story_.count("cordon that an unregistration removes");
+  unmarked_.push_back(broker);
+  if (!has_mark(core::drain_mark, broker) || cordon_of(broker) != "*")
+    judge_.report("M5: broker " + std::to_string(broker.value) + " loses a cordon that is not that of a drain");
+}
+
+void MarkRules::check_unregistration(NodeId broker) {
+  const std::string name = "broker " + std::to_string(broker.value);
+  const bool is_active = fresh_.image().cluster().is_active(broker);
+  const bool has_replicas = !fresh_.image().topics().replica_of(broker).empty();
+  if (std::erase(unmarked_, broker) > 0) {
+    story_.count("M5");
+    if (is_active && has_replicas)
+      judge_.report("M5: " + name + " loses its marks while it is active and has replicas");
+  }
+  if (std::erase(cordoned_, broker) > 0) judge_.report("M5: the cordon of a drain outlives " + name);
+  if (!has_mark(core::drain_mark, broker) && !has_mark(core::demote_mark, broker)) return;
+  story_.count("mark that an unregistration keeps");
+  // The unregistration itself can end a reassignment that removes the broker's last replica.
+  if (!is_active || (!has_replicas && lost_replica_wall_ms_[broker] != wall_ms_))
+    judge_.report("M5: a mark outlives " + name);
+}
+
 void MarkRules::changed(const PartitionKey& key, const core::Partition* before, const core::Partition& after) {
-  if (before == nullptr) check_placement(key, after);
+  if (before == nullptr) {
+    check_placement(key, after);
+    check_preferred_leader(key, after);
+  } else {
+    for (const NodeId node : before->replicas())
+      if (!after.is_replica(node)) lost_replica_wall_ms_[node] = wall_ms_;
+  }
   if (after.has_leader() && (before == nullptr || before->leader != after.leader)) check_election(key, before, after);
 }
 
@@ -73,6 +134,22 @@ void MarkRules::check_placement(const PartitionKey& key, const core::Partition& 
                 ", although enough other brokers are active",
             others);
   }
+}
+
+void MarkRules::check_preferred_leader(const PartitionKey& key, const core::Partition& partition) {
+  std::vector<NodeId> others;
+  bool is_demoted = false;
+  for (const auto& [id, broker] : fresh_.image().cluster().brokers()) {
+    if (has_mark(core::demote_mark, id)) is_demoted = true;
+    else if (broker.active() && !has_mark(core::drain_mark, id)) others.push_back(id);
+  }
+  if (!is_demoted || others.empty()) return;
+  story_.count("M4");
+  const NodeId preferred = partition.replicas()[0];
+  if (!has_mark(core::demote_mark, preferred)) return;
+  suspect("M4: the demoted broker " + std::to_string(preferred.value) + " is the preferred leader of the new " +
+              name_of(fresh_, key) + ", although a broker without marks is active",
+          others);
 }
 
 void MarkRules::check_election(const PartitionKey& key, const core::Partition* before, const core::Partition& after) {

@@ -59,6 +59,8 @@ Workload::Workload(const SimClock& clock, SimPort& port, const std::vector<std::
     : parts_(std::make_unique<Parts>(port, brokers, controllers, config, seed, judge, story)) {
   Parts& parts = *parts_;
   if (work == Work::topic_rules) parts.topic_rules.emplace(parts.fresh, config, judge, story);
+  if (work == Work::marks)
+    parts.fresh.applying = [&parts](const records::Frame& frame) { parts.marks.applying(frame); };
   constexpr std::size_t admins = 2;
   while (parts.admins.size() < admins) {
     parts.admins.push_back(std::make_unique<Admin>(clock, parts.fresh, parts.rules, port, controllers, work,
