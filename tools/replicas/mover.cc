@@ -124,8 +124,12 @@ void Mover::remove_marks(const Cluster& cluster) {
   ConfigChanges changes = end_throttling(cluster);
   for (const NodeId id : drained_) {
     const Broker* broker = cluster.find(id);
-    if (broker != nullptr && is_mark_outdated(cluster, *broker))
-      changes.push_back({ConfigChange::Operation::remove, core::mark_name(core::drain_mark, id)});
+    if (broker == nullptr || !is_mark_outdated(cluster, *broker)) continue;
+    changes.push_back({ConfigChange::Operation::remove, core::mark_name(core::drain_mark, id)});
+    session_.console.say(
+        fmt::format("Broker {} is unregistered, so its mark is removed. A cordon can outlive it, so run {} if a new "
+                    "broker gets this id.",
+                    id.value, session_.advise(fmt::format("restore {}", id.value))));
   }
   if (!changes.empty()) session_.admin.change_cluster(changes);
 }

@@ -22,6 +22,7 @@ namespace {
 // A value has less than 32 KiB, so the two lists of this many topics fit into one response.
 constexpr std::size_t topics_in_one_request = 1000;
 constexpr int alter_operation = 7;
+constexpr std::string_view unclean_key = "unclean.leader.election.enable";
 
 Partition* find_partition(Cluster& cluster, std::string_view topic_name, PartitionIndex index) {
   const Topic* topic = cluster.find(topic_name);
@@ -152,7 +153,7 @@ void ClusterReader::read_topic_configs(Cluster& cluster) {
         std::ranges::any_of(topic.partitions, &Partition::is_moving))
       names.emplace_back(topic.name);
   }
-  const std::string_view keys[] = {follower_list, leader_list, "min.insync.replicas"};
+  const std::string_view keys[] = {follower_list, leader_list, unclean_key, "min.insync.replicas"};
   for (std::size_t at = 0; at < names.size(); at += topics_in_one_request) {
     const auto part = std::span(names).subspan(at, std::min(topics_in_one_request, names.size() - at));
     for (const auto& result : describe_configs(connections_.any(), topic_resource, part, keys).results) {
@@ -164,6 +165,7 @@ void ClusterReader::read_topic_configs(Cluster& cluster) {
         const std::string_view value = config.value.value_or("");
         if (config.name == follower_list) configs.throttled_followers = config::split_list(value);
         else if (config.name == leader_list) configs.throttled_leaders = config::split_list(value);
+        else if (config.name == unclean_key) configs.elects_uncleanly = value == "true";
         else configs.min_insync_replicas = parse_number<int>(value).value_or(1);
       }
     }
