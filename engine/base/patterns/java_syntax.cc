@@ -27,19 +27,39 @@ std::string as_number(char32_t c) {
 }
 
 // Replaces the text between \Q and \E by escapes.
-std::u32string without_quotations(const std::u32string& text) {
+// `origins` gets the position in `text` of each character of the result, and of its end.
+std::u32string without_quotations(const std::u32string& text, std::vector<std::size_t>& origins) {
   std::u32string plain;
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text.compare(i, 2, U"\\Q") != 0) {
       plain += text[i];
+      origins.resize(plain.size(), i);
       if (text[i] == '\\' && i + 1 < text.size()) plain += text[++i];
+      origins.resize(plain.size(), i);
       continue;
     }
     const std::size_t end = std::min(text.find(U"\\E", i + 2), text.size());
-    for (i += 2; i < end; ++i) plain += to_characters(as_number(text[i]));
+    for (i += 2; i < end; ++i) {
+      plain += to_characters(as_number(text[i]));
+      origins.resize(plain.size(), i);
+    }
     ++i;
   }
+  origins.push_back(text.size());
   return plain;
+}
+
+PatternItem::Kind kind_of_item(std::u32string_view text, std::string_view translated) {
+  using enum PatternItem::Kind;
+  if (text.starts_with('(')) {
+    if (translated.starts_with("(?=") || translated.starts_with("(?<=")) return look_around;
+    if (translated.starts_with("(?!") || translated.starts_with("(?<!")) return negative_look;
+    return translated.starts_with("(?>") ? atomic_group : group;
+  }
+  if (text == U"^" || text == U"\\A") return start;
+  if (text == U"$" || text == U"\\z" || text == U"\\Z") return end;
+  const bool is_special = text.size() > 1 && text[0] == '\\' && is_among(text[1], "bBRXk123456789");
+  return text.empty() || is_special ? other : character;
 }
 
 // A union of characters.
@@ -73,7 +93,7 @@ CharacterSet with_unicode_cases(CharacterSet set, char32_t first, char32_t last)
 
 class PatternTranslator {
  public:
-  explicit PatternTranslator(std::string_view pattern) : text_(without_quotations(to_characters(pattern))) {}
+  explicit PatternTranslator(std::string_view pattern) : text_(without_quotations(to_characters(pattern), origins_)) {}
 
   std::expected<std::string, std::string> run() {
     std::string result = alternatives(0);
@@ -81,6 +101,7 @@ class PatternTranslator {
     if (!error_.empty()) return std::unexpected(error_);
     return result;
   }
+  std::vector<PatternChoice> take_outline() { return std::exchange(last_choices_, {}); }
 
  private:
   // Keeps the first error, and ends all loops by going to the end of the pattern.
@@ -106,14 +127,34 @@ class PatternTranslator {
   std::string alternatives(int depth) {
     if (depth > most_nested_parts) fail("Too many nested groups");
     std::string result;
+    std::vector<PatternChoice> choices{{origins_[at_], origins_[at_], {}}};
     while (peek() != end_of_pattern && peek() != ')') {
+      const std::size_t begin = at_;
       if (skip('|')) {
         result += '|';
+        choices.push_back({origins_[at_], origins_[at_], {}});
       } else if (const std::string part = atom(depth); !part.empty()) {
-        result += part + quantifier();
+        PatternItem& item = choices.back().items.emplace_back(item_since(begin, part));
+        item.quantifier = quantifier();
+        result += part + item.quantifier;
+        choices.back().end = origins_[at_];
       }
     }
+    last_choices_ = std::move(choices);
     return result;
+  }
+
+  PatternItem item_since(std::size_t begin, std::string_view translated) {
+    const std::u32string_view text = std::u32string_view(text_).substr(begin, at_ - begin);
+    PatternItem item;
+    item.kind = kind_of_item(text, translated);
+    item.position = origins_[begin];
+    if (text.starts_with('(')) item.choices = take_outline();
+    else item.text = text;
+    for (const char flag : std::string_view("idmsuxU")) {
+      if (has(flag)) item.flags += flag;
+    }
+    return item;
   }
 
   std::string quantifier() {
@@ -305,7 +346,9 @@ class PatternTranslator {
     return c;
   }
 
+  std::vector<std::size_t> origins_;
   const std::u32string text_;
+  std::vector<PatternChoice> last_choices_;  // of the group or the pattern that has just ended
   std::size_t at_ = 0;
   std::string flags_;
   std::uint32_t groups_ = 0;  // how many have begun
@@ -316,6 +359,11 @@ class PatternTranslator {
 
 std::expected<std::string, std::string> translate_java_pattern(std::string_view pattern) {
   return PatternTranslator(pattern).run();
+}
+
+std::vector<PatternChoice> outline_java_pattern(std::string_view pattern) {
+  PatternTranslator translator(pattern);
+  return translator.run() ? translator.take_outline() : std::vector<PatternChoice>{};
 }
 
 }  // namespace hayward

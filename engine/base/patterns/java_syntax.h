@@ -6,13 +6,40 @@
 // Owner: no state.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <expected>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace hayward {
 
 // The result has the same groups. The error contains the reason and the position.
 std::expected<std::string, std::string> translate_java_pattern(std::string_view pattern);
+
+struct PatternChoice;
+
+// A character, a class, an anchor or a group, with its quantifier. Positions count the characters of the pattern.
+struct PatternItem {
+  enum class Kind : std::uint8_t { character, start, end, group, atomic_group, look_around, negative_look, other };
+
+  Kind kind = Kind::other;
+  std::size_t position = 0;
+  std::u32string text;  // without the quantifier; empty for groups
+  std::string flags;    // those that hold here, such as "i"
+  std::string quantifier;
+  std::vector<PatternChoice> choices;  // of a group
+};
+
+// One of the alternatives that '|' separates.
+struct PatternChoice {
+  std::size_t begin = 0;
+  std::size_t end = 0;
+  std::vector<PatternItem> items;
+};
+
+// Returns the structure of a pattern; nothing if the pattern is invalid.
+std::vector<PatternChoice> outline_java_pattern(std::string_view pattern);
 
 }  // namespace hayward
