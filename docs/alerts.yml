@@ -104,7 +104,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} configs hayward.topics.* are invalid or have no effect. Run `hayward status`."
+          summary: "{{ $value }} settings hayward.* are invalid, have no effect, or are probably a mistake. Run `hayward status`."
   - name: backup
     rules:
       - alert: BackupBehind

@@ -56,9 +56,10 @@ MEANINGS = {
     "hayward.topics.min.replication.factor":
         "The [lowest replication factor](../operating/topics.md#set-rules-for-topics) of a new topic or a reassignment. 0 means no limit.",
     "hayward.topics.name.pattern":
-        "A regular expression that the [whole name of a new topic](../operating/topics.md#set-rules-for-topics) must match.",
+        "A regular expression, or several with commas, that the [whole name of a new topic](../operating/topics.md#set-rules-for-topics) must match.",
     "hayward.topics.protected":
-        "A regular expression. A topic whose whole name matches [cannot be deleted](../operating/topics.md#protect-topics).",
+        "A regular expression, or several with commas. A topic whose whole name matches "
+        "[cannot be deleted](../operating/topics.md#protect-topics).",
 }
 
 # Why a key in own_defaults.h has another default than in Kafka.

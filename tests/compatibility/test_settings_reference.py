@@ -9,6 +9,7 @@ ASSUMED_DEFAULTS = {
     "broker.id": "-1",
     "hayward.http.events": "auto",
     "hayward.log.format": "text",
+    "hayward.quorum.fast.failover": "true",  # only a note depends on whether it is given
     "hayward.set.aside.bytes": "2147483648",  # its meaning has the limit that applies only to the default
     "listeners": "PLAINTEXT://:9092",
     "metadata.log.max.record.bytes.between.snapshots": "20971520",  # it is in OTHER_LIMITS
@@ -24,7 +25,7 @@ def found_in_the_server(pattern):
 
 def test_each_own_key_has_a_meaning():
     in_the_table = {setting.name for setting in reference.own_settings()}
-    no_settings = {"hayward.moving", "hayward.topic"}  # a mark, and a prefix
+    no_settings = {"hayward.moving", "hayward.topic", "hayward.drain", "hayward.demote"}  # a mark, and prefixes
     assert in_the_table | no_settings == found_in_the_server(r'"(hayward\.[a-z.]+[a-z])"'), "add the key to tools/server/config/kafka_keys.cc"
     assert in_the_table <= set(reference.MEANINGS), "explain the key in MEANINGS of tools/settings_reference.py"
 

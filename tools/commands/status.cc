@@ -12,6 +12,7 @@
 #include "tools/server/process/terminal.h"
 #include "tools/status/print.h"
 #include "tools/status/reader.h"
+#include "tools/status/rule_counts.h"
 #include "tools/status/watch.h"
 
 namespace hayward::tools {
@@ -64,8 +65,9 @@ int run_status(StatusOptions& options) {
     return report_error(exit_usage, resolved.error());
   if (options.watch) return status::watch(options.search, options.interval_ms, options.json);
   if (options.fail_if_offline) return check_offline_partitions(options);
-  const auto report = status::StatusReader(options.search).read();
+  auto report = status::StatusReader(options.search).read();
   if (!report) return report_error(exit_unavailable, report.error());
+  status::count_rule_matches(*report, options.search, status::slices_of_one_status);
   print_report(*report, options);
   return exit_ok;
 }

@@ -6,9 +6,11 @@
 #include <stdexcept>
 
 #include "engine/base/parse_number.h"
+#include "engine/core/control/configs/topic_matches.h"
 #include "engine/core/metadata_version.h"
 #include "engine/core/node/requests/status_of_moves.h"
 #include "schemas/runtime/assert.h"
+#include "tools/status/rule_counts.h"
 
 namespace hayward::tools::status {
 namespace {
@@ -60,6 +62,21 @@ void add_own_node(Report& report, const Leader& leader) {
   }
 }
 
+void add_rules(Report& report, const core::Image& image) {
+  core::TopicRules rules;
+  core::add_moves_and_rules(core::report_moves(image), rules.show({}, image.configs()), *report.arena, report.values);
+  core::add_own_cluster_configs(image.configs(), *report.arena, report.values);
+  for (const std::string_view name : core::topic_rule_keys) {
+    const core::TopicRule* rule = rules.in_force(name, {}, image.configs());
+    if (rule == nullptr || !rule->pattern) continue;
+    core::TopicMatches count;
+    for (int slice = 0; slice < slices_of_one_status && count.next; ++slice)
+      core::count_matches(*rule->pattern, image.topics(), {}, count);
+    report.rule_counts[std::string(name)] = {static_cast<std::int64_t>(count.matched),
+                                             static_cast<std::int64_t>(count.checked)};
+  }
+}
+
 void add_image(Report& report, const core::Image& image) {
   Values& values = report.values;
   Arena& arena = *report.arena;
@@ -73,7 +90,7 @@ void add_image(Report& report, const core::Image& image) {
     const std::string name = fmt::format("{}-{}", topics.topic_of(partition).name, partition.index.value);
     values.offline_partitions.push_back(arena, arena.copy(name));
   }
-  core::add_moves_and_rules(core::report_moves(image), core::TopicRules().show({}, image.configs()), arena, values);
+  add_rules(report, image);
   for (const auto& [id, broker] : image.cluster().brokers()) {
     auto& row = values.brokers.push_back(arena);
     row.id = id;

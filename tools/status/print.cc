@@ -217,7 +217,7 @@ void add_keys(Json& json, const Report& report) {
   for (const auto& problem : s.problems) json.value(problem);
   json.end_array();
   add_brokers(json, s);
-  add_moves_and_rules_keys(json, s);
+  add_moves_and_rules_keys(json, report);
   json.key("certificates").begin_array();
   for (const auto& certificate : report.certificates) {
     json.begin_object().key("subject").value(certificate.subject).key("expires_s").value(certificate.expires_s);

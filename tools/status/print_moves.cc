@@ -60,13 +60,34 @@ std::vector<std::string> throttle_lines(const Values& s) {
   return lines;
 }
 
-std::vector<std::string> rule_lines(const Values& s) {
+const RuleCount* count_of(const Report& report, const Values::TopicRule& rule) {
+  const auto count = report.rule_counts.find(rule.name);
+  return rule.can_be_counted && count != report.rule_counts.end() ? &count->second : nullptr;
+}
+
+std::vector<std::string> rule_lines(const Report& report) {
   std::vector<std::string> lines;
-  for (const auto& rule : s.topic_rules) {
-    lines.push_back(fmt::format("{}{}={} ({}){}{}", rule.problem.empty() ? "" : "WARNING: ", rule.name, rule.value,
-                                rule.source, rule.problem.empty() ? "" : " ", rule.problem));
+  for (const auto& rule : report.values.topic_rules) {
+    std::string line =
+        fmt::format("{}{}={} ({})", rule.problem.empty() ? "" : "WARNING: ", rule.name, rule.value, rule.source);
+    if (const RuleCount* count = count_of(report, rule)) {
+      line += fmt::format(" matches {} of {}{}{}", count->matched, counted(count->checked, "topic"),
+                          count->checked < report.values.topic_count ? " (the others were not checked)" : "",
+                          rule.problem.empty() ? "" : ", and");
+    }
+    lines.push_back(rule.problem.empty() ? line : fmt::format("{} {}", line, rule.problem));
   }
   return lines;
+}
+
+// Brokers hide the value of a config that they do not know. Before Kafka 4.0, the tool reads all cluster-wide configs
+// in order to write them back, and gives up at a hidden one.
+std::vector<std::string> old_tool_lines(const Values& s) {
+  if (s.own_cluster_configs.empty()) return {};
+  return {
+      "while cluster-wide configs hayward.* exist, kafka-configs 3.9 and older cannot change other cluster-wide "
+      "configs",
+      "(\"All sensitive broker config entries must be specified\"); use kafka-configs 4.0 or newer"};
 }
 
 void add_ids(Json& json, std::string_view key, std::span<const NodeId> ids) {
@@ -80,13 +101,14 @@ void add_ids(Json& json, std::string_view key, std::span<const NodeId> ids) {
 std::string moves_and_rules_text(const Report& report) {
   const Values& s = report.values;
   std::string text = section("moving:", move_lines(s)) + section("marks:", mark_lines(s)) +
-                     section("throttles:", throttle_lines(s)) + section("rules:", rule_lines(s));
+                     section("throttles:", throttle_lines(s)) + section("rules:", rule_lines(report));
   if (report.is_java() && (!s.marked_brokers.empty() || !s.topic_rules.empty()))
     text += "WARNING:   marks and rules have no effect while Java's controller leads\n";
-  return text;
+  return text + section("note:", old_tool_lines(s));
 }
 
-void add_moves_and_rules_keys(Json& json, const Values& values) {
+void add_moves_and_rules_keys(Json& json, const Report& report) {
+  const Values& values = report.values;
   json.key("moves").begin_object().key("moving").value(values.moving_count).key("partitions").begin_array();
   for (const auto& move : values.moves) {
     json.begin_object().key("topic").value(move.topic).key("index").value(move.partition_index.value);
@@ -106,8 +128,13 @@ void add_moves_and_rules_keys(Json& json, const Values& values) {
   json.end_array().end_object().key("topic_rules").begin_array();
   for (const auto& rule : values.topic_rules) {
     json.begin_object().key("name").value(rule.name).key("value").value(rule.value);
-    json.key("source").value(rule.source).key("problem").value(rule.problem).end_object();
+    json.key("source").value(rule.source).key("problem").value(rule.problem);
+    if (const RuleCount* count = count_of(report, rule))
+      json.key("matched_topics").value(count->matched).key("checked_topics").value(count->checked);
+    json.end_object();
   }
+  json.end_array().key("own_cluster_configs").begin_array();
+  for (const auto& name : values.own_cluster_configs) json.value(name);
   json.end_array();
 }
 

@@ -11,7 +11,7 @@ namespace hayward::tools::status {
 
 // Returns an empty text if there is nothing to show.
 std::string moves_and_rules_text(const Report& report);
-// Adds the keys "moves" and "topic_rules" to the open object.
-void add_moves_and_rules_keys(Json& json, const Values& values);
+// Adds the keys "moves", "topic_rules" and "own_cluster_configs" to the open object.
+void add_moves_and_rules_keys(Json& json, const Report& report);
 
 }  // namespace hayward::tools::status

@@ -20,6 +20,7 @@
 #include "tools/server/process/terminal.h"
 #include "tools/status/print.h"
 #include "tools/status/reader.h"
+#include "tools/status/rule_counts.h"
 
 namespace hayward::tools::status {
 namespace {
@@ -63,8 +64,9 @@ std::string text_block(const std::expected<Report, std::string>& report, std::in
   return can_redraw() ? clear_screen + fit_to_window(text) : text + "\n";
 }
 
-std::string next_output(StatusReader& reader, const ControllerAccess& access, bool json) {
-  const auto report = reader.read();
+std::string next_output(StatusReader& reader, const LeaderSearchOptions& access, bool json) {
+  auto report = reader.read();
+  if (report) count_rule_matches(*report, access, slices_of_watch);
   const std::int64_t time_ms = ring::system_wall_ms();
   return json ? json_line(report, time_ms) : text_block(report, time_ms, access);
 }

@@ -300,7 +300,10 @@ NodeView Node::view() const {
           !state_->image_work.idle() || has_records_to_replay(*state_)};
 }
 
-Report Node::report(const Time& now) const { return make_report(*state_, now); }
+Report Node::report(const Time& now) const {
+  state_->topic_rules.count_more(state_->config.static_configs, state_->image.configs(), state_->image.topics());
+  return make_report(*state_, now);
+}
 
 const Image& Node::image() const { return state_->image; }
 

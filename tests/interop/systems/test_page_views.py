@@ -358,9 +358,9 @@ def test_moves_marks_throttles_and_rules_have_cards_only_if_there_are_any(cluste
         move = wire.text("moved") + admin.array(struct.pack(">i", 0) + numbers(2))
         assert connection.ask(wire.frame((45, 0), struct.pack(">i", 60000) + admin.array(move) + b"\0"))
         admin.set_config(connection, "", "hayward.drain.1", "true")
-        admin.set_config(connection, "", "hayward.topics.protected", "<img src=x>")
+        admin.set_config(connection, "", "hayward.topics.protected", "slow|[<img src=x>]")
         browser.wait_for("#moves-card", "1 partition being moved", "moved-0 1 2", "1 draining 2 2", "for example in slow")
-        browser.wait_for("#rules-card", "hayward.topics.protected <img src=x> cluster")
+        browser.wait_for("#rules-card", "hayward.topics.protected slow|[<img src=x>] cluster 1 of 2 checked topics")
         assert "throttled" not in browser.text("#banner")
         take_picture(browser, "moves-and-rules")
         assert browser.errors == []

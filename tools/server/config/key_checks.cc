@@ -4,7 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "engine/base/patterns/bounded_pattern.h"
+#include "engine/base/patterns/topic_pattern.h"
+#include "engine/core/control/configs/own_configs.h"
 #include "engine/core/topic_rule_names.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/config/security/listener_values.h"
@@ -61,7 +62,7 @@ std::string advice_on_refused_key(std::string_view name) {
 // Returns why the value of a setting with a pattern for topics is invalid; nullopt if it is valid, or for other keys.
 std::optional<std::string> check_topic_pattern(const Key& key, std::string_view value, std::string_view shown) {
   if (key.name != core::protected_topics_key && key.name != core::topic_name_pattern_key) return std::nullopt;
-  const auto pattern = BoundedPattern::compile(value);
+  const auto pattern = TopicPattern::read(value);
   if (pattern) return std::nullopt;
   return "Invalid value " + std::string(shown) + " for configuration " + std::string(key.name) + ": " + pattern.error();
 }
@@ -142,7 +143,9 @@ class KeyChecks {
 
   void note_unknown(const std::string& name) {
     std::string note = "unknown key " + name + " in the configuration: it has no effect";
-    if (const auto nearest = nearest_key(name); !nearest.empty())
+    if (core::resembles_mark(name))
+      note += "; a mark works only as a cluster-wide config, which `hayward replicas` sets";
+    else if (const auto nearest = nearest_key(name); !nearest.empty())
       note += "; did you mean " + std::string(nearest) + "?";
     notes_.push_back(std::move(note));
   }

@@ -9,6 +9,7 @@
 #include "tools/server/config/key_checks.h"
 #include "tools/server/config/listener_config.h"
 #include "tools/server/config/listeners.h"
+#include "tools/server/config/own_settings.h"
 #include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/security/jvm_checks.h"
 #include "tools/server/config/settings.h"
@@ -181,6 +182,7 @@ std::expected<ServerConfig, Faults> read_server_config(const Properties& raw) {
   config.security = read_security_settings(properties, names, s.faults);
   check_jvm_options(properties, config.security, s.faults, config.notes);
   add_notes_on_metrics_ports(properties, config.notes);
+  add_notes_on_own_settings(properties, raw, config);
   for (const auto& setting : raw)
     if (setting.first.starts_with("config.providers")) config.security.providers.insert(setting);
   for (core::Endpoint& endpoint : config.node.advertised) {

@@ -45,7 +45,10 @@ void add_moves_and_rules(const Status& status, Json& json) {
     // The reason why a pattern is invalid can quote a part of it.
     const std::string problem = status.shows_topics ? rule.problem : rule.problem.substr(0, rule.problem.find(':'));
     json.begin_object().key("name").value(rule.name).key("value").value(status.shows_topics ? rule.value : "[hidden]");
-    json.key("source").value(rule.source).key("problem").value(problem).end_object();
+    json.key("source").value(rule.source).key("problem").value(problem);
+    if (rule.matches)
+      json.key("matched_topics").value(rule.matches->matched).key("checked_topics").value(rule.matches->checked);
+    json.end_object();
   }
   json.end_array();
 }
@@ -67,12 +70,13 @@ void add_moves_and_rules(const core::Report& report, MetricsText& text) {
   text.family("hayward_topic_rule", "gauge",
               "The settings hayward.topics.* that are set: the number, 1 for a pattern, or 0 if it is turned off");
   for (const core::ShownTopicRule& rule : report.topic_rules) {
-    if (!rule.problem.empty()) continue;
+    if (!rule.is_obeyed) continue;
     const bool is_pattern = rule.name == core::protected_topics_key || rule.name == core::topic_name_pattern_key;
     const std::int64_t value = is_pattern ? (rule.value.empty() ? 0 : 1) : parse_integer(rule.value).value_or(0);
     text.sample(value, label("name", rule.name) + "," + label("source", rule.source));
   }
-  text.gauge("hayward_faulty_topic_rules", "Stored configs hayward.topics.* that are invalid or have no effect",
+  text.gauge("hayward_faulty_topic_rules",
+             "Settings hayward.* that are invalid, have no effect, or are probably a mistake",
              count_faulty_rules(report));
 }
 

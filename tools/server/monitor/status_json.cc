@@ -70,7 +70,8 @@ void add_metadata_problems(const core::Report& report, Problems& problems) {
                "replication is throttled in " + readable_count(moves.forgotten_throttles, "topic") +
                    ", although no partition is moving. `hayward replicas status` shows the throttles",
                "throttles");
-  problems.add(count_faulty_rules(report) > 0, false, "a stored rule for topics is invalid or has no effect", "rules");
+  problems.add(count_faulty_rules(report) > 0, false, "a rule for topics or another config of Hayward is faulty",
+               "rules");
 }
 
 void add_problems(const Status& status, Json& json) {

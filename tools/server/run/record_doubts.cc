@@ -10,11 +10,10 @@
 #include "engine/core/authorizer/address_text.h"
 #include "engine/core/control/configs/alter_client_quotas.h"
 #include "engine/core/control/configs/broker_configs.h"
+#include "engine/core/control/configs/own_configs.h"
 #include "engine/core/control/configs/switches.h"
 #include "engine/core/control/configs/topic_configs.h"
-#include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/image/configs.h"
-#include "engine/core/marks.h"
 #include "tools/server/config/kafka_keys.h"
 #include "tools/server/config/text.h"
 #include "tools/server/process/printable.h"
@@ -97,18 +96,18 @@ bool follows(const config::Key& key, bool prefixed, bool for_this_node) {
   return key.use == config::Use::honoured && !key.name.starts_with("listener") && key.name != "config.providers";
 }
 
-bool is_mark(std::string_view name) {
-  return name.starts_with(core::moving_mark) || core::marked_broker(core::drain_mark, name) ||
-         core::marked_broker(core::demote_mark, name);
+std::string reason_for_own_config(const records::ConfigRecord& record) {
+  const auto fault = core::find_own_config_fault(record.resource_name, record.name, *record.value);
+  if (!fault) return "";
+  if (fault->kind == core::OwnConfigFault::Kind::mistake)
+    return "it is in force, but " + printable(fault->problem()) + " (docs/operating/topics.md)";
+  return printable(fault->refusal(record.name, *record.value)) + ". Correct it or delete it" +
+         (core::is_switch(record.name) ? "; until then, the value of server.properties holds"
+                                       : " (docs/operating/topics.md)");
 }
 
 std::string reason_for_broker_config(const records::ConfigRecord& record, const ConfigScope& scope) {
-  if (const auto fault = core::check_topic_rule(record.resource_name, record.name, *record.value))
-    return printable(*fault) + ". Correct it or delete it (docs/operating/topics.md)";
-  if (const auto fault = core::check_switch(record.resource_name, record.name, *record.value))
-    return printable(*fault) + ". Correct it or delete it; until then, the value of server.properties holds";
-  if (core::is_switch(record.name)) return "";
-  if (record.resource_name.empty() && (core::is_topic_rule(record.name) || is_mark(record.name))) return "";
+  if (core::is_own_config(record.name)) return reason_for_own_config(record);
   if (!record.resource_name.empty() && record.resource_name != scope.node_id) return "";
   const bool prefixed = record.name.starts_with("listener.name.");
   const auto is_prefix = [&](const std::string& prefix) { return record.name.starts_with(prefix); };

@@ -7,10 +7,9 @@
 #include <utility>
 
 #include "engine/core/control/configs/broker_configs.h"
+#include "engine/core/control/configs/own_configs.h"
 #include "engine/core/control/configs/resource_checks.h"
-#include "engine/core/control/configs/switches.h"
 #include "engine/core/control/configs/topic_configs.h"
-#include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/image/image.h"
 #include "schemas/records/clear_elr_record.h"
 #include "schemas/records/config_record.h"
@@ -116,8 +115,11 @@ bool is_sublist(std::string_view wanted, const std::string* present) {
 
 std::optional<ApiError> check_broker_change(const HandlerContext& context, const ConfigResource& resource,
                                             std::string_view key, const NewValue& value, const std::string* present) {
-  if (auto error = value ? check_topic_rule(resource.name, key, *value) : std::nullopt) return invalid_config(*error);
-  if (auto error = value ? check_switch(resource.name, key, *value) : std::nullopt) return invalid_config(*error);
+  // The old AlterConfigs repeats all configs, so a faulty one that is stored already must not stop the other changes.
+  if (value && (present == nullptr || *present != *value)) {
+    if (const auto fault = find_own_config_fault(resource.name, key, *value))
+      return invalid_config(fault->refusal(key, *value));
+  }
   const Features& features = context.image.features();
   if (key == min_insync_replicas && features.elr_enabled()) {
     if (!resource.name.empty()) {

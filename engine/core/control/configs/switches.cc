@@ -7,7 +7,6 @@
 
 #include "engine/base/text.h"
 #include "engine/core/control/configs/config_definition.h"
-#include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/image/configs.h"
 
 namespace hayward::core {
@@ -42,17 +41,11 @@ Switches switches_in_force(const NodeConfig& file, const Configs& configs) {
   return switches;
 }
 
-std::optional<std::string> check_switch(std::string_view broker, std::string_view name, std::string_view value) {
-  if (!is_switch(name)) return std::nullopt;
-  if (!broker.empty()) {
-    return std::string(name) +
-           " would have no effect: it works only as a cluster-wide config (--entity-default), and not for one broker";
-  }
+std::optional<std::string> why_switch_is_invalid(std::string_view name, std::string_view value) {
   const bool is_mode = name == crash_detection_key;
   if (is_mode ? parse_crash_detection(value).has_value() : parse_boolean(value).has_value()) return std::nullopt;
-  return "Invalid value " + shortened_rule(value) + " for configuration " + std::string(name) + ": " +
-         (is_mode ? "String must be one of: off, refused, disconnected, silent, observe"
-                  : "Expected value to be either true or false");
+  return is_mode ? "String must be one of: off, refused, disconnected, silent, observe"
+                 : "Expected value to be either true or false";
 }
 
 }  // namespace hayward::core

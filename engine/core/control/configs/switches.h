@@ -29,8 +29,7 @@ std::string_view name(CrashDetection mode);
 
 inline bool is_switch(std::string_view name) { return name == crash_detection_key || name == fast_failover_key; }
 
-// Returns why a broker config must not get this value; nullopt if it may, or if it is no switch. `broker` is empty for
-// a cluster-wide config.
-std::optional<std::string> check_switch(std::string_view broker, std::string_view name, std::string_view value);
+// `name` is one of the two switches. Returns nullopt for a valid value.
+std::optional<std::string> why_switch_is_invalid(std::string_view name, std::string_view value);
 
 }  // namespace hayward::core

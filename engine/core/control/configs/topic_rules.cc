@@ -5,41 +5,52 @@
 #include <utility>
 
 #include "engine/base/parse_number.h"
+#include "engine/base/patterns/topic_pattern.h"
 #include "engine/base/text.h"
+#include "engine/core/control/configs/own_configs.h"
+#include "engine/core/control/configs/switches.h"
+#include "engine/core/control/configs/topic_matches.h"
+#include "engine/core/image/walk_budget.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core {
 namespace {
 
-// It has no "s." at its end, so that it also finds the misspelt hayward.topic.protected.
-constexpr std::string_view topic_rule_prefix = "hayward.topic";
 constexpr std::size_t max_shown_rules = 20;
-constexpr std::size_t max_searched_brokers = 2000;
+constexpr std::size_t max_searched_configs = 5000;
 
-// Returns why a config that begins with topic_rule_prefix has no effect; nullopt if it has one.
-std::optional<std::string> why_without_effect(std::string_view broker, std::string_view name) {
-  if (!is_topic_rule(name)) {
-    std::string known;
-    for (const std::string_view key : topic_rule_keys) known.append(known.empty() ? "" : ", ").append(key);
-    return "Hayward has no such setting, only " + known;
-  }
-  if (broker.empty()) return std::nullopt;
-  return "it works only as a cluster-wide config (--entity-default), and not for one broker";
+ShownTopicRule obeyed_rule(std::string_view name, const TopicRule& rule, const char* source) {
+  return {std::string(name),
+          rule.value,
+          source,
+          rule.mistake.empty() ? "" : "is probably a mistake: " + rule.mistake,
+          true,
+          rule.pattern ? std::optional(rule.last_count.value_or(rule.running_count)) : std::nullopt};
+}
+
+void show_if_faulty(std::string_view broker, std::string_view name, std::string_view value,
+                    std::vector<ShownTopicRule>& shown) {
+  if (broker.empty() && is_topic_rule(name)) return;
+  const auto fault = find_own_config_fault(broker, name, value);
+  if (!fault) return;
+  // The value of an unknown config could be a secret.
+  shown.push_back({shortened_rule(name), is_topic_rule(name) || is_switch(name) ? shortened_rule(value) : "[hidden]",
+                   broker.empty() ? "cluster" : "broker " + shortened_rule(broker), fault->problem()});
 }
 
 void show_configs_without_effect(const Configs& configs, std::vector<ShownTopicRule>& shown) {
+  WalkBudget budget(max_searched_configs);
   auto resource = configs.all().lower_bound({ConfigResourceType::broker, ""});
-  for (std::size_t i = 0; i < max_searched_brokers && resource != configs.all().end(); ++i, ++resource) {
+  for (; !budget.spent() && resource != configs.all().end(); ++resource) {
     const auto& [owner, entries] = *resource;
     if (owner.type != ConfigResourceType::broker) return;
-    for (auto at = entries.lower_bound(topic_rule_prefix); at != entries.end(); ++at) {
-      if (!at->first.starts_with(topic_rule_prefix) || shown.size() >= max_shown_rules) break;
-      const auto why = why_without_effect(owner.name, at->first);
-      if (!why) continue;
-      // The value of an unknown config could be a secret.
-      shown.push_back({shortened_rule(at->first), is_topic_rule(at->first) ? shortened_rule(at->second) : "[hidden]",
-                       owner.name.empty() ? "cluster" : "broker " + shortened_rule(owner.name),
-                       "has no effect: " + *why});
+    budget.charge(2);
+    for (const std::string_view prefix : {"hayward", "Hayward", "HAYWARD"}) {
+      for (auto at = entries.lower_bound(prefix); at != entries.end() && at->first.starts_with(prefix); ++at) {
+        if (budget.spent() || shown.size() >= max_shown_rules) return;
+        budget.charge(1);
+        show_if_faulty(owner.name, at->first, at->second, shown);
+      }
     }
   }
 }
@@ -54,13 +65,17 @@ TopicRule TopicRule::parse(std::string_view name, std::string_view text) {
     if (const auto parsed = parse_integer(rule.value, 0, most)) rule.number = static_cast<std::size_t>(*parsed);
     else rule.error = "Expected a number from 0 to " + std::to_string(most);
   } else if (!rule.value.empty()) {
-    if (auto compiled = BoundedPattern::compile(rule.value)) rule.pattern = std::move(*compiled);
-    else rule.error = shortened_rule(compiled.error());
+    if (auto read = TopicPattern::read(rule.value)) {
+      rule.pattern = std::move(read->pattern);
+      rule.mistake = std::move(read->mistake);
+    } else {
+      rule.error = shortened_rule(read.error());
+    }
   }
   return rule;
 }
 
-const TopicRules::Sources& TopicRules::update(std::string_view name, const FileSettings& file, const Configs& configs) {
+TopicRules::Sources& TopicRules::update(std::string_view name, const FileSettings& file, const Configs& configs) {
   HAYWARD_ASSERT(is_topic_rule(name), "the caller names one of the four settings");
   Sources& sources = sources_[std::ranges::find(topic_rule_keys, name) - topic_rule_keys.begin()];
   const auto follow = [&](std::optional<TopicRule>& kept, const std::string* value) {
@@ -89,27 +104,30 @@ std::vector<ShownTopicRule> TopicRules::show(const FileSettings& file, const Con
     const TopicRule* holding = in_force(name, file, configs);
     const Sources& sources = update(name, file, configs);
     if (const auto& stored = sources.cluster; stored && stored->error.empty()) {
-      shown.push_back({std::string(name), stored->value, "cluster", ""});
+      shown.push_back(obeyed_rule(name, *stored, "cluster"));
     } else if (stored) {
       const std::string effect = name == protected_topics_key ? "no topic can be deleted" : "it is ignored";
       shown.push_back({std::string(name), shortened_rule(stored->value), "cluster",
                        "is invalid, so " + effect + ": " + stored->error});
     }
-    if (sources.file && holding == &*sources.file) shown.push_back({std::string(name), holding->value, "file", ""});
+    if (sources.file && holding == &*sources.file) shown.push_back(obeyed_rule(name, *holding, "file"));
   }
   show_configs_without_effect(configs, shown);
   return shown;
 }
 
-bool is_topic_rule(std::string_view name) { return std::ranges::find(topic_rule_keys, name) != topic_rule_keys.end(); }
-
-std::optional<std::string> check_topic_rule(std::string_view broker, std::string_view name, std::string_view value) {
-  if (!name.starts_with(topic_rule_prefix)) return std::nullopt;
-  if (const auto why = why_without_effect(broker, name)) return shortened_rule(name) + " would have no effect: " + *why;
-  const TopicRule rule = TopicRule::parse(name, value);
-  if (rule.error.empty()) return std::nullopt;
-  return "Invalid value " + shortened_rule(rule.value) + " for configuration " + std::string(name) + ": " + rule.error;
+void TopicRules::count_more(const FileSettings& file, const Configs& configs, const Topics& topics) {
+  for (const std::string_view name : topic_rule_keys) {
+    const TopicRule* holding = in_force(name, file, configs);
+    if (holding == nullptr || !holding->pattern) continue;
+    Sources& sources = update(name, file, configs);
+    TopicRule& rule = sources.file && holding == &*sources.file ? *sources.file : *sources.cluster;
+    count_matches(*rule.pattern, topics, {}, rule.running_count);
+    if (!rule.running_count.next) rule.last_count = std::exchange(rule.running_count, {});
+  }
 }
+
+bool is_topic_rule(std::string_view name) { return std::ranges::find(topic_rule_keys, name) != topic_rule_keys.end(); }
 
 std::string shortened_rule(std::string_view value) {
   std::size_t size = 200;

@@ -4,6 +4,9 @@
 // Hayward refuses an invalid value, but Java's controller stores any value. A protection must not vanish because of a
 // typing error, so an invalid hayward.topics.protected protects all topics. An invalid rule is ignored and the value of
 // the file holds, because otherwise nobody could create a topic.
+//
+// A valid pattern can still be a mistake (base/patterns/topic_pattern.h). It is refused as a new value. If it is in the
+// file or in the log already, it holds and is reported, because its other parts may protect topics.
 // Owner: the node, which keeps the compiled patterns between requests. Runs on shard 0.
 #pragma once
 
@@ -24,23 +27,38 @@ namespace hayward::core {
 
 using FileSettings = std::map<std::string, std::string>;  // NodeConfig::static_configs
 
+class Topics;
+
+// How many topics a pattern matches (topic_matches.h).
+struct TopicMatches {
+  std::size_t matched = 0;
+  std::size_t checked = 0;
+  std::optional<std::uint32_t> next =
+      0;  // the ordinal of the topic at which the count goes on; nullopt: it is complete
+};
+
 // One value of one setting. The empty pattern and the number 0 turn a setting off.
 struct TopicRule {
   static TopicRule parse(std::string_view name, std::string_view text);
   bool is_on() const { return pattern.has_value() || number > 0; }
 
   std::string value;
-  std::string error;  // why the value is invalid; empty: it is valid
+  std::string error;    // why the value is invalid; empty: it is valid
+  std::string mistake;  // why a valid pattern is probably not what was meant
   std::optional<BoundedPattern> pattern;
   std::size_t number = 0;
+  TopicMatches running_count;
+  std::optional<TopicMatches> last_count;
 };
 
 // What operators are told about a setting.
 struct ShownTopicRule {
   std::string name;
   std::string value;
-  std::string source;   // "file", "cluster", or "broker ID"
-  std::string problem;  // empty: the value is in force
+  std::string source;                     // "file", "cluster", or "broker ID"
+  std::string problem;                    // empty: the value is in force
+  bool is_obeyed = false;                 // a pattern with a mistake has a problem, and is in force nevertheless
+  std::optional<TopicMatches> matches{};  // only a pattern that is in force has it
 };
 
 class TopicRules {
@@ -53,21 +71,20 @@ class TopicRules {
   // Lists the settings that are on or overridden, and some stored configs that look like them but have no effect.
   std::vector<ShownTopicRule> show(const FileSettings& file, const Configs& configs);
 
+  // Counts one more slice of the topics for each pattern. show() has the last complete count, or else the partial one.
+  void count_more(const FileSettings& file, const Configs& configs, const Topics& topics);
+
  private:
   struct Sources {
     std::optional<TopicRule> file;
     std::optional<TopicRule> cluster;
   };
-  const Sources& update(std::string_view name, const FileSettings& file, const Configs& configs);
+  Sources& update(std::string_view name, const FileSettings& file, const Configs& configs);
 
   std::array<Sources, topic_rule_keys.size()> sources_;
 };
 
 bool is_topic_rule(std::string_view name);
-
-// Returns why a broker config must not get this value; nullopt if it may, or if it has nothing to do with these
-// settings. `broker` is empty for a cluster-wide config.
-std::optional<std::string> check_topic_rule(std::string_view broker, std::string_view name, std::string_view value);
 
 // Cuts a long value, because a response repeats it for each topic.
 std::string shortened_rule(std::string_view value);

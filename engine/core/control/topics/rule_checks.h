@@ -10,15 +10,12 @@
 #include <optional>
 #include <string_view>
 
+#include "engine/core/control/configs/topic_matches.h"
 #include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/context.h"
 
 namespace hayward::core {
-
-// The work of patterns, in the steps of BoundedPattern. A name whose match needs more is refused.
-inline constexpr std::size_t max_pattern_steps_per_name = 25'000;
-inline constexpr std::size_t max_pattern_steps_per_request = 1'000'000;
 
 class RuleChecks {
  public:

@@ -87,11 +87,14 @@ Outcome handle_describe_quorum(HandlerCall& call) {
 Outcome handle_status(HandlerCall& call) {
   HaywardStatusRequest request;
   if (auto refused = decode_request(call, request)) return std::move(*refused);
-  HaywardStatusResponse response = status(call.node, call.now);
+  const auto may_describe = [&](std::string_view topic) {
+    return is_allowed(call.handler(), AclOperation::describe, ResourceType::topic, topic, IfDenied::silent);
+  };
+  HaywardStatusResponse response =
+      request.rule_to_count.empty() ? status(call.node, call.now) : count_of_rule(call.node, request, may_describe);
   const auto keep_visible = [&](auto& items, auto topic_of) {
     for (const auto& item : std::exchange(items, {})) {
-      if (is_allowed(call.handler(), AclOperation::describe, ResourceType::topic, topic_of(item), IfDenied::silent))
-        items.push_back(call.node.arena, item);
+      if (may_describe(topic_of(item))) items.push_back(call.node.arena, item);
     }
   };
   keep_visible(response.offline_partitions, [](std::string_view name) { return name.substr(0, name.rfind('-')); });

@@ -1,6 +1,9 @@
 // See status.h.
 #include "engine/core/node/requests/status.h"
 
+#include <algorithm>
+
+#include "engine/core/control/configs/topic_matches.h"
 #include "engine/core/node/problems.h"
 #include "engine/core/node/requests/status_of_moves.h"
 
@@ -87,6 +90,7 @@ HaywardStatusResponse status(NodeState& node, const Time& now) {
   const Report report = make_report(node, now);
   add_health(report, node.arena, response);
   add_moves_and_rules(report.moves, report.topic_rules, node.arena, response);
+  add_own_cluster_configs(node.image.configs(), node.arena, response);
   response.epoch = node.raft.quorum.epoch();
   response.high_watermark = node.raft.high_watermark();
   response.log_start_offset = node.raft.log.start();
@@ -107,6 +111,22 @@ HaywardStatusResponse status(NodeState& node, const Time& now) {
   response.topic_count = static_cast<std::int32_t>(node.image.topics().all().size());
   response.partition_count = static_cast<std::int32_t>(node.image.topics().partition_count());
   response.metadata_version = node.image.features().level("metadata.version");
+  return response;
+}
+
+HaywardStatusResponse count_of_rule(NodeState& node, const messages::HaywardStatusRequest& request,
+                                    const std::function<bool(std::string_view)>& may_describe) {
+  HaywardStatusResponse response;
+  if (!is_topic_rule(request.rule_to_count)) return response;
+  const TopicRule* rule =
+      node.topic_rules.in_force(request.rule_to_count, node.config.static_configs, node.image.configs());
+  if (rule == nullptr || !rule->pattern) return response;
+  TopicMatches count;
+  count.next = static_cast<TopicOrdinal>(std::clamp<std::int64_t>(request.first_topic_to_count, 0, UINT32_MAX));
+  count_matches(*rule->pattern, node.image.topics(), may_describe, count);
+  response.matched_topics = static_cast<std::int32_t>(count.matched);
+  response.checked_topics = static_cast<std::int32_t>(count.checked);
+  if (count.next) response.next_topic_to_count = *count.next;
   return response;
 }
 

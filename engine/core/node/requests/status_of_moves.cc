@@ -19,8 +19,18 @@ void add_moves_and_rules(const MovesReport& moves, const std::vector<ShownTopicR
   response.forgotten_throttle_count = static_cast<std::int32_t>(moves.forgotten_throttles);
   for (const std::string& topic : moves.throttled_topics) response.throttled_topics.push_back(arena, arena.copy(topic));
   for (const ShownTopicRule& rule : rules) {
-    response.topic_rules.push_back(
-        arena, {arena.copy(rule.name), arena.copy(rule.value), arena.copy(rule.source), arena.copy(rule.problem)});
+    response.topic_rules.push_back(arena, {arena.copy(rule.name), arena.copy(rule.value), arena.copy(rule.source),
+                                           arena.copy(rule.problem), rule.matches.has_value()});
+  }
+}
+
+void add_own_cluster_configs(const Configs& configs, Arena& arena, messages::HaywardStatusResponse& response) {
+  constexpr std::string_view prefix = "hayward.";
+  constexpr std::size_t most_names = 20;
+  const ConfigMap& cluster = configs.of(ConfigResourceType::broker, "");
+  for (auto at = cluster.lower_bound(prefix); at != cluster.end() && at->first.starts_with(prefix); ++at) {
+    if (response.own_cluster_configs.size() == most_names) break;
+    response.own_cluster_configs.push_back(arena, arena.copy(shortened_rule(at->first)));
   }
 }
 

@@ -15,4 +15,7 @@ namespace hayward::core {
 void add_moves_and_rules(const MovesReport& moves, const std::vector<ShownTopicRule>& rules, Arena& arena,
                          messages::HaywardStatusResponse& response);
 
+// Adds the names of the first few cluster-wide configs that begin with "hayward.".
+void add_own_cluster_configs(const Configs& configs, Arena& arena, messages::HaywardStatusResponse& response);
+
 }  // namespace hayward::core

@@ -1,6 +1,7 @@
 """Protected topics and the rules for topics with unmodified brokers, by the commands of docs/operating/topics.md. Also what
 `hayward status`, the page and the metrics say about moves, marks and throttles, and that Java accepts all these configs."""
 import json
+import os
 import re
 import shlex
 import shutil
@@ -22,6 +23,7 @@ STEPS = dict(re.findall(r"<!-- step: ([\w-]+) -->\s*```\w+\n(.*?)```", GUIDE, re
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 DELETE_TOPICS, INCREMENTAL_ALTER_CONFIGS, REASSIGN = 20, 44, 45
 POLICY_VIOLATION = 44
+OLD_TOOL_ERROR = "All sensitive broker config entries must be specified"
 
 
 def delete(jvm, port, **topic):
@@ -73,11 +75,19 @@ def test_the_guide_with_two_brokers(cluster, jvm, tmp_path):
     logged(controller, "refused by hayward.topics.protected=", "topic 'orders' is protected; DeleteTopics by", "forwarded by a broker")
 
     everywhere = "configs --alter --entity-type brokers --entity-default"
-    run(f"{everywhere} --add-config hayward.topics.name.pattern=[a-z]+")
-    logged(controller, '"hayward.topics.name.pattern" of all brokers was set to "a-z+"')  # this is why the guide uses a file
+    assert "lost its square brackets" in run(f"{everywhere} --add-config hayward.topics.name.pattern=[a-z]+")
+    run(f"{everywhere} --add-config {re.search('`(hayward.topics.protected=.orders,payments.)`', GUIDE)[1]}")
+    assert "=orders,payments: topic 'orders' is protected" in delete(jvm, first.port, name="orders")[1]
+    assert "No topic name can match 'orders;payments'" in run(f"{everywhere} --add-config hayward.topics.protected=orders;payments")
+    assert "Write .* for any text" in run(f"{everywhere} --add-config hayward.topics.protected=payments-*")
+    assert "as in hayward.drain.3=true" in run(f"{everywhere} --add-config hayward.drain=3")
+    assert "server.properties" in run(f"{everywhere} --add-config hayward.leader.election.spread=true")
+    assert "hayward.log.format" in run("configs --alter --broker-logger 1 --add-config hayward.log.format=INFO")
+    follow("protect")
     follow("rules")
     told = subprocess.check_output([HAYWARD, *shlex.split(STEPS["status"].replace("$CONTROLLERS", controller.bootstrap))[1:]], text=True)
     assert re.search("^rules: .*\n.*\n", GUIDE, re.M)[0] in told and "name.pattern=[a-z][a-z0-9.-]* (cluster)" in told
+    assert OLD_TOOL_ERROR in told and "WARNING" not in told
     assert "would have the replication factor 1" in run("topics --create --topic single")
     assert "would have the replication factor 1" in run("topics --create --topic single --replica-assignment 2")
     assert "would have 101 partitions" in run("topics --create --topic wide --partitions 101 --replication-factor 2")
@@ -132,6 +142,39 @@ def test_the_guide_with_two_brokers(cluster, jvm, tmp_path):
     assert "does not know this key" not in controller.log()
 
 
+@pytest.mark.skipif(not os.environ.get("HAYWARD_LONG"), reason="in the long form only")
+def test_each_advice_of_the_guide_helps_with_kafka_configs_3_9(cluster):
+    controller = cluster.hayward(settings={**PATIENT, "hayward.topics.max.partitions": 100})
+    broker = cluster.broker(controller, 1)
+
+    def configs(version, *arguments):
+        command = kafka_jars.java("kafka.admin.ConfigCommand", "--bootstrap-server", broker.bootstrap, *arguments, version=version)
+        return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=180).stdout
+
+    def for_all(version, option, value):
+        return configs(version, "--alter", "--broker-defaults", option, value)
+
+    def wait_for_broker(own_configs):
+        wait_until(f"the broker has {own_configs}", lambda: own_configs == set(
+            re.findall(r"hayward[\w.]+", configs("4.0.2", "--describe", "--broker-defaults"))), 180)
+
+    own = "hayward.topics.protected=[orders,payments],hayward.drain.7=true"
+    assert "Completed" in for_all("3.9.1", "--add-config", own)
+    wait_for_broker({"hayward.topics.protected", "hayward.drain.7"})
+    assert OLD_TOOL_ERROR in for_all("3.9.1", "--add-config", "log.retention.ms=100000001") and OLD_TOOL_ERROR in GUIDE
+    assert OLD_TOOL_ERROR in for_all("3.9.1", "--delete-config", "hayward.drain.7")
+    assert "Completed" in configs("3.9.1", "--alter", "--broker", "1", "--add-config", "log.retention.ms=100000002")
+    assert "Completed" in for_all("4.0.2", "--add-config", "log.retention.ms=100000003")
+    assert "Completed" in for_all("3.9.1", "--add-config", f"log.retention.ms=100000004,{own}")
+    told = hayward(controller, "status").stdout
+    assert OLD_TOOL_ERROR in told and "protected=orders,payments (cluster)" in told and "broker 7 (not registered) is draining" in told
+    assert "Completed" in for_all("3.9.1", "--delete-config", "hayward.topics.protected,hayward.drain.7")
+    wait_for_broker(set())
+    assert "Completed" in for_all("3.9.1", "--add-config", "log.retention.ms=100000005")
+    told = hayward(controller, "status").stdout
+    assert OLD_TOOL_ERROR not in told and "max.partitions=100 (file)" in told
+
+
 @pytest.mark.usefixtures("fetched")
 def test_javas_controllers_of_each_release_accept_all_marks_and_rules(cluster, jvm):
     """test_versions.py gives the same configs to the brokers of each release."""
@@ -164,7 +207,7 @@ def test_javas_controllers_of_each_release_accept_all_marks_and_rules(cluster, j
         java.wait_ready(300)
         wait_until(lambda: f"Java {java.version} leads: {java.log()[-2000:]}", lambda: processes.active(java, jvm), 180, 0.2)
         told = eventually(java, ("status",), 0, "broker 8 (not registered) is draining")
-        assert "hayward.topics.protected=t-.* (cluster)" in told and "no effect while Java's controller leads" in told
+        assert "hayward.topics.protected=t-.* (cluster) matches 1 of 1 topic" in told and "no effect while Java's controller leads" in told
         wait_until(lambda: f"Java {java.version} describes the configs", lambda: set(MARKS_AND_RULES) <= set(
             re.findall(r"hayward[\w.]+", jvm.tool("configs", "--bootstrap-controller", java.bootstrap, "--describe", "--entity-type", "brokers",
                                                   "--entity-default").out)), 60, 0.5)

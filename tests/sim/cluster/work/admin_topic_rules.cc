@@ -16,10 +16,10 @@ struct RuleValues {
   std::string_view values[4];  // the first one turns the setting off, and the last one is invalid
 };
 constexpr RuleValues rule_values[] = {
-    {"hayward.topics.protected", {"", "data-.*", "data-2|risky-1", "data-("}},
+    {"hayward.topics.protected", {"", "data-.*", "data-2,risky-1", "data-*"}},
     {"hayward.topics.min.replication.factor", {"0", "2", "3", "three"}},
     {"hayward.topics.max.partitions", {"0", "2", "5", "-1"}},
-    {"hayward.topics.name.pattern", {"", "topic-.*|data-.*", "topic-.*|data-1|risky-.*", "*"}},
+    {"hayward.topics.name.pattern", {"", "topic-.*|data-.*", "topic-.*,data-1|risky-.*", "*"}},
 };
 
 }  // namespace

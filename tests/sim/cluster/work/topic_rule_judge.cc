@@ -15,7 +15,7 @@ namespace {
 // The simulation uses only patterns such as "data-1|risky-.*".
 bool matches_simple_pattern(std::string_view pattern, std::string_view name) {
   while (!pattern.empty()) {
-    const std::string_view choice = pattern.substr(0, pattern.find('|'));
+    const std::string_view choice = pattern.substr(0, pattern.find_first_of("|,"));
     if (choice.ends_with(".*") ? name.starts_with(choice.substr(0, choice.size() - 2)) : name == choice) return true;
     pattern.remove_prefix(std::min(choice.size() + 1, pattern.size()));
   }

@@ -182,6 +182,12 @@ class JvmChecks {
       notes.push_back("these options of the JVM have no effect in Hayward: " + joined(without_effect_));
     if (!given_up_.empty())
       notes.push_back("hayward.jvm.options.ignore gives up the protection of: " + joined(given_up_));
+    std::vector<std::string> needless = ignored_;
+    std::erase_if(needless, [&](const std::string& name) { return std::ranges::count(given_up_, name) > 0; });
+    if (!needless.empty())
+      notes.push_back(
+          "hayward.jvm.options.ignore has no effect for these names, because no such option stops the start: " +
+          joined(needless));
     const char* variable = std::getenv("KRB5_CONFIG");
     const auto option = jvm_.options.find("java.security.krb5.conf");
     if (used_.contains(LostWith::kerberos) && variable != nullptr && option && *option != variable)

@@ -149,6 +149,7 @@ function showRules({topic_rules, metadata_known}) {
     ['setting', 'name', r => r.name],
     ['value', 'name', r => r.value],
     ['source', '', r => r.source],
+    ['matches', '', r => r.checked_topics === undefined ? '' : `${r.matched_topics} of ${r.checked_topics} checked topics`],
     ['state', 'text', r => r.problem ? html`<span class="warn">${r.problem}</span>` : 'valid']], topic_rules));
 }
 

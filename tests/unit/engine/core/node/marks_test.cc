@@ -155,7 +155,7 @@ TEST_F(MarksOfBrokers, EventsTellOfMarksThatAreSetRemovedInheritedAndLost) {
             Events{"broker 1 got the mark hayward.demote.1, so it leads only where no other replica can"});
   configure("hayward.demote.1", "another value");
   configure("hayward.drain.2", std::nullopt);
-  configure("hayward.drain.x");
+  configure("hayward.moving");
   configure(moving_mark);
   EXPECT_EQ(mark_events(), Events{});
   configure("hayward.demote.1", std::nullopt);

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/core/control/configs/alter_configs.h"
 #include "engine/core/control/configs/incremental_alter_configs.h"
 #include "engine/core/control/topics/alter_partition_reassignments.h"
 #include "engine/core/control/topics/create_partitions.h"
@@ -235,6 +236,60 @@ TEST_F(RulesForTopics, StoredConfigsWithoutEffectAreShownAndCanBeDeleted) {
   EXPECT_EQ(set("hayward.topics.protect", std::nullopt), "ok");
   EXPECT_EQ(set(protected_topics_key, std::nullopt, "1"), "ok");
   EXPECT_EQ(shown(), Lines{});
+}
+
+TEST_F(RulesForTopics, BothPatternsTakeAListWithCommas) {
+  EXPECT_EQ(set(protected_topics_key, "orders,payments"), "ok");
+  in_file(topic_name_pattern_key, "\"orders, payments, test-.*\"");
+  for (const char* name : {"orders", "payments", "test-1"}) EXPECT_EQ(create(name, 1, 1), "ok");
+  EXPECT_PRED2(has, create("other", 1, 1), "does not match");
+  EXPECT_EQ(remove("orders"), "Refused by hayward.topics.protected=orders,payments: topic 'orders' is protected.");
+  EXPECT_PRED2(has, remove("payments"), "is protected");
+  EXPECT_EQ(remove("test-1"), "ok");
+}
+
+TEST_F(RulesForTopics, AStoredMistakeHoldsAndStopsNoOtherChange) {
+  for (const char* name : {"orders", "other"}) EXPECT_EQ(create(name, 1, 1), "ok");
+  EXPECT_PRED2(has, set(protected_topics_key, "orders|a;b"), "No topic name can match 'a;b'");
+  const std::pair<std::string_view, std::string_view> stored[] = {{protected_topics_key, "orders|a;b"},
+                                                                  {"Hayward.shards", "2"},
+                                                                  {"hayward.drain", "3"},
+                                                                  {"hayward.drain.3", "false"},
+                                                                  {"hayward.quorum.fast.failover", "no"}};
+  messages::AlterConfigsRequest request;
+  auto& configs = request.resources.push_back(cluster_.arena, {4, ""}).configs;
+  for (const auto& [name, value] : stored) {
+    in_log(name, value);
+    configs.push_back(cluster_.arena, {name, value});
+  }
+  EXPECT_EQ(shown(), (Lines{"hayward.topics.protected=orders|a;b cluster is probably a mistake",
+                            "hayward.drain=[hidden] cluster has no effect",
+                            "hayward.drain.3=[hidden] cluster is probably a mistake",
+                            "hayward.quorum.fast.failover=no cluster is invalid, so it is ignored",
+                            "Hayward.shards=[hidden] cluster has no effect"}));
+  EXPECT_PRED2(has, remove("orders"), "is protected");
+  EXPECT_EQ(remove("other"), "ok");
+  configs.push_back(cluster_.arena, {"min.insync.replicas", "1"});  // with ELR, it cannot be removed
+  EXPECT_EQ(result(send(request, alter_configs).responses[0]), "ok");
+  for (const auto& [name, value] : stored) EXPECT_EQ(set(name, std::nullopt), "ok");
+  EXPECT_EQ(shown(), Lines{});
+}
+
+TEST_F(RulesForTopics, AnExpensivePatternIsCountedInSmallSlices) {
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(create(std::string(60 + i, 'a'), 1, 1), "ok");
+  EXPECT_EQ(create("ab", 1, 1), "ok");
+  in_file(protected_topics_key, "(a+)+b");
+  const auto count_more = [&] {
+    kept_.count_more(cluster_.config.static_configs, cluster_.image.configs(), cluster_.image.topics());
+    return kept_.show(cluster_.config.static_configs, cluster_.image.configs()).at(0).matches.value();
+  };
+  EXPECT_TRUE(count_more().next && count_more().next);
+  for (int i = 0; i < 2; ++i) {  // the complete count stays while the next one runs
+    const TopicMatches count = count_more();
+    EXPECT_TRUE(!count.next && count.matched == 1 && count.checked == 1);
+  }
+  in_file(protected_topics_key, "a+");
+  EXPECT_EQ(count_more().matched, 10u);
 }
 
 TEST_F(RulesForTopics, AMatchThatIsTooExpensiveRefusesTheChange) {
