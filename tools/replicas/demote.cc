@@ -66,6 +66,7 @@ void demote(Session& session, NodeId id) {
     session.insist([&] { session.admin.check_rights({}); });
     session.console.say(fmt::format("Plan for cluster {}: demote broker {}. It hands over {}, and keeps {}.",
                                     cluster.id, id.value, counted(left.movable, "leadership"), left.kept.size()));
+    session.console.say(old_tools_note);
     if (!session.may_change()) return;
     session.insist(
         [&] { session.admin.change_cluster({{Operation::set, core::mark_name(core::demote_mark, id), "true"}}); });

@@ -200,6 +200,8 @@ std::vector<std::string> plan_lines(const Cluster& cluster, const Goal& goal, co
   Nodes marked = goal.kind == Goal::Kind::drain ? goal.brokers : Nodes{};
   std::erase_if(marked, [&](NodeId id) { return !cluster.is_registered(id); });
   if (!marked.empty()) lines.push_back(fmt::format("No new partitions will be placed on {}.", brokers_text(marked)));
+  if (std::ranges::any_of(marked, [&](NodeId id) { return !cluster.find(id)->draining; }))
+    lines.emplace_back(old_tools_note);
   if (!plan.obstacles.empty()) lines.push_back("Left out, because " + obstacles_text(plan.obstacles, goal) + ".");
   add_warnings(plan, lines);
   return lines;

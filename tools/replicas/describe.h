@@ -21,6 +21,11 @@ std::string brokers_text(const Nodes& nodes);
 // The first few, and how many more there are.
 std::string some_of(const std::vector<std::string>& items);
 
+// A mark outlasts the command, so the plan that sets one says this.
+inline constexpr const char* old_tools_note =
+    "Note: while a mark exists, kafka-configs 3.9 and older cannot change other cluster-wide configs (\"All sensitive "
+    "broker config entries must be specified\"). Version 4.0 can.";
+
 std::vector<std::string> plan_lines(const Cluster& cluster, const Goal& goal, const Plan& plan, std::int64_t rate,
                                     const Options& options);
 // Empty if there is no obstacle.

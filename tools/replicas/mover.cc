@@ -25,6 +25,7 @@ std::string key_of(const Obstacle& obstacle) {
 
 std::string left_out_text(const std::map<std::string, std::string>& left_out, const Plan& plan, const Goal& goal) {
   std::vector<std::string> reasons;
+  reasons.reserve(left_out.size());
   for (const auto& [partition, reason] : left_out) reasons.push_back(reason);
   return some_of(reasons) + (plan.obstacles.empty() ? "" : "; " + obstacles_text(plan.obstacles, goal)) +
          ". Running the command again continues the work";

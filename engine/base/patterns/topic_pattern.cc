@@ -94,11 +94,15 @@ class ShortestMatch {
 };
 
 // A shell's wildcard is a valid regular expression with another meaning: payments-* does not match payments-eu.
-bool looks_like_wildcard(const PatternChoice& choice) {
+// Nobody wants to repeat a separator, but ab*c may be meant as it is written.
+bool looks_like_wildcard(const PatternChoice& choice, bool guesses) {
   const auto is_plain = [](const PatternItem& item) {
     return is_literal(item) || item.text == U"." || item.kind == ItemKind::start || item.kind == ItemKind::end;
   };
-  const auto has_star = [](const PatternItem& item) { return is_literal(item) && item.quantifier == "*"; };
+  const auto has_star = [guesses](const PatternItem& item) {
+    return is_literal(item) && item.quantifier == "*" &&
+           (guesses || std::u32string_view(U"._-").contains(item.text.back()));
+  };
   return std::ranges::all_of(choice.items, is_plain) && std::ranges::any_of(choice.items, has_star);
 }
 
@@ -111,11 +115,12 @@ bool looks_like_list(const PatternChoice& choice) {
 }
 
 // Returns the advice for \d+ that has become d+, or for [a-z]+ that has become a-z+; empty if there is no such part.
-std::string_view advice_on_lost_syntax(std::span<const PatternItem> items) {
+std::string_view advice_on_lost_syntax(std::span<const PatternItem> items, bool guesses) {
   for (std::size_t i = 0; i < items.size(); ++i) {
     const PatternItem& item = items[i];
     if (item.quantifier.empty() || item.quantifier[0] == '?') continue;
-    if ((item.text == U"d" && item.quantifier[0] != '*') || (item.text == U"w" && item.quantifier[0] == '+'))
+    if (guesses &&
+        ((item.text == U"d" && item.quantifier[0] != '*') || (item.text == U"w" && item.quantifier[0] == '+')))
       return "has probably lost a backslash, which shells and properties files remove. Write [0-9] or [a-zA-Z0-9_]";
     const std::u32string range = i < 2 ? U"" : items[i - 2].text + items[i - 1].text + item.text;
     if (range == U"a-z" || range == U"A-Z" || range == U"0-9")
@@ -142,7 +147,15 @@ class PatternReview {
     return as_utf8(edited);
   }
 
-  std::string mistake() {
+  TopicPattern judge(BoundedPattern pattern) {
+    if (std::string clear = clear_mistake(); !clear.empty()) return {std::move(pattern), std::move(clear), true};
+    return {std::move(pattern), first_mistake(choices_, true, true), false};
+  }
+
+ private:
+  using Edits = std::map<std::size_t, std::u32string_view>;
+
+  std::string clear_mistake() {
     const auto is_empty = [](const PatternChoice& choice) {
       const auto is_anchor = [](const PatternItem& i) { return i.kind == ItemKind::start || i.kind == ItemKind::end; };
       return std::ranges::all_of(choice.items, is_anchor);
@@ -155,11 +168,8 @@ class PatternReview {
       if (looks_like_list(choice))
         return quoted(choice) + " matches only names of one character. Write a list without the square brackets";
     }
-    return first_mistake(choices_, true);
+    return first_mistake(choices_, true, false);
   }
-
- private:
-  using Edits = std::map<std::size_t, std::u32string_view>;
 
   // A further alternative can make a look-around or an atomic group reject a name. So these are only edited as part of
   // an alternative that is impossible as a whole.
@@ -192,19 +202,19 @@ class PatternReview {
     for (; at != end && is_bare(*at, U"\"' "); ++at) edits[at->position] = U"";
   }
 
-  std::string first_mistake(Choices choices, bool are_whole_names) {
+  std::string first_mistake(Choices choices, bool are_whole_names, bool guesses) {
     for (const PatternChoice& choice : choices) {
-      if (are_whole_names && looks_like_wildcard(choice))
+      if (are_whole_names && looks_like_wildcard(choice, guesses))
         return "In " + quoted(choice) + ", * only repeats the character before it. " + std::string(wildcard_advice);
       for (const PatternItem& item : choice.items) {
         const bool is_whole = are_whole_names && choice.items.size() == 1;
-        if (std::string inner = first_mistake(item.choices, is_whole); !inner.empty()) return inner;
+        if (std::string inner = first_mistake(item.choices, is_whole, guesses); !inner.empty()) return inner;
       }
       if (shortest_.of(choice) == impossible) {
         return "No topic name can match " + quoted(choice) +
                ". A name has 1 to 249 ASCII letters, digits, '.', '_' and '-'. Separate names with |";
       }
-      if (const auto advice = advice_on_lost_syntax(choice.items); !advice.empty())
+      if (const auto advice = advice_on_lost_syntax(choice.items, guesses); !advice.empty())
         return quoted(choice) + " " + std::string(advice);
     }
     return {};
@@ -231,10 +241,9 @@ std::expected<TopicPattern, std::string> TopicPattern::read(std::string_view tex
   }
   PatternReview review(text);
   if (const std::string edited = review.as_kafka_reads_it(); edited != text) {
-    if (auto pattern = BoundedPattern::compile(edited))
-      return TopicPattern{std::move(*pattern), PatternReview(edited).mistake()};
+    if (auto pattern = BoundedPattern::compile(edited)) return PatternReview(edited).judge(std::move(*pattern));
   }
-  return TopicPattern{std::move(*written), review.mistake()};
+  return review.judge(std::move(*written));
 }
 
 }  // namespace hayward

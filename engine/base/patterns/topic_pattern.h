@@ -23,6 +23,8 @@ struct TopicPattern {
   // Names a part that is probably wrong, and the cure. If it is empty, the pattern can still be one that matches
   // nothing, such as (?=a)b.
   std::string mistake;
+  // False for a pattern such as orders*, which may do what was meant. It deserves a warning, but no refusal.
+  bool is_clearly_wrong = false;
 };
 
 }  // namespace hayward

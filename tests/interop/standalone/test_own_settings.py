@@ -78,6 +78,8 @@ def test_a_config_is_refused_unless_it_has_an_effect(cluster):
                 assert is_quoted_pattern or "Invalid value" in (alter(connection, BROKER, "", name, typed) or ""), (name, typed)
         for name in MISSPELT_MARKS:
             assert "would have no effect" in (alter(connection, BROKER, "", name, "3") or ""), name
+        assert alter(connection, BROKER, "", "hayward.topics.protected", "orders*") is None
+        logged(node, "it is in force, but is probably a mistake: In 'orders")
         assert "delete the config" in alter(connection, BROKER, "", "hayward.drain.3", "False")
         assert alter(connection, BROKER, "1", "listener.name.hayward.max.connections", "100") is None
 

@@ -117,7 +117,7 @@ std::optional<ApiError> check_broker_change(const HandlerContext& context, const
                                             std::string_view key, const NewValue& value, const std::string* present) {
   // The old AlterConfigs repeats all configs, so a faulty one that is stored already must not stop the other changes.
   if (value && (present == nullptr || *present != *value)) {
-    if (const auto fault = find_own_config_fault(resource.name, key, *value))
+    if (const auto fault = find_own_config_fault(resource.name, key, *value); fault && fault->is_certain)
       return invalid_config(fault->refusal(key, *value));
   }
   const Features& features = context.image.features();

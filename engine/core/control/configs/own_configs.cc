@@ -42,7 +42,8 @@ std::optional<OwnConfigFault> fault_of_value(std::string_view name, std::string_
   if (is_topic_rule(name)) {
     const TopicRule rule = TopicRule::parse(name, value);
     if (!rule.error.empty()) return OwnConfigFault{invalid, rule.error};
-    return rule.mistake.empty() ? std::nullopt : std::optional(OwnConfigFault{mistake, rule.mistake});
+    return rule.mistake.empty() ? std::nullopt
+                                : std::optional(OwnConfigFault{mistake, rule.mistake, rule.is_clearly_wrong});
   }
   if (name.starts_with(moving_mark)) return std::nullopt;
   for (const std::string_view no : {"false", "no", "off", "0"}) {

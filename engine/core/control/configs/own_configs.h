@@ -25,6 +25,7 @@ struct OwnConfigFault {
 
   Kind kind = Kind::no_effect;
   std::string reason;
+  bool is_certain = true;  // otherwise the value may be meant, so a request can set it
 };
 
 // Also true for a name in other case, with spaces around it, or with the prefix of a listener.

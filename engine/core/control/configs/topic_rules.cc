@@ -68,6 +68,7 @@ TopicRule TopicRule::parse(std::string_view name, std::string_view text) {
     if (auto read = TopicPattern::read(rule.value)) {
       rule.pattern = std::move(read->pattern);
       rule.mistake = std::move(read->mistake);
+      rule.is_clearly_wrong = read->is_clearly_wrong;
     } else {
       rule.error = shortened_rule(read.error());
     }

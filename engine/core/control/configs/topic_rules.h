@@ -45,6 +45,7 @@ struct TopicRule {
   std::string value;
   std::string error;    // why the value is invalid; empty: it is valid
   std::string mistake;  // why a valid pattern is probably not what was meant
+  bool is_clearly_wrong = false;
   std::optional<BoundedPattern> pattern;
   std::size_t number = 0;
   TopicMatches running_count;

@@ -248,6 +248,15 @@ TEST_F(RulesForTopics, BothPatternsTakeAListWithCommas) {
   EXPECT_EQ(remove("test-1"), "ok");
 }
 
+TEST_F(RulesForTopics, APatternThatMayBeMeantIsStoredWithAWarning) {
+  for (const std::string value : {"orders*", "ab*c", "prod+"}) {
+    EXPECT_EQ(set(protected_topics_key, value), "ok");
+    EXPECT_EQ(shown(), Lines{"hayward.topics.protected=" + value + " cluster is probably a mistake"});
+  }
+  EXPECT_PRED2(has, set(protected_topics_key, "orders*,payments-*"), "In 'payments-*', * only repeats");
+  EXPECT_PRED2(has, set(protected_topics_key, "orders*,a;b"), "No topic name can match");
+}
+
 TEST_F(RulesForTopics, AStoredMistakeHoldsAndStopsNoOtherChange) {
   for (const char* name : {"orders", "other"}) EXPECT_EQ(create(name, 1, 1), "ok");
   EXPECT_PRED2(has, set(protected_topics_key, "orders|a;b"), "No topic name can match 'a;b'");
