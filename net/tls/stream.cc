@@ -45,7 +45,10 @@ TlsStream::State TlsStream::do_handshake() {
     context_.reset();
     return state_ = State::open;
   }
-  if (SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_READ) return state_;
+  const int error = SSL_get_error(ssl_.get(), result);
+  if (error == SSL_ERROR_WANT_READ) return state_;
+  // A server that stops can say goodbye in the middle of the handshake, which is no refusal.
+  if (error == SSL_ERROR_ZERO_RETURN && SSL_is_server(ssl_.get()) == 0) return state_ = State::closed;
   return fail();
 }
 

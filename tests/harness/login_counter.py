@@ -18,12 +18,13 @@ def read_frame(connection):
 
 class LoginCounter:
     """Accepts `password`, and then passes the requests on to the port `behind`, which needs no login. It closes the
-    connections of the next `restarts` logins without an answer."""
+    connections of the next `restarts` logins without an answer. If it `hangs`, it never answers one."""
 
     def __init__(self, host="127.0.0.1", port=None, password=None, behind=None):
         self.port, self.password, self.behind = port or free_port(), password, behind
         self.address = f"{host}:{self.port}"
         self.handshakes, self.refused, self.clients, self.restarts = [], [], set(), 0
+        self.hangs = False
         self.listener = socket.create_server((host, self.port), family=socket.AF_INET6 if ":" in host else socket.AF_INET)
         threading.Thread(target=self.accept, daemon=True).start()
 
@@ -62,6 +63,9 @@ class LoginCounter:
         client.sendall(frame(request[4:8] + struct.pack(">hi", error, 1) + text("PLAIN")))
         request = read_frame(client)
         assert struct.unpack_from(">hh", request) == (AUTHENTICATE, 2)
+        if self.hangs:
+            client.recv(1)
+            return False
         if self.restarts > 0:
             self.restarts -= 1
             return False

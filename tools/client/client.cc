@@ -24,7 +24,7 @@ constexpr const char* needs_tls = "one that uses TLS; name a file with the TLS s
 constexpr const char* has_no_tls = "one without TLS; correct security.protocol in the file of --command-config";
 constexpr const char* needs_login = "one that needs a login; name a file with the SASL settings: --command-config FILE";
 // A server delays its refusal on purpose. A client that left before it came would try the same password again.
-constexpr int login_verdict_ms = 10'000;
+constexpr int login_verdict_ms = 2000;
 
 std::string fault(const std::string& address, const std::string& found) {
   return address + ": expected a controller's listener, found " + found;
@@ -42,7 +42,7 @@ std::expected<Client, ClientError> Client::connect(const std::string& address, i
       return std::unexpected(ClientError{*objection, true});
   }
   auto channel = Channel::connect(address, timeout_ms, current.tls);
-  if (!channel) return std::unexpected(ClientError{fault(address, channel.error())});
+  if (!channel) return std::unexpected(ClientError{.line = fault(address, channel.error()), .is_unreachable = true});
   Client client(std::move(*channel), address, timeout_ms, current);
   if (current.login != nullptr) {
     if (const auto logged_in = client.log_in(*host); !logged_in) return std::unexpected(logged_in.error());
@@ -76,8 +76,15 @@ std::expected<void, ClientError> Client::log_in(const std::string& host) {
   const LoginGate::Turn turn = gate.wait_for_turn(std::chrono::steady_clock::now());
   if (const auto objection = gate.objection(address_, std::chrono::steady_clock::now()))
     return std::unexpected(ClientError{*objection, true});
+  const auto exchange = security_.login->begin(host);
+  net::sasl::Step first = exchange->handle({}, ring::system_wall_ms());
+  if (first.state == net::sasl::Step::State::failed) {
+    auto failure = refused_login(first.reason.empty() ? first.error : first.reason);
+    gate.got_no_credential(failure.error().line, std::chrono::steady_clock::now());
+    return failure;
+  }
   channel_.set_timeout(std::max(timeout_ms_, login_verdict_ms));
-  auto verdict = authenticate(host);
+  auto verdict = authenticate(*exchange, std::move(first));
   channel_.set_timeout(timeout_ms_);
   if (verdict) gate.accepted(address_, std::chrono::steady_clock::now());
   else if (verdict.error().is_refusal)
@@ -85,12 +92,8 @@ std::expected<void, ClientError> Client::log_in(const std::string& host) {
   return verdict;
 }
 
-// A failure on our side counts as a refusal too, because Kerberos and OAuth show the password to another server.
-std::expected<void, ClientError> Client::authenticate(const std::string& host) {
-  const auto exchange = security_.login->begin(host);
-  Buffer received;
+std::expected<void, ClientError> Client::authenticate(net::sasl::Exchange& exchange, net::sasl::Step step) {
   while (true) {
-    const net::sasl::Step step = exchange->handle(received, ring::system_wall_ms());
     if (step.state == net::sasl::Step::State::failed)
       return refused_login(step.reason.empty() ? step.error : step.reason);
     if (step.state == net::sasl::Step::State::complete && step.token.empty()) return {};
@@ -101,7 +104,7 @@ std::expected<void, ClientError> Client::authenticate(const std::string& host) {
     if (answer->error_code != ErrorCode::none)
       return refused_login(std::string(answer->error_message.value_or("refused")));
     if (step.state == net::sasl::Step::State::complete) return {};
-    received.assign(answer->auth_bytes.begin(), answer->auth_bytes.end());
+    step = exchange.handle(answer->auth_bytes, ring::system_wall_ms());
   }
 }
 

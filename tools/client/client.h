@@ -28,6 +28,7 @@ struct ClientError {
   // The server runs, but TLS or the login has failed. Another attempt would most likely end in the same way. A
   // connection that is closed without a reason is no refusal, because a restart looks like that.
   bool is_refusal = false;
+  bool is_unreachable = false;  // no connection was made
 };
 
 class Client {
@@ -100,7 +101,7 @@ class Client {
         timeout_ms_(timeout_ms),
         security_(std::move(security)) {}
   std::expected<void, ClientError> log_in(const std::string& host);
-  std::expected<void, ClientError> authenticate(const std::string& host);
+  std::expected<void, ClientError> authenticate(net::sasl::Exchange& exchange, net::sasl::Step step);
   std::unexpected<ClientError> refused_login(const std::string& reason) const;
   std::expected<void, std::string> check_known(std::int16_t api_key, std::int16_t version);
   // Sends one frame and receives one frame into response_.

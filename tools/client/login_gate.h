@@ -30,11 +30,15 @@ class LoginGate {
   Turn wait_for_turn(Time now);
   void accepted(const std::string& address, Time now);
   void refused(const std::string& address, const std::string& error, const Turn& turn, Time now);
+  // Kerberos or an identity provider has given no ticket or token. That is more often an outage than a wrong password,
+  // so the pause does not grow. Java's clients also try to renew a token every 10 s.
+  void got_no_credential(const std::string& error, Time now);
 
  private:
   struct Server {
     std::string address, error;
     int refusals = 0;
+    Time refused_at;
   };
 
   std::mutex turn_;
@@ -44,6 +48,8 @@ class LoginGate {
   int new_servers_ = 0;           // how many of these were the first refusal of a server
   Time refused_at_, new_server_at_;
   std::optional<Time> accepted_at_;
+  std::string no_credential_;  // the error
+  Time no_credential_until_;
 };
 
 }  // namespace hayward::tools

@@ -95,7 +95,8 @@ class Search {
       }
       const bool has_answer = !followers_.empty();
       for (const std::string& address : std::exchange(followers_, {})) read_addresses(address);
-      if (is_refused() && (!has_answer || leader_refuses_)) return std::unexpected(ClientError{error_text(), true});
+      if (is_refused() && (leader_refuses_ || (!has_answer && !gives_another_chance())))
+        return std::unexpected(ClientError{error_text(), true});
       if (std::ranges::none_of(candidates_, is_host_and_port)) break;
       std::this_thread::sleep_for(round_pause);
     } while (Clock::now() < deadline);
@@ -105,6 +106,12 @@ class Search {
  private:
   bool is_refused() const {
     return std::ranges::any_of(problems_, [](const auto& each) { return each.second.is_refusal; });
+  }
+
+  // One controller can refuse because it is starting, just when the leader closes a connection or is slow.
+  bool gives_another_chance() {
+    const auto may_answer = [](const auto& each) { return !each.second.is_refusal && !each.second.is_unreachable; };
+    return std::ranges::any_of(problems_, may_answer) && chances_-- > 0;
   }
 
   std::optional<Leader> ask(const std::string& address, int timeout_ms) {
@@ -184,6 +191,7 @@ class Search {
   std::set<std::string> withholding_;  // those of them that have no other way to name the leader
   bool not_authorized_ = false;
   bool leader_refuses_ = false;
+  int chances_ = 2;
 };
 
 std::string release_of_hayward(Client& client) {

@@ -94,24 +94,29 @@ class ShortestMatch {
 };
 
 // A shell's wildcard is a valid regular expression with another meaning: payments-* does not match payments-eu.
-// Nobody wants to repeat a separator, but ab*c may be meant as it is written.
+// Nobody wants to repeat a separator, but ab*c and _*schemas may be meant as they are written.
 bool looks_like_wildcard(const PatternChoice& choice, bool guesses) {
   const auto is_plain = [](const PatternItem& item) {
     return is_literal(item) || item.text == U"." || item.kind == ItemKind::start || item.kind == ItemKind::end;
   };
-  const auto has_star = [guesses](const PatternItem& item) {
-    return is_literal(item) && item.quantifier == "*" &&
-           (guesses || std::u32string_view(U"._-").contains(item.text.back()));
+  const auto has_star = [&](const PatternItem& item) {
+    const bool is_separator = is_literal(item) && std::u32string_view(U"._-").contains(item.text.back());
+    return is_literal(item) && item.quantifier == "*" && (guesses || (is_separator && &item != &choice.items.front()));
   };
   return std::ranges::all_of(choice.items, is_plain) && std::ranges::any_of(choice.items, has_star);
 }
 
+bool has_comma(const PatternChoice& choice) {
+  return std::ranges::any_of(choice.items, [](const PatternItem& item) { return is_bare(item, U",;"); });
+}
+
 // The list [orders,payments] is a valid class, which matches one letter.
-bool looks_like_list(const PatternChoice& choice) {
+bool looks_like_list(const PatternChoice& choice, bool guesses) {
   if (choice.items.size() != 1 || !choice.items[0].quantifier.empty()) return false;
   const std::u32string& text = choice.items[0].text;
   const auto is_small_letter = [](char32_t c, bool) { return c >= 'a' && c <= 'z'; };
-  return text.starts_with('[') && text.contains(',') && !std::ranges::search_n(text, 3, true, is_small_letter).empty();
+  return text.starts_with('[') && (guesses || text.contains(',') || text.contains('|')) &&
+         !std::ranges::search_n(text, 3, true, is_small_letter).empty();
 }
 
 // Returns the advice for \d+ that has become d+, or for [a-z]+ that has become a-z+; empty if there is no such part.
@@ -164,10 +169,6 @@ class PatternReview {
       return "It matches only the empty name. To turn the setting off, leave the value empty";
     if (const std::string word = to_lower(as_utf8(text_)); word == "true" || word == "false")
       return "The value is a pattern for names, and no switch. Write .* for all topics, or leave it empty for none";
-    for (const PatternChoice& choice : choices_) {
-      if (looks_like_list(choice))
-        return quoted(choice) + " matches only names of one character. Write a list without the square brackets";
-    }
     return first_mistake(choices_, true, false);
   }
 
@@ -204,9 +205,13 @@ class PatternReview {
 
   std::string first_mistake(Choices choices, bool are_whole_names, bool guesses) {
     for (const PatternChoice& choice : choices) {
+      if (are_whole_names && looks_like_list(choice, guesses))
+        return quoted(choice) + " matches only names of one character. Write a list without the square brackets";
       if (are_whole_names && looks_like_wildcard(choice, guesses))
         return "In " + quoted(choice) + ", * only repeats the character before it. " + std::string(wildcard_advice);
       for (const PatternItem& item : choice.items) {
+        // (?!.*\s) forbids what no name has, which does no harm. (?!a,b) was meant to forbid two names.
+        if (item.kind == ItemKind::negative_look && std::ranges::none_of(item.choices, has_comma)) continue;
         const bool is_whole = are_whole_names && choice.items.size() == 1;
         if (std::string inner = first_mistake(item.choices, is_whole, guesses); !inner.empty()) return inner;
       }

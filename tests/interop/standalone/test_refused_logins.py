@@ -140,6 +140,17 @@ def test_one_refusing_controller_and_a_restart_during_the_login_end_no_command(c
     front.restarts = 3
     assert run("quorum", "replication", "--controller", front.address, "--command-config", config, *PATIENT).returncode == 0
     assert front.restarts == 0
+    front.restarts = 1
+    assert run("quorum", "replication", "--controller", f"{starting.address},{front.address}", "--command-config", config, *PATIENT).returncode == 0
+    front.restarts = 1
+    assert "found a controller" in run("replicas", "status", "--bootstrap-server", f"{starting.address},{front.address}", "--command-config", config).stderr
+
+
+def test_a_server_that_hangs_in_the_login_does_not_hide_the_leader(cluster, config, listeners):
+    hanging, front = listeners(), guarded_node(cluster, listeners)
+    hanging.hangs = True
+    done = run("quorum", "replication", "--controller", f"{hanging.address},{front.address}", "--command-config", config, "--timeout-ms", 9000)
+    assert done.returncode == 0 and len(hanging.handshakes) >= 1, done
 
 
 class Watch(Process):

@@ -41,6 +41,7 @@ Connection& Connections::any() {
   constexpr std::size_t most_errors = 3;
   std::vector<std::string> errors;
   std::ptrdiff_t refusals = 0;  // they come first in `errors`
+  bool is_second_pass = false;
   for (std::size_t left = candidates_.size(); left > 0; --left) {
     try {
       // A silent address must leave time for the others. But if none has answered, they may all be slow.
@@ -56,6 +57,12 @@ Connection& Connections::any() {
       errors.emplace_back(error.what());
     }
     try_another();
+    // One broker can refuse because it is starting, just when another one closes a connection or is slow.
+    if (left == 1 && refusals > 0 && refusals < std::ssize(errors) && !std::exchange(is_second_pass, true)) {
+      left += candidates_.size();
+      errors.clear();
+      refusals = 0;
+    }
   }
   all_have_failed_ = true;
   errors.resize(std::min(errors.size(), most_errors));

@@ -73,6 +73,26 @@ TEST(LoginGate, FindsTheOnlyServerThatAcceptsAgain) {
   }
 }
 
+TEST(LoginGate, AnOldRefusalOfOneServerDoesNotCountWhenAnotherOneRestarts) {
+  EagerCommand command;
+  command.accepting = {1};
+  command.run(2, 1);
+  command.second = 60;
+  command.accepting = {0};
+  command.log_in(1);
+  command.log_in(0);
+  EXPECT_EQ(command.accepted, 2);
+}
+
+TEST(LoginGate, AnOutageOfTheIdentityProviderNeverPausesForMoreThanTenSeconds) {
+  LoginGate gate;
+  for (LoginGate::Time now{}; now < LoginGate::Time(std::chrono::minutes(10)); now += std::chrono::seconds(10)) {
+    ASSERT_EQ(gate.objection("a", now), std::nullopt);
+    gate.got_no_credential("no token", now);
+    EXPECT_EQ(gate.objection("b", now + std::chrono::seconds(9)), "no token");
+  }
+}
+
 TEST(LoginGate, LoginsRunInParallelOnlyJustAfterAnAcceptedOne) {
   LoginGate gate;
   const LoginGate::Time start{};

@@ -39,9 +39,9 @@ TEST(TopicPatterns, AListIsReadAsKafkaTopicsReadsIt) {
 TEST(TopicPatterns, CommasAndSpacesOfTheSyntaxKeepTheirMeaning) {
   const TopicNames names = {"a", "b", "aa", "ab", "aaaa", "A", "a.b", "1"};
   for (const char* text :
-       {"a{1,3}", "a{2,}",           "[a,b]",     "[a, b]+",        "[^,]+", "[],a]",   "a,?b", "a ?b", "a\\.b",
-        "(?i)a",  "(?x) a b # c, d", "\\Qa.b\\E", "\\s*a\\s*",      "(a|)b", "(?!b).*", "\\d+", "\\w+", "_*[a-z]+",
-        "[a]*",   "(a)\\1",          "a(?<=^a)b", "(?iu)\\u212a|a", ".*"}) {
+       {"a{1,3}", "a{2,}", "[a,b]",           "[a, b]+",   "[^,]+",     "[],a]",     "a,?b",           "a ?b",
+        "a\\.b",  "(?i)a", "(?x) a b # c, d", "\\Qa.b\\E", "\\s*a\\s*", "(a|)b",     "(?!b).*",        "(?!.*\\s).*",
+        "\\d+",   "\\w+",  "_*[a-z]+",        "[a]*",      "(a)\\1",    "a(?<=^a)b", "(?iu)\\u212a|a", ".*"}) {
     const TopicPattern read = TopicPattern::read(text).value();
     EXPECT_EQ(names_that_match(read.pattern, names), names_that_match(BoundedPattern::compile(text).value(), names))
         << text;
@@ -82,6 +82,7 @@ TEST(TopicPatterns, AMistakeNamesThePartAndTheCure) {
       {"\"*\"", "Write .*"},
       {"[orders,payments]", "without the square brackets"},
       {"[\"orders\", \"payments\"]", "without the square brackets"},
+      {"[orders|payments]", "without the square brackets"},
       {"orders-d+", "lost a backslash"},
       {"a-z+", "lost its square brackets"},
   };

@@ -249,7 +249,7 @@ TEST_F(RulesForTopics, BothPatternsTakeAListWithCommas) {
 }
 
 TEST_F(RulesForTopics, APatternThatMayBeMeantIsStoredWithAWarning) {
-  for (const std::string value : {"orders*", "ab*c", "prod+"}) {
+  for (const std::string value : {"orders*", "ab*c", "prod+", "_*schemas", "[orders]"}) {
     EXPECT_EQ(set(protected_topics_key, value), "ok");
     EXPECT_EQ(shown(), Lines{"hayward.topics.protected=" + value + " cluster is probably a mistake"});
   }
