@@ -68,8 +68,7 @@ void add_table_of_brokers(const Cluster& cluster, const Plan& plan, std::vector<
 constexpr const char* pause_text =
     "a partition with fewer replicas than min.insync.replicas refuses acks=all while it is copied, and its consumers "
     "wait";
-constexpr const char* no_spare_text =
-    "with only min.insync.replicas replicas, each restart of a broker stops the writes";
+constexpr const char* no_spare_text = "with so few replicas, the loss of one broker or rack stops the writes";
 
 std::string risks_text(const Risks& risks) {
   return fmt::format("{}{}", risks.is_weaker || risks.has_no_spare ? "  weaker" : "",
@@ -77,12 +76,13 @@ std::string risks_text(const Risks& risks) {
 }
 
 void add_warnings(const Plan& plan, std::vector<std::string>& lines) {
-  std::vector<std::string> weaker, paused, no_spare, lowered, unclean;
+  std::vector<std::string> weaker, given_up, paused, no_spare, lowered, unclean;
   for (const Move& move : plan.moves) {
     const auto add_topic = [&](std::vector<std::string>& topics) {
       if (topics.empty() || topics.back() != move.topic->name) topics.push_back(move.topic->name);
     };
     if (move.risks.is_weaker) weaker.push_back(move.name());
+    if (move.risks.gives_up_dead_rack) given_up.push_back(move.name());
     if (move.risks.pauses_clients) add_topic(paused);
     if (move.target.size() < move.partition->target().size()) add_topic(move.risks.has_no_spare ? no_spare : lowered);
     if (!move.added.empty() && move.topic->configs.elects_uncleanly) add_topic(unclean);
@@ -91,6 +91,9 @@ void add_warnings(const Plan& plan, std::vector<std::string>& lines) {
     if (!names.empty()) lines.push_back(fmt::format("Warning: {} {}.", before, some_of(names)));
   };
   warn(weaker, "the loss of a rack will do more harm than it does now to");
+  warn(given_up,
+       "no broker in the rack of the fenced one can take its replicas, so the loss of a rack will do more harm than it "
+       "did while that broker ran to");
   warn(paused, fmt::format("{}. To avoid that, first lower min.insync.replicas for", pause_text));
   warn(no_spare, fmt::format("{} to", no_spare_text));
   warn(lowered, "with fewer replicas, it takes fewer failed brokers to lose the records of");
@@ -106,6 +109,9 @@ const char* json_name(Obstacle::Kind kind) {
 }
 
 std::string explain(Obstacle::Kind kind, const std::string& what, const Goal& goal) {
+  const char* consent = goal.confirmed_risks && goal.accepts_risks
+                            ? "(the plan did not have this risk, so only a new run can accept it)"
+                            : "(--force accepts this)";
   switch (kind) {
     case Obstacle::Kind::no_leader: return "a partition cannot move while no leader answers: " + what;
     case Obstacle::Kind::too_few_brokers:
@@ -121,23 +127,26 @@ std::string explain(Obstacle::Kind kind, const std::string& what, const Goal& go
           "the share is out of reach, because a partition stays in place while one of its brokers is down, cordoned or "
           "being drained. First start, restore or drain {}",
           what);
-    case Obstacle::Kind::not_in_sync: return "a factor cannot be lowered while too few replicas are in sync: " + what;
+    case Obstacle::Kind::not_in_sync:
+      return (goal.kind == Goal::Kind::fill ? "replicas that are behind must catch up to leave a safe share for "
+                                            : "a factor cannot be lowered while too few replicas are in sync: ") +
+             what;
     case Obstacle::Kind::weaker:
       if (goal.kind == Goal::Kind::fill) {
         return fmt::format(
             "only some brokers have a known rack, so the rest of the share of {} might put the replicas of a partition "
-            "into one rack. Set broker.rack on every broker (--force accepts the risk)",
-            what);
+            "into one rack. Set broker.rack on every broker {}",
+            what, consent);
       }
       return fmt::format(
           "the loss of a rack would do more harm than it does now to {}, because no broker of the right rack can take "
-          "the replica (--force accepts this)",
-          what);
+          "the replica. If one is restarting or catching up, wait for it {}",
+          what, consent);
     case Obstacle::Kind::pauses_clients:
-      return fmt::format("{}. First lower min.insync.replicas for {}{} (--force accepts the pause)", pause_text,
-                         goal.kind == Goal::Kind::fill ? "such topics, which have the rest of the share of " : "",
-                         what);
-    case Obstacle::Kind::no_spare_replica: return fmt::format("{} to {} (--force accepts this)", no_spare_text, what);
+      return fmt::format("{}. First lower min.insync.replicas for {}{} {}", pause_text,
+                         goal.kind == Goal::Kind::fill ? "such topics, which have the rest of the share of " : "", what,
+                         consent);
+    case Obstacle::Kind::no_spare_replica: return fmt::format("{} to {} {}", no_spare_text, what, consent);
     case Obstacle::Kind::broker_down: break;
   }
   return "only a broker that is up and neither cordoned nor being drained can take replicas, unlike " + what;
@@ -209,8 +218,14 @@ std::vector<std::string> plan_lines(const Cluster& cluster, const Goal& goal, co
 
 std::string obstacles_text(const std::vector<Obstacle>& obstacles, const Goal& goal) {
   std::map<Obstacle::Kind, std::vector<std::string>> names;
-  for (const Obstacle& each : obstacles)
-    names[each.kind].push_back(each.topic != nullptr ? each.name() : brokers_text({each.broker}));
+  for (const Obstacle& each : obstacles) {
+    std::vector<std::string>& of_kind = names[each.kind];
+    const bool is_of_topic =
+        each.kind == Obstacle::Kind::pauses_clients || each.kind == Obstacle::Kind::no_spare_replica;
+    if (each.topic == nullptr) of_kind.push_back(brokers_text({each.broker}));
+    else if (!is_of_topic) of_kind.push_back(each.name());
+    else if (of_kind.empty() || of_kind.back() != each.topic->name) of_kind.push_back(each.topic->name);
+  }
   std::string text;
   for (const auto& [kind, of_kind] : names) text += (text.empty() ? "" : "; ") + explain(kind, some_of(of_kind), goal);
   return text;

@@ -408,8 +408,11 @@ bool Mover::waits_for(const Plan& plan) {
 }
 
 void Mover::show_progress(const Plan& plan) {
-  const Remainder left = remainder_of(plan, pace());
+  Remainder left = remainder_of(plan, pace());
   if (left.partitions == 0) return;
+  for (const Obstacle& each : plan.obstacles) {
+    if (each.topic != nullptr && !first_obstacles_.contains(key_of(each))) left.bytes += each.partition->bytes();
+  }
   // The moves that will not start any more were not copied.
   if (!given_up_.empty() && !std::exchange(shows_only_own_moves_, true)) total_bytes_ = done_bytes_ + left.bytes;
   total_bytes_ = std::max(total_bytes_, left.bytes);

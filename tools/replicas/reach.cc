@@ -59,6 +59,18 @@ bool allows_the_rest(const Obstacle& obstacle) {
          (obstacle.topic == nullptr && (obstacle.kind == weaker || obstacle.kind == pauses_clients));
 }
 
+void warn_about_leftovers(Session& session, const Cluster& cluster, const Goal& goal) {
+  if (goal.kind == Goal::Kind::drain) return;
+  const std::set<NodeId> holders = brokers_with_replicas(cluster);
+  for (const Broker& broker : cluster.brokers) {
+    if (!is_left_over(broker, holders) || broker.draining || contains(goal.brokers, broker.id)) continue;
+    session.console.warn(fmt::format(
+        "broker {} is fenced and has no replica, so the plan does not count on it. Run the command again if it "
+        "starts, or unregister it if it has left",
+        broker.id.value));
+  }
+}
+
 void warn_about_rates(Session& session, const Cluster& cluster) {
   if (has_foreign_rate(cluster))
     session.console.warn(fmt::format("another tool has set the cluster's {}, so that rate applies", follower_rate));
@@ -75,6 +87,7 @@ void reach(Session& session, Goal goal) {
   goal.accepts_risks = session.options.force;
   const Cluster cluster = session.first_reading();
   if (const std::string fault = check_goal(cluster, goal); !fault.empty()) throw Stop(exit_failed, fault);
+  warn_about_leftovers(session, cluster, goal);
   const Plan plan = make_plan(cluster, goal);
   const std::int64_t rate = expected_rate(cluster, session.options);
   add_plan(session.json, cluster, plan, rate, session.options.places);

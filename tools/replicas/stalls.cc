@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "tools/replicas/describe.h"
 
@@ -47,15 +48,19 @@ std::vector<std::string> Stalls::check(const Cluster& cluster, const std::vector
     for (const NodeId broker : now.removing.size() > now.adding.size() ? now.target() : now.adding) {
       if (contains(now.isr, broker)) continue;
       const std::pair key(broker, move.name());
-      const Watch fresh{now_s, now.bytes_left(broker), now.bytes()};
+      const Copy* copy = now.copy_on(broker);
+      const Watch fresh{now_s, now.bytes_left(broker), copy == nullptr ? 0 : copy->bytes, now.bytes()};
       const auto old = watches_.find(key);
       Watch watch = old == watches_.end() ? fresh : old->second;
       watch.written += std::max<std::int64_t>(0, fresh.size - std::exchange(watch.size, fresh.size));
       const double waited_s = now_s - watch.since_s;
       if (waited_s > 0) writes[broker] += static_cast<double>(watch.written) / waited_s;
-      if (waited_s >= stall_s) watch = {now_s, fresh.lag, fresh.size, 0, fresh.lag >= watch.lag};
-      if (watch.is_stalled) partitions_.insert(key.second);
-      if (awaited.contains(&now) && (!cluster.find(broker)->is_up() || (waited_s >= stall_s && watch.is_stalled)))
+      if (waited_s >= stall_s) {
+        const Watch last = std::exchange(watch, fresh);
+        if (fresh.lag >= last.lag) watch.stall = fresh.copied == last.copied ? Stall::idle : Stall::slow;
+      }
+      if (watch.stall) partitions_.emplace(key.second, *watch.stall);
+      if (awaited.contains(&now) && (!cluster.find(broker)->is_up() || (waited_s >= stall_s && watch.stall)))
         stalled.emplace(broker, move);
       watches[key] = watch;
     }

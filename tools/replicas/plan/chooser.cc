@@ -82,11 +82,12 @@ std::optional<Obstacle::Kind> Chooser::move(Draft& draft) {
   }
   if (flaw == Flaw::fewer_racks && (!goal_.allow_fewer_racks || goal_.kind == Kind::racks))
     return Obstacle::Kind::fewer_racks;
-  const Risks risks{.is_weaker = flaw >= Flaw::weaker && is_weaker(draft, best),
-                    .pauses_clients = draft.would_pause() &&
-                                      !std::ranges::all_of(best, [&](const Host* host) { return draft.is_on(*host); }),
-                    .has_no_spare = best.size() < draft.replicas.size() && best.size() > 1 &&
-                                    std::cmp_equal(best.size(), draft.topic->configs.min_insync_replicas)};
+  Risks risks;
+  risks.is_weaker = flaw >= Flaw::weaker && is_weaker(draft, best);
+  risks.pauses_clients =
+      draft.would_pause() && !std::ranges::all_of(best, [&](const Host* host) { return draft.is_on(*host); });
+  risks.has_no_spare = loses_spare_replicas(draft, best);
+  risks.gives_up_dead_rack = !risks.is_weaker && would_be_weaker_if_all_ran(draft, best);
   if (const auto objection = goal_.objection(draft.ref(), risks)) return objection;
   layout_.assign(draft, in_old_positions(draft.replicas, best), risks);
   return std::nullopt;

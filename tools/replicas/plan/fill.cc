@@ -118,7 +118,7 @@ class Filler {
   }
 
   // No share is worth a partition that is certainly weaker.
-  std::optional<std::size_t> choose_giver(const Draft& draft, Host& receiver, Pass pass) const {
+  std::optional<std::size_t> choose_giver(const Draft& draft, Host& receiver, Pass pass) {
     const Hosts& replicas = draft.replicas;
     const auto rank = [&](std::size_t i) { return std::tuple(replicas[i]->of_topic, surplus(*replicas[i])); };
     const Weakening worst = pass == Pass::with_risks ? Weakening::possible : Weakening::none;
@@ -132,7 +132,11 @@ class Filler {
         if (count_in(replicas, giver.rack) <= count_in(replicas, receiver.rack)) continue;
         Hosts after = replicas;
         after[i] = &receiver;
-        if (weakening(layout_, draft, replicas, after) > worst) continue;
+        if (weakening(layout_, draft, replicas, after) > worst) {
+          if (pass == Pass::with_risks && draft.partition->isr.size() < replicas.size())
+            obstacles_.try_emplace(receiver.id(), Obstacle::Kind::not_in_sync);
+          continue;
+        }
       }
       best = i;
     }

@@ -71,9 +71,9 @@ std::size_t count_racks(const Hosts& hosts) {
   return racks;
 }
 
-Layout::Layout(const Cluster& cluster, const Goal& goal) : brokers_in_rack_(cluster.brokers.size()) {
+Layout::Layout(const Cluster& cluster, const Goal& goal)
+    : brokers_in_rack_(cluster.brokers.size()), staying_in_rack_(cluster.brokers.size()) {
   std::map<std::string_view, std::size_t> rack_numbers;
-  std::set<std::size_t> racks;
   const auto is_fenced = [](const Broker& broker) { return broker.state == Broker::State::fenced; };
   const auto holders =
       std::ranges::any_of(cluster.brokers, is_fenced) ? brokers_with_replicas(cluster) : std::set<NodeId>{};
@@ -88,10 +88,9 @@ Layout::Layout(const Cluster& cluster, const Goal& goal) : brokers_in_rack_(clus
     host.counts = host.stays && !is_left_over(broker, holders);
     host.is_expected = host.counts && broker.state != Broker::State::no_listener;
     if (host.counts && brokers_in_rack_[host.rack]++ == 0) ++racks_in_use_;
-    if (host.stays && broker.state != Broker::State::no_listener) racks.insert(host.rack);
+    if (host.stays && broker.state != Broker::State::no_listener && staying_in_rack_[host.rack]++ == 0) ++racks_;
     for (const Directory& directory : broker.directories) host.logs.push_back(directory.logs);
   }
-  racks_ = racks.size();
   topics_.reserve(cluster.topics.size());
   for (const Topic& topic : cluster.topics) {
     std::vector<Draft>& drafts = topics_.emplace_back(TopicDraft{&topic}).partitions;
@@ -135,6 +134,7 @@ void Layout::assign(Draft& draft, Hosts replicas, const Risks& risks) {
   draft.risks.is_weaker |= risks.is_weaker;
   draft.risks.pauses_clients |= risks.pauses_clients;
   draft.risks.has_no_spare |= risks.has_no_spare;
+  draft.risks.gives_up_dead_rack |= risks.gives_up_dead_rack;
   for (Host* host : replicas) {
     if (!draft.is_on(*host)) draft.added.push_back({host->id(), take_room(*host, draft.bytes)});
     ++host->of_topic;

@@ -87,7 +87,8 @@ class Layout {
   // How many of the brokers that count are in this rack, and how many racks have such a broker.
   std::int64_t brokers_in(std::size_t rack) const { return brokers_in_rack_[rack]; }
   std::size_t racks_in_use() const { return racks_in_use_; }
-  // How many racks have a broker that stays.
+  // The same for all brokers that stay. A fenced broker without replicas may also be a new one that restarts.
+  std::int64_t staying_in(std::size_t rack) const { return staying_in_rack_[rack]; }
   std::size_t racks() const { return racks_; }
 
   // Calls `work` for each partition of the topic, and keeps Host::of_topic true meanwhile.
@@ -109,7 +110,7 @@ class Layout {
 
   std::vector<Host> hosts_;
   std::vector<TopicDraft> topics_;
-  std::vector<std::int64_t> brokers_in_rack_;
+  std::vector<std::int64_t> brokers_in_rack_, staying_in_rack_;
   std::size_t racks_ = 0, racks_in_use_ = 0;
 };
 

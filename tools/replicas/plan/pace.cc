@@ -20,6 +20,7 @@ constexpr double turn_s = 0.5;
 constexpr double new_log_s = 0.01;
 // Creating a log and changing a leader also cost something, so even empty partitions move in steps.
 constexpr std::int64_t moves_in_one_place = 50;
+constexpr std::int64_t slow_moves_in_one_place = 3;
 
 std::int64_t place_bytes(Pace pace) {
   return std::clamp(static_cast<std::int64_t>(static_cast<double>(pace.rate) * turn_s), smallest_place, largest_place);
@@ -33,9 +34,10 @@ class Places {
  public:
   explicit Places(Pace pace) : place_(place_bytes(pace)), capacity_(pace.places * place_) {}
 
-  void take(NodeId leader, NodeId receiver, std::int64_t bytes) {
-    out_[leader] += weight(bytes, place_);
-    in_[receiver] += weight(bytes, place_);
+  void take(NodeId leader, NodeId receiver, std::int64_t bytes, bool is_slow) {
+    const std::int64_t part = weight(bytes, place_) / (is_slow ? slow_moves_in_one_place : 1);
+    out_[leader] += part;
+    in_[receiver] += part;
   }
 
   bool try_take(const Move& move) {
@@ -58,15 +60,15 @@ class Places {
 
 }  // namespace
 
-std::vector<Move> next_moves(const Cluster& cluster, const Plan& plan, Pace pace,
-                             const std::set<std::string>& stalled) {
+std::vector<Move> next_moves(const Cluster& cluster, const Plan& plan, Pace pace, const StalledMoves& stalled) {
   Places taken(pace);
   for (const PartitionRef& moving : moving_partitions(cluster)) {
     const Partition* partition = moving.partition;
-    if (partition->leader == no_node || stalled.contains(moving.name())) continue;
+    const auto stall = stalled.find(moving.name());
+    if (partition->leader == no_node || (stall != stalled.end() && stall->second == Stall::idle)) continue;
     for (const NodeId replica : partition->adding) {
       if (cluster.find(replica)->is_up() && !contains(partition->isr, replica))
-        taken.take(partition->leader, replica, partition->bytes());
+        taken.take(partition->leader, replica, partition->bytes(), stall != stalled.end());
     }
   }
   std::vector<std::tuple<std::int64_t, std::int64_t, const Move*>> order;

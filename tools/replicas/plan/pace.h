@@ -10,7 +10,7 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -24,10 +24,14 @@ struct Pace {
   int places = 0;
 };
 
-// Partitions that lack replicas come first. The moves of other tools take places too. A move that does not get on takes
-// none, so that it cannot hold up the others; `stalled` names such partitions.
-std::vector<Move> next_moves(const Cluster& cluster, const Plan& plan, Pace pace,
-                             const std::set<std::string>& stalled = {});
+// Why a move does not get closer to its end: its copy grows too slowly, or not at all.
+enum class Stall : std::uint8_t { slow, idle };
+using StalledMoves = std::map<std::string, Stall>;  // by the name of the partition
+
+// Partitions that lack replicas come first. The moves of other tools take places too. A move that copies nothing takes
+// none, so that it cannot hold up the others. One that is too slow keeps a part of its place: if the rate is too low
+// for all partitions, they must not all start.
+std::vector<Move> next_moves(const Cluster& cluster, const Plan& plan, Pace pace, const StalledMoves& stalled = {});
 
 // The moves under way that would fill a volume above `max_percent`.
 std::vector<PartitionRef> overfilling_moves(const Cluster& cluster, int max_percent);

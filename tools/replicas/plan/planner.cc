@@ -98,7 +98,8 @@ std::optional<Obstacle::Kind> Goal::objection(const PartitionRef& partition, con
   const bool is_known = !confirmed_risks || confirmed_risks->contains(partition.name());
   if (is_known && accepts_risks) return std::nullopt;
   if (risks.is_weaker && !(is_known && allow_fewer_racks)) return Obstacle::Kind::weaker;
-  if (risks.pauses_clients) return Obstacle::Kind::pauses_clients;
+  // An empty partition is copied before a client would stop retrying.
+  if (risks.pauses_clients && partition.partition->bytes() > 0) return Obstacle::Kind::pauses_clients;
   return risks.has_no_spare ? std::optional(Obstacle::Kind::no_spare_replica) : std::nullopt;
 }
 

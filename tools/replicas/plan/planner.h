@@ -37,11 +37,12 @@ struct Obstacle : PartitionRef {
 
 // The harm that a move does to its partition.
 struct Risks {
-  bool is_weaker = false;       // it survives fewer failures of racks afterwards (safety.h)
-  bool pauses_clients = false;  // while it is copied
-  bool has_no_spare = false;    // its factor falls to min.insync.replicas, so each restart of a broker stops its writes
+  bool is_weaker = false;           // it survives fewer failures of racks afterwards (safety.h)
+  bool pauses_clients = false;      // while it is copied
+  bool has_no_spare = false;        // with its lower factor, the loss of one broker or rack stops its writes
+  bool gives_up_dead_rack = false;  // it is weaker than it was while all its brokers ran; this needs no consent
 
-  bool any() const { return is_weaker || pauses_clients || has_no_spare; }
+  bool any() const { return is_weaker || pauses_clients || has_no_spare || gives_up_dead_rack; }
 };
 
 struct Goal {

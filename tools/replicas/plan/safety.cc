@@ -66,15 +66,24 @@ Weakening compare(const Hosts& before, const Hosts& after, std::int64_t needed) 
 
 // A dead replica that is replaced protects nothing. It stands for the place that the partition should get back, unless
 // its rack has no broker for that. So the repair after the loss of a rack's last broker needs no consent.
-Hosts without_lost_replicas(const Layout& layout, const Draft& draft, Hosts hosts) {
-  std::erase_if(hosts, [](const Host* host) { return host->broker->state == Broker::State::unregistered; });
+Hosts without_lost_replicas(const Layout& layout, Hosts hosts) {
   for (auto at = hosts.begin(); at != hosts.end();) {
     const Host& host = **at;
-    const bool is_lost =
-        !host.stays && !draft.is_in_sync(host) && count_in(hosts, host.rack) > layout.brokers_in(host.rack);
+    const bool is_lost = !host.stays && host.broker->state == Broker::State::fenced &&
+                         count_in(hosts, host.rack) > layout.staying_in(host.rack);
     at = is_lost ? hosts.erase(at) : at + 1;
   }
   return hosts;
+}
+
+// Nobody knows the rack of an unregistered broker.
+Hosts only_registered(Hosts hosts) {
+  std::erase_if(hosts, [](const Host* host) { return host->broker->state == Broker::State::unregistered; });
+  return hosts;
+}
+
+std::int64_t needed_of(const Draft& draft, const Hosts& replicas) {
+  return std::min<std::int64_t>(draft.topic->configs.min_insync_replicas, std::ssize(replicas));
 }
 
 Hosts only_in_sync(const Draft& draft, Hosts hosts) {
@@ -90,10 +99,25 @@ Weakening weakening(const Layout& layout, const Draft& draft, const Hosts& befor
   const bool all_are_in_sync = std::ranges::all_of(before, is_in_sync) && std::ranges::all_of(after, is_in_sync);
   const bool has_own_racks = count_racks(after) == after.size() && std::ranges::all_of(after, &Host::has_rack);
   if (all_are_in_sync && has_own_racks) return Weakening::none;
-  const std::int64_t needed = std::min<std::int64_t>(draft.topic->configs.min_insync_replicas, std::ssize(before));
+  const std::int64_t needed = needed_of(draft, before);
   if (all_are_in_sync) return compare(before, after, needed);
-  return std::max(compare(without_lost_replicas(layout, draft, before), after, needed),
+  return std::max(compare(without_lost_replicas(layout, only_registered(before)), after, needed),
                   compare(only_in_sync(draft, before), only_in_sync(draft, after), needed));
+}
+
+bool would_be_weaker_if_all_ran(const Draft& draft, const Hosts& after) {
+  const auto is_fenced = [](const Host* host) { return host->broker->state == Broker::State::fenced; };
+  return after.size() >= draft.replicas.size() && std::ranges::any_of(draft.replicas, is_fenced) &&
+         compare(only_registered(draft.replicas), after, needed_of(draft, draft.replicas)) != Weakening::none;
+}
+
+bool loses_spare_replicas(const Draft& draft, const Hosts& after) {
+  const std::int64_t needed = draft.topic->configs.min_insync_replicas;
+  if (after.size() >= draft.replicas.size() || needed < 2) return false;
+  const auto survives_any_rack = [needed](const Hosts& hosts) {
+    return std::ssize(hosts) - counts_of(hosts).front() >= needed;
+  };
+  return std::ssize(after) == needed || (survives_any_rack(draft.replicas) && !survives_any_rack(after));
 }
 
 bool is_less_even(const Hosts& a, const Hosts& b) { return counts_of(a) > counts_of(b); }

@@ -22,6 +22,11 @@ enum class Weakening : std::uint8_t { none, possible, certain };
 // `after` has at least as many replicas as `before`.
 Weakening weakening(const Layout& layout, const Draft& draft, const Hosts& before, const Hosts& after);
 
+// The same for the replicas of `draft`, as if its fenced brokers were back.
+bool would_be_weaker_if_all_ran(const Draft& draft, const Hosts& after);
+// Whoever lowers a factor asks for fewer copies, but not that the loss of one broker or rack stops the writes.
+bool loses_spare_replicas(const Draft& draft, const Hosts& after);
+
 // Whether the fullest rack of `a` has more replicas than that of `b`, or else the second fullest, and so on.
 bool is_less_even(const Hosts& a, const Hosts& b);
 // A quick test. If it fails, the racks may still have too few brokers for a more even placement.

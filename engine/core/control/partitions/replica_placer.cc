@@ -22,6 +22,17 @@ std::unique_ptr<RackLayout> layout_without_leaving(const HandlerContext& context
                                       context.unregistering_brokers);
 }
 
+// Keeps the order within both groups, and returns how many items have moved. Unlike std::stable_partition, it does not
+// allocate.
+template <class T, class Test>
+std::size_t move_to_end(std::span<T> items, const Test& must_move) {
+  auto end = items.end();
+  for (auto at = items.end(); at != items.begin();) {
+    if (must_move(*--at)) end = std::rotate(at, at + 1, end);
+  }
+  return static_cast<std::size_t>(items.end() - end);
+}
+
 }  // namespace
 
 ReplicaPlacer::ReplicaPlacer(const HandlerContext& context)
@@ -73,9 +84,8 @@ void ReplicaPlacer::avoid_as_leaders(std::vector<NodeId> demoted) {
   for (const std::size_t number : leading_racks_) {
     const Rack& rack = layout_.racks[number];
     const auto candidates = std::span(candidates_).subspan(rack.first, rack.active.size());
-    const auto avoided = std::ranges::stable_partition(candidates, may_lead, [&](auto at) { return rack.active[at]; });
-    rounds_[number].avoided = avoided.size();
-    leaders_in_round_ += candidates.size() - avoided.size();
+    rounds_[number].avoided = move_to_end(candidates, [&](auto at) { return !may_lead(rack.active[at]); });
+    leaders_in_round_ += candidates.size() - rounds_[number].avoided;
   }
 }
 
@@ -148,8 +158,7 @@ std::vector<NodeId> ReplicaPlacer::with_followers(Position leader, std::size_t t
     if (broker != no_node) replicas.push_back(broker);
   }
   // Java's controller ignores the mark, and elects the next replica in this order when the leader fails.
-  const auto is_not_demoted = [&](NodeId broker) { return !contains_sorted<NodeId>(demoted_, broker); };
-  if (!demoted_.empty()) std::stable_partition(replicas.begin() + 1, replicas.end(), is_not_demoted);
+  move_to_end(std::span(replicas).subspan(1), [&](NodeId broker) { return contains_sorted<NodeId>(demoted_, broker); });
   return replicas;
 }
 

@@ -72,17 +72,12 @@ Nodes Judge::protecting(const Partition& old) const {
   Nodes counted, dead;
   for (const NodeId id : old.replicas) {
     if (seen_.find(id)->state == Broker::State::unregistered) continue;
-    (must_leave(id) && !has(old.isr, id) ? dead : counted).push_back(id);
+    (must_leave(id) && seen_.find(id)->state == Broker::State::fenced ? dead : counted).push_back(id);
   }
   for (const NodeId id : dead) {
     const auto is_there = [&](NodeId other) { return seen_.find(other)->rack == seen_.find(id)->rack; };
     const auto can_hold = [&](const Broker& broker) {
-      const auto has_replica = [&](const Topic& topic) {
-        return std::ranges::any_of(topic.partitions,
-                                   [&](const Partition& each) { return has(each.replicas, broker.id); });
-      };
-      return is_there(broker.id) && !must_leave(broker.id) &&
-             (broker.state != Broker::State::fenced || std::ranges::any_of(seen_.topics, has_replica));
+      return is_there(broker.id) && !must_leave(broker.id) && broker.state != Broker::State::no_listener;
     };
     if (std::ranges::count_if(counted, is_there) < std::ranges::count_if(seen_.brokers, can_hold))
       counted.push_back(id);

@@ -246,7 +246,7 @@ TEST_F(Moving, AMoveThatRaisesTheNumberOfReplicasThatMustBeInSyncNeedsForce) {
   EXPECT_FALSE(model.has_said("Warning"));
   model.add_topic("single", {{3}, {3}}, mb);
   model.topic("single").configs.min_insync_replicas = 2;
-  EXPECT_HAS(model.run(drain_3), "for single-0, single-1 (--force accepts the pause). Nothing was changed");
+  EXPECT_HAS(model.run(drain_3), "for single (--force accepts this). Nothing was changed");
   EXPECT_EQ(model.run(drain_3, {.force = true}), "");
   EXPECT_TRUE(model.has_said("first lower min.insync.replicas for single."));
 }
@@ -366,6 +366,26 @@ TEST_F(Moving, AReplicaThatDoesNotGainNamesTheRateThatItNeedsAndGetsNoMore) {
   EXPECT_THROW(model.run(drain_3, {.rate = mb}), Killed);
   EXPECT_TRUE(model.has_said("orders-0: the replica on broker 4 has not gained on its leader for a minute"));
   EXPECT_TRUE(model.has_said("It needs --rate 5MB"));
+}
+
+TEST_F(Moving, ARateThatIsTooLowForAllPartitionsDoesNotStartThemAll) {
+  model.add_topic("hot", std::vector<std::vector<int>>(10, {1, 2, 3}), 20 * mb);
+  model.broker(4).directories[1] = {"/large", 1'000'000 * mb, 1'000'000 * mb};
+  model.reading_s = 1;
+  model.after_sleep = [this] {
+    for (int index = 0; index < 10; ++index) model.grow("hot", index, 4 * mb);
+    if (model.clock_s > 600) throw Killed{};
+  };
+  EXPECT_THROW(model.run(drain_3, {.rate = mb}), Killed);
+  EXPECT_EQ(moving_partitions(model.state).size(), 4U);
+}
+
+TEST_F(Moving, ForceAlsoCoversADeadBrokerThatReturnsDuringItsDrain) {
+  for (const int id : {1, 2, 3, 4}) model.broker(id).rack = std::to_string(id % 3);
+  model.set_state(3, Broker::State::fenced);
+  meanwhile([this] { model.set_state(3, Broker::State::up); });
+  EXPECT_EQ(model.run(drain_3, {.force = true}), "");
+  EXPECT_EQ(model.replicas_on(3), 0);
 }
 
 TEST_F(Moving, ASlowMoveThatGainsGetsNoWarning) {

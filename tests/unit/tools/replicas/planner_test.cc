@@ -91,6 +91,34 @@ TEST_F(Planner, FourReplicasOnTwoSitesEndAsTwoAndTwoWithEveryGoal) {
   check({1, 2, 5, 3}, {Goal::Kind::racks});
 }
 
+TEST_F(Planner, ABrokerThatLagsIsNotDeadAndANewOneThatRestartsStillHoldsItsPlace) {
+  add_brokers({"a", "a", "b", "b", "a", "b"});
+  model.add_topic("t", {{1, 3, 2, 4}}, mb);
+  for (const int id : {3, 6}) model.set_state(id, Broker::State::fenced);
+  EXPECT_EQ(obstacle(drain({3})), Obstacle::Kind::weaker);
+  EXPECT_EQ(model.run(drain({3, 6}), {.dry_run = true}), "");
+  EXPECT_TRUE(model.has_said("more harm than it did while that broker ran to t-0"));
+  model.set_state(3, Broker::State::up);
+  model.lag("t", 0, NodeId{3}, 1000);
+  EXPECT_EQ(obstacle(drain({3, 6})), Obstacle::Kind::weaker);
+}
+
+TEST_F(Planner, ALowerFactorThatLetsTheLossOfASiteStopTheWritesNeedsConsent) {
+  add_brokers({"a", "a", "b", "b"});
+  model.add_topic("t", {{1, 3, 2, 4}}, mb);
+  EXPECT_EQ(obstacle(factor(3)), std::nullopt);
+  model.topic("t").configs.min_insync_replicas = 2;
+  EXPECT_EQ(obstacle(factor(3)), Obstacle::Kind::no_spare_replica);
+}
+
+TEST_F(Planner, AFillIsNotCalledCompleteWhileItPassesOverReplicasThatAreBehind) {
+  add_brokers({"a", "a", "b", "b"});
+  model.add_topic("t", std::vector<std::vector<int>>(12, {3, 2, 1}), mb);
+  model.broker(1).directories[0].online = false;
+  model.advance(0);
+  EXPECT_EQ(obstacle({Goal::Kind::fill, nodes({4})}), Obstacle::Kind::not_in_sync);
+}
+
 TEST_F(Planner, WritesThatSurviveTheLossOfOneSiteStillSurviveThatOfTheSameSite) {
   add_brokers({"a", "a", "b", "b", "a"});
   model.add_topic("t", {{1, 2, 3}}, mb);
@@ -128,6 +156,7 @@ TEST_F(Planner, ALeftoverRegistrationNeitherBlocksRacksNorLowersAShare) {
   model.add_topic("t", std::vector<std::vector<int>>(8, {1, 2, 3}), mb);
   for (const int id : {5, 6}) model.set_state(id, Broker::State::fenced);
   EXPECT_EQ(model.run({Goal::Kind::racks}), "");
+  EXPECT_TRUE(model.has_said("broker 5 is fenced and has no replica"));
   EXPECT_EQ(model.run({Goal::Kind::fill, nodes({4})}), "");
   EXPECT_EQ(model.replicas_on(4), 6);
 }

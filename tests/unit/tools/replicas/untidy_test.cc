@@ -86,7 +86,7 @@ class UntidyCase {
   }
 
   static bool pauses(const Topic& topic, const Partition& old) {
-    return std::ssize(old.replicas) < topic.configs.min_insync_replicas;
+    return std::ssize(old.replicas) < topic.configs.min_insync_replicas && old.bytes() > 0;
   }
 
   bool has_reason_to_refuse(const Topic& topic, const Partition& old) const {
