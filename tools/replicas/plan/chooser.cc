@@ -151,10 +151,11 @@ Host* Chooser::best_target(const Draft& draft, const Hosts& chosen, Way way) con
   for (Host& host : layout_.hosts()) {
     // The cheap tests come first, because this loop visits every broker for every move.
     if (way.is_ideal ? !host.is_expected : host.largest_fit < draft.bytes || !host.stays) continue;
-    if (least == 0 && !is_emptier(host, *best)) continue;
+    if (least == 0 && (!is_emptier(host, *best) || (!way.keeps_racks && count_in(chosen, host.rack) > 0))) continue;
     const std::int64_t far = distance(host);
     if (far > least || (far == least && !is_emptier(host, *best))) continue;
     if (draft.is_on(host) || has(chosen, host) || (way.avoids_demoted && is_demoted(&host))) continue;
+    if (way.is_ideal && far == 0) return &host;  // only its rack matters
     best = &host;
     least = far;
   }
