@@ -140,10 +140,11 @@ def test_one_refusing_controller_and_a_restart_during_the_login_end_no_command(c
     front.restarts = 3
     assert run("quorum", "replication", "--controller", front.address, "--command-config", config, *PATIENT).returncode == 0
     assert front.restarts == 0
+    both = f"{starting.address},{front.address}"
     front.restarts = 1
-    assert run("quorum", "replication", "--controller", f"{starting.address},{front.address}", "--command-config", config, *PATIENT).returncode == 0
+    assert run("quorum", "replication", "--controller", both, "--command-config", config, *PATIENT).returncode == 0
     front.restarts = 1
-    assert "found a controller" in run("replicas", "status", "--bootstrap-server", f"{starting.address},{front.address}", "--command-config", config).stderr
+    assert "found a controller" in run("replicas", "status", "--bootstrap-server", both, "--command-config", config).stderr
 
 
 def test_a_server_that_hangs_in_the_login_does_not_hide_the_leader(cluster, config, listeners):
