@@ -142,7 +142,7 @@ def test_the_guide_with_two_brokers(cluster, jvm, tmp_path):
     assert "does not know this key" not in controller.log()
 
 
-@pytest.mark.skipif(not os.environ.get("HAYWARD_LONG"), reason="in the long form only")
+@pytest.mark.skipif(not os.environ.get("HAYWARD_LONG"), reason="LEFT OUT: in the long form only")
 def test_each_advice_of_the_guide_helps_with_kafka_configs_3_9(cluster):
     controller = cluster.hayward(settings={**PATIENT, "hayward.topics.max.partitions": 100})
     broker = cluster.broker(controller, 1)

@@ -15,12 +15,12 @@ void Admin::change_marks() {
   // An operator retires a drained broker, or gives the wrong id.
   const NodeId some = any_brokers(1)[0];
   const std::string drain = core::mark_name(core::drain_mark, some);
-  if (fresh_.image().configs().value(core::ConfigResourceType::broker, "", drain) != nullptr &&
-      prng_.chance(1, fresh_.image().cluster().is_active(some) ? 20 : 2))
+  const bool is_draining = fresh_.image().configs().value(core::ConfigResourceType::broker, "", drain) != nullptr;
+  if (is_draining && prng_.chance(1, fresh_.image().cluster().is_active(some) ? 20 : 2))
     return call<messages::UnregisterBrokerResponse>(messages::UnregisterBrokerRequest{some});
 
   messages::IncrementalAlterConfigsRequest request;
-  if (prng_.chance(1, 3)) {
+  if (is_draining || prng_.chance(1, 3)) {
     user_ = "admin";  // only a forwarded request can set a cordon
     auto& broker = request.resources.push_back(arena_, {of_brokers, arena_.copy(std::to_string(some.value))});
     broker.configs.push_back(arena_, {cordon_key, set_mark, prng_.chance(3, 4) ? "*" : "/data"});
