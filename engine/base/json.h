@@ -3,6 +3,7 @@
 // Owner: engine/base. Only one thread may use it.
 #pragma once
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <concepts>
@@ -82,8 +83,12 @@ class Json {
     first_ = false;
   }
   void quote(std::string_view v) {
-    Arena arena;
     text_ += '"';
+    if (std::ranges::all_of(v, [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; })) {
+      text_.append(v).push_back('"');
+      return;
+    }
+    Arena arena;
     for (const char c : decode_utf8(v, arena)) {
       if (c == '"' || c == '\\') text_ += '\\';
       if (const auto code = static_cast<unsigned char>(c); code < 0x20) {
