@@ -34,8 +34,10 @@ hayward_library(hayward_http RUNS_RARELY DIRS server/monitor
                 LINKS hayward_web hayward_quorum_view hayward_topic_view hayward_login hayward_core hayward_net hayward_messages fmt::fmt
                       PkgConfig::MICROHTTPD)
 hayward_library(hayward_inspect RUNS_RARELY DIRS inspect LINKS hayward_config hayward_control hayward_record_json hayward_log fmt::fmt)
-hayward_library(hayward_recovery RUNS_RARELY DIRS recovery explain
+hayward_library(hayward_recovery RUNS_RARELY DIRS recovery
                 LINKS hayward_http hayward_inspect hayward_quorum hayward_topic_view hayward_core fmt::fmt)
+hayward_library(hayward_history DIRS history history/undo LINKS hayward_recovery)
+hayward_library(hayward_explain RUNS_RARELY DIRS explain LINKS hayward_history)
 hayward_library(hayward_check RUNS_RARELY DIRS check LINKS hayward_recovery hayward_server)
 # The base class of this port is compiled without type information.
 set_source_files_properties(check/dry_run_port.cc PROPERTIES COMPILE_OPTIONS -fno-rtti SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
@@ -51,7 +53,7 @@ add_executable(hayward main.cc ${commands})
 hayward_group_sources(hayward ${commands})
 target_link_libraries(hayward PRIVATE
   hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect hayward_recovery fmt::fmt CLI11::CLI11
-  hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
+  hayward_explain hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
 hayward_compile_as(hayward rare)
 set_target_properties(hayward PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 

@@ -26,14 +26,14 @@ constexpr const char* description =
     "Hayward, a drop-in replacement for Apache Kafka's controller (process.roles=controller).\n"
     "\n"
     "Look at a cluster, Hayward or Java:  hayward status --controller 127.0.0.1:9093\n"
+    "What has changed, and from what?     hayward history --since 1h\n"
     "Can a Java controller switch?        hayward check -c server.properties\n"
     "Retire a broker:                     hayward replicas drain 7 --bootstrap-server 127.0.0.1:9092\n"
     "Start a new cluster:                 hayward format -t $(hayward random-uuid) -c server.properties --standalone\n"
     "                                     hayward run -c server.properties\n";
 constexpr const char* about_addresses =
-    "status, quorum, explain, backup and load find the controllers by --controller HOST:PORT,... or "
-    "$HAYWARD_CONTROLLER\n"
-    "(default: 127.0.0.1:9093), and the settings for TLS and SASL by --command-config FILE or "
+    "status, quorum, explain, history, backup and load find the controllers by --controller HOST:PORT,... or\n"
+    "$HAYWARD_CONTROLLER (default: 127.0.0.1:9093), and the settings for TLS and SASL by --command-config FILE or\n"
     "$HAYWARD_COMMAND_CONFIG.\n\n";
 constexpr const char* footer =
     "Exit codes: 0 success; 1 the command started and failed; 2 wrong arguments or configuration, nothing was done;\n"
@@ -52,6 +52,7 @@ int run_hayward(const std::vector<std::string>& given) {
   add_status(app, chosen);
   add_quorum(app, chosen);
   add_explain(app, chosen);
+  add_history(app, chosen);
   add_replicas(app, chosen);
   add_check(app, chosen);
   add_format(app, chosen);

@@ -16,6 +16,7 @@ void add_format(CLI::App& app, Command& chosen);
 void add_check(CLI::App& app, Command& chosen);
 void add_inspect(CLI::App& app, Command& chosen);
 void add_explain(CLI::App& app, Command& chosen);
+void add_history(CLI::App& app, Command& chosen);
 void add_recover(CLI::App& app, Command& chosen);
 void add_backup(CLI::App& app, Command& chosen);
 void add_list_replicas(CLI::App& app, Command& chosen);

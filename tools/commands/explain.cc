@@ -6,12 +6,12 @@
 
 #include "engine/base/counted.h"
 #include "engine/base/json.h"
-#include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/log_source.h"
 #include "tools/commands/steps.h"
-#include "tools/recovery/backup.h"
+#include "tools/history/change_json.h"
+#include "tools/history/words.h"
 #include "tools/recovery/describe.h"
-#include "tools/recovery/private_copy.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/process/terminal.h"
 
@@ -20,9 +20,8 @@ namespace {
 
 struct ExplainArguments {
   explain::Question question;
-  recovery::BackupOptions source;
-  AccessFlags access;
-  bool has_from = false, json = false;
+  LogSource source;
+  bool json = false;
 };
 
 void print_answer(const recovery::Copy& copy, const explain::Answer& answer) {
@@ -38,6 +37,13 @@ void print_answer(const recovery::Copy& copy, const explain::Answer& answer) {
   for (const auto& event : answer.events)
     terminal::print("  {}  offset {}  {}: {}\n", recovery::utc_text(event.time_ms), event.offset.value, event.subject,
                     event.state);
+  if (answer.config_changes.empty()) return;
+  terminal::print("Configs of the topic:\n");
+  if (answer.omitted_config_changes > 0)
+    terminal::print("  ({}; --history shows more)\n", counted(answer.omitted_config_changes, "earlier change"));
+  for (const auto& change : answer.config_changes)
+    terminal::print("  {}  offset {}  {}\n", recovery::utc_text(change.at.time_ms), change.at.offset.value,
+                    history::change_text(change));
 }
 
 std::string answer_json(const recovery::Copy& copy, const explain::Answer& answer) {
@@ -65,36 +71,20 @@ std::string answer_json(const recovery::Copy& copy, const explain::Answer& answe
     json.begin_object().key("offset").value(event.offset.value).key("time_ms").value(event.time_ms);
     json.key("subject").value(event.subject).key("state").value(event.state).end_object();
   }
+  json.end_array().key("omitted_config_changes").value(answer.omitted_config_changes);
+  json.key("config_changes").begin_array();
+  for (const auto& change : answer.config_changes) history::add_change(json, change);
   return json.end_array().end_object().take();
 }
 
-recovery::Copy fetch_log(const recovery::PrivateCopy& temporary, const recovery::BackupOptions& source) {
-  try {
-    return temporary.fetch(source);
-  } catch (const recovery::Stop& stop) {
-    if (stop.exit_code != exit_unavailable) throw;
-    throw recovery::Stop(stop.exit_code, std::string(stop.what()) + ". With --from DIRECTORY, no leader is needed");
-  }
-}
-
 void run_explain(ExplainArguments& arguments) {
-  auto& source = arguments.source;
   if (arguments.question.topic.empty() == (arguments.question.broker == no_node))
     throw recovery::Stop(exit_usage, "expected either TOPIC[-PARTITION] or --broker ID");
-  if (!source.directory.empty() && !arguments.access.controller.value_or("").empty())
-    throw recovery::Stop(exit_usage, "expected either --controller or --from DIRECTORY, found both");
-  if (arguments.has_from && source.directory.empty() && !arguments.access.controller)
-    throw recovery::Stop(exit_usage, "--from: expected a directory, found an empty name");
-  std::unique_ptr<recovery::PrivateCopy> temporary;
-  if (source.directory.empty()) {
-    if (const auto resolved = resolve_access(arguments.access, source.search); !resolved)
-      throw recovery::Stop(exit_usage, resolved.error());
-    source.older_records = arguments.question.most_events > 0;
-    temporary = std::make_unique<recovery::PrivateCopy>();
-  }
-  const auto copy = temporary ? fetch_log(*temporary, source) : recovery::read_copy(source.directory);
+  constexpr std::int64_t most_older_bytes = 256 << 20;
+  if (arguments.question.most_events > 0) arguments.source.options.older_records = {most_older_bytes};
+  const auto copy = arguments.source.read();
   const auto answer = explain::answer(copy, arguments.question);
-  temporary.reset();  // a closed pipe can end the process while it prints
+  arguments.source.temporary.reset();  // a closed pipe can end the process while it prints
   if (arguments.json) std::puts(answer_json(copy, answer).c_str());
   else print_answer(copy, answer);
 }
@@ -105,25 +95,20 @@ void add_explain(CLI::App& app, Command& chosen) {
   auto* command =
       app.add_subcommand("explain", "Say why a partition is offline, and show the history of a topic or broker");
   auto arguments = std::make_shared<ExplainArguments>();
-  auto& source = arguments->source;
   command->add_option("topic", arguments->question.topic, "TOPIC or TOPIC-PARTITION");
   command->add_option("--broker", arguments->question.broker.value, "the id of a broker")
       ->check(CLI::Range(0, INT32_MAX));
-  command->add_option("--from", source.directory,
-                      "ask no controller, but read the log directory of a controller or broker, or a backup");
-  add_access_flags(*command, arguments->access);
-  command->add_option("-t,--cluster-id", source.cluster_id, "needed if the controllers do not tell it to this user")
-      ->excludes("--from");
-  command->add_option("--timeout-ms", source.search.timeout_ms, "how long to try without progress")
-      ->check(CLI::Range(1, 600000))
-      ->capture_default_str();
+  arguments->source.add_flags(*command);
   command->add_option("--history", arguments->question.most_events, "how many events to show")
       ->check(CLI::Range(0, INT32_MAX))
       ->capture_default_str();
   command->add_flag("--json", arguments->json, "print one JSON object instead of text");
-  command->callback([&chosen, command, arguments] {
-    arguments->has_from = command->count("--from") > 0;
-    chosen = [arguments] { return run_until_stop(arguments->json, [&] { run_explain(*arguments); }); };
+  command->callback([&chosen, arguments] {
+    chosen = [arguments] {
+      const int code = run_until_stop(arguments->json, [&] { run_explain(*arguments); });
+      arguments->source.temporary.reset();
+      return code;
+    };
   });
 }
 

@@ -5,10 +5,10 @@
 
 #include "engine/base/counted.h"
 #include "engine/base/parse_number.h"
-#include "log/io/names.h"
 #include "schemas/records/frame.h"
 #include "schemas/records/partition_change_record.h"
 #include "schemas/records/partition_record.h"
+#include "tools/history/listing.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/monitor/topics/diagnosis.h"
 
@@ -55,18 +55,6 @@ Finding examine(const Image& image, const Partition& p) {
   return {name_of(image, p), state_of(p), diagnosis.offline, diagnosis.remedy, advice_of(diagnosis)};
 }
 
-// The same log, to be replayed from the earliest point that it still has.
-recovery::Copy from_the_start(recovery::Copy copy) {
-  if (copy.segments.empty()) return copy;
-  const Offset start = copy.segments.front().base;
-  if (start <= Offset{1}) copy.snapshot.reset();  // the first record of a log is no metadata
-  for (const auto& entry : std::filesystem::directory_iterator(copy.folder)) {
-    const auto id = log::parse_snapshot_file_name(entry.path().filename().string());
-    if (id && id->end >= start && id < copy.snapshot) copy.snapshot = id;
-  }
-  return copy;
-}
-
 class Inquiry {
  public:
   explicit Inquiry(Question question) : question_(std::move(question)) {}
@@ -94,12 +82,27 @@ class Inquiry {
 
  private:
   std::unique_ptr<recovery::Metadata> replay(const recovery::Copy& copy) {
-    return std::make_unique<recovery::Metadata>(copy,
-                                                [&](Image& image, Bytes record, Offset offset, std::int64_t time_ms) {
-                                                  offset_ = offset;
-                                                  time_ms_ = time_ms;
-                                                  observe(image, record);
-                                                });
+    history::Listing listing([&](const history::Change& change) { note(change); });
+    history::Walk walk(copy, {}, listing);
+    const auto observer = [&](Image& image, Bytes record, Offset offset, std::int64_t time_ms) {
+      offset_ = offset;
+      time_ms_ = time_ms;
+      observe(image, record);
+    };
+    auto metadata = std::make_unique<recovery::Metadata>(copy, observer, walk.preview());
+    walk.finish(*metadata);
+    return metadata;
+  }
+
+  void note(const history::Change& change) {
+    const auto* config = std::get_if<history::ConfigItem>(&change.item);
+    const std::string* topic = history::topic_of(change.item);
+    if (topic == nullptr || *topic != question_.topic) return;
+    if (config == nullptr && !std::holds_alternative<history::TopicItem>(change.item)) return;
+    answer_.config_changes.push_back(change);
+    if (answer_.config_changes.size() <= question_.most_events) return;
+    answer_.config_changes.pop_front();
+    ++answer_.omitted_config_changes;
   }
 
   std::vector<const Partition*> partitions(const Image& image) const {
@@ -179,7 +182,7 @@ class Inquiry {
 }  // namespace
 
 Answer answer(const recovery::Copy& copy, const Question& question) {
-  return Inquiry(question).run(from_the_start(copy));
+  return Inquiry(question).run(recovery::from_the_start(copy));
 }
 
 }  // namespace hayward::tools::explain

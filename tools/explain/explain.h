@@ -7,6 +7,7 @@
 
 #include <deque>
 
+#include "tools/history/change.h"
 #include "tools/recovery/copy.h"
 #include "tools/server/monitor/topics/diagnosis.h"
 
@@ -36,6 +37,9 @@ struct Answer {
   Offset history_start{0};
   std::deque<Event> events;  // the newest
   std::size_t omitted = 0;
+  // The newest changes of the topic's configs. They have their own list, because one restart has many more events.
+  std::deque<history::Change> config_changes;
+  std::size_t omitted_config_changes = 0;
 };
 
 // Throws recovery::Stop if the log does not know the subject.

@@ -31,7 +31,6 @@ namespace {
 
 constexpr std::int16_t fetch_version = 17, fetch_snapshot_version = 1;
 constexpr std::int32_t fetch_wait_ms = 500;
-constexpr std::int64_t max_older_bytes = 256 << 20;
 using Fetched = messages::FetchResponse::PartitionData;
 using Clock = std::chrono::steady_clock;
 
@@ -159,7 +158,7 @@ class Backup {
     if (!std::exchange(checked_, true)) {
       const Metadata replayed(read_log(copy_.folder));  // refuses a backup on which no controller could start
     }
-    if (options_.older_records) try_older_records(*client);
+    if (needs_older_records()) try_older_records(*client);
     report(true, copy_.end.value);
     current_ = true;
     while (options_.follow && !stop_requested) step(*client);
@@ -332,6 +331,14 @@ class Backup {
     files_.drop_before(*id);
   }
 
+  bool needs_older_records() const {
+    const auto& [most_bytes, since_ms, since_offset] = options_.older_records;
+    if (most_bytes == 0 || !copy_.snapshot || since_offset >= copy_.snapshot_end().value) return false;
+    if (!since_ms) return true;
+    const std::int64_t snapshot_ms = check_snapshot_file(copy_.path_of(*copy_.snapshot));
+    return snapshot_ms <= 0 || snapshot_ms >= *since_ms;
+  }
+
   // The copy is complete without the older records, so a failure only makes its history shorter.
   void try_older_records(Client& client) {
     try {
@@ -372,7 +379,8 @@ class Backup {
       }
       if (used == 0) unavailable(fmt::format("the leader did not send offset {}", next.value));
       size += static_cast<std::int64_t>(used);
-      if (size > max_older_bytes) unavailable("they have more than 256 MiB. Use --from with a controller's directory");
+      if (const std::int64_t most = options_.older_records.most_bytes; size > most)
+        unavailable(fmt::format("they have more than {} MiB. Use --from with a controller's directory", most >> 20));
       file.write(bytes.first(used));
       if (next >= until) break;
       show_progress("fetching the older offsets of", directory_, next.value, until.value);

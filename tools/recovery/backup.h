@@ -12,6 +12,13 @@
 
 namespace hayward::tools::recovery {
 
+// What to fetch of the records that the leader has before its newest snapshot. They are left out if the reader needs
+// only records from a time or an offset on, and the copy has those already.
+struct OlderRecords {
+  std::int64_t most_bytes = 0;
+  std::optional<std::int64_t> since_ms{}, since_offset{};
+};
+
 struct BackupOptions {
   std::string directory;
   std::string cluster_id;
@@ -20,10 +27,10 @@ struct BackupOptions {
   bool follow = false;
   bool dry_run = false;
   bool json = false;
-  bool quiet = false;          // print nothing on standard output
-  bool older_records = false;  // also fetch what the leader has before its newest snapshot; only for a temporary copy
-  bool heed_alarms = false;    // ask all controllers, and copy nothing if they show lost metadata or two histories
-  bool patient = false;        // with `follow`: the timeout does not end the wait for the first leader either
+  bool quiet = false;            // print nothing on standard output
+  OlderRecords older_records{};  // only for a temporary copy
+  bool heed_alarms = false;      // ask all controllers, and copy nothing if they show lost metadata or two histories
+  bool patient = false;          // with `follow`: the timeout does not end the wait for the first leader either
   std::optional<HttpSettings> http{};  // where to serve metrics
   bool has_cluster_id = false;  // even an empty `cluster_id` counts, if neither the backup nor the leader has one
 };

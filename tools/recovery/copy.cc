@@ -15,6 +15,7 @@
 #include "log/recovery/batch_epoch.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/control.h"
+#include "schemas/records/frame.h"
 #include "tools/inspect/file_bytes.h"
 #include "tools/recovery/before_cut.h"
 #include "tools/recovery/stop.h"
@@ -180,6 +181,11 @@ bool share_an_epoch_after(Offset offset, const std::vector<Landmark>& first, con
                              [&](const Landmark& mark) { return mark.end > offset && epochs.contains(mark.epoch); });
 }
 
+bool begins_transaction(const BatchRecord& record) {
+  const auto frame = records::parse_frame(record.value.value_or(Bytes{}));
+  return frame && frame->type == records::RecordType::begin_transaction;
+}
+
 }  // namespace
 
 fs::path Copy::path_of(core::SnapshotId id) const {
@@ -275,6 +281,17 @@ Copy read_copy(const fs::path& path, AtBreak at_break) {
   return copy;
 }
 
+Copy from_the_start(Copy copy) {
+  if (copy.segments.empty()) return copy;
+  const Offset start = copy.segments.front().base;
+  if (start <= Offset{1}) copy.snapshot.reset();  // the first record of a log is no metadata
+  for (const auto& entry : std::filesystem::directory_iterator(copy.folder)) {
+    const auto id = log::parse_snapshot_file_name(entry.path().filename().string());
+    if (id && id->end >= start && id < copy.snapshot) copy.snapshot = id;
+  }
+  return copy;
+}
+
 Epoch heard_epoch(const fs::path& folder) {
   Epoch epoch{0};
   for (const auto file : {log::quorum_state_name, log::quorum_state_copy_name})
@@ -337,18 +354,21 @@ Comparison compare_histories(const Copy& newest, const std::vector<Copy>& copies
 }
 
 void Metadata::add(const fs::path& folder, Offset start, core::ReplaySource source, const BatchHeader& header,
-                   Bytes bytes, const Observer& observe) {
+                   Bytes bytes, const Observer& observe, const Preview& preview) {
   const bool in_log = source == core::ReplaySource::log;
   if (in_log && header.last_offset() < start) return;
   RecordIterator iterator(header, bytes);
   while (const auto record = iterator.next()) {
     const Offset offset = in_log ? record->offset : Offset{start.value - 1};
+    if (preview && in_log) preview(*this, header, *record);
     if (header.is_control()) {
       Arena arena;
       const auto control = decode_control(*record, arena);
       if (!control) refuse("{} is damaged at offset {}: {}", folder.string(), offset.value, name(control.error()));
       if (const auto* set = std::get_if<records::VotersRecord>(&*control)) voters = core::raft::from_record(*set).all();
+      if (const auto* level = std::get_if<records::KRaftVersionRecord>(&*control)) kraft_version = level->kraft_version;
     } else if (offset != no_offset) {  // the log repeats the records of the bootstrap snapshot
+      if (!image.in_transaction() && !begins_transaction(*record)) image.set_committed(offset);  // saves no old values
       if (const auto done = image.replay(record->value.value_or(Bytes{}), offset, source); !done)
         refuse("{} cannot be replayed: {}", folder.string(), done.error().to_string());
       image.set_committed(image.stable_offset(offset));
@@ -357,13 +377,17 @@ void Metadata::add(const fs::path& folder, Offset start, core::ReplaySource sour
   }
   if (const auto error = iterator.error())
     refuse("{} is damaged at offset {}: {}", folder.string(), header.base_offset.value, name(*error));
+  // A controller takes these out of its image, which would otherwise grow with each deleted topic and ACL.
+  core::WalkBudget unlimited(SIZE_MAX);
+  image.free_garbage(unlimited);
+  image.forget_committed_acls();
 }
 
-Metadata::Metadata(const Copy& copy, const Observer& observe) {
+Metadata::Metadata(const Copy& copy, const Observer& observe, const Preview& preview) {
   const Offset start = copy.snapshot_end();
   auto source = core::ReplaySource::snapshot;
   const auto replay = [&](const BatchHeader& header, Bytes bytes) {
-    add(copy.folder, start, source, header, bytes, observe);
+    add(copy.folder, start, source, header, bytes, observe, preview);
   };
   if (copy.snapshot) visit_batches(copy.path_of(*copy.snapshot), false, replay);
   if (observe && copy.snapshot)

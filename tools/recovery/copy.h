@@ -10,6 +10,7 @@
 #include "engine/core/image/image.h"
 #include "engine/core/types.h"
 #include "log/formats/epoch_checkpoint.h"
+#include "schemas/batch/batch_reader.h"
 #include "schemas/batch/format.h"
 #include "tools/inspect/backup_properties.h"
 #include "tools/recovery/disk.h"
@@ -60,6 +61,8 @@ Copy read_log(const fs::path& folder);
 // If a leader has appended another history to a broker's log, the epoch falls. Such a break is normally damage.
 enum class AtBreak : std::uint8_t { refuse, end };
 Copy read_copy(const fs::path& path, AtBreak at_break = AtBreak::refuse);
+// The same log, to be replayed from the earliest point that it still has.
+Copy from_the_start(Copy copy);
 
 // What the small files say, as far as they are intact: the highest epoch that the node has heard of, and the offset
 // that it has flushed.
@@ -87,15 +90,18 @@ Comparison compare_histories(const Copy& newest, const std::vector<Copy>& copies
 struct Metadata {
   // It is called after the snapshot, with an empty record, and after each metadata record of the segments.
   using Observer = std::function<void(core::Image&, Bytes record, Offset, std::int64_t time_ms)>;
-  explicit Metadata(const Copy& copy, const Observer& observe = {});
+  // It is called before each record of the segments, also before a control record.
+  using Preview = std::function<void(const Metadata&, const BatchHeader&, const BatchRecord&)>;
+  explicit Metadata(const Copy& copy, const Observer& observe = {}, const Preview& preview = {});
   // Or begin without records, and add the batches of a snapshot that ends at `start`, and then those of the log.
   // `folder` is for the messages.
   Metadata() = default;
   void add(const fs::path& folder, Offset start, core::ReplaySource source, const BatchHeader& header, Bytes bytes,
-           const Observer& observe = {});
+           const Observer& observe = {}, const Preview& preview = {});
 
   core::Image image{true};
   std::vector<core::Voter> voters;  // empty: a static quorum
+  std::int16_t kraft_version = 0;
 };
 
 }  // namespace hayward::tools::recovery

@@ -88,8 +88,7 @@ Copy PrivateCopy::fetch(BackupOptions source) const {
   } catch (const Stop& stop) {
     const std::string line = stop.what();
     if (!line.contains(std::strerror(ENOSPC))) throw;
-    throw Stop(stop.exit_code,
-               line + ". Set TMPDIR to a directory with more room, or use --history 0 or --from DIRECTORY");
+    throw Stop(stop.exit_code, line + ". Set TMPDIR to a directory with more room, or use --from DIRECTORY");
   }
   return read_copy(path_);
 }

@@ -25,6 +25,7 @@ COMMANDS = {
     "quorum remove": ((3000,), 1, "it is the only voter"),
     "quorum transfer": ((3000,), 0, "3000 is the leader"),
     "explain": (("unknown",), 2, "found nothing about it"),
+    "history": (("--kind", "feature"), 0, "feature metadata.version: (none) -> 4."),
     "backup": (("backup",), 0, "The backup is complete"),
     "load": (("--phases", "register", "--brokers", 1, "--quiet"), 0, "register: 1 response in"),
 }
@@ -118,6 +119,16 @@ def test_all_commands_have_the_same_default_address(cluster, tmp_path, own_netwo
         # The variable of a script is not set.
         run_until(2, "--controller: expected host:port", *words(command), "--controller", "", **options)
     run_until(2, "--from: expected a directory", "explain", "orders", "--from", "", **options)
+
+
+@pytest.mark.parametrize("arguments, text", [
+    (("--since", "03/01/2026"), "--since: expected a time like 2h"), (("--until", 812), "Offsets have --until-offset"),
+    (("--since", "2999-01-01"), "expected a time in the past"), (("--since", "1h", "--until", "2h"), "found an empty one"),
+    (("--since-offset", 5, "--until-offset", 5), "found an empty one"), (("--undo",), "--undo: expected --since"),
+    (("--principal", ""), "found an empty one"), (("--kind", "configs"), "partitions,assignment,config")])
+def test_history_refuses_a_question_that_would_mislead(arguments, text):
+    done = run("history", *arguments, "--controller", f"127.0.0.1:{free_port()}")
+    assert done.returncode == 2 and text in done.stderr and not done.stdout, done
 
 
 def test_an_inherited_address_does_no_harm(cluster):

@@ -31,6 +31,11 @@ def test_the_history_begins_with_the_log(cluster, jvm, kind, dynamic):
     grow_until_next_snapshot(node, "second")
     running, stored = histories(node, "early")
     assert running == stored and running["history_start"] == 0 and running["history"]
+    created, = succeed("history", "--controller", node.bootstrap, "--topic", "early")["changes"]
+    again = succeed("history", "--controller", node.bootstrap, "--since", created["time_ms"])
+    assert again["complete"] and created in again["changes"]
+    wait_until("a short range needs no old records", lambda: succeed(
+        "history", "--controller", node.bootstrap, "--since", "now")["log_start"]["offset"] > 0, 60)
     wait_until("without a history, the newest snapshot is enough", lambda: succeed(
         "explain", "early", "--bootstrap-controller", node.bootstrap, "--history", 0)["history_start"] > 0, 60)
 
@@ -54,6 +59,8 @@ def test_the_history_begins_with_the_oldest_snapshot(cluster, tmp_path):
     grow_until_next_snapshot(node, "second")
     running, stored = histories(node, "early")
     assert running == stored and running["history_start"] == end_of(oldest)
+    told = succeed("history", "--controller", node.bootstrap, "--since", "1h")
+    assert not told["complete"] and told["log_start"]["offset"] == end_of(oldest) and "does not reach back" in told["warnings"][0]
 
 
 def test_damage_before_the_snapshot_only_shortens_the_history(cluster):

@@ -1,0 +1,150 @@
+"""`hayward history` shows what a tool has wiped, and its script restores it with Kafka's own tools."""
+import json
+import os
+import re
+import subprocess
+import time
+
+import pytest
+
+from tests.harness import kafka_jars
+from tests.harness.jvm import TOOLS
+from tests.harness.processes import HAYWARD, wait_until
+from tests.harness.recovery_guide import ROOT, hayward
+from tests.harness.single_voter import succeed
+
+AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
+TOPIC, BROKER, CLIENT_METRICS, GROUP = 2, 4, 16, 32
+ODD = "-it's \"odd\" $(touch ran) `touch ran` $HOME \\ !x\nnext é\x1b[0m"
+CONFIGS = {
+    (TOPIC, "orders"): {"retention.ms": "-1", "cleanup.policy": "compact,delete", "min.insync.replicas": "1"},
+    (BROKER, "1"): {"num.io.threads": "9", "listener.name.plaintext.max.connections": "1000"},
+    (GROUP, ODD + "\n"): {"consumer.session.timeout.ms": "50000"},
+    (CLIENT_METRICS, "metrics"): {"match": "client_id=[a-z]+\\d'$x", "interval.ms": "7000"},
+}
+QUOTAS = [({"user": ODD + "\n", "client-id": None}, "producer_byte_rate", 1048576.0), ({"user": None}, "request_percentage", 12.5),
+          ({"client-id": "a,b=c"}, "consumer_byte_rate", 1e17), ({"ip": "127.0.0.9"}, "connection_creation_rate", 5.0)]
+# By Kafka's codes: each operation that kafka-acls.sh takes for each type of resource.
+OPERATIONS = {2: (2, 3, 4, 5, 6, 7, 8, 10, 11), 3: (2, 3, 6, 8, 10, 11), 4: (2, 5, 7, 8, 9, 10, 11, 12), 5: (2, 4, 8, 15), 6: (2, 8), 7: (2, 13, 14)}
+
+
+def acl(resource_type, name, principal, operation=3, pattern=3, host="*", permission=3):
+    return {"resourceType": resource_type, "resourceName": name, "resourcePatternType": pattern, "principal": principal, "host": host,
+            "operation": operation, "permissionType": permission}
+
+
+ACLS = [acl(kind, "kafka-cluster", "User:CN=app,OU=a b", operation) for kind, operations in OPERATIONS.items() for operation in operations] + [
+    acl(2, "orders", "User:alice"), acl(3, ODD, f"User:{ODD}", pattern=4, host="10.0.0.1", permission=2)]
+# Removing the first one must not remove the second, which it would match as a pattern.
+ADDED, KEPT = acl(2, "*", "User:*"), acl(2, "kept", "User:bob")
+
+
+class Admin:
+    def __init__(self, jvm, broker):
+        self.jvm, self.broker = jvm, broker
+
+    def ask(self, key, version, **body):
+        answer = self.jvm.rpc(self.broker.port, key, version, body)["response"]
+        assert not re.search(r'"errorCode": [^0]', json.dumps(answer)), answer
+        return answer
+
+    def replace_configs(self, configs):
+        """The old AlterConfigs removes every config that it does not name."""
+        self.ask(33, 2, validateOnly=False, resources=[
+            {"resourceType": kind, "resourceName": name, "configs": [{"name": key, "value": value} for key, value in values.items()]}
+            for (kind, name), values in configs.items()])
+
+    def set_quotas(self, quotas):
+        self.ask(49, 1, validateOnly=False, entries=[
+            {"entity": [{"entityType": kind, "entityName": name} for kind, name in entity.items()],
+             "ops": [{"key": key, "value": value or 0.0, "remove": value is None}]} for entity, key, value in quotas])
+
+    def delete_acls(self, *principals):
+        self.ask(31, 3, filters=[{"resourceTypeFilter": 1, "resourceNameFilter": None, "patternTypeFilter": 1, "principalFilter": principal,
+                                  "hostFilter": None, "operation": 1, "permissionType": 1} for principal in principals])
+
+    def state(self):
+        """What the broker reports, as a set of facts."""
+        resources = [{"resourceType": kind, "resourceName": name, "configurationKeys": None} for kind, name in CONFIGS]
+        configs = self.jvm.rpc(self.broker.port, 32, 4, {"includeSynonyms": False, "includeDocumentation": False, "resources": resources})["response"]
+        acls = self.ask(29, 3, resourceTypeFilter=1, resourceNameFilter=None, patternTypeFilter=1, principalFilter=None, hostFilter=None,
+                        operation=1, permissionType=1)
+        quotas = self.ask(48, 1, components=[], strict=False)
+        dynamic = (1, 2, 7, 8)  # the sources of a resource's own configs
+        facts = [(each["resourceName"], config["name"], config["value"]) for each in configs["results"] for config in each["configs"]
+                 if config["configSource"] in dynamic]
+        facts += [{**each, "acls": entry} for each in acls["resources"] for entry in each["acls"]]
+        facts += [(sorted(each["entity"], key=str), value) for each in quotas["entries"] for value in each["values"]]
+        return {json.dumps(fact) for fact in facts}
+
+    def wait_for_state(self, condition):
+        return wait_until(lambda: f"the broker has the state, but has {self.state()}", lambda: condition(state := self.state()) and state, 60, 0.1)
+
+
+def follow_the_guide(folder, controller, broker, since):
+    """Runs the manual's steps. The scripts of Kafka's tools only note how they were called, because each would start a JVM."""
+    steps = re.search(r"<!-- step: undo -->\s*```sh\n(.*?)```", (ROOT / "docs/operating/history.md").read_text(), re.S)[1]
+    (folder / "bin").mkdir()
+    note = '{ printf "%s\\0" "$(basename "$0" .sh)" "$LC_ALL" "$(cat)" "$@"; printf "END\\0"; } >> calls'
+    for name, text in {"kafka-configs.sh": note, "kafka-acls.sh": note, "less": 'cat "$1"', "hayward": f'exec "{HAYWARD}" "$@"'}.items():
+        (folder / "bin" / name).write_text(f"#!/bin/sh\n{text}\n")
+        (folder / "bin" / name).chmod(0o755)
+    variables = {"PATH": f"{folder}/bin:{os.environ['PATH']}", "HAYWARD_CONTROLLER": controller.bootstrap, "BROKER": broker.bootstrap, "SINCE": since}
+    done = subprocess.run(["sh", "-ec", steps], cwd=folder, env=variables, capture_output=True, text=True, timeout=120, stdin=subprocess.DEVNULL)
+    assert done.returncode == 0 and "\x1b" not in done.stdout and not (folder / "ran").exists(), done
+    return done.stdout, [call.split("\0") for call in (folder / "calls").read_bytes().decode().split("\0END\0")[:-1]]
+
+
+def call_tool(jvm, script, locale, text, *arguments):
+    tool = script.removeprefix("kafka-")
+    if not text and (not locale or tool == "configs"):
+        return jvm.tool(tool, *arguments)
+    # Only a process of its own shows that Java reads a pipe, and arguments that are not ASCII.
+    done = subprocess.run(kafka_jars.java(TOOLS[tool], *arguments, heap="128m"), input=text, env={"PATH": os.environ["PATH"], "LC_ALL": locale},
+                          capture_output=True, text=True, timeout=180)
+    assert done.returncode == 0, done
+
+
+@pytest.mark.parametrize("kind", ["hayward", "java"])
+def test_the_printed_commands_restore_what_was_wiped(cluster, jvm, tmp_path, kind):
+    controller = getattr(cluster, kind)(settings={**AUTHORIZER, "broker.session.timeout.ms": 600000})
+    broker = cluster.broker(controller, settings=AUTHORIZER)
+    admin, address = Admin(jvm, broker), ("--controller", controller.bootstrap)
+    for topic in ("orders", "audit"):
+        jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--create", "--topic", topic, "--partitions", 2, "--config", "retention.ms=77")
+    admin.replace_configs(CONFIGS)
+    admin.ask(30, 3, creations=[*ACLS, KEPT])
+    admin.set_quotas(QUOTAS)
+    earlier = admin.wait_for_state(lambda state: len(state) == sum(map(len, CONFIGS.values())) + len(ACLS) + 1 + len(QUOTAS))
+
+    time.sleep(0.02)  # no record has the same millisecond
+    since = str(time.time_ns() // 1_000_000)
+    time.sleep(0.02)
+    admin.replace_configs({**dict.fromkeys(CONFIGS, {}), (TOPIC, "orders"): {"retention.ms": "1000", "segment.ms": "600000"}})
+    admin.delete_acls(*{each["principal"] for each in ACLS})
+    admin.ask(30, 3, creations=[ADDED])
+    jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--delete", "--topic", "audit")
+    jvm.tool("configs", "--bootstrap-server", broker.bootstrap, "--alter", "--user", "alice", "--add-config", "SCRAM-SHA-256=[password=SECRET]")
+    admin.set_quotas([*((entity, key, None) for entity, key, _ in QUOTAS), ({"user": "new"}, "producer_byte_rate", 1.0)])
+    admin.wait_for_state(lambda state: len(state) == 5 and len(state & earlier) == 1)
+
+    told = hayward("history", "--since", since, *address)
+    for line in ("topic orders, retention.ms: -1 -> 1000", "removed the ACL that allows User:alice from * to READ TOPIC orders",
+                 "deleted topic audit, which had 2 partitions of 1 replica, retention.ms=77", "user alice, password for SCRAM-SHA-256: (none) -> ",
+                 "The log reaches back to its start", "The log does not name the caller"):
+        assert line in told.stdout and "\x1b" not in told.stdout, told
+    explained = hayward("explain", "orders-1", *address).stdout
+    assert "retention.ms: -1 -> 1000" in explained and "created topic orders with 2 partitions of 1 replica, retention.ms=77" in explained
+    succeed("backup", tmp_path / "backup", *address)
+    sources = (address, ("--from", controller.data), ("--from", broker.data), ("--from", tmp_path / "backup"))
+    lists = [succeed("history", *source)["changes"] for source in sources]
+    assert all(each == lists[0] for each in lists)
+    assert {change["kind"] for change in lists[0]} >= {"topic", "config", "acl", "quota", "user", "feature", "broker"}
+
+    script, calls = follow_the_guide(tmp_path, controller, broker, since)
+    assert re.findall(r"# NOT UNDONE: (\w+ \w+)", script) == ["deleted topic", "user alice"], script
+    for call in calls:
+        call_tool(jvm, *call)
+    admin.wait_for_state(lambda state: state == earlier)
+    assert {change["kind"] for change in succeed("history", "--since", since, "--net", *address)["changes"]} == {"topic", "user"}
+    assert succeed("history", "--since", since, "--undo", *address)["commands"] == []

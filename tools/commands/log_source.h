@@ -1,0 +1,24 @@
+// The flags with which `explain` and `history` choose a metadata log: that of a running quorum, or one in a directory.
+// Owner: tools. Runs on the main thread.
+#pragma once
+
+#include <memory>
+
+#include "tools/commands/access_flags.h"
+#include "tools/recovery/private_copy.h"
+
+namespace hayward::tools {
+
+struct LogSource {
+  recovery::BackupOptions options;
+  AccessFlags access;
+  bool has_from = false;
+  std::unique_ptr<recovery::PrivateCopy> temporary;  // the files of a copy from a quorum; read() creates it
+
+  // This object must live as long as `command`.
+  void add_flags(CLI::App& command);
+  // Throws recovery::Stop.
+  recovery::Copy read();
+};
+
+}  // namespace hayward::tools

@@ -1,0 +1,15 @@
+// Reads a time as people type it, or paste it from a log: "2h", "3 days ago", "yesterday 14:00", "2026-03-01 14:30",
+// "2026-03-01T13:30:00Z" and others. A time without a zone is local, by the variable TZ. A date that could be read in
+// two ways, like 03/01/2026, is refused. Owner: `hayward history`. Runs on the main thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace hayward::tools::history {
+
+// Times are in ms since 1970-01-01 UTC.
+std::optional<std::int64_t> parse_time(std::string_view text, std::int64_t now_ms);
+
+}  // namespace hayward::tools::history

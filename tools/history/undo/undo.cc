@@ -1,0 +1,118 @@
+// See undo.h.
+#include "tools/history/undo/undo.h"
+
+#include <fmt/format.h>
+
+#include "engine/base/counted.h"
+#include "engine/core/control/configs/own_configs.h"
+#include "tools/history/words.h"
+
+namespace hayward::tools::history {
+namespace {
+
+constexpr std::size_t most_examples = 10;
+
+// In the order of Item. A kind without a reason has commands.
+constexpr std::array<std::string_view, kind_names.size()> why_it_lasts{
+    "creating or deleting a topic cannot be undone without a loss of records",
+    "Kafka cannot remove partitions",
+    "moving replicas copies data, so plan it with kafka-reassign-partitions.sh",
+    "",
+    "",
+    "",
+    "the log has no passwords",
+    "Kafka can lower only some features, with kafka-features.sh",
+    "brokers register and stop by themselves",
+    "change voters with hayward quorum"};
+
+TopicId id_of_topic(const core::Image& image, const Item& item) {
+  const std::string* name = topic_of(item);
+  const core::Topic* topic = name == nullptr ? nullptr : image.topics().find(*name);
+  return topic == nullptr ? TopicId{} : topic->id;
+}
+
+// These lines become comments, so they have no arrow: see comment_line().
+std::string lasting_text(const Change& change) {
+  if (std::holds_alternative<TopicItem>(change.item)) return change_text(change);
+  return item_text(change.item) + ", was " + value_text(change.item, change.before);
+}
+
+std::string refusal_text(const Item& item, const Value& old_value, const std::string& reason) {
+  if (!std::holds_alternative<core::Acl>(item))
+    return fmt::format("{}, was {}: {}", item_text(item), value_text(item, old_value), reason);
+  return fmt::format("{} the {}: {}", exists(old_value) ? "removed" : "added", item_text(item), reason);
+}
+
+bool belongs_to_a_move(const Restoration& restoration) {
+  const auto* config = std::get_if<ConfigItem>(&restoration.item);
+  return config != nullptr && (config->key.contains(".replication.throttled.") || core::resembles_mark(config->key));
+}
+
+// Such a config lets Kafka delete records as soon as it applies.
+bool can_delete_records(const Restoration& restoration) {
+  const auto* config = std::get_if<ConfigItem>(&restoration.item);
+  if (config == nullptr || restoration.value == Value(std::string("-1"))) return false;
+  const std::string& key = config->key;
+  return key.ends_with("retention.ms") || key.ends_with("retention.bytes") || key.ends_with("cleanup.policy");
+}
+
+}  // namespace
+
+void Undo::add(const Change& change) {
+  if (const auto* topic = std::get_if<TopicItem>(&change.item)) forget_configs(topic->topic);
+  if (!filter_.passes(change)) return;
+  if (why_it_lasts[change.item.index()].empty()) {
+    const auto [at, is_new] = spans_.try_emplace(change.item);
+    if (is_new) at->second.first = change.before;
+    at->second.last = change.after;
+    return;
+  }
+  Lasting& lasting = lasting_[change.item.index()];
+  ++lasting.count;
+  if (lasting.examples.size() < most_examples) lasting.examples.push_back(lasting_text(change));
+}
+
+void Undo::forget_configs(const std::string& topic) {
+  auto at = spans_.lower_bound(ConfigItem{{core::ConfigResourceType::topic, topic}, ""});
+  while (at != spans_.end() && topic_of(at->first) != nullptr && *topic_of(at->first) == topic) at = spans_.erase(at);
+}
+
+void Undo::end_window(const recovery::Metadata& metadata) {
+  listing_.end_window(metadata);
+  for (auto& [item, span] : spans_) span.topic = id_of_topic(metadata.image, item);
+}
+
+UndoPlan Undo::plan(const recovery::Metadata& present, const ToolAccess& access) const {
+  UndoPlan plan;
+  std::vector<Restoration> restorations;
+  for (const auto& [item, span] : spans_) {
+    if (span.first == span.last) continue;
+    const Value now = read(present, item);
+    if (span.first == now) continue;
+    const Restoration restoration{item, span.first};
+    std::optional<std::string> reason;
+    if (span.topic != id_of_topic(present.image, item)) reason = "the topic was deleted later";
+    else if (now != span.last) reason = "it was changed again later, to " + value_text(item, now);
+    else reason = why_tools_cannot(restoration, present.image);
+    if (reason) plan.not_undone.push_back(refusal_text(item, span.first, *reason));
+    else restorations.push_back(restoration);
+  }
+  for (std::size_t kind = 0; kind < lasting_.size(); ++kind) {
+    const auto& [examples, count] = lasting_[kind];
+    for (const std::string& example : examples)
+      plan.not_undone.push_back(fmt::format("{}: {}", example, why_it_lasts[kind]));
+    if (count > examples.size())
+      plan.not_undone.push_back(
+          fmt::format("{} of the kind {}", counted(count - examples.size(), "more change"), kind_names[kind]));
+  }
+  if (std::ranges::any_of(restorations, belongs_to_a_move))
+    plan.warnings.emplace_back(
+        "Some commands change the throttles or marks of a move of replicas. Compare them with hayward replicas status");
+  if (std::ranges::any_of(restorations, can_delete_records))
+    plan.warnings.emplace_back(
+        "Some commands change a retention or a cleanup policy. If the old one keeps less, Kafka deletes records");
+  plan.commands = commands_for(restorations, access);
+  return plan;
+}
+
+}  // namespace hayward::tools::history
