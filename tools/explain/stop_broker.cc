@@ -5,6 +5,7 @@
 #include "engine/base/parse_number.h"
 #include "engine/base/text.h"
 #include "tools/recovery/private_copy.h"
+#include "tools/server/monitor/topics/phrases.h"
 
 namespace hayward::tools::explain {
 namespace {
@@ -35,13 +36,40 @@ std::set<NodeId> silent_nodes(const QuorumView& view) {
   return silent;
 }
 
+// What must happen before the broker can be stopped.
+struct Remedies {
+  std::set<NodeId> to_start;
+  std::set<NodeId> to_wait_for;
+  std::size_t lack_replicas = 0;  // partitions that need the broker even if all their other replicas are in sync
+  std::string first_lacking;
+
+  std::string advice() const {
+    const auto names = [](const std::set<NodeId>& ids) { return broker_names(std::vector(ids.begin(), ids.end())); };
+    std::string text;
+    if (!to_start.empty()) text = "start " + names(to_start) + ", and ";
+    if (!to_wait_for.empty()) {
+      const bool waits_for_one = to_wait_for.size() == 1;
+      const std::string who = to_wait_for != to_start ? names(to_wait_for) : waits_for_one ? "it" : "they";
+      text += fmt::format("wait until {} {} in sync", who, waits_for_one ? "is" : "are");
+    }
+    if (lack_replicas == 0) return text;
+    const bool is_one = lack_replicas == 1;
+    return fmt::format("{}{} {}, or move {}, with kafka-reassign-partitions",
+                       text.empty() ? "" : text + ". Even then, ", enumeration({first_lacking}, lack_replicas),
+                       is_one ? "has no replica to spare, so give it more replicas"
+                              : "have no replica to spare, so give them more replicas",
+                       is_one ? "it" : "them");
+  }
+};
+
 Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeId id, int min_in_files) {
   const std::set<NodeId> silent = silent_nodes(view);
   const auto stays = [&](NodeId other) {
     return other != id && image.cluster().is_active(other) && !silent.contains(other);
   };
   std::size_t served = 0, harmed = 0, offline = 0;
-  bool assumed = false, lacks_replicas = false;
+  bool assumed = false;
+  Remedies remedies;
   std::string examples;
   for (const core::Partition& p : image.topics().in_isr_of(id)) {
     if (!p.has_leader()) continue;
@@ -53,7 +81,15 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
     const auto left = std::ranges::count_if(p.isr(), stays);
     if (left >= needed) continue;
     if (left == 0) ++offline;
-    lacks_replicas = lacks_replicas || needed == std::ssize(p.replicas());
+    std::ptrdiff_t others = 0;
+    for (const NodeId other : p.replicas()) {
+      if (other == id || image.cluster().broker(other) == nullptr) continue;  // an unregistered one is gone for good
+      ++others;
+      if (!stays(other)) remedies.to_start.insert(other);
+      if (!stays(other) || !p.in_isr(other)) remedies.to_wait_for.insert(other);
+    }
+    if (others < needed && ++remedies.lack_replicas == 1)
+      remedies.first_lacking = fmt::format("{}-{}", image.topics().topic_of(p).name, p.index.value);
     if (++harmed > most_examples) continue;
     examples += fmt::format("{}{}-{} would have {} in sync and needs {}", examples.empty() ? "" : ", ",
                             image.topics().topic_of(p).name, p.index.value, left, needed);
@@ -62,8 +98,7 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
     return {false,
             fmt::format("{} of its {} would fall below min.insync.replicas, and {} would go offline: {}{}", harmed,
                         counted(served, "partition"), offline, examples, harmed > most_examples ? ", and others" : ""),
-            lacks_replicas ? "give such partitions more replicas, or move them, with kafka-reassign-partitions"
-                           : "start the other replicas, and wait until they are in sync"};
+            remedies.advice()};
   }
   if (served == 0) return {true, "no partition that is online has it in its ISR", {}};
   return {true,

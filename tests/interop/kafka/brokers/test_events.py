@@ -2,11 +2,12 @@
 import fcntl
 import json
 import re
+import struct
 import subprocess
 
 from tests.harness import scrape, wire
 from tests.harness.http_quorum import Http
-from tests.harness.model_brokers import ModelBrokers, registration
+from tests.harness.model_brokers import HEARTBEAT, ModelBrokers, registration
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until
 from tests.harness.recovery_guide import kill
 from tests.harness.reports import PATIENT, eventually, hayward, logged, page
@@ -79,7 +80,7 @@ def test_a_day_with_two_brokers(cluster, jvm, tmp_path):
     logged(controller, "partition single-0 went offline", "on broker 2")
     assert "single-0" in eventually(controller, ("status",), 0, "offline:   1 of 4 partitions")
     assert json.loads(hayward(controller, "status", "--json").stdout)["metadata"]["offline_partitions"] == ["single-0"]
-    may_stop(1, 1, "start the other replicas")
+    may_stop(1, 1, "; start broker 2, and wait until it is in sync\n")
     may_stop(2, 0, "no partition that is online")
     change("topics --delete --topic single", "topic single ", "was deleted with 1 partition")
     change("cluster unregister --id 2", "broker 2 ", "was unregistered")
@@ -99,6 +100,32 @@ def test_may_stop_without_a_stored_default_and_with_both_roles(cluster):
     eventually(controller, both, 1, "the only voter")
     assert hayward(controller, "quorum", "may-stop", 99).returncode == 2
     assert hayward(controller, *both, "--cluster-id", "other").returncode == 1
+
+
+def test_may_stop_advises_more_replicas_only_where_no_start_helps(cluster):
+    controller = cluster.hayward(start=False, format=False, settings=PATIENT)
+    controller.format("--release-version", "3.9")
+    controller.start().wait_ready()
+    brokers = ModelBrokers([(controller.host, controller.port)], [1, 2, 3], CLUSTER_ID).start_and_wait()
+    brokers.stop()
+
+    def create(name, *assignments):
+        assert wire.created(wire.ask(controller.port, wire.assigned_topic(name, assignments), 60)) == 0
+
+    def advises(text):
+        eventually(controller, ("quorum", "may-stop", 1, "--min-insync-replicas", 2, "--cluster-id", CLUSTER_ID), 1, f"; {text}\n")
+    create("three", [1, 2, 3])
+    wants_fence = struct.pack(">iqq??", 3, brokers.epochs[3], brokers.offset, True, False) + b"\0"
+    assert wire.error_after_throttle_time(wire.ask(controller.port, wire.frame(HEARTBEAT, wants_fence), 60)) == 0
+    advises("start broker 3, and wait until it is in sync")
+    create("two", [1, 2])
+    more = "with kafka-reassign-partitions"
+    advises("start broker 3, and wait until it is in sync. "
+            f"Even then, two-0 has no replica to spare, so give it more replicas, or move it, {more}")
+    wait_until("broker 3 is back, but not in the ISR", lambda: brokers.beat(3))
+    create("one", [1])
+    advises("wait until broker 3 is in sync. "
+            f"Even then, two-0 and 1 other have no replica to spare, so give them more replicas, or move them, {more}")
 
 
 def test_status_does_not_show_a_refusal_as_an_empty_cluster(cluster):
