@@ -127,7 +127,7 @@ std::string why_changed(const QuorumView& view, const std::vector<LeaderChange>&
                                                    : counted(now.epoch.value - before.epoch.value - 1, "election"))
                                  : std::string();
   if (before.leader == now.leader)
-    return "it also led before: it was restarted, or had lost the connection to a majority" + failed;
+    return "it also led before: it was restarted, had lost the connection to a majority, or a transfer failed" + failed;
   const ReplicaView* former = view.find(before.leader);
   if (former == nullptr || !former->voter)
     return fmt::format("{} led before and is no longer a voter", before.leader.value) + failed;
@@ -141,8 +141,11 @@ std::string why_changed(const QuorumView& view, const std::vector<LeaderChange>&
                before.leader.value, seconds(*now.quiet_ms)) +
            failed;
   }
-  return fmt::format("{} led before and had written nothing for {}: it probably hung, crashed or was unreachable",
-                     before.leader.value, seconds(*now.quiet_ms)) +
+  // A leader also writes nothing while it hands over, and the log does not show a transfer.
+  return fmt::format(
+             "{} led before and had written nothing for {}: a transfer was slow, or it hung, crashed or was "
+             "unreachable",
+             before.leader.value, seconds(*now.quiet_ms)) +
          failed;
 }
 

@@ -8,6 +8,10 @@ namespace {
 
 constexpr std::size_t kept_changes = 20;
 
+bool ends_term_of(const raft::Resignation& resignation, const LeaderChange& term) {
+  return resignation.epoch == term.epoch && resignation.leader == term.leader;
+}
+
 }  // namespace
 
 std::string_view name(LeaderChange::Reason reason) {
@@ -33,6 +37,9 @@ void LeaderHistory::update(const raft::Quorum& quorum, const Time& now) {
              (follower != nullptr && follower->leader_silent)) {
     silent_ = true;
   }
+  const raft::Resignation& resignation = quorum.last_resignation();
+  if (resignation.hands_over && last_.size() > 1 && ends_term_of(resignation, last_[last_.size() - 2]))
+    last_.back().handed_over = true;
   const bool changed = last_.empty() || last_.back().epoch != quorum.epoch() || last_.back().leader != quorum.leader();
   if (!changed && !seems_gone &&
       quorum.has_live_leader(now.mono)) {  // a false alarm says nothing about the next change
@@ -44,9 +51,12 @@ void LeaderHistory::update(const raft::Quorum& quorum, const Time& now) {
   LeaderChange change{.epoch = quorum.epoch(), .leader = quorum.leader(), .at_wall_ms = now.wall_ms};
   if (!last_.empty()) {
     change.before = last_.back().leader;
-    change.reason = stopped_  ? LeaderChange::Reason::stopped
-                    : silent_ ? LeaderChange::Reason::silent
-                              : LeaderChange::Reason::replaced;
+    // The role can have changed in the event that brought the resignation, or a late response can have hidden it.
+    const bool resigned = ends_term_of(resignation, last_.back());
+    change.handed_over = resigned && resignation.hands_over;
+    change.reason = stopped_ || resigned ? LeaderChange::Reason::stopped
+                    : silent_            ? LeaderChange::Reason::silent
+                                         : LeaderChange::Reason::replaced;
   }
   if (missed_at_ != mono_never) change.without_leader_ms = (now.mono - missed_at_) / ms_to_ns(1);
   ++counts_[static_cast<std::size_t>(change.reason)];

@@ -24,13 +24,14 @@ struct LeaderChange {
     first,     // the first leader that this node has seen since its start
     stopped,   // the previous leader has resigned, or its process has ended
     silent,    // the previous leader did not answer in time
-    replaced,  // another voter noticed first that the leader was gone, so this node does not know the reason
+    replaced,  // this node learned of the election first, so it does not know the reason
     count_,
   };
   Epoch epoch;
   NodeId leader;
   NodeId before = no_node;  // the previous leader
   Reason reason = Reason::first;
+  bool handed_over = false;  // the previous leader had chosen a successor; this can become known after `reason`
   std::int64_t at_wall_ms = 0;
   std::int64_t without_leader_ms = 0;  // how long there was no working leader, as far as this node knew
 };

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from tests.harness import scrape
+from tests.harness import reports, scrape
 from tests.harness.cpu_waits import CpuWaits
 from tests.harness.http_quorum import Http
 from tests.harness.processes import HAYWARD, free_port, wait_until
@@ -49,6 +49,29 @@ def test_health_of_a_quorum(cluster, jvm):
     http.wait_for("/readyz", 503)
     wait_until("/readyz names the reason", lambda: "no leader" in http.get(follower, "/readyz")[1], 60, 0.2)
     assert http.get(follower, "/livez") == (200, "alive\n")
+
+
+@pytest.mark.skipif(shutil.which("chromium") is None, reason="LEFT OUT: chromium is not installed")
+def test_a_voter_that_sleeps_through_a_transfer_does_not_say_that_the_leader_was_gone(cluster, jvm):
+    http = Http(cluster, jvm, 3)
+
+    def transfer(told):
+        old = http.quorum.nodes[told["leader"]]
+        chosen, sleeper = (node for node in http.quorum.nodes.values() if node is not old)
+        sleeper.pause()
+        try:
+            done = reports.hayward(old, "quorum", "transfer", chosen.node_id)
+        finally:
+            sleeper.resume()
+        assert done.returncode == 0, done
+
+        def shown(node):
+            port = http.ports[node.node_id]
+            wait_until("the page has the new leader", lambda: reports.page(port)["leader"] == chosen.node_id, 60, 0.2)
+            return re.findall(r"leads epoch [^<]*", scrape.browse(f"http://127.0.0.1:{port}/", "--dump-dom"))[0]
+        assert shown(old).endswith(f"node {old.node_id} was asked to hand the leadership over.")
+        assert "gone" not in shown(sleeper)  # the news of the transfer may not have reached it
+    http.quorum.repeat_after_election(transfer)
 
 
 @pytest.fixture

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/core/node/report.h"
 #include "tests/sim/quorum/quorum_world.h"
 #include "tests/sim/seeds.h"
 
@@ -190,6 +191,8 @@ TEST(QuorumDrill, VotersWithEquallySlowDisksDoNotSplitTheVoteForEver) {
 
 // --- a transfer of the leadership (R22)
 
+core::LeaderChange last_change(const Machine& machine) { return machine.node().report({}).leader_changes.back(); }
+
 void transfer_to(QuorumWorld& quorum, const Machine& chosen) {
   const Epoch epoch = view_of(quorum.leader()).epoch;
   quorum.client().transfer(epoch, chosen.id());
@@ -203,7 +206,11 @@ void transfer_leadership(const QuorumWorld::Options& options) {
   for (int round = 0; round < 4; ++round) {
     // Followers may pause before they fetch from a node that has already led in the last 2 s (R19).
     quorum.keep_leader(quorum.pick(2100, 2600));
-    transfer_to(quorum, quorum.any_follower());
+    const Machine& chosen = quorum.any_follower();
+    transfer_to(quorum, chosen);
+    quorum.keep_leader(300);
+    EXPECT_TRUE(last_change(chosen).handed_over);
+    for (const Machine* other : quorum.all_but(chosen)) EXPECT_TRUE(last_change(*other).handed_over) << other->id();
   }
   quorum.keep_leader(500);
 

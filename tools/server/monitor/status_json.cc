@@ -123,6 +123,8 @@ void add_leader_changes(const core::Report& report, Json& json) {
         .value(change.before.value)
         .key("reason")
         .value(core::name(change.reason))
+        .key("handed_over")
+        .value(change.handed_over)
         .key("at")
         .value(change.at_wall_ms)
         .key("without_leader_ms")

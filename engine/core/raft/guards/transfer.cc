@@ -31,6 +31,7 @@ void resign_in_favour_of(Context& context, NodeId successor) {
   std::erase_if(resigned.successors, [&](const ReplicaKey& voter) { return voter.id != successor; });
   HAYWARD_ASSERT(resigned.successors.size() == 1, "the chosen voter is one of the other voters");
   resigned.others_first_until = context.after_ms(others_first_ms);
+  context.quorum.note_resignation({context.quorum.epoch(), context.quorum.self().id, true});
 }
 
 }  // namespace

@@ -60,6 +60,11 @@ void skip_pre_vote(Context& context, NodeId leader) {
   for (const Voter* voter : other_voters(context)) prospective->election.granted_by(voter->id);
 }
 
+// A leader that stops names all other voters as successors. Of two voters, that cannot be told from a transfer.
+bool is_transfer(const Context& context, const EndedPartition& p) {
+  return p.preferred_candidates.size() + p.preferred_successors.size() == 1 && context.voters.last().size() > 2;
+}
+
 // Checks whether the sender can have been the leader of this epoch. If so, schedules an election.
 ErrorCode handle_resignation(Context& context, const EndedPartition& p) {
   Quorum& quorum = context.quorum;
@@ -100,6 +105,9 @@ EndQuorumEpochResponse end_quorum_epoch(Context& context, const RequestInfo& cal
   if (p == nullptr || p->leader_id < NodeId{0}) return refuse_all<Response>(ErrorCode::invalid_request);
 
   const ErrorCode error = handle_resignation(context, *p);
+  // The election can overtake this request, which then still says why it took place.
+  if (error == ErrorCode::none || error == ErrorCode::fenced_leader_epoch)
+    context.quorum.note_resignation({p->leader_epoch, p->leader_id, is_transfer(context, *p)});
   return answer_partition<Response>(view, call, error, may_name_leader(view, p->leader_id, error));
 }
 

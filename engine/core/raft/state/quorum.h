@@ -31,6 +31,13 @@ namespace hayward::core::raft {
 
 using Role = std::variant<Unattached, Prospective, Candidate, Leader, Follower, Resigned>;
 
+// A leader has said that it gives up its epoch. Only operators need to know this after the role has changed.
+struct Resignation {
+  Epoch epoch{-1};
+  NodeId leader = no_node;
+  bool hands_over = false;  // it has chosen one successor, as in a transfer
+};
+
 class Quorum {
  public:
   // Starts in the epoch from quorum-state or in the epoch of the log's last record, whichever is higher. No timer runs
@@ -102,6 +109,11 @@ class Quorum {
   bool durable() const { return durable_token_ == last_token_; }
   // Writes quorum-state if it has changed.
   void persist(Effects& out);
+  // Keeps the resignation with the highest epoch that this node has reached.
+  void note_resignation(const Resignation& resignation) {
+    if (resignation.epoch >= resignation_.epoch && resignation.epoch <= epoch_) resignation_ = resignation;
+  }
+  const Resignation& last_resignation() const { return resignation_; }
   LeaderWatch& watch() { return watch_; }
   const LeaderWatch& watch() const { return watch_; }
   DiskWatch& disk() { return disk_; }
@@ -119,6 +131,7 @@ class Quorum {
   std::uint64_t durable_token_ = 0;
   LeaderWatch watch_;
   DiskWatch disk_;
+  Resignation resignation_;
 };
 
 }  // namespace hayward::core::raft

@@ -201,7 +201,7 @@ TEST(QuorumTool, ExplainsWhyTheLeaderChanged) {
   const auto has = [](const std::string& text, const char* part) { return text.find(part) != std::string::npos; };
   EXPECT_EQ(why_changed(view, {}), "");
   EXPECT_TRUE(has(why(view, change(7, 1, 2600), change(6, 3, 0)), "3 led before; it is down"));
-  EXPECT_TRUE(has(why(view, change(7, 1, 2600), change(6, 2, 0)), "had written nothing for 2.6 s"));
+  EXPECT_TRUE(has(why(view, change(7, 1, 2600), change(6, 2, 0)), "nothing for 2.6 s: a transfer was slow, or"));
   EXPECT_TRUE(has(why(view, change(7, 1, 300), change(6, 2, 0)), "replaced within 0.3 s"));
   EXPECT_TRUE(has(why(view, change(7, 1, 300), change(6, 1, 0)), "it also led before"));
   EXPECT_TRUE(has(why(view, change(7, 1, 300), change(6, 8, 0)), "no longer a voter"));

@@ -42,10 +42,11 @@ function showBanner() {
 function why(change) {
   const before = `node ${change.before}`;
   if (change.reason === 'first') return 'it is the first leader that this node has seen';
-  if (change.reason === 'stopped' && change.before === status.node) return 'this node had resigned, for example because it had no majority';
+  if (change.handed_over) return `${before} was asked to hand the leadership over`;
+  if (change.reason === 'stopped' && change.before === status.node) return 'this node had resigned';
   if (change.reason === 'stopped') return `${before} had stopped or resigned`;
   if (change.reason === 'silent') return `${before} did not answer any more`;
-  return `another voter noticed that ${before} was gone`;
+  return 'an election took place, whose cause this node did not see';
 }
 
 function showQuorum(s) {

@@ -44,6 +44,38 @@ TEST_F(LeaderHistoryTest, AFalseAlarmIsForgotten) {
   EXPECT_EQ(last().without_leader_ms, 0);
 }
 
+TEST_F(LeaderHistoryTest, AResignationCountsEvenIfTheLeaderSeemsToBeBack) {
+  for (const int epoch : {1, 3}) {
+    const bool hands_over = epoch == 3;
+    follow(epoch, 2);
+    update_at(10);
+    quorum_.note_resignation({Epoch{epoch}, NodeId{2}, hands_over});
+    quorum_.as<raft::Follower>()->fetched = true;  // a late response
+    update_at(20);
+    follow(epoch + 1, 3);
+    update_at(30);
+    EXPECT_EQ(last().reason, Reason::stopped);
+    EXPECT_EQ(last().handed_over, hands_over);
+  }
+  follow(5, 2);
+  update_at(40);
+  EXPECT_EQ(last().reason, Reason::replaced);
+  EXPECT_FALSE(last().handed_over);
+}
+
+TEST_F(LeaderHistoryTest, TheNewsOfATransferCanComeAfterTheNewLeader) {
+  follow(1, 2);
+  update_at(10);
+  follow(2, 3);
+  quorum_.note_resignation({Epoch{9}, NodeId{2}, true});
+  quorum_.note_resignation({Epoch{1}, NodeId{3}, true});  // it did not lead this epoch
+  update_at(20);
+  EXPECT_FALSE(last().handed_over);
+  quorum_.note_resignation({Epoch{1}, NodeId{2}, true});
+  update_at(30);
+  EXPECT_TRUE(last().handed_over);
+}
+
 TEST_F(LeaderHistoryTest, RecordsWhyTheLeaderChanged) {
   update_at(0);
   EXPECT_TRUE(history_.last().empty());
