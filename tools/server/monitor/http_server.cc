@@ -2,6 +2,7 @@
 #include "tools/server/monitor/http_server.h"
 
 #include <fcntl.h>
+#include <linux/tcp.h>
 #include <microhttpd.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -31,7 +32,9 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t memory_of_one_connection = 16 * 1024;  // also the limit for the headers of a request
+// This is also the limit for the headers of a request, to which login proxies add large cookies. The library keeps
+// cookies twice, and needs up to 64 bytes more for each, so there is room for 64 KiB in 500 cookies.
+constexpr std::size_t memory_of_one_connection = 192 * 1024;
 constexpr unsigned idle_s = 5;
 constexpr auto longest_connection = std::chrono::seconds(20);  // the server closes older connections, even active ones
 constexpr auto longest_work = std::chrono::seconds(10);        // how long HttpResponse::later may take
@@ -120,6 +123,26 @@ MHD_Result send_once(MHD_Connection* connection, const HttpResponse& response) {
   return MHD_queue_response(connection, prepared.status, prepared.response.get());
 }
 
+// With this callback, the library calls on_request_end() also for requests that never reach on_request().
+void* on_request_line(void*, const char*, MHD_Connection*) { return nullptr; }
+
+// The library answers 431 if a request does not fit into the memory of its connection. But if it just fits, there is no
+// room for the headers of any response, and the library closes the connection without a word.
+void on_request_end(void*, MHD_Connection* connection, void**, MHD_RequestTerminationCode code) {
+  if (code != MHD_REQUEST_TERMINATED_WITH_ERROR) return;
+  const int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+  tcp_info traffic{};
+  socklen_t size = sizeof traffic;
+  if (::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &traffic, &size) != 0) return;
+  // Each byte can be a cookie. A smaller request cannot have filled the memory, so it has failed for another reason.
+  constexpr std::size_t smallest_to_fill_memory = memory_of_one_connection / 128;
+  const bool has_answered = traffic.tcpi_data_segs_out > 0 || traffic.tcpi_notsent_bytes > 0;
+  if (has_answered || traffic.tcpi_bytes_received < smallest_to_fill_memory) return;
+  constexpr std::string_view answer =
+      "HTTP/1.1 431 Request Header Fields Too Large\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
+  ::send(fd, answer.data(), answer.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
 }  // namespace
 
 class HttpServer::Daemon {
@@ -151,6 +174,8 @@ class HttpServer::Daemon {
         MHD_OPTION_PER_IP_CONNECTION_LIMIT, most_of_one_address_, MHD_OPTION_CONNECTION_TIMEOUT, idle_s,  //
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory_of_one_connection,                                     //
         MHD_OPTION_NOTIFY_CONNECTION, &Daemon::on_connection, this,                                       //
+        MHD_OPTION_URI_LOG_CALLBACK, &on_request_line, nullptr,                                           //
+        MHD_OPTION_NOTIFY_COMPLETED, &on_request_end, nullptr,                                            //
         MHD_OPTION_END);
     if (daemon_ == nullptr) return false;
     thread_ = std::thread([this] { run(); });

@@ -18,7 +18,7 @@ namespace {
 using std::chrono::seconds;
 
 // Returns the socket of the new connection.
-int send_request(std::uint16_t port, const std::string& path) {
+int send_request(std::uint16_t port, const std::string& path, const std::string& headers = {}) {
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   const timeval timeout{60, 0};
   ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
@@ -27,8 +27,8 @@ int send_request(std::uint16_t port, const std::string& path) {
   address.sin_port = htons(port);
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   EXPECT_EQ(::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
-  const std::string request = "GET " + path + " HTTP/1.1\r\nHost: x\r\n\r\n";
-  EXPECT_EQ(::send(fd, request.data(), request.size(), 0), static_cast<ssize_t>(request.size()));
+  const std::string request = "GET " + path + " HTTP/1.1\r\nHost: x\r\n" + headers + "\r\n";
+  EXPECT_EQ(::send(fd, request.data(), request.size(), MSG_NOSIGNAL), static_cast<ssize_t>(request.size()));
   return fd;
 }
 
@@ -87,6 +87,42 @@ TEST_F(HttpServerTest, TheServerStopsWithoutWaitingForASlowResponse) {
   server_.reset();
   EXPECT_EQ(waiting.get(), "");
   finish_.set_value();
+}
+
+// A header with cookies that have about `bytes` together.
+std::string cookies(std::size_t count, std::size_t bytes) {
+  std::string header = "Cookie: a=" + std::string(bytes % count, 'x');
+  for (std::size_t i = 0; i < count; ++i) header += "; c=" + std::string(bytes / count - 4, 'x');
+  return header + "\r\n";
+}
+
+TEST_F(HttpServerTest, ServesTheHeadersOfLoginProxies) {
+  for (const std::size_t bytes : {8000UZ, 32'768UZ, 65'536UZ}) {
+    for (const std::string& headers :
+         {cookies(1, bytes), cookies(500, bytes), "Authorization: " + std::string(bytes, 'x') + "\r\n"})
+      EXPECT_TRUE(receive_all(send_request(port_, "/fast", headers)).ends_with("fast")) << bytes;
+  }
+}
+
+// The critical sizes are those at which the request just fits into the library's memory.
+TEST_F(HttpServerTest, AnswersLargerHeadersWith431) {
+  const auto is_served = [&](const std::string& headers) {
+    const std::string answer = receive_all(send_request(port_, "/fast", headers));
+    const bool served = answer.starts_with("HTTP/1.1 200");
+    EXPECT_TRUE(served || answer.starts_with("HTTP/1.1 431")) << headers.size() << " bytes: " << answer;
+    EXPECT_FALSE(answer.contains("Date:") && answer.contains("Content-Length: 0")) << "two answers: " << answer;
+    return served;
+  };
+  constexpr std::size_t memory = std::size_t{192} * 1024;
+  for (std::size_t bytes = memory - 1000; bytes < memory + 200; bytes += 50) {
+    is_served("Authorization: " + std::string(bytes, 'x') + "\r\n");
+    EXPECT_FALSE(is_served(cookies(1, bytes)));
+    is_served(cookies(1, bytes / 2));
+  }
+  std::size_t count = 2000;
+  while (count < 5000 && is_served(cookies(count, 5 * count))) count += 3;
+  EXPECT_GT(count, 2000U);
+  EXPECT_LT(count, 5000U);
 }
 
 TEST(HttpQueries, GetTheirOwnArgumentsAndDelayNeitherOthersNorTheStop) {
