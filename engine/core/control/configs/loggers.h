@@ -38,9 +38,9 @@ class Loggers {
 
   LogLevel level_of_log() const { return level_of_log_; }
 
- private:
   LogLevel level_of(std::string_view logger) const;
 
+ private:
   std::map<std::string, std::optional<LogLevel>, std::less<>> levels_;
   LogLevel level_of_log_ = LogLevel::info;
 };

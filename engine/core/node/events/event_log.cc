@@ -239,6 +239,8 @@ std::vector<Line> EventLog::take(MonoTime now, std::size_t most) {
     const Entry& entry = ready_.front();
     std::string text = label_of(entry.kind) + entry.text(entry.partitions) + caller_text(entry.by);
     if (entry.offset != no_offset) text += "; offset " + std::to_string(entry.offset.value);
+    // This comes last, so that the other fields keep the places at which scripts look for them.
+    if (!entry.old_value.empty()) text += "; before: " + entry.old_value;
     lines.push_back(line_of(entry.kind, std::move(text)));
   }
   if (!ready_.empty()) return lines;

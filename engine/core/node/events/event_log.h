@@ -92,6 +92,11 @@ class EventLog {
   void add(Kind kind, Offset offset, const Caller& by, Capture&& capture) {
     if (admit(kind, offset, by)) keep({kind, epoch_, offset, 0, by, capture()});
   }
+  // The same for a change that replaces a value. `old_value()` returns that value as a text for the line.
+  template <class Capture, class OldValue>
+  void add(Kind kind, Offset offset, const Caller& by, Capture&& capture, OldValue&& old_value) {
+    if (admit(kind, offset, by)) keep({kind, epoch_, offset, 0, by, capture(), old_value()});
+  }
   // Counts a partition for the topic that was last created or grown.
   void count_partition() {
     if (open_topic_ < staged_.size()) ++staged_[open_topic_].partitions;
@@ -122,6 +127,7 @@ class EventLog {
     std::size_t partitions;
     Caller by;
     Text text;
+    std::string old_value{};  // empty: the line has none
   };
   struct Count {
     Kind kind{};

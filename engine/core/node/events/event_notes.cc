@@ -3,6 +3,7 @@
 
 #include "engine/core/node/events/event_text.h"
 #include "engine/core/node/events/mark_events.h"
+#include "engine/core/node/events/old_values.h"
 #include "engine/core/node/events/rule_events.h"
 #include "schemas/messages/api_keys.h"
 #include "schemas/records/broker_registration_change_record.h"
@@ -60,7 +61,9 @@ void note_new_partition(NodeState& node, const records::Frame& frame, Offset off
     reader.read_i32();  // all versions begin with the index and the topic
     const TopicId topic{reader.read_uuid()};
     if (std::exchange(log.growing, topic) != topic)
-      log.add(Kind::topic_grown, offset, log.caller, [&] { return record_text(node.image, frame); });
+      log.add(
+          Kind::topic_grown, offset, log.caller, [&] { return record_text(node.image, frame); },
+          [&] { return old_value(node.image, frame); });
   }
   log.count_partition();
 }
@@ -68,7 +71,9 @@ void note_new_partition(NodeState& node, const records::Frame& frame, Offset off
 // The switch has no default, so that a new type of record does not compile without a decision about its event.
 void note_record(NodeState& node, const records::Frame& frame, Offset offset) {
   const auto add = [&](Kind kind) {
-    node.events.add(kind, offset, node.events.caller, [&] { return record_text(node.image, frame); });
+    node.events.add(
+        kind, offset, node.events.caller, [&] { return record_text(node.image, frame); },
+        [&] { return old_value(node.image, frame); });
   };
   using Type = records::RecordType;
   switch (frame.type) {
@@ -148,13 +153,15 @@ void RecordWatch::replayed(const ElectionCounts& elections) const {
 }
 
 void note_request(NodeState& node, const RequestContext& request, Kind kind, Offset offset,
-                  const std::function<std::string()>& describe) {
+                  const std::function<std::string()>& describe, std::string_view old_value) {
   EventLog& log = node.events;
   Caller by;
   by.set(request);
   log.prepare(request.now.mono, node.loggers.level_of_log());
   if (offset != no_offset) log.begin(node.raft.quorum.epoch());
-  log.add(kind, offset, by, [&]() -> Text { return [text = describe()](std::size_t) { return text; }; });
+  log.add(
+      kind, offset, by, [&]() -> Text { return [text = describe()](std::size_t) { return text; }; },
+      [&] { return std::string(old_value); });
   if (offset != no_offset) log.appended();
 }
 

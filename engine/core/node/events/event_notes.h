@@ -30,7 +30,7 @@ class RecordWatch {
 
 // For a rare change that no metadata record shows. `offset` is that of an appended control record, or no_offset.
 void note_request(NodeState& node, const RequestContext& request, Kind kind, Offset offset,
-                  const std::function<std::string()>& describe);
+                  const std::function<std::string()>& describe, std::string_view old_value = {});
 
 void note_refusal(NodeState& node, const RequestContext& context, const messages::BrokerRegistrationRequest& request,
                   ErrorCode error);

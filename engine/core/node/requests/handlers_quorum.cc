@@ -113,10 +113,12 @@ Outcome handle_update_features(HandlerCall& call) {
                             replicas(voters, leader, call.now.mono)};
   const UpdateFeaturesOutcome decided = update_features(call.handler(), raft, request, call.records);
   if (decided.kraft_version) {
+    const std::string old_value = "level " + std::to_string(voters.kraft_version());
     raise_kraft_version(call.node, *decided.kraft_version, call.now, call.out);
-    events::note_request(call.node, call.context, events::Kind::feature, voters.last_offset(), [&] {
-      return "feature \"kraft.version\" was set to level " + std::to_string(voters.kraft_version());
-    });
+    events::note_request(
+        call.node, call.context, events::Kind::feature, voters.last_offset(),
+        [&] { return "feature \"kraft.version\" was set to level " + std::to_string(voters.kraft_version()); },
+        old_value);
   }
   // Write the next no-op record soon: this also registers the controller, if the new metadata.version allows that.
   if (!call.records.empty()) call.node.timers.set(Timer::no_op, call.now.mono);

@@ -117,6 +117,9 @@ bool is_logger(const IncrementalAlterConfigsRequest::AlterConfigsResource& resou
 IncrementalAlterConfigsResponse alter_configs_and_loggers(NodeState& node, const HandlerContext& context,
                                                           const IncrementalAlterConfigsRequest& request,
                                                           RecordList& records) {
+  if (std::ranges::none_of(request.resources, is_logger))
+    return incremental_alter_configs(context, request, records, &node.loggers);
+  const Loggers before = node.loggers;
   IncrementalAlterConfigsResponse response = incremental_alter_configs(context, request, records, &node.loggers);
   if (request.validate_only) return response;
   std::set<std::string_view> changed;
@@ -127,11 +130,14 @@ IncrementalAlterConfigsResponse alter_configs_and_loggers(NodeState& node, const
   for (const auto& resource : request.resources) {
     if (resource.resource_type != broker_logger_resource_type || !changed.contains(resource.resource_name)) continue;
     for (const auto& config : resource.configs) {
-      events::note_request(node, context.request, events::Kind::logger, no_offset, [&] {
-        const bool is_set = static_cast<ConfigOperation>(config.config_operation) == ConfigOperation::set;
-        return "logger " + events::quote(config.name) + " was set to " +
-               std::string(is_set ? config.value.value_or("") : "the level of its parent");
-      });
+      events::note_request(
+          node, context.request, events::Kind::logger, no_offset,
+          [&] {
+            const bool is_set = static_cast<ConfigOperation>(config.config_operation) == ConfigOperation::set;
+            return "logger " + events::quote(config.name) + " was set to " +
+                   std::string(is_set ? config.value.value_or("") : "the level of its parent");
+          },
+          name(before.level_of(config.name)));
     }
   }
   return response;

@@ -49,7 +49,8 @@ def test_a_day_with_two_brokers(cluster, jvm, tmp_path):
     change("configs --alter --topic orders --add-config min.insync.replicas=2", '"min.insync.replicas" of topic "orders" was set to "2"')
     may_stop(2, 1, "orders-0 would have 1 in sync and needs 2")
     may_stop(2, 0, "it is an observer", "--quorum-only")
-    change("configs --alter --topic orders --delete-config min.insync.replicas", '"min.insync.replicas" of topic "orders" was deleted')
+    line = change("configs --alter --topic orders --delete-config min.insync.replicas", '"min.insync.replicas" of topic "orders" was deleted')
+    assert line.endswith('; before: "2"')
 
     change("topics --create --topic single --replica-assignment 1", "topic single ")
     may_stop(1, 1, "1 would go offline: single-0")
@@ -62,6 +63,9 @@ def test_a_day_with_two_brokers(cluster, jvm, tmp_path):
     change("leader-election --election-type preferred --topic orders --partition 0", "partition orders-0 got leader 1")
 
     change("configs --alter --user carol --add-config SCRAM-SHA-256=[password=swordfish]", 'credential of user "carol" was set')
+    logged(controller, 'credential of user "carol" was set', "; before: not set")
+    jvm.tool("features", "--bootstrap-controller", controller.bootstrap, "disable", "--feature", "group.version")
+    logged(controller, 'feature "group.version" was set to level 0', "; before: level 1")
     change("configs --alter --user carol --add-config producer_byte_rate=1000", '"producer_byte_rate" of user "carol" was set to 1000')
     for key in ("listener.name.other.ssl.key.password", "plugin.token"):
         change(f"configs --alter --broker 1 --add-config {key}=swordfish", f'"{key}" of broker "1" was set to [hidden]')
