@@ -122,3 +122,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A backup of the job {{ $labels.job }} does not answer. Keep its directory, and read its log: it stops if the quorum has lost metadata."
+  - name: certificates
+    # Some certificates and lists live only for hours, so these alerts wait for the last tenth of the lifetime.
+    rules:
+      - alert: CertificateExpires
+        # Neither Java nor Hayward checks the dates of a trusted certificate.
+        expr: |
+          hayward_certificate_expiry_timestamp_seconds{role!="trusted"} - time() < clamp_max(
+            (hayward_certificate_expiry_timestamp_seconds - hayward_certificate_start_timestamp_seconds) / 10, 14 * 86400)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "On {{ $labels.instance }}, the certificate {{ $labels.subject }} has {{ $value | humanizeDuration }} left. Without a new one, connections to the listener {{ $labels.listener }} fail."
+      - alert: RevocationListExpires
+        expr: |
+          hayward_revocation_list_expiry_timestamp_seconds{role="trusted"} - time() < clamp_max(
+            (hayward_revocation_list_expiry_timestamp_seconds - hayward_revocation_list_start_timestamp_seconds) / 10, 14 * 86400)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "On {{ $labels.instance }}, the revocation list of {{ $labels.issuer }} has {{ $value | humanizeDuration }} left. Without a current one, all certificates of this authority are refused. If none is in use, remove the authority from the truststore."

@@ -33,6 +33,7 @@ hayward_library(hayward_topic_view DIRS server/monitor/topics LINKS hayward_core
 hayward_library(hayward_http RUNS_RARELY DIRS server/monitor
                 LINKS hayward_web hayward_quorum_view hayward_topic_view hayward_login hayward_core hayward_net hayward_messages fmt::fmt
                       PkgConfig::MICROHTTPD)
+target_compile_definitions(hayward_http PRIVATE HAYWARD_VERSION="${PROJECT_VERSION}")
 hayward_library(hayward_inspect RUNS_RARELY DIRS inspect LINKS hayward_config hayward_control hayward_record_json hayward_log fmt::fmt)
 hayward_library(hayward_recovery RUNS_RARELY DIRS recovery
                 LINKS hayward_http hayward_inspect hayward_quorum hayward_topic_view hayward_core fmt::fmt)

@@ -16,6 +16,10 @@ rules:
 - pattern: kafka.(controller|server)<type=([^,]+), name=([^,]+), (.+)=(.+)><>(Value|Count)
   name: kafka_$1_$2_$3
   labels: {"$4": "$5"}
+- pattern: kafka.network<type=RequestMetrics, name=ErrorsPerSec, request=(.+), error=(.+)><>Count
+  name: kafka_network_requestmetrics_errors_total
+  type: COUNTER
+  labels: {request: "$1", error: "$2"}
 - pattern: kafka.server<type=raft-metrics><>([a-z-]+)
   name: kafka_server_raft_metrics_$1
 """

@@ -6,6 +6,7 @@
 #include "engine/host/ring/wall_clock.h"
 #include "net/inbound/listener.h"
 #include "tools/recovery/stop.h"
+#include "tools/server/monitor/labelled_metrics.h"
 #include "tools/server/monitor/metrics_text.h"
 
 namespace hayward::tools::recovery {
@@ -40,6 +41,7 @@ HttpResponse BackupMetrics::get(std::string_view path) {
              std::max<std::int64_t>(committed_.value - end_.value, 0));
   text.gauge("hayward_backup_lag_seconds", "Time since the backup was last known to have all committed records",
              std::chrono::duration<double>(std::chrono::steady_clock::now() - current_at_).count());
+  add_build_info(text);
   disk_.add_metrics(text);
   return {200, metrics_content_type, text.take()};
 }

@@ -237,6 +237,7 @@ void continue_large_change(NodeState& node, WalkBudget& budget, const Time& now,
   }
   for (WaitingRequest& waiting : node.waiting.take(WaitFor::replay)) {
     waiting.end = node.raft.log.end();
+    if (!complete) node.sent_errors.add(waiting.refusal_errors);
     if (complete) node.waiting.add(WaitFor::commit, std::move(waiting));
     else out.push_back(Reply{waiting.connection, std::move(waiting.refusal)});
   }

@@ -172,6 +172,7 @@ struct NodeState {
   Loggers loggers;
   LeaderHistory leaders;
   ElectionCounts elections;
+  ErrorCounts sent_errors;
   events::EventLog events;
   std::shared_ptr<Survey> survey;            // null: none in progress
   std::vector<ReachedLimit> reached_limits;  // until the host takes them

@@ -180,6 +180,7 @@ Report make_report(const NodeState& node, const Time& now) {
   if (!node.has_applied_commits) report.unapplied_records = report.log_end.value - node.image_end.value;
   report.last_applied_wall_ms = node.last_append_wall_ms;
   report.static_voters_ignored = !node.config.static_voters.empty() && node.raft.voters.kraft_version() > 0;
+  report.sent_errors = node.sent_errors;
   report.leader_changes.assign(node.leaders.last().begin(), node.leaders.last().end());
   for (std::size_t i = 0; i < leader_change_reasons; ++i) {
     report.leader_change_counts[i] = node.leaders.count(static_cast<LeaderChange::Reason>(i));

@@ -15,6 +15,7 @@
 #include "engine/core/node/brokers/observed_fences.h"
 #include "engine/core/node/leader_history.h"
 #include "engine/core/node/moves_report.h"
+#include "engine/core/node/requests/response_errors.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/ids.h"
 
@@ -84,6 +85,7 @@ struct Report {
   std::vector<Replica> observers;            // known only on the leader
   std::vector<LeaderChange> leader_changes;  // the newest is the last one
   std::array<std::uint64_t, leader_change_reasons> leader_change_counts{};
+  ErrorCounts sent_errors;
   std::optional<std::pair<Offset, std::int64_t>> snapshot;  // end offset and size in bytes of the newest snapshot
 
   // After a start, the log is applied only when a leader has said how much of it is committed. Until then, this counts

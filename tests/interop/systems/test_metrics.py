@@ -3,13 +3,15 @@ exporter; Prometheus scrapes Hayward and evaluates the rules of docs/alerts.yml,
 import ctypes
 import json
 import pathlib
+import re
+import struct
 import subprocess
 import time
 
 import pytest
 
 from tests.conftest import Cluster
-from tests.harness import quorum, scrape
+from tests.harness import quorum, scrape, wire
 from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT, free_port, wait_until
 from tests.harness.prometheus import Prometheus
@@ -121,6 +123,43 @@ def test_metrics_have_the_same_values_as_in_java(pair):
     same_as_java(pair)
 
 
+def test_errors_are_counted_as_in_java(pair):
+    """Both controllers get a request for two topics, directly and in an Envelope. The leader refuses their names."""
+    request = wire.frame(wire.CREATE_TOPICS, b"\3" + b"".join(wire.text(name) + b"\0\0\0\1\0\1\1\1\0" for name in "!?") + b"\0\1\0\0\0\0")
+    principal = b"\0\0" + wire.text("User") + wire.text("carol") + b"\0\0"
+    envelope = wire.frame((58, 0), wire.text(request[4:]) + wire.text(principal) + wire.text(struct.pack("4B", 127, 0, 0, 1)) + b"\0")
+
+    def errors(kind):
+        labels = [(dict(re.findall(r'(\w+)="(\w+)"', name)), value) for name, value in pair.metrics(kind).items() if "_errors_total{" in name]
+        return {(each["request"], each["error"]): value for each, value in labels
+                if each.get("request") in ("CreateTopics", "Envelope") and each["error"] != "NONE"}
+
+    def compare(told):
+        def is_current():
+            return pair.metrics("hayward")["kafka_server_raft_metrics_high_watermark"] > told["high_watermark"]
+        wait_until("the metrics have all earlier requests", is_current, 60, 0.2)
+        for node in pair.quorum.nodes.values():
+            before = errors(node.kind)
+            assert wire.ask(node.port, request, 60) and wire.ask(node.port, envelope, 60)
+            key = ("CreateTopics", "INVALID_TOPIC_EXCEPTION" if node.node_id == told["leader"] else "NOT_CONTROLLER")
+            expected = {**before, key: before.get(key, 0) + 4}
+            wait_until(lambda: f"{node.kind} has {expected}, found {errors(node.kind)}", lambda: errors(node.kind) == expected, 60, 0.2)
+    pair.quorum.repeat_after_election(compare)
+
+
+def test_errors_are_sought_in_all_lists_of_responses():
+    def lists_with_errors(fields, structs):
+        for field in fields:
+            inner = field.get("fields") or structs.get(field["type"].lstrip("[]"), [])
+            below = list(lists_with_errors(inner, structs))
+            if below or any(each["name"] == "ErrorCode" for each in inner):
+                yield from [re.sub("(?<=.)([A-Z])", r"_\1", field["name"]).lower(), *below]
+    schemas = [json.loads(path.read_text()) for path in (ROOT / "schemas/messages").glob("*_response.json")]
+    names = {name for each in schemas for name in lists_with_errors(each["fields"], {s["name"]: s["fields"] for s in each.get("structs", [])})}
+    sought = re.findall(r"each\(part\.(\w+)\)", (ROOT / "engine/core/node/requests/response_errors.h").read_text())
+    assert set(sought) == names - {"matching_acls"}  # Kafka does not count these either
+
+
 def test_alerts_fire_without_a_quorum(pair, cluster):
     """The Java controller is frozen. Hayward still runs, but one of two voters alone cannot be the active controller."""
     prometheus = Prometheus(cluster.folder, pair.http["hayward"]).start()
@@ -190,6 +229,9 @@ def test_alerts_fire_when_they_should(cluster):
     # On a busy machine, a scrape can time out. Alerts then fire until the next one.
     wait_until(lambda: f"only that the model brokers have no ports, found {prometheus.firing()} {prometheus.targets()}",
                lambda: prometheus.targets() == [("up", "")] * 2 and prometheus.firing() == {"BrokersNotWatched"}, 60, 0.2)
+    version = subprocess.check_output([HAYWARD, "--version"], text=True).strip()
+    for port in http, backup_http:
+        assert [value for name, value in scrape.metrics(port).items() if name.startswith(f'hayward_build_info{{version="{version}",')] == [1]
     assert scrape.metrics(http)["hayward_disk_size_bytes"] == scrape.metrics(backup_http)["hayward_disk_size_bytes"] == 64 << 20
     pathlib.Path(f"/proc/{controller.process.pid}/root{controller.data}/ballast").write_bytes(bytes(56 << 20))
     brokers.stop()

@@ -7,6 +7,7 @@
 #include "engine/host/ring/wall_clock.h"
 #include "net/inbound/listener.h"
 #include "tools/server/monitor/health.h"
+#include "tools/server/monitor/labelled_metrics.h"
 #include "tools/server/monitor/metrics_text.h"
 #include "tools/server/monitor/status_json.h"
 #include "tools/server/monitor/web/pages.h"
@@ -29,11 +30,14 @@ void add_limits(const net::LimitLog& limits, MetricsText& text) {
   }
 }
 
-HttpResponse metrics_page(const Status& status, const net::LimitLog& limits, const DiskSpace& disk) {
+HttpResponse metrics_page(const Status& status, const Monitor::Facts& facts, const DiskSpace& disk) {
   MetricsText text;
   add_kafka_metrics(status, text);
   add_own_metrics(status, text);
-  add_limits(limits, text);
+  add_build_info(text);
+  add_lifetimes(facts.lifetimes(), text);
+  add_errors(status.report->sent_errors, text);
+  add_limits(*facts.limit_log, text);
   disk.add_metrics(text);
   return {200, metrics_content_type, text.take()};
 }
@@ -93,7 +97,7 @@ HttpResponse Monitor::get(std::string_view path) const {
                       .shows_topics = facts_.topics == TopicAccess::all,
                       .now_ns = mono_ns(),
                       .now_wall_ms = ring::system_wall_ms()};
-  if (path == "/metrics") return metrics_page(status, *facts_.limit_log, *disk_);
+  if (path == "/metrics") return metrics_page(status, facts_, *disk_);
   if (path == "/livez") return livez(status);
   if (path == "/readyz") return readyz(status);
   if (path == "/may-stop") return may_stop_page(status);

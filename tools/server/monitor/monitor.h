@@ -26,6 +26,7 @@
 #include "tools/server/monitor/status.h"
 #include "tools/server/monitor/survey_queue.h"
 #include "tools/server/monitor/topic_pages.h"
+#include "tools/server/security/key_store/lifetimes.h"
 
 namespace hayward::tools {
 
@@ -38,6 +39,7 @@ class Monitor {
     std::shared_ptr<net::LimitLog> limit_log;
     TopicAccess topics = TopicAccess::off;
     std::filesystem::path metadata_dir;
+    std::function<std::vector<key_store::ListenerLifetimes>()> lifetimes;  // called on the HTTP thread
   };
   // How the monitor reads the controller, on shard 0.
   struct Source {

@@ -137,7 +137,8 @@ class Controller {
                                 .last_events = [this] { return out_.last(); },
                                 .limit_log = limit_log_,
                                 .topics = topic_access(config_.node.static_configs, config_.node.authorizer.enabled),
-                                .metadata_dir = config_.log.metadata_dir});
+                                .metadata_dir = config_.log.metadata_dir,
+                                .lifetimes = [this] { return prepared_.certificates->lifetimes(); }});
   }
 
   int open_ring() {

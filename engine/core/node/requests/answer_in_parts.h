@@ -73,12 +73,14 @@ class PartsOf final : public RequestParts {
       outcome = api_.handle(call, part, items);
       if (outcome.wait == WaitFor::nothing) return true;  // only errors are sent immediately; they end the request
       joined_.add(call.context.api_version, outcome.response, items);
+      errors_.add(outcome.errors);
       if (joined_.size() <= max_joined_response_bytes) return false;
       outcome = refuse_at_limit(call, whole_, Limit::response_size);
       return true;
     }
     outcome = {};
     outcome.response = joined_.finish(call.correlation_id);
+    outcome.errors = std::move(errors_);
     return true;
   }
 
@@ -88,6 +90,7 @@ class PartsOf final : public RequestParts {
   typename Api::Request whole_;
   Api api_;
   JoinedResponse<typename Api::Response> joined_;
+  ErrorCounts errors_;
 };
 
 // Handles the request in parts, the first one in the next Tick.

@@ -110,8 +110,15 @@ Outcome forward(HandlerCall& call, Handle&& handle) {
   Outcome outcome = handle(inner);
   if (outcome.wait == WaitFor::next_part) return outcome;
   if (outcome.malformed) return refuse_envelope(call, ErrorCode::unsupported_version);
-  if (outcome.not_controller) return refuse_envelope(call, ErrorCode::not_controller);
+  // As in Kafka, the errors count for the client's API.
+  if (outcome.not_controller) {
+    Outcome refused = refuse_envelope(call, ErrorCode::not_controller);
+    refused.errors = std::move(outcome.errors);
+    return refused;
+  }
   Outcome wrapped = wrap(call, ErrorCode::none, outcome.response, outcome.wait);
+  wrapped.errors = std::move(outcome.errors);
+  wrapped.refusal_errors = std::move(outcome.refusal_errors);
   wrapped.leaving_broker = outcome.leaving_broker;
   if (outcome.wait == WaitFor::replay)
     wrapped.refusal = wrap(call, ErrorCode::none, outcome.refusal, outcome.wait).response;

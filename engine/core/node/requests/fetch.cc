@@ -18,9 +18,10 @@ using messages::FetchResponse;
 constexpr std::int16_t first_without_partitions_in_errors = 13;
 constexpr std::int16_t first_with_node_endpoints = 17;
 
-void refuse_fetch(const Request& request, ErrorCode error, Effects& out) {
+void refuse_fetch(NodeState& node, const Request& request, ErrorCode error, Effects& out) {
   FetchResponse response;
   response.error_code = error;
+  node.sent_errors.add_errors_of(response);
   out.push_back(Reply{request.connection, encode_response(request.correlation_id, request.api_version, response)});
 }
 
@@ -43,6 +44,7 @@ void refuse_fetch_access(NodeState& node, const Request& request, const FetchReq
       }
     }
   }
+  node.sent_errors.add_errors_of(response);
   out.push_back(Reply{request.connection, encode_response(request.correlation_id, request.api_version, response)});
 }
 
@@ -74,6 +76,7 @@ void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::
   const bool sends_on = must_send_to_leader(node, call);
   if (must_send_away(node.raft, call.replica.id) || (sends_on && outcome.error == ErrorCode::unknown_leader_epoch)) {
     response.error_code = ErrorCode::broker_not_available;
+    node.sent_errors.add_errors_of(response);
     return node.reply_without_epoch({call.connection, encode_response(call.correlation_id, call.version, response)},
                                     out);
   }
@@ -96,6 +99,7 @@ void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::
     partition.current_leader.leader_id = no_node;  // a leader without an address would mislead the replica (case P5)
   }
   if (withheld || !outcome.has_records()) {
+    node.sent_errors.add_errors_of(response);
     out.push_back(Reply{call.connection, encode_response(call.correlation_id, call.version, response)});
     return;
   }
@@ -136,7 +140,7 @@ void handle_fetch(NodeState& node, const Request& request, Decision access, cons
   call.version = request.api_version;
   call.listener = request.listener;
   if (const ErrorCode error = raft::read_fetch(node.raft_view(), body, call); error != ErrorCode::none) {
-    refuse_fetch(request, error, out);
+    refuse_fetch(node, request, error, out);
     return;
   }
   raft::FetchOutcome outcome = raft::fetch(node.raft_view(), call);

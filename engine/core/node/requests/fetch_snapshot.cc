@@ -34,6 +34,7 @@ void handle_fetch_snapshot(NodeState& node, const Request& request, Decision acc
     messages::FetchSnapshotResponse response;
     response.error_code =
         access == Decision::allowed ? ErrorCode::broker_not_available : access_error_code(access, request.api_key);
+    node.sent_errors.add_errors_of(response);
     node.reply_without_epoch(
         {request.connection, encode_response(request.correlation_id, request.api_version, response)}, out);
     return;
@@ -42,6 +43,7 @@ void handle_fetch_snapshot(NodeState& node, const Request& request, Decision acc
   note_contact(node.raft, body, now);
   raft::SnapshotPiece piece = raft::fetch_snapshot(node.raft_view(), call, body);
   if (piece.length == 0) {
+    node.sent_errors.add_errors_of(piece.response);
     out.push_back(
         Reply{request.connection, encode_response(request.correlation_id, request.api_version, piece.response)});
     return;

@@ -90,6 +90,7 @@ void respond(NodeState& node, const Request& request, Outcome outcome, Effects& 
   // C12).
   const bool is_committed = outcome.wait == WaitFor::commit && !has_uncommitted_records(node);
   if (outcome.wait == WaitFor::nothing || is_committed) {
+    node.sent_errors.add(outcome.errors);
     Reply reply{request.connection, std::move(outcome.response)};
     if (names_epoch(request)) out.push_back(std::move(reply));
     else node.reply_without_epoch(std::move(reply), out);
@@ -104,7 +105,9 @@ void respond(NodeState& node, const Request& request, Outcome outcome, Effects& 
                          .end = node.raft.log.end(),
                          .broker = outcome.leaving_broker,
                          .parts = std::move(outcome.parts),
-                         .refusal = std::move(outcome.refusal)};
+                         .refusal = std::move(outcome.refusal),
+                         .errors = std::move(outcome.errors),
+                         .refusal_errors = std::move(outcome.refusal_errors)};
   // If the response is ready and this node is the only voter, the request is not needed any more. Otherwise keep it:
   // another voter may become the leader before the response is sent, and then this node handles the request again.
   const bool is_ready =

@@ -44,6 +44,7 @@ Outcome handle_api_versions(HandlerCall& call) {
     Outcome outcome;
     outcome.wait = WaitFor::nothing;
     outcome.response = encode_response(call.correlation_id, 0, unsupported_api_versions(call.node.arena));
+    outcome.errors.add(ApiVersionsRequest::api_key, ErrorCode::unsupported_version);
     return outcome;
   }
   ApiVersionsRequest request;

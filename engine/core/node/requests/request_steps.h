@@ -37,6 +37,8 @@ struct Outcome {
   Buffer response;                        // header and body
   std::unique_ptr<RequestParts> parts{};  // for WaitFor::next_part: handles the request in parts
   Buffer refusal{};                       // for WaitFor::replay: the response if a record is refused
+  ErrorCounts errors{};                   // those in `response`; they count when it is sent
+  ErrorCounts refusal_errors{};           // those in `refusal`
 };
 
 // All that a handler needs to handle one request.
@@ -68,6 +70,7 @@ Outcome outcome_with(const HandlerCall& call, const Response& response, WaitFor 
   Outcome outcome;
   outcome.wait = wait;
   outcome.response = encode_response(call.correlation_id, call.context.api_version, response);
+  outcome.errors.add_errors_of(response);
   return outcome;
 }
 
@@ -185,7 +188,9 @@ Outcome append_decided(HandlerCall& call, const Request& request, Outcome outcom
   const ErrorCode error = append_records(call.node, call.records, call.now, call.out, call.pace, &call.context);
   if (call.node.image_work.change) {
     outcome.wait = WaitFor::replay;
-    outcome.refusal = refuse_request(call, request, ErrorCode::unknown_server_error).response;
+    Outcome refusal = refuse_request(call, request, ErrorCode::unknown_server_error);
+    outcome.refusal = std::move(refusal.response);
+    outcome.refusal_errors = std::move(refusal.errors);
   }
   if (error == ErrorCode::none) return outcome;
   call.records.truncate(0);

@@ -27,10 +27,11 @@ void WaitingRequests::add(WaitFor reason, WaitingRequest request) {
 
 WaitingRequests::List WaitingRequests::take(WaitFor reason) { return std::exchange(list(reason), {}); }
 
-void WaitingRequests::send_committed(Offset high_watermark, Effects& out) {
+void WaitingRequests::send_committed(Offset high_watermark, ErrorCounts& sent_errors, Effects& out) {
   List& waiting = list(WaitFor::commit);
   while (!waiting.empty() && waiting.front().end <= high_watermark) {
     out.push_back(Reply{waiting.front().connection, std::move(waiting.front().response)});
+    sent_errors.add(waiting.front().errors);
     waiting.pop_front();
   }
 }

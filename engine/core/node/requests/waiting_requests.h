@@ -11,6 +11,7 @@
 
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
+#include "engine/core/node/requests/response_errors.h"
 #include "engine/core/node/requests/waiting_fetches.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/bytes.h"
@@ -67,6 +68,8 @@ struct WaitingRequest {
   BrokerIncarnation broker{};             // for WaitFor::broker_removal: the broker that must be removed first
   std::unique_ptr<RequestParts> parts{};  // for WaitFor::next_part: the remaining parts
   Buffer refusal{};                       // for WaitFor::replay: the response if a record is refused
+  ErrorCounts errors{};                   // those in `response`
+  ErrorCounts refusal_errors{};           // those in `refusal`
 };
 
 class WaitingRequests {
@@ -86,7 +89,7 @@ class WaitingRequests {
   List take(WaitFor reason);
 
   // Sends the responses whose records are committed, the oldest first.
-  void send_committed(Offset high_watermark, Effects& out);
+  void send_committed(Offset high_watermark, ErrorCounts& sent_errors, Effects& out);
 
   // Called when a connection was closed. Removes the waiting request of this connection, because its response can no
   // longer be sent. A request to change the voters is kept, so that the change is completed.

@@ -153,6 +153,7 @@ class PartsOfWalk final : public RequestParts {
     if (!response) return std::nullopt;
     Outcome outcome;
     outcome.response = std::move(*response);
+    outcome.errors.add_errors_of(walk_->response);
     if (walked == Walked::frozen_view) {
       outcome.wait = WaitFor::nothing;
       return outcome;

@@ -25,6 +25,8 @@ using net::tls::Role;
 
 constexpr std::chrono::seconds check_interval{1};
 constexpr std::int64_t list_warning_interval_s = 3600;
+// Even without a new file, a list can become valid, and a handshake can show who has signed it.
+constexpr std::int64_t lifetimes_interval_s = 60;
 
 // The settings that can be changed at run time, as in Kafka.
 constexpr std::array<std::string_view, 10> store_keys = {
@@ -118,6 +120,12 @@ struct Certificates::Listener {
   std::vector<std::int64_t> warn_at_s;  // when to warn next, for each of `certificates`
   std::vector<std::pair<Level, std::string>> list_warnings;  // the latest ones about revocation lists
   std::int64_t list_warning_at_s = 0;                        // when to repeat them
+  ListenerLifetimes lifetimes;                               // guarded by Certificates::mutex_
+  std::int64_t lifetimes_at_s = 0;                           // when to find them again
+
+  bool checks_peers() const {
+    return outgoing != nullptr || settings.client_authentication != config::ClientAuthentication::none;
+  }
 };
 
 std::expected<std::unique_ptr<Certificates>, std::string> Certificates::load(const config::SecuritySettings& settings,
@@ -204,7 +212,24 @@ void Certificates::check(std::int64_t now_s) {
     check(*listener, store_settings(node_settings, listener->name), now_s);
     warn_about_lists(*listener, now_s);
     warn(*listener, now_s);
+    if (now_s >= listener->lifetimes_at_s) publish_lifetimes(*listener, now_s);
   }
+}
+
+std::vector<ListenerLifetimes> Certificates::lifetimes() {
+  const std::lock_guard lock(mutex_);
+  std::vector<ListenerLifetimes> all;
+  for (const auto& listener : listeners_) all.push_back(listener->lifetimes);
+  return all;
+}
+
+void Certificates::publish_lifetimes(Listener& listener, std::int64_t now_s) {
+  ListenerLifetimes found{listener.name, certificate_lifetimes(listener.identity), {}};
+  if (listener.settings.revocation_lists && listener.checks_peers())
+    found.revocation_lists = list_lifetimes(*listener.lists.revocations(), listener.identity, now_s);
+  listener.lifetimes_at_s = now_s + lifetimes_interval_s;
+  const std::lock_guard lock(mutex_);
+  listener.lifetimes = std::move(found);
 }
 
 void Certificates::check(Listener& listener, const Properties& node_settings, std::int64_t now_s) {
@@ -283,6 +308,7 @@ std::expected<void, std::string> Certificates::use_identity(Listener& listener, 
   listener.certificates = own_certificates(**context);
   listener.context->set(std::move(*context));
   listener.warn_at_s.clear();
+  publish_lifetimes(listener, now_s);
   for (const std::string& note : notes) log_(Level::warn, "listener " + listener.name + ": " + note);
   return {};
 }
@@ -294,7 +320,7 @@ void Certificates::warn_about_lists(Listener& listener, std::int64_t now_s) {
     lines.emplace_back(Level::error,
                        "keeps the old revocation lists, and misses new revocations: " + listener.list_file_error);
   for (std::string& text : listener.lists.warnings(now_s)) lines.emplace_back(Level::warn, std::move(text));
-  if (listener.outgoing != nullptr || listener.settings.client_authentication != config::ClientAuthentication::none)
+  if (listener.checks_peers())
     for (std::string& text : listener.lists.errors(now_s)) lines.emplace_back(Level::error, std::move(text));
   if (lines == listener.list_warnings && now_s < listener.list_warning_at_s) return;
   for (const auto& [level, text] : lines) log_(level, "listener " + listener.name + ": " + text);

@@ -18,6 +18,7 @@
 #include "net/inbound/listener_security.h"
 #include "tools/server/config/security/connection_security.h"
 #include "tools/server/security/key_store/certificate_info.h"
+#include "tools/server/security/key_store/lifetimes.h"
 
 namespace hayward::key_store {
 
@@ -43,6 +44,8 @@ class Certificates {
   // Checks the settings, the files and the expiry dates once. The thread that watch() starts calls this function every
   // second.
   void check(std::int64_t now_s);
+  // Describes the certificates and revocation lists that new connections use.
+  std::vector<ListenerLifetimes> lifetimes();
 
  private:
   struct Listener;
@@ -57,6 +60,7 @@ class Certificates {
   void keep_old_stores(const Listener& listener, const std::string& reason);
   void warn_about_lists(Listener& listener, std::int64_t now_s);
   void warn(Listener& listener, std::int64_t now_s);
+  void publish_lifetimes(Listener& listener, std::int64_t now_s);
 
   const Log log_;
   Properties providers_;                              // see SecuritySettings

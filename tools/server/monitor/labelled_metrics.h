@@ -1,0 +1,17 @@
+// The metrics whose content is mostly in their labels: the build, the lifetimes of certificates, and errors by name.
+// Owner: the thread of the HTTP server.
+#pragma once
+
+#include <span>
+
+#include "engine/core/node/requests/response_errors.h"
+#include "tools/server/monitor/metrics_text.h"
+#include "tools/server/security/key_store/lifetimes.h"
+
+namespace hayward::tools {
+
+void add_build_info(MetricsText& text);
+void add_lifetimes(std::span<const key_store::ListenerLifetimes> listeners, MetricsText& text);
+void add_errors(const core::ErrorCounts& errors, MetricsText& text);
+
+}  // namespace hayward::tools
