@@ -43,7 +43,7 @@ TEST(HistoryShell, NamesStayText) {
       const TemporaryFolder folder;
       recovery::write_whole(folder.path_of("script"), as_bytes(script));
       const std::string command = "cd '" + folder.path() + "' && HISTFILE= " + shell + " <script >out 2>errors";
-      EXPECT_EQ(std::system(command.c_str()), 0) << shell;  // NOLINT(cert-env33-c)
+      EXPECT_EQ(std::system(command.c_str()), 0) << shell;  // NOLINT(bugprone-command-processor)
       EXPECT_EQ(recovery::read_whole(folder.path_of("out")), wanted) << shell;
       EXPECT_FALSE(std::filesystem::exists(folder.path_of("ran"))) << shell;
     }

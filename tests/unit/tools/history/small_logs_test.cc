@@ -1,4 +1,5 @@
 // What `hayward history` says about small logs: the list, the filters, the net difference, and the commands to undo.
+// NOLINTBEGIN(bugprone-suspicious-missing-comma): long lines of output are split.
 #include <sstream>
 
 #include "engine/core/authorizer/acl_codes.h"
@@ -318,3 +319,4 @@ TEST_F(HistoryStory, UndoPrintsNoCommandThatWouldFailOrReachSomethingElse) {
 
 }  // namespace
 }  // namespace hayward::tools::history
+// NOLINTEND(bugprone-suspicious-missing-comma)
