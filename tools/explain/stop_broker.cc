@@ -2,8 +2,6 @@
 #include "tools/explain/stop_broker.h"
 
 #include "engine/base/counted.h"
-#include "engine/base/parse_number.h"
-#include "engine/base/text.h"
 #include "tools/recovery/private_copy.h"
 #include "tools/server/monitor/topics/phrases.h"
 
@@ -14,12 +12,7 @@ constexpr std::size_t most_examples = 5;
 
 // The value that the partition's leader applies; nullopt if only its file can tell.
 std::optional<int> stored_min_insync(const core::Image& image, const core::Partition& p) {
-  using Type = core::ConfigResourceType;
-  constexpr std::string_view key = "min.insync.replicas";
-  const std::string* value = image.configs().value(Type::topic, image.topics().topic_of(p).name, key);
-  if (value == nullptr) value = image.configs().value(Type::broker, std::to_string(p.leader.value), key);
-  if (value == nullptr) value = image.configs().value(Type::broker, "", key);
-  return value == nullptr ? std::nullopt : parse_number<int>(trim(*value));
+  return image.topics().min_isr().stored(image.topics().topic_of(p), p.leader);
 }
 
 // A broker that hangs stays in its ISRs until its lease ends, but the leader sees earlier that it does not fetch.

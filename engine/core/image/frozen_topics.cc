@@ -14,7 +14,12 @@ FrozenTopics::~FrozenTopics() = default;
 void FrozenTopics::save_topic_before_change(TopicOrdinal ordinal) {
   if (has_passed(ordinal) || saved_topics_.contains(ordinal)) return;
   const auto present = topics_.all().find(ordinal);
-  saved_topics_[ordinal] = present == topics_.all().end() ? nullptr : std::make_unique<Topic>(present->second);
+  std::unique_ptr<Topic>& saved = saved_topics_[ordinal];
+  if (present == topics_.all().end()) return;
+  saved = std::make_unique<Topic>();
+  saved->id = present->second.id;
+  saved->name = present->second.name;
+  saved->ordinal = ordinal;
 }
 
 void FrozenTopics::save_partition_before_change(TopicOrdinal ordinal, PartitionIndex index) {

@@ -3,7 +3,6 @@
 #include "engine/core/image/invariants.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "engine/base/counted.h"
 
@@ -38,17 +37,6 @@ Broken check_leader(const Image& image, const Topic& topic, const Partition& p) 
   return std::nullopt;
 }
 
-// The topic's min.insync.replicas; nullopt if neither the topic nor the cluster default sets it.
-std::optional<std::int32_t> min_isr(const Configs& configs, const Topic& topic) {
-  const std::string* value = configs.value(ConfigResourceType::topic, topic.name, "min.insync.replicas");
-  if (!value) value = configs.value(ConfigResourceType::broker, "", "min.insync.replicas");
-  std::int32_t number = 0;
-  if (!value || std::from_chars(value->data(), value->data() + value->size(), number).ec != std::errc()) {
-    return std::nullopt;
-  }
-  return number;
-}
-
 Broken check_elr_members(const Topic& topic, const Partition& p) {
   if (!within(p.elr(), p.replicas()))
     return "C2: " + place(topic, p) + "ELR " + text(p.elr()) + " is not within the replicas";
@@ -60,8 +48,8 @@ Broken check_elr_members(const Topic& topic, const Partition& p) {
 
 Broken check_elr_is_needed(const Image& image, const Topic& topic, const Partition& p) {
   if (p.elr().empty() || !image.features().elr_enabled()) return std::nullopt;
-  const std::optional<std::int32_t> least = min_isr(image.configs(), topic);
-  if (least && p.isr().size() >= std::min(static_cast<std::size_t>(std::max(*least, 0)), p.replicas().size())) {
+  const std::optional<std::int32_t> least = image.topics().min_isr().stored(topic, no_node);
+  if (least && p.isr().size() >= std::min(static_cast<std::size_t>(*least), p.replicas().size())) {
     return "C2: " + place(topic, p) + "ELR " + text(p.elr()) + " although the ISR " + text(p.isr()) + " has at least " +
            counted(*least, "member");
   }
@@ -178,9 +166,49 @@ std::optional<std::string> check_indexes(const Topics& topics) {
   for (const auto& [id, want] : expected.brokers()) {
     const PartitionIndexes::Broker& have = found.broker(id);
     if (!same(want.leads, have.leads) || !same(want.in_isr, have.in_isr) || !same(want.replica, have.replica) ||
-        !same(want.in_elr, have.in_elr) || !same(want.leaderless, have.leaderless)) {
+        !same(want.in_elr, have.in_elr) || !same(want.leaderless, have.leaderless) ||
+        !same(want.copying, have.copying)) {
       return "index: partitions of broker " + std::to_string(id.value);
     }
+  }
+  return std::nullopt;
+}
+
+// This reads the configs and visits each partition, so that it shares only the parsing with MinIsrIndex.
+std::optional<std::string> check_min_isr(const Image& image) {
+  const Topics& topics = image.topics();
+  const auto config = [&](ConfigResourceType type, const std::string& name) {
+    return image.configs().value(type, name, min_isr_key);
+  };
+  const std::string* of_cluster = config(ConfigResourceType::broker, "");
+  MinIsrCounts counts;
+  std::map<IsrLevel, std::set<TopicOrdinal>> named;
+  for (const auto& [ordinal, topic] : topics.all()) {
+    const std::string* own = config(ConfigResourceType::topic, topic.name);
+    if (topic.min_isr != parse_min_isr(own)) return "index: minimum ISR of topic " + topic.name;
+    for (const std::uint32_t slot : topic.slots) {
+      const Partition& p = topics.at_slot(slot);
+      if (!p.has_leader() || p.isr().size() >= p.replicas().size()) continue;
+      const std::string* value =
+          own != nullptr ? own : config(ConfigResourceType::broker, std::to_string(p.leader.value));
+      if (value == nullptr) value = of_cluster;
+      const auto needed = std::min<std::size_t>(value != nullptr ? static_cast<std::size_t>(parse_min_isr(value)) : 1,
+                                                p.replicas().size());
+      const bool is_below = p.isr().size() < needed, is_at = p.isr().size() == needed && p.lacks_old_replica();
+      const IsrLevel level = is_below ? IsrLevel::below_minimum : is_at ? IsrLevel::at_minimum : IsrLevel::enough;
+      const MinIsr found = topics.min_isr().of(topic, p);
+      if (found.needed != needed || found.level != level || found.is_assumed != (value == nullptr))
+        return "index: " + place(topic, p) + "wrong minimum ISR";
+      counts.below += is_below ? 1 : 0;
+      counts.at += is_at ? 1 : 0;
+      counts.assumed += value == nullptr && p.lacks_old_replica() ? 1 : 0;
+      named[level].insert(ordinal);
+    }
+  }
+  if (counts != topics.min_isr().counts()) return "index: counts of partitions at or below their minimum ISR";
+  for (const IsrLevel level : {IsrLevel::at_minimum, IsrLevel::below_minimum}) {
+    if (named[level] != topics.min_isr().some_topics(level, SIZE_MAX))
+      return "index: topics at or below their minimum ISR";
   }
   return std::nullopt;
 }
@@ -193,7 +221,8 @@ std::optional<std::string> check(const Image& image) {
       if (Broken broken = check_partition(image, topic, image.topics().at_slot(slot))) return broken;
     }
   }
-  return check_indexes(image.topics());
+  if (Broken broken = check_indexes(image.topics())) return broken;
+  return check_min_isr(image);
 }
 
 }  // namespace hayward::core

@@ -31,6 +31,8 @@ inline constexpr std::string_view valid_partition = "a partition that keeps the 
 // Checks that the indexes of partitions by broker match the partitions. Its errors begin with "index: ". check()
 // includes this check.
 std::optional<std::string> check_indexes(const Topics& topics);
+// The same for the counts of partitions at and below their minimum ISR.
+std::optional<std::string> check_min_isr(const Image& image);
 
 // Checks that epochs and ids only rise and that topic ids are never used again. Call observe() only with committed
 // states, in the order of the log.

@@ -46,6 +46,14 @@ class Partition {
   bool is_replica(NodeId node) const { return contains(replicas(), node); }
   bool in_isr(NodeId node) const { return contains(isr(), node); }
   bool in_elr(NodeId node) const { return contains(elr(), node); }
+  // Whether `node` is a new replica of a move, and has not caught up yet.
+  bool is_copying(NodeId node) const { return contains(adding_replicas(), node) && !in_isr(node); }
+  // Whether a replica is not in sync, without a move as the reason.
+  bool lacks_old_replica() const {
+    if (isr().size() >= replicas().size()) return false;
+    const auto copies = std::ranges::count_if(adding_replicas(), [this](NodeId node) { return !in_isr(node); });
+    return isr().size() + static_cast<std::size_t>(copies) < replicas().size();
+  }
   // The directory of the replica on `node`; nullptr if `node` has no replica.
   const DirectoryId* directory_of(NodeId node) const;
 

@@ -4,6 +4,7 @@
 #include "engine/core/image/partition_index.h"
 
 #include <span>
+#include <vector>
 
 namespace hayward::core {
 namespace {
@@ -22,6 +23,14 @@ void set_membership(SlotSet& set, std::uint32_t slot, bool was, bool is) {
 bool is_healthy(const Partition& p) {
   return p.has_leader() && p.has_preferred_leader() && p.elr().empty() && !p.is_reassigning() &&
          std::ranges::equal(p.isr(), p.replicas());
+}
+
+[[gnu::noinline]] std::vector<NodeId> copying_replicas(const Partition& p) {
+  std::vector<NodeId> nodes;
+  for (const NodeId node : p.adding_replicas()) {
+    if (!p.in_isr(node)) nodes.push_back(node);
+  }
+  return nodes;
 }
 
 }  // namespace
@@ -69,6 +78,8 @@ void PartitionIndexes::update_members(std::uint32_t slot, SlotSet Broker::* set,
   update_members(slot, &Broker::in_elr, a.elr(), b.elr());
   update_members(slot, &Broker::leaderless, a.has_leader() ? Nodes() : a.replicas(),
                  b.has_leader() ? Nodes() : b.replicas());
+  if (a.is_reassigning() || b.is_reassigning())
+    update_members(slot, &Broker::copying, copying_replicas(a), copying_replicas(b));
   set_membership(leaderless_, slot, before && !a.has_leader(), now && !b.has_leader());
   set_membership(imbalanced_, slot, before && !a.has_preferred_leader(), now && !b.has_preferred_leader());
   set_membership(reassigning_, slot, before && a.is_reassigning(), now && b.is_reassigning());
@@ -84,7 +95,8 @@ std::size_t PartitionIndexes::heap_bytes() const {
   std::size_t bytes = leaderless_.heap_bytes() + imbalanced_.heap_bytes() + reassigning_.heap_bytes();
   for (const auto& [id, broker] : brokers_) {
     bytes += sizeof(id) + sizeof(broker) + broker.leads.heap_bytes() + broker.in_isr.heap_bytes() +
-             broker.replica.heap_bytes() + broker.in_elr.heap_bytes() + broker.leaderless.heap_bytes();
+             broker.replica.heap_bytes() + broker.in_elr.heap_bytes() + broker.leaderless.heap_bytes() +
+             broker.copying.heap_bytes();
   }
   return bytes;
 }

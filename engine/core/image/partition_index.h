@@ -22,8 +22,10 @@ class PartitionIndexes {
     SlotSet replica;
     SlotSet in_elr;
     SlotSet leaderless;  // partitions without a leader that have a replica on this broker
+    SlotSet copying;     // see Partition::is_copying()
     bool empty() const {
-      return leads.empty() && in_isr.empty() && replica.empty() && in_elr.empty() && leaderless.empty();
+      return leads.empty() && in_isr.empty() && replica.empty() && in_elr.empty() && leaderless.empty() &&
+             copying.empty();
     }
   };
 

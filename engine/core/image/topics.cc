@@ -76,6 +76,18 @@ void Topics::exchange_topic(TopicOrdinal ordinal, std::unique_ptr<DetachedTopic>
   other.reset();
 }
 
+void Topics::read_min_isr(const Configs& configs, const ConfigResource& resource) {
+  const auto at = configs.all().find(resource);
+  const std::string* value = nullptr;
+  if (at != configs.all().end()) {
+    if (const auto entry = at->second.find(min_isr_key); entry != at->second.end()) value = &entry->second;
+  }
+  if (resource.type == ConfigResourceType::broker) min_isr_.set_of_node(resource.name, value);
+  if (resource.type != ConfigResourceType::topic) return;
+  Topic* topic = recent_ != nullptr && recent_->name == resource.name ? recent_ : by_name_.find(resource.name);
+  if (topic != nullptr) min_isr_.set_of_topic(*topic, value);
+}
+
 void Topics::attach(TopicOrdinal ordinal, DetachedTopic&& from) {
   const std::size_t before = topics_.size();
   Topic& topic = topics_.try_emplace(topics_.end(), ordinal)->second;
@@ -113,15 +125,18 @@ std::unique_ptr<DetachedTopic> Topics::detach(TopicOrdinal ordinal) {
   const auto position = topic.slots.begin() + static_cast<std::ptrdiff_t>(at);
   if (at == topic.slots.size() || at_slot(topic.slots[at]).index != index) {
     HAYWARD_ASSERT(other.has_value(), "a partition that is removed exists");
+    min_isr_.update(topic, nullptr, &*other);
     topic.slots.insert(position, add_partition(std::move(*other)));
     other.reset();
   } else if (!other) {
     other = remove_partition(topic.slots[at]);
+    min_isr_.update(topic, &*other, nullptr);
     topic.slots.erase(position);
   } else {
     const std::uint32_t slot = topic.slots[at];
     std::swap(mutable_slot(slot), *other);
     indexes_.update(slot, &*other, &at_slot(slot));
+    min_isr_.update(topic, &*other, &at_slot(slot));
   }
 }
 

@@ -14,7 +14,9 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/core/image/configs.h"
 #include "engine/core/image/lookup_table.h"
+#include "engine/core/image/min_isr.h"
 #include "engine/core/image/partition.h"
 #include "engine/core/image/partition_index.h"
 #include "engine/core/image/slot_set.h"
@@ -113,12 +115,16 @@ class Topics {
   const std::string* colliding_name(std::string_view name) const { return collisions_.find(name); }
 
   const PartitionIndexes& indexes() const { return indexes_; }
+  const MinIsrIndex& min_isr() const { return min_isr_; }
+  MinIsr min_isr_of(const Partition& partition) const { return min_isr_.of(topic_of(partition), partition); }
   // The approximate memory use of topics, partitions and indexes.
   std::size_t memory_bytes() const;
 
   // If `other` contains a topic, adds it and sets `other` to nullptr. If `other` is nullptr, removes the topic,
   // which must have no partitions, and moves it to `other`. Calling this again undoes the change.
   void exchange_topic(TopicOrdinal ordinal, std::unique_ptr<DetachedTopic>& other);
+  // Call this after min.insync.replicas of the resource has changed, and after a topic was added.
+  void read_min_isr(const Configs& configs, const ConfigResource& resource);
   // Swaps the present partition with `other`; nullopt stands for no partition. Calling this again undoes the change.
   void exchange_partition(TopicOrdinal topic, PartitionIndex index, std::optional<Partition>& other);
   // Moves the content to `garbage`. This object can then only be replaced or destroyed.
@@ -150,6 +156,7 @@ class Topics {
   std::size_t partition_count_ = 0;
   TopicOrdinal next_ordinal_ = 0;
   PartitionIndexes indexes_;
+  MinIsrIndex min_isr_;
 };
 
 inline const Partition& PartitionRange::Iterator::operator*() const { return topics_->at_slot(*at_); }

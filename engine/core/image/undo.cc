@@ -21,8 +21,16 @@ struct Exchanger {
   }
   void operator()(std::unique_ptr<BrokerChange>& c) { parts.cluster.exchange_broker(c->id, c->other); }
   void operator()(std::unique_ptr<ControllerChange>& c) { parts.cluster.exchange_controller(c->id, c->other); }
-  void operator()(TopicChange& c) { parts.topics.exchange_topic(c.ordinal, c.other); }
-  void operator()(ConfigChange& c) { parts.configs.exchange(c.resource, c.key, c.other); }
+  void operator()(TopicChange& c) {
+    parts.topics.exchange_topic(c.ordinal, c.other);
+    // The log can have the configs of a topic before the topic. A snapshot has all of them after the topics.
+    if (c.other != nullptr || parts.configs.all().empty()) return;
+    parts.topics.read_min_isr(parts.configs, {ConfigResourceType::topic, parts.topics.all().at(c.ordinal).name});
+  }
+  void operator()(ConfigChange& c) {
+    parts.configs.exchange(c.resource, c.key, c.other);
+    if (c.key == min_isr_key) parts.topics.read_min_isr(parts.configs, c.resource);
+  }
   void operator()(FeatureChange& c) { parts.features.exchange(c.name, c.other, c.changed_at); }
   void operator()(AclChange& c) { parts.acls.exchange(c.id, c.other); }
   void operator()(ScramChange& c) { parts.scram.exchange(c.key, c.other); }

@@ -19,8 +19,6 @@
 namespace hayward::core {
 namespace {
 
-constexpr std::string_view min_isr_key = "min.insync.replicas";
-
 struct Levels {
   std::optional<MetadataVersion> metadata_version;
   bool elr = false;

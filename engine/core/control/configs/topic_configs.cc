@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include "engine/core/image/min_isr.h"
+
 namespace hayward::core {
 namespace {
 
@@ -63,19 +65,9 @@ EffectiveConfig effective_topic_config(const ConfigKey& key, const ConfigMap* to
 }
 
 ElectionConfigs::ElectionConfigs(const BrokerLayers& layers) {
-  const auto min_isr = effective_topic_config(known_key("min.insync.replicas"), nullptr, layers);
   const auto unclean = effective_topic_config(known_key("unclean.leader.election.enable"), nullptr, layers);
-  min_insync_replicas_ =
-      static_cast<std::int32_t>(parse_integer(trim(min_isr.value.value_or("1")), 1, INT32_MAX).value_or(1));
   unclean_election_enabled_ =
       canonical_value(known_key("unclean.leader.election.enable"), unclean.value.value_or("false")) == "true";
-}
-
-std::int32_t ElectionConfigs::min_insync_replicas(const ConfigMap* topic) const {
-  if (topic == nullptr) return min_insync_replicas_;
-  const auto at = topic->find("min.insync.replicas");
-  if (at == topic->end()) return min_insync_replicas_;
-  return static_cast<std::int32_t>(parse_integer(trim(at->second), 1, INT32_MAX).value_or(1));
 }
 
 bool ElectionConfigs::unclean_election_enabled(const ConfigMap* topic) const {
@@ -86,9 +78,9 @@ bool ElectionConfigs::unclean_election_enabled(const ConfigMap* topic) const {
 }
 
 std::int32_t static_min_insync_replicas(const BrokerLayers& layers) {
-  BrokerLayers only_statics;
-  only_statics.statics = layers.statics;
-  return ElectionConfigs(only_statics).min_insync_replicas(nullptr);
+  if (layers.statics == nullptr) return 1;
+  const auto at = layers.statics->find(std::string(min_isr_key));
+  return at == layers.statics->end() ? 1 : parse_min_isr(&at->second);
 }
 
 }  // namespace hayward::core

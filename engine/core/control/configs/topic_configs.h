@@ -39,13 +39,10 @@ std::optional<std::string> validate_topic_configs(const ConfigMap& proposed, con
 class ElectionConfigs {
  public:
   explicit ElectionConfigs(const BrokerLayers& layers);
-  // min.insync.replicas, at least 1. It can be larger than the replication factor.
-  std::int32_t min_insync_replicas(const ConfigMap* topic) const;
   // unclean.leader.election.enable
   bool unclean_election_enabled(const ConfigMap* topic) const;
 
  private:
-  std::int32_t min_insync_replicas_;
   bool unclean_election_enabled_;
 };
 

@@ -20,6 +20,7 @@ PartitionChanges::PartitionChanges(const HandlerContext& context, RecordList& re
     : context_(context),
       records_(records),
       configs_(broker_layers(context)),
+      min_isr_in_file_(static_min_insync_replicas({nullptr, nullptr, &context.config.static_configs})),
       demoted_(context.image.configs(), demote_mark) {}
 
 const Partition& PartitionChanges::now(const Partition& partition) const {
@@ -33,7 +34,9 @@ const Partition& PartitionChanges::now(const Partition& partition) const {
   const ConfigMap& configs = context_.image.configs().of(ConfigResourceType::topic, topic.name);
   const Partition* first = topics().partition(topic, PartitionIndex{0});
   const std::size_t replicas = first == nullptr ? 1 : first->replicas().size();
-  cached_.min_isr = std::min(static_cast<std::size_t>(configs_.min_insync_replicas(&configs)), replicas);
+  // Like Java's controller, this takes its own settings for those of the leader. With ELR, neither has any effect.
+  const std::int32_t minimum = topics().min_isr().stored(topic, context_.config.node_id).value_or(min_isr_in_file_);
+  cached_.min_isr = std::min(static_cast<std::size_t>(minimum), replicas);
   cached_.unclean_election = configs_.unclean_election_enabled(&configs);
   cached_topic_ = topic.ordinal;
   return cached_;

@@ -56,6 +56,7 @@ class PartitionChanges {
   const HandlerContext& context_;
   RecordList& records_;
   ElectionConfigs configs_;
+  std::int32_t min_isr_in_file_;
   MarkedBrokers demoted_;
   bool keeps_changes_ = true;
   std::map<std::pair<TopicOrdinal, PartitionIndex>, Partition> changed_;

@@ -24,6 +24,7 @@ TEST_P(RandomLogTest, IndexesMatchThePartitionsAfterEachRecord) {
   for (int step = 0; step < steps; ++step) {
     replay(image, log.next(image), Offset{step});
     ASSERT_EQ(check_indexes(image.topics()), std::nullopt) << "after record " << step;
+    ASSERT_EQ(check_min_isr(image), std::nullopt) << "after record " << step;
   }
   EXPECT_GT(image.topics().partition_count(), 0u);
 }
@@ -48,6 +49,7 @@ TEST_P(RandomLogTest, RevertRestoresTheEarlierImage) {  // cases.md row 65
       ++reverts;
       ASSERT_EQ(image.hash(), hashes.at(Offset{next - 1})) << "back to " << next - 1;
       ASSERT_EQ(check_indexes(image.topics()), std::nullopt);
+      ASSERT_EQ(check_min_isr(image), std::nullopt);
     }
   }
   EXPECT_GT(reverts, 10);
@@ -95,6 +97,7 @@ TEST_P(RandomLogTest, RefusingADamagedRecordChangesNothing) {
       ASSERT_EQ(applied.error().to_string().find('\n'), std::string::npos);
     } else {
       ASSERT_EQ(check_indexes(image.topics()), std::nullopt);
+      ASSERT_EQ(check_min_isr(image), std::nullopt);
       image.revert_to(Offset{step * 2 - 1});
       ASSERT_EQ(image.hash(), before);
     }
