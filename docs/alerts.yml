@@ -18,6 +18,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have no leader: nobody can read or write them."
+      - alert: PartitionsBelowMinIsr
+        expr: max by (job) (hayward_below_min_isr_partitions) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions are below their minimum ISR: producers with acks=all fail. `hayward status` names the topics."
+      - alert: PartitionsAtMinIsr
+        # A rolling restart can keep partitions at their minimum for hours, but its fences come and go.
+        expr: >-
+          max by (job) (hayward_at_min_isr_partitions) > 0
+          unless max by (job) (changes(kafka_controller_kafkacontroller_fencedbrokercount[15m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions are at their minimum ISR: with one replica less, their writes would fail."
       - alert: ControllerDown
         expr: up == 0 and on (job, instance) last_over_time(kafka_controller_kafkacontroller_activecontrollercount[1d])
         for: 1m

@@ -29,7 +29,7 @@ hayward_library(hayward_quorum RUNS_RARELY DIRS quorum
                 LINKS hayward_quorum_view hayward_client hayward_config hayward_log hayward_batch hayward_messages fmt::fmt)
 add_subdirectory(server/monitor/web)
 # Finds out why partitions are offline, for the status page and for `hayward explain`.
-hayward_library(hayward_topic_view DIRS server/monitor/topics LINKS hayward_core)
+hayward_library(hayward_topic_view DIRS server/monitor/topics LINKS hayward_core fmt::fmt)
 hayward_library(hayward_http RUNS_RARELY DIRS server/monitor
                 LINKS hayward_web hayward_quorum_view hayward_topic_view hayward_login hayward_core hayward_net hayward_messages fmt::fmt
                       PkgConfig::MICROHTTPD)

@@ -46,6 +46,14 @@ void print_answer(const recovery::Copy& copy, const explain::Answer& answer) {
                     history::change_text(change));
 }
 
+void add_min_isr(const core::MinIsr& minimum, const IsrRemedy& remedy, Json& json) {
+  json.key("min_isr").begin_object().key("needed").value(minimum.needed).key("assumed").value(minimum.is_assumed);
+  json.key("below").value(minimum.level == core::IsrLevel::below_minimum);
+  json.key("at").value(minimum.level == core::IsrLevel::at_minimum).key("start").begin_array();
+  for (const NodeId node : remedy.start) json.value(node.value);
+  json.end_array().key("how_many").value(remedy.how_many).end_object();
+}
+
 std::string answer_json(const recovery::Copy& copy, const explain::Answer& answer) {
   Json json;
   json.begin_object()
@@ -63,7 +71,9 @@ std::string answer_json(const recovery::Copy& copy, const explain::Answer& answe
     for (const NodeId node : finding.remedy.enough_if_clean) json.value(node.value);
     json.end_array().key("advice").begin_array();
     for (const auto& line : finding.advice) json.value(line);
-    json.end_array().end_object();
+    json.end_array();
+    if (finding.min_isr) add_min_isr(*finding.min_isr, finding.isr_remedy, json);
+    json.end_object();
   }
   json.end_array().key("history_start").value(answer.history_start.value).key("omitted").value(answer.omitted);
   json.key("history").begin_array();
@@ -92,8 +102,8 @@ void run_explain(ExplainArguments& arguments) {
 }  // namespace
 
 void add_explain(CLI::App& app, Command& chosen) {
-  auto* command =
-      app.add_subcommand("explain", "Say why a partition is offline, and show the history of a topic or broker");
+  auto* command = app.add_subcommand(
+      "explain", "Say why a partition is offline or refuses writes, and show the history of a topic or broker");
   auto arguments = std::make_shared<ExplainArguments>();
   command->add_option("topic", arguments->question.topic, "TOPIC or TOPIC-PARTITION");
   command->add_option("--broker", arguments->question.broker.value, "the id of a broker")

@@ -11,6 +11,7 @@
 #include "tools/history/listing.h"
 #include "tools/recovery/stop.h"
 #include "tools/server/monitor/topics/diagnosis.h"
+#include "tools/server/monitor/topics/phrases.h"
 
 namespace hayward::tools::explain {
 namespace {
@@ -42,17 +43,17 @@ std::string state_of(const Partition& p) {
 
 std::string state_of(const core::BrokerRegistration* broker) {
   if (broker == nullptr) return "not registered";
-  return fmt::format("{}{}, broker epoch {}, {}",
-                     broker->fenced                   ? "fenced"
-                     : broker->in_controlled_shutdown ? "shutting down"
-                                                      : "active",
+  return fmt::format("{}{}, broker epoch {}, {}", broker_state_text(broker->fenced, broker->in_controlled_shutdown),
                      broker->all_dirs_cordoned ? ", cordoned" : "", broker->epoch.value,
                      counted(broker->log_dirs.size(), "online directory", "online directories"));
 }
 
 Finding examine(const Image& image, const Partition& p) {
   const Diagnosis diagnosis = diagnose(image, p);
-  return {name_of(image, p), state_of(p), diagnosis.offline, diagnosis.remedy, advice_of(diagnosis)};
+  return {name_of(image, p),    state_of(p),
+          diagnosis.offline,    diagnosis.remedy,
+          advice_of(diagnosis), diagnosis.offline ? std::nullopt : std::optional(diagnosis.min_isr),
+          diagnosis.isr_remedy};
 }
 
 class Inquiry {
@@ -167,6 +168,10 @@ class Inquiry {
          {fmt::format("Partitions: it has {}, is in the ISR of {}, and leads {}.", topics.replica_of(id).size(),
                       topics.in_isr_of(id).size(), topics.led_by(id).size())}});
     for (const Partition& p : topics.leaderless_of(id)) answer_.findings.push_back(examine(image, p));
+    for (const Partition& p : topics.replica_of(id)) {
+      if (!p.in_isr(id) && topics.min_isr_of(p).level == core::IsrLevel::below_minimum)
+        answer_.findings.push_back(examine(image, p));
+    }
   }
 
   Question question_;

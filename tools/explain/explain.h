@@ -30,6 +30,8 @@ struct Finding {
   bool offline = false;
   Remedy remedy;  // only for an offline partition
   std::vector<std::string> advice;
+  std::optional<core::MinIsr> min_isr{};  // only for a partition with a leader
+  IsrRemedy isr_remedy{};
 };
 
 struct Answer {

@@ -1,21 +1,18 @@
 // See java_reader.h.
 #include "tools/status/java_reader.h"
 
-#include <fmt/format.h>
-
 #include <stdexcept>
 
 #include "engine/base/parse_number.h"
 #include "engine/core/control/configs/topic_matches.h"
 #include "engine/core/metadata_version.h"
+#include "engine/core/node/requests/status.h"
 #include "engine/core/node/requests/status_of_moves.h"
 #include "schemas/runtime/assert.h"
 #include "tools/status/rule_counts.h"
 
 namespace hayward::tools::status {
 namespace {
-
-constexpr std::size_t most_named_partitions = 20;  // as in Hayward's own status
 
 void set_unknown(Values& values) {
   values.epoch = Epoch{-1};
@@ -40,6 +37,7 @@ void add_quorum_view(Report& report, const QuorumView& view) {
     row.port = parse_number<std::uint16_t>(voter.address.substr(colon + 1)).value_or(0);
     row.log_end_offset = Offset{voter.log_end};
     if (voter.id != view.leader) row.last_fetch_age_ms = voter.fetched_ago_ms.value_or(-1);
+    row.caught_up_age_ms = voter.caught_up_ago_ms.value_or(-1);
   }
   for (const ReplicaView& observer : view.observers) {
     auto& row = values.observers.push_back(arena);
@@ -62,9 +60,9 @@ void add_own_node(Report& report, const Leader& leader) {
   }
 }
 
-void add_rules(Report& report, const core::Image& image) {
+void add_rules(Report& report, const core::Image& image, const core::MovesReport& moves) {
   core::TopicRules rules;
-  core::add_moves_and_rules(core::report_moves(image), rules.show({}, image.configs()), *report.arena, report.values);
+  core::add_moves_and_rules(moves, rules.show({}, image.configs()), *report.arena, report.values);
   core::add_own_cluster_configs(image.configs(), *report.arena, report.values);
   for (const std::string_view name : core::topic_rule_keys) {
     const core::TopicRule* rule = rules.in_force(name, {}, image.configs());
@@ -82,15 +80,10 @@ void add_image(Report& report, const core::Image& image) {
   Arena& arena = *report.arena;
   const auto& topics = image.topics();
   values.metadata_version = image.features().level(core::metadata_version_feature);
-  values.topic_count = static_cast<std::int32_t>(topics.all().size());
-  values.partition_count = static_cast<std::int32_t>(topics.partition_count());
-  values.offline_count = static_cast<std::int32_t>(topics.leaderless().size());
-  for (const core::Partition& partition : topics.leaderless()) {
-    if (values.offline_partitions.size() == most_named_partitions) break;
-    const std::string name = fmt::format("{}-{}", topics.topic_of(partition).name, partition.index.value);
-    values.offline_partitions.push_back(arena, arena.copy(name));
-  }
-  add_rules(report, image);
+  core::Report of_image;
+  core::add_metadata(image, of_image);
+  core::add_partition_status(of_image, arena, values);
+  add_rules(report, image, of_image.moves);
   for (const auto& [id, broker] : image.cluster().brokers()) {
     auto& row = values.brokers.push_back(arena);
     row.id = id;

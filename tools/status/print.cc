@@ -2,6 +2,7 @@
 #include "tools/status/print.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <ctime>
 
@@ -10,6 +11,7 @@
 #include "tools/quorum/print.h"
 #include "tools/server/monitor/topics/phrases.h"
 #include "tools/server/process/terminal.h"
+#include "tools/status/model.h"
 #include "tools/status/print_moves.h"
 
 namespace hayward::tools::status {
@@ -17,6 +19,9 @@ namespace {
 
 using terminal::or_unknown;
 
+constexpr std::string_view names_need_right = "their names need the right DESCRIBE on the topics";
+
+// The value of the JSON key "state", on which scripts rely. People get state_text().
 const char* broker_state(const Values::Broker& broker) {
   if (broker.fenced) return "fenced";
   return broker.in_controlled_shutdown ? "shutting down" : "unfenced";
@@ -24,35 +29,21 @@ const char* broker_state(const Values::Broker& broker) {
 
 std::string ago(std::int64_t ms) { return ms < 0 ? "unknown" : duration_text(ms) + " ago"; }
 
-std::string node_lines(const Report& report) {
+std::string node_lines(const Report& report, const Model& model) {
   const Values& s = report.values;
   const std::string program =
       report.is_java() ? "Java's controller" : fmt::format("Hayward {}, up {}", s.version, duration_text(s.uptime_ms));
   std::string text = terminal::format("node {} of cluster {}, {}\n", or_unknown(s.node_id.value),
                                       s.cluster_id.empty() ? std::string_view("unknown") : s.cluster_id, program);
-  text += terminal::format("role:      {}, at {}\n", s.is_active ? "active controller" : "standby", report.address);
-  for (const auto& problem : s.problems) text += terminal::format("PROBLEM:   {}\n", problem);
-  return text;
+  return text + terminal::format("role:      {}, at {}\n", role_text(model.report), report.address);
 }
 
 // These lines come early, because a watch cuts off what does not fit into the window.
-std::string warning_lines(const Report& report) {
-  constexpr std::int64_t silent_after_ms = 3000;  // the default of the option --patience-ms
-  const Values& s = report.values;
+std::string problem_lines(const Model& model) {
   std::string text;
-  for (const auto& v : s.voters) {
-    if (v.last_fetch_age_ms > silent_after_ms)
-      text +=
-          fmt::format("WARNING:   voter {} has not fetched for {}\n", v.id.value, duration_text(v.last_fetch_age_ms));
-    else if (s.is_active && v.log_end_offset == no_offset)
-      text += fmt::format("WARNING:   voter {} has not fetched from this leader\n", v.id.value);
-  }
-  std::vector<NodeId> fenced;
-  for (const auto& broker : s.brokers) {
-    if (broker.fenced) fenced.push_back(broker.id);
-  }
-  if (fenced.empty() || !report.why_no_metadata.empty()) return text;
-  return text + fmt::format("WARNING:   {} {} fenced\n", broker_names(fenced), fenced.size() == 1 ? "is" : "are");
+  for (const Problem& problem : model.problems)
+    text += terminal::format("{}   {}\n", problem.severe ? "PROBLEM:" : "WARNING:", problem.text);
+  return text;
 }
 
 std::string quorum_lines(const Report& report) {
@@ -62,8 +53,9 @@ std::string quorum_lines(const Report& report) {
   const std::string leader = s.leader_id == no_node ? nobody : fmt::format("leader {}", s.leader_id.value);
   std::string text = fmt::format("quorum:    {}, epoch {}\n", leader, or_unknown(s.epoch.value));
   for (const auto& v : s.voters) {
-    text += terminal::format("           voter {} at {}:{}, log end {}, directory {}\n", v.id.value, v.host, v.port,
-                             or_unknown(v.log_end_offset.value), v.directory_id.to_string());
+    text += terminal::format("           voter {} at {}:{}, log end {}, directory {}{}\n", v.id.value, v.host, v.port,
+                             or_unknown(v.log_end_offset.value), v.directory_id.to_string(),
+                             v.last_fetch_age_ms < 0 ? "" : ", fetched " + ago(v.last_fetch_age_ms));
   }
   for (const auto& o : s.observers) {
     text += fmt::format("           observer {}, log end {}, fetched {}\n", o.id.value,
@@ -107,10 +99,36 @@ std::string offline_lines(const Report& report, const ControllerAccess& access) 
   return text;
 }
 
-std::string broker_line(const Report& report, const Values::Broker& b) {
+std::string topic_names(const std::vector<std::string>& topics) {
+  return topics.empty() ? "" : terminal::format("           topics: {}\n", fmt::join(topics, ", "));
+}
+
+std::string min_isr_lines(const Values& s, const core::Report& report, const ControllerAccess& access) {
+  const core::MinIsrCounts& counts = report.min_isr;
+  if (counts.below < 0) return "min ISR:   unknown; this release of Hayward does not tell it\n";
+  std::string text;
+  const auto add = [&](std::int64_t count, const std::string& what) {
+    text += terminal::format("{:<10} {} of {} {}\n", text.empty() ? "min ISR:" : "", count,
+                             counted(s.partition_count, "partition"), what);
+  };
+  if (counts.below > 0) {
+    const auto& topics = report.topics_below_min_isr;
+    add(counts.below,
+        "below it; " + (topics.empty() ? std::string(names_need_right)
+                                       : access.advise("explain", topics[0]) + " says which brokers to start"));
+    text += topic_names(topics);
+  }
+  if (counts.at > 0) {
+    add(counts.at, "exactly at it");
+    text += topic_names(report.topics_at_min_isr);
+  }
+  return text;
+}
+
+std::string broker_line(const Report& report, const Values::Broker& b, std::string_view state) {
   const std::string address = b.port == 0 ? "no listener" : fmt::format("{}:{}", b.host, b.port);
   std::string text =
-      terminal::format("           {:>6} {:<13} {}  epoch {}", b.id.value, broker_state(b), address, b.epoch.value);
+      terminal::format("           {:>6} {:<14} {}  epoch {}", b.id.value, state, address, b.epoch.value);
   if (!report.is_java()) text += ", last heartbeat " + ago(b.lease_age_ms);
   text += fmt::format(", leads {} of {}", b.leader_count, counted(b.replica_count, "replica"));
   if (!report.is_java()) text += ", metadata offset " + or_unknown(b.metadata_offset.value);
@@ -120,29 +138,32 @@ std::string broker_line(const Report& report, const Values::Broker& b) {
   return text + "\n";
 }
 
-std::string metadata_lines(const Report& report, const ControllerAccess& access) {
+std::string metadata_lines(const Report& report, const Model& model, const ControllerAccess& access) {
   if (!report.why_no_metadata.empty()) {
     return terminal::format("metadata:  not known{}: {}\n", report.is_java() ? "" : " yet", report.why_no_metadata);
   }
   const Values& s = report.values;
-  std::string text = fmt::format("metadata:  version {}, {}, {}\n", core::metadata_version_text(s.metadata_version),
-                                 counted(s.topic_count, "topic"), counted(s.partition_count, "partition"));
-  text +=
-      offline_lines(report, access) + moves_and_rules_text(report) + fmt::format("brokers:   {}\n", s.brokers.size());
-  for (const auto& broker : s.brokers) text += broker_line(report, broker);
+  const std::string_view stale = is_stale(model.report) ? " (stale)" : "";
+  std::string text = fmt::format("metadata:  version {}, {}, {}{}\n", core::metadata_version_text(s.metadata_version),
+                                 counted(s.topic_count, "topic"), counted(s.partition_count, "partition"), stale);
+  text += offline_lines(report, access) + min_isr_lines(s, model.report, access) + moves_and_rules_text(report) +
+          fmt::format("brokers:   {}{}\n", s.brokers.size(), stale);
+  for (std::size_t i = 0; i < s.brokers.size(); ++i)
+    text += broker_line(report, s.brokers[i], state_text(model.report.brokers[i], s.session_ms));
   return text;
 }
 
-void add_brokers(Json& json, const Values& s) {
+void add_brokers(Json& json, const Values& s, const Model& model) {
   json.key("brokers").begin_array();
-  for (const auto& b : s.brokers) {
+  for (std::size_t i = 0; i < s.brokers.size(); ++i) {
+    const Values::Broker& b = s.brokers[i];
     json.begin_object();
     json.key("id").value(b.id.value).key("epoch").value(b.epoch.value).key("state").value(broker_state(b));
     json.key("host").value(b.host).key("port").value(b.port).key("rack").value(b.rack);
     json.key("lease_age_ms").value(b.lease_age_ms).key("metadata_offset").value(b.metadata_offset.value);
     json.key("leaders").value(b.leader_count).key("replicas").value(b.replica_count);
     json.key("directories").value(b.directory_count).key("cordoned_directories").value(b.cordoned_count);
-    json.end_object();
+    json.key("state_text").value(state_text(model.report.brokers[i], s.session_ms)).end_object();
   }
   json.end_array();
 }
@@ -188,13 +209,14 @@ void add_metadata(Json& json, const Report& report) {
 
 std::string offline_advice(const Report& report, const ControllerAccess& access) {
   const auto& named = report.values.offline_partitions;
-  if (named.empty()) return "their names need the right DESCRIBE on the topics";
+  if (named.empty()) return std::string(names_need_right);
   return access.advise("explain", std::string(named[0])) + " says why";
 }
 
 std::string as_text(const Report& report, const ControllerAccess& access) {
-  std::string text = node_lines(report) + warning_lines(report) + quorum_lines(report) + log_lines(report) +
-                     feature_line(report) + metadata_lines(report, access);
+  const Model model = model_of(report);
+  std::string text = node_lines(report, model) + problem_lines(model) + quorum_lines(report) + log_lines(report) +
+                     feature_line(report) + metadata_lines(report, model, access);
   for (const auto& certificate : report.certificates) {
     text += terminal::format("certificate: {}, {}\n", certificate.subject,
                              key_store::expiry_text(certificate.expires_s, std::time(nullptr)));
@@ -216,7 +238,11 @@ void add_keys(Json& json, const Report& report) {
   json.key("problems").begin_array();
   for (const auto& problem : s.problems) json.value(problem);
   json.end_array();
-  add_brokers(json, s);
+  const Model model = model_of(report);
+  add_problems(json, "all_problems", model.problems);
+  json.key("role").value(role_text(model.report)).key("stale").value(is_stale(model.report));
+  add_min_isr(json, model.report);
+  add_brokers(json, s, model);
   add_moves_and_rules_keys(json, report);
   json.key("certificates").begin_array();
   for (const auto& certificate : report.certificates) {

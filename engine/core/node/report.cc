@@ -83,9 +83,7 @@ void add_quorum(const NodeState& node, const Time& now, Report& report) {
   }
 }
 
-Report::Broker describe(const NodeState& node, const BrokerRegistration& broker, const Time& now) {
-  const Topics& topics = node.image.topics();
-  const BrokerState state = node.brokers.states.of({broker.id, broker.epoch});
+Report::Broker describe(const Topics& topics, const BrokerRegistration& broker) {
   Report::Broker row{.id = broker.id,
                      .epoch = broker.epoch,
                      .address = {},
@@ -93,14 +91,22 @@ Report::Broker describe(const NodeState& node, const BrokerRegistration& broker,
                      .fenced = broker.fenced,
                      .shutting_down = broker.in_controlled_shutdown,
                      .lease_age_ms = {},
-                     .metadata_offset = state.metadata_offset,
+                     .metadata_offset = no_offset,
                      .leaders = topics.led_by(broker.id).size(),
                      .replicas = topics.replica_of(broker.id).size(),
                      .in_sync = topics.in_isr_of(broker.id).size(),
-                     .offline = topics.leaderless_of(broker.id).size()};
+                     .offline = topics.leaderless_of(broker.id).size(),
+                     .copying = topics.indexes().broker(broker.id).copying.size()};
   if (!broker.endpoints.empty()) row.address = address_of(broker.endpoints.front().host, broker.endpoints.front().port);
-  if (state.leased) row.lease_age_ms = (now.mono - state.last_contact) / ms_to_ns(1);
   return row;
+}
+
+void add_leases(const NodeState& node, const Time& now, Report& report) {
+  for (Report::Broker& row : report.brokers) {
+    const BrokerState state = node.brokers.states.of({row.id, row.epoch});
+    row.metadata_offset = state.metadata_offset;
+    if (state.leased) row.lease_age_ms = (now.mono - state.last_contact) / ms_to_ns(1);
+  }
 }
 
 void add_crash_detection(const NodeState& node, Report& report) {
@@ -125,8 +131,9 @@ void add_partition_with_problem(const Topics& topics, const Partition& partition
 // Whether `id` is the lowest id among the replicas that are not in sync. The search finds a partition again for each of
 // these replicas, but the report must list the partition only once.
 bool is_first_missing(const Partition& partition, NodeId id) {
-  const auto is_before = [&](NodeId other) { return other < id && !partition.in_isr(other); };
-  return !partition.in_isr(id) && std::ranges::none_of(partition.replicas(), is_before);
+  const auto lags = [&](NodeId node) { return !partition.in_isr(node) && !partition.is_copying(node); };
+  const auto is_before = [&](NodeId other) { return other < id && lags(other); };
+  return lags(id) && std::ranges::none_of(partition.replicas(), is_before);
 }
 
 // Counts the replicas that are not in sync, and lists some of their partitions. Searches at most max_searched
@@ -136,14 +143,24 @@ void add_missing_replicas(const Topics& topics, Report& report) {
   for (const auto& [id, broker] : topics.indexes().brokers()) {
     const std::size_t missing = broker.replica.size() - broker.in_isr.size();
     report.missing_replicas += missing;
-    if (missing > 0) report.behind.insert(std::ranges::upper_bound(report.behind, id), id);
-    if (missing == 0 || searched >= max_searched) continue;
+    const std::size_t lagging = missing - std::min(missing, broker.copying.size());
+    report.lagging_replicas += lagging;
+    if (lagging > 0) report.behind.insert(std::ranges::upper_bound(report.behind, id), id);
+    if (lagging == 0 || searched >= max_searched) continue;
     for (const Partition& partition : topics.replica_of(id)) {
       if (++searched > max_searched || report.troubled.size() >= 2 * max_listed) break;
       if (partition.has_leader() && is_first_missing(partition, id))
         add_partition_with_problem(topics, partition, report);
     }
   }
+}
+
+std::vector<std::string> some_topics(const Topics& topics, IsrLevel level) {
+  std::vector<std::string> names;
+  for (const TopicOrdinal topic : topics.min_isr().some_topics(level, max_listed))
+    names.push_back(topics.all().at(topic).name);
+  std::ranges::sort(names);
+  return names;
 }
 
 void add_partitions(const Topics& topics, Report& report) {
@@ -157,12 +174,22 @@ void add_partitions(const Topics& topics, Report& report) {
     add_partition_with_problem(topics, partition, report);
   }
   add_missing_replicas(topics, report);
+  report.min_isr = topics.min_isr().counts();
+  if (report.min_isr.below > 0) report.topics_below_min_isr = some_topics(topics, IsrLevel::below_minimum);
+  if (report.min_isr.at > 0) report.topics_at_min_isr = some_topics(topics, IsrLevel::at_minimum);
 }
 
 }  // namespace
 
 std::size_t Report::fenced_brokers() const {
   return static_cast<std::size_t>(std::ranges::count_if(brokers, &Broker::fenced));
+}
+
+void add_metadata(const Image& image, Report& report) {
+  report.brokers.reserve(image.cluster().brokers().size());
+  for (const auto& [id, broker] : image.cluster().brokers()) report.brokers.push_back(describe(image.topics(), broker));
+  add_partitions(image.topics(), report);
+  report.moves = report_moves(image);
 }
 
 Report make_report(const NodeState& node, const Time& now) {
@@ -185,11 +212,9 @@ Report make_report(const NodeState& node, const Time& now) {
   for (std::size_t i = 0; i < leader_change_reasons; ++i) {
     report.leader_change_counts[i] = node.leaders.count(static_cast<LeaderChange::Reason>(i));
   }
-  report.brokers.reserve(node.image.cluster().brokers().size());
-  for (const auto& [id, broker] : node.image.cluster().brokers()) report.brokers.push_back(describe(node, broker, now));
+  add_metadata(node.image, report);
+  add_leases(node, now, report);
   add_crash_detection(node, report);
-  add_partitions(node.image.topics(), report);
-  report.moves = report_moves(node.image);
   report.topic_rules = node.topic_rules.show(node.config.static_configs, node.image.configs());
   report.unclean_elections = node.elections.unclean;
   report.elections_from_elr = node.elections.from_elr;

@@ -12,6 +12,7 @@
 
 #include "engine/base/time.h"
 #include "engine/core/control/configs/topic_rules.h"
+#include "engine/core/image/min_isr.h"
 #include "engine/core/node/brokers/observed_fences.h"
 #include "engine/core/node/leader_history.h"
 #include "engine/core/node/moves_report.h"
@@ -37,6 +38,7 @@ struct Report {
     std::size_t replicas = 0;
     std::size_t in_sync = 0;  // of its replicas
     std::size_t offline = 0;  // partitions without a leader that have a replica on it
+    std::size_t copying = 0;  // replicas that are not in sync only because a move is still copying them
   };
   // Only the leader knows the log end and the fetch times of a replica.
   struct Replica {
@@ -102,10 +104,13 @@ struct Report {
   std::size_t partitions = 0;
   std::size_t offline = 0;           // partitions without a leader
   std::size_t missing_replicas = 0;  // replicas that are not in sync
+  std::size_t lagging_replicas = 0;  // the same, without those that a move is still copying
   std::vector<NodeId> behind;        // the brokers of these replicas, also unregistered ones, in ascending order
   std::size_t imbalanced = 0;        // partitions whose leader is not the first replica
   std::size_t reassigning = 0;
   std::vector<Partition> troubled;  // some partitions that are offline, and some whose replicas are not in sync
+  MinIsrCounts min_isr;
+  std::vector<std::string> topics_below_min_isr, topics_at_min_isr;  // some of them
   std::uint64_t unclean_elections = 0;
   std::uint64_t elections_from_elr = 0;                        // leaders that came from the eligible leader replicas
   std::vector<std::pair<std::string, std::int16_t>> features;  // finalized levels
@@ -120,5 +125,9 @@ struct Report {
 
 struct NodeState;
 Report make_report(const NodeState& node, const Time& now);
+
+class Image;
+// Fills the parts that follow from the metadata alone. With these, a copy of Java's log gives a report, too.
+void add_metadata(const Image& image, Report& report);
 
 }  // namespace hayward::core

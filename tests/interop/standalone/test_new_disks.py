@@ -51,7 +51,7 @@ def test_no_message_warns_against_the_next_step_of_a_recovery(cluster):
     one_step.run_step(quorum, 2, second.node_id, copy)
     quorum.start(second.node_id)
     status = commands.run_until(0, "active controller", "status", *where).stdout
-    assert "PROBLEM" not in status and "voter 3003 has not fetched" in status
+    assert "PROBLEM" not in status and "voter 3003 does not fetch" in status
     assert "recover`" not in commands.run_until(1, "2 of 3 up to date", "quorum", "status", *where).stderr
 
 

@@ -72,13 +72,13 @@ def test_a_dead_voter_and_a_fenced_broker_come_first(cluster):
     dead = next(node for node in quorum.nodes.values() if node is not leader)
     dead.kill()
     assert wire.ask(leader.port, registration(5, CLUSTER_ID), 60)
-    lines = run_until(0, f"WARNING:   voter {dead.node_id} has not fetched for ", *status).stdout.splitlines()
-    assert "WARNING:   broker 5 is fenced" in lines[:5]
+    lines = run_until(0, f"WARNING:   voter {dead.node_id} does not fetch", *status).stdout.splitlines()
+    assert "WARNING:   broker 5 is fenced: stopped or unreachable" in lines[:5]
     voters = json.loads(run(*status, "--json").stdout)["quorum"]["voters"]
     assert next(voter for voter in voters if voter["id"] == dead.node_id)["last_fetch_age_ms"] > 3000
     leader.stop()
     leader.start()
-    run_until(0, f"WARNING:   voter {dead.node_id} has not fetched from this leader", *status)
+    run_until(0, f"WARNING:   voter {dead.node_id} does not fetch", *status)
 
 
 def test_a_watch_goes_on_while_the_controller_restarts(cluster):

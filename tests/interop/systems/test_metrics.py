@@ -286,6 +286,17 @@ def test_the_alerts_of_crash_detection_over_an_hour(tmp_path, name, values, expe
     expect_within_an_hour(tmp_path, {name: values}, expected)
 
 
+@pytest.mark.parametrize("level, partitions, fenced, expected", [
+    ("below", "0x10 6x49", "0x60", "PartitionsBelowMinIsr"),
+    ("at", "0x10 6x49", "0x60", "PartitionsAtMinIsr"),  # a follower that cannot keep up
+    ("at", "0x5 6x54", "0x5 1x4 0x50", "PartitionsAtMinIsr"),  # a broker that is back, but does not catch up
+    ("at", "6x60", "1 1 0 0 0 0 " * 10 + "0", None),  # a rolling restart, with no scrape between two brokers
+])
+def test_the_alerts_of_the_minimum_isr_over_an_hour(tmp_path, level, partitions, fenced, expected):
+    series = {f"hayward_{level}_min_isr_partitions": partitions, "kafka_controller_kafkacontroller_fencedbrokercount": fenced}
+    expect_within_an_hour(tmp_path, series, expected)
+
+
 def expect_within_an_hour(tmp_path, series, alert):
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(ROOT / "docs/alerts.yml")], "evaluation_interval": "1m", "tests": [{
         "interval": "1m",

@@ -16,7 +16,7 @@ import urllib.parse
 import pytest
 
 from tests.conftest import Cluster
-from tests.harness import admin, quorum, scrape, wire
+from tests.harness import admin, min_isr, quorum, scrape, wire
 from tests.harness.browser import Browser
 from tests.harness.large_cluster import TIMEOUT, array, forwarded, numbers, request
 from tests.harness.login import Connection
@@ -58,9 +58,9 @@ def take_picture(browser, name):
 class BadDay:
     """Three voters. The 56 topics `orders-N` are only on the dead brokers, and the 46 topics `payments-N` have one replica there."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, settings=NO_PROBES):
         self.ports, self.brokers = {}, []
-        self.quorum = quorum.Quorum(cluster, None, ["hayward"] * 3, dynamic=True, settings=NO_PROBES, make=self.make_voter)
+        self.quorum = quorum.Quorum(cluster, None, ["hayward"] * 3, dynamic=True, settings=settings, make=self.make_voter)
 
     def make_voter(self, kind, folder, settings, node_id, **options):
         self.ports[node_id] = free_port()
@@ -254,6 +254,62 @@ def test_the_banner_names_an_unregistered_broker_whose_replicas_are_missing(clus
     assert wire.ask(node.port, creation({"orders": [[2, 1]] * 3}), 60)
     assert wire.ask(node.port, wire.frame((64, 0), struct.pack(">ib", 1, 0)), 60)  # UnregisterBroker
     wait_until("broker 1 is named", lambda: "3 replicas not in sync on broker 1, for example in orders" in str(page(port)["problems"]))
+
+
+def take_pictures(browser, name):
+    """Also checks that the page fits a phone."""
+    for prefix, width, height in (("phone-", 380, 1300), ("", 1200, 900)):
+        browser.resize(width, height)
+        assert browser.value("document.documentElement.scrollWidth") <= width
+        take_picture(browser, prefix + name)
+
+
+def test_a_move_is_green_and_an_outage_of_writes_is_red(cluster, browser):
+    node, port = single_node(cluster, {})
+    brokers = ModelBrokers([(node.host, node.port)], [1, 2, 3, 4], CLUSTER_ID).start_and_wait()
+    brokers.stop()
+    min_isr.set_minimum(node, min_isr.BROKER, "", 2)
+    for name, replicas in (("orders", [1, 2, 3]), ("payments", [1, 3, 2]), ("clicks", [1, 4, 2])):
+        min_isr.create(node, name, *[replicas] * 3)
+    min_isr.move(node, "payments", 1, 2, 4)
+    browser.open(f"http://127.0.0.1:{port}/")
+    browser.wait_for("#banner", "Everything is fine", "1 being moved")
+    assert browser.text("#standby") == ""
+    take_pictures(browser, "move")
+    min_isr.fence(node, brokers, 2, 3)
+    browser.wait_for("#banner.bad", "Producers with acks=all cannot write to 6 partitions below the minimum ISR", "orders and payments")
+    take_pictures(browser, "outage")
+    browser.follow("#banner", "Show the topics, and what to do")
+    assert "clicks" not in browser.wait_for("#list", "3 below min ISR", "2 topics")
+    take_pictures(browser, "outage-topics")
+    browser.follow("#rows", "orders")
+    browser.wait_for("#rows", "Producers with acks=all fail", "Start broker 2 or 3")
+    take_pictures(browser, "outage-topic")
+
+
+def test_a_follower_names_the_leader_and_without_one_its_figures_are_stale(cluster, browser):
+    day = BadDay(cluster, PATIENT)
+    day.start_brokers("east", 1, 2, 3).stop()
+
+    def follower_that_names_the_leader():  # on a busy machine, the leader can change at any time
+        leader = day.quorum.leader()
+        other = next(node for node in day.quorum.nodes.values() if node is not leader)
+        if browser.value("location.href") != day.address(other.node_id):
+            browser.open(day.address(other.node_id))
+        is_named = f"The leader is node {leader.node_id} at {leader.bootstrap}." in browser.text("#standby")
+        return is_named and "3 brokers" in browser.text("#banner") and "current" in browser.text("#voters") and other
+    follower = wait_until(lambda: browser.text("main"), follower_that_names_the_leader, 120, 0.2)
+    marks = "[...document.querySelectorAll('#overview h2')].filter(h => h.checkVisibility() && getComputedStyle(h, '::after').content !== 'none')"
+    wait_until("no figure is stale", lambda: browser.value(f"{marks}.length") == 0)
+    take_pictures(browser, "follower")
+    for node in day.quorum.nodes.values():
+        if node is not follower:
+            node.kill()
+    browser.wait_for("#banner.bad", "There is no leader", "figures of brokers and partitions are stale")
+    assert browser.value(f"{marks}.map(h => h.innerText)") == ["Partitions", "Brokers"] and browser.text("#standby") == ""
+    take_pictures(browser, "no-leader")
+    min_isr.agreed_problems(follower, day.ports[follower.node_id], "quorum", "stale")
+    assert "brokers:   3 (stale)" in hayward(follower, "status").stdout
 
 
 def test_five_thousand_brokers(cluster, browser):

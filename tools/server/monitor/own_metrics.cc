@@ -122,6 +122,13 @@ void add_quorum(const Status& status, MetricsText& text) {
   text.gauge("hayward_history_conflict", "1 if the log of a leader contradicts the log of this node",
              report.history_conflict.empty() ? 0 : 1);
   text.gauge("hayward_missing_replicas", "Replicas that are not in sync", report.missing_replicas);
+  text.gauge("hayward_below_min_isr_partitions",
+             "Partitions with a leader whose ISR is too small for producers with acks=all", report.min_isr.below);
+  text.gauge("hayward_at_min_isr_partitions", "Partitions that lack a replica, and have exactly their minimum ISR",
+             report.min_isr.at);
+  text.gauge("hayward_assumed_min_isr_partitions",
+             "Partitions that lack a replica, and whose minimum ISR only the brokers' files know; 1 is assumed",
+             report.min_isr.assumed);
   text.gauge("hayward_reassigning_partitions", "Partitions whose replicas are being moved", report.reassigning);
   text.gauge("hayward_open_write_age_seconds", "Age of the open write to the metadata log or to quorum-state; 0: none",
              static_cast<double>(report.open_write_ms) / 1000);

@@ -3,100 +3,37 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "engine/base/json.h"
 #include "engine/core/node/problems.h"
-#include "engine/core/raft/guards/disk_watch.h"
 #include "tools/server/monitor/moves_and_rules.h"
-#include "tools/server/monitor/topics/phrases.h"
+#include "tools/server/monitor/status_model.h"
 
 namespace hayward::tools {
 namespace {
 
-class Problems {
- public:
-  explicit Problems(Json& json) : json_(json) { json_.key("problems").begin_array(); }
-  ~Problems() { json_.end_array(); }
-  Problems(const Problems&) = delete;
-  Problems& operator=(const Problems&) = delete;
+// Only this thread can see that the controller's thread hangs, because such a controller answers no command.
+bool is_stuck(const Status& status) { return status.now_ns - status.report->at.mono.ns > stuck_after_ns; }
 
-  // `kind` tells the page which view has the details.
-  void add(bool condition, bool severe, const std::string& text, std::string_view kind = "quorum") {
-    if (!condition) return;
-    json_.begin_object().key("severe").value(severe).key("text").value(text).key("kind").value(kind).end_object();
-  }
-
- private:
-  Json& json_;
-};
-
-std::vector<NodeId> fenced_brokers(const core::Report& report) {
-  std::vector<NodeId> ids;
-  for (const core::Report::Broker& broker : report.brokers) {
-    if (broker.fenced) ids.push_back(broker.id);
-  }
-  return ids;
-}
-
-// Names some topics of the report's partitions in trouble, for example ", in topics such as orders and payments".
-std::string example_topics(const core::Report& report, bool offline) {
-  constexpr std::size_t most = 3;
-  std::vector<std::string> names;
-  for (const core::Report::Partition& partition : report.troubled) {
-    const bool fits = offline == (partition.leader == no_node);
-    if (fits && names.size() < most && std::ranges::count(names, partition.topic) == 0)
-      names.push_back(partition.topic);
-  }
-  return names.empty() ? "" : ", for example in " + enumeration(names, names.size());
-}
-
-void add_metadata_problems(const core::Report& report, Problems& problems) {
-  const auto fenced = fenced_brokers(report);
-  problems.add(report.offline > 0, true,
-               readable_count(report.offline, "partition") + " without a leader" + example_topics(report, true),
-               "offline");
-  problems.add(report.unclean_elections > 0, false,
-               readable_count(report.unclean_elections, "partition") + " may have lost records by an unclean election",
-               "unclean");
-  problems.add(!fenced.empty(), false,
-               broker_names(fenced) + (fenced.size() == 1 ? " is" : " are") + " fenced: stopped or unreachable",
-               "fenced");
-  problems.add(report.missing_replicas > 0, false,
-               readable_count(report.missing_replicas, "replica") + " not in sync on " + broker_names(report.behind) +
-                   example_topics(report, false),
-               "not_in_sync");
-  // Tools set a throttle shortly before a move, and remove it some time after it.
-  const core::MovesReport& moves = report.moves;
-  problems.add(moves.forgotten_throttles > 0 && moves.moving == 0 && !moves.has_moving_mark, false,
-               "replication is throttled in " + readable_count(moves.forgotten_throttles, "topic") +
-                   ", although no partition is moving. `hayward replicas status` shows the throttles",
-               "throttles");
-  problems.add(count_faulty_rules(report) > 0, false, "a rule for topics or another config of Hayward is faulty",
-               "rules");
-}
-
-void add_problems(const Status& status, Json& json) {
+std::vector<Problem> problems_of(const Status& status) {
   const core::Report& report = *status.report;
-  const std::int64_t silent_ns = status.now_ns - report.at.mono.ns;
-  Problems problems(json);
-  problems.add(silent_ns > stuck_after_ns, true,
-               fmt::format("the controller of this node has not answered for {} s", silent_ns / ms_to_ns(1000)));
-  problems.add(report.open_write_ms >= core::raft::stalled_write_ms, true,
-               fmt::format("a write to the disk of this node has taken {} s so far", report.open_write_ms / 1000));
-  for (const std::string& text : core::quorum_problems(report)) problems.add(true, true, text);
-  problems.add(report.unapplied_records > 0, false,
-               "topics and brokers are not known yet: " +
-                   readable_count(static_cast<std::size_t>(report.unapplied_records), "record") +
-                   " of the log will be applied when a leader has confirmed them");
-  if (!report.knows_metadata()) return;
-  add_metadata_problems(report, problems);
-  if (!status.quorum || !report.leader_answers) return;
-  for (const ReplicaView& voter : status.quorum->voters) {
-    problems.add(voter.is_stalled_leader() && voter.id != report.node, false,
-                 fmt::format("the leader {} has waited for its disk for {} s", voter.id.value,
-                             voter.caught_up_ago_ms.value_or(0) / 1000));
-    problems.add(voter.state == ReplicaState::silent, false, fmt::format("voter {} does not fetch", voter.id.value));
-    problems.add(voter.state == ReplicaState::behind, false, fmt::format("voter {} is behind", voter.id.value));
-  }
+  std::span<const ReplicaView> voters;
+  if (status.quorum != nullptr && report.leader_answers) voters = status.quorum->voters;
+  std::vector<Problem> problems = find_problems(report, core::quorum_problems(report), voters);
+  if (!is_stuck(status)) return problems;
+  const std::int64_t silent_s = (status.now_ns - report.at.mono.ns) / ms_to_ns(1000);
+  problems.insert(problems.begin(),
+                  {true, "quorum", fmt::format("the controller of this node has not answered for {} s", silent_s)});
+  return problems;
+}
+
+// The address of the leader's controller listener; empty if it is not known.
+std::string leader_address(const core::Report& report) {
+  if (report.live_leader() == no_node) return {};
+  const auto voter = std::ranges::find(report.voters, report.leader, &core::Report::Replica::id);
+  if (voter != report.voters.end()) return voter->address;
+  return report.leader_endpoint ? fmt::format("{}:{}", report.leader_endpoint->host, report.leader_endpoint->port) : "";
 }
 
 void add_voters(const Status& status, Json& json) {
@@ -134,7 +71,7 @@ void add_leader_changes(const core::Report& report, Json& json) {
   json.end_array();
 }
 
-void add_brokers(const core::Report& report, Json& json) {
+void add_brokers(const core::Report& report, std::int64_t session_ms, Json& json) {
   json.key("brokers").begin_array();
   for (const core::Report::Broker& broker : report.brokers) {
     json.begin_object()
@@ -158,6 +95,10 @@ void add_brokers(const core::Report& report, Json& json) {
         .value(broker.in_sync)
         .key("offline")
         .value(broker.offline)
+        .key("copying")
+        .value(broker.copying)
+        .key("state_text")
+        .value(state_text(broker, session_ms))
         .end_object();
   }
   json.end_array();
@@ -174,6 +115,8 @@ void add_partitions(const core::Report& report, Json& json) {
       .value(report.offline)
       .key("missing_replicas")
       .value(report.missing_replicas)
+      .key("lagging_replicas")
+      .value(report.lagging_replicas)
       .key("reassigning")
       .value(report.reassigning)
       .key("troubled")
@@ -240,11 +183,14 @@ std::string status_json(const Status& status) {
       .value((report.at.mono - report.started) / ms_to_ns(1))
       .key("session_ms")
       .value(status.session_ms);
-  add_problems(status, json);
+  json.key("role").value(role_text(report)).key("leader_address").value(leader_address(report));
+  json.key("stale").value(is_stale(report) || is_stuck(status));
+  add_problems(json, "problems", problems_of(status));
   add_voters(status, json);
   add_leader_changes(report, json);
-  add_brokers(report, json);
+  add_brokers(report, status.session_ms, json);
   add_partitions(report, json);
+  add_min_isr(json, report);
   add_moves_and_rules(status, json);
   add_latencies(status.history, json);
   json.key("events").begin_array();

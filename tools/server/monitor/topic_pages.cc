@@ -34,6 +34,7 @@ void add_texts(std::string_view key, const std::vector<std::string>& texts, Json
 void add_counts(const PartitionCounts& counts, Json& json) {
   json.key("partitions").value(counts.all).key("offline").value(counts.offline);
   json.key("under_replicated").value(counts.under_replicated).key("reassigning").value(counts.reassigning);
+  json.key("below_min_isr").value(counts.below_min_isr).key("at_min_isr").value(counts.at_min_isr);
 }
 
 template <class MayName>
@@ -79,6 +80,7 @@ HttpResponse details_json(const TopicDetails& details) {
     add_ids("elr", row.elr, json);
     add_ids("adding", row.adding, json);
     add_ids("removing", row.removing, json);
+    json.key("below_min_isr").value(row.diagnosis.min_isr.level == core::IsrLevel::below_minimum);
     add_texts("advice", advice_of(row.diagnosis), json);
     json.end_object();
   }
@@ -102,6 +104,7 @@ std::optional<PartitionFilter> filter_of(const HttpQuery& query) {
   if (show.empty() || show == "all") return PartitionFilter::all;
   if (show == "troubled") return PartitionFilter::troubled;
   if (show == "offline") return PartitionFilter::offline;
+  if (show == "below_min_isr") return PartitionFilter::below_min_isr;
   return std::nullopt;
 }
 
@@ -171,7 +174,7 @@ std::optional<TopicPage> topic_page(const HttpQuery& query, TopicAccess access, 
     return std::unexpected(json_error(503, "Topics are not known until a leader has confirmed the log of this node."));
   if (!is_list && !is_details) return offline_page(query, access, report);
   const auto filter = filter_of(query);
-  if (!filter) return std::unexpected(json_error(400, "show: expected all, troubled or offline."));
+  if (!filter) return std::unexpected(json_error(400, "show: expected all, troubled, offline or below_min_isr."));
   return is_list ? list_page(query, *filter) : details_page(query, *filter);
 }
 

@@ -36,6 +36,12 @@ constexpr std::array<KindRow, static_cast<std::size_t>(Kind::count_)> kind_rows 
     {Kind::rule_change, LogLevel::warn, "rule for topics was replaced", "rules for topics were replaced"},
     {Kind::offline, LogLevel::warn, "partition went offline", "partitions went offline"},
     {Kind::online, LogLevel::info, "partition came online", "partitions came online"},
+    {Kind::below_min_isr, LogLevel::warn, "partition fell below its minimum ISR",
+     "partitions fell below their minimum ISR"},
+    {Kind::at_min_isr, LogLevel::info, "partition fell to exactly its minimum ISR",
+     "partitions fell to exactly their minimum ISR"},
+    {Kind::min_isr_reached, LogLevel::info, "partition has its minimum ISR again",
+     "partitions have their minimum ISR again"},
     {Kind::unclean, LogLevel::warn, "partition had an unclean election", "partitions had an unclean election"},
     {Kind::elected, LogLevel::info, "leader was elected on request", "leaders were elected on request"},
     {Kind::reassignment, LogLevel::info, "reassignment began or ended", "reassignments began or ended"},
@@ -75,6 +81,9 @@ Line line_of(Kind kind, std::string text) {
     case Kind::rule_change: return named("settings", "rule_change");
     case Kind::offline: return named("partitions", "offline");
     case Kind::online: return named("partitions", "online");
+    case Kind::below_min_isr: return named("partitions", "below_min_isr");
+    case Kind::at_min_isr: return named("partitions", "at_min_isr");
+    case Kind::min_isr_reached: return named("partitions", "min_isr_reached");
     case Kind::unclean: return named("partitions", "unclean");
     case Kind::elected: return named("partitions", "elected");
     case Kind::reassignment: return named("partitions", "reassignment");
@@ -96,10 +105,11 @@ constexpr std::string_view audit_label = "audit: ";
 
 std::string label_of(Kind kind) {
   using enum Kind;
-  constexpr std::array public_kinds = {registered,       refused, unfenced,     fenced,        shutdown,
-                                       failed_directory, cordon,  unregistered, topic_created, topic_deleted,
-                                       topic_grown,      offline, online,       unclean,       elected,
-                                       reassignment,     quorum,  mark,         lost_mark,     inherited_mark};
+  constexpr std::array public_kinds = {registered,       refused,    unfenced,       fenced,        shutdown,
+                                       failed_directory, cordon,     unregistered,   topic_created, topic_deleted,
+                                       topic_grown,      offline,    online,         unclean,       elected,
+                                       reassignment,     quorum,     mark,           lost_mark,     inherited_mark,
+                                       below_min_isr,    at_min_isr, min_isr_reached};
   return std::ranges::count(public_kinds, kind) > 0 ? std::string() : std::string(audit_label);
 }
 
@@ -172,7 +182,7 @@ bool EventLog::take_line(Period& period, const Caller& by) {
 
 bool EventLog::admit(Kind kind, Offset offset, const Caller& by) {
   if (row_of(kind).level < level_ && kind != Kind::logger) return false;
-  const bool has_line = take_line(periods_[static_cast<std::size_t>(kind)], by);
+  const bool has_line = take_line(periods_[static_cast<std::size_t>(kind)], by) && kind != Kind::at_min_isr;
   if (kind == Kind::topic_created || kind == Kind::topic_grown) open_topic_ = has_line ? staged_.size() : SIZE_MAX;
   if (has_line) return true;
   const Count one{kind, epoch_, offset, offset, 1};
@@ -249,7 +259,8 @@ std::vector<Line> EventLog::take(MonoTime now, std::size_t most) {
     Period& period = periods_[static_cast<std::size_t>(row.kind)];
     if (period.left_out.events > 0 && period.summary_at <= now) {
       const Count sum = std::exchange(period.left_out, {});
-      std::string text = label_of(row.kind) + std::to_string(sum.events) + " more " +
+      std::string text = label_of(row.kind) + std::to_string(sum.events) +
+                         (row.kind == Kind::at_min_isr ? " " : " more ") +
                          (sum.events == 1 ? row.summary_of_one : row.summary);
       if (sum.first != no_offset)
         text += "; offsets " + std::to_string(sum.first.value) + " to " + std::to_string(sum.offset.value);

@@ -47,6 +47,9 @@ enum class Kind : std::uint8_t {
   rule_change,
   offline,
   online,
+  below_min_isr,
+  at_min_isr,  // a part of each rolling restart, so it has only summaries
+  min_isr_reached,
   unclean,
   elected,
   reassignment,

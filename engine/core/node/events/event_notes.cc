@@ -119,7 +119,11 @@ void begin_change(NodeState& node, const RequestContext* request, const Time& no
 }
 
 RecordWatch::RecordWatch(NodeState& node, Bytes record, Offset offset, const ElectionCounts& elections)
-    : node_(node), record_(record), offset_(offset), unclean_(elections.unclean) {
+    : node_(node),
+      record_(record),
+      offset_(offset),
+      unclean_(elections.unclean),
+      min_isr_(node.image.topics().min_isr().counts()) {
   const auto frame = records::parse_frame(record);
   if (!frame) return;
   changes_partition_ = frame->type == records::RecordType::partition_change;
@@ -134,8 +138,27 @@ RecordWatch::RecordWatch(NodeState& node, Bytes record, Offset offset, const Ele
   }
 }
 
+// A partition that goes offline or is deleted also leaves the counts, but it has not recovered.
+void RecordWatch::note_min_isr() const {
+  const Topics& topics = node_.image.topics();
+  const MinIsrCounts& now = topics.min_isr().counts();
+  const std::int64_t more_below = now.below - min_isr_.below;
+  if (more_below == 0 && now.at <= min_isr_.at) return;
+  const auto add = [&](Kind kind) {
+    node_.events.add(kind, offset_, node_.events.caller,
+                     [&] { return min_isr_text(node_.image, *records::parse_frame(record_), more_below); });
+  };
+  if (more_below > 0) return add(Kind::below_min_isr);
+  if (!changes_partition_) {
+    if (more_below < 0 && records::parse_frame(record_)->type == records::RecordType::config)
+      add(Kind::min_isr_reached);
+  } else if (topics.leaderless().size() == offline_) {
+    add(more_below < 0 ? Kind::min_isr_reached : Kind::at_min_isr);
+  }
+}
+
 void RecordWatch::replayed(const ElectionCounts& elections) const {
-  if (!changes_partition_) return;
+  if (!changes_partition_) return note_min_isr();
   const auto add = [&](Kind kind) {
     node_.events.add(kind, offset_, node_.events.caller,
                      [&] { return partition_text(kind, node_.image, *records::parse_frame(record_)); });
@@ -150,6 +173,7 @@ void RecordWatch::replayed(const ElectionCounts& elections) const {
   if (topics.reassigning().size() != reassigning_ ||
       is_caused_by(node_, messages::ApiKey::alter_partition_reassignments))
     add(Kind::reassignment);
+  note_min_isr();
 }
 
 void note_request(NodeState& node, const RequestContext& request, Kind kind, Offset offset,

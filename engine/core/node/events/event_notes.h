@@ -19,6 +19,8 @@ class RecordWatch {
   void replayed(const ElectionCounts& elections) const;
 
  private:
+  void note_min_isr() const;
+
   NodeState& node_;
   Bytes record_;
   Offset offset_;
@@ -26,6 +28,7 @@ class RecordWatch {
   std::size_t offline_ = 0;
   std::size_t reassigning_ = 0;
   std::uint64_t unclean_ = 0;
+  MinIsrCounts min_isr_;
 };
 
 // For a rare change that no metadata record shows. `offset` is that of an appended control record, or no_offset.

@@ -235,6 +235,26 @@ Text partition_text(Kind kind, const Image& image, const Frame& frame) {
   };
 }
 
+Text min_isr_text(const Image& image, const Frame& frame, std::int64_t more_below) {
+  const std::string_view effect = more_below > 0 ? ", so producers with acks=all fail" : "";
+  if (frame.type != RecordType::partition && frame.type != RecordType::partition_change) {
+    return [more_below, effect](std::size_t) {
+      return "after a change of min.insync.replicas, " +
+             counted(std::abs(more_below), "partition is", "partitions are") +
+             (more_below > 0 ? " below" : " no longer below") + " the minimum ISR" + std::string(effect);
+    };
+  }
+  Reader reader(frame.body);
+  const PartitionIndex index{reader.read_i32()};  // all versions of both records begin with the index and the topic
+  const Partition& p = *image.topics().partition(TopicId{reader.read_uuid()}, index);
+  return [more_below, effect, index, topic = std::string(image.topics().topic_of(p).name), in_sync = p.isr().size(),
+          needed = image.topics().min_isr_of(p).needed](std::size_t) {
+    return "partition " + topic + "-" + to_string(index.value) +
+           (more_below > 0 ? " fell below its minimum ISR" : " has its minimum ISR again") + " (" + to_string(in_sync) +
+           " in sync, " + to_string(needed) + " needed)" + std::string(effect);
+  };
+}
+
 Text broker_text(const BrokerRegistration& broker, const char* what) {
   return [id = broker.id, epoch = broker.epoch, what](std::size_t) { return broker_name(id, epoch) + " " + what; };
 }

@@ -20,6 +20,8 @@ Record decoded(const records::Frame& frame, Arena& arena) {
 Text record_text(const Image& image, const records::Frame& frame);
 // `image` has the PartitionChangeRecord.
 Text partition_text(Kind kind, const Image& image, const records::Frame& frame);
+// `image` has the record, which has changed the number of partitions below their minimum ISR by `more_below`.
+Text min_isr_text(const Image& image, const records::Frame& frame, std::int64_t more_below);
 // `what` is a constant.
 Text broker_text(const BrokerRegistration& broker, const char* what);
 

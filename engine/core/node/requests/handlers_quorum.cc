@@ -101,6 +101,9 @@ Outcome handle_status(HandlerCall& call) {
   keep_visible(response.offline_partitions, [](std::string_view name) { return name.substr(0, name.rfind('-')); });
   keep_visible(response.moves, [](const HaywardStatusResponse::Move& move) { return move.topic; });
   keep_visible(response.throttled_topics, std::identity());
+  keep_visible(response.topics_below_min_isr, std::identity());
+  keep_visible(response.topics_at_min_isr, std::identity());
+  keep_visible(response.troubled_partitions, [](const auto& partition) { return partition.topic; });
   return outcome_with(call, response, WaitFor::nothing);
 }
 

@@ -51,6 +51,10 @@ HaywardStatusResponse::Voter voter_status(const RaftState& raft, const Voter& vo
   else if (progress != nullptr) row.log_end_offset = progress->end;
   if (progress != nullptr && progress->last_fetch_wall_ms >= 0)
     row.last_fetch_age_ms = age_ms(progress->last_fetch, now);
+  if (progress != nullptr && voter.id != raft.quorum.self().id) {
+    const std::int64_t then_ms = progress->last_caught_up_wall_ms;
+    row.caught_up_age_ms = then_ms < 0 ? -1 : std::max<std::int64_t>(0, now.wall_ms - then_ms);
+  }
   return row;
 }
 
@@ -71,15 +75,32 @@ void add_health(const Report& report, Arena& arena, HaywardStatusResponse& respo
   response.leader_id = report.live_leader();
   for (const std::string& problem : quorum_problems(report)) response.problems.push_back(arena, arena.copy(problem));
   response.unapplied_records = report.unapplied_records;
+  response.unclean_elections = static_cast<std::int64_t>(report.unclean_elections);
+  response.open_write_ms = report.open_write_ms;
+}
+
+}  // namespace
+
+void add_partition_status(const Report& report, Arena& arena, HaywardStatusResponse& response) {
+  response.topic_count = static_cast<std::int32_t>(report.topics);
+  response.partition_count = static_cast<std::int32_t>(report.partitions);
   response.offline_count = static_cast<std::int32_t>(report.offline);
   for (const Report::Partition& partition : report.troubled) {
+    response.troubled_partitions.push_back(arena, {arena.copy(partition.topic), partition.index, partition.leader});
     if (partition.leader != no_node) continue;
     response.offline_partitions.push_back(arena,
                                           arena.copy(partition.topic + "-" + std::to_string(partition.index.value)));
   }
+  response.lagging_replica_count = static_cast<std::int64_t>(report.lagging_replicas);
+  response.lagging_brokers = Array<NodeId>::copy(arena, report.behind);
+  response.below_min_isr_count = static_cast<std::int32_t>(report.min_isr.below);
+  response.at_min_isr_count = static_cast<std::int32_t>(report.min_isr.at);
+  response.assumed_min_isr_count = static_cast<std::int32_t>(report.min_isr.assumed);
+  for (const std::string& topic : report.topics_below_min_isr)
+    response.topics_below_min_isr.push_back(arena, arena.copy(topic));
+  for (const std::string& topic : report.topics_at_min_isr)
+    response.topics_at_min_isr.push_back(arena, arena.copy(topic));
 }
-
-}  // namespace
 
 HaywardStatusResponse status(NodeState& node, const Time& now) {
   HaywardStatusResponse response;
@@ -89,6 +110,8 @@ HaywardStatusResponse status(NodeState& node, const Time& now) {
   response.is_active = node.active;
   const Report report = make_report(node, now);
   add_health(report, node.arena, response);
+  add_partition_status(report, node.arena, response);
+  response.session_ms = node.config.broker_session_timeout_ms;
   add_moves_and_rules(report.moves, report.topic_rules, node.arena, response);
   add_own_cluster_configs(node.image.configs(), node.arena, response);
   response.epoch = node.raft.quorum.epoch();
@@ -108,8 +131,6 @@ HaywardStatusResponse status(NodeState& node, const Time& now) {
     response.brokers.push_back(node.arena, broker_status(node, broker, now));
   }
   add_quorum(node.raft, now, node.arena, response);
-  response.topic_count = static_cast<std::int32_t>(node.image.topics().all().size());
-  response.partition_count = static_cast<std::int32_t>(node.image.topics().partition_count());
   response.metadata_version = node.image.features().level("metadata.version");
   return response;
 }

@@ -1,5 +1,7 @@
 """Three brokers with replication factor 3 and a producer with acks=all. Brokers are killed, return, lose a directory,
 and restart one after the other."""
+import subprocess
+
 from tests.harness.leases import check_fence_after_session
 from tests.harness.processes import wait_until
 from tests.harness.single_voter import succeed
@@ -34,10 +36,25 @@ def test_a_killed_broker_is_fenced_and_returns(trio):
     assert list(trio.fences(since)) == [1], "no other broker was fenced"
 
 
+def check_who_cannot_write(trio, accepted_by):
+    """`accepted_by` says for each topic whether it takes a record with acks=all. The producer, `status` and `explain` must agree."""
+    where = ("--bootstrap-controller", trio.controller.bootstrap)
+    survivor = next(broker for broker in trio.brokers.values() if broker.alive())
+    below = succeed("status", *where)["min_isr"]["topics_below"]
+    for topic, accepted in accepted_by.items():
+        done = subprocess.run(["kcat", "-P", "-b", survivor.bootstrap, "-t", topic, "-p", "0", "-X", "acks=all", "-X", "retries=0"],
+                              input="record", text=True, capture_output=True, timeout=120)
+        assert (done.returncode == 0) if accepted else ("Not enough in-sync replicas" in done.stderr), (topic, done)
+        assert (topic not in below) == accepted
+        assert succeed("explain", topic, *where)["findings"][0]["min_isr"]["below"] != accepted
+
+
 def test_two_brokers_killed_together_do_not_become_leaders(trio):
     """cases.md row 8: When the controller fences one of the two brokers, it must not elect the other one, which is dead
     too (KAFKA-13173)."""
     topic = trio.create(EVERYWHERE)
+    strict = trio.create([(3, 1, 2)], "min.insync.replicas=2")
+    single = trio.create([(3,)], "min.insync.replicas=2")  # Kafka asks for no more replicas than there are
     with Load(trio, topic) as load:
         since = trio.end_offset()
         trio.kill(1, 2)
@@ -48,9 +65,15 @@ def test_two_brokers_killed_together_do_not_become_leaders(trio):
                                       if r["data"].get("fenced") == 1)
         leaders = {r["offset"]: r["data"]["leader"] for r in trio.records("PartitionChangeRecord", topic, since) if "leader" in r["data"]}
         assert not [o for o, leader in leaders.items() if fence_1 < o and leader in (1, 2)], (fence_1, fence_2, leaders)
+        trio.wait_for(strict, lambda parts: parts[0]["isr"] == [3])
+        check_who_cannot_write(trio, {strict: False, topic: True, single: True})
         trio.start(1, 2)
         trio.wait_in_sync(topic)
         load.goes_on()
+    trio.wait_in_sync(strict)
+    check_who_cannot_write(trio, {strict: True})
+    wait_until("the log says so", lambda: f"partition {strict}-0 has its minimum ISR again" in trio.controller.log())
+    trio.tool("topics", "--delete", "--topic", single)  # it would go offline in later tests
 
 
 def follow_the_advice_of_explain(trio, topic):
@@ -127,3 +150,4 @@ def test_rolling_restart(trio):
                      if r["data"].get("inControlledShutdown") == 1]
         assert shutdowns == [1, 2, 3]
         assert "seems to have crashed" not in trio.controller.log()[logged:]
+        assert "below its minimum ISR" not in trio.controller.log()[logged:]

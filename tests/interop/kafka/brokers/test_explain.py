@@ -4,7 +4,10 @@ import os
 
 import pytest
 
-from tests.harness.processes import wait_until
+from tests.harness import min_isr
+from tests.harness.commands import run_until
+from tests.harness.model_brokers import ModelBrokers
+from tests.harness.processes import CLUSTER_ID, wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import flip_bit, hayward, kill, log_bytes, lose
 from tests.harness.single_voter import QUIET, SNAPSHOTS, create, end_of, grow_until_next_snapshot, register_broker, single_voter, succeed
@@ -77,3 +80,16 @@ def test_damage_before_the_snapshot_only_shortens_the_history(cluster):
     node.wait_for_exit(1)
     kill(node)
     assert create(node.start().wait_ready(), "early") and create(node, "late")
+
+
+def test_who_cannot_write_under_javas_controller(cluster):
+    node = cluster.java(settings={"broker.session.timeout.ms": 600000})
+    brokers = ModelBrokers([(node.host, node.port)], [1, 2, 3], CLUSTER_ID).start_and_wait()
+    brokers.stop()
+    min_isr.create(node, "orders", [1, 2, 3], [1, 3, 2])
+    min_isr.set_minimum(node, min_isr.TOPIC, "orders", 2)
+    min_isr.fence(node, brokers, 2, 3)
+    outage = "PROBLEM:   producers with acks=all cannot write to 2 partitions below the minimum ISR, for example in orders\n"
+    told = run_until(0, outage, "status", "--controller", node.bootstrap).stdout
+    assert "WARNING:   brokers 2 and 3 are fenced" in told and "min ISR:   2 of 2 partitions below it" in told
+    run_until(0, "Start broker 2 or 3 with its disks.", "explain", "orders", "--controller", node.bootstrap)

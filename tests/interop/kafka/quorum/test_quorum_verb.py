@@ -61,6 +61,7 @@ def check_status_of_java(quorum, leader, standby, temporary):
     told = json.loads(commands.run_until(1, "1 partition is offline", *check, TMPDIR=temporary).stdout)
     assert (told["implementation"], told["node"], told["active"], told["features"]["metadata.version"]) == ("java", leader.node_id, True, 33)
     assert told["metadata"]["offline_partitions"] == ["orders-0"]
+    assert told["all_problems"][0] == {"severe": True, "kind": "offline", "text": "1 partition without a leader, for example in orders"}
     commands.run_until(4, "offline partitions is unknown: cannot read the metadata log", *check, TMPDIR=temporary / "missing")
     with subprocess.Popen([HAYWARD, "status", "--watch", "--json", "--interval-ms", "2100", "--controller", quorum.bootstrap],
                           env={"TMPDIR": temporary}, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as watch:

@@ -6,9 +6,10 @@ import subprocess
 
 import pytest
 
-from tests.harness import wire
+from tests.harness import min_isr, wire
 from tests.harness.commands import run, run_until
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
+from tests.harness.model_brokers import ModelBrokers
 from tests.harness.reports import PATIENT, eventually, hayward, logged, page
 from tests.harness.single_voter import create, register_broker
 
@@ -48,6 +49,20 @@ def test_status_names_only_topics_that_the_caller_may_describe(cluster):
     allow_only(node, TOPIC, "top-secret", "User:carol", DESCRIBE)
     assert wire.ask(node.port, wire.frame((64, 0), struct.pack(">ib", 1, 0)), 60)  # UnregisterBroker
     eventually(node, ("status", "--json"), 0, '"offline":2,"offline_partitions":["top-0"]')
+    assert "secret" not in eventually(node, ("status",), 0, "2 partitions without a leader, for example in top")
+
+
+def test_topics_near_their_minimum_isr_are_named_only_if_the_caller_may_describe_them(cluster):
+    node = cluster.hayward(settings=OPEN_UNTIL_ACL)
+    brokers = ModelBrokers([(node.host, node.port)], [1, 2, 3, 4], CLUSTER_ID).start_and_wait()
+    brokers.stop()
+    min_isr.set_minimum(node, min_isr.BROKER, "", 2)
+    for name in ("top", "top-secret"):
+        min_isr.create(node, name, [1, 2, 3], [1, 2, 4])
+    allow_only(node, TOPIC, "top-secret", "User:carol", DESCRIBE)
+    min_isr.fence(node, brokers, 2, 3)
+    told = eventually(node, ("status", "--json"), 0, '"below":2,"at":2,"assumed":0,"topics_below":["top"],"topics_at":["top"]')
+    assert "secret" not in told + hayward(node, "status").stdout
 
 
 @pytest.mark.parametrize("kind, may_fetch", [("hayward", False), ("hayward", True), ("java", False)])

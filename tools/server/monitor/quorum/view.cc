@@ -22,12 +22,6 @@ std::optional<std::int64_t> ago(std::int64_t then_ms, std::int64_t now_ms) {
   return std::max<std::int64_t>(0, now_ms - then_ms);
 }
 
-ReplicaState state_of(const ReplicaView& r, std::int64_t patience_ms) {
-  if (!r.fetched_ago_ms || *r.fetched_ago_ms > patience_ms) return ReplicaState::silent;
-  if (!r.caught_up_ago_ms || *r.caught_up_ago_ms > patience_ms) return ReplicaState::behind;
-  return ReplicaState::current;
-}
-
 std::string address_of(const DescribeQuorumResponse& response, NodeId id) {
   for (const auto& node : response.nodes) {
     if (node.node_id != id || node.listeners.size() == 0) continue;
@@ -85,6 +79,12 @@ std::string_view name(ReplicaState state) {
     case ReplicaState::silent: break;
   }
   return "silent";
+}
+
+ReplicaState state_of(const ReplicaView& r, std::int64_t patience_ms) {
+  if (!r.fetched_ago_ms || *r.fetched_ago_ms > patience_ms) return ReplicaState::silent;
+  if (!r.caught_up_ago_ms || *r.caught_up_ago_ms > patience_ms) return ReplicaState::behind;
+  return ReplicaState::current;
 }
 
 bool ReplicaView::is_stalled_leader() const {

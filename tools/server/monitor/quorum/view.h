@@ -40,6 +40,9 @@ struct ReplicaView {
   bool is_stalled_leader() const;
 };
 
+// The state of a replica that does not lead, from the times of its last fetches.
+ReplicaState state_of(const ReplicaView& r, std::int64_t patience_ms);
+
 struct QuorumView {
   std::string cluster_id;
   NodeId leader{-1};

@@ -1,6 +1,8 @@
 // See diagnosis.h.
 #include "tools/server/monitor/topics/diagnosis.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -179,6 +181,55 @@ std::string outcome_of(const Remedy& remedy) {
   std::unreachable();
 }
 
+IsrRemedy isr_remedy(const core::Image& image, const core::Partition& partition, std::size_t needed) {
+  IsrRemedy remedy{.is_caused_by_move = !partition.lacks_old_replica()};
+  for (const NodeId node : partition.replicas()) {
+    if (!partition.in_isr(node))
+      (why_unavailable(image, partition, node) ? remedy.start : remedy.catching_up).push_back(node);
+  }
+  remedy.how_many = needed - std::min(needed, partition.isr().size() + remedy.catching_up.size());
+  if (remedy.how_many == 0) remedy.start.clear();
+  std::ranges::sort(remedy.start);
+  std::ranges::sort(remedy.catching_up);
+  return remedy;
+}
+
+std::string isr_advice(const IsrRemedy& remedy) {
+  if (remedy.how_many == 0) {
+    return fmt::format(
+        "Wait for {} to catch up.{}", broker_names(remedy.catching_up),
+        remedy.is_caused_by_move
+            ? " The new replicas of a move count for the minimum, so a lower min.insync.replicas ends the pause."
+            : "");
+  }
+  std::string whom =
+      remedy.how_many == 1 ? any_of_brokers(remedy.start) : broker_names(remedy.start, remedy.start.size());
+  if (remedy.how_many > 1 && remedy.how_many < remedy.start.size())
+    whom = fmt::format("{} of the {}", remedy.how_many, whom);
+  return fmt::format("Start {} with {} disks. Writes resume when enough replicas have caught up.", whom,
+                     remedy.how_many == 1 ? "its" : "their");
+}
+
+void add_min_isr_advice(const Diagnosis& diagnosis, std::vector<std::string>& advice) {
+  const core::MinIsr& minimum = diagnosis.min_isr;
+  const std::string numbers = fmt::format("{} in sync, {} needed", diagnosis.in_sync, minimum.needed);
+  if (minimum.level == core::IsrLevel::below_minimum) {
+    advice.push_back(
+        fmt::format("Producers with acks=all fail, because the partition is below its minimum ISR ({}).", numbers));
+    advice.push_back(isr_advice(diagnosis.isr_remedy));
+    return;
+  }
+  if (minimum.level == core::IsrLevel::at_minimum)
+    advice.push_back(
+        fmt::format("The partition is at its minimum ISR ({}): with one replica less, writes would fail.", numbers));
+  if (minimum.is_assumed && diagnosis.lacks_old_replica) {
+    advice.push_back(
+        fmt::format("Its min.insync.replicas=1 is only assumed: if the leader's file sets more than {}, producers with "
+                    "acks=all fail.",
+                    diagnosis.in_sync));
+  }
+}
+
 }  // namespace
 
 Diagnosis diagnose(const core::Image& image, const core::Partition& partition) {
@@ -186,9 +237,14 @@ Diagnosis diagnose(const core::Image& image, const core::Partition& partition) {
   diagnosis.offline = !partition.has_leader();
   for (const NodeId node : partition.replicas()) {
     const std::optional<Obstacle> obstacle = why_unavailable(image, partition, node);
-    if (obstacle || !partition.in_isr(node))
+    if (obstacle || (!partition.in_isr(node) && (diagnosis.offline || !partition.is_copying(node))))
       diagnosis.obstacles.push_back({node, obstacle.value_or(Obstacle::not_in_sync)});
   }
+  diagnosis.min_isr = image.topics().min_isr_of(partition);
+  diagnosis.in_sync = partition.isr().size();
+  diagnosis.lacks_old_replica = partition.lacks_old_replica();
+  if (diagnosis.min_isr.level == core::IsrLevel::below_minimum)
+    diagnosis.isr_remedy = isr_remedy(image, partition, diagnosis.min_isr.needed);
   if (!diagnosis.offline) return diagnosis;
   const OfflinePartition offline(image, partition);
   diagnosis.remedy = offline.remedy();
@@ -229,7 +285,10 @@ std::vector<std::string> advice_of(const Diagnosis& diagnosis) {
   advice.reserve(diagnosis.obstacles.size() + 2);
   for (const auto& [broker, obstacle] : diagnosis.obstacles)
     advice.push_back("Broker " + std::to_string(broker.value) + " " + std::string(predicate_of(obstacle, false)) + ".");
-  if (!diagnosis.offline) return advice;
+  if (!diagnosis.offline) {
+    add_min_isr_advice(diagnosis, advice);
+    return advice;
+  }
   advice.push_back(advice_of(diagnosis.remedy));
   advice.push_back(unclean_advice(diagnosis.unclean_choice));
   return advice;

@@ -39,6 +39,14 @@ struct Remedy {
   friend auto operator<=>(const Remedy&, const Remedy&) = default;
 };
 
+// How a partition that is below its minimum ISR accepts writes again. All lists are in ascending order.
+struct IsrRemedy {
+  std::vector<NodeId> start{};        // the brokers whose replicas cannot catch up by themselves
+  std::size_t how_many = 0;           // of `start` are needed; with 0, that list is empty
+  std::vector<NodeId> catching_up{};  // active brokers whose replicas are not in sync
+  bool is_caused_by_move = false;     // only the new replicas of a move are missing
+};
+
 struct Diagnosis {
   struct Replica {
     NodeId broker;
@@ -49,6 +57,11 @@ struct Diagnosis {
   // Only for an offline partition:
   Remedy remedy;
   NodeId unclean_choice = no_node;  // whom an unclean election would choose
+  // Only for a partition with a leader:
+  core::MinIsr min_isr;
+  std::size_t in_sync = 0;
+  bool lacks_old_replica = false;
+  IsrRemedy isr_remedy;
 };
 
 Diagnosis diagnose(const core::Image& image, const core::Partition& partition);

@@ -15,7 +15,7 @@ namespace hayward::tools {
 // Returns a number with its noun, for example "1,800 partitions".
 inline std::string readable_count(std::size_t count, std::string_view word) {
   std::string text = std::to_string(count);
-  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, ",");
+  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, 1, ',');
   return text.append(" ").append(word).append(count == 1 ? "" : "s");
 }
 
@@ -33,6 +33,10 @@ inline std::string broker_names(std::span<const NodeId> ids, std::size_t most = 
   std::vector<std::string> names;
   for (const NodeId id : ids.first(std::min(ids.size(), most))) names.push_back(std::to_string(id.value));
   return (ids.size() == 1 ? "broker " : "brokers ") + enumeration(std::move(names), ids.size());
+}
+
+inline std::string_view broker_state_text(bool fenced, bool shutting_down) {
+  return fenced ? "fenced" : shutting_down ? "shutting down" : "active";
 }
 
 }  // namespace hayward::tools

@@ -50,10 +50,12 @@ bool TopicList::visit(const core::Topics& topics, const core::Topic& topic, core
     if (budget.spent()) return false;
     const core::Partition& partition = topics.at_slot(topic.slots[visit_->next]);
     budget.charge(cost_of(partition));
-    visit_->row.counts.add(partition);
+    const core::IsrLevel level = topics.min_isr().of(topic, partition).level;
+    visit_->row.counts.add(partition, level);
     if (visit_->next == 0)
       visit_->row.replication_factor = partition.replicas().size() - partition.adding_replicas().size();
-    if (passes(partition, question_.filter) && (question_.broker == no_node || partition.is_replica(question_.broker)))
+    if (passes(partition, level, question_.filter) &&
+        (question_.broker == no_node || partition.is_replica(question_.broker)))
       visit_->matches = true;
   }
   if (visit_->matches) add_match(topic.name, visit_->row, budget);

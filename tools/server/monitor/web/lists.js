@@ -14,6 +14,7 @@ function showList(view) {
   const {summary, rows, pager} = !waits ? view.content(listed.data) :
     listed.error && view.refused ? view.refused(listed.error) : {rows: empty(listed.error ? sentence(listed.error) : 'Loading')};
   put('heading', view.heading);
+  byId('list').classList.toggle('of-metadata', here.view === 'brokers' || here.view === 'topics');
   put('summary', summary);
   byId('search').hidden = !view.search;
   byId('search').placeholder = byId('search').ariaLabel = view.search ?? '';
@@ -29,7 +30,7 @@ const chip = (changes, text, isOn, style = '') => html`<a class="${style}" href=
 const choices = (key, texts) => Object.entries(texts).map(([value, text]) => chip({[key]: value}, text, (here.options[key] ?? '') === value));
 // An option that a link has set. A click removes it.
 const removable = (key, text) => here.options[key] && chip({[key]: ''}, `${text} ${here.options[key]} ×`, true, 'apart');
-const troubleChoices = () => choices('show', {'': 'All', troubled: 'In trouble', offline: 'Offline'});
+const troubleChoices = () => choices('show', {'': 'All', troubled: 'In trouble', offline: 'Offline', below_min_isr: 'Below min ISR'});
 const searched = () => (here.options.search ?? '').trim();
 const hasSearchedText = text => text.toLowerCase().includes(searched().toLowerCase());
 
@@ -48,7 +49,7 @@ function numberedPager(skipped, shown, total, noun, size) {
 // --- brokers
 function brokersView() {
   const pageSize = 100, {id, show: shown, sort} = here.options;
-  const urgency = b => ['fenced', 'late', 'stopping', 'active'].indexOf(stateOf(b)), behind = b => b.replicas - b.in_sync;
+  const urgency = b => ['fenced', 'late', 'stopping', 'active'].indexOf(stateOf(b)), behind = b => b.replicas - b.in_sync - b.copying;
   const byText = key => (a, b) => a[key].localeCompare(b[key], 'en', {numeric: true}), mostFirst = of => (a, b) => of(b) - of(a);
   const orders = new Map(Object.entries({
     id: (a, b) => a.id - b.id, state: (a, b) => urgency(a) - urgency(b), host: byText('address'), rack: byText('rack'),
@@ -60,7 +61,7 @@ function brokersView() {
     value > 0 && status.shows_topics ? link(address('topics', {broker: b.id, show}), whole(value), style) : amount(value, style);
   const columns = [
     [heading('id', 'id'), '', b => b.id],
-    [heading('state', 'state'), '', b => html`<i class="key ${stateOf(b)}"></i><span class="${b.fenced && 'bad'}">${stateTexts[stateOf(b)]}</span>`],
+    [heading('state', 'state'), '', b => html`<i class="key ${stateOf(b)}"></i><span class="${b.fenced && 'bad'}">${b.state_text}</span>`],
     [heading('host', 'host'), 'name', b => joined(b.address.split(/(?=:\d+$)/), html`<wbr>`)],
     [heading('rack', 'rack'), 'name short', b => b.rack || html`<span class="zero">none</span>`],
     [heading('leaders', 'leaders'), 'number', b => amount(b.leaders, '')],
@@ -84,8 +85,10 @@ function brokersView() {
 }
 
 // --- topics
+const noneShown = {offline: 'No partition is offline.', below_min_isr: 'No partition is below its minimum ISR.'};
 function healthOf(topic) {
-  const parts = [[topic.offline, 'offline', 'bad'], [topic.under_replicated, 'under-replicated', 'warn'], [topic.reassigning, 'being moved', '']]
+  const parts = [[topic.offline, 'offline', 'bad'], [topic.below_min_isr, 'below min ISR', 'bad'], [topic.at_min_isr, 'at min ISR', 'warn'],
+    [topic.under_replicated, 'under-replicated', 'warn'], [topic.reassigning, 'being moved', '']]
     .filter(([number]) => number > 0).map(([number, text, style]) => html`<span class="more ${style}">${whole(number)} ${text}</span>`);
   return parts.length > 0 ? joined(parts, ', ') : html`<span class="good">in sync</span>`;
 }
@@ -94,7 +97,7 @@ function topicsView() {
   const {show: shown, broker, after, before} = here.options;
   function content({topics, total, matches, skipped}) {
     const nothing = total === 0 ? 'There are no topics yet.' : matches > 0 ? 'This page has no topics.' :
-      searched() || broker ? 'No topic matches.' : shown === 'offline' ? 'No partition is offline.' : 'All replicas of all topics are in sync.';
+      searched() || broker ? 'No topic matches.' : noneShown[shown] ?? 'All replicas of all topics are in sync.';
     return {
       rows: table([
         ['topic', 'name', t => topicLink(t.name, {show: shown})],
@@ -121,13 +124,16 @@ function topicView() {
   const ids = list => list.length > 0 ? joined(list.map(brokerLink), ', ') : html`<span class="zero">none</span>`;
   const moves = p => [['Adding', p.adding], ['Removing', p.removing]].filter(([, list]) => list.length > 0).map(([verb, list]) => `${verb} ${list.join(', ')}.`);
   // The last two sentences about an offline partition say what can be done.
-  const advice = p => p.leader >= 0 ? [...moves(p), ...p.advice].join(' ') :
+  const advice = p => p.below_min_isr ?
+    html`<div>${[...moves(p), ...p.advice.slice(0, -2)].join(' ')}</div><div class="bad">${p.advice.at(-2)}</div><div><strong>${p.advice.at(-1)}</strong></div>` :
+    p.leader >= 0 ? [...moves(p), ...p.advice].join(' ') :
     html`<div>${[...moves(p), ...p.advice.slice(0, -2)].join(' ')}</div><div><strong>${p.advice.at(-2)}</strong></div><div class="soft">${p.advice.at(-1)}</div>`;
   function content(topic) {
-    const nothing = topic.matches > 0 ? 'This page has no partitions.' : shown === 'offline' ? 'No partition is offline.' : 'All replicas are in sync.';
+    const nothing = topic.matches > 0 ? 'This page has no partitions.' : noneShown[shown] ?? 'All replicas are in sync.';
     return {
       summary: [html`<p class="soft">Topic id ${topic.id} · ${link(address('events', {search: here.topic}), 'recent events')} · for its history, run <code>hayward explain ${here.topic}</code></p>`,
         html`<div class="figures">${figure(topic.partitions, topic.partitions === 1 ? 'partition' : 'partitions')}${figure(topic.offline, 'offline', 'bad')}${
+          figure(topic.below_min_isr, 'below min ISR', 'bad')}${figure(topic.at_min_isr, 'at min ISR', 'warn')}${
           figure(topic.under_replicated, 'under-replicated', 'warn')}${topic.reassigning > 0 && figure(topic.reassigning, 'being moved')}</div>`,
         topic.causes.map(cause => causeBox(cause))],
       rows: table([

@@ -12,10 +12,14 @@ function topicsOfCause(cause) {
 function problemLine(problem) {
   const details = {
     offline: [address('topics', {show: 'offline'}), 'Show the topics'],
+    below_min_isr: [address('topics', {show: 'below_min_isr'}), 'Show the topics, and what to do'],
     not_in_sync: [address('topics', {show: 'troubled'}), 'Show the topics'],
     fenced: [address('brokers', {show: 'troubled'}), 'Show the brokers'],
     unclean: [address('events', {kind: 'unclean'}), 'Show the events']}[problem.kind];
-  return html`<li>${sentence(problem.text)}. ${details && link(...details, 'more')}</li>`;
+  const [first, ...rest] = problem.text.split('. ');
+  const text = problem.severe ? [html`<strong>${sentence(first)}.</strong>`, rest.length > 0 && [' ', sentence(rest.join('. ')), '.']] :
+    [sentence(problem.text), '.'];
+  return html`<li>${text} ${details && link(...details, 'more')}</li>`;
 }
 
 function showBanner() {
@@ -28,7 +32,8 @@ function showBanner() {
   if (!status) return;
   const {problems, brokers, partitions} = status, causes = offline.data?.causes ?? [];
   if (problems.length === 0) {
-    return banner('', 'Everything is fine', `${count(brokers.length, 'broker')}, ${count(partitions.topics, 'topic')}, ${count(partitions.total, 'partition')}`);
+    return banner('', 'Everything is fine', `${count(brokers.length, 'broker')}, ${count(partitions.topics, 'topic')}, ${count(partitions.total, 'partition')}` +
+      (partitions.reassigning > 0 ? ` (${whole(partitions.reassigning)} being moved)` : ''));
   }
   const [style, heading] = problems.some(p => p.severe) ? ['bad', 'The cluster has a problem'] : ['warn', 'Something needs attention'];
   // The causes take the place of the line that only counts the offline partitions.
@@ -68,16 +73,11 @@ function showQuorum(s) {
     ['without a leader', 'spare', c => c.reason !== 'first' && duration(c.without_leader_ms)]], [...s.leader_changes].reverse().slice(0, 5)));
 }
 
-// Only the leader knows the age of a heartbeat, so no broker is late on the page of a follower.
-function stateOf(b) {
-  if (b.fenced) return 'fenced';
-  if (b.stopping) return 'stopping';
-  return b.lease_age_ms > 0.6 * status.session_ms ? 'late' : 'active';
-}
-const stateTexts = {fenced: 'fenced', stopping: 'shutting down', late: 'heartbeat late', active: 'active'};
+// The style for the state that the controller has named.
+const stateOf = b => ({'shutting down': 'stopping', 'heartbeat late': 'late'})[b.state_text] ?? b.state_text;
 function describe(b) {
   const lease = b.lease_age_ms === null ? '' : `, last heartbeat ${duration(b.lease_age_ms)} ago`;
-  return `Broker ${b.id} at ${b.address}${b.rack ? ', rack ' + b.rack : ''}: ${stateTexts[stateOf(b)]}${lease}, ` +
+  return `Broker ${b.id} at ${b.address}${b.rack ? ', rack ' + b.rack : ''}: ${b.state_text}${lease}, ` +
     `leads ${whole(b.leaders)} of ${count(b.replicas, 'replica')}`;
 }
 
@@ -89,7 +89,7 @@ function chooseTile(event) {
 function showBrokerTiles({brokers}) {
   const of = state => brokers.filter(b => stateOf(b) === state).length;
   const ages = brokers.filter(b => !b.fenced && b.lease_age_ms !== null).map(b => b.lease_age_ms);
-  put('broker-figures', [figure(of('active'), 'active', '', 'active'), figure(of('late'), 'late', 'warn', 'late'),
+  put('broker-figures', [figure(of('active'), 'active', '', 'active'), figure(of('late'), 'heartbeat late', 'warn', 'late'),
     figure(of('stopping'), 'shutting down', '', 'stopping'), figure(of('fenced'), 'fenced', 'bad', 'fenced'),
     ages.length > 0 && html`<div><b>${duration(Math.max(...ages))}</b><span>oldest heartbeat</span></div>`]);
   const tiles = byId('tiles');
@@ -114,10 +114,11 @@ function troubledPartitions(partitions) {
     ['in sync', '', p => `${p.in_sync} of ${p.replicas}`]], partitions);
 }
 
-function showPartitions({partitions: p}) {
-  const isTroubled = p.offline + p.missing_replicas > 0;
-  put('partitions', [figure(p.total, 'in all'), figure(p.offline, 'offline', 'bad'), figure(p.missing_replicas, 'replicas not in sync', 'warn')]);
-  put('troubled', [html`<p class="soft">${link('#/topics', count(p.topics, 'topic'))}${p.total > 0 && !isTroubled && ', all replicas in sync'}${
+function showPartitions({partitions: p, min_isr}) {
+  const isTroubled = p.offline + min_isr.below + p.lagging_replicas > 0;
+  put('partitions', [figure(p.total, 'in all'), figure(p.offline, 'offline', 'bad'), figure(min_isr.below, 'below min ISR', 'bad'),
+    figure(min_isr.at, 'at min ISR', 'warn'), figure(p.lagging_replicas, 'replicas not in sync', 'warn')]);
+  put('troubled', [html`<p class="soft">${link('#/topics', count(p.topics, 'topic'))}${p.total > 0 && !isTroubled && p.missing_replicas === 0 && ', all replicas in sync'}${
     p.reassigning > 0 && `, ${count(p.reassigning, 'partition')} being moved`}</p>`, troubledPartitions(p.troubled.slice(0, 3)),
   isTroubled && html`<p class="soft">${link(address('topics', {show: 'troubled'}), 'Show all topics in trouble')}</p>`]);
 }

@@ -112,7 +112,16 @@ function showViews() {
   const tab = (view, name, extra) => html`<a href="#/${view}" ${here.view === view && html`aria-current="page"`}>${name}${extra}</a>`;
   const {offline: partitions} = status.partitions;
   put('views', [tab('', 'Overview'), tab('brokers', 'Brokers', badge(status.brokers.filter(b => b.fenced).length, 'fenced')),
-    tab('topics', 'Topics', badge(partitions, partitions === 1 ? 'partition offline' : 'partitions offline')), tab('events', 'Events')]);
+    tab('topics', 'Topics', [badge(partitions, partitions === 1 ? 'partition offline' : 'partitions offline'), badge(status.min_isr.below, 'below min ISR')]),
+    tab('events', 'Events')]);
+}
+
+// Only the leader has the events and the heartbeats, so the page of a standby says where to look.
+function showStandby() {
+  const {leader, node, leader_address} = status;
+  byId('standby').hidden = !answers || leader < 0 || leader === node;
+  put('standby', html`This node is a standby. The leader is <b>node ${leader}</b>${leader_address && html` at <b>${leader_address}</b>`}.
+    <span class="soft">Only its page has the heartbeats and the events of the cluster.</span>`);
 }
 
 function show() {
@@ -120,8 +129,10 @@ function show() {
   showBanner();
   if (!status) return;
   byId('title').textContent = `Hayward, node ${status.node}`;
-  put('about', `${status.state} · cluster ${status.cluster_id} · version ${status.version} · running for ${duration(status.uptime_ms)}`);
+  put('about', `${status.role} (${status.state}) · cluster ${status.cluster_id} · version ${status.version} · running for ${duration(status.uptime_ms)}`);
   showViews();
+  showStandby();
+  document.body.classList.toggle('stale', !answers || (status.stale && status.metadata_known));
   byId('overview').hidden = here.view !== '';
   byId('list').hidden = here.view === '';
   const view = here.view === '' ? null : listView();
