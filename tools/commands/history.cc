@@ -38,7 +38,7 @@ std::optional<std::int64_t> time_of(const char* flag, const std::optional<std::s
   const auto time_ms = history::parse_time(*text, now_ms);
   if (!time_ms) {
     wrong(
-        R"({}: expected a time like 2h, "yesterday 14:00" or "2026-03-01 14:30 UTC", found "{}". Offsets have {}-offset)",
+        R"({}: expected a time like 2h, "yesterday 14:00" or "2026-03-01 14:30 UTC", found "{}". Add the zone to a time near a change of the clocks. Offsets have {}-offset)",
         flag, *text, flag);
   }
   return time_ms;
@@ -52,8 +52,8 @@ void read_window(HistoryArguments& arguments) {
   until.time_ms = time_of("--until", arguments.until, now_ms);
   // "Nothing has changed" would be a misleading answer to a slip in the time zone.
   if (since.time_ms > now_ms)
-    wrong("--since: expected a time in the past, found {}. It is now {}", recovery::utc_text(since.time_ms.value_or(0)),
-          recovery::utc_text(now_ms));
+    wrong("--since: expected a time in the past, found {}. It is now {}. Add \"yesterday\", a date or a zone",
+          recovery::utc_text(since.time_ms.value_or(0)), recovery::utc_text(now_ms));
   if ((until.time_ms && since.time_ms >= until.time_ms) || (until.offset && since.offset >= until.offset))
     wrong("expected a range that begins before its end, found an empty one. The end is not a part of the range");
   if (arguments.undo && !since.is_set())

@@ -37,7 +37,9 @@ std::string window_text(const Window& window) {
 std::string reach_text(const Question& question, const Reach& reach) {
   const bool may_have_more = question.is_live && reach.covers(question.window.since);
   const char* how = reach.has_whole_log ? "to its start," : may_have_more ? "at least to" : "to";
-  return fmt::format("The log reaches back {} {}, and ends {}", how, place_text(reach.start), place_text(reach.end));
+  return fmt::format("The log reaches back {} {}, and ends {}", how,
+                     place_text({std::min(reach.start.offset, reach.end.offset), reach.start.time_ms}),
+                     place_text(reach.end));
 }
 
 Lines warnings_of(const Question& question, const Reach& reach) {
@@ -45,8 +47,9 @@ Lines warnings_of(const Question& question, const Reach& reach) {
   Lines lines;
   if ((window.since.is_set() || (window.until.is_set() && !reach.first)) && !reach.covers(window.since))
     lines.push_back("The log does not reach back far enough. Changes before " + place_text(reach.start) +
-                    " are missing");
-  if (!question.is_live && window.since.is_set() && !window.since.is_reached(reach.end))
+                    " are missing" +
+                    (question.is_live ? ". The directory of a controller or broker may have more, see --from" : ""));
+  if ((!question.is_live || window.since.offset) && window.since.is_set() && !window.since.is_reached(reach.end))
     lines.push_back("This copy of the log ends before " + bound_text(window.since));
   if (reach.clock_fell_at != no_offset) {
     lines.push_back(fmt::format(
@@ -79,14 +82,14 @@ class Report {
     in_changes_ = false;
     if (question_.json) {
       json_.end_array();
-      return end_json(reach, warnings_of(question_, reach));
+      return end_json(reach, warnings(reach));
     }
     const char* noun = question_.view == View::net ? "net change" : "change";
     text_ += fmt::format("{}{} {}{}.\n", count_ > 0 ? "\n" : "", counted(count_, noun), window_text(question_.window),
                          question_.filter.is_set() ? ", with this filter" : "");
     text_ += reach_text(question_, reach) + ".\n";
     text_ += "The log does not name the caller. The controller's audit line does.\n";
-    for (const std::string& line : warnings_of(question_, reach)) text_ += "WARNING: " + line + ".\n";
+    for (const std::string& line : warnings(reach)) text_ += "WARNING: " + line + ".\n";
   }
 
   void fail(const std::string& error) {
@@ -110,6 +113,16 @@ class Report {
     Walk walk(copy_, question_.window, listener);
     metadata_ = std::make_unique<recovery::Metadata>(copy_, recovery::Metadata::Observer(), walk.preview());
     return walk.finish(*metadata_);
+  }
+
+  // A slip in a name must not look like a topic that has not changed.
+  Lines warnings(const Reach& reach) const {
+    Lines lines = warnings_of(question_, reach);
+    for (const std::string& topic : question_.filter.topics) {
+      if (metadata_->image.topics().find(topic) == nullptr)
+        lines.push_back("No topic has the name " + as_word(topic) + " at the end of the log");
+    }
+    return lines;
   }
 
   void add(const Change& change) {
@@ -149,13 +162,13 @@ class Report {
     else json_.begin_object().key("offset").value(at->offset.value).key("time_ms").value(at->time_ms).end_object();
   }
 
-  void end_json(const Reach& reach, const Lines& warnings) {
+  void end_json(const Reach& reach, const Lines& lines) {
     add_stamp("log_start", reach.start);
     add_stamp("log_end", reach.end);
     add_stamp("first", reach.first);
     add_stamp("last", reach.last);
     json_.key("complete").value(reach.covers(question_.window.since));
-    add_lines("warnings", warnings);
+    add_lines("warnings", lines);
     json_.end_object();
     text_ += '\n';
   }
@@ -166,12 +179,12 @@ class Report {
     Undo undo(question_.filter);
     const Reach reach = walk(undo);
     const UndoPlan plan = undo.plan(*metadata_, question_.tools);
-    Lines warnings = warnings_of(question_, reach);
-    warnings.insert(warnings.end(), plan.warnings.begin(), plan.warnings.end());
+    Lines all_warnings = warnings(reach);
+    all_warnings.insert(all_warnings.end(), plan.warnings.begin(), plan.warnings.end());
     if (question_.json) {
       add_lines("commands", plan.commands);
       add_lines("not_undone", plan.not_undone);
-      return end_json(reach, warnings);
+      return end_json(reach, all_warnings);
     }
     comment(fmt::format("{} the changes of configs, ACLs and quotas in cluster {} {}{}.",
                         counted(plan.commands.size(), "command undoes", "commands undo"), as_word(copy_.cluster_id),
@@ -181,7 +194,7 @@ class Report {
       comment(fmt::format("Nothing was run. Read the commands, {}and run them with sh -e, which stops at an error.",
                           question_.tools.servers.empty() ? "export BOOTSTRAP=host:port of a broker, " : ""));
     }
-    for (const std::string& line : warnings) comment("WARNING: " + line + ".");
+    for (const std::string& line : all_warnings) comment("WARNING: " + line + ".");
     for (const std::string& line : plan.commands) {
       text_.append(line).append("\n");
       write_if_full();

@@ -5,6 +5,7 @@
 #include <cctype>
 #include <cmath>
 #include <ctime>
+#include <set>
 #include <string>
 
 #include "engine/base/parse_number.h"
@@ -99,7 +100,8 @@ std::optional<int> take_zone(std::string& text) {
   };
   take_utc();
   const std::size_t sign = text.find_last_of("+-"), colon = text.find(':');
-  if (sign == text.npos || colon > sign) return east;  // only a time of day has an offset
+  if (sign == text.npos || colon > sign) return east;       // only a time of day has an offset
+  if (text.size() == sign + 2) text.insert(sign + 1, "0");  // UTC+1
   std::tm parts{};
   const char* end = ::strptime(text.c_str() + sign, "%z", &parts);
   if (end == nullptr || *end != '\0') return east;
@@ -107,6 +109,16 @@ std::optional<int> take_zone(std::string& text) {
   text = std::string(trim(std::string_view(text).substr(0, sign)));
   take_utc();
   return east;
+}
+
+// `date` prints the year after the time and the zone.
+std::optional<int> take_last_year(std::string& text) {
+  const std::size_t space = text.rfind(' ');
+  if (space == text.npos || text.find(':') > space || text.size() != space + 5) return std::nullopt;
+  const auto year = parse_number<int>(std::string_view(text).substr(space + 1));
+  if (year < 1970) return std::nullopt;
+  text.erase(space);
+  return year;
 }
 
 struct Calendar {
@@ -123,17 +135,25 @@ struct Calendar {
     return parts;
   }
 
-  // Returns nullopt for a day that the month lacks.
+  // Returns nullopt for a day that the month lacks, and for a time that the local clock skips or shows twice.
   std::optional<std::int64_t> time_ms(std::tm parts) const {
     std::tm corrected = parts;
     const std::time_t in_utc = ::timegm(&corrected);
     if (corrected.tm_mon != parts.tm_mon) return std::nullopt;
-    parts.tm_isdst = -1;
-    return std::int64_t{east ? in_utc - *east : std::mktime(&parts)} * 1000;
+    if (east) return std::int64_t{in_utc - *east} * 1000;
+    std::set<std::int64_t> found;
+    for (const int is_summer : {0, 1}) {
+      std::tm tried = parts;
+      tried.tm_isdst = is_summer;
+      const std::time_t seconds = std::mktime(&tried);
+      if (seconds != -1 && ::timegm(&tried) == in_utc) found.insert(std::int64_t{seconds} * 1000);
+    }
+    return found.size() == 1 ? std::optional(*found.begin()) : std::nullopt;
   }
 };
 
 std::optional<std::int64_t> parse_date_ms(std::string whole, std::int64_t now_ms) {
+  const std::optional<int> year = take_last_year(whole);
   const Calendar calendar{take_zone(whole)};
   std::string_view text = whole;
   std::tm parts = calendar.midnight(now_ms, text.starts_with("yesterday") ? 1 : 0);
@@ -151,7 +171,9 @@ std::optional<std::int64_t> parse_date_ms(std::string whole, std::int64_t now_ms
     ms = parse_number<int>(digits.substr(0, 3)).value_or(0);
   }
   if (!text.empty() || (!has_date && (!has_time || has_weekday))) return std::nullopt;
-  if (lacks_year && calendar.time_ms(parts) > now_ms + 86'400'000) --parts.tm_year;
+  if (year && !lacks_year) return std::nullopt;
+  if (year) parts.tm_year = *year - 1900;
+  else if (lacks_year && calendar.time_ms(parts) > now_ms + 86'400'000) --parts.tm_year;
   const auto time_ms = calendar.time_ms(parts);
   return time_ms ? std::optional(*time_ms + ms) : std::nullopt;
 }
@@ -161,6 +183,7 @@ std::optional<std::int64_t> parse_date_ms(std::string whole, std::int64_t now_ms
 std::optional<std::int64_t> parse_time(std::string_view given, std::int64_t now_ms) {
   given = trim(given);
   if (given.starts_with('[') && given.ends_with(']')) given = trim(given.substr(1, given.size() - 2));  // Kafka's log
+  if (given.size() > 1 && given.ends_with('M') && is_digit(given[given.size() - 2])) return std::nullopt;  // months?
   std::string text(given);
   for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   if (text == "now") return now_ms;

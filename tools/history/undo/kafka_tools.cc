@@ -9,6 +9,8 @@
 #include "engine/base/properties.h"
 #include "engine/base/text.h"
 #include "engine/core/authorizer/acl_codes.h"
+#include "engine/core/control/configs/broker_configs.h"
+#include "engine/core/control/configs/topic_configs.h"
 #include "tools/history/undo/shell.h"
 
 namespace hayward::tools::history {
@@ -28,6 +30,9 @@ Reason why_not_for_broker(const ConfigItem& item, const Value& value, const core
   const std::string& name = item.resource.name;
   if (item.key == "min.insync.replicas" && present.features().elr_enabled() && (!name.empty() || !exists(value)))
     return "Kafka refuses this while eligible leader replicas are enabled";
+  const core::BrokerKey* key = core::find_broker_key(item.key);
+  if (exists(value) && key != nullptr && key->kind != core::BrokerKey::Kind::dynamic)
+    return "brokers refuse this config, because it has an effect only in their files";
   if (name.empty()) return std::nullopt;
   const NodeId id{parse_number<std::int32_t>(name).value_or(no_node.value)};
   if (std::to_string(id.value) != name) return "kafka-configs.sh cannot name it";
@@ -187,8 +192,7 @@ void add_acl_commands(std::span<const Restoration> all, bool adds, bool allowing
 bool same_entity(const Restoration& a, const Restoration& b) {
   if (a.item.index() != b.item.index()) return false;
   if (const auto* quota = std::get_if<QuotaItem>(&a.item)) return quota->entity == std::get<QuotaItem>(b.item).entity;
-  const auto* config = std::get_if<ConfigItem>(&a.item);
-  return config == nullptr || config->resource == std::get<ConfigItem>(b.item).resource;
+  return std::get<ConfigItem>(a.item).resource == std::get<ConfigItem>(b.item).resource;
 }
 
 void append_entity(Strings& arguments, const Item& item) {
@@ -248,6 +252,35 @@ std::string alter_command(std::span<const Restoration> of_entity, const ToolAcce
   return command_line(command);
 }
 
+// A topic inherits from its broker, and a broker from the cluster. If an override were removed before the default is
+// restored, the topic would for a while have a value of neither state, and a short retention could delete its records.
+// So overrides are set before the defaults change, and removed after that.
+std::array<std::vector<Restoration>, 5> in_phases(std::span<const Restoration> all) {
+  enum Phase : std::uint8_t { others, broker, cluster, broker_removals, topic_removals };
+  std::set<std::string_view> of_any_broker, of_cluster;
+  for (const Restoration& each : all) {
+    const auto* config = std::get_if<ConfigItem>(&each.item);
+    if (config == nullptr || config->resource.type != ConfigResourceType::broker) continue;
+    of_any_broker.insert(config->key);
+    if (config->resource.name.empty()) of_cluster.insert(config->key);
+  }
+  const auto phase_of = [&](const ConfigItem& config, bool removes) {
+    if (config.resource.type == ConfigResourceType::topic)
+      return removes && of_any_broker.contains(core::broker_synonym_of_topic_config(config.key)) ? topic_removals
+                                                                                                 : others;
+    if (config.resource.type != ConfigResourceType::broker) return others;
+    if (config.resource.name.empty()) return cluster;
+    return removes && of_cluster.contains(config.key) ? broker_removals : broker;
+  };
+  std::array<std::vector<Restoration>, 5> phases;
+  for (const Restoration& each : all) {
+    if (const auto* config = std::get_if<ConfigItem>(&each.item))
+      phases[phase_of(*config, !exists(each.value))].push_back(each);
+    else if (std::holds_alternative<QuotaItem>(each.item)) phases[others].push_back(each);
+  }
+  return phases;
+}
+
 }  // namespace
 
 std::optional<std::string> why_tools_cannot(const Restoration& restoration, const core::Image& present) {
@@ -257,15 +290,16 @@ std::optional<std::string> why_tools_cannot(const Restoration& restoration, cons
   return why_not(std::get<core::Acl>(item));
 }
 
-// In this order of the ACLs, no step permits what neither the present nor the restored ACLs permit. And the configs
-// change while the caller has the rights of both.
+// The ACLs come first, because a broker can refuse a config, and an unwanted right must not outlast that. In their
+// order, no step permits what neither the present nor the restored ACLs permit.
 std::vector<std::string> commands_for(std::span<const Restoration> all, const ToolAccess& access) {
   Strings lines;
   for (const bool allowing : {false, true}) add_acl_commands(all, true, allowing, access, lines);
-  for_each_run(all, same_entity, [&](std::span<const Restoration> of_entity) {
-    if (!std::holds_alternative<core::Acl>(of_entity.front().item)) lines.push_back(alter_command(of_entity, access));
-  });
   for (const bool allowing : {true, false}) add_acl_commands(all, false, allowing, access, lines);
+  for (const std::vector<Restoration>& phase : in_phases(all)) {
+    for_each_run(std::span(phase), same_entity,
+                 [&](std::span<const Restoration> of_entity) { lines.push_back(alter_command(of_entity, access)); });
+  }
   return lines;
 }
 

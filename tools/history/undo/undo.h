@@ -33,6 +33,7 @@ class Undo final : public Listener {
  private:
   struct Span {
     Value first, last;
+    std::size_t changes = 0;
     TopicId topic{};  // at the end of the window
   };
   // Changes of one kind that no command undoes.
@@ -43,6 +44,7 @@ class Undo final : public Listener {
 
   void add(const Change& change);
   void forget_configs(const std::string& topic);
+  std::optional<std::string> why_brokers_refuse(const Item& item, const Span& span) const;
 
   Filter filter_;
   Listing listing_;

@@ -221,6 +221,8 @@ TEST_F(HistoryStory, ARangeOfTimesIncludesItsStartButNotItsEnd) {
 TEST_F(HistoryStory, WhatIsLeftOutIsNamed) {
   log.add(config("orders", "key.of.a.later.kafka", "1"));
   EXPECT_TRUE(says("WARNING: 1 change of a config is left out"));
+  question.filter.topics = {"order*"};
+  EXPECT_TRUE(says("WARNING: No topic has the name order* at the end of the log"));
   question.window.since.time_ms = log.now_ms;
   EXPECT_TRUE(says("WARNING: This copy of the log ends before 2026-03-01 12:00:01 UTC"));
 }
@@ -275,6 +277,61 @@ TEST_F(HistoryStory, UndoLeavesALaterRepairAlone) {
   question.window.until.offset = log.add(config("orders", "retention.ms", "86400000"), quota("alice", std::nullopt));
   EXPECT_EQ(undo(),
             Lines{"# NOT UNDONE: topic orders, retention.ms, was -1: it was changed again later, to 86400000."});
+}
+
+TEST_F(HistoryStory, UndoNeverLetsATopicInheritADefaultOfTheIncident) {
+  create_orders();
+  log.add(TopicRecord{"ledger", topic_id(2)}, partition(2, 0, {1}));
+  log.add(broker_config("", "log.retention.ms", "-1"));
+  begin_incident();
+  log.add(config("ledger", "retention.ms", "-1"), config("ledger", "segment.ms", "5"),
+          config("orders", "retention.ms", "5"));
+  log.add(broker_config("", "log.retention.ms", "1000"), acl(1, "*", "User:a"));
+  const std::string topics = "kafka-configs.sh --alter --entity-type topics --entity-name ";
+  EXPECT_EQ(undo(),
+            (Lines{"kafka-acls.sh --remove --force --allow-principal User:a --operation Read --topic '*'",
+                   topics + "ledger --delete-config segment.ms", topics + "orders --add-config retention.ms=-1",
+                   "kafka-configs.sh --alter --entity-type brokers --entity-default --add-config log.retention.ms=-1",
+                   topics + "ledger --delete-config retention.ms"}));
+}
+
+TEST_F(HistoryStory, UndoLeavesOutWhatBrokersWouldRefuse) {
+  const auto set = [&](std::string_view key, std::optional<std::string_view> value) {
+    log.add(broker_config("", key, value));
+  };
+  set("log.retention.hours", "5");
+  set("background.threads", "10");
+  for (const char* name : {"old", "new"}) {
+    begin_incident();
+    for (const char* key : {"listener.name.a.ssl.keystore.location", "listener.name.a.ssl.keystore.password"})
+      set(key, name);
+  }
+  set("log.retention.hours", std::nullopt);
+  for (const char* count : {"16", "32"}) set("num.io.threads", count);
+  for (const char* count : {"16", "20"}) set("background.threads", count);
+  const std::string left = "# NOT UNDONE: all brokers, ";
+  EXPECT_EQ(
+      undo(),
+      (Lines{
+          "kafka-configs.sh --alter --entity-type brokers --entity-default --add-config background.threads=10",
+          left + "listener.name.a.ssl.keystore.location, was old: it must be set in one command with the secret "
+                 "listener.name.a.ssl.keystore.password.",
+          left + "listener.name.a.ssl.keystore.password, was [hidden]: the old value is a secret, so set it yourself.",
+          left +
+              "log.retention.hours, was 5: brokers refuse this config, because it has an effect only in their files.",
+          left + "num.io.threads, was (none): Kafka can at most halve or double a number of threads at once, so go "
+                 "back in steps."}));
+}
+
+TEST_F(HistoryStory, UndoNamesEachDeletedTopicAmongManyNewOnes) {
+  create_orders();
+  begin_incident();
+  for (std::uint64_t id = 2; id < 14; ++id) log.add(TopicRecord{"new-" + std::to_string(id), topic_id(id)});
+  log.add(RemoveTopicRecord{topic_id(1)});
+  const Lines said = undo();
+  ASSERT_EQ(said.size(), 12U);
+  EXPECT_TRUE(said[10].contains("deleted topic orders, which had 2 partitions of 2 replicas, retention.ms=-1"));
+  EXPECT_EQ(said[11], "# NOT UNDONE: 2 more changes of the kind topic.");
 }
 
 TEST_F(HistoryStory, UndoOfAclsNeverPermitsMoreOnTheWay) {

@@ -48,10 +48,19 @@ TEST_F(HistoryTimes, LocalDates) {
   expect("2025-07-01 10:00:00", {"2025-07-01 12:00", "Jul 1 12:00"});
 }
 
+TEST_F(HistoryTimes, ZonesWithoutDaylightSavingTime) {
+  for (const auto& [zone, time] : {std::pair{"UTC0", "14:00"}, {"IST-5:30", "19:30"}}) {
+    ::setenv("TZ", zone, 1);
+    ::tzset();
+    expect("2026-02-28 14:00:00", {(std::string("2026-02-28 ") + time).c_str()});
+  }
+}
+
 TEST_F(HistoryTimes, DatesWithAZone) {
-  expect("2026-02-28 14:00:00", {"2026-02-28 14:00:00 UTC", "2026-02-28T14:00:00Z", "2026-02-28T14:00:00.250Z",
-                                 "2026-02-28T19:30:00+05:30", "2026-02-28 09:00 -0500", "2026-02-28 16:00 UTC+02",
-                                 "yesterday 14:00 utc", "1772287200", "@1772287200", "1772287200000"});
+  expect("2026-02-28 14:00:00",
+         {"2026-02-28 14:00:00 UTC", "2026-02-28T14:00:00Z", "2026-02-28T14:00:00.250Z", "2026-02-28T19:30:00+05:30",
+          "2026-02-28 09:00 -0500", "2026-02-28 16:00 UTC+02", "yesterday 14:00 utc", "Sat Feb 28 14:00:00 UTC 2026",
+          "2026-02-28 09:00 GMT-5", "1772287200", "@1772287200", "1772287200000"});
   expect("2026-02-28 00:00:00", {"2026-02-28 UTC"});
   EXPECT_EQ(parse_time("2026-03-01T12:00:00.25Z", 0), now_ms + 250);
 }
@@ -59,6 +68,9 @@ TEST_F(HistoryTimes, DatesWithAZone) {
 TEST_F(HistoryTimes, WhatIsUnclearIsRefused) {
   expect("", {"",
               "ago",
+              "3M",
+              "2025-10-26 02:30",
+              "2025-03-30 02:30",
               "2",
               "14",
               "812",
