@@ -19,7 +19,8 @@ groups:
         annotations:
           summary: "{{ $value }} partitions have no leader: nobody can read or write them."
       - alert: PartitionsBelowMinIsr
-        expr: max by (job) (hayward_below_min_isr_partitions) > 0
+        # The figures of a controller without a leader are stale.
+        expr: max by (job) (hayward_below_min_isr_partitions unless on (job, instance) hayward_metadata_stale == 1) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -27,7 +28,7 @@ groups:
       - alert: PartitionsAtMinIsr
         # A rolling restart can keep partitions at their minimum for hours, but its fences come and go.
         expr: >-
-          max by (job) (hayward_at_min_isr_partitions) > 0
+          max by (job) (hayward_at_min_isr_partitions unless on (job, instance) hayward_metadata_stale == 1) > 0
           unless max by (job) (changes(kafka_controller_kafkacontroller_fencedbrokercount[15m])) > 0
         for: 15m
         labels: {severity: warning}

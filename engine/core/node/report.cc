@@ -96,7 +96,7 @@ Report::Broker describe(const Topics& topics, const BrokerRegistration& broker) 
                      .replicas = topics.replica_of(broker.id).size(),
                      .in_sync = topics.in_isr_of(broker.id).size(),
                      .offline = topics.leaderless_of(broker.id).size(),
-                     .copying = topics.indexes().broker(broker.id).copying.size()};
+                     .copying = broker.active() ? topics.indexes().broker(broker.id).copying.size() : 0};
   if (!broker.endpoints.empty()) row.address = address_of(broker.endpoints.front().host, broker.endpoints.front().port);
   return row;
 }
@@ -130,26 +130,25 @@ void add_partition_with_problem(const Topics& topics, const Partition& partition
 
 // Whether `id` is the lowest id among the replicas that are not in sync. The search finds a partition again for each of
 // these replicas, but the report must list the partition only once.
-bool is_first_missing(const Partition& partition, NodeId id) {
-  const auto lags = [&](NodeId node) { return !partition.in_isr(node) && !partition.is_copying(node); };
-  const auto is_before = [&](NodeId other) { return other < id && lags(other); };
-  return lags(id) && std::ranges::none_of(partition.replicas(), is_before);
+bool is_first_missing(const Cluster& cluster, const Partition& partition, NodeId id) {
+  const auto is_before = [&](NodeId other) { return other < id && lags(cluster, partition, other); };
+  return lags(cluster, partition, id) && std::ranges::none_of(partition.replicas(), is_before);
 }
 
 // Counts the replicas that are not in sync, and lists some of their partitions. Searches at most max_searched
 // partitions for the list.
-void add_missing_replicas(const Topics& topics, Report& report) {
+void add_missing_replicas(const Cluster& cluster, const Topics& topics, Report& report) {
   std::size_t searched = 0;
   for (const auto& [id, broker] : topics.indexes().brokers()) {
     const std::size_t missing = broker.replica.size() - broker.in_isr.size();
     report.missing_replicas += missing;
-    const std::size_t lagging = missing - std::min(missing, broker.copying.size());
+    const std::size_t lagging = missing - std::min(missing, cluster.is_active(id) ? broker.copying.size() : 0);
     report.lagging_replicas += lagging;
     if (lagging > 0) report.behind.insert(std::ranges::upper_bound(report.behind, id), id);
     if (lagging == 0 || searched >= max_searched) continue;
     for (const Partition& partition : topics.replica_of(id)) {
       if (++searched > max_searched || report.troubled.size() >= 2 * max_listed) break;
-      if (partition.has_leader() && is_first_missing(partition, id))
+      if (partition.has_leader() && is_first_missing(cluster, partition, id))
         add_partition_with_problem(topics, partition, report);
     }
   }
@@ -163,7 +162,7 @@ std::vector<std::string> some_topics(const Topics& topics, IsrLevel level) {
   return names;
 }
 
-void add_partitions(const Topics& topics, Report& report) {
+void add_partitions(const Cluster& cluster, const Topics& topics, Report& report) {
   report.topics = topics.all().size();
   report.partitions = topics.partition_count();
   report.offline = topics.leaderless().size();
@@ -173,7 +172,7 @@ void add_partitions(const Topics& topics, Report& report) {
     if (report.troubled.size() == max_listed) break;
     add_partition_with_problem(topics, partition, report);
   }
-  add_missing_replicas(topics, report);
+  add_missing_replicas(cluster, topics, report);
   report.min_isr = topics.min_isr().counts();
   if (report.min_isr.below > 0) report.topics_below_min_isr = some_topics(topics, IsrLevel::below_minimum);
   if (report.min_isr.at > 0) report.topics_at_min_isr = some_topics(topics, IsrLevel::at_minimum);
@@ -185,10 +184,14 @@ std::size_t Report::fenced_brokers() const {
   return static_cast<std::size_t>(std::ranges::count_if(brokers, &Broker::fenced));
 }
 
+bool lags(const Cluster& cluster, const Partition& partition, NodeId replica) {
+  return !partition.in_isr(replica) && !(partition.is_copying(replica) && cluster.is_active(replica));
+}
+
 void add_metadata(const Image& image, Report& report) {
   report.brokers.reserve(image.cluster().brokers().size());
   for (const auto& [id, broker] : image.cluster().brokers()) report.brokers.push_back(describe(image.topics(), broker));
-  add_partitions(image.topics(), report);
+  add_partitions(image.cluster(), image.topics(), report);
   report.moves = report_moves(image);
 }
 

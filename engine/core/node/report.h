@@ -130,4 +130,8 @@ class Image;
 // Fills the parts that follow from the metadata alone. With these, a copy of Java's log gives a report, too.
 void add_metadata(const Image& image, Report& report);
 
+class Cluster;
+// Whether this replica is not in sync. The new replica of a move is excused, as long as its broker is active.
+bool lags(const Cluster& cluster, const Partition& partition, NodeId replica);
+
 }  // namespace hayward::core

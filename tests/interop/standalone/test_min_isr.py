@@ -2,7 +2,7 @@
 import json
 
 from tests.harness import scrape
-from tests.harness.commands import run, run_until
+from tests.harness.commands import run, run_until, unregister_broker
 from tests.harness.min_isr import BROKER, TOPIC, agreed_problems, create, fence, move, set_minimum
 from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until
@@ -86,9 +86,26 @@ def test_a_planned_move_is_no_warning_unless_it_stops_the_writes(cluster):
     assert "Wait for broker 2 to catch up. The new replicas of a move count" in explained(node, "single")
 
 
+def test_a_move_is_no_excuse_for_a_stopped_broker(cluster):
+    node, http, brokers = controller_with_four_brokers(cluster)
+    set_minimum(node, BROKER, "", 2)
+    create(node, "orders", [1, 2])
+    move(node, "orders", 1, 3)
+    fence(node, brokers, 2)
+    assert "Start broker 2 with its disks" in explained(node, "orders"), "the copy to broker 3 can take hours"
+    create(node, "clicks", [1, 3])
+    move(node, "clicks", 1, 4)
+    unregister_broker([node.port], 4)
+    assert "on brokers 2 and 4" in agreed_problems(node, http, "below_min_isr", "fenced", "not_in_sync")[2]
+    assert json.loads(scrape.get(http, "/topics.json?show=troubled")[1])["matches"] == 2
+
+
 def test_without_a_stored_value_the_minimum_is_only_assumed(cluster):
     node, http, brokers = controller_with_four_brokers(cluster, "--release-version", "3.9")
     create(node, "orders", [1, 2, 3], [4, 2, 3])
+    create(node, "single", [1])
+    move(node, "single", 4)
+    assert "only assumed" in explained(node, "single")
     fence(node, brokers, 2, 3)
     assert "For 2 partitions, min.insync.replicas=1 is only assumed" in agreed_problems(node, http, "fenced", "not_in_sync")[1]
     assert explained(node, "orders").count("only assumed") == 2

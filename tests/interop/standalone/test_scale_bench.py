@@ -39,3 +39,9 @@ def test_a_failing_row_does_not_end_the_run(tmp_path):
     shorter, longer = sorted(restart["rounds"])
     assert restart["value"] == (shorter + longer) / 2
     assert f"({report.number(shorter)} to {report.number(longer)}; 2)" in done.stdout
+
+
+def test_the_benchmark_of_the_history_has_a_row_for_each_log():
+    done = subprocess.run([sys.executable, processes.ROOT / "bench/history.py", "--megabytes", "0.2", "--runs", "1"], capture_output=True, text=True,
+                          timeout=600)
+    assert done.returncode == 0 and done.stdout.count(" MB |") == 5, done

@@ -297,6 +297,11 @@ def test_the_alerts_of_the_minimum_isr_over_an_hour(tmp_path, level, partitions,
     expect_within_an_hour(tmp_path, series, expected)
 
 
+@pytest.mark.parametrize("level", ["below", "at"])
+def test_a_controller_without_a_leader_raises_no_alert_about_the_minimum_isr(tmp_path, level):
+    expect_within_an_hour(tmp_path, {f"hayward_{level}_min_isr_partitions": "6x60", "hayward_metadata_stale": "1x60"}, None)
+
+
 def expect_within_an_hour(tmp_path, series, alert):
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(ROOT / "docs/alerts.yml")], "evaluation_interval": "1m", "tests": [{
         "interval": "1m",

@@ -302,6 +302,7 @@ def test_a_follower_names_the_leader_and_without_one_its_figures_are_stale(clust
     marks = "[...document.querySelectorAll('#overview h2')].filter(h => h.checkVisibility() && getComputedStyle(h, '::after').content !== 'none')"
     wait_until("no figure is stale", lambda: browser.value(f"{marks}.length") == 0)
     take_pictures(browser, "follower")
+    wait_until("the metrics agree", lambda: scrape.metrics(day.ports[follower.node_id])["hayward_metadata_stale"] == 0)
     for node in day.quorum.nodes.values():
         if node is not follower:
             node.kill()
@@ -309,6 +310,7 @@ def test_a_follower_names_the_leader_and_without_one_its_figures_are_stale(clust
     assert browser.value(f"{marks}.map(h => h.innerText)") == ["Partitions", "Brokers"] and browser.text("#standby") == ""
     take_pictures(browser, "no-leader")
     min_isr.agreed_problems(follower, day.ports[follower.node_id], "quorum", "stale")
+    assert scrape.metrics(day.ports[follower.node_id])["hayward_metadata_stale"] == 1
     assert "brokers:   3 (stale)" in hayward(follower, "status").stdout
 
 

@@ -13,6 +13,7 @@
 #include "tools/server/monitor/metrics_text.h"
 #include "tools/server/monitor/moves_and_rules.h"
 #include "tools/server/monitor/status.h"
+#include "tools/server/monitor/status_model.h"
 
 namespace hayward::tools {
 namespace {
@@ -122,6 +123,8 @@ void add_quorum(const Status& status, MetricsText& text) {
   text.gauge("hayward_history_conflict", "1 if the log of a leader contradicts the log of this node",
              report.history_conflict.empty() ? 0 : 1);
   text.gauge("hayward_missing_replicas", "Replicas that are not in sync", report.missing_replicas);
+  text.gauge("hayward_metadata_stale", "1 if no leader confirms this node's figures of brokers and partitions",
+             is_stale(report) || !report.knows_metadata() ? 1 : 0);
   text.gauge("hayward_below_min_isr_partitions",
              "Partitions with a leader whose ISR is too small for producers with acks=all", report.min_isr.below);
   text.gauge("hayward_at_min_isr_partitions", "Partitions that lack a replica, and have exactly their minimum ISR",

@@ -181,13 +181,18 @@ std::string outcome_of(const Remedy& remedy) {
   std::unreachable();
 }
 
+// A move can copy for hours, so a stopped broker that has most of the records is the quicker cure.
 IsrRemedy isr_remedy(const core::Image& image, const core::Partition& partition, std::size_t needed) {
   IsrRemedy remedy{.is_caused_by_move = !partition.lacks_old_replica()};
+  std::size_t soon_in_sync = partition.isr().size();
   for (const NodeId node : partition.replicas()) {
-    if (!partition.in_isr(node))
-      (why_unavailable(image, partition, node) ? remedy.start : remedy.catching_up).push_back(node);
+    if (partition.in_isr(node)) continue;
+    const std::optional<Obstacle> obstacle = why_unavailable(image, partition, node);
+    (obstacle ? remedy.start : remedy.catching_up).push_back(node);
+    if (!obstacle && !partition.is_copying(node)) ++soon_in_sync;
+    if (obstacle && image.cluster().is_active(node)) remedy.needs_restart = true;
   }
-  remedy.how_many = needed - std::min(needed, partition.isr().size() + remedy.catching_up.size());
+  remedy.how_many = std::min(needed - std::min(needed, soon_in_sync), remedy.start.size());
   if (remedy.how_many == 0) remedy.start.clear();
   std::ranges::sort(remedy.start);
   std::ranges::sort(remedy.catching_up);
@@ -195,19 +200,18 @@ IsrRemedy isr_remedy(const core::Image& image, const core::Partition& partition,
 }
 
 std::string isr_advice(const IsrRemedy& remedy) {
-  if (remedy.how_many == 0) {
-    return fmt::format(
-        "Wait for {} to catch up.{}", broker_names(remedy.catching_up),
-        remedy.is_caused_by_move
-            ? " The new replicas of a move count for the minimum, so a lower min.insync.replicas ends the pause."
-            : "");
-  }
+  const char* about_move = remedy.is_caused_by_move ? " The new replicas of a move count for the minimum, so a lower "
+                                                      "min.insync.replicas or canceling the move ends the pause."
+                                                    : "";
+  if (remedy.how_many == 0)
+    return fmt::format("Wait for {} to catch up.{}", broker_names(remedy.catching_up), about_move);
   std::string whom =
       remedy.how_many == 1 ? any_of_brokers(remedy.start) : broker_names(remedy.start, remedy.start.size());
   if (remedy.how_many > 1 && remedy.how_many < remedy.start.size())
     whom = fmt::format("{} of the {}", remedy.how_many, whom);
-  return fmt::format("Start {} with {} disks. Writes resume when enough replicas have caught up.", whom,
-                     remedy.how_many == 1 ? "its" : "their");
+  return fmt::format("{} {} with {} {}disks. Writes resume when enough replicas have caught up.{}",
+                     remedy.needs_restart ? "Restart" : "Start", whom, remedy.how_many == 1 ? "its" : "their",
+                     remedy.needs_restart ? "missing " : "", about_move);
 }
 
 void add_min_isr_advice(const Diagnosis& diagnosis, std::vector<std::string>& advice) {
@@ -222,7 +226,7 @@ void add_min_isr_advice(const Diagnosis& diagnosis, std::vector<std::string>& ad
   if (minimum.level == core::IsrLevel::at_minimum)
     advice.push_back(
         fmt::format("The partition is at its minimum ISR ({}): with one replica less, writes would fail.", numbers));
-  if (minimum.is_assumed && diagnosis.lacks_old_replica) {
+  if (minimum.is_assumed && diagnosis.lacks_replica) {
     advice.push_back(
         fmt::format("Its min.insync.replicas=1 is only assumed: if the leader's file sets more than {}, producers with "
                     "acks=all fail.",
@@ -242,7 +246,7 @@ Diagnosis diagnose(const core::Image& image, const core::Partition& partition) {
   }
   diagnosis.min_isr = image.topics().min_isr_of(partition);
   diagnosis.in_sync = partition.isr().size();
-  diagnosis.lacks_old_replica = partition.lacks_old_replica();
+  diagnosis.lacks_replica = partition.isr().size() < partition.replicas().size();
   if (diagnosis.min_isr.level == core::IsrLevel::below_minimum)
     diagnosis.isr_remedy = isr_remedy(image, partition, diagnosis.min_isr.needed);
   if (!diagnosis.offline) return diagnosis;

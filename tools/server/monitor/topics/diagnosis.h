@@ -44,6 +44,7 @@ struct IsrRemedy {
   std::vector<NodeId> start{};        // the brokers whose replicas cannot catch up by themselves
   std::size_t how_many = 0;           // of `start` are needed; with 0, that list is empty
   std::vector<NodeId> catching_up{};  // active brokers whose replicas are not in sync
+  bool needs_restart = false;         // one of `start` is running, but without the disk of this replica
   bool is_caused_by_move = false;     // only the new replicas of a move are missing
 };
 
@@ -60,7 +61,7 @@ struct Diagnosis {
   // Only for a partition with a leader:
   core::MinIsr min_isr;
   std::size_t in_sync = 0;
-  bool lacks_old_replica = false;
+  bool lacks_replica = false;
   IsrRemedy isr_remedy;
 };
 

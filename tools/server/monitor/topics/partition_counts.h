@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "engine/core/image/min_isr.h"
+#include "engine/core/node/report.h"
 
 namespace hayward::tools {
 
@@ -21,11 +22,14 @@ inline bool is_under_replicated(const core::Partition& partition) {
 }
 
 // A move is no trouble, unless its new replicas raise the minimum ISR.
-inline bool passes(const core::Partition& partition, core::IsrLevel level, PartitionFilter filter) {
+inline bool passes(const core::Cluster& cluster, const core::Partition& partition, core::IsrLevel level,
+                   PartitionFilter filter) {
   const bool is_below = level == core::IsrLevel::below_minimum;
   if (filter == PartitionFilter::below_min_isr) return is_below;
   if (filter == PartitionFilter::all || !partition.has_leader()) return true;
-  return filter == PartitionFilter::troubled && (is_below || partition.lacks_old_replica());
+  if (filter != PartitionFilter::troubled || partition.isr().size() >= partition.replicas().size()) return false;
+  return is_below ||
+         std::ranges::any_of(partition.replicas(), [&](NodeId id) { return core::lags(cluster, partition, id); });
 }
 
 // In the units of a WalkBudget. A usual partition costs one.

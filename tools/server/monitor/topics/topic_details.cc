@@ -31,7 +31,7 @@ void TopicDetails::add(const core::Image& image, const core::Topic& topic, const
   const core::IsrLevel level = image.topics().min_isr().of(topic, partition).level;
   counts_.add(partition, level);
   if (!partition.has_leader()) causes_.add(topic, diagnose(image, partition));
-  if (!passes(partition, level, filter_)) return;
+  if (!passes(image.cluster(), partition, level, filter_)) return;
   ++matches_;
   if (matches_ <= skip_ || rows_.size() == page_size) return;
   const auto copy = [](std::span<const NodeId> ids) { return std::vector(ids.begin(), ids.end()); };

@@ -32,13 +32,14 @@ bool TopicList::walk(const core::Image& image, core::WalkBudget& budget) {
   if (!end_) end_ = topics.next_ordinal();
   for (auto at = topics.all().lower_bound(next_); at != topics.all().end() && at->first < *end_; ++at) {
     next_ = at->first;
-    if (budget.spent() || !visit(topics, at->second, budget)) return false;
+    if (budget.spent() || !visit(image, at->second, budget)) return false;
     ++total_;
   }
   return true;
 }
 
-bool TopicList::visit(const core::Topics& topics, const core::Topic& topic, core::WalkBudget& budget) {
+bool TopicList::visit(const core::Image& image, const core::Topic& topic, core::WalkBudget& budget) {
+  const core::Topics& topics = image.topics();
   if (!visit_ || visit_->id != topic.id) {
     budget.charge(1 + topic.name.size() / name_bytes_per_unit);
     if (!has_searched_text(topic.name)) return true;
@@ -54,7 +55,7 @@ bool TopicList::visit(const core::Topics& topics, const core::Topic& topic, core
     visit_->row.counts.add(partition, level);
     if (visit_->next == 0)
       visit_->row.replication_factor = partition.replicas().size() - partition.adding_replicas().size();
-    if (passes(partition, level, question_.filter) &&
+    if (passes(image.cluster(), partition, level, question_.filter) &&
         (question_.broker == no_node || partition.is_replica(question_.broker)))
       visit_->matches = true;
   }

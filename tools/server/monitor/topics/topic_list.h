@@ -50,7 +50,7 @@ class TopicList final : public core::Survey {
 
   bool walk(const core::Image& image, core::WalkBudget& budget) override;
   // Returns false if the budget was not enough for this topic.
-  bool visit(const core::Topics& topics, const core::Topic& topic, core::WalkBudget& budget);
+  bool visit(const core::Image& image, const core::Topic& topic, core::WalkBudget& budget);
   bool has_searched_text(const std::string& name);
   bool is_beyond_edge(const std::string& name) const;
   bool belongs_on_page(const std::string& name) const;
