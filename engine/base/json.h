@@ -83,12 +83,13 @@ class Json {
     first_ = false;
   }
   void quote(std::string_view v) {
-    text_ += '"';
     if (std::ranges::all_of(v, [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; })) {
-      text_.append(v).push_back('"');
+      text_.append(v.size() + 2, '"');
+      v.copy(text_.data() + text_.size() - v.size() - 1, v.size());
       return;
     }
     Arena arena;
+    text_ += '"';
     for (const char c : decode_utf8(v, arena)) {
       if (c == '"' || c == '\\') text_ += '\\';
       if (const auto code = static_cast<unsigned char>(c); code < 0x20) {

@@ -82,8 +82,10 @@ int run_history(HistoryArguments& arguments) {
     copy = arguments.source.read();
     question.is_live = arguments.source.temporary != nullptr;
   });
+  static std::shared_ptr<void> memory;  // end_process() destroys no static object
   // The report puts an error into its own object of JSON.
-  const int result = code != exit_ok ? code : run_until_stop(false, [&] { history::report(copy, question, stdout); });
+  const int result =
+      code != exit_ok ? code : run_until_stop(false, [&] { memory = history::report(copy, question, stdout); });
   arguments.source.temporary.reset();
   return result;
 }

@@ -7,6 +7,7 @@
 #include "engine/core/control/configs/own_configs.h"
 #include "engine/core/control/configs/secret_configs.h"
 #include "tools/history/words.h"
+#include "tools/server/monitor/topics/phrases.h"
 
 namespace hayward::tools::history {
 namespace {
@@ -38,13 +39,12 @@ Value value_of(const Metadata& metadata, const AssignmentItem& item) {
   return Replicas(partition->replicas().begin(), partition->replicas().end());
 }
 
-// A secret is wrapped here, where it leaves the image, so that no printer can show it.
 Value value_of(const Metadata& metadata, const ConfigItem& item) {
-  const std::string* value = metadata.image.configs().value(item.resource.type, item.resource.name, item.key);
-  if (value == nullptr) return {};
-  if (core::resembles_mark(item.key) || !core::is_secret_config(static_cast<std::int8_t>(item.resource.type), item.key))
-    return *value;
-  return Words{std::string(core::hidden_value), *value};
+  const auto& all = metadata.image.configs().all();
+  const auto configs = all.find(item.resource);
+  if (configs == all.end()) return {};
+  const auto at = configs->second.find(item.key);
+  return at == configs->second.end() ? Value() : config_value(item, at->second);
 }
 
 Value value_of(const Metadata& metadata, const core::Acl& acl) {
@@ -91,7 +91,7 @@ Value value_of(const Metadata& metadata, const BrokerItem& item) {
   if (broker == nullptr) return {};
   if (item.aspect == BrokerItem::Aspect::directories) return directories_of(*broker);
   if (item.aspect == BrokerItem::Aspect::state)
-    return Words{broker->fenced ? "fenced" : broker->in_controlled_shutdown ? "shutting down" : "active"};
+    return Words{std::string(broker_state_text(broker->fenced, broker->in_controlled_shutdown))};
   return Words{fmt::format("epoch {}{}{}", broker->epoch.value, endpoints_text(broker->endpoints),
                            broker->rack ? ", rack " + as_word(*broker->rack) : "")};
 }
@@ -111,6 +111,14 @@ const std::string* topic_of(const Item& item) {
   const auto* config = std::get_if<ConfigItem>(&item);
   return config != nullptr && config->resource.type == core::ConfigResourceType::topic ? &config->resource.name
                                                                                        : nullptr;
+}
+
+Value config_value(const ConfigItem& item, std::string_view text) {
+  const auto type = item.resource.type;
+  const bool is_public = type == core::ConfigResourceType::topic || core::resembles_mark(item.key) ||
+                         !core::is_secret_config(static_cast<std::int8_t>(type), item.key);
+  if (is_public) return std::string(text);
+  return Words{std::string(core::hidden_value), std::string(text)};
 }
 
 Value read(const Metadata& metadata, const Item& item) {

@@ -86,6 +86,8 @@ using Value = std::variant<std::monostate, std::string, Words, std::int64_t, dou
 inline bool exists(const Value& value) { return !std::holds_alternative<std::monostate>(value); }
 
 Value read(const recovery::Metadata& metadata, const Item& item);
+// A secret is wrapped here, so that no printer can show it.
+Value config_value(const ConfigItem& item, std::string_view text);
 
 // A place in the log. The time is that of the leader's clock.
 struct Stamp {

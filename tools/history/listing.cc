@@ -35,6 +35,8 @@ void Listing::before(const Metadata& metadata, const Step& step) {
   if (step.type == RecordType::end_transaction || step.type == RecordType::abort_transaction)
     end_transaction(step.type == RecordType::end_transaction);
   for (const Item& item : step.items) watch(metadata, step.at, item);
+  if (step.new_config && !watched_.empty())
+    watched_[0].after = config_value(std::get<ConfigItem>(watched_[0].item), *step.new_config);
 }
 
 void Listing::end_window(const Metadata& metadata) {
@@ -72,7 +74,7 @@ void Listing::watch(const Metadata& metadata, Stamp at, const Item& item) {
 
 void Listing::settle(const Metadata& metadata) {
   for (Change& change : watched_) {
-    change.after = read(metadata, change.item);
+    if (!exists(change.after)) change.after = read(metadata, change.item);
     if (change.after == change.before) continue;
     add_details(metadata, change);
     if (in_transaction_) held_.push_back(std::move(change));

@@ -26,7 +26,7 @@ class Listing final : public Listener {
   void hand_on_removals();
 
   Sink sink_;
-  std::vector<Change> watched_;  // the items of the previous record; they lack their new values
+  std::vector<Change> watched_;  // the items of the previous record; most lack their new values
   bool is_growing_ = false;      // the only watched item is a new topic or a count of partitions
   bool has_partitions_ = false;  // it has got a partition
   bool in_transaction_ = false;

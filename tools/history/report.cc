@@ -67,18 +67,18 @@ Lines warnings_of(const Question& question, const Reach& reach) {
 
 class Report {
  public:
-  Report(const recovery::Copy& copy, const Question& question, std::FILE* out)
-      : copy_(copy), question_(question), out_(out) {}
+  Report(recovery::Copy copy, const Question& question, std::FILE* out)
+      : copy_(std::move(copy)), question_(question), out_(out) {}
 
   void run() {
     if (question_.json) json_.begin_object().key("cluster_id").value(copy_.cluster_id);
     if (question_.view == View::undo) return run_undo();
     const Sink sink = [this](const Change& change) { add(change); };
-    Listing listing(sink);
-    Difference difference(sink);
+    if (question_.view == View::net) listener_ = std::make_unique<Difference>(sink);
+    else listener_ = std::make_unique<Listing>(sink);
     if (question_.json) json_.key("changes").begin_array();
     in_changes_ = true;
-    const Reach reach = walk(question_.view == View::net ? static_cast<Listener&>(difference) : listing);
+    const Reach reach = walk(*listener_);
     in_changes_ = false;
     if (question_.json) {
       json_.end_array();
@@ -173,10 +173,14 @@ class Report {
     text_ += '\n';
   }
 
-  void comment(const std::string& line) { text_ += comment_line(line) + "\n"; }
+  void comment(const std::string& line) {
+    text_ += comment_line(line) + "\n";
+    write_if_full();
+  }
 
   void run_undo() {
-    Undo undo(question_.filter);
+    listener_ = std::make_unique<Undo>(question_.filter);
+    Undo& undo = static_cast<Undo&>(*listener_);
     const Reach reach = walk(undo);
     const UndoPlan plan = undo.plan(*metadata_, question_.tools);
     Lines all_warnings = warnings(reach);
@@ -202,10 +206,11 @@ class Report {
     for (const std::string& line : plan.not_undone) comment("NOT UNDONE: " + line + ".");
   }
 
-  const recovery::Copy& copy_;
+  recovery::Copy copy_;
   const Question& question_;
   std::FILE* out_;
   std::unique_ptr<recovery::Metadata> metadata_;
+  std::unique_ptr<Listener> listener_;
   Json json_;
   std::string text_;  // it is not written yet
   bool in_changes_ = false;
@@ -216,18 +221,18 @@ class Report {
 
 }  // namespace
 
-void report(const recovery::Copy& copy, const Question& question, std::FILE* out) {
+std::shared_ptr<void> report(const recovery::Copy& copy, const Question& question, std::FILE* out) {
   recovery::hide_progress();  // its lines would appear between the changes
-  const recovery::Copy whole = recovery::from_the_start(copy);
-  Report report(whole, question, out);
+  const auto report = std::make_shared<Report>(recovery::from_the_start(copy), question, out);
   try {
-    report.run();
+    report->run();
   } catch (const recovery::Stop& stop) {
-    report.fail(stop.what());
-    report.flush();
+    report->fail(stop.what());
+    report->flush();
     throw;
   }
-  report.flush();
+  report->flush();
+  return report;
 }
 
 }  // namespace hayward::tools::history

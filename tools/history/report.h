@@ -22,6 +22,7 @@ struct Question {
 
 // Throws recovery::Stop if the log cannot be replayed. It then prints an object of JSON to its end, with the key
 // "error".
-void report(const recovery::Copy& copy, const Question& question, std::FILE* out);
+// Returns its memory, so that a process which is about to end need not free millions of objects one by one.
+std::shared_ptr<void> report(const recovery::Copy& copy, const Question& question, std::FILE* out);
 
 }  // namespace hayward::tools::history

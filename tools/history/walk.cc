@@ -119,7 +119,7 @@ void Walk::see(const recovery::Metadata& metadata, const BatchHeader& header, co
     add_items(metadata.image, *frame);
     if (type == RecordType::config && items_.empty()) ++reach_.unknown_configs;
   }
-  listener_.before(metadata, {at, type, items_});
+  listener_.before(metadata, {at, type, items_, std::exchange(new_config_, {})});
 }
 
 void Walk::move_to(const recovery::Metadata& metadata, Stamp at) {
@@ -148,7 +148,10 @@ void Walk::add_items_of_control(const recovery::Metadata& metadata, const BatchR
 
 template <class Record>
 void Walk::add_items_of(const Image& image, const Frame& frame) {
-  if (const auto record = decode_body<Record>(frame, arena_)) add(image, *record, items_);
+  const auto record = decode_body<Record>(frame, arena_);
+  if (!record) return;
+  add(image, *record, items_);
+  if constexpr (std::is_same_v<Record, ConfigRecord>) new_config_ = record->value;
 }
 
 // The switch has no default, so the compiler asks for a decision about each new type of record.

@@ -33,6 +33,7 @@ struct Step {
   Stamp at;
   std::optional<records::RecordType> type;  // nullopt: a control record
   std::span<const Item> items;
+  std::optional<std::string_view> new_config{};  // the value in a ConfigRecord, which saves a search in the image
 };
 
 class Listener {
@@ -85,6 +86,7 @@ class Walk {
   Reach reach_;
   bool knows_start_time_ = false;
   std::vector<Item> items_;
+  std::optional<std::string_view> new_config_;
   Arena arena_;
 };
 

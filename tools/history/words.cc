@@ -17,6 +17,19 @@ bool is_plain(char c) {
          c == '@';  // the range has . / and the digits
 }
 
+void append_word(std::string& to, std::string_view text) {
+  if (!text.empty() && std::ranges::all_of(text, [](char c) { return is_plain(c); })) {
+    to += text;
+    return;
+  }
+  std::string escaped;
+  for (const char c : text) {
+    if (c == '"' || c == '\\') escaped += '\\';
+    escaped += c;
+  }
+  to.append("\"").append(printable(escaped)).append("\"");
+}
+
 std::string replicas_text(const Replicas& replicas) {
   std::string text;
   for (const NodeId id : replicas) text.append(text.empty() ? "" : ",").append(std::to_string(id.value));
@@ -39,7 +52,11 @@ std::string text_of(const PartitionCountItem& item) { return "topic " + as_word(
 std::string text_of(const AssignmentItem& item) {
   return "partition " + as_word(item.topic) + "-" + std::to_string(item.partition.value) + ", replicas";
 }
-std::string text_of(const ConfigItem& item) { return resource_text(item.resource) + ", " + as_word(item.key); }
+std::string text_of(const ConfigItem& item) {
+  std::string text = resource_text(item.resource);
+  append_word(text.append(", "), item.key);
+  return text;
+}
 std::string text_of(const core::Acl& acl) { return acl_text(acl); }
 std::string text_of(const QuotaItem& item) { return entity_text(item.entity) + ", quota " + as_word(item.key); }
 std::string text_of(const core::ScramKey& key) {
@@ -54,23 +71,23 @@ std::string text_of(const VoterItem& item) { return fmt::format("voter {}", item
 }  // namespace
 
 std::string as_word(std::string_view text) {
-  if (!text.empty() && std::ranges::all_of(text, [](char c) { return is_plain(c); })) return std::string(text);
-  std::string escaped = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') escaped += '\\';
-    escaped += c;
-  }
-  return printable(escaped) + '"';
+  std::string word;
+  append_word(word, text);
+  return word;
 }
 
 std::string resource_text(const core::ConfigResource& resource) {
-  switch (resource.type) {
-    case core::ConfigResourceType::topic: return "topic " + as_word(resource.name);
-    case core::ConfigResourceType::client_metrics: return "client-metrics " + as_word(resource.name);
-    case core::ConfigResourceType::group: return "group " + as_word(resource.name);
-    case core::ConfigResourceType::broker: break;
-  }
-  return resource.name.empty() ? "all brokers" : "broker " + as_word(resource.name);
+  using enum core::ConfigResourceType;
+  constexpr std::size_t usual_line = 120;  // the rest of the line is appended to this text
+  if (resource.type == broker && resource.name.empty()) return "all brokers";
+  std::string text;
+  text.reserve(usual_line);
+  text += resource.type == topic    ? "topic "
+          : resource.type == broker ? "broker "
+          : resource.type == group  ? "group "
+                                    : "client-metrics ";
+  append_word(text, resource.name);
+  return text;
 }
 
 std::string entity_text(const core::QuotaEntity& entity) {

@@ -18,11 +18,18 @@ bool is_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
 }
 
+// Nearly all arguments are such words, and they need no copy.
+bool is_plain_word(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, [](char c) { return is_letter(c) || (c >= '-' && c <= ':'); });
+}
+
 }  // namespace
 
 bool can_be_argument(std::string_view text) {
+  if (text.contains('\0')) return false;
+  if (is_ascii(text)) return true;
   Arena arena;
-  return !text.contains('\0') && decode_utf8(text, arena) == text;
+  return decode_utf8(text, arena) == text;
 }
 
 // The short form $'\n' is not used, because dash, which is Debian's sh, reads it as other text.
@@ -54,7 +61,9 @@ std::string command_line(const JavaCommand& command) {
   line += command.start;
   for (const std::string& word : command.arguments) {
     HAYWARD_ASSERT(can_be_argument(word), "the caller has left out what it cannot pass");
-    line += " " + shell_word(word);
+    line += ' ';
+    if (is_plain_word(word)) line += word;
+    else line += shell_word(word);
   }
   return line;
 }

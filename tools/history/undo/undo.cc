@@ -117,7 +117,7 @@ std::optional<std::string> Undo::why_brokers_refuse(const Item& item, const Span
   return std::nullopt;
 }
 
-UndoPlan Undo::plan(const recovery::Metadata& present, const ToolAccess& access) const {
+UndoPlan Undo::plan(const recovery::Metadata& present, const ToolAccess& access) {
   UndoPlan plan;
   std::vector<Restoration> restorations;
   for (const auto& [item, span] : spans_) {
@@ -134,9 +134,9 @@ UndoPlan Undo::plan(const recovery::Metadata& present, const ToolAccess& access)
     else restorations.push_back(restoration);
   }
   for (std::size_t kind = 0; kind < lasting_.size(); ++kind) {
-    const auto& [examples, count] = lasting_[kind];
-    for (const std::string& example : examples)
-      plan.not_undone.push_back(fmt::format("{}: {}", example, why_it_lasts[kind]));
+    auto& [examples, count] = lasting_[kind];
+    for (std::string& example : examples)
+      plan.not_undone.push_back(fmt::format("{}: {}", std::exchange(example, {}), why_it_lasts[kind]));
     if (count > examples.size())
       plan.not_undone.push_back(
           fmt::format("{} of the kind {}", counted(count - examples.size(), "more change"), kind_names[kind]));

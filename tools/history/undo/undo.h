@@ -27,8 +27,8 @@ class Undo final : public Listener {
   void before(const recovery::Metadata& metadata, const Step& step) override { listing_.before(metadata, step); }
   void end_window(const recovery::Metadata& metadata) override;
 
-  // `present` has the whole log.
-  UndoPlan plan(const recovery::Metadata& present, const ToolAccess& access) const;
+  // It is called once. `present` has the whole log.
+  UndoPlan plan(const recovery::Metadata& present, const ToolAccess& access);
 
  private:
   struct Span {
