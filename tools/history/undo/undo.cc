@@ -58,7 +58,7 @@ bool can_delete_records(const Restoration& restoration) {
   return key.ends_with("retention.ms") || key.ends_with("retention.bytes") || key.ends_with("cleanup.policy");
 }
 
-bool counts_threads(std::string_view key) { return key.contains("thread") || key == "num.replica.fetchers"; }
+bool counts_threads(std::string_view key) { return key.contains("thread") || key.ends_with(".fetchers"); }
 
 // A config that is not set has the value of the broker's file, which the log does not know.
 bool within_factor_of_two(const Value& first, const Value& last) {

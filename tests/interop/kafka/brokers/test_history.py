@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import shlex
 import subprocess
 import time
 
@@ -143,6 +144,13 @@ def test_the_printed_commands_restore_what_was_wiped(cluster, jvm, tmp_path, kin
 
     script, calls = follow_the_guide(tmp_path, controller, broker, since)
     assert re.findall(r"# NOT UNDONE: (\w+ \w+)", script) == ["deleted topic", "user alice"], script
+    (tmp_path / "admin 1.properties").write_text("client.id=undo\n")
+    flags = ("--undo-server", broker.bootstrap, "--undo-config", tmp_path / "admin 1.properties", "--topic", "orders")
+    lines = succeed("history", "--since", since, "--undo", *flags, *address)["commands"]
+    for script, *arguments in map(shlex.split, lines):  # the whole script then repeats these commands, which does no harm
+        assert "--command-config" in arguments
+        call_tool(jvm, script.removesuffix(".sh"), "", "", *arguments)
+    assert len(lines) == 3
     for call in calls:
         call_tool(jvm, *call)
     admin.wait_for_state(lambda state: state == earlier)
