@@ -4,6 +4,7 @@
 // Owner: NodeConfig and the settings of the driver. Runs on any shard.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -82,12 +83,21 @@ struct WorkLimits {
   // The pace of routine records, and the time in which all brokers get them at least (shards/fetch_pace.h).
   std::int64_t ns_per_paced_fetch = 100'000;
   std::int64_t max_fetch_round_ns = 100'000'000;
+  // The pace of the heartbeats of brokers that have not caught up yet (driver/heartbeat_pace.h).
+  std::int64_t ns_per_starting_heartbeat = 100'000;
 
   // For all brokers that catch up from the disk together (driver/replica_reads.h): the bytes in unsent responses, the
   // reads that run at once, and the size below which their pieces do not shrink. Each read can add one larger batch.
   std::size_t catch_up_bytes = 16 << 20;
   std::size_t catch_up_reads = 8;
   std::size_t min_catch_up_piece_bytes = 64 << 10;
+
+  // Batches in memory are shared, but each socket holds a copy until its broker has read it, and TLS another one. So
+  // one response to each of the brokers adds up to at most this size, as long as the pieces do not get too small.
+  std::size_t fetch_round_bytes = 64 << 20;
+  std::size_t fetch_bytes_for_one_of(std::size_t brokers) const {
+    return std::max(fetch_round_bytes / std::max<std::size_t>(brokers, 1), min_catch_up_piece_bytes);
+  }
 
   // One iteration of the host's loop. After the time for requests, further requests are queued. Steps of jobs follow
   // each other until their time is over or their number is reached.

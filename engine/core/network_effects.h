@@ -30,6 +30,7 @@ struct ReplyWithRecords {
   std::int32_t max_bytes = 0;
   bool compact_length = true;  // the length is a varint (Fetch version 12 and later), else an int32
   bool for_voter = false;      // others may have to wait, and may get fewer bytes
+  std::size_t observers = 0;   // how many others there are
 };
 
 // Send a FetchSnapshot response with `length` bytes of a checkpoint file from `position` on. `head` and `tail` are used

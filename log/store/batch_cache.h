@@ -5,9 +5,8 @@
 
 #include <cstddef>
 #include <deque>
-#include <vector>
 
-#include "engine/base/batch.h"
+#include "engine/base/batch_window.h"
 
 namespace hayward::log {
 
@@ -25,20 +24,17 @@ class BatchCache {
   // Removes the batches from `end` on.
   void truncate(Offset end);
 
-  bool holds(Offset offset) const {
-    return !batches_.empty() && offset >= batches_.front()->base && offset <= batches_.back()->last;
-  }
+  bool holds(Offset offset) const { return window_.holds(offset); }
   // Returns whole batches, beginning with the one that holds `from`. All their offsets are below `to`. Together they
   // have at most `max_bytes`, but the first batch is returned even if it is larger. Requires holds(from).
-  std::vector<BatchPtr> read(Offset from, Offset to, std::size_t max_bytes) const;
+  SharedBytes read(Offset from, Offset to, std::size_t max_bytes) const { return window_.read(from, to, max_bytes); }
 
  private:
   void evict();
 
   std::size_t limit_bytes_;
-  std::size_t bytes_ = 0;
-  std::size_t flushed_count_ = 0;  // number of batches, from the front, that are on disk
-  std::deque<BatchPtr> batches_;
+  BatchWindow window_;
+  std::deque<BatchPtr> unflushed_;  // the last batches of the window
 };
 
 }  // namespace hayward::log

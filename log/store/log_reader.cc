@@ -63,12 +63,7 @@ void LogReader::read(Offset from, Offset to, std::int32_t max_bytes, Done done) 
   driver::LogBytes slice;
   if (context_.failed() || from < segments_.log_start || from >= appender_.end()) return done(false, std::move(slice));
   const auto limit = static_cast<std::size_t>(std::max(max_bytes, 0));
-  if (cache_.holds(from)) {
-    auto batches = std::make_shared<std::vector<BatchPtr>>(cache_.read(from, to, limit));
-    for (const BatchPtr& batch : *batches) slice.parts.push_back(batch->bytes);
-    slice.owner = std::move(batches);
-    return done(true, std::move(slice));
-  }
+  if (cache_.holds(from)) return done(true, cache_.read(from, to, limit));
   const Segment* segment = segments_.find(from);
   if (!segment) return done(false, std::move(slice));
   read_from_disk({segment->base, segment->file, segment->position_before(from), segment->size}, from, to,

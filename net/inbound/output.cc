@@ -38,8 +38,7 @@ void Output::set(Buffer head, driver::LogBytes slice, Buffer tail, bool compact_
   head_ = std::move(head);
   tail_ = std::move(tail);
   slice_ = std::move(slice);
-  std::uint64_t slice_bytes = 0;
-  for (const Bytes part : slice_.parts) slice_bytes += part.size();
+  const std::uint64_t slice_bytes = slice_.size();
   Writer length(length_);
   if (compact_length) length.write_uvarint(slice_bytes + 1);
   else length.write_i32(static_cast<std::int32_t>(slice_bytes));
@@ -75,6 +74,8 @@ void Output::clear() {
   Buffer().swap(head_);
   Buffer().swap(tail_);
   slice_ = {};
+  constexpr std::size_t kept_parts = 16;  // enough for usual responses; thousands of idle connections keep them
+  if (parts_.capacity() > kept_parts) std::vector<iovec>().swap(parts_);
   parts_.clear();
   next_ = 0;
   total_ = 0;

@@ -45,7 +45,6 @@ void ObserverFetches::publish(const PublishLog& published, Offset begin, std::sp
   envelopes_.clear();
   if (!published.leader || !leader_ || published.leader->epoch != leader_->epoch) {
     window_.clear();
-    window_size_ = 0;
     window_begin_ = begin;
     contacts_.clear();
     high_watermark_ = published.high_watermark;
@@ -62,26 +61,23 @@ void ObserverFetches::publish(const PublishLog& published, Offset begin, std::sp
   // Drop old batches only after the waiting fetches have been answered. These fetches need all new batches, even if the
   // new batches alone exceed window_bytes.
   const Offset needed = queue_.empty() ? high_watermark_ : queued_offsets_.begin()->first;
-  while (window_.size() > 1 && window_.front()->last < needed &&
-         (window_size_ > limits_.window_bytes || window_.front()->last < log_start_)) {
+  while (window_.count() > 1 && window_.base_of(1) <= needed &&
+         (window_.bytes() > limits_.window_bytes || window_.base_of(1) <= log_start_)) {
     drop_oldest();
   }
 }
 
 void ObserverFetches::add(std::span<const BatchPtr> batches) {
   for (const BatchPtr& batch : batches) {
-    HAYWARD_ASSERT(window_.empty() ? batch->base == window_begin_ : batch->base.value == window_.back()->last.value + 1,
-                   "committed batches arrive without gaps");
-    window_size_ += batch->bytes.size();
-    window_.push_back(batch);
+    HAYWARD_ASSERT(!window_.empty() || batch->base == window_begin_, "committed batches arrive without gaps");
+    window_.append(batch);
     if (has_many_brokers() || !queue_.empty()) pace_.committed(*batch);
   }
 }
 
 void ObserverFetches::drop_oldest() {
-  window_size_ -= window_.front()->bytes.size();
-  window_begin_ = Offset{window_.front()->last.value + 1};
-  window_.pop_front();
+  window_.drop_first();
+  window_begin_ = window_.base_of(0);
 }
 
 const FetchRequest::FetchPartition* ObserverFetches::find_answerable_partition(const FetchRequest& fetch,
@@ -98,7 +94,8 @@ const FetchRequest::FetchPartition* ObserverFetches::find_answerable_partition(c
   const bool in_memory = asked.fetch_offset > Offset{0} && asked.fetch_offset >= std::max(window_begin_, log_start_) &&
                          asked.fetch_offset <= high_watermark_;
   // Queued fetches keep their batches in the window. A slow broker must not make it grow without end.
-  if (window_size_ > 4 * limits_.window_bytes && asked.fetch_offset < window_[window_.size() / 2]->base) return nullptr;
+  if (window_.bytes() > 4 * limits_.window_bytes && asked.fetch_offset < window_.base_of(window_.count() / 2))
+    return nullptr;
   const bool is_observer = replica != leader_->id && !std::ranges::binary_search(leader_->voters, replica) &&
                            leases_.find(replica).has_value();
   return well_formed && in_epoch && in_memory && is_observer ? &asked : nullptr;
@@ -148,7 +145,7 @@ void ObserverFetches::answer_due(MonoTime now, Answers& out) {
   std::size_t count = 0, bytes = 0;
   for (; !queue_.empty() && count < limits_.fetches_per_slice && bytes < limits_.fetch_bytes_per_slice; ++count) {
     answer_first_queued(out);
-    for (const BatchPtr& batch : out.back().batches) bytes += batch->bytes.size();
+    bytes += out.back().records.size();
   }
   pace_.sent(count, std::max(leases_.size(), queue_.size()), now);
 }
@@ -195,21 +192,6 @@ void ObserverFetches::answer_all(Answers& out) {
   by_deadline_.clear();
 }
 
-// Returns whole batches, starting with the one that contains the fetch offset. Together they have at most max_bytes,
-// but the first batch is returned even if it is larger.
-std::vector<BatchPtr> ObserverFetches::batches_for(const Call& call) const {
-  std::vector<BatchPtr> batches;
-  std::size_t left = static_cast<std::size_t>(call.max_bytes);
-  for (auto at = std::ranges::lower_bound(window_, call.fetch_offset, {}, [](const BatchPtr& b) { return b->last; });
-       at != window_.end(); ++at) {
-    const std::size_t size = (*at)->bytes.size();
-    if (!batches.empty() && size > left) break;
-    left -= std::min(left, size);
-    batches.push_back(*at);
-  }
-  return batches;
-}
-
 const ObserverFetches::Envelope& ObserverFetches::envelope_for(const Call& call) {
   for (const Envelope& envelope : envelopes_) {
     if (envelope.version == call.version && envelope.listener == call.listener) return envelope;
@@ -241,10 +223,12 @@ void ObserverFetches::answer(const Call& call, Answers& out) {
   const Envelope& envelope = envelope_for(call);
   Answer& answer = out.emplace_back();
   answer.connection = call.connection;
-  answer.batches = batches_for(call);
+  const std::size_t max_bytes =
+      std::min(static_cast<std::size_t>(call.max_bytes), limits_.fetch_bytes_for_one_of(leases_.size()));
+  answer.records = window_.read(call.fetch_offset, high_watermark_, max_bytes);
   answer.head = envelope.head;
   Writer(answer.head).write_i32(call.correlation_id);
-  if (answer.batches.empty()) {
+  if (answer.records.parts.empty()) {
     answer.head.push_back(std::byte{1});  // the compact length of no bytes
     answer.head.insert(answer.head.end(), envelope.tail.begin(), envelope.tail.end());
   } else {

@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/batch.h"
+#include "engine/base/batch_window.h"
 #include "engine/base/time.h"
 #include "engine/core/event.h"
 #include "engine/core/limits.h"
@@ -40,12 +40,12 @@ std::optional<NodeId> fetching_replica(const Request& request);
 
 class ObserverFetches {
  public:
-  // An encoded response. If `batches` is empty, `head` is the whole response. Otherwise the response consists of
-  // `head`, the total size of `batches` (a varint, as in Kafka's compact types), `batches`, and `tail`.
+  // An encoded response. If `records` is empty, `head` is the whole response. Otherwise the response consists of
+  // `head`, the total size of `records` (a varint, as in Kafka's compact types), `records`, and `tail`.
   struct Answer {
     ConnectionId connection;
     Buffer head;
-    std::vector<BatchPtr> batches;
+    SharedBytes records;
     Buffer tail;
   };
   using Answers = std::vector<Answer>;
@@ -109,7 +109,6 @@ class ObserverFetches {
   void answer_first_queued(Answers& out);
   MonoTime next_slice() const;
   void answer_all(Answers& out);
-  std::vector<BatchPtr> batches_for(const Call& call) const;
 
   const LeaseTable& leases_;
   const WorkLimits limits_;
@@ -117,9 +116,8 @@ class ObserverFetches {
   std::shared_ptr<const LeaderFacts> leader_;  // null while the controller publishes nothing
   Offset high_watermark_{0};
   Offset log_start_{0};
-  std::deque<BatchPtr> window_;
+  BatchWindow window_;
   Offset window_begin_{0};  // the window contains every committed batch from this offset on
-  std::size_t window_size_ = 0;
   std::map<ConnectionId, Waiting> waiting_;
   std::set<std::pair<MonoTime, ConnectionId>> by_deadline_;
   std::deque<Call> queue_;                        // may contain closed connections; the net ignores responses to them

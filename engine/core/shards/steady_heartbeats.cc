@@ -58,6 +58,10 @@ SteadyHeartbeats::SteadyHeartbeats(const LeaseTable& leases, std::int64_t life_n
   std::copy(encoded.begin(), encoded.end(), answer_.begin());
 }
 
+bool SteadyHeartbeats::is_for_starting_broker(const Answer& answer) {
+  return answer[fenced_at] != std::byte{0} && answer[caught_up_at] == std::byte{0};
+}
+
 void SteadyHeartbeats::reset() {
   published_.clear();
   alive_at_ = not_alive;

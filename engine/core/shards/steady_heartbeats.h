@@ -34,6 +34,9 @@ class SteadyHeartbeats {
   // Does not allocate memory.
   const Answer* answer(const Request& request, MonoTime now);
 
+  // Whether the response tells a fenced broker that it has not caught up yet.
+  static bool is_for_starting_broker(const Answer& answer);
+
   void publish(const PublishBroker& state) { published_.insert_or_assign(state.broker.id, state); }
   void withdraw(NodeId broker) { published_.erase(broker); }
   void set_controller_alive(MonoTime at) { alive_at_ = at; }

@@ -29,6 +29,7 @@ BrokerShard::BrokerShard(ring::Port& port, const Settings& settings, std::uint16
       log_end_(log_end),
       log_line_(std::move(log_line)),
       leases_(settings.session_timeout_ms, settings.fetch_timeout_ms, MonoTime{port.now_ns()}),
+      heartbeat_pace_(port, settings),
       fetches_(leases_.leases(), settings.limits),
       observers_reported_at_{port.now_ns()},
       outbox_(link.to_controller, std::move(wake_controller)),
@@ -129,7 +130,7 @@ void BrokerShard::on_arrived(const core::Request& request) {
 void BrokerShard::on_request(const core::Request& request) {
   begin_iteration();
   if (const auto* answer = leases_.answer(request, now())) {
-    net_->reply_with_copy(request.connection, *answer);
+    heartbeat_pace_.reply(*net_, request.connection, *answer);
     return;
   }
   if (request.api_key == messages::FetchRequest::api_key) {
@@ -172,15 +173,12 @@ void BrokerShard::receive(ToShard& mail) {
 
 void BrokerShard::send(core::ObserverFetches::Answers&& answers) {
   for (core::ObserverFetches::Answer& answer : answers) {
-    if (answer.batches.empty()) {
+    if (answer.records.parts.empty()) {
       net_->reply(answer.connection, std::move(answer.head));
       continue;
     }
-    LogBytes slice;
-    slice.parts.reserve(answer.batches.size());
-    for (const BatchPtr& batch : answer.batches) slice.parts.push_back(batch->bytes);
-    slice.owner = std::make_shared<const std::vector<BatchPtr>>(std::move(answer.batches));
-    net_->reply_with_log_bytes(answer.connection, std::move(answer.head), std::move(slice), std::move(answer.tail),
+    net_->reply_with_log_bytes(answer.connection, std::move(answer.head), std::move(answer.records),
+                               std::move(answer.tail),
                                /*compact_length=*/true);
   }
 }

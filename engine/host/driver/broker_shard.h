@@ -13,6 +13,7 @@
 #include "engine/core/shards/observer_fetches.h"
 #include "engine/core/shards/shard_leases.h"
 #include "engine/host/driver/driver_settings.h"
+#include "engine/host/driver/heartbeat_pace.h"
 #include "engine/host/driver/mail.h"
 #include "engine/host/driver/ports.h"
 #include "engine/host/ring/deadline_timer.h"
@@ -59,6 +60,7 @@ class BrokerShard {
   LogLine log_line_;
   NetPort* net_ = nullptr;
   core::ShardLeases leases_;
+  HeartbeatPace heartbeat_pace_;
   core::ObserverFetches fetches_;
   MonoTime observers_reported_at_;  // when observers' fetches were last reported to the controller
   Outbox<ToController> outbox_;

@@ -20,6 +20,7 @@ Driver::Driver(ring::Port& port, const Settings& settings, Offset log_end, Contr
       shard_metrics_(settings.shard_metrics),
       controller_metrics_(settings.controller_metrics),
       leases_(settings.session_timeout_ms, settings.fetch_timeout_ms, MonoTime{port.now_ns()}),
+      heartbeat_pace_(port, settings),
       lines_(port, settings),
       deaf_time_(settings.session_timeout_ms),
       reads_(port, settings),
@@ -199,7 +200,7 @@ void Driver::on_request(const core::Request& request) {
   if (outcome_ != Outcome::running || shutting_down_) return;
   begin_iteration();
   if (const auto* answer = leases_.answer(request, {port_.now_ns()})) {
-    net_->reply_with_copy(request.connection, *answer);
+    heartbeat_pace_.reply(*net_, request.connection, *answer);
     return;
   }
   if (request.api_key == core::broker_heartbeat_api_key) {

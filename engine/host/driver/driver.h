@@ -19,6 +19,7 @@
 #include "engine/host/driver/batch_times.h"
 #include "engine/host/driver/broker_lines.h"
 #include "engine/host/driver/driver_settings.h"
+#include "engine/host/driver/heartbeat_pace.h"
 #include "engine/host/driver/ports.h"
 #include "engine/host/driver/replica_reads.h"
 #include "engine/host/driver/shard_set.h"
@@ -110,6 +111,7 @@ class Driver {
   ShardSet* shards_ = nullptr;
 
   core::ShardLeases leases_;  // owns leases only if there are no other shards
+  HeartbeatPace heartbeat_pace_;
   BrokerLines lines_;
   core::DeafTime deaf_time_;
   ReplicaReads reads_;

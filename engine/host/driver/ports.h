@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "engine/base/batch.h"
+#include "engine/base/batch_window.h"
 #include "engine/core/event.h"
 #include "engine/core/network_effects.h"
 #include "engine/core/storage_effects.h"
@@ -34,10 +35,7 @@ struct LogEvents {
 };
 
 // A part of the log or of a snapshot file. `owner` keeps the memory alive.
-struct LogBytes {
-  std::vector<Bytes> parts;
-  std::shared_ptr<const void> owner;
-};
+using LogBytes = SharedBytes;
 
 class LogPort {
  public:

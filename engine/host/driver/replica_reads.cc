@@ -10,9 +10,6 @@ namespace {
 
 // Other shards do not report that they have sent a response, so a full budget is checked at this interval.
 constexpr std::int64_t budget_poll_ns = ms_to_ns(1);
-// If no large piece could be granted for so long, the replicas that hold the others are slow or have stalled. The gap
-// must be short, because the whole queue may move at only one large piece per gap, which is 200 MiB/s.
-constexpr std::int64_t large_piece_gap_ns = ms_to_ns(5);
 
 core::ConnectionId connection_of(const ReplicaReads::Read& read) {
   return std::visit([](const auto& reply) { return reply.connection; }, read);
@@ -30,13 +27,13 @@ Item take_first(std::deque<Item>& queue) {
 void ReplicaReads::add(Read read) {
   if (std::visit([](const auto& reply) { return reply.for_voter; }, read)) return start(std::move(read), 0);
   if (is_in_memory(read)) for_memory_.push_back(std::move(read));
-  else for_disk_.push_back({std::move(read), port_.now_ns()});
+  else for_disk_.push_back(std::move(read));
   serve_from_memory();
   serve_from_disk();
 }
 
 void ReplicaReads::forget(core::ConnectionId connection) {
-  std::erase_if(for_disk_, [&](const DiskRead& waiting) { return connection_of(waiting.read) == connection; });
+  std::erase_if(for_disk_, [&](const Read& waiting) { return connection_of(waiting) == connection; });
 }
 
 std::int64_t ReplicaReads::end_iteration() {
@@ -70,8 +67,14 @@ void ReplicaReads::serve_from_memory() {
   while (!for_memory_.empty() && (slice_answers_ == 0 || slice_has_room())) {
     ++slice_answers_;
     Read read = take_first(for_memory_);
-    if (is_in_memory(read)) start(std::move(read), 0);
-    else for_disk_.push_back({std::move(read), port_.now_ns()});
+    if (!is_in_memory(read)) {
+      for_disk_.push_back(std::move(read));
+      continue;
+    }
+    auto& records = std::get<core::ReplyWithRecords>(read);
+    const std::size_t share = limits_.fetch_bytes_for_one_of(records.observers);
+    if (std::cmp_less(share, records.max_bytes)) records.max_bytes = static_cast<std::int32_t>(share);
+    start(std::move(read), 0);
   }
 }
 
@@ -79,29 +82,14 @@ void ReplicaReads::serve_from_disk() {
   while (!for_disk_.empty() && running_ < limits_.catch_up_reads) {
     const std::size_t share = grant_to_first();
     if (share == 0) return;
-    start(take_first(for_disk_).read, share);
+    start(take_first(for_disk_), share);
   }
 }
 
 std::size_t ReplicaReads::grant_to_first() {
   const std::size_t room = free_bytes();
   if (room == 0) return 0;
-  const std::size_t share =
-      std::max(room / (for_disk_.size() + limits_.catch_up_reads), limits_.min_catch_up_piece_bytes);
-  const DiskRead& first = for_disk_.front();
-  const auto* piece = std::get_if<core::ReplyWithSnapshotBytes>(&first.read);
-  if (piece == nullptr || piece->length <= 0) return share;
-  const auto wanted = static_cast<std::size_t>(piece->length);
-  const std::size_t half = limits_.catch_up_bytes / 2;
-  const std::size_t large = std::min(wanted, std::max(share, half / limits_.catch_up_reads));
-  const std::int64_t now_ns = port_.now_ns();
-  if (room >= half + large) {
-    large_pieces_flow_until_ns_ = now_ns + large_piece_gap_ns;
-    return large;
-  }
-  const bool is_worth_waiting =
-      share < large && now_ns < large_pieces_flow_until_ns_ && now_ns - first.since_ns < patience_ns_ / 4;
-  return is_worth_waiting ? 0 : share;
+  return std::max(room / (for_disk_.size() + limits_.catch_up_reads), limits_.min_catch_up_piece_bytes);
 }
 
 std::size_t ReplicaReads::free_bytes() {
@@ -132,8 +120,7 @@ LogPort::ReadDone ReplicaReads::reply_when_read(core::ConnectionId connection, B
                                                 bool compact_length, std::size_t reserved) {
   return [this, connection, before = std::move(head), after = std::move(tail), compact_length, reserved](
              bool ok, LogBytes slice) mutable {
-    std::size_t bytes = 0;
-    for (const Bytes part : slice.parts) bytes += part.size();
+    const std::size_t bytes = slice.size();
     slice_bytes_ += bytes;
     if (reserved > 0) {
       --running_;
@@ -163,8 +150,7 @@ void ReplicaReads::disconnect_stalled() {
 }
 
 void ReplicaReads::disconnect_waiting(const std::string& reason) {
-  for (const DiskRead& waiting : std::exchange(for_disk_, {}))
-    net_->close_connection(connection_of(waiting.read), reason);
+  for (const Read& waiting : std::exchange(for_disk_, {})) net_->close_connection(connection_of(waiting), reason);
 }
 
 }  // namespace hayward::driver

@@ -52,18 +52,11 @@ class ReplicaReads {
     bool recalled = false;
   };
 
-  struct DiskRead {
-    Read read;
-    std::int64_t since_ns = 0;
-  };
-
   bool is_in_memory(const Read& read) const;
   bool slice_has_room() const;
   void serve_from_memory();
   void serve_from_disk();
-  // The share of the budget for the first request in the queue, or 0 if it must wait. Small pieces of a snapshot cost
-  // both sides many requests. So half of the budget is for large pieces, and a request waits for one of them as long as
-  // the replicas receive them quickly, but never long enough to time out.
+  // The share of the budget for the first request in the queue, or 0 if it must wait.
   std::size_t grant_to_first();
   std::size_t free_bytes();
   // `reserved` is the read's share of the budget, or 0 if it needs none.
@@ -79,13 +72,12 @@ class ReplicaReads {
   LogPort* log_ = nullptr;
   NetPort* net_ = nullptr;
   std::deque<Read> for_memory_;
-  std::deque<DiskRead> for_disk_;
+  std::deque<Read> for_disk_;
   std::vector<Loan> loans_;
   std::size_t running_ = 0;         // reads from the disk
   std::size_t reserved_bytes_ = 0;  // by these reads
   std::size_t slice_answers_ = 0;   // sent in this iteration
   std::size_t slice_bytes_ = 0;
-  std::int64_t large_pieces_flow_until_ns_ = INT64_MIN;
 };
 
 }  // namespace hayward::driver

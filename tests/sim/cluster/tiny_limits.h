@@ -29,6 +29,8 @@ inline void choose_limits(std::uint64_t seed, std::uint64_t one_in, core::WorkLi
     *limit = 300 + prng.below(2000);
   limits.ns_per_paced_fetch = limits.max_fetch_round_ns = 10'000'000;
   if (one_in > 2 && prng.chance(1, 3)) limits.job_ns_per_iteration = 0;
+  limits.fetch_round_bytes = 1 + prng.below(10'000);
+  if (prng.chance(1, 2)) limits.ns_per_starting_heartbeat = static_cast<std::int64_t>(prng.below(1'000'000'000));
 }
 
 }  // namespace hayward::sim

@@ -105,7 +105,8 @@ void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::
   }
   SplitAnswer split = split_answer(call.correlation_id, call.version, response, partition.records);
   out.push_back(ReplyWithRecords{call.connection, std::move(split.head), std::move(split.tail), outcome.from,
-                                 outcome.to, call.max_bytes, true, node.raft.voters.last().has(call.replica)});
+                                 outcome.to, call.max_bytes, true, node.raft.voters.last().has(call.replica),
+                                 node.raft.quorum.leading()->observer_count()});
 }
 
 // From the fetch offset, the leader knows which records the replica has.
@@ -161,8 +162,7 @@ void handle_fetch(NodeState& node, const Request& request, Decision access, cons
 
 void answer_voters_fetches(NodeState& node, Effects& out) {
   if (node.waiting.fetches.size() == 0) return;
-  const auto is_voter = [&](const raft::ReplicaKey& replica) { return node.raft.voters.last().has(replica); };
-  answer_fetches(node, node.waiting.fetches.take_short_of(node.raft.log.end(), is_voter), out);
+  answer_fetches(node, node.waiting.fetches.take_short_of(node.raft.log.end(), node.raft.voters.last()), out);
 }
 
 void note_observers(RaftState& raft, const ObserverContacts& contacts) {

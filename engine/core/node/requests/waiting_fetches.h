@@ -27,11 +27,7 @@ class WaitingFetches {
   // of replicas that do not know `high_watermark` yet or do not have all records below it.
   std::vector<FetchParameters> take_fetches_behind(Offset high_watermark);
   // Takes the fetches of replicas that may read uncommitted records and do not have all records below `log_end`.
-  template <class MayReadUncommitted>
-  std::vector<FetchParameters> take_short_of(Offset log_end, MayReadUncommitted&& may_read_uncommitted) {
-    return take_if(
-        [&](const FetchParameters& call) { return call.fetch_offset < log_end && may_read_uncommitted(call.replica); });
-  }
+  std::vector<FetchParameters> take_short_of(Offset log_end, const raft::VoterSet& voters);
   // Takes the fetches whose deadline has passed.
   std::vector<FetchParameters> take_due(MonoTime now);
   std::vector<FetchParameters> take_all();
@@ -46,24 +42,12 @@ class WaitingFetches {
     MonoTime deadline;
   };
 
-  template <class IsSelected>
-  std::vector<FetchParameters> take_if(IsSelected&& is_selected) {
-    std::vector<FetchParameters> taken;
-    for (auto at = calls_.begin(); at != calls_.end();) {
-      FetchParameters& call = at->second.call;
-      if (!is_selected(call)) {
-        ++at;
-        continue;
-      }
-      by_deadline_.erase({at->second.deadline, at->first});
-      taken.push_back(std::move(call));
-      at = calls_.erase(at);
-    }
-    return taken;
-  }
+  FetchParameters take(ConnectionId connection);
 
   std::map<ConnectionId, Waiting> calls_;
   std::set<std::pair<MonoTime, ConnectionId>> by_deadline_;
+  // Each event looks for the fetches of the voters, while those of thousands of brokers may wait.
+  std::set<std::pair<NodeId, ConnectionId>> by_replica_;
 };
 
 }  // namespace hayward::core

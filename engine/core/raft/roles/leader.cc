@@ -137,8 +137,13 @@ std::vector<ReplicaKey> Leader::successors(const VoterSet& voters) const {
 }
 
 void Leader::forget_silent_observers(MonoTime now) {
-  std::erase_if(observers_,
-                [&](const auto& entry) { return now - entry.second.last_fetch >= ms_to_ns(observer_session_ms); });
+  if (now >= none_silent_before_) {
+    std::erase_if(observers_,
+                  [&](const auto& entry) { return now - entry.second.last_fetch >= ms_to_ns(observer_session_ms); });
+    MonoTime oldest = now;
+    for (const auto& [key, progress] : observers_) oldest = std::min(oldest, progress.last_fetch);
+    none_silent_before_ = oldest + ms_to_ns(observer_session_ms);
+  }
   if (observers_.size() < max_observers) return;
   observers_.erase(std::min_element(observers_.begin(), observers_.end(), [](const auto& a, const auto& b) {
     return a.second.last_fetch < b.second.last_fetch;

@@ -76,6 +76,8 @@ class Leader {
   bool has_caught_up(const ReplicaKey& observer, MonoTime now) const;
   // The observers that have fetched within observer_session_ms, in the order of their keys.
   std::vector<std::pair<ReplicaKey, ReplicaProgress>> observers(MonoTime now) const;
+  // Like observers().size(), but may also count silent ones that are not forgotten yet.
+  std::size_t observer_count() const { return observers_.size(); }
   // The last time when this leader was in contact with a majority of the voters; mono_never if this node alone is a
   // majority.
   MonoTime last_majority_contact(const VoterSet& voters) const;
@@ -98,6 +100,7 @@ class Leader {
   Offset high_watermark_ = no_offset;
   std::map<NodeId, VoterProgress> voters_;  // without this node
   std::map<ReplicaKey, ReplicaProgress> observers_;
+  MonoTime none_silent_before_{INT64_MIN};  // no observer's session ends before this time
   std::map<NodeId, Voter> updates_;
 };
 

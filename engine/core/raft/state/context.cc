@@ -99,7 +99,8 @@ void resign(Context& context, const std::string& why) {
 
 void batch_appended(Context& context, BatchPtr batch) {
   context.log.appended(batch->epoch, batch->base, Offset{batch->last.value + 1});
-  if (Leader* leader = context.quorum.as<Leader>()) leader->voters_changed(context.voters.last(), context.now.mono);
+  Leader* leader = context.quorum.as<Leader>();
+  if (leader != nullptr && batch->control) leader->voters_changed(context.voters.last(), context.now.mono);
   context.uncommitted.add(std::move(batch));
 }
 

@@ -90,9 +90,9 @@ class ObserverAnswers : public ::testing::Test {
   std::size_t same_answers() {
     for (const ObserverFetches::Answer& answer : answers) {
       Buffer bytes = answer.head;
-      if (!answer.batches.empty()) {
+      if (!answer.records.parts.empty()) {
         Buffer records;
-        for (const BatchPtr& b : answer.batches) records.insert(records.end(), b->bytes.begin(), b->bytes.end());
+        for (const Bytes part : answer.records.parts) records.insert(records.end(), part.begin(), part.end());
         Buffer length(uvarint_size(records.size() + 1));
         Writer(length).write_uvarint(records.size() + 1);
         const Buffer* const parts[] = {&length, &records, &answer.tail};
@@ -180,8 +180,8 @@ TEST_F(ObserverAnswers, AWaitingFetchGetsTheFirstOfManyNewBatches) {
   last_news.high_watermark = Offset{end() + 3};
   shard.publish(last_news, begin, batches, answers);
   ASSERT_EQ(answers.size(), 1u);
-  ASSERT_FALSE(answers[0].batches.empty());
-  EXPECT_EQ(answers[0].batches[0]->base, machine.disk.end());
+  ASSERT_FALSE(answers[0].records.parts.empty());
+  EXPECT_EQ(answers[0].records.parts[0].data(), batches[0]->bytes.data());
 }
 
 TEST_F(ObserverAnswers, AFetchIsAnsweredAtTheLatestAfterItsWaitTime) {

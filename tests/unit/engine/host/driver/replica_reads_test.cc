@@ -40,7 +40,8 @@ class ReplicaReadsTest : public ::testing::Test, public LogPort, public NetPort 
   }
 
   bool has_in_memory(Offset offset) const override { return offset >= Offset{100}; }
-  void read(Offset from, Offset, std::int32_t, ReadDone done) override {
+  void read(Offset from, Offset, std::int32_t max_bytes, ReadDone done) override {
+    last_max_bytes_ = max_bytes;
     if (has_in_memory(from)) done(true, piece(100));
     else disk_.emplace_back(mebibyte, std::move(done));
   }
@@ -76,6 +77,7 @@ class ReplicaReadsTest : public ::testing::Test, public LogPort, public NetPort 
   std::vector<std::pair<std::int32_t, ReadDone>> disk_;
   std::map<std::uint32_t, LogBytes> unsent_;
   std::set<std::uint32_t> closed_;
+  std::int32_t last_max_bytes_ = 0;
 };
 
 TEST_F(ReplicaReadsTest, AThousandReplicasAreServedWithinTheBudget) {
@@ -99,42 +101,26 @@ TEST_F(ReplicaReadsTest, ASingleReplicaGetsWholePiecesAndMayBeSlow) {
   EXPECT_TRUE(closed_.empty());
 }
 
-TEST_F(ReplicaReadsTest, ReplicasThatReadQuicklyGetLargePiecesHoweverManyTheyAre) {
-  for (const std::uint32_t replicas : {100U, 1000U}) {
-    for (std::uint32_t slot = 0; slot < replicas; ++slot) ask_snapshot(slot);
-    std::size_t received = 0;
-    for (int i = 0; i < 400; ++i) {
-      run(1);
-      ASSERT_LE(unsent_bytes(), 8U << 20);
-      received += unsent_bytes();
-      unsent_.clear();
-    }
-    EXPECT_EQ(received, std::size_t{replicas} * mebibyte);
-  }
-}
-
-TEST_F(ReplicaReadsTest, OnASlowNetworkNoRequestWaitsForALargePieceUntilItTimesOut) {
-  for (std::uint32_t slot = 0; slot < 1000; ++slot) ask_snapshot(slot);
-  std::size_t served = 0;
-  for (int ms = 0; ms < 700; ++ms) {
-    run(1);
-    served += std::erase_if(unsent_, [](const auto& sent) { return sent.second.parts[0].size() < mebibyte / 2; });
-    if (ms % 3 == 0 && !unsent_.empty()) served += unsent_.erase(std::uint32_t{unsent_.begin()->first});
-  }
-  EXPECT_EQ(served + unsent_.size(), 1000U);
-}
-
-TEST_F(ReplicaReadsTest, ACrowdDoesNotQueueForOneLargePieceThatMovesSlowly) {
+TEST_F(ReplicaReadsTest, ACrowdGetsSmallPiecesWithoutWaitingForLargeOnes) {
   for (std::uint32_t slot = 1000; slot < 1007; ++slot) ask_snapshot(slot);  // these never read
   for (std::uint32_t slot = 0; slot < 200; ++slot) ask_snapshot(slot);
   std::size_t served = 0;
-  for (int ms = 1; ms <= 100; ++ms) {
+  for (int round = 0; round < 200 / 8 + 1; ++round) {
     run(1);
-    served += std::erase_if(unsent_, [&](const auto& sent) {
-      return sent.first < 1000 && (ms % 20 == 0 || sent.second.parts[0].size() < mebibyte / 2);
-    });
+    served += std::erase_if(unsent_, [&](const auto& sent) { return sent.first < 1000; });
   }
   EXPECT_EQ(served, 200U);
+}
+
+TEST_F(ReplicaReadsTest, PiecesFromMemoryShrinkOnlyIfThereAreManyObserversAndNeverForVoters) {
+  const auto piece_bytes = [&](std::size_t observers, bool voter) {
+    reads_.add(core::ReplyWithRecords{{1, 1, 0}, {}, {}, Offset{100}, Offset{200}, mebibyte, true, voter, observers});
+    return last_max_bytes_;
+  };
+  EXPECT_EQ(piece_bytes(64, false), mebibyte);
+  EXPECT_EQ(piece_bytes(256, false), mebibyte / 4);
+  EXPECT_EQ(piece_bytes(5000, false), mebibyte / 16);
+  EXPECT_EQ(piece_bytes(5000, true), mebibyte);
 }
 
 TEST_F(ReplicaReadsTest, ReplicasThatKeepTheLargePiecesDelayOthersOnlyOnceAndBriefly) {

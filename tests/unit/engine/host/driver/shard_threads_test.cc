@@ -36,9 +36,12 @@ class Follower final : public NetPort {
   void reply_with_copy(core::ConnectionId, Bytes) override {}
   void reply_with_log_bytes(core::ConnectionId, Buffer, LogBytes slice, Buffer, bool) override {
     waiting_ = false;
-    for (const Bytes part : slice.parts) {
-      ASSERT_EQ(as_text(part), std::to_string(next_.value));
-      ++next_.value;
+    for (Bytes part : slice.parts) {
+      for (; !part.empty(); ++next_.value) {
+        const std::string expected = std::to_string(next_.value);
+        ASSERT_TRUE(as_text(part).starts_with(expected));
+        part = part.subspan(expected.size());
+      }
     }
   }
   void close_connection(core::ConnectionId, const std::string&) override {}

@@ -3,6 +3,7 @@
 #include "engine/host/driver/broker_shard.h"
 #include "engine/host/driver/route.h"
 #include "engine/host/driver/shard_set.h"
+#include "schemas/batch/batch_reader.h"
 #include "schemas/batch/batch_writer.h"
 #include "schemas/messages/broker_heartbeat_request.h"
 #include "schemas/messages/fetch_request.h"
@@ -300,7 +301,11 @@ class ManyFetchesTest : public ShardsTest {
       fetches_.answer_due({port_.now}, answers_);
       ASSERT_LE(answers_.size(), 8u) << "a heartbeat waits for one slice at most";
       for (const auto& answer : std::exchange(answers_, {})) {
-        for (const BatchPtr& batch : answer.batches) ASSERT_EQ(batch->base.value, offsets_[answer.connection.slot]++);
+        for (Bytes part : answer.records.parts) {
+          for (; const auto batch = parse_batch_header(part); part = part.subspan(batch->size()))
+            ASSERT_EQ(batch->base_offset.value, offsets_[answer.connection.slot]++);
+        }
+        largest_response_ = std::max(largest_response_, answer.records.size());
         ask(answer.connection.slot);
       }
     }
@@ -314,6 +319,7 @@ class ManyFetchesTest : public ShardsTest {
   }
 
   std::int64_t end_ = 100;
+  std::size_t largest_response_ = 0;
   std::vector<std::int64_t> offsets_ = std::vector<std::int64_t>(1000, end_);
   core::LeaseTable leases_{ms_to_ns(session_ms), {port_.now += ms_to_ns(1000)}};
   core::ObserverFetches fetches_{leases_, {.window_bytes = 1}};  // only the queue keeps batches
@@ -334,6 +340,13 @@ TEST_F(ManyFetchesTest, RoutineCommitsShareResponsesButAFencingDoesNotWait) {
   commit(records::FenceBrokerRecord{});
   run_now();
   EXPECT_EQ(std::ranges::min(offsets_), end_);
+}
+
+TEST_F(ManyFetchesTest, ResponsesToSoManyBrokersAreSmallEnoughForTheirSockets) {
+  for (int i = 0; i < 2000; ++i) commit(records::FenceBrokerRecord{});
+  run_now();
+  EXPECT_EQ(std::ranges::min(offsets_), end_);
+  EXPECT_NEAR(static_cast<double>(largest_response_), (64 << 20) / 1000.0, 100);
 }
 
 TEST_F(ManyFetchesTest, TheEndOfTheLeadershipAnswersTheQueue) {
