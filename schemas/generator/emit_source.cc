@@ -34,12 +34,14 @@ std::string emit_source(const Table& table, const Target& target) {
   head.line("namespace hayward::" + target.kind + " {");
   head.line("namespace {");
   head.line();
+  // One event can write or replay thousands of records, and each field would cost several calls.
+  const std::string inlining = target.kind == "records" ? "[[gnu::flatten]] " : "";
   Code tail;
   tail.line();
   for (const Struct& s : table.structs) {
     if (holds_bytes(s)) emit_equality(tail, table, s);
   }
-  tail.open("bool decode(Reader& reader, std::int16_t version, Arena& arena, " + table.name + "& out) {");
+  tail.open(inlining + "bool decode(Reader& reader, std::int16_t version, Arena& arena, " + table.name + "& out) {");
   tail.line("out = " + table.name + "{};");
   tail.line("if (version < " + std::to_string(table.versions.first) + " || version > " +
             std::to_string(table.versions.last) + ") return false;");
@@ -53,7 +55,7 @@ std::string emit_source(const Table& table, const Target& target) {
   tail.line("return counter.size();");
   tail.close();
   tail.line();
-  tail.open("void encode(Writer& writer, const " + table.name + "& message, std::int16_t version) {");
+  tail.open(inlining + "void encode(Writer& writer, const " + table.name + "& message, std::int16_t version) {");
   tail.line("HAYWARD_ASSERT(version >= " + range + ", \"" + table.name + " has no such version\");");
   tail.line("write_struct(writer, message, version);");
   tail.close();

@@ -1,6 +1,18 @@
 #include "schemas/records/frame.h"
 
+#include <array>
+
 namespace hayward::records {
+namespace {
+
+// The types whose number fits into one byte of a varint.
+constexpr auto small_types = [] {
+  std::array<const RecordInfo*, 128> types{};
+  for (std::size_t key = 0; key < types.size(); ++key) types[key] = find_record_type(static_cast<std::int32_t>(key));
+  return types;
+}();
+
+}  // namespace
 
 std::string_view name(FrameError error) {
   switch (error) {
@@ -15,6 +27,13 @@ std::string_view name(FrameError error) {
 }
 
 [[gnu::flatten]] std::expected<Frame, FrameError> parse_frame(Bytes value) {
+  // Each record comes here several times, and nearly always its three numbers are single bytes.
+  if (value.size() >= 3 && value[0] == std::byte{frame_version} && (value[1] | value[2]) < std::byte{0x80}) {
+    const RecordInfo* const known = small_types[std::to_integer<std::size_t>(value[1])];
+    const auto version = std::to_integer<std::int16_t>(value[2]);
+    if (known != nullptr && version >= known->min_version && version <= known->max_version)
+      return Frame{static_cast<RecordType>(known->key), version, value.subspan(3)};
+  }
   Reader reader(value);
   const std::uint32_t frame = reader.read_uvarint();
   if (reader.ok() && frame != frame_version) return std::unexpected(FrameError::other_frame);

@@ -35,21 +35,11 @@ void Arena::reset() {
   exhausted_ = false;
 }
 
-void* Arena::allocate_bytes(std::size_t size, std::size_t alignment) {
-  const auto aligned = [&](std::byte* at) {
-    const auto address = reinterpret_cast<std::uintptr_t>(at);
-    return at + ((0 - address) & (alignment - 1));  // an alignment is a power of two
-  };
-  std::byte* start = next_ ? aligned(next_) : nullptr;
-  if (!start || start > end_ || static_cast<std::size_t>(end_ - start) < size) {
-    const std::size_t wanted = std::max(block_bytes, size + alignment);
-    blocks_.push_back({std::make_unique_for_overwrite<std::byte[]>(wanted), wanted});
-    end_ = blocks_.back().bytes.get() + wanted;
-    start = aligned(blocks_.back().bytes.get());
-  }
-  next_ = start + size;
-  used_ += size;
-  return start;
+void Arena::add_block(std::size_t least_bytes) {
+  const std::size_t size = std::max(block_bytes, least_bytes);
+  blocks_.push_back({std::make_unique_for_overwrite<std::byte[]>(size), size});
+  next_ = blocks_.back().bytes.get();
+  end_ = next_ + size;
 }
 
 }  // namespace hayward

@@ -49,7 +49,23 @@ class Arena {
   bool is_exhausted() const { return exhausted_; }
 
  private:
-  void* allocate_bytes(std::size_t size, std::size_t alignment);
+  // Each array of each record comes here, so the usual case is inline. An alignment is a power of two.
+  void* allocate_bytes(std::size_t size, std::size_t alignment) {
+    std::size_t gap = gap_before(next_, alignment);
+    const auto room = static_cast<std::size_t>(end_ - next_);
+    if (room <= gap || room - gap < size) [[unlikely]] {
+      add_block(size + alignment);
+      gap = gap_before(next_, alignment);
+    }
+    std::byte* const start = next_ + gap;
+    next_ = start + size;
+    used_ += size;
+    return start;
+  }
+  static std::size_t gap_before(const std::byte* at, std::size_t alignment) {
+    return (0 - reinterpret_cast<std::uintptr_t>(at)) & (alignment - 1);
+  }
+  void add_block(std::size_t least_bytes);
 
   struct Block {
     std::unique_ptr<std::byte[]> bytes;

@@ -61,8 +61,9 @@ void read_tagged_fields(Reader& r, ReadField&& read_field) {
 }
 
 // Skips a section of tagged fields, for example at the end of a header.
-inline void skip_tagged_fields(Reader& r) {
-  read_tagged_fields(r, [](std::uint32_t, Reader&) { return false; });
+[[gnu::always_inline]] inline void skip_tagged_fields(Reader& r) {
+  if (r.remaining() > 0 && *r.rest().data() == std::byte{0}) r.read_i8();  // nearly every section is empty
+  else read_tagged_fields(r, [](std::uint32_t, Reader&) { return false; });
 }
 
 // Writes a tagged field: its tag, its size, and the content that write_content(sink) writes.

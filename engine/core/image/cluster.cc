@@ -35,16 +35,9 @@ DirectoryId BrokerRegistration::default_dir() const {
   return log_dirs.size() == 1 ? log_dirs.front() : directory_unassigned;
 }
 
-const BrokerRegistration* Cluster::broker(NodeId id) const { return by_id_.find(brokers_, id); }
-
 const ControllerRegistration* Cluster::controller(NodeId id) const {
   const auto at = controllers_.find(id);
   return at == controllers_.end() ? nullptr : &at->second;
-}
-
-bool Cluster::is_active(NodeId id) const {
-  const BrokerRegistration* registration = broker(id);
-  return registration && registration->active();
 }
 
 const BrokerRegistration* Cluster::owner_of_dir(DirectoryId directory) const {

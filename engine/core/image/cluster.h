@@ -77,10 +77,13 @@ class Cluster {
   const std::map<NodeId, BrokerRegistration>& brokers() const { return brokers_; }
   const std::map<NodeId, ControllerRegistration>& controllers() const { return controllers_; }
   // broker() and controller() return nullptr if the node is not registered.
-  const BrokerRegistration* broker(NodeId id) const;
+  const BrokerRegistration* broker(NodeId id) const { return by_id_.find(brokers_, id); }
   const ControllerRegistration* controller(NodeId id) const;
   // Returns whether the broker is registered, unfenced and not in controlled shutdown.
-  bool is_active(NodeId id) const;
+  bool is_active(NodeId id) const {
+    const BrokerRegistration* registration = broker(id);
+    return registration && registration->active();
+  }
   // Returns the broker that has registered this directory, or nullptr.
   const BrokerRegistration* owner_of_dir(DirectoryId directory) const;
   // The directory of a new replica on broker `id`; UNASSIGNED if the broker is not registered. Below metadata.version

@@ -21,7 +21,7 @@ class LookupCache {
 
   // Returns nullptr if the map has no such key.
   template <class Map>
-  Value* find(const Map& map, const Key& key) {
+  [[gnu::always_inline]] Value* find(const Map& map, const Key& key) {
     if (places_.empty()) return find_in_map(map, key);
     const Place& place = place_of(key);
     return place.value != nullptr && place.key == key ? place.value : find_in_map(map, key);

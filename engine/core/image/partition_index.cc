@@ -71,13 +71,15 @@ void PartitionIndexes::update_members(std::uint32_t slot, SlotSet Broker::* set,
   static const Partition none{};
   const Partition& a = before ? *before : none;
   const Partition& b = now ? *now : none;
-  update_members(slot, &Broker::leads, as_list(a.leader), as_list(b.leader));
+  if (a.leader != b.leader) update_members(slot, &Broker::leads, as_list(a.leader), as_list(b.leader));
   update_members(slot, &Broker::in_isr, a.isr(), b.isr());
   if (!std::ranges::equal(a.replicas(), b.replicas()))
     update_members(slot, &Broker::replica, a.replicas(), b.replicas());
   update_members(slot, &Broker::in_elr, a.elr(), b.elr());
-  update_members(slot, &Broker::leaderless, a.has_leader() ? Nodes() : a.replicas(),
-                 b.has_leader() ? Nodes() : b.replicas());
+  if (!a.has_leader() || !b.has_leader()) {
+    update_members(slot, &Broker::leaderless, a.has_leader() ? Nodes() : a.replicas(),
+                   b.has_leader() ? Nodes() : b.replicas());
+  }
   if (a.is_reassigning() || b.is_reassigning())
     update_members(slot, &Broker::copying, copying_replicas(a), copying_replicas(b));
   set_membership(leaderless_, slot, before && !a.has_leader(), now && !b.has_leader());

@@ -19,7 +19,8 @@ std::size_t count_leading(std::span<const T> items, IsBefore is_before) {
 }
 
 template <class T>
-bool contains_sorted(std::span<const T> ascending, T wanted) {
+[[gnu::always_inline]] inline bool contains_sorted(std::span<const T> ascending, T wanted) {
+  if (ascending.empty()) return false;
   const std::size_t at = count_leading(ascending, [wanted](T item) { return item < wanted; });
   return at < ascending.size() && ascending[at] == wanted;
 }

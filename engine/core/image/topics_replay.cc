@@ -30,8 +30,9 @@ std::expected<const Topic*, Mismatch> find_topic(const Topics& topics, TopicId i
 bool is_recovery_state(std::int8_t value) { return value == 0 || value == 1; }
 
 // Stores one directory for each replica. If no directory is known, stores MIGRATING for all replicas.
-std::expected<void, Mismatch> set_directories(std::span<SharedDirectory> places,
-                                              std::span<const DirectoryId> directories, DirectoryPool* pool) {
+[[gnu::noinline]] std::expected<void, Mismatch> set_directories(std::span<SharedDirectory> places,
+                                                                std::span<const DirectoryId> directories,
+                                                                DirectoryPool* pool) {
   const bool migrating = std::ranges::all_of(directories, [](DirectoryId d) { return d == directory_migrating; });
   if (!migrating && directories.size() != places.size()) {
     return mismatch("one directory for each of " + counted(places.size(), "replica"),
@@ -80,8 +81,9 @@ void count_election(const Partition& before, const Partition& next, ElectionCoun
 
 }  // namespace
 
-std::expected<Partition, Mismatch> merge(const Partition& before, const records::PartitionChangeRecord& record,
-                                         DirectoryPool* pool) {
+[[gnu::flatten]] std::expected<Partition, Mismatch> merge(const Partition& before,
+                                                          const records::PartitionChangeRecord& record,
+                                                          DirectoryPool* pool) {
   const bool new_leader = record.leader != no_leader_change;
   auto next = copy_with_next_epochs(before, new_leader);
   if (!next) return next;

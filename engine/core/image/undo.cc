@@ -52,6 +52,7 @@ void UndoLog::set_frozen_image(FrozenImage* frozen) {
 
 void UndoLog::exchange(ImageParts& parts, Change& change) {
   if (frozen_ != nullptr) frozen_->save_before_change(change);
+  if (auto* usual = std::get_if<PartitionChange>(&change)) return Exchanger{parts}(*usual);
   std::visit(Exchanger{parts}, change);
 }
 
@@ -65,7 +66,8 @@ void UndoLog::apply(ImageParts& parts, Offset offset, Change&& change) {
     return;
   }
   if (start != no_offset && parts.transaction_start == no_offset) ended_.push_back({start, offset});
-  entries_.emplace_back(offset, std::move(change));
+  if (auto* usual = std::get_if<PartitionChange>(&change)) entries_.emplace_back(offset, std::move(*usual));
+  else entries_.emplace_back(offset, std::move(change));
 }
 
 void UndoLog::set_committed(const ImageParts& parts, Offset offset) {

@@ -21,7 +21,7 @@ bool same_members(std::span<const NodeId> a, std::span<const NodeId> b) {
 }
 
 Nodes list(std::span<const NodeId> nodes) { return {nodes.begin(), nodes.end()}; }
-Array<NodeId> view(const Nodes& nodes) { return Array<NodeId>(std::span<const NodeId>(nodes)); }
+Array<NodeId> view(std::span<const NodeId> nodes) { return Array<NodeId>(nodes); }
 
 }  // namespace
 
@@ -30,12 +30,13 @@ PartitionChangeBuilder::PartitionChangeBuilder(const Partition& partition, Topic
     : partition_(partition),
       eligibility_(eligibility),
       rules_(rules),
-      isr_(list(partition.isr())),
-      replicas_(list(partition.replicas())),
+      replicas_(partition.replicas()),
       removing_(list(partition.removing_replicas())),
       adding_(list(partition.adding_replicas())),
       elr_(list(partition.elr())),
       recovery_state_(partition.leader_recovery_state) {
+  isr_.reserve(replicas_.size());
+  isr_.assign(partition.isr().begin(), partition.isr().end());
   record_.topic_id = topic;
   record_.partition_id = partition.index;
 }
@@ -45,7 +46,7 @@ PartitionChangeBuilder& PartitionChangeBuilder::target_isr(std::span<const NodeI
   return *this;
 }
 PartitionChangeBuilder& PartitionChangeBuilder::target_replicas(std::span<const NodeId> replicas) {
-  replicas_ = list(replicas);
+  replicas_ = new_replicas_ = list(replicas);
   return *this;
 }
 PartitionChangeBuilder& PartitionChangeBuilder::target_removing(std::span<const NodeId> replicas) {
@@ -104,7 +105,7 @@ void PartitionChangeBuilder::complete_reassignment() {
   if (!contains_all(isr, added)) return;
   if (added.size() < removed.size() && !contains_all(isr, replicas)) return;
   isr_ = std::move(isr);
-  replicas_ = std::move(replicas);
+  replicas_ = new_replicas_ = std::move(replicas);
   removing_.clear();
   adding_.clear();
 }

@@ -37,6 +37,8 @@ class PartitionChangeBuilder {
 
   // `partition` and `eligibility` must outlive the builder.
   PartitionChangeBuilder(const Partition& partition, TopicId topic, const Eligibility& eligibility, const Rules& rules);
+  PartitionChangeBuilder(const PartitionChangeBuilder&) = delete;
+  PartitionChangeBuilder& operator=(const PartitionChangeBuilder&) = delete;
 
   PartitionChangeBuilder& target_isr(std::span<const NodeId> isr);
   // The new ISR is the old one without the members for which `leaves` is true.
@@ -91,7 +93,8 @@ class PartitionChangeBuilder {
   Election election_ = Election::online;
   std::function<std::int64_t(NodeId)> leaderships_;  // set by spread_leaders()
   Nodes isr_;
-  Nodes replicas_;
+  std::span<const NodeId> replicas_;  // those of the partition, or new_replicas_
+  Nodes new_replicas_;
   Nodes removing_;
   Nodes adding_;
   Nodes elr_;

@@ -57,23 +57,35 @@ std::int64_t PartitionChanges::leaderships(NodeId broker) const {
 }
 
 bool PartitionChanges::add(const Partition& partition, PartitionChangeBuilder& builder) {
+  const bool merges = keeps_changes_ || context_.config.spread_leaders || !has_room_in_epochs(partition);
+  return add(partition, builder, merges) != nullptr;
+}
+
+const Partition& PartitionChanges::add_and_get(const Partition& partition, PartitionChangeBuilder& builder) {
+  const Partition* after = add(partition, builder, /*merges=*/true);
+  return after != nullptr ? *after : now(partition);
+}
+
+const Partition* PartitionChanges::add(const Partition& partition, PartitionChangeBuilder& builder, bool merges) {
   const records::PartitionChangeRecord* record = builder.build();
-  if (record == nullptr) return false;
+  if (record == nullptr) return nullptr;
+  const Partition& before = now(partition);
   if (context_.awaited_brokers != nullptr)
-    context_.awaited_brokers->note_change(now(partition), *record, settings_of(topics().topic_of(partition)).min_isr);
-  if (!keeps_changes_ && !context_.config.spread_leaders && has_room_in_epochs(partition)) {
+    context_.awaited_brokers->note_change(before, *record, settings_of(topics().topic_of(partition)).min_isr);
+  if (!merges) {
     records_.add(*record);
-    return true;
+    return &partition;
   }
-  auto after = merge(now(partition), *record);
-  if (!after) return false;  // an epoch of the partition has reached its maximum: no change is possible any more
+  auto after = merge(before, *record);
+  if (!after) return nullptr;  // an epoch of the partition has reached its maximum: no change is possible any more
   records_.add(*record);
   if (context_.config.spread_leaders) {
-    --gained_leaderships_[now(partition).leader];
+    --gained_leaderships_[before.leader];
     ++gained_leaderships_[after->leader];
   }
-  if (keeps_changes_) changed_.insert_or_assign({partition.topic, partition.index}, std::move(*after));
-  return true;
+  Partition& kept = keeps_changes_ ? changed_[{partition.topic, partition.index}] : last_changed_;
+  kept = std::move(*after);
+  return &kept;
 }
 
 }  // namespace hayward::core

@@ -45,6 +45,9 @@ class PartitionChanges {
   // Adds the change record that `builder` produces. The builder must have been created from the result of
   // `now(partition)`. Returns false if nothing changes.
   bool add(const Partition& partition, PartitionChangeBuilder& builder);
+  // Like add(), but returns the partition after the change, which is valid until the next change. For an operation that
+  // has promised to change each partition once, this is cheaper than keeping all changes for now().
+  const Partition& add_and_get(const Partition& partition, PartitionChangeBuilder& builder);
 
  private:
   struct TopicSettings {
@@ -52,6 +55,9 @@ class PartitionChanges {
     bool unclean_election = false;
   };
   const TopicSettings& settings_of(const Topic& topic) const;
+  // Returns the partition after the change if `merges` is set, otherwise possibly `partition`; nullptr if nothing
+  // changes.
+  const Partition* add(const Partition& partition, PartitionChangeBuilder& builder, bool merges);
 
   const HandlerContext& context_;
   RecordList& records_;
@@ -60,6 +66,7 @@ class PartitionChanges {
   MarkedBrokers demoted_;
   bool keeps_changes_ = true;
   std::map<std::pair<TopicOrdinal, PartitionIndex>, Partition> changed_;
+  Partition last_changed_;  // used instead of changed_ if the changes are not kept
   std::map<NodeId, std::int64_t> gained_leaderships_;
   mutable std::optional<TopicOrdinal> cached_topic_;  // the topic of `cached_`
   mutable TopicSettings cached_;

@@ -28,9 +28,10 @@ struct RequestedState {
 };
 
 // Copies at most `replicas` + 1 members of the ISR. This is enough to see that an ISR has too many members.
-RequestedState requested_state(const AlterPartitionRequest::PartitionData& data, std::int16_t version,
-                               std::size_t replicas) {
-  RequestedState state;
+void read_state(const AlterPartitionRequest::PartitionData& data, std::int16_t version, std::size_t replicas,
+                RequestedState& state) {
+  state.isr.clear();
+  state.members.clear();
   state.leader_epoch = data.leader_epoch;
   state.partition_epoch = data.partition_epoch;
   state.recovery_state = data.leader_recovery_state;
@@ -41,14 +42,14 @@ RequestedState requested_state(const AlterPartitionRequest::PartitionData& data,
     for (NodeId node : data.new_isr | limited) state.isr.push_back({node, BrokerEpoch{-1}});
   }
   for (const BrokerState& member : state.isr) state.members.push_back(member.broker_id);
-  return state;
 }
 
-bool are_distinct_replicas(const Partition& partition, std::vector<NodeId> members) {
+bool are_distinct_replicas(const Partition& partition, std::span<const NodeId> members) {
   if (members.size() > partition.replicas().size()) return false;
-  std::ranges::sort(members);
-  if (std::ranges::adjacent_find(members) != members.end()) return false;
-  return std::ranges::all_of(members, [&](NodeId node) { return partition.is_replica(node); });
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    if (!partition.is_replica(members[i]) || Partition::contains(members.first(i), members[i])) return false;
+  }
+  return true;
 }
 
 // Whether a broker may be in the ISR. It must be active, and must not have restarted since the leader saw it catch up
@@ -81,18 +82,36 @@ ErrorCode check(const HandlerContext& context, NodeId sender, const Partition& p
   return ErrorCode::none;
 }
 
-void alter(NodeId sender, const Topic& topic, const Partition& partition, const RequestedState& state,
-           PartitionChanges& changes, AlterPartitionResponse::PartitionData& answer) {
-  answer.error_code = check(changes.context(), sender, changes.now(partition), state);
+// A broker names each partition once, but other clients may repeat one.
+bool repeats_a_partition(const AlterPartitionRequest& request) {
+  std::vector<TopicId> topics;
+  std::vector<PartitionIndex> indexes;
+  const auto repeats = [](auto& items) {
+    if (!std::ranges::is_sorted(items)) std::ranges::sort(items);
+    return std::ranges::adjacent_find(items) != items.end();
+  };
+  for (const auto& topic : request.topics) {
+    topics.push_back(topic.topic_id);
+    indexes.clear();
+    for (const auto& data : topic.partitions) indexes.push_back(data.partition_index);
+    if (repeats(indexes)) return true;
+  }
+  return repeats(topics);
+}
+
+// A rolling restart waits for this, for each partition, and it calls dozens of small functions.
+[[gnu::flatten]] void alter(NodeId sender, const Topic& topic, const Partition& partition, const RequestedState& state,
+                            PartitionChanges& changes, AlterPartitionResponse::PartitionData& answer) {
+  const Partition& before = changes.now(partition);
+  answer.error_code = check(changes.context(), sender, before, state);
   if (answer.error_code != ErrorCode::none) return;
   const Eligibility eligibility(changes.context());
-  PartitionChangeBuilder builder(changes.now(partition), topic.id, eligibility, changes.rules_of(topic));
+  PartitionChangeBuilder builder(before, topic.id, eligibility, changes.rules_of(topic));
   builder.election(changes.election_of(topic))
       .target_isr(state.members)
       .target_recovery_state(static_cast<LeaderRecoveryState>(state.recovery_state));
-  const LeaderEpoch epoch_before = changes.now(partition).leader_epoch;
-  changes.add(partition, builder);
-  const Partition& now = changes.now(partition);
+  const LeaderEpoch epoch_before = before.leader_epoch;
+  const Partition& now = changes.add_and_get(partition, builder);
   if (now.leader_epoch != epoch_before && now.leader != sender) {
     answer.error_code = ErrorCode::new_leader_elected;
     return;
@@ -115,6 +134,8 @@ AlterPartitionResponse alter_partition(const HandlerContext& context, const Alte
     return response;
   }
   PartitionChanges changes(context, records);
+  if (!repeats_a_partition(request)) changes.change_each_partition_once();
+  RequestedState state;
   for (const auto& topic_data : request.topics) {
     auto& topic_answer = response.topics.push_back(context.arena);
     topic_answer.topic_id = topic_data.topic_id;
@@ -129,7 +150,7 @@ AlterPartitionResponse alter_partition(const HandlerContext& context, const Alte
       } else if (partition == nullptr) {
         answer.error_code = ErrorCode::unknown_topic_or_partition;
       } else {
-        const RequestedState state = requested_state(data, context.request.api_version, partition->replicas().size());
+        read_state(data, context.request.api_version, partition->replicas().size(), state);
         alter(request.broker_id, *topic, *partition, state, changes, answer);
       }
     }
