@@ -49,6 +49,11 @@ void set_metadata_offset(LoadBroker& broker, Offset last) {
   Writer(frame.subspan(frame.size() - offset_before_end, 8)).write_i64(last.value);
 }
 
+Bytes next_heartbeat(LoadBroker& broker) {
+  if (broker.observer != nullptr) set_metadata_offset(broker, broker.observer->last_read());
+  return broker.heartbeat;
+}
+
 Bytes RegisterWork::request(std::size_t slot) {
   const LoadBroker& broker = brokers_.all[slot];
   asked_[slot - brokers_.first] = true;
@@ -92,10 +97,8 @@ bool HeartbeatWork::has_next(std::size_t slot) {
 }
 
 Bytes HeartbeatWork::request(std::size_t slot) {
-  LoadBroker& broker = brokers_.all[slot];
   begun_[slot - brokers_.first] = true;
-  if (broker.observer != nullptr) set_metadata_offset(broker, broker.observer->last_read());
-  return broker.heartbeat;
+  return next_heartbeat(brokers_.all[slot]);
 }
 
 bool HeartbeatWork::finished() const {
@@ -113,6 +116,7 @@ std::optional<ErrorCode> HeartbeatWork::handle_response(std::size_t slot, Bytes 
   if (response.error_code == ErrorCode::none) {
     if (broker.fenced && !response.is_fenced) ++unfenced_;
     broker.fenced = response.is_fenced;
+    if (until_ == Until::unfenced) broker.running = !broker.fenced;
   }
   return response.error_code;
 }

@@ -30,6 +30,7 @@ struct LoadBroker {
   BrokerEpoch last_epoch{-1};  // like `epoch`, but is kept while the broker registers again
   std::uint16_t port = 0;      // 0: it does not listen
   bool fenced = true;
+  bool running = false;                // from the first response that says "unfenced" until the kill
   const Observer* observer = nullptr;  // fetches the metadata log for this broker; may be null
   Buffer heartbeat;                    // the request frame, encoded once at registration
 };
@@ -37,6 +38,9 @@ struct LoadBroker {
 // Sets the metadata offset that the broker's next heartbeats report. A broker with an observer reports the observer's
 // offset instead.
 void set_metadata_offset(LoadBroker& broker, Offset last);
+
+// The frame of the broker's next heartbeat.
+Bytes next_heartbeat(LoadBroker& broker);
 
 // `count` brokers of `all`, starting at index `first`.
 struct BrokerRange {

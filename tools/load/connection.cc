@@ -2,6 +2,7 @@
 #include "tools/load/connection.h"
 
 #include <cerrno>
+#include <utility>
 
 #include "net/wire/frame.h"
 #include "net/wire/request_frame.h"
@@ -15,15 +16,21 @@ namespace {
 using net::tls::TlsStream;
 
 constexpr std::int64_t reconnect_ns = 100'000'000;
-constexpr std::int32_t max_answer_bytes = 64 << 20;
+// An odd size, so that a peer that sends pieces of a round size never fills the small buffer with the end of a piece.
+constexpr std::size_t first_bytes_size = 1021;
 constexpr std::size_t correlation_at = 8;  // the correlation id comes after the size, the API key and the version
 constexpr std::size_t correlation_bytes = 4;
 
 }  // namespace
 
 LoadConnection::LoadConnection(ring::Port& port, net::Background& background, std::size_t slot,
-                               const LoadTarget& target)
-    : port_(port), background_(background), slot_(slot), target_(target) {
+                               const LoadTarget& target, BulkBuffers* bulk)
+    : port_(port),
+      background_(background),
+      slot_(slot),
+      target_(target),
+      bulk_(bulk),
+      first_bytes_(bulk != nullptr ? first_bytes_size : 0) {
   const auto bind = [this](ring::Operation& operation, ring::Operation::Handler handler) {
     operation.owner = this;
     operation.handler = handler;
@@ -97,6 +104,7 @@ void LoadConnection::send_encrypted() {
 
 void LoadConnection::receive_encrypted(Bytes bytes) {
   Buffer text;
+  text.reserve(bytes.size());
   const TlsStream::State state = tls_->receive(bytes, text);
   send_encrypted();  // after a failure, this sends a TLS alert
   if (state == TlsStream::State::failed) return fail(EPROTO);
@@ -129,12 +137,19 @@ void LoadConnection::login_ended(const std::string& error) {
   if (user_ != nullptr) user_->on_ready(*this);
 }
 
-void LoadConnection::send(Bytes frame, std::int32_t correlation_id) {
+void LoadConnection::send(Bytes frame, std::int32_t correlation_id, Skimmer* skimmer) {
   HAYWARD_ASSERT(ready(), "one request at a time");
   busy_ = true;
+  skimmer_ = skimmer;
+  last_request_ns_ = port_.now_ns();
   Buffer request(frame.begin(), frame.end());
   Writer(MutableBytes(request).subspan(correlation_at, 4)).write_i32(correlation_id);
   send_frame(std::move(request));
+}
+
+void LoadConnection::send_aside(Bytes frame) {
+  aside_ = true;
+  send(frame, 0);
 }
 
 void LoadConnection::send_frame(Buffer frame) {
@@ -161,7 +176,33 @@ void LoadConnection::on_send(std::int32_t result) {
   if (!in_.empty()) receive({});
 }
 
+void LoadConnection::arm_recv() {
+  if (bulk_ == nullptr) port_.recv_multishot(recv_, fd_);
+  else port_.recv(recv_, fd_, first_bytes_);
+}
+
+void LoadConnection::on_buffer(MutableBytes buffer) {
+  borrowed_ = buffer;
+  port_.recv(recv_, fd_, buffer);
+}
+
+// A connection that waits for its peer must not keep a large buffer from the others. So it borrows one only for a
+// single receive, and only if the response in progress has filled its small buffer.
+void LoadConnection::on_bulk_recv(std::int32_t result) {
+  const MutableBytes borrowed = std::exchange(borrowed_, {});
+  const Bytes buffer = borrowed.empty() ? MutableBytes(first_bytes_) : borrowed;
+  const Bytes bytes = buffer.first(result > 0 ? static_cast<std::size_t>(result) : 0);
+  const std::uint64_t responses = responses_;
+  if (in_use() && !bytes.empty()) tls_ != nullptr ? receive_encrypted(bytes) : receive(bytes);
+  if (!borrowed.empty()) bulk_->give_back(borrowed);
+  if (!in_use()) return close_when_idle();
+  if (result <= 0) return fail(-result);
+  if (busy_ && responses == responses_ && borrowed.empty() && bytes.size() == buffer.size()) bulk_->borrow(*this);
+  else arm_recv();
+}
+
 void LoadConnection::on_recv(const ring::Completion& completion) {
+  if (bulk_ != nullptr) return on_bulk_recv(completion.result);
   if (completion.result > 0) {
     if (in_use() && tls_ != nullptr) receive_encrypted(completion.buffer);
     else if (in_use()) receive(completion.buffer);
@@ -173,11 +214,17 @@ void LoadConnection::on_recv(const ring::Completion& completion) {
 }
 
 void LoadConnection::receive(Bytes bytes) {
+  if (skimmer_ != nullptr) {
+    const Skimmer::Status status = skimmer_->feed(bytes);
+    if (status == Skimmer::Status::incomplete) return;
+    if (status == Skimmer::Status::malformed) return fail(EPROTO);
+    bytes = std::exchange(skimmer_, nullptr)->frame();
+  }
   if (!in_.empty()) {
     in_.insert(in_.end(), bytes.begin(), bytes.end());
     bytes = in_;
   }
-  const net::Frame frame = net::next_frame(bytes, max_answer_bytes);
+  const net::Frame frame = net::next_frame(bytes, largest_load_response);
   if (frame.status == net::FrameStatus::incomplete) {
     if (!in_.empty()) return;
     // A Fetch response comes in many small parts. Each growth of the buffer would copy all earlier parts again.
@@ -199,15 +246,20 @@ void LoadConnection::receive(Bytes bytes) {
 }
 
 void LoadConnection::deliver(Bytes payload) {
+  ++responses_;
   busy_ = false;
   if (state_ == State::login) return login_->receive(payload.subspan(correlation_bytes));
+  const bool aside = std::exchange(aside_, false);
   if (user_ == nullptr) return;
-  user_->on_response(*this, payload);
+  if (aside) user_->on_ready(*this);
+  else user_->on_response(*this, payload);
 }
 
 void LoadConnection::fail(int error) {
   state_ = State::closing;
-  busy_ = false;
+  busy_ = aside_ = false;
+  skimmer_ = nullptr;
+  if (bulk_ != nullptr) bulk_->stop_waiting(*this);
   login_.reset();  // a step of the login may still be running; its result is then ignored
   close_when_idle();
   if (user_ != nullptr) user_->on_lost(*this, error);

@@ -13,7 +13,9 @@
 #include "net/system/background.h"
 #include "net/tls/stream.h"
 #include "schemas/runtime/bytes.h"
+#include "tools/load/bulk_buffers.h"
 #include "tools/load/options.h"
+#include "tools/load/skimmer.h"
 
 namespace hayward::tools {
 
@@ -32,10 +34,11 @@ class ConnectionUser {
   ~ConnectionUser() = default;
 };
 
-class LoadConnection {
+class LoadConnection final : private BulkBuffers::Borrower {
  public:
-  // Logins may block, so they use the threads of `background`.
-  LoadConnection(ring::Port& port, net::Background& background, std::size_t slot, const LoadTarget& target);
+  // Logins may block, so they use the threads of `background`. Without `bulk`, it receives into the port's buffers.
+  LoadConnection(ring::Port& port, net::Background& background, std::size_t slot, const LoadTarget& target,
+                 BulkBuffers* bulk = nullptr);
   LoadConnection(const LoadConnection&) = delete;
   LoadConnection& operator=(const LoadConnection&) = delete;
 
@@ -51,8 +54,11 @@ class LoadConnection {
   // The address from which the controller sees this connection come, unless there is NAT. Returns 0 or -errno.
   int local_address(sockaddr_storage& out) const { return port_.local_address(fd_, out); }
   // Sends a copy of `frame` with `correlation_id` in its header. The frame must begin with its size. Call this only
-  // when ready() is true.
-  void send(Bytes frame, std::int32_t correlation_id);
+  // when ready() is true. With a `skimmer`, the response passes through it.
+  void send(Bytes frame, std::int32_t correlation_id, Skimmer* skimmer = nullptr);
+  // Like send(), but drops the response. The ConnectionUser gets on_ready() instead.
+  void send_aside(Bytes frame);
+  std::int64_t last_request_ns() const { return last_request_ns_; }
 
  private:
   enum class State : std::uint8_t { closed, connecting, handshake, login, open, closing };
@@ -63,7 +69,9 @@ class LoadConnection {
   void on_close();
   void on_retry();
   void dial();
-  void arm_recv() { port_.recv_multishot(recv_, fd_); }
+  void arm_recv();
+  void on_buffer(MutableBytes buffer) override;
+  void on_bulk_recv(std::int32_t result);
   void log_in();
   void login_ended(const std::string& error);
   void send_frame(Buffer frame);
@@ -83,8 +91,12 @@ class LoadConnection {
   ConnectionUser* user_ = nullptr;
   State state_ = State::closed;
   bool busy_ = false;
-  bool shut_ = false;        // shutdown() was called for the present descriptor
-  bool stay_closed_ = true;  // do not reconnect when this connection has ended
+  bool aside_ = false;  // the request in progress is from send_aside()
+  std::int64_t last_request_ns_ = 0;
+  std::uint64_t responses_ = 0;
+  Skimmer* skimmer_ = nullptr;  // for the response in progress
+  bool shut_ = false;           // shutdown() was called for the present descriptor
+  bool stay_closed_ = true;     // do not reconnect when this connection has ended
   ring::Fd fd_ = -1;
   std::unique_ptr<net::tls::TlsStream> tls_;       // null: the connection is not encrypted
   std::unique_ptr<net::sasl::ClientLogin> login_;  // null: the connection has no login
@@ -94,6 +106,9 @@ class LoadConnection {
   std::size_t sent_ = 0;
   iovec rest_{};
   Buffer in_;  // the beginning of an incomplete response
+  BulkBuffers* bulk_;
+  Buffer first_bytes_;     // with bulk_: the connection waits for bytes with this small buffer
+  MutableBytes borrowed_;  // from bulk_, for the receive in progress
   ring::Operation connect_, send_, recv_, shutdown_, close_, retry_;
 };
 

@@ -21,6 +21,13 @@ struct Footprint {
     std::uint64_t requested = 0;  // a request without a response may have created its topic, too
     std::uint64_t created = 0;
   };
+  // One registration of a broker.
+  struct Life {
+    NodeId id;
+    BrokerEpoch epoch;
+    bool killed = false;
+  };
+  std::vector<Life> lives;
   std::vector<Broker> brokers;
   std::vector<Topics> topics;
 

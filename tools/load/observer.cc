@@ -16,6 +16,14 @@ constexpr std::int16_t snapshot_version = 1;
 constexpr std::int32_t max_wait_ms = 100;
 constexpr std::int64_t pause_ns = 50'000'000;
 
+// An arena keeps 64 KiB, which is too much for each of thousands of observers. No message outlives a call from the
+// port.
+Arena& empty_arena() {
+  thread_local Arena arena;
+  arena.reset();
+  return arena;
+}
+
 // The size of the complete batches at the beginning of `bytes`, and the header of the last one.
 struct Whole {
   std::size_t size = 0;
@@ -60,24 +68,28 @@ void Observer::fetch() {
   if (!running_ || !connection_.ready() || pause_.in_flight) return;
   sent_ns_ = port_.now_ns();
   ++fetches_;
-  arena_.reset();
   in_snapshot_ ? fetch_snapshot() : fetch_log();
 }
 
 void Observer::fetch_log() {
-  auto request = metadata_fetch(leader_epoch_, next_, last_epoch_, arena_);
+  auto request = metadata_fetch(leader_epoch_, next_, last_epoch_, empty_arena());
   request.cluster_id = cluster_id_;
   request.replica_state.replica_id = id_;
   request.max_wait_ms = max_wait_ms;
   if (version_ >= high_watermark_since) request.topics[0].partitions[0].high_watermark = high_watermark_;
-  connection_.send(load_frame(request, version_), ++correlation_id_);
+  send(load_frame(request, version_), Skimmer::Kind::fetch);
 }
 
 void Observer::fetch_snapshot() {
-  auto request = snapshot_fetch(leader_epoch_, snapshot_end_, snapshot_epoch_, snapshot_position_, arena_);
+  auto request = snapshot_fetch(leader_epoch_, snapshot_end_, snapshot_epoch_, snapshot_position_, empty_arena());
   request.cluster_id = cluster_id_;
   request.replica_id = id_;
-  connection_.send(load_frame(request, snapshot_version), ++correlation_id_);
+  send(load_frame(request, snapshot_version), Skimmer::Kind::snapshot);
+}
+
+void Observer::send(Bytes frame, Skimmer::Kind kind) {
+  skimmer_.begin(kind);
+  connection_.send(frame, ++correlation_id_, sink_ == nullptr ? &skimmer_ : nullptr);
 }
 
 // After an error, or when there is no leader yet: fetches again after a short pause.
@@ -87,21 +99,20 @@ void Observer::retry_later() {
 }
 
 void Observer::on_response(LoadConnection&, Bytes payload) {
-  bytes_ += payload.size();
-  arena_.reset();
+  bytes_ += payload.size() + skimmer_.dropped_bytes();
   Reader reader(payload);
   const bool ours = reader.read_i32() == correlation_id_;
   skip_tagged_fields(reader);
   if (in_snapshot_) {
     messages::FetchSnapshotResponse response;
-    if (ours && decode(reader, snapshot_version, arena_, response)) {
+    if (ours && decode(reader, snapshot_version, empty_arena(), response)) {
       handle_snapshot(response);
     } else {
       retry_later();
     }
   } else {
     messages::FetchResponse response;
-    if (ours && decode(reader, version_, arena_, response)) {
+    if (ours && decode(reader, version_, empty_arena(), response)) {
       handle(response);
     } else {
       retry_later();
@@ -134,7 +145,7 @@ void Observer::handle(const messages::FetchResponse& response) {
 }
 
 void Observer::handle_records(Bytes records, Offset high_watermark) {
-  const Whole whole = whole_batches(records);
+  const Whole whole = records.empty() ? Whole{0, skimmer_.last_batch()} : whole_batches(records);
   high_watermark_ = high_watermark;
   if (whole.last) {
     next_ = Offset{whole.last->last_offset().value + 1};
@@ -161,7 +172,7 @@ void Observer::handle_snapshot(const messages::FetchSnapshotResponse& response) 
   const auto& partition = response.topics[0].partitions[0];
   const Bytes chunk = partition.unaligned_records.value_or(Bytes{});
   snapshot_rest_.insert(snapshot_rest_.end(), chunk.begin(), chunk.end());
-  snapshot_position_ += static_cast<std::int64_t>(chunk.size());
+  snapshot_position_ += static_cast<std::int64_t>(chunk.size() + skimmer_.dropped_bytes());
   const Whole whole = whole_batches(snapshot_rest_);
   if (sink_ != nullptr && whole.size > 0) sink_->on_batches(Bytes(snapshot_rest_).first(whole.size));
   snapshot_rest_.erase(snapshot_rest_.begin(), snapshot_rest_.begin() + static_cast<std::ptrdiff_t>(whole.size));

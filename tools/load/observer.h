@@ -9,7 +9,6 @@
 
 #include "schemas/messages/fetch_response.h"
 #include "schemas/messages/fetch_snapshot_response.h"
-#include "schemas/runtime/arena.h"
 #include "schemas/runtime/ids.h"
 #include "tools/load/connection.h"
 
@@ -68,6 +67,7 @@ class Observer final : private ConnectionUser {
   void handle_snapshot(const messages::FetchSnapshotResponse& response);
   void begin_snapshot(Offset end, Epoch epoch);
   void retry_later();
+  void send(Bytes frame, Skimmer::Kind kind);
 
   ring::Port& port_;
   LoadConnection& connection_;
@@ -90,7 +90,7 @@ class Observer final : private ConnectionUser {
   std::int64_t sent_ns_ = 0;
   std::int32_t correlation_id_ = 0;
   std::uint64_t fetches_ = 0, bytes_ = 0, errors_ = 0;
-  Arena arena_;
+  Skimmer skimmer_;  // used if there is no sink
   ring::Operation pause_;
 };
 

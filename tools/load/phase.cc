@@ -98,7 +98,7 @@ void Phase::stop() {
 // Returns nullopt if no request is due now.
 std::optional<std::int64_t> Phase::next_intended_ns(const Slot& slot, std::size_t index) const {
   const std::int64_t now_ns = port_.now_ns();
-  if (!schedule_) return now_ns < stop_ns_ ? std::optional(now_ns) : std::nullopt;
+  if (!schedule_) return now_ns >= slot.pause_end_ns && now_ns < stop_ns_ ? std::optional(now_ns) : std::nullopt;
   if (slot.sent >= schedule_->due_on(index, schedule_->due(now_ns))) return std::nullopt;
   return schedule_->intended_ns(schedule_->index(index, slot.sent));
 }
@@ -127,6 +127,11 @@ void Phase::on_response(LoadConnection& connection, Bytes payload) {
   skip_tagged_fields(reader);
   const auto error = ours && reader.ok() ? work_.handle_response(connection.slot(), reader.rest()) : std::nullopt;
   record_result(slot, !error ? "MALFORMED_RESPONSE" : *error == ErrorCode::none ? "" : std::string(name(*error)));
+  if (pace_.pause_ns > 0 && work_.has_next(connection.slot())) {
+    slot.pause_end_ns = port_.now_ns() + pace_.pause_ns;
+    pausing_.push_back(index_of(connection));
+    set_timer();
+  }
   send_next(connection);
   check_done();
 }
@@ -164,9 +169,17 @@ void Phase::send_due() {
   due_count_ = due;
 }
 
+void Phase::end_pauses() {
+  const std::int64_t now_ns = port_.now_ns();
+  for (; !pausing_.empty() && slots_[pausing_.front()].pause_end_ns <= now_ns; pausing_.pop_front()) {
+    send_next(*connections_[pausing_.front()]);
+  }
+}
+
 void Phase::on_timer() {
   if (done_) return;
   if (schedule_) send_due();
+  end_pauses();
   if (port_.now_ns() >= stop_ns_ + pace_.drain_ns) return end();
   check_done();
   set_timer();
@@ -175,6 +188,7 @@ void Phase::on_timer() {
 void Phase::set_timer() {
   if (done_) return;
   if (schedule_ && due_count_ < schedule_->total()) return timer_.set(schedule_->intended_ns(due_count_));
+  if (!pausing_.empty()) return timer_.set(slots_[pausing_.front()].pause_end_ns);
   timer_.set(port_.now_ns() < stop_ns_ ? stop_ns_ : stop_ns_ + pace_.drain_ns);
 }
 

@@ -7,6 +7,7 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -43,6 +44,7 @@ struct Pace {
   std::int64_t duration_ns = 0;            // how long the phase sends new requests
   std::int64_t drain_ns = 10'000'000'000;  // how long the phase waits for the last responses
   std::int64_t offset_ns = 0;              // open loop: the time from the start until the first request is due
+  std::int64_t pause_ns = 0;               // closed loop: the time from a response until the next request
 };
 
 // The responses of one second of a phase.
@@ -108,6 +110,7 @@ class Phase final : private ConnectionUser {
     std::optional<std::int64_t> intended_ns;
     std::uint64_t sent = 0;
     std::int32_t correlation_id = 0;
+    std::int64_t pause_end_ns = 0;
   };
   void on_ready(LoadConnection& connection) override { send_next(connection); }
   void on_response(LoadConnection& connection, Bytes payload) override;
@@ -118,6 +121,7 @@ class Phase final : private ConnectionUser {
   std::optional<std::int64_t> next_intended_ns(const Slot& slot, std::size_t index) const;
   void record_result(Slot& slot, const std::string& error);
   void send_due();
+  void end_pauses();
   void set_timer();
   void check_done();
   void end();
@@ -129,6 +133,7 @@ class Phase final : private ConnectionUser {
   Pace pace_;
   PhaseResult result_;
   std::vector<Slot> slots_;
+  std::deque<std::size_t> pausing_;   // indexes of slots_, in the order in which their pauses end
   std::optional<Schedule> schedule_;  // open loop
   std::uint64_t due_count_ = 0;       // open loop: number of requests that were due at the last send_due()
   std::uint64_t completed_ = 0;

@@ -124,21 +124,36 @@ std::string latency_text(const Histogram& latency) {
   return text + fmt::format(" max {}", load_duration_text(latency.max_ns()));
 }
 
-std::string errors_and_details_text(const PhaseResult& r) {
+std::string errors_text(const PhaseResult& r) {
   std::string text;
   for (const auto& [name, count] : r.errors) text += fmt::format("    {} {}\n", name, count);
-  if (!r.details.empty()) {
-    text += "   ";
-    for (const auto& [name, value] : r.details) text += fmt::format(" {} {:.10g}", name, value);
-    text += '\n';
-  }
   return text;
+}
+
+std::string kill_details_text(const PhaseResult& r) {
+  const auto count = [&](const char* detail) { return static_cast<std::uint64_t>(r.detail(detail)); };
+  std::string text =
+      fmt::format("    {} killed, with the lead of {}: {} moved, {} leaderless\n", counted(count("killed"), "broker"),
+                  counted(count("led"), "partition"), count("moved"), count("leaderless"));
+  if (count("crashed") > 0) {
+    text += fmt::format("    {} crashed: {} probed by the controller, {} fenced before the end of the session\n",
+                        count("crashed"), count("probed"), count("fenced_early"));
+  }
+  std::string times;
+  for (const auto& [detail, event] : {std::pair{"first_change_since_kill_ms", "first leader change"},
+                                      {"last_change_since_kill_ms", "last leader change"},
+                                      {"last_fenced_since_kill_ms", "last fence"}}) {
+    if (!r.details.contains(detail)) continue;
+    times += fmt::format("{} {} {}", times.empty() ? "" : ",", event,
+                         load_duration_text(static_cast<std::int64_t>(r.detail(detail) * 1e6)));
+  }
+  return times.empty() ? text : text + "    from the kill:" + times + '\n';
 }
 
 std::string kill_text(const PhaseResult& r, const Histogram& since_kill) {
   std::string text = fmt::format("{}: outage of {}, from the kill until the last fence; {}, {} unanswered\n", r.name,
                                  load_duration_text(r.outage_ns()), counted(r.error_count(), "error"), r.unanswered);
-  text += errors_and_details_text(r);
+  text += errors_text(r) + kill_details_text(r);
   if (since_kill.count() == 0) return text;
   text += "    leader changes, from the kill:" + latency_text(since_kill) + '\n';
   if (r.detail("last_change_ms") > 0) text += "    from the end of the session:" + latency_text(r.latency) + '\n';
@@ -151,7 +166,7 @@ std::string phase_text(const PhaseResult& r) {
   std::string text = fmt::format("{}: {} in {:.3f} s, {:.0f}/s{}; {} ok, {}, {} unanswered\n", r.name,
                                  counted(r.latency.count() - r.unanswered, "response"), r.seconds(), r.rate_per_s(),
                                  offered, r.ok, counted(r.error_count(), "error"), r.unanswered);
-  return text + errors_and_details_text(r) + "   " + latency_text(r.latency) + '\n';
+  return text + errors_text(r) + "   " + latency_text(r.latency) + '\n';
 }
 
 // Whether the page finds all that it needs in a phase.
@@ -197,6 +212,8 @@ std::string report_json(const LoadOutcome& outcome, const std::string& controlle
   add_settings(json, options);
   add_verdict(json, judge(outcome));
   add_footprint(json, outcome);
+  json.key("false_fences");
+  outcome.false_fences ? json.value(*outcome.false_fences) : json.null();
   json.key("time_ms").value(ring::system_wall_ms());
   json.key("brokers").value(options.brokers).key("threads").value(threads).key("problem");
   outcome.problem.empty() ? json.null() : json.value(outcome.problem);

@@ -20,7 +20,8 @@ struct LoadOutcome {
   std::vector<std::string> cautions{};  // warnings about the cluster, from before the run
   ControllerIdentity controller{};
   Footprint footprint{};
-  std::optional<Removed> removed{};  // nullopt: there was no clean-up
+  std::optional<Removed> removed{};             // nullopt: there was no clean-up
+  std::optional<std::uint64_t> false_fences{};  // how often a living model broker was fenced; nullopt: not counted
 };
 
 std::string load_duration_text(std::int64_t ns);
@@ -38,7 +39,7 @@ std::string report_text(const LoadOutcome& outcome, const std::string& compariso
 // The timeline has one entry for each second: [responses, errors, p50, p99, max], with times in us.
 // The phase `kill` also has since_kill{latency_us{}, curve_us[]}. The object also has name, implementation, version (or
 // null), settings{}, verdict{level, headline, warnings[], outages[], remains}, added{brokers, topics}, and
-// removed{brokers, topics} (or null).
+// removed{brokers, topics} (or null), and false_fences (or null).
 std::string report_json(const LoadOutcome& outcome, const std::string& controller, const LoadOptions& options,
                         std::size_t threads);
 // What `text` is instead of one JSON object with a controller and phases; empty if it is such an object.

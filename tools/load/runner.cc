@@ -2,6 +2,7 @@
 #include "tools/load/runner.h"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <latch>
 #include <map>
@@ -120,6 +121,7 @@ std::expected<LoadOutcome, std::string> run_load(const RunOptions& options) {
   LoadBarrier barrier(options.threads);
   ProgressReporter reporter(options.threads, options.progress);
   std::latch ended(static_cast<std::ptrdiff_t>(options.threads));
+  std::atomic<bool> brokers_may_stop = false;
   std::vector<LoadThread> threads(options.threads);
   for (std::size_t i = 0; i < threads.size(); ++i) {
     auto body = [&, i](ring::Port& port, shard::ShardLoop&) {
@@ -133,6 +135,7 @@ std::expected<LoadOutcome, std::string> run_load(const RunOptions& options) {
                                        barrier, watcher ? &watcher->watcher : nullptr, run_until, progress);
       threads[i].worker->run();
       ended.count_down();
+      threads[i].worker->stay_alive_until([&] { return brokers_may_stop.load(); });
     };
     auto started = shard::ShardThread::start(
         {.name = "load-" + std::to_string(i), .core = -1, .ring = load_ring, .backend = options.backend}, body);
@@ -145,6 +148,7 @@ std::expected<LoadOutcome, std::string> run_load(const RunOptions& options) {
         ended.count_down();
       }
       ended.wait();
+      brokers_may_stop = true;
       return std::unexpected(started.error().what);
     }
     threads[i].thread = std::move(*started);
@@ -153,12 +157,14 @@ std::expected<LoadOutcome, std::string> run_load(const RunOptions& options) {
   LoadOutcome outcome;
   std::vector<std::vector<PhaseResult>> results;
   for (LoadThread& thread : threads) {
-    thread.thread.reset();
     results.push_back(thread.worker->results());
     thread.worker->add_to(outcome.footprint);
     if (outcome.problem.empty()) outcome.problem = thread.worker->problem();
   }
   outcome.phases = merge(results);
+  if (options.before_brokers_stop) options.before_brokers_stop(outcome);
+  brokers_may_stop = true;
+  for (LoadThread& thread : threads) thread.thread.reset();
   return outcome;
 }
 

@@ -22,6 +22,8 @@ struct RunOptions {
   ring::Backend backend = ring::Backend::automatic;
   // Called about once per second, from one of the threads, with a line for each phase in progress. Optional.
   std::function<void(const std::vector<std::string>& lines)> progress;
+  // Called after the last phase, while the brokers still send heartbeats. Optional.
+  std::function<void(LoadOutcome& outcome)> before_brokers_stop;
 };
 
 // The error says why a ring could not be created.

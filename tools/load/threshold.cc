@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <cmath>
 
 namespace hayward::tools {
 namespace {
@@ -19,6 +20,7 @@ template <int hundredths_of_percent>
 double percentile(const PhaseResult& r) {
   return static_cast<double>(r.latency.percentile_ns(hundredths_of_percent / 100.0));
 }
+constexpr std::string_view false_fences_metric = "false_fences";  // of the whole run
 constexpr Metric metrics[] = {
     {"p99.99", Kind::time, percentile<9999>},
     {"p99.9", Kind::time, percentile<9990>},
@@ -34,6 +36,7 @@ constexpr Metric metrics[] = {
     {"rate", Kind::number, [](const PhaseResult& r) { return r.rate_per_s(); }},
     {"outage", Kind::time, [](const PhaseResult& r) { return static_cast<double>(r.outage_ns()); }, true},
     {"leaderless", Kind::number, [](const PhaseResult& r) { return r.detail("leaderless"); }, true},
+    {false_fences_metric, Kind::number, nullptr},
 };
 
 const Metric* metric_at_end_of(std::string_view text) {
@@ -53,7 +56,8 @@ double unit_ns(std::string_view unit) {
 }
 
 std::string value_text(Kind kind, double value) {
-  return kind == Kind::time ? fmt::format("{:.3f} ms", value / 1e6) : fmt::format("{:.10g}", value);
+  return kind == Kind::time ? fmt::format("{:.3f} ms", value / 1e6)
+                            : fmt::format("{:.10g}", std::round(value * 100) / 100);
 }
 
 }  // namespace
@@ -70,13 +74,16 @@ std::expected<Threshold, std::string> parse_threshold(std::string_view text) {
   const Metric* metric = metric_at_end_of(text.substr(0, at));
   if (metric == nullptr) {
     return refuse(
-        "unknown metric (expected p50 p90 p99 p99.9 p99.99 max mean errors unanswered ok sent rate outage leaderless)");
+        "unknown metric (expected p50 p90 p99 p99.9 p99.99 max mean errors unanswered ok sent rate outage leaderless "
+        "false_fences)");
   }
   Threshold result{
       .text = std::string(text), .phase = {}, .metric = std::string(metric->name), .above = text[at] == '>'};
   if (at > metric->name.size()) result.phase = text.substr(0, at - metric->name.size() - 1);
   if (metric->only_of_kill && result.phase.empty()) result.phase = "kill";
   if (metric->only_of_kill && result.phase != "kill") return refuse("only the phase kill has this metric");
+  if (metric->name == false_fences_metric && !result.phase.empty())
+    return refuse("this metric belongs to the whole run, not to a phase");
   const std::string_view value = text.substr(at + 1);
   const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), result.limit);
   if (error != std::errc{}) return refuse("expected a number");
@@ -90,16 +97,26 @@ std::expected<Threshold, std::string> parse_threshold(std::string_view text) {
 }
 
 std::vector<std::string> describe_missed_thresholds(const std::vector<Threshold>& thresholds,
-                                                    const std::vector<PhaseResult>& results) {
+                                                    const std::vector<PhaseResult>& results,
+                                                    std::optional<std::uint64_t> false_fences) {
   std::vector<std::string> lines;
   for (const Threshold& threshold : thresholds) {
+    const auto misses = [&](double value) {
+      return threshold.above ? value > threshold.limit : value < threshold.limit;
+    };
+    if (threshold.metric == false_fences_metric) {
+      if (!false_fences) lines.push_back(threshold.text + ": the fences could not be counted");
+      else if (misses(static_cast<double>(*false_fences)))
+        lines.push_back(fmt::format("{}: {} is {}", threshold.text, threshold.metric, *false_fences));
+      continue;
+    }
     const Metric* metric = metric_at_end_of(threshold.metric);
     bool seen = false;
     for (const PhaseResult& result : results) {
       if (!threshold.phase.empty() && threshold.phase != result.name) continue;
       seen = true;
       const double value = metric->of(result);
-      if (threshold.above ? value > threshold.limit : value < threshold.limit) {
+      if (misses(value)) {
         lines.push_back(fmt::format("{}: {}'s {} is {}", threshold.text, result.name, threshold.metric,
                                     value_text(metric->kind, value)));
       }

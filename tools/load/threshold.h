@@ -4,6 +4,7 @@
 #pragma once
 
 #include <expected>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +28,7 @@ std::expected<Threshold, std::string> parse_threshold(std::string_view text);
 // Returns a line for each threshold that makes the run fail, with the actual value. The run also fails if a threshold
 // names a phase that did not run.
 std::vector<std::string> describe_missed_thresholds(const std::vector<Threshold>& thresholds,
-                                                    const std::vector<PhaseResult>& results);
+                                                    const std::vector<PhaseResult>& results,
+                                                    std::optional<std::uint64_t> false_fences = std::nullopt);
 
 }  // namespace hayward::tools

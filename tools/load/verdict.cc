@@ -81,11 +81,22 @@ LoadVerdict judge(const LoadOutcome& outcome) {
     verdict.outages.push_back(outage_sentence(r));
     leaderless = std::max(leaderless, count_of(r, "leaderless"));
   }
+  const std::uint64_t fences = outcome.false_fences.value_or(0);
+  const std::string fenced = "fenced a living broker " + (fences == 1 ? "once" : counted(fences, "time"));
+  if (fences > 0) {
+    verdict.warnings.push_back(
+        "the controller " + fenced +
+        ". Heartbeats came too late, or waited too long in the controller. Its session timeout must be well above the "
+        "time between a broker's heartbeats (--heartbeat-interval, --rate)");
+  }
+  const std::string and_leaderless = leaderless > 0 ? ", and " + without_leader(leaderless) : "";
   if (!outcome.problem.empty() || !outcome.missed.empty()) {
     verdict.level = "failed";
     verdict.headline = "The test failed";
   } else if (failures(outcome) > 0) {
-    verdict.headline = "Some requests failed" + (leaderless > 0 ? ", and " + without_leader(leaderless) : "");
+    verdict.headline = "Some requests failed" + (fences > 0 ? ", and the controller " + fenced : "") + and_leaderless;
+  } else if (fences > 0) {
+    verdict.headline = "The controller " + fenced + and_leaderless;
   } else if (leaderless > 0) {
     verdict.headline = without_leader(leaderless);
   } else if (!verdict.warnings.empty()) {

@@ -50,10 +50,12 @@ LoadWorker::LoadWorker(ring::Port& port, const LoadTarget& target, const LoadOpt
       prng_(share.seed),
       brokers_(make_brokers(ids_of(options, share.thread, barrier.threads()), prng_)),
       killed_(share_of(options.brokers) - share_of(options.brokers - options.kill)),
-      alive_(brokers_.size()) {}
+      alive_(brokers_.size()),
+      keep_alive_(port, brokers_, connections_, options.heartbeat_interval_s) {}
 
 void LoadWorker::run() {
   if (progress_) second_.set(port_.now_ns() + ms_to_ns(1000));
+  keep_alive_.start();
   for (const PhaseKind phase : options_.phases) {
     wait_for_all_threads();
     if (barrier_.failed()) break;
@@ -64,10 +66,17 @@ void LoadWorker::run() {
   second_.set(INT64_MAX);
 }
 
+void LoadWorker::stay_alive_until(const std::function<bool()>& condition) {
+  wait_for(condition);
+  keep_alive_.stop();
+}
+
 void LoadWorker::add_to(Footprint& footprint) const {
   for (const LoadBroker& broker : brokers_) {
     if (broker.last_epoch != BrokerEpoch{-1}) footprint.brokers.push_back({broker.id, broker.last_epoch});
+    if (broker.running) footprint.lives.push_back({broker.id, broker.epoch});
   }
+  footprint.lives.insert(footprint.lives.end(), ended_lives_.begin(), ended_lives_.end());
   footprint.topics.insert(footprint.topics.end(), topics_.begin(), topics_.end());
 }
 
@@ -109,9 +118,9 @@ std::uint64_t LoadWorker::requests_of_clients(std::uint64_t count) const {
   return count * (before + mine) / options_.clients - count * before / options_.clients;
 }
 
-void LoadWorker::add_connections(OwnedConnections& connections, std::size_t count) {
+void LoadWorker::add_connections(OwnedConnections& connections, std::size_t count, BulkBuffers* bulk) {
   while (connections.size() < count) {
-    connections.push_back(std::make_unique<LoadConnection>(port_, background_, connections.size(), target_));
+    connections.push_back(std::make_unique<LoadConnection>(port_, background_, connections.size(), target_, bulk));
   }
 }
 
@@ -131,7 +140,7 @@ void LoadWorker::connect_observers() {
   for (std::size_t i = 0; i < brokers_.size(); ++i) {
     // Hayward watches only brokers that fetch, as all real ones do. The fetches of the survivors show that these live.
     if (i >= share_of(options_.observers) && !options_.crash) continue;
-    add_connections(observer_connections_, observers_.size() + 1);
+    add_connections(observer_connections_, observers_.size() + 1, &bulk_buffers_);
     observers_.push_back(std::make_unique<Observer>(port_, *observer_connections_.back(), brokers_[i].id,
                                                     FetchSettings{options_.cluster_id, options_.fetch_version},
                                                     nullptr));
@@ -170,10 +179,12 @@ void LoadWorker::with_heartbeats(const std::string& name, const std::function<vo
                             make_work<HeartbeatWork>(alive, HeartbeatWork::Until::stopped),
                             {.rate_per_s = rate_per_s, .duration_ns = no_limit_ns, .drain_ns = options_.drain_ns});
   in_progress_.push_back(&beats);
+  keep_alive_.leave_to_phase(options_.heartbeat_interval_s);
   beats.start();
   run();
   wait_for_all_threads();
   beats.stop();
+  keep_alive_.take_back();
   wait_for([&] { return beats.done(); });
   finish(beats);
 }

@@ -14,6 +14,7 @@
 #include "tools/load/broker_port.h"
 #include "tools/load/brokers.h"
 #include "tools/load/footprint.h"
+#include "tools/load/keep_alive.h"
 #include "tools/load/log_watcher.h"
 #include "tools/load/observer.h"
 #include "tools/load/options.h"
@@ -38,6 +39,9 @@ class LoadWorker {
 
   // Runs all phases, one after the other. If a phase cannot do its work, the run ends and problem() says why.
   void run();
+  // After run(): the brokers keep their leases until the condition is true. Nothing else changes, so other threads may
+  // call the functions below meanwhile.
+  void stay_alive_until(const std::function<bool()>& condition);
   // The results of the measured phases. All threads have the same phases in the same order, unless there was a problem.
   const std::vector<PhaseResult>& results() const { return results_; }
   // Why this thread ended the run early; empty if it did not.
@@ -69,7 +73,7 @@ class LoadWorker {
 
   // What the phases have in common (worker.cc).
   void connect(Phase::Connections connections);
-  void add_connections(OwnedConnections& connections, std::size_t count);
+  void add_connections(OwnedConnections& connections, std::size_t count, BulkBuffers* bulk = nullptr);
   void connect_observers();
   Phase& make_phase(const std::string& name, Phase::Connections connections, Work& work, Pace pace);
   // Runs a phase until its end. Its result is kept only if `name` is not empty.
@@ -120,6 +124,9 @@ class LoadWorker {
   std::size_t killed_;               // number of brokers in brokers_ that the phase `kill` stops
   std::size_t alive_;                // how many of brokers_ send heartbeats; these come first
   OwnedConnections connections_;     // connections of brokers_
+  KeepAlive keep_alive_;
+  std::vector<Footprint::Life> ended_lives_;  // by the phase `kill`
+  BulkBuffers bulk_buffers_;                  // for observer_connections_
   OwnedConnections client_connections_;
   OwnedConnections observer_connections_;  // for observers_
   std::size_t surviving_observers_ =

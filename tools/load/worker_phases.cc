@@ -12,6 +12,7 @@ namespace {
 constexpr std::int64_t requests_limit_ns = ms_to_ns(3'600'000);
 constexpr std::int64_t last_heartbeats_limit_ns = ms_to_ns(2'000);
 constexpr std::int64_t probes_limit_ns = ms_to_ns(1'000);
+constexpr std::int64_t starting_pause_ns = ms_to_ns(10);  // as in Kafka's BrokerLifecycleManager
 constexpr std::size_t most_partitions_altered = 20'000;
 
 double ms(std::int64_t ns) { return static_cast<double>(ns) / 1e6; }
@@ -74,7 +75,9 @@ void LoadWorker::register_and_unfence(const char* register_name, const char* unf
   }
   if (unfence_name == nullptr) return;
   auto& unfence = make_work<HeartbeatWork>(brokers, HeartbeatWork::Until::unfenced);
-  measure(unfence_name, connections_of(brokers), unfence, registration_pace());
+  Pace pace = registration_pace();
+  pace.pause_ns = starting_pause_ns;
+  measure(unfence_name, connections_of(brokers), unfence, pace);
   if (!unfence.finished()) fail("expected every broker to be unfenced, found some fenced");
 }
 
@@ -98,7 +101,9 @@ void LoadWorker::run_steady() {
   // Spreads the requests of the threads evenly over time.
   if (options_.rate_per_s > 0)
     pace.offset_ns = static_cast<std::int64_t>(static_cast<double>(share_.thread) * 1e9 / options_.rate_per_s);
+  keep_alive_.leave_to_phase(pace.rate_per_s > 0 ? static_cast<double>(alive_) / pace.rate_per_s : 0);
   measure("steady", connections_of(alive), make_work<HeartbeatWork>(alive, HeartbeatWork::Until::stopped), pace);
+  keep_alive_.take_back();
 }
 
 void LoadWorker::run_create() {
@@ -165,8 +170,8 @@ void LoadWorker::run_kill() {
   });
 }
 
-// A real broker has run for a while when it crashes, so the controller knows its port. Java never probes. The brokers
-// send no heartbeats during this wait, so it is much shorter than a session.
+// A real broker has run for a while when it crashes, so the controller knows its port. Java never probes, so the
+// wait is short.
 void LoadWorker::wait_for_probes() {
   wait_for([&] { return std::ranges::all_of(ports_, &BrokerPort::probed); },
            port_.now_ns() + std::min(probes_limit_ns, session_ns(options_) / 4));
@@ -174,6 +179,10 @@ void LoadWorker::wait_for_probes() {
 
 // The brokers in `killed` send their last heartbeats at the same time, so that their sessions end together.
 void LoadWorker::send_last_heartbeats(BrokerRange killed) {
+  for (LoadBroker& broker : std::span(killed.all).subspan(killed.first, killed.count)) {
+    broker.running = false;
+    ended_lives_.push_back({broker.id, broker.epoch, true});
+  }
   const auto connections = connections_of(killed);
   const PhaseResult& last = measure("", connections, make_work<HeartbeatWork>(killed, HeartbeatWork::Until::once),
                                     {.duration_ns = last_heartbeats_limit_ns, .drain_ns = last_heartbeats_limit_ns});
@@ -236,6 +245,10 @@ void LoadWorker::measure_failover() {
     if (failover.first_ns != 0) result.details["first_change_ms"] = ms(failover.first_ns - expiry_ns);
     if (failover.first_ns != 0) result.details["last_change_ms"] = ms(failover.last_ns - expiry_ns);
     if (failover.fenced > 0) result.details["last_fenced_ms"] = ms(failover.last_fenced_ns - expiry_ns);
+    for (const std::string event : {"first_change", "last_change", "last_fenced"}) {
+      if (result.details.contains(event + "_ms"))
+        result.details[event + "_since_kill_ms"] = result.detail(event + "_ms") + ms(expiry_ns - failover.kill_ns);
+    }
     if (options_.crash) result.details["fenced_early"] = static_cast<double>(failover.fenced_early);
   }
   if (options_.crash) {  // merge() adds up the threads

@@ -71,7 +71,7 @@ def test_brokers_are_unfenced_and_every_request_is_answered(cluster, jvm, kind):
     found = report(controller, "--phases", "register,unfence,steady,create,alter-partition", "--threads", 2,
                    "--brokers", BROKERS, "--observers", 4, "--rate", 200, "--duration", 3, "--topics", 10,
                    "--partitions", 2, "--replication-factor", 3, "--clients", 3, "--alter-partitions", 30)
-    assert found["failures"] == 0 and found["problem"] is None
+    assert found["failures"] == 0 and found["problem"] is None and found["false_fences"] == 0
     assert found["cluster"] == processes.CLUSTER_ID and found["brokers"] == BROKERS
     phases = {p["name"]: p for p in found["phases"]}
     assert list(phases) == ["register", "unfence", "steady", "create", "create/heartbeats", "alter-partition",
@@ -149,8 +149,22 @@ def test_the_report_of_killed_brokers_agrees_with_the_log(cluster, jvm, kind):
     doomed = {1006, 1007, 1008, 1009}
     fenced = {r["data"]["brokerId"] for r in controller.records(jvm, "BrokerRegistrationChangeRecord")
               if r["data"].get("fenced") == 1}
+    assert found["false_fences"] == crashed["false_fences"] == 0, "the fences of killed brokers do not count"
     assert fenced - {2000, 2001} == doomed | {2002}
     assert {p["data"]["leader"] for p in controller.records(jvm, "PartitionRecord")} == doomed | {2002}
+
+
+@pytest.mark.parametrize("kind", ["hayward", "java"])
+def test_the_verdict_counts_the_fences_of_living_brokers(cluster, jvm, kind):
+    """Each broker sends a heartbeat only every 2 s. So the controller fences it, and the next heartbeat undoes that."""
+    settings = {"broker.session.timeout.ms": 500}
+    controller = cluster.hayward(settings=settings) if kind == "hayward" else cluster.java(settings=settings)
+    done = run_load(controller, "--brokers", 2, "--rate", 1, "--duration", 4, "--json", "-", "--fail-if", "false_fences>0")
+    found = json.loads(done.stdout)
+    in_log = [r for r in controller.records(jvm, "BrokerRegistrationChangeRecord") if r["data"].get("fenced") == 1]
+    assert 0 < found["false_fences"] <= len(in_log)
+    assert done.returncode == 1 and f"false_fences is {found['false_fences']}" in done.stderr
+    assert any("fenced a living broker" in warning for warning in found["verdict"]["warnings"])
 
 
 def test_a_broker_that_has_returned_can_crash_again(cluster):
@@ -158,6 +172,7 @@ def test_a_broker_that_has_returned_can_crash_again(cluster):
     found = report(controller, "--phases", "register,unfence,kill,return,kill", "--brokers", 4, "--kill", 1, "--crash",
                    "--threads", 2, "--observers", 1, "--heartbeat-interval", 0.2)
     assert [kill["details"]["fenced_early"] for kill in kills(found)] == [1, 1]
+    assert found["false_fences"] == 0
     assert not any("Hayward waited" in warning for warning in found["verdict"]["warnings"])
 
 

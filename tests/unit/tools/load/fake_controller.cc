@@ -206,10 +206,12 @@ void FakeController::answer_heartbeat(Reader& reader, std::int16_t version, Peer
   EXPECT_FALSE(request.want_fence);
   EXPECT_TRUE(brokers_fetch || request.current_metadata_offset.value >= request.broker_epoch.value);
   last_heartbeat[id] = request;
+  if (last_contact_ns.contains(id))
+    longest_silence_ns = std::max(longest_silence_ns, port_.now_ns() - last_contact_ns[id]);
   last_contact_ns[id] = port_.now_ns();
   ++heartbeats[id];
   messages::BrokerHeartbeatResponse response;
-  response.is_fenced = fenced_response_count_[id]++ < fenced_responses;
+  response.is_fenced = fenced_response_count_[id]++ < fenced_responses + more_fenced_responses[id];
   append_response(peer.out, correlation_id, response, version);
 }
 

@@ -41,7 +41,8 @@ class FakeController {
   ErrorCode topic_error = ErrorCode::none;
   // Whether brokers fetch the log. If they do, their first heartbeats may report an offset below their broker epoch.
   bool brokers_fetch = false;
-  int fenced_responses = 2;  // this many heartbeats of each broker get the response "fenced"
+  int fenced_responses = 2;                           // this many heartbeats of each broker get the response "fenced"
+  std::map<std::int32_t, int> more_fenced_responses;  // by broker id
   // Called for each request, with its number (from 1). If it returns false, the controller closes the connection and
   // sends no response.
   std::function<bool(std::uint64_t number)> admit = [](std::uint64_t) { return true; };
@@ -55,6 +56,7 @@ class FakeController {
   std::int32_t last_partitions = 0;
   std::vector<std::vector<NodeId>> assignments;  // the replica assignments of CreateTopics requests
   std::map<std::int32_t, std::int64_t> last_contact_ns;
+  std::int64_t longest_silence_ns = 0;  // between two heartbeats of a broker
   std::vector<std::vector<std::int32_t>> new_isrs;
 
   // Appends one batch to the log. It is committed immediately.

@@ -2,11 +2,14 @@
 // controller and writes its metadata log.
 #include <gtest/gtest.h>
 
+#include "schemas/batch/batch_reader.h"
 #include "schemas/records/broker_registration_change_record.h"
 #include "schemas/records/partition_change_record.h"
 #include "schemas/records/partition_record.h"
 #include "schemas/records/register_broker_record.h"
 #include "tests/unit/tools/load/fake_controller.h"
+#include "tools/load/false_fences.h"
+#include "tools/load/threshold.h"
 #include "tools/load/verdict.h"
 
 namespace hayward::tools {
@@ -136,6 +139,40 @@ TEST(LoadKill, AnEarlyFenceAfterACrashIsNoError) {
   EXPECT_EQ(failures(world.outcome()), 0u);
   EXPECT_EQ(world.phase("kill").details.at("fenced_early"), 2);
   EXPECT_NEAR(world.phase("kill").details.at("outage_ms"), 1030, 15);
+  EXPECT_NEAR(world.phase("kill").details.at("first_change_ms"), -1000, 15);
+  EXPECT_NEAR(world.phase("kill").details.at("first_change_since_kill_ms"), 1000, 15);
+  const std::string text = report_text(world.outcome());
+  EXPECT_TRUE(text.contains("from the kill: first leader change 1.0") && !text.contains("_ms")) << text;
+}
+
+TEST(LoadFalseFences, OnlyTheLastFenceOfAKilledBrokerIsRight) {
+  const Footprint::Life lives[] = {{NodeId{1}, BrokerEpoch{101}, false}, {NodeId{2}, BrokerEpoch{102}, true}};
+  FalseFences fences(lives);
+  const auto count_after = [&](std::int32_t id, std::int64_t epoch, std::int8_t change) {
+    auto record = fenced(id);
+    record.broker_epoch = BrokerEpoch{epoch};
+    record.fenced = change;
+    BatchBuilder builder(Offset{0}, Epoch{1}, 0);
+    builder.add(record, 0);
+    const Buffer batch = builder.finish();
+    fences.apply(RecordIterator(parse_batch_header(batch).value(), batch).next().value().value.value());
+    return fences.count();
+  };
+  EXPECT_EQ(count_after(1, 101, -1) + count_after(2, 102, -1), 0u) << "the first unfencing";
+  EXPECT_EQ(count_after(1, 50, 1) + count_after(3, 103, 1), 0u) << "brokers of other runs";
+  EXPECT_EQ(count_after(1, 101, 1), 1u);
+  EXPECT_EQ(count_after(1, 101, -1), 1u);
+  EXPECT_EQ(count_after(2, 102, 1), 1u);
+  EXPECT_EQ(count_after(2, 102, -1), 2u) << "the broker was still alive";
+  EXPECT_EQ(count_after(2, 102, 1), 2u);
+}
+
+TEST(LoadFalseFences, AThresholdFailsIfTheyCouldNotBeCounted) {
+  const std::vector thresholds{parse_threshold("false_fences>0").value()};
+  EXPECT_EQ(describe_missed_thresholds(thresholds, {}, 0).size(), 0u);
+  EXPECT_EQ(describe_missed_thresholds(thresholds, {}, 2).at(0), "false_fences>0: false_fences is 2");
+  EXPECT_EQ(describe_missed_thresholds(thresholds, {}, std::nullopt).size(), 1u);
+  EXPECT_FALSE(parse_threshold("steady.false_fences>0"));
 }
 
 TEST(LoadVerdict, IsGoodOnlyWithoutWarnings) {
@@ -152,6 +189,17 @@ TEST(LoadVerdict, IsGoodOnlyWithoutWarnings) {
   EXPECT_TRUE(verdict.warnings[0].starts_with("steady: the load generator sent requests late"));
   EXPECT_TRUE(report_text(outcome).contains(verdict.warnings[0]));
   EXPECT_TRUE(report_json(outcome, "host:9093", {}, 1).contains(verdict.warnings[0]));
+}
+
+TEST(LoadVerdict, AFenceOfALivingBrokerIsAWarningButNoFailedRequest) {
+  LoadOutcome outcome;
+  EXPECT_TRUE(report_json(outcome, "host:9093", {}, 1).contains(R"("false_fences":null)"));
+  outcome.false_fences = 0;
+  EXPECT_EQ(judge(outcome).headline, "Every request succeeded");
+  outcome.false_fences = 2550;
+  EXPECT_EQ(judge(outcome).level, "warning");
+  EXPECT_TRUE(judge(outcome).headline.starts_with("The controller fenced a living broker 2"));
+  EXPECT_EQ(failures(outcome), 0u);
 }
 
 TEST(LoadKill, BrokersThatAreNeverFencedAreAnError) {

@@ -96,6 +96,31 @@ TEST(LoadWorker, BrokersThatStayFencedEndTheRun) {
   EXPECT_EQ(world.load->results().size(), 2u);
 }
 
+TEST(LoadWorker, UnfencedBrokersKeepTheirLeasesWhileAnotherAsksEvery10Ms) {
+  LoadWorld world;
+  world.controller->more_fenced_responses[1003] = 1000;
+  LoadOptions options = small(0, 0);
+  options.phases = {PhaseKind::register_, PhaseKind::unfence};
+  world.run(options);
+  EXPECT_EQ(failures(world.outcome()), 0u);
+  EXPECT_EQ(world.phase("unfence").ok, 1030u) << "the heartbeats of unfenced brokers are not measured";
+  EXPECT_NEAR(world.phase("unfence").seconds(), 11, 1);
+  EXPECT_EQ(world.controller->heartbeats.at(1000), 3u + 5);
+  EXPECT_LT(world.controller->longest_silence_ns, 2200 * ms);
+}
+
+TEST(LoadWorker, ManyShortPhasesLeaveOutNoBroker) {
+  LoadWorld world;
+  LoadOptions options = small(0, 0);
+  options.phases = {PhaseKind::register_, PhaseKind::unfence};
+  options.phases.insert(options.phases.end(), 40, PhaseKind::create);
+  options.heartbeat_interval_s = 0.2;
+  world.run(options);
+  EXPECT_EQ(failures(world.outcome()), 0u);
+  EXPECT_GT(world.controller->heartbeats.at(1009), 4u);
+  EXPECT_LT(world.controller->longest_silence_ns, 320 * ms);
+}
+
 TEST(LoadWorker, ABrokenConnectionIsCountedAndReplaced) {
   LoadWorld world;
   world.controller->admit = [](std::uint64_t number) { return number != 500; };
