@@ -26,6 +26,13 @@ std::expected<std::vector<KeyEntry>, std::string> usable_keys(const Identity& id
   return keys;
 }
 
+std::vector<CertificatePtr> issuers_to_send(const KeyEntry& entry, const TrustRules& trust) {
+  if (entry.chain.size() == 1) return lasting_issuers(entry.chain.front().get(), trust);
+  std::vector<CertificatePtr> issuers = share(entry.chain);
+  issuers.erase(issuers.begin());
+  return issuers;
+}
+
 int verify_mode(const ContextOptions& options) {
   if (options.role == Role::client) return SSL_VERIFY_PEER;
   switch (options.client_certificate) {
@@ -107,6 +114,8 @@ std::expected<std::shared_ptr<const TlsContext>, std::string> TlsContext::make(c
   if (auto set = set_algorithms(context.get(), options, rules->algorithms); !set) return std::unexpected(set.error());
   if (auto set = set_handshake(context.get(), identity, options); !set) return std::unexpected(set.error());
   if (auto set = set_trust(context.get(), identity, rules->trust); !set) return std::unexpected(set.error());
+  for (const KeyEntry& entry : rules->choice.keys)
+    rules->choice.issuers.push_back(issuers_to_send(entry, rules->trust));
   std::shared_ptr<TlsContext> made(new TlsContext(std::move(context), options));
   made->rules_ = std::move(rules);
   return made;

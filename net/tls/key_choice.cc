@@ -41,10 +41,10 @@ bool suits_handshake(const SSL* ssl, X509* certificate, const KeyChoice& choice)
          (host == nullptr || is_made_for_host(certificate, host));
 }
 
-bool use_key(SSL* ssl, const KeyEntry& entry) {
+bool use_key(SSL* ssl, const KeyEntry& entry, const KeyChoice& choice) {
   if (SSL_use_cert_and_key(ssl, entry.chain.front().get(), entry.key.get(), nullptr, 1) != 1) return false;
-  return std::all_of(entry.chain.begin() + 1, entry.chain.end(),
-                     [&](const CertificatePtr& issuer) { return SSL_add1_chain_cert(ssl, issuer.get()) == 1; });
+  return std::ranges::all_of(choice.issuers[static_cast<std::size_t>(&entry - choice.keys.data())],
+                             [&](const CertificatePtr& issuer) { return SSL_add1_chain_cert(ssl, issuer.get()) == 1; });
 }
 
 int choose_key(SSL* ssl, void* argument) {
@@ -62,7 +62,9 @@ int choose_key(SSL* ssl, void* argument) {
     return std::tuple(type != EVP_PKEY_EC, type == EVP_PKEY_RSA_PSS, type == EVP_PKEY_RSA, entry);
   });
   // OpenSSL keeps the last key of each type, and takes the type that the peer supports. So the best key comes last.
-  return std::all_of(keys.rbegin(), keys.rend(), [&](const KeyEntry* entry) { return use_key(ssl, *entry); }) ? 1 : 0;
+  return std::all_of(keys.rbegin(), keys.rend(), [&](const KeyEntry* entry) { return use_key(ssl, *entry, choice); })
+             ? 1
+             : 0;
 }
 
 }  // namespace

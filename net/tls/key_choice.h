@@ -16,6 +16,8 @@ struct KeyChoice {
   std::vector<KeyEntry> keys;
   std::vector<CertificatePtr> trusted;  // OpenSSL completes a chain of only one certificate with these
   bool by_server_name = false;          // a server prefers a certificate for the host that the client asks for
+  // For each key: the certificates to send after its own. If there are none, OpenSSL searches them in each handshake.
+  std::vector<std::vector<CertificatePtr>> issuers{};
 };
 
 // `choice` must live until this is called again with null.

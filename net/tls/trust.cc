@@ -23,6 +23,30 @@ bool is_trust_anchor(X509_STORE_CTX* verification, const X509* certificate) {
   return false;
 }
 
+bool is_namesake(const X509* a, const X509* b) {
+  return X509_NAME_cmp(X509_get_subject_name(a), X509_get_subject_name(b)) == 0 && X509_cmp(a, b) != 0;
+}
+
+// Whether another certificate, trusted or sent by the peer, has the same subject.
+bool has_namesake(X509_STORE_CTX* verification, const X509* certificate) {
+  STACK_OF(X509_OBJECT)* objects = X509_STORE_get0_objects(X509_STORE_CTX_get0_store(verification));
+  for (int i = 0; i < sk_X509_OBJECT_num(objects); ++i) {
+    const X509* trusted = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i));
+    if (trusted != nullptr && is_namesake(trusted, certificate)) return true;
+  }
+  const STACK_OF(X509)* sent = X509_STORE_CTX_get0_untrusted(verification);
+  for (int i = 0; i < sk_X509_num(sent); ++i)
+    if (is_namesake(sk_X509_value(sent, i), certificate)) return true;
+  return false;
+}
+
+// A signature is the most expensive check, and OpenSSL checks all of a peer's chain in the end. So an earlier check is
+// needed only to choose between chains. But OpenSSL sends our own chain even if a signature in it is wrong.
+bool is_only_chain_of_peer(X509_STORE_CTX* verification, const X509* certificate, const X509* issuer) {
+  return X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()) != nullptr &&
+         !is_trust_anchor(verification, certificate) && !has_namesake(verification, issuer);
+}
+
 // Several trusted authorities can have the same name, for example after the renewal of an authority. Like Java, finds
 // the authority that has signed the certificate. OpenSSL itself would try only the first authority with this name. If
 // `issuer` was sent by the peer, the signature is not checked here, because a hostile client could cause thousands of
@@ -30,7 +54,7 @@ bool is_trust_anchor(X509_STORE_CTX* verification, const X509* certificate) {
 template <class Certificate>  // X509, which is const from OpenSSL 4 on
 int is_issuer(X509_STORE_CTX* verification, Certificate* certificate, Certificate* issuer) {
   if (X509_check_issued(issuer, certificate) != X509_V_OK) return 0;
-  if (!is_trust_anchor(verification, issuer)) return 1;
+  if (!is_trust_anchor(verification, issuer) || is_only_chain_of_peer(verification, certificate, issuer)) return 1;
   ERR_set_mark();
   const bool has_signed = X509_verify(certificate, X509_get0_pubkey(issuer)) == 1;
   ERR_pop_to_mark();  // otherwise SSL_get_error() would report a failure
@@ -105,13 +129,20 @@ KeyPurpose purpose_of_peer(const SSL* ssl) {
                                                                         : KeyPurpose::signing_server;
 }
 
+// If the signature is not that of a trusted authority, then the issuer is another one with the same name.
+int reason_to_refuse(X509_STORE_CTX* verification) {
+  const int error = X509_STORE_CTX_get_error(verification);
+  const X509* issuer =
+      sk_X509_value(X509_STORE_CTX_get0_chain(verification), X509_STORE_CTX_get_error_depth(verification) + 1);
+  if (error == X509_V_ERR_CERT_SIGNATURE_FAILURE && issuer != nullptr && is_trust_anchor(verification, issuer))
+    return X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
+  return error == X509_V_OK ? X509_V_ERR_UNSPECIFIED : error;
+}
+
 int check_peer(X509_STORE_CTX* verification, const SSL* ssl, const TrustRules& rules) {
   if (sk_X509_num(X509_STORE_CTX_get0_untrusted(verification)) > rules.max_chain_length)
     return X509_V_ERR_CERT_CHAIN_TOO_LONG;
-  if (X509_verify_cert(verification) != 1) {
-    const int error = X509_STORE_CTX_get_error(verification);
-    return error == X509_V_OK ? X509_V_ERR_UNSPECIFIED : error;
-  }
+  if (X509_verify_cert(verification) != 1) return reason_to_refuse(verification);
   if (const int error = check_chain(verification, ssl, rules); error != X509_V_OK) return error;
   if (const int error = check_revocations(verification, rules); error != X509_V_OK) return error;
   X509* peer = X509_STORE_CTX_get0_cert(verification);
@@ -162,6 +193,20 @@ std::expected<void, std::string> set_trust(SSL_CTX* context, const Identity& ide
       X509_VERIFY_PARAM_add0_policy(parameters, OBJ_nid2obj(NID_any_policy)) != 1)
     return refused_option("the rules for certificates");
   return {};
+}
+
+std::vector<CertificatePtr> lasting_issuers(X509* own, const TrustRules& rules) {
+  const std::unique_ptr<X509_STORE_CTX, Free<X509_STORE_CTX_free>> search(X509_STORE_CTX_new());
+  if (search == nullptr || X509_STORE_CTX_init(search.get(), rules.store.get(), own, nullptr) != 1) return {};
+  // As in a handshake, a chain that is incomplete or expired is sent too. The peer decides about it.
+  if (X509_verify_cert(search.get()) != 1) forget_errors();
+  const STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(search.get());
+  std::vector<CertificatePtr> issuers;
+  for (int depth = 1; depth < sk_X509_num(chain); ++depth) {
+    if (has_namesake(search.get(), sk_X509_value(chain, depth))) return {};
+    issuers.push_back(share(sk_X509_value(chain, depth)));
+  }
+  return issuers;
 }
 
 // OpenSSL also needs the trusted certificates to complete our own chain.

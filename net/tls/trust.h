@@ -8,6 +8,7 @@
 
 #include <expected>
 #include <string>
+#include <vector>
 
 #include "net/tls/algorithm_rules.h"
 #include "net/tls/identity.h"
@@ -25,6 +26,9 @@ struct TrustRules {
 };
 
 std::expected<void, std::string> set_trust(SSL_CTX* context, const Identity& identity, TrustRules& rules);
+// The trusted certificates with which OpenSSL would complete the chain of `own` in every handshake. Empty if one of
+// them has the name of another, because the choice then depends on the date. Call this after set_trust().
+std::vector<CertificatePtr> lasting_issuers(X509* own, const TrustRules& rules);
 // `rules` must live until this is called again with null. Without rules, `ssl` accepts no certificate.
 [[nodiscard]] bool use_trust(SSL* ssl, TrustRules* rules);
 

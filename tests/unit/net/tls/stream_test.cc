@@ -124,6 +124,7 @@ TEST_F(TlsStreamTest, ACertificateOfAnotherAuthorityIsRefused) {
   for (const ClientCertificate wanted : {ClientCertificate::required, ClientCertificate::requested}) {
     const Pair pair(server_context(wanted), client_context(mallory));
     EXPECT_EQ(pair.server.state(), TlsStream::State::failed);
+    EXPECT_EQ(pair.server.error(), "unable to get local issuer certificate");
   }
 }
 
@@ -170,6 +171,32 @@ TEST_F(TlsStreamTest, TrustedAuthoritiesCanHaveTheSameName) {
   for (const Certificate* client : std::initializer_list<const Certificate*>{&alice_, &old}) {
     const Pair pair(server, client_context(*client));
     EXPECT_TRUE(pair.is_open()) << pair.server.error();
+  }
+}
+
+TEST_F(TlsStreamTest, ATrustedAuthorityWithTheNameOfTheIssuerDoesNotHideTheRightChain) {
+  const test::CertificateOptions middle{.subject = {{"CN", "middle"}}, .host_names = {}, .is_authority = true};
+  const Certificate issuer = make_certificate(middle, &authority_), namesake = make_certificate(middle, &authority_);
+  const Certificate leaf = make_certificate({}, &issuer);
+  const auto connects = [&](const std::vector<const Certificate*>& of_server, const Certificate& sent) {
+    const auto server =
+        make_context(make_identity(node_, of_server), {.client_certificate = ClientCertificate::required});
+    Identity client = make_identity(leaf, {&authority_});
+    client.chain.push_back(share(sent.certificate.get()));
+    return Pair(server, make_context(client, {.role = Role::client})).is_open();
+  };
+  EXPECT_TRUE(connects({&authority_, &namesake}, issuer)) << "the client sends the real issuer";
+  EXPECT_TRUE(connects({&leaf, &namesake}, namesake)) << "the client's own certificate is trusted";
+  EXPECT_FALSE(connects({&authority_, &namesake}, namesake));
+}
+
+TEST_F(TlsStreamTest, TheOwnChainIsCompletedWithTheTrustedAuthorityThatHasSignedIt) {
+  const test::CertificateOptions middle{.subject = {{"CN", "middle"}}, .host_names = {}, .is_authority = true};
+  const Certificate issuer = make_certificate(middle, &authority_), namesake = make_certificate(middle, &authority_);
+  const Certificate leaf = make_certificate({}, &issuer);
+  for (const auto& trusted : {std::vector{&issuer}, {&namesake, &issuer}, {&issuer, &namesake}}) {
+    const Pair pair(make_context(make_identity(leaf, trusted), {}), client_context(alice_));
+    EXPECT_TRUE(pair.is_open()) << pair.client.error();
   }
 }
 
