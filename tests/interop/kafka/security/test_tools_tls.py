@@ -47,7 +47,7 @@ def test_tools_with_a_tls_listener(cluster, authority, config, kind):
     if kind == "hayward":  # the port of a model broker needs no TLS
         crash = hayward("load", *where, "--command-config", config, "--phases", "register,unfence,kill", "--first-id", 2000,
                         "--brokers", 2, "--kill", 1, "--crash", "--clean-up")
-        assert crash.returncode == 0 and "fenced_early 1" in crash.stdout and "Removed 2 model brokers" in crash.stdout, crash
+        assert crash.returncode == 0 and "1 fenced before the end of the session" in crash.stdout and "Removed 2 model brokers" in crash.stdout, crash
     assert "active controller" in hayward("status", *where, *PATIENT, "--command-config", config).stdout
     for command in (("status",), ("quorum", "status", "--timeout-ms", 1500), ("load", "--quiet")):
         refused = wait_for_error("found one that uses TLS; name a file with the TLS settings: --command-config FILE", *command, *where)
