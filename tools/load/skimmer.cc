@@ -13,6 +13,7 @@ namespace hayward::tools {
 namespace {
 
 constexpr std::size_t head_bytes = 96;  // in a usual response, the records begin within this many bytes
+constexpr std::size_t look_ahead_bytes = 2048;
 constexpr std::size_t batch_header_bytes = batch_format::records_at;
 constexpr std::uint32_t no_element = 1, one_element = 2;  // the length of a compact array is one too large
 
@@ -113,6 +114,10 @@ void Skimmer::follow_batches(Bytes bytes) {
   const std::size_t end = position_ + bytes.size();
   while (next_batch_ < end && end - next_batch_ >= batch_header_bytes) {
     const Bytes header = bytes.subspan(next_batch_ - position_);
+    // Each length tells where the next one is, so without this hint the processor would wait for memory at each batch.
+    if (header.size() > look_ahead_bytes) {
+      for (std::size_t line = 0; line < 4; ++line) __builtin_prefetch(header.data() + look_ahead_bytes - 64 * line);
+    }
     if (step_over_batch(header)) last = header;
   }
   if (const auto header = parse_batch_header(last)) last_batch_ = *header;
@@ -121,7 +126,7 @@ void Skimmer::follow_batches(Bytes bytes) {
 }
 
 // Returns false if the records do not contain the whole batch.
-bool Skimmer::step_over_batch(Bytes header) {
+inline bool Skimmer::step_over_batch(Bytes header) {
   const auto length = static_cast<std::uint32_t>(Reader(header.subspan(batch_format::length_at)).read_i32());
   const std::size_t size = batch_format::length_overhead + length;
   const bool is_whole = size >= batch_header_bytes && size <= records_size_ - next_batch_;
