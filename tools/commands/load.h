@@ -7,6 +7,7 @@
 
 #include "tools/commands/access_flags.h"
 #include "tools/load/runner.h"
+#include "tools/quorum/find_leader.h"
 
 namespace hayward::tools {
 
