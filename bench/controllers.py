@@ -19,6 +19,7 @@ LINGER = "controller.quorum.append.linger.ms"
 JAVA_BEST = {LINGER: 0, "socket.listen.backlog.size": 4096}  # with the default of 50, many clients that connect at once wait for a second
 NAMES = {"hayward": "Hayward", "hayward_epoll": "Hayward, epoll", "baseline": "baseline", "java": "Java", "java_linger_0": "Java, linger 0",
          "floor": "floor"}
+FLOOR = processes.HAYWARD.parent / "bench/floor/floor"
 BACKENDS = {"hayward": "io_uring", "hayward_epoll": "epoll", "baseline": "io_uring"}
 
 
@@ -60,16 +61,21 @@ class BenchJava(processes.JavaController):
 
 
 class Floor(processes.Process):
+    """`tls` has the settings of a controller. With them, clients may use mutual TLS, and the `followers` are reached with it."""
+
     is_hayward = False
 
-    def __init__(self, folder):
+    def __init__(self, folder, tls=None, followers=()):
         super().__init__("floor", folder)
         self.client_file = None  # no TLS, so clients need no settings file
         self.port = processes.free_port()
         self.bootstrap = f"127.0.0.1:{self.port}"
+        self.arguments = ["--log", folder / "appended", *(word for follower in followers for word in ("--follower", follower.port))]
+        if tls:
+            self.arguments += ["--keystore", tls["ssl.keystore.location"], "--truststore", tls["ssl.truststore.location"]]
 
     def command(self):
-        return [str(processes.HAYWARD.parent / "bench/floor/floor"), str(self.port)]
+        return [str(FLOOR), str(self.port), *map(str, self.arguments)]
 
 
 class LoadReport:
@@ -99,40 +105,57 @@ class Bench:
     def warm_server(self, kind, warm_up, **options):
         """A server that `warm_up(bench, server)` has started and prepared. It lives until exit_stack is closed, and is
         paused outside of the `with` block, so that it takes no CPU time from the others."""
-        key = kind, warm_up, repr(options)
-        if key not in self.warm or not self.warm[key].alive():
-            with contextlib.ExitStack() as unless_warm:
-                server = unless_warm.enter_context(self.server(kind, **options))
+        @contextlib.contextmanager
+        def new():
+            with self.server(kind, **options) as server:
                 warm_up(self, server)
-                self.exit_stack.enter_context(unless_warm.pop_all())
-            self.warm[key] = server
-        self.warm[key].resume()
+                yield server
+
+        with self.kept((kind, warm_up, repr(options)), new) as server:
+            yield server
+
+    @contextlib.contextmanager
+    def kept(self, key, new):
+        """Like warm_server(), for whatever the context manager `new()` starts."""
+        if key not in self.warm or not self.warm[key].alive():
+            self.warm[key] = self.exit_stack.enter_context(new())
         try:
+            self.warm[key].resume()
             yield self.warm[key]
         finally:
             self.warm[key].pause()
+
+    def new_folder(self, kind):
+        self.count += 1
+        return self.folder / f"{kind}-{self.count}"
+
+    def make(self, kind, folder, settings, large=False, **options):
+        """A controller that is neither formatted nor started."""
+        if kind in BACKENDS or kind in self.variants:
+            chosen = {"hayward.io.backend": BACKENDS.get(kind), **self.settings, **self.variants.get(kind, {}), **settings}
+            server = Build(folder, settings=chosen, **options)
+            server.binary = self.baseline if kind == "baseline" else processes.HAYWARD
+        else:
+            server = BenchJava(folder, settings={**(JAVA_BEST if kind == "java_linger_0" else {}), **settings}, **options)
+            server.heap = LARGE_HEAP if large or kind == "java_linger_0" else ()
+        return server
 
     @contextlib.contextmanager
     def server(self, kind, large=False, tls=False, settings=None):
         """A new server: formatted, but not started. At the end of the `with` block, it is killed and its folder is
         deleted. With `tls`, its clients need certificates."""
-        self.count += 1
-        folder = self.folder / f"{kind}-{self.count}"
+        folder = self.new_folder(kind)
         common = {**(self.certificates if tls else {}), **(settings or {})}
-        if kind == "floor":
-            server = Floor(folder)
-        elif kind in BACKENDS or kind in self.variants:
-            server = Build(folder, settings={"hayward.io.backend": BACKENDS.get(kind), **self.settings, **self.variants.get(kind, {}), **common})
-            server.binary = self.baseline if kind == "baseline" else processes.HAYWARD
+        server = Floor(folder, common if tls else None) if kind == "floor" else self.make(kind, folder, common, large)
+        if isinstance(server, Build):
             format_standalone(server.binary, server)
-        else:
-            server = BenchJava(folder, settings={**(JAVA_BEST if kind == "java_linger_0" else {}), **common})
-            server.heap = LARGE_HEAP if large or kind == "java_linger_0" else ()
+        elif isinstance(server, BenchJava):
             if self.jvm:
                 server.format(jvm=self.jvm)
             else:  # this saves a JVM, whose background work would disturb the measurements
                 format_standalone(processes.HAYWARD, server)
         server.client_file = self.client_file if tls else None
+        server.kind, server.follower_pids, server.tls = kind, [], certificates.context(self.admin) if tls else None
         try:
             yield server
         finally:

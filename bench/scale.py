@@ -3,6 +3,7 @@
 
     bench/scale.py --baseline OLD/hayward                       this build, another build, Java and the floor
     bench/scale.py --largest --rounds 3 --baseline OLD/hayward  the largest sizes of the main rows, with medians and ranges
+    bench/scale.py --rows cold,cold_snapshot                    thousands of brokers start at once
     bench/scale.py --kinds hayward --rows mixed --minutes 60    memory under an hour of mixed load
     bench/scale.py --kinds java --rows tls --add                adds figures to the last results, or replaces them
 
@@ -26,7 +27,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from bench import busy, controllers, results, watch  # noqa: E402
-from bench.scaling import crash, growth, lab, report, three_voters, traffic  # noqa: E402
+from bench.scaling import cold_start, crash, growth, lab, report, three_voters, traffic  # noqa: E402
 from tests.harness import processes  # noqa: E402
 
 Measurement = Callable[[lab.Lab, int], None]
@@ -40,6 +41,7 @@ def rows(sizes: lab.Sizes) -> dict[str, tuple[Measurement, tuple[int, ...]]]:
             "failover": (three_voters.failover, (0,)), "downloads": (traffic.downloads, (sizes.observers,)),
             "topics": (growth.topics, sizes.topics), "acls": (growth.acls, sizes.acls),
             "describe": (growth.describe_acls, (sizes.described_acls,)), "crash": (crash.crash, (sizes.crashed_replicas,)),
+            "cold": (cold_start.empty, sizes.cold_brokers), "cold_snapshot": (cold_start.with_snapshot, (sizes.snapshot_brokers,)),
             "tls": (three_voters.tls_failover, sizes.brokers[-1:]), "mixed": (three_voters.mixed, (0,))}
 
 
@@ -79,6 +81,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--rounds", type=int, default=1, help="how often the builds do each measurement; default: %(default)s")
     parser.add_argument("--partitions", type=numbers, help="other sizes, separated by commas")
     parser.add_argument("--brokers", type=numbers, help="other sizes, separated by commas")
+    parser.add_argument("--cold-brokers", type=numbers, help="other sizes of the cold start, separated by commas")
     parser.add_argument("--minutes", type=float, help=f"of the mixed load; default: {lab.Sizes.minutes}")
     parser.add_argument("--repeats", type=int, help=f"of restarts, failovers, crashes and downloads; default: {lab.Sizes.repeats}, and 1 for Java")
     parser.add_argument("--tiny", action="store_true", help="tiny sizes, to try the command")
@@ -97,7 +100,7 @@ def parse() -> argparse.Namespace:
             parser.error(f"expected some of {','.join(known)}, found {','.join(chosen)}")
     if "baseline" in options.kinds and not (options.baseline and options.baseline.is_file()):
         parser.error(f"expected a program after --baseline, found {options.baseline}")
-    if any(size < 100 or size % 100 for size in options.partitions or ()) or min(options.brokers or [4]) < 4:
+    if any(size < 100 or size % 100 for size in options.partitions or ()) or min((*(options.brokers or ()), *(options.cold_brokers or ()), 4)) < 4:
         parser.error("expected partitions in multiples of 100, and at least 4 brokers")
     if options.rounds < 1:
         parser.error(f"expected at least one round, found {options.rounds}")
@@ -119,11 +122,11 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the controllers are ended, too
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
-    given = {name: vars(options)[name] for name in ("partitions", "brokers", "minutes", "repeats") if vars(options)[name]}
+    given = {name: vars(options)[name] for name in ("partitions", "brokers", "cold_brokers", "minutes", "repeats") if vars(options)[name]}
     sizes = dataclasses.replace(lab.TINY if options.tiny else lab.Sizes(), **given)
     if options.largest:
         sizes = dataclasses.replace(sizes, partitions=sizes.partitions[-1:], brokers=sizes.brokers[-1:],
-                                    topics=sizes.topics[-1:], acls=sizes.acls[-1:])
+                                    topics=sizes.topics[-1:], acls=sizes.acls[-1:], cold_brokers=sizes.cold_brokers[-1:])
     saved = options.out.with_suffix(".json")
     result = json.loads(saved.read_text()) if options.add and saved.exists() else {"figures": [], "incomplete": {}}
     if "conditions" in result and "mixed" not in options.rows:

@@ -9,21 +9,18 @@ import math
 import os
 import select
 import socket
-import struct
 import threading
 import time
-from collections.abc import Iterator
 from typing import Any
 
 from bench import watch
-from bench.scaling import crowd, lab, messages, replication_floor
+from bench.scaling import crowd, lab, log_records, messages, replication_floor
 from bench.scaling.lab import Lab, Voters
 from tests.harness import model_brokers, processes, wire
 
 SURVIVORS, TOPIC_PARTITIONS = range(1, 6), 100
 DETECTOR_WAIT_MS = 50  # from the end of the line to the deciding attempt; see docs/internals/leases.md
-PARTITION_CHANGE, LEADER_TAG, BROKER_CHANGE = 5, 1, 17
-BATCH_HEADER = struct.Struct(">qi45xi")  # the first offset, the length behind that field, and the number of records
+LEADER_TAG = 1
 
 
 class Broker:
@@ -75,43 +72,20 @@ class Change:
     log_bytes: int
 
 
-def batches(server: Any, since: int) -> Iterator[tuple[int, int, bytes]]:
-    """The first offset, the number of records and the bytes of each batch that begins at the offset `since` or later."""
-    for segment in server.segments():
-        data, position = segment.read_bytes(), 0
-        while position + BATCH_HEADER.size <= len(data):
-            offset, length, count = BATCH_HEADER.unpack_from(data, position)
-            if length == 0:  # space that is reserved for later batches
-                break
-            if offset >= since:
-                yield offset, count, data[position:position + 12 + length]
-            position += 12 + length
-
-
 def has_leader(record: Any) -> bool:
-    """For a PartitionChangeRecord whose reader stands behind the type."""
-    record.varint(), record.take("20s")  # the version, the partition and the topic
-    for _ in range(record.varint()):
-        if record.varint() == LEADER_TAG:
-            return True
-        record.take(f"{record.varint()}s")
-    return False
+    """For a PartitionChangeRecord."""
+    record.take("20s")  # the partition and the topic
+    return LEADER_TAG in log_records.tagged_fields(record)
 
 
 def changes(server: Any, since: int) -> list[Change]:
     found: list[Change] = []
     log_bytes = 0
-    for first, count, batch in batches(server, since):
+    for batch in log_records.batches(server, since):
         log_bytes = (log_bytes if found else 0) + len(batch)
-        reader = wire.Reader(batch)
-        reader.at = BATCH_HEADER.size
-        for offset in range(first, first + count):
-            record = wire.Reader(reader.take(f"{reader.varint() // 2}s"))
-            for _ in range(6):  # the attributes, the time, the offset, the missing key, the value's length and its frame version
-                record.varint()
-            kind = record.varint()
-            if kind in (PARTITION_CHANGE, BROKER_CHANGE):
-                found.append(Change(offset, kind == PARTITION_CHANGE and has_leader(record), log_bytes))
+        for offset, kind, record in log_records.records(batch):
+            if kind in (log_records.PARTITION_CHANGE, log_records.BROKER_CHANGE):
+                found.append(Change(offset, kind == log_records.PARTITION_CHANGE and has_leader(record), log_bytes))
     return found
 
 

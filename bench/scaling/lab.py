@@ -17,6 +17,7 @@ from bench.scaling import crowd, messages
 from tests.harness import model_brokers, processes, quorum, wire
 
 SESSION = "broker.session.timeout.ms"
+DEFAULTS = {SESSION: 9000, "metadata.max.idle.interval.ms": 500}  # of the settings that Lab.voters() changes
 LONG_S = 3600  # the command ends a measurement that takes too long, so single waits need no limit
 
 
@@ -35,9 +36,11 @@ class Sizes:
     minutes: float = 0.1
     crashed_replicas: int = 50_000
     described_acls: int = 150_000
+    cold_brokers: tuple[int, ...] = (500, 2000, 5000)
+    snapshot_brokers: int = 500
 
 
-TINY = Sizes((200, 400), (5, 20), (100,), (100,), 200, 1000, 10, 10, 1, 0.5, 0.02, 300, 100)
+TINY = Sizes((200, 400), (5, 20), (100,), (100,), 200, 1000, 10, 10, 1, 0.5, 0.02, 300, 100, (10,), 10)
 
 
 class Voters(quorum.Quorum):
@@ -161,9 +164,11 @@ def add_brokers(port: int, ids: Iterable[int]) -> dict[int, int]:
 
 
 class Probe:
-    """20 more brokers that send 1,000 heartbeats per second together. Latency counts from when a heartbeat was due."""
+    """20 more brokers that send 1,000 heartbeats per second together. Latency counts from when a heartbeat was due.
+    A response with an error ends the measurement, unless the probe `counts_errors`."""
 
-    def __init__(self, port: int) -> None:
+    def __init__(self, port: int, counts_errors: bool = False) -> None:
+        self.counts_errors, self.errors = counts_errors, 0
         self.epochs = add_brokers(port, range(1, 21))
         self.samples: list[tuple[float, float]] = []
 
@@ -172,7 +177,9 @@ class Probe:
             request = model_brokers.heartbeat(broker, epoch, epoch)
             while True:
                 yield due
-                messages.is_fenced((yield request))
+                error = wire.error_after_throttle_time((yield request))
+                assert self.counts_errors or not error, f"expected a heartbeat without an error, found the error code {error}"
+                self.errors += error != 0
                 self.samples.append((due, time.monotonic()))
                 due += 0.02
         now = time.monotonic()

@@ -5,7 +5,7 @@ import pathlib
 import statistics
 from typing import Any
 
-from bench import busy, results, svg
+from bench import busy, goals, ratios, results, svg
 
 KINDS = {"hayward": "Hayward", "baseline": "baseline", "java": "Java, linger 0", "floor": "floor"}
 RESTART = {"restart": "restart (ms)", "restart_cpu": "restart (ms of CPU)", "resident": "resident after the restart (MB)"}
@@ -15,6 +15,15 @@ CRASH_PARTS = {"leaders": "new leaders", "all": "all records"}
 CRASH = {"": "until committed (ms)", "_work": "the same without the detector's wait of 50 ms", "_floor": "floor for the same bytes (ms)",
          "_ratio": "time without that wait, divided by the floor", "_from_first": "from the first record until committed (ms)",
          "_size": "size (MB)"}
+COLD_STARTS = {"cold": "cold start", "cold_snapshot": "cold start with a snapshot"}
+COLD = {"": "until all are unfenced (ms)", "_floor": "floor for the same bytes (ms)", "_ratio": "time divided by the floor",
+        "_size": "bytes that the floor sends (MB)", "_carried": "bytes over loopback (MB)", "_cpu": "CPU (ms)", "_peak": "peak memory (MB)",
+        "_fences": "fences of living brokers", "_failures": "failures that the brokers have counted",
+        "_generator": "the generator's CPU (ms)", "_heartbeats": "others' heartbeats, p99 (ms)",
+        "_heartbeats_max": "others' heartbeats, longest (ms)"}
+# The most that these figures may be.
+BOUNDS = {**{f"brokers.{start}{name}": bound for start in COLD_STARTS
+             for name, bound in (("_fences", 0), ("_heartbeats", 50), ("_peak", 100), ("_ratio", 2))}, "replicas.leaders_ratio": 4}
 BY_UNIT = {
     "partitions": {**FILL, "written": "written to create them (MB)", **FENCE, "heartbeats": "others' heartbeats meanwhile, p99.9 (ms)",
                    "quorum_p50": "three voters: CreateTopics, p50 (ms)", "quorum_p99_9": "three voters: CreateTopics, p99.9 (ms)",
@@ -30,7 +39,8 @@ BY_UNIT = {
                 "download_client": "all download a snapshot: the client's CPU (% of a core)",
                 "download_size": "size of that snapshot (MB)", "tls_fenced": "failover with mutual TLS: fenced brokers",
                 "tls_connected": "failover with mutual TLS: all connected (ms)", "tls_cpu": "failover with mutual TLS (ms of CPU)",
-                "tls_peak": "failover with mutual TLS: peak (MB)"},
+                "tls_peak": "failover with mutual TLS: peak (MB)",
+                **{start + name: f"{what}: {title}" for start, what in COLD_STARTS.items() for name, title in COLD.items()}},
     "topics": FILL, "ACLs": {**FILL, "describe": "DescribeAcls of all (ms)", "describe_cpu": "DescribeAcls of all (ms of CPU)"},
     "replicas": {"first": "crash: until the first record is in the leader's log (ms)",
                  **{part + name: f"crash, {what}: {title}" for part, what in CRASH_PARTS.items() for name, title in CRASH.items()}},
@@ -74,6 +84,17 @@ def table(figures: Figures) -> list[str]:
             label = {"": "", "sixths": f"part {size} of 6"}.get(unit, f"{size:,} {unit}")
             lines.append(f"| {title} | {label} | {' | '.join(cells.get((name, size, kind), '-') for kind in kinds)} |")
     return lines
+
+
+def goals_of(figures: Figures) -> list[goals.Goal]:
+    ours = sorted((f for f in figures if f["kind"] == "hayward"), key=lambda f: f["size"])
+    found = [goals.Goal(f"{f['size']:,} {name.partition('.')[0]}, {TITLES[name]}", ratios.spread(f.get("rounds", [f["value"]])), bound)
+             for name, bound in BOUNDS.items() for f in ours if f["name"] == name]
+    alter = {f["kind"]: f for f in figures if f["name"] == "partitions.alter"}
+    if "hayward" in alter and "java" in alter:
+        lead = ratios.spread([alter["java"]["value"] / ms for ms in alter["hayward"].get("rounds", [alter["hayward"]["value"]])])
+        found.append(goals.Goal(f"AlterPartition of {alter['java']['size']:,} partitions, one voter: times Java's speed", lead, 10, True))
+    return found
 
 
 def panel(figures: Figures, unit: str) -> list[str]:
@@ -122,12 +143,14 @@ def write(out: pathlib.Path, result: dict[str, Any]) -> str:
     sizes = result["conditions"]["sizes"]
     head = (f"{results.conditions_text('bench/scale.py', result['conditions'])} The number of samples is in brackets. "
             "After several rounds, a figure is their median, and the brackets also have their range. The replication "
-            f"factor is 3. While the brokers vary, there are {sizes['fenced_partitions']:,} partitions. Failovers and the mixed load "
+            f"factor is 3. While the brokers vary, there are {sizes['fenced_partitions']:,} partitions, as in the snapshot "
+            "of a cold start. Failovers and the mixed load "
             f"({sizes['minutes']} minutes) have three voters. Java has a heap of up to 4 GB. It is warmed up for topics, AlterPartition, "
-            "DescribeAcls, downloads and the crash, but not for creating ACLs, TLS, an empty quorum's failover, or the fencing, "
-            "which follows a restart.")
+            "DescribeAcls, downloads and the crash, but not for creating ACLs, TLS, an empty quorum's failover, the cold start, or the "
+            "fencing, which follows a restart.")
+    result["goals"] = goals.judged(goals_of(result["figures"]))
     lines = ["# Time and memory as the cluster grows", "", results.paragraph(busy.notice(result.get("busy", []))), "",
-             results.paragraph(head), "", *table(result["figures"]), ""]
+             results.paragraph(head), "", *goals.table(result["goals"]), *[""] * bool(result["goals"]), *table(result["figures"]), ""]
     lines += [f"- Incomplete: {step}: {reason}" for step, reason in result["incomplete"].items()]
     for unit in PLOTS:
         if drawing := plot(result["figures"], unit):

@@ -1,5 +1,6 @@
 """One voter under requests: writes, brokers that follow the log, and brokers that download a snapshot. Also the floor."""
 import os
+import ssl
 import time
 from typing import Any
 
@@ -32,18 +33,24 @@ def note_create_many(at: Lab, phase: dict[str, Any]) -> None:
 
 
 def alter_in_bulk(at: Lab, server: Any, isr: list[tuple[int, int]], partitions: int) -> None:
-    """A follower leaves the ISR of all partitions of a leader, and comes back. The first half is a warm-up."""
+    """The first half is a warm-up."""
     topic = messages.created_id(crowd.ask_all(server.port, [messages.create_topics(["bulk"], partitions, dict(isr))])[0])
+    at.note_percentile("partitions.alter", partitions, alter_repeatedly(server.port, topic, partitions, isr, range(100))[50:])
+
+
+def alter_repeatedly(port: int, topic: bytes, partitions: int, isr: list[tuple[int, int]], epochs: range,
+                     tls: ssl.SSLContext | None = None) -> list[float]:
+    """A follower leaves the ISR of all partitions of a leader, and comes back. Returns the milliseconds of each request."""
     took_ms = []
 
     def leader() -> crowd.Script:
-        for epoch in range(100):
+        for epoch in epochs:
             request = messages.alter_partitions(topic, partitions, isr[:2 + epoch % 2], epoch)
             begun = time.monotonic()
             messages.altered((yield request))
             took_ms.append(1000 * (time.monotonic() - begun))
-    crowd.run(server.port, [leader()])
-    at.note_percentile("partitions.alter", partitions, took_ms[50:])
+    crowd.run(port, [leader()], tls=tls)
+    return took_ms
 
 
 def fetches(at: Lab, size: int) -> None:
@@ -124,10 +131,10 @@ def floor(at: Lab, _: int) -> None:
     server = controllers.Floor(at.folder / "server").start()
     try:
         watch.wait_listening(server.port, server.alive)
-        sync_us = min(watch.measure_sync_time(at.folder, at.sizes.requests).values())
         phase = at.create(server, at.sizes.requests, 1, 1)
-        at.note("create_one", 0, (phase["latency_us"]["p50"] + sync_us) / 1000, phase["ok"])
+        at.note("create_one", 0, phase["latency_us"]["p50"] / 1000, phase["ok"])
         note_create_many(at, at.create(server, 8 * at.sizes.requests, 10, 16))
+        alter_in_bulk(at, server, list(lab.add_brokers(server.port, range(3)).items()), at.sizes.requests)
         probe = lab.Probe(server.port)
         crowd.run(server.port, [wait()], probe.scripts())
         at.note_percentile("brokers.fetch_heartbeats", at.sizes.observers, probe.ms())

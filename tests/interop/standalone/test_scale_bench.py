@@ -21,11 +21,12 @@ def test_each_row_has_its_figures(tmp_path):
     expected, rows = set(report.TITLES), []
     if not os.environ.get("HAYWARD_LONG"):
         expected = {name for name in expected if not any(word in name for word in ("quorum", "failover", "tls", "sixths", "replicas"))}
-        rows = ["--rows", "writes,partitions,brokers,fetches,downloads,topics,acls,describe"]
+        rows = ["--rows", "writes,partitions,brokers,fetches,downloads,topics,acls,describe,cold,cold_snapshot"]
     done, result = scale(tmp_path, "--kinds", "hayward,floor", "--partitions", "200", "--brokers", "5", *rows)
     assert done.returncode == 0, done.stderr
     assert {figure["name"] for figure in result["figures"] if figure["kind"] == "hayward"} == expected
     assert all(report.TITLES[name] in done.stdout for name in expected)
+    assert len([goal for goal in result["goals"] if "cold start" in goal["what"]]) == 8
     for unit in report.PLOTS:
         assert xml.etree.ElementTree.parse(tmp_path / f"scale-{unit}.svg").findall(".//{*}circle")
 
