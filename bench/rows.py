@@ -21,9 +21,11 @@ ONE_CLIENT_TOPICS, LOAD_TOPICS, MOST_LOADS = 200, 4000, 25
 
 
 class Durations:
-    """How long the measurements take, in seconds. They are shorter with --quick."""
+    """How long the measurements take, in seconds. They are shorter with --quick. The sizes are smaller with --tiny."""
 
-    def __init__(self, quick, seconds=None):
+    def __init__(self, quick, seconds=None, tiny=False):
+        self.brokers, self.altered_partitions = (10, 10) if tiny else (BROKERS, 1000)
+        self.one_client_topics, self.load_topics, self.resident_topics = (20, 50, 50) if tiny else (ONE_CLIENT_TOPICS, LOAD_TOPICS, warm_up.TOPICS)
         self.steady = seconds or (1 if quick else 1.5)
         self.idle_after, self.idle_sample = 2, self.steady
 
@@ -59,36 +61,38 @@ def start_and_idle(bench, kind, durations):
 def heartbeats(bench, kind, durations, rate, tls=False):
     """Sends `rate` heartbeats per second, or uses a closed loop if `rate` is 0. The first steady phase is a warm-up,
     the second is measured."""
-    name = ("tls_" if tls else "") + (f"heartbeats_{rate // 1000}k" if rate else "heartbeats_closed")
     with with_brokers(bench, kind, USUAL_BROKERS, tls=tls) as server:
-        with watch.CpuTrace(server.process.pid) as cpu:
-            report = bench.load(server, "--phases", "register,unfence,steady,steady", "--brokers", BROKERS, "--rate", rate,
-                                "--duration", durations.steady)
-        phase = report.phases["steady"]
-        latency = phase["latency_us"]
-        server_cpu = cpu.during(phase) / phase["seconds"]
-        # If the rate was not reached although the server was not busy, the load generator or another program was the
-        # limit.
-        starved = phase["rate_per_s"] < 0.99 * rate and server_cpu < 0.9
-        figures = {f"{name}_per_s": phase["rate_per_s"], f"{name}_failures": report.failures,
-                   f"{name}_p50_us": latency["p50"], f"{name}_p99_us": latency["p99"], f"{name}_p99_9_us": latency["p99_9"],
-                   f"{name}_server_cpu": server_cpu, f"{name}_generator_cpu": phase["generator"]["cpu_share"],
-                   f"{name}_generator_late_p99_us": phase["generator"]["late_us"]["p99"],
-                   f"{name}_limited": int(starved or report.generator_limited("steady")), f"{name}_curve": phase["curve_us"],
-                   ("tls_" if tls else "") + "registrations_300_ms": report.phases["register"]["seconds"] * 1000}
-        # An overloaded server is still busy with requests of the warm-up during the measurement. This makes its CPU
-        # time per heartbeat wrong, so the results do not contain this figure.
-        if phase["rate_per_s"] > 0.95 * rate:
-            figures[f"{name}_cpu_us"] = 1e6 * server_cpu / phase["rate_per_s"]
-        return figures
+        return heartbeats_on(bench, server, durations, rate, tls)
+
+
+def heartbeats_on(bench, server, durations, rate, tls=False):
+    name = ("tls_" if tls else "") + (f"heartbeats_{rate // 1000}k" if rate else "heartbeats_closed")
+    with watch.CpuTrace(server.process.pid) as cpu:
+        report = bench.load(server, "--phases", "register,unfence,steady,steady", "--brokers", durations.brokers, "--rate", rate,
+                            "--duration", durations.steady)
+    phase = report.phases["steady"]
+    latency = phase["latency_us"]
+    server_cpu = cpu.during(phase) / phase["seconds"]
+    # If the rate was not reached although the server was not busy, the load generator or another program was the
+    # limit.
+    starved = phase["rate_per_s"] < 0.99 * rate and server_cpu < 0.9
+    figures = {f"{name}_per_s": phase["rate_per_s"], f"{name}_failures": report.failures,
+               f"{name}_p50_us": latency["p50"], f"{name}_p99_us": latency["p99"], f"{name}_p99_9_us": latency["p99_9"],
+               f"{name}_server_cpu": server_cpu, f"{name}_generator_cpu": phase["generator"]["cpu_share"],
+               f"{name}_generator_late_p99_us": phase["generator"]["late_us"]["p99"],
+               f"{name}_limited": int(starved or report.generator_limited("steady")), f"{name}_curve": phase["curve_us"],
+               ("tls_" if tls else "") + "registrations_300_ms": report.phases["register"]["seconds"] * 1000}
+    # An overloaded server is still busy with requests of the warm-up during the measurement. This makes its CPU
+    # time per heartbeat wrong, so the results do not contain this figure.
+    if phase["rate_per_s"] > 0.95 * rate:
+        figures[f"{name}_cpu_us"] = 1e6 * server_cpu / phase["rate_per_s"]
+    return figures
 
 
 def heartbeats_and_tls(bench, kind, durations):
     """Measures 10,000 heartbeats per second, first without TLS and then with TLS, and compares the CPU times. The speed
     of a virtual machine changes from minute to minute, so the two measurements directly follow each other."""
     plain = heartbeats(bench, kind, durations, 10_000)
-    if kind == "floor":
-        return plain
     tls = heartbeats(bench, kind, durations, 10_000, tls=True)
     figures = {**plain, **tls}
     # For an overloaded server, heartbeats() returns no CPU time per heartbeat. Then the ratio cannot be computed.
@@ -128,7 +132,7 @@ def create_one(bench, kind, durations):
     """Measures the time of a synced write, for comparison. Then one client creates topics with one partition each."""
     sync = watch.measure_sync_time(bench.folder, rounds=300)
     with bench.warm_server(kind, warm_up.with_topics, large=True, settings=ENDLESS_LEASES) as server:
-        phase = warm_up.create_and_delete(bench, server, ONE_CLIENT_TOPICS, partitions=1, clients=1)
+        phase = warm_up.create_and_delete(bench, server, durations.one_client_topics, partitions=1, clients=1, trace_s=1)
         latency = phase["latency_us"]
         return {"create_one_p50_us": latency["p50"], "create_one_p99_us": latency["p99"], "sync_us": min(sync.values()),
                 "write_fdatasync_us": sync["fdatasync_us"], "create_one_per_sync": latency["p50"] / sync["fdatasync_us"],
@@ -138,19 +142,24 @@ def create_one(bench, kind, durations):
 def create_many(bench, kind, durations):
     """One load takes Java seconds, but is too short to measure Hayward. So a server repeats the load until it has worked long
     enough. The topics are deleted after each load, so each has the same work and the same metadata. The deletion, and what a
-    server does in the background after the last response, do not count. The floor shows how fast the generator can be."""
+    server does in the background after the last response, do not count."""
+    with bench.warm_server(kind, warm_up.with_topics, large=True, settings=ENDLESS_LEASES) as server:
+        return create_many_on(bench, server, durations)
+
+
+def create_many_on(bench, server, durations):
     phases = []
 
     def total(key):
         return sum(phase[key] for phase in phases)
 
-    with bench.warm_server(kind, warm_up.with_topics, large=True, settings=ENDLESS_LEASES) as server:
-        while total("seconds") < durations.steady and len(phases) < MOST_LOADS:
-            phases.append(warm_up.create_and_delete(bench, server, LOAD_TOPICS, partitions=10, clients=16))
+    while total("seconds") < durations.steady and len(phases) < MOST_LOADS:
+        phases.append(warm_up.create_and_delete(bench, server, durations.load_topics, partitions=10, clients=16))
     generator_cpu = statistics.median(phase["generator"]["cpu_share"] for phase in phases)
     return {"create_many_partitions_per_s": 10 * total("ok") / total("seconds"), "create_many_failures": total("failures"),
             **{f"create_many_{p}_us": statistics.median(phase["latency_us"][p] for phase in phases) for p in ("p50", "p99")},
             "create_many_cpu_us": 1e6 * total("cpu_s") / (10 * total("ok")), "create_many_loads": len(phases),
+            "create_many_all_cpu_us": 1e6 * total("all_cpu_s") / (10 * total("ok")),
             "create_many_limited": int(generator_cpu > 0.9), "create_many_generator_cpu": generator_cpu}
 
 
@@ -190,6 +199,14 @@ def unfence(bench, kind, durations):
                 "unfence_max_us": phase["latency_us"]["max"], "unfence_failures": report.failures}
 
 
+def connect_on(bench, server, brokers, first_id):
+    """For the floor, nearly all of this CPU time is that of the handshakes in OpenSSL."""
+    cpu = watch.CpuClock(server.process.pid)
+    report = bench.load(server, "--phases", "register,unfence", "--brokers", brokers, "--first-id", first_id)
+    cpu_s, seconds = cpu.used()
+    return {"tls_connect_300_ms": seconds * 1000, "tls_connect_300_cpu_ms": cpu_s * 1000, "tls_connect_failures": report.failures}
+
+
 def connect_with_tls(bench, kind, durations):
     """300 brokers connect with client certificates, register and are unfenced, while 300 others send heartbeats."""
     with with_brokers(bench, kind, USUAL_BROKERS, NEW_BROKERS, tls=True) as server:
@@ -198,13 +215,10 @@ def connect_with_tls(bench, kind, durations):
                            "--duration", max(3, 2 * durations.steady)) as load:
             wait_unfenced(bench, server, load, offset, BROKERS)
             time.sleep(0.2)  # no-op records can end that wait a moment early
-            begun = time.monotonic()
-            newcomers = bench.load(server, "--phases", "register,unfence", "--brokers", BROKERS, "--first-id", NEW_BROKERS.start)
-            seconds = time.monotonic() - begun
+            newcomers = connect_on(bench, server, BROKERS, NEW_BROKERS.start)
             report = controllers.finish(load)
         living = report.phases["steady"]
-        return {"tls_connect_300_ms": seconds * 1000, "tls_connect_failures": newcomers.failures,
-                "tls_connect_living_errors": sum(living["errors"].values()) + living["unanswered"],
+        return {**newcomers, "tls_connect_living_errors": sum(living["errors"].values()) + living["unanswered"],
                 "tls_connect_living_p50_us": living["latency_us"]["p50"],
                 "tls_connect_living_p99_9_us": living["latency_us"]["p99_9"]}
 
@@ -216,15 +230,18 @@ ALL = (*CONTROLLERS, "floor")
 # that one kind needs on average, for the estimate.
 SHORT = (
     ("start and idle", CONTROLLERS, start_and_idle, 4.7),
-    ("heartbeats, closed loop", ALL, lambda b, k, d: heartbeats(b, k, d, 0), 3.4),
     ("heartbeats, 10,000/s, without and with TLS", ALL, heartbeats_and_tls, 6.5),
-    ("heartbeats, 30,000/s", ALL, lambda b, k, d: heartbeats(b, k, d, 30_000), 3.4),
-    ("heartbeats, 100,000/s", ("hayward", "baseline", "floor"), lambda b, k, d: heartbeats(b, k, d, 100_000), 3.1),
-    ("300 brokers connect with TLS", CONTROLLERS, connect_with_tls, 4.3),
+    ("300 brokers connect with TLS", ALL, connect_with_tls, 4.3),
     # Java's default backlog is too short for 5,000 brokers that connect at once, and the floor serves no fetches.
     ("heartbeats of 5,000 brokers that fetch", (*BUILDS, "java_linger_0"), heartbeats_and_fetches, 7.5),
-    ("create, one client", CONTROLLERS, create_one, 2.2),
     ("create, 16 clients", ALL, create_many, 5),
+)
+# On two cores, these mostly show the limits of the machine, or little that three voters do not show.
+MORE = (
+    ("heartbeats, closed loop", ALL, lambda b, k, d: heartbeats(b, k, d, 0), 3.4),
+    ("heartbeats, 30,000/s", ALL, lambda b, k, d: heartbeats(b, k, d, 30_000), 3.4),
+    ("heartbeats, 100,000/s", ("hayward", "baseline", "floor"), lambda b, k, d: heartbeats(b, k, d, 100_000), 3.1),
+    ("create, one client", ALL, create_one, 2.2),
 )
 LONG = (
     ("death of 40 brokers", CONTROLLERS, death, 60),

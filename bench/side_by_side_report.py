@@ -1,12 +1,30 @@
-"""Formats the results of side_by_side.py as a short table, a full table and a table of shards, with their conditions."""
+"""Formats the results of side_by_side.py as tables of the goals, three voters, one voter and shards, with their conditions."""
 import math
 import re
 import textwrap
 
-from bench import busy, controllers, ratios, results
+from bench import busy, controllers, goals, ratios, results
 
 HEARTBEATS = "heartbeats, 300 brokers"
 ABOUT_HEARTBEATS = re.compile("heartbeats_|fetching_|_living_")
+PRODUCTION_ROWS = [(what, f"production_{figure}", unit, digits) for what, figure, unit, digits in (
+    (f"{HEARTBEATS}, 10,000/s: p50", "heartbeats_10k_p50_us", "us", 0),
+    ("p99", "heartbeats_10k_p99_us", "us", 0),
+    ("p99.9", "heartbeats_10k_p99_9_us", "us", 0),
+    ("leader's CPU per heartbeat", "heartbeats_10k_cpu_us", "us", 1),
+    ("CreateTopics, one client, 1 partition, RF 3", "create_one_per_s", "/s", 0),
+    ("p50", "create_one_p50_us", "us", 0),
+    ("p99", "create_one_p99_us", "us", 0),
+    ("leader's CPU per topic", "create_one_cpu_us", "us", 0),
+    ("CPU of all three per topic", "create_one_all_cpu_us", "us", 0),
+    ("CreateTopics, 16 clients, 10 partitions, RF 3", "create_many_partitions_per_s", "partitions/s", 0),
+    ("leader's CPU per partition", "create_many_cpu_us", "us", 2),
+    ("CPU of all three per partition", "create_many_all_cpu_us", "us", 2),
+    ("AlterPartition of 1,000 partitions: p50", "alter_p50_ms", "ms", 2),
+    ("leader's CPU per request", "alter_cpu_ms", "ms", 2),
+    ("CPU of all three per request", "alter_all_cpu_ms", "ms", 2),
+    ("300 brokers connect until unfenced: total", "tls_connect_300_ms", "ms", 0),
+    ("leader's CPU", "tls_connect_300_cpu_ms", "ms", 0))]
 ROWS = [  # label, name of the figure, unit, decimal places
     (f"{HEARTBEATS}, closed loop: served", "heartbeats_closed_per_s", "/s", 0),
     (f"{HEARTBEATS}, 10,000/s: p50", "heartbeats_10k_p50_us", "us", 0),
@@ -32,6 +50,7 @@ ROWS = [  # label, name of the figure, unit, decimal places
     ("answered fetches", "fetching_fetches_per_s", "/s", 0),
     ("heartbeats that failed or were not answered", "fetching_failures", "", 0),
     ("300 brokers connect with client certificates until unfenced: total", "tls_connect_300_ms", "ms", 0),
+    ("server's CPU", "tls_connect_300_cpu_ms", "ms", 0),
     ("heartbeats of 300 others during that: p99.9", "tls_connect_living_p99_9_us", "us", 0),
     ("of these, failed or not answered", "tls_connect_living_errors", "", 0),
     ("300 registrations at the same time: total", "registrations_300_ms", "ms", 1),
@@ -77,6 +96,22 @@ def ratio(repeats, others, figure):
     return None if figure in WITHOUT_RATIO else ratios.times_better(repeats, others, figure)
 
 
+def goals_of(repeats):
+    def times_floor(figure):
+        return ratios.times_better(repeats, ["hayward"], figure, kind="floor")
+
+    found = []
+    for prefix, voters in (("production_", "three voters"), ("", "one voter")):
+        rate = f"{prefix}create_many_partitions_per_s"
+        found += [goals.Goal(f"{voters}: {what}", *rest) for what, *rest in (
+            ("heartbeats, 10,000/s: times the floor's CPU", times_floor(f"{prefix}heartbeats_10k_cpu_us"), 1.2),
+            ("CreateTopics, 16 clients: times Java's rate (this or the next)", ratio(repeats, ratios.JAVA, rate), 20, True),
+            ("CreateTopics, 16 clients: share of the floor's rate", ratio(repeats, ["floor"], rate), 2 / 3, True),
+            ("AlterPartition of 1,000 partitions: times Java's speed", ratio(repeats, ratios.JAVA, f"{prefix}alter_p50_ms"), 10, True),
+            ("300 brokers connect with mTLS: times the CPU of bare OpenSSL", times_floor(f"{prefix}tls_connect_300_cpu_ms"), 1.2))]
+    return found
+
+
 def _line(*cells):
     return "| " + " | ".join(cells) + " |"
 
@@ -110,17 +145,17 @@ def short_table(repeats):
     return lines and [_line("measurement", "Hayward", "Java's best", "times better"), "|---|--:|--:|--:|", *lines]
 
 
-def table(medians, repeats):
-    kinds = [kind for kind in controllers.NAMES if medians.get(kind)]
+def table(medians, repeats, rows):
+    kinds = [kind for kind in controllers.NAMES if any(figure in medians.get(kind, ()) for _, figure, _, _ in rows)]
     rivals = {name: others for name, others in (("Java's best", ratios.JAVA), ("baseline", ["baseline"]), ("floor", ["floor"]))
               if set(others) & set(kinds) and "hayward" in kinds}
     lines = [_line("measurement", "unit", *map(controllers.NAMES.get, kinds), *(f"times better than {name}" for name in rivals)),
              "|---|---|" + "--:|" * (len(kinds) + len(rivals))]
-    for what, figure, unit, digits in ROWS:
+    for what, figure, unit, digits in rows:
         if any(figure in medians[kind] for kind in kinds):
             cells = [_number(medians[kind].get(figure), digits) + _limited(figure, medians[kind]) for kind in kinds]
             lines.append(_line(what, unit, *cells, *(ratios.text(ratio(repeats, others, figure)) for others in rivals.values())))
-    return lines
+    return kinds and lines
 
 
 def variants_table(medians, repeats, variants):
@@ -144,8 +179,8 @@ def _conditions(c):
         f"Conditions: {c['date']}, {c['minutes']} minutes; {c['cores']} cores ({c['cpu']}), kernel {c['kernel']}; "
         f"{c['hayward']}{settings}, {c['build']} build; Apache Kafka {c['kafka']} on {c['jdk']}, `{c['java_options']}` "
         f"(-Xmx4G with linger 0, and in all rows with topics; with linger 0 also socket.listen.backlog.size=4096); "
-        f"one voter; load generator with {c['threads']} thread(s) on the same machine, loopback; "
-        f"{c['repeats']} repeats{' (--quick)' if c['quick'] else ''} with phases of {c['seconds']} s, "
+        f"load generator with {c['threads']} thread(s) on the same machine, loopback; "
+        f"{c['repeats']} repeats{' (--quick)' if c['quick'] else ''}{' (--tiny)' if c.get('tiny') else ''} with phases of {c['seconds']} s, "
         f"{c['long_repeats']} for the rows with 200,000 or 30,000 "
         f"partitions. Busy cores before the run: {c.get('busy_cores_before', 'not measured')}. Load average "
         f"{c['load_average_before']} before and {c['load_average_after']} after the run.", 120, break_on_hyphens=False)
@@ -167,8 +202,11 @@ def markdown(result, plots):
               "range is in brackets. Compare the ratios; absolute figures depend on the machine. At a fixed rate, latency is measured from "
               "the time at which a request was due. (g): the load generator was the limit, not the server.")
     lines = ["# Hayward compared with Java's controller", "", _busy(result), "", results.paragraph(method), ""]
-    for title, part in (("In short", short_table(repeats)), ("Heartbeats of 300 brokers by shards, pinning and backend",
-                        variants_table(m, repeats, result["conditions"]["variants"])), ("All figures", table(m, repeats))):
+    for title, part in (("Goals", goals.table(result["goals"])),
+                        ("Three voters with mutual TLS and the authorizer", table(m, repeats, PRODUCTION_ROWS)),
+                        ("One voter, in short", short_table(repeats)),
+                        ("Heartbeats of 300 brokers by shards, pinning and backend", variants_table(m, repeats, result["conditions"]["variants"])),
+                        ("One voter, all figures", table(m, repeats, ROWS))):
         lines += [f"## {title}", *part, ""] if part else []
     if sync:
         lines += [f"One 4 KiB write and fdatasync took {min(sync):,.0f} to {max(sync):,.0f} us in the medians of this run.", ""]

@@ -4,9 +4,9 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from bench import controllers, fetchers, watch
+from bench import controllers, fetchers, ratios, watch
 from bench.scaling import crowd, messages
-from tests.harness import certificates, wire
+from tests.harness import wire
 
 BROKERS, FIRST_ID = 300, 1000
 JAVA_ROUNDS, ROUND_SECONDS = 4, 4.0
@@ -15,13 +15,12 @@ TOPIC_OF_LOAD = re.compile(rb"(.)(load-[0-9a-f]{8}-[0-9-]+)", re.DOTALL)  # the 
 
 
 def describe(bench: controllers.Bench, server: Any) -> dict[str, Any]:
-    tls = certificates.context(bench.admin) if server.client_file else None
-    return wire.described(wire.ask(server.port, wire.describe_quorum(), 30, tls=tls))
+    return wire.described(wire.ask(server.port, wire.describe_quorum(), 30, tls=server.tls))
 
 
 def unregister(bench: controllers.Bench, server: Any, brokers: Sequence[int] = range(FIRST_ID, FIRST_ID + BROKERS)) -> None:
     """Removes the brokers of a load, so that their leases do not end during the next one."""
-    if isinstance(server, controllers.Floor):
+    if server.kind == "floor":
         return
     numbers = iter(brokers)
 
@@ -29,19 +28,27 @@ def unregister(bench: controllers.Bench, server: Any, brokers: Sequence[int] = r
         for broker in numbers:
             yield messages.unregister(broker)
 
-    crowd.run(server.port, [client() for _ in range(40)], tls=certificates.context(bench.admin) if server.client_file else None)
+    crowd.run(server.port, [client() for _ in range(40)], tls=server.tls)
 
 
-def with_heartbeats(bench: controllers.Bench, server: Any) -> None:
-    """Starts the server. Then brokers connect, register and send heartbeats as fast as they can."""
-    if isinstance(server, controllers.Floor):
+def start(bench: controllers.Bench, server: Any) -> None:
+    if server.kind == "floor":
         server.start()
         watch.wait_listening(server.port, server.alive)
     else:
         bench.start(server)
-    for seconds in [ROUND_SECONDS] * JAVA_ROUNDS if isinstance(server, controllers.BenchJava) else [0.2]:
-        bench.load(server, "--brokers", BROKERS, "--duration", seconds)
-        unregister(bench, server)
+
+
+def with_heartbeats(bench: controllers.Bench, server: Any) -> None:
+    start(bench, server)
+    send_heartbeats(bench, server, BROKERS)
+
+
+def send_heartbeats(bench: controllers.Bench, server: Any, brokers: int) -> None:
+    """Brokers connect, register and send heartbeats as fast as they can."""
+    for seconds in [ROUND_SECONDS] * JAVA_ROUNDS if server.kind in ratios.JAVA else [0.2]:
+        bench.load(server, "--brokers", brokers, "--duration", seconds)
+        unregister(bench, server, range(FIRST_ID, FIRST_ID + brokers))
     watch.wait_idle(server.process.pid, window_s=0.2)
 
 
@@ -53,10 +60,11 @@ def create(bench: controllers.Bench, server: Any, topics: int, partitions: int, 
                       "--topics", topics, "--partitions", partitions, "--replication-factor", 3, "--clients", clients)
 
 
-def create_and_delete(bench: controllers.Bench, server: Any, topics: int, partitions: int, clients: int) -> dict[str, Any]:
-    """Afterwards, the server has the same metadata as before. Returns the phase `create`, with the server's `cpu_s` in it."""
-    since = None if isinstance(server, controllers.Floor) else describe(bench, server)["high_watermark"]
-    with watch.CpuTrace(server.process.pid, 0.005 if clients > 1 else 1) as cpu:
+def create_and_delete(bench: controllers.Bench, server: Any, topics: int, partitions: int, clients: int, trace_s: float = 0.005) -> dict[str, Any]:
+    """Afterwards, the server has the same metadata as before. Returns the phase `create`, with the server's `cpu_s` in it,
+    and `all_cpu_s` with its followers. Their clocks are read every `trace_s`."""
+    since = None if server.kind == "floor" else describe(bench, server)["high_watermark"]
+    with watch.CpuTrace(server.process.pid, trace_s, server.follower_pids) as cpu:
         report = create(bench, server, topics, partitions, clients)
     phase = report.phases["create"]
     if since is not None:
@@ -66,18 +74,21 @@ def create_and_delete(bench: controllers.Bench, server: Any, topics: int, partit
         for answer in crowd.ask_all(server.port, (messages.delete_topic(*names[at:at + 1000]) for at in range(0, len(names), 1000))):
             messages.deleted(answer)
         unregister(bench, server, server.brokers)
-        watch.wait_idle(server.process.pid, 5, 0.2 if isinstance(server, controllers.BenchJava) else 0.02)
+        for pid in (server.process.pid, *server.follower_pids):
+            watch.wait_idle(pid, 5, 0.2 if server.kind in ratios.JAVA else 0.02)
         assert len(names) == topics, f"expected {topics} new topics in the log, found {len(names)}; errors: {phase['errors']}"
-    return {**phase, "cpu_s": cpu.during(phase), "failures": report.failures}
+    return {**phase, "cpu_s": cpu.during(phase), "all_cpu_s": cpu.during(phase, with_others=True), "failures": report.failures}
 
 
 def with_topics(bench: controllers.Bench, server: Any) -> None:
     """Starts the server, and creates topics."""
     server.brokers = range(FIRST_ID, FIRST_ID)
-    if isinstance(server, controllers.Floor):
-        server.start()
-        watch.wait_listening(server.port, server.alive)
-        return
-    bench.start(server)
-    create(bench, server, TOPICS, partitions=2, clients=64)
-    create_and_delete(bench, server, TOPICS // 5, partitions=10, clients=64)
+    start(bench, server)
+    create_topics(bench, server, TOPICS)
+
+
+def create_topics(bench: controllers.Bench, server: Any, topics: int) -> None:
+    """So many topics stay."""
+    if server.kind != "floor":
+        create(bench, server, topics, partitions=2, clients=64)
+        create_and_delete(bench, server, topics // 5, partitions=10, clients=64)

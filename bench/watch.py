@@ -8,6 +8,7 @@ import socket
 import statistics
 import threading
 import time
+from collections.abc import Sequence
 
 from tests.harness import wire
 
@@ -45,9 +46,9 @@ class CpuTrace:
     """Reads the CPU clock of a process at intervals during a `with` block. The report of a load tells only afterwards when its
     phases ran, and the work before and after a phase must not count."""
 
-    def __init__(self, pid: int, interval_s: float = 0.05) -> None:
-        self.pid, self.interval_s = pid, interval_s
-        self.readings = [(time.monotonic(), cpu_s(pid))]
+    def __init__(self, pid: int, interval_s: float = 0.05, others: Sequence[int] = ()) -> None:
+        self.pid, self.interval_s, self.others = pid, interval_s, others
+        self.readings = [self.read()]
         self.has_ended, self.thread = threading.Event(), threading.Thread(target=self.read_on)
 
     def __enter__(self) -> "CpuTrace":
@@ -57,21 +58,25 @@ class CpuTrace:
     def __exit__(self, *_: object) -> None:
         self.has_ended.set()
         self.thread.join()
-        self.readings.append((time.monotonic(), cpu_s(self.pid)))
+        self.readings.append(self.read())
+
+    def read(self) -> tuple[float, float, float]:
+        moment, own_s = time.monotonic(), cpu_s(self.pid)
+        return moment, own_s, own_s + sum(map(cpu_s, self.others))
 
     def read_on(self) -> None:
         while not self.has_ended.wait(self.interval_s):
-            self.readings.append((time.monotonic(), cpu_s(self.pid)))
+            self.readings.append(self.read())
 
-    def at(self, moment: float) -> float:
+    def at(self, moment: float, with_others: bool = False) -> float:
         later = min(max(1, bisect.bisect(self.readings, (moment,))), len(self.readings) - 1)
-        (begin, first), (end, second) = self.readings[later - 1:later + 1]
+        (begin, first), (end, second) = ((reading[0], reading[1 + with_others]) for reading in self.readings[later - 1:later + 1])
         return first + (second - first) * (moment - begin) / (end - begin)
 
-    def during(self, phase: dict) -> float:
+    def during(self, phase: dict, with_others: bool = False) -> float:
         """The CPU seconds in a phase of `hayward load`, which uses the same monotonic clock."""
         begin = phase["begin_ms"] / 1000
-        return self.at(begin + phase["seconds"]) - self.at(begin)
+        return self.at(begin + phase["seconds"], with_others) - self.at(begin, with_others)
 
 
 class OutOfTime(Exception):

@@ -3,14 +3,16 @@ side_by_side.py makes its tables and plots. drain.py counts and reports correctl
 import json
 import os
 import shutil
+import struct
 import subprocess
 import time
 import xml.etree.ElementTree
 
 import pytest
 
-from bench import busy, controllers, drain, ratios, side_by_side, svg, watch
-from tests.harness import processes
+from bench import busy, controllers, drain, ratios, side_by_side, side_by_side_report, svg, trios, watch
+from bench.scaling import cold_start, crowd, lab, log_records, messages, traffic
+from tests.harness import certificates, model_brokers, processes, wire
 
 MICRO = processes.HAYWARD.parent / "bench/micro"
 
@@ -44,6 +46,72 @@ def test_the_floor_server_answers_requests(tmp_path):
         assert report.phases["steady"]["ok"] == 500 and report.phases["create"]["ok"] == 20
     finally:
         floor.kill()
+
+
+def test_the_floor_writes_as_many_bytes_as_the_real_records_take(tmp_path):
+    def written(server, size):
+        """After each kind of request."""
+        sizes = [size()]
+        epochs = [lab.add_brokers(server.port, [broker]) for broker in range(3)]
+        isr = [item for each in epochs for item in each.items()]
+        sizes.append(size())
+        topic = messages.created_id(crowd.ask_all(server.port, [messages.create_topics(["assigned"], 1000, dict(isr))])[0])
+        sizes.append(size())
+        for partitions in (1, 10):
+            crowd.ask_all(server.port, [messages.create_topics([f"placed-{partitions}"], partitions)])
+            sizes.append(size())
+        traffic.alter_repeatedly(server.port, topic, 1000, isr, range(2))
+        sizes.append(size())
+        return [after - before for before, after in zip(sizes, sizes[1:])]
+
+    at = lab.Lab("hayward", processes.HAYWARD, tmp_path, lab.TINY, {})
+    with at.server() as server:
+        real = written(server, lambda: sum(map(len, log_records.batches(server, 0))))
+    with at.bench.server("floor") as floor:
+        watch.wait_listening(floor.start().port, floor.alive)
+        assert written(floor, lambda: (floor.folder / "appended").stat().st_size) == pytest.approx(real, rel=0.05)
+
+
+def test_the_floor_answers_a_write_only_when_a_follower_has_it(tmp_path):
+    bench = controllers.Bench(tmp_path, None)
+    with trios.running(bench, "floor") as trio:
+        def create(timeout_s):
+            return wire.ask(trio.tls_port, wire.create_topics("t"), timeout_s, tls=certificates.context(bench.admin))
+
+        leader, first, second = trio.members
+        for follower in (first, second):
+            follower.pause()
+            follower.wait_paused()
+        assert create(0.2) is None
+        first.resume()
+        assert wire.created(create(60)) == 0
+        sizes = [(member.folder / "appended").stat().st_size for member in trio.members]
+        assert sizes[0] == sizes[1] > sizes[2] == 0
+        assert wire.ask(leader.port, wire.describe_quorum(), 60, tls=certificates.context(None)) is None, "a client needs a certificate"
+
+
+def test_the_cold_start_counts_only_fences_of_unfenced_brokers(tmp_path):
+    with lab.Lab("hayward", processes.HAYWARD, tmp_path, lab.TINY, {}).server() as server:
+        epochs = lab.add_brokers(server.port, range(3))
+        before = lab.describe(server.port)["high_watermark"]
+        fence_me = wire.frame(model_brokers.HEARTBEAT, struct.pack(">iqq??", 1, epochs[1], epochs[1], True, False) + b"\0")
+        crowd.ask_all(server.port, [fence_me, fence_me, messages.register(7)])
+        after = lab.describe(server.port)["high_watermark"]
+        assert cold_start.read_log(server, 0, before)[0] == 0
+        assert cold_start.read_log(server, 0, after) == (1, sum(map(len, log_records.batches(server, 0))))
+        assert cold_start.read_log(server, before, after)[0] == 1
+
+
+def test_three_voters_have_all_their_figures(tmp_path):
+    """A busy machine may not reach the rate of heartbeats, and then their CPU time is left out."""
+    done = subprocess.run([processes.ROOT / "bench/side_by_side.py", "--kinds", "hayward,floor", "--only", "three voters", "--tiny", "--repeats", "1",
+                           "--seconds", "0.02", "--set", "hayward.quorum.fast.failover=false", "--out", tmp_path / "found"],
+                          capture_output=True, text=True, timeout=300)
+    assert done.returncode == 0, done.stdout + done.stderr
+    result = json.loads((tmp_path / "found.json").read_text())
+    expected = {figure for _, figure, _, _ in side_by_side_report.PRODUCTION_ROWS} - {"production_heartbeats_10k_cpu_us"}
+    assert expected <= set(result["medians"]["hayward"]) and expected <= set(result["medians"]["floor"])
+    assert "three voters: 300 brokers connect with mTLS: times the CPU of bare OpenSSL" in done.stdout
 
 
 def curve(scale):
@@ -95,10 +163,19 @@ def test_the_short_table_has_the_heartbeat_row_that_is_least_favourable(tmp_path
     ours = {"heartbeats_closed_per_s": 200, "heartbeats_30k_p50_us": 10, "tls_heartbeats_10k_p99_9_us": 50, "create_one_p99_us": 9}
     javas = {"heartbeats_closed_per_s": 100, "heartbeats_30k_p50_us": 30, "tls_heartbeats_10k_p99_9_us": 40, "create_one_p99_us": 1}
     text, _ = report_of(tmp_path, (0, "hayward", ours), (0, "java", javas))
-    assert text.split("## In short\n")[1].split("\n\n")[0].splitlines()[2:] == [
+    assert text.split("## One voter, in short\n")[1].split("\n\n")[0].splitlines()[2:] == [
         "| heartbeats, 300 brokers, closed loop: served (/s) | 200 | 100 | 2.0 |",
         "| heartbeats, 300 brokers, 10,000/s with TLS: p99.9 (us); **the least favourable heartbeat row** | 50 | 40 | 0.80 |"]
     assert "busy with other work" not in text
+
+
+def test_each_goal_has_its_ratio_and_its_verdict(tmp_path):
+    cpu, alter = "production_tls_connect_300_cpu_ms", "production_alter_p50_ms"
+    text, result = report_of(tmp_path, (0, "hayward", {cpu: 300, alter: 2}), (0, "floor", {cpu: 200}), (0, "java_linger_0", {alter: 24}))
+    assert text.split("## Goals\n")[1].split("\n\n")[0].splitlines()[2:] == [
+        "| three voters: AlterPartition of 1,000 partitions: times Java's speed | 12.0 | at least 10 | yes |",
+        "| three voters: 300 brokers connect with mTLS: times the CPU of bare OpenSSL | 1.50 | at most 1.2 | **no** |"]
+    assert [goal["is_met"] for goal in result["goals"]] == [True, False]
 
 
 def test_a_ratio_needs_both_figures_of_a_repeat():
