@@ -25,7 +25,7 @@ class Durations:
 
     def __init__(self, quick, seconds=None, tiny=False):
         self.brokers, self.altered_partitions = (10, 10) if tiny else (BROKERS, 1000)
-        self.one_client_topics, self.load_topics, self.resident_topics = (20, 50, 50) if tiny else (ONE_CLIENT_TOPICS, LOAD_TOPICS, warm_up.TOPICS)
+        self.one_client_topics, self.load_topics, self.resident_topics = (4, 50, 50) if tiny else (ONE_CLIENT_TOPICS, LOAD_TOPICS, warm_up.TOPICS)
         self.steady = seconds or (1 if quick else 1.5)
         self.idle_after, self.idle_sample = 2, self.steady
 

@@ -7,7 +7,7 @@ of the network, the kernel, OpenSSL, and a durable write on a majority.
 
     bench/side_by_side.py                                 five repeats, about 20 minutes
     bench/side_by_side.py --quick                         one repeat with shorter phases, about 6 minutes
-    bench/side_by_side.py --only "three voters"           only those, about 8 minutes
+    bench/side_by_side.py --only "three voters"           only those, about 9 minutes
     bench/side_by_side.py --baseline OLD/hayward          also another build
     bench/side_by_side.py --shards 1,2,4,8 --threads 6    on a machine with 16 cores
     bench/side_by_side.py --long                          also more rates, shards, and 200,000 and 30,000 partitions (15 minutes more)

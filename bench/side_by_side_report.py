@@ -7,24 +7,30 @@ from bench import busy, controllers, goals, ratios, results
 
 HEARTBEATS = "heartbeats, 300 brokers"
 ABOUT_HEARTBEATS = re.compile("heartbeats_|fetching_|_living_")
+COMPILING = "part of Java's CPU time in its compiler; little if it is warm"
 PRODUCTION_ROWS = [(what, f"production_{figure}", unit, digits) for what, figure, unit, digits in (
     (f"{HEARTBEATS}, 10,000/s: p50", "heartbeats_10k_p50_us", "us", 0),
     ("p99", "heartbeats_10k_p99_us", "us", 0),
     ("p99.9", "heartbeats_10k_p99_9_us", "us", 0),
     ("leader's CPU per heartbeat", "heartbeats_10k_cpu_us", "us", 1),
+    (COMPILING, "heartbeats_compiler_percent", "%", 0),
     ("CreateTopics, one client, 1 partition, RF 3", "create_one_per_s", "/s", 0),
     ("p50", "create_one_p50_us", "us", 0),
     ("p99", "create_one_p99_us", "us", 0),
     ("leader's CPU per topic", "create_one_cpu_us", "us", 0),
     ("CPU of all three per topic", "create_one_all_cpu_us", "us", 0),
+    (COMPILING, "create_one_compiler_percent", "%", 0),
     ("CreateTopics, 16 clients, 10 partitions, RF 3", "create_many_partitions_per_s", "partitions/s", 0),
     ("leader's CPU per partition", "create_many_cpu_us", "us", 2),
     ("CPU of all three per partition", "create_many_all_cpu_us", "us", 2),
+    (COMPILING, "create_many_compiler_percent", "%", 0),
     ("AlterPartition of 1,000 partitions: p50", "alter_p50_ms", "ms", 2),
     ("leader's CPU per request", "alter_cpu_ms", "ms", 2),
     ("CPU of all three per request", "alter_all_cpu_ms", "ms", 2),
+    (COMPILING, "alter_compiler_percent", "%", 0),
     ("300 brokers connect until unfenced: total", "tls_connect_300_ms", "ms", 0),
-    ("leader's CPU", "tls_connect_300_cpu_ms", "ms", 0))]
+    ("leader's CPU", "tls_connect_300_cpu_ms", "ms", 0),
+    (COMPILING, "connect_compiler_percent", "%", 0))]
 ROWS = [  # label, name of the figure, unit, decimal places
     (f"{HEARTBEATS}, closed loop: served", "heartbeats_closed_per_s", "/s", 0),
     (f"{HEARTBEATS}, 10,000/s: p50", "heartbeats_10k_p50_us", "us", 0),

@@ -43,7 +43,8 @@ class Trio:
         leader = self.members[0]
         self.process, self.bootstrap, self.tls_port = leader.process, leader.bootstrap, leader.port
         self.port = self.voters.open_ports[leader.node_id] if self.voters else leader.port
-        self.follower_pids = [member.process.pid for member in self.members[1:]]
+        self.pids = [member.process.pid for member in self.members]
+        self.follower_pids = self.pids[1:]
 
     def alive(self) -> bool:
         return all(member.alive() for member in self.members)

@@ -29,6 +29,16 @@ def cpu_s(pid) -> float:
     return time.clock_gettime(~pid << 3 | 2)
 
 
+def compiler_s(pid: int) -> float:
+    """The CPU time of the threads in which a JVM compiles code; 0 for another program."""
+    ticks = 0
+    for path in pathlib.Path(f"/proc/{pid}/task").glob("*/stat"):
+        with contextlib.suppress(OSError):  # the thread has just ended
+            name, _, fields = path.read_text().rpartition(")")
+            ticks += sum(map(int, fields.split()[11:13])) if "CompilerThre" in name else 0
+    return ticks / TICKS_PER_S
+
+
 class CpuClock:
     def __init__(self, pid):
         self.pid, self.begun, self.cpu_s = pid, time.monotonic(), cpu_s(pid)

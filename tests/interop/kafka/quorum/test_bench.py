@@ -109,7 +109,8 @@ def test_three_voters_have_all_their_figures(tmp_path):
                           capture_output=True, text=True, timeout=300)
     assert done.returncode == 0, done.stdout + done.stderr
     result = json.loads((tmp_path / "found.json").read_text())
-    expected = {figure for _, figure, _, _ in side_by_side_report.PRODUCTION_ROWS} - {"production_heartbeats_10k_cpu_us"}
+    expected = {figure for _, figure, _, _ in side_by_side_report.PRODUCTION_ROWS if "compiler" not in figure}
+    expected.remove("production_heartbeats_10k_cpu_us")
     assert expected <= set(result["medians"]["hayward"]) and expected <= set(result["medians"]["floor"])
     assert "three voters: 300 brokers connect with mTLS: times the CPU of bare OpenSSL" in done.stdout
 
