@@ -90,7 +90,7 @@ struct WorkLimits {
   // reads that run at once, and the size below which their pieces do not shrink. Each read can add one larger batch.
   std::size_t catch_up_bytes = 16 << 20;
   std::size_t catch_up_reads = 8;
-  std::size_t min_catch_up_piece_bytes = 64 << 10;
+  std::size_t min_catch_up_piece_bytes = 128 << 10;
 
   // Batches in memory are shared, but each socket holds a copy until its broker has read it, and TLS another one. So
   // one response to each of the brokers adds up to at most this size, as long as the pieces do not get too small.

@@ -114,6 +114,7 @@ Task<bool> Snapshots::finish_part(std::int64_t last_contained_wall_ms) {
   const auto at = std::lower_bound(all_.begin(), all_.end(), part.id,
                                    [](const Snapshot& s, core::SnapshotId id) { return s.id < id; });
   const Snapshot written{part.id, part.size, last_contained_wall_ms};
+  ++written_;
   if (at != all_.end() && at->id == part.id) *at = written;
   else all_.insert(at, written);
   co_return true;
@@ -167,6 +168,12 @@ BackgroundTask Snapshots::read_bytes(Snapshot snapshot, std::int64_t position, s
     done(false, {});
     co_return;
   }
+  const SharedPieces::Place place{written_, snapshot.id, position, length};
+  if (driver::LogBytes shared = pieces_.find(place); shared.owner != nullptr) {
+    co_await wait_for_next_iteration(context_.port);  // the caller limits its work by the reads that are running
+    done(true, std::move(shared));
+    co_return;
+  }
   const std::string path = context_.path(snapshot_file_name(snapshot.id));
   const OpenFilePtr file = co_await context_.open_for_replica(path);
   if (!file) {  // retention has removed the snapshot
@@ -182,10 +189,7 @@ BackgroundTask Snapshots::read_bytes(Snapshot snapshot, std::int64_t position, s
     done(false, {});
     co_return;
   }
-  driver::LogBytes slice;
-  slice.parts.push_back(bytes);
-  slice.owner = std::move(memory);
-  done(true, std::move(slice));
+  done(true, pieces_.add(place, memory));
 }
 
 BackgroundTask Snapshots::apply_retention_regularly() {

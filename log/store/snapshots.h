@@ -13,6 +13,7 @@
 #include "log/store/context.h"
 #include "log/store/retention_hold.h"
 #include "log/store/segments.h"
+#include "log/store/shared_pieces.h"
 #include "log/store/state_files.h"
 #include "log/store/trash.h"
 
@@ -74,6 +75,8 @@ class Snapshots {
   StateFiles& state_;
   RetentionHold hold_;
   Trash& trash_;
+  SharedPieces pieces_;
+  std::uint64_t written_ = 0;               // snapshots
   std::vector<Snapshot> all_;               // ascending
   std::optional<core::SnapshotId> intact_;  // the last snapshot that is_intact() found intact
   std::int64_t intact_until_ns_ = 0;        // is_intact() checks again after this time: the disk may damage the file

@@ -62,7 +62,8 @@ NetEvents BrokerShard::net_events() {
 
 void BrokerShard::run_once(bool wait) {
   iteration_begun_ = false;
-  const unsigned completions = port_.run_once(wait && !leases_.is_reading_queued_input() && link_.to_shard.empty());
+  const bool busy = leases_.is_reading_queued_input() || !link_.to_shard.empty() || !mailed_records_.empty();
+  const unsigned completions = port_.run_once(wait && !busy);
   begin_iteration();
   end_iteration(completions);
 }
@@ -91,6 +92,7 @@ void BrokerShard::end_iteration(unsigned completions) {
   if (mail.contacts) outbox_.send(std::move(*mail.contacts));
   if (mail.expired) outbox_.send(MailedExpiry{mail.expired->controller_epoch, leases_.leases().last_expired()});
   answer_due_fetches();
+  send_mailed_records();
   if (now() - observers_reported_at_ >= contacts_interval_ns) report_observers();
   if (fetches_.has_contacts()) retry_timer_.set_if_earlier((observers_reported_at_ + contacts_interval_ns).ns);
   if (!outbox_.flush()) retry_timer_.set_if_earlier(port_.now_ns() + mailbox_retry_ns);
@@ -108,6 +110,21 @@ void BrokerShard::answer_due_fetches() {
   fetches_.answer_due(at, answers);
   send(std::move(answers));
   if (!leases_.is_reading_queued_input()) fetch_timer_.set(std::max(at, fetches_.next_deadline()).ns);
+}
+
+// Shard 0 only names the bytes, so it can answer thousands of brokers while this shard sends a few of the responses.
+// Heartbeats must not wait for all of them.
+void BrokerShard::send_mailed_records() {
+  const core::WorkLimits& limits = settings_.limits;
+  std::size_t count = 0, bytes = 0;
+  for (; !mailed_records_.empty() && count < limits.fetches_per_slice && bytes < limits.fetch_bytes_per_slice;
+       ++count) {
+    LogBytesReply& reply = mailed_records_.front();
+    bytes += reply.slice.size();
+    net_->reply_with_log_bytes(reply.connection, std::move(reply.head), std::move(reply.slice), std::move(reply.tail),
+                               reply.compact_length);
+    mailed_records_.pop_front();
+  }
 }
 
 void BrokerShard::report_observers() {
@@ -154,8 +171,7 @@ void BrokerShard::receive(ToShard& mail) {
   if (auto* effect = std::get_if<core::Effect>(&mail)) {
     carry_out(*effect);
   } else if (auto* slice = std::get_if<LogBytesReply>(&mail)) {
-    net_->reply_with_log_bytes(slice->connection, std::move(slice->head), std::move(slice->slice),
-                               std::move(slice->tail), slice->compact_length);
+    mailed_records_.push_back(std::move(*slice));
   } else if (const auto* committed = std::get_if<CommittedBatches>(&mail)) {
     core::ObserverFetches::Answers answers;
     fetches_.publish(committed->news, committed->begin, committed->batches, answers);

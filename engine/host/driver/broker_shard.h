@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 
@@ -49,6 +50,7 @@ class BrokerShard {
   void receive(ToShard& mail);
   void carry_out(core::Effect& effect);
   void answer_due_fetches();
+  void send_mailed_records();
   void report_observers();
   void send(core::ObserverFetches::Answers&& answers);
 
@@ -62,7 +64,8 @@ class BrokerShard {
   core::ShardLeases leases_;
   HeartbeatPace heartbeat_pace_;
   core::ObserverFetches fetches_;
-  MonoTime observers_reported_at_;  // when observers' fetches were last reported to the controller
+  MonoTime observers_reported_at_;            // when observers' fetches were last reported to the controller
+  std::deque<LogBytesReply> mailed_records_;  // the net ignores responses to closed connections
   Outbox<ToController> outbox_;
   ring::DeadlineTimer lease_timer_;  // lease_timer_, fetch_timer_ and retry_timer_ only wake the loop
   ring::DeadlineTimer fetch_timer_;

@@ -89,7 +89,9 @@ void ReplicaReads::serve_from_disk() {
 std::size_t ReplicaReads::grant_to_first() {
   const std::size_t room = free_bytes();
   if (room == 0) return 0;
-  return std::max(room / (for_disk_.size() + limits_.catch_up_reads), limits_.min_catch_up_piece_bytes);
+  // With multiples of one size, the replicas ask for the same pieces of a snapshot, and the log can share them.
+  const std::size_t unit = limits_.min_catch_up_piece_bytes;
+  return std::max<std::size_t>(room / (for_disk_.size() + limits_.catch_up_reads) / unit, 1) * unit;
 }
 
 std::size_t ReplicaReads::free_bytes() {

@@ -87,6 +87,24 @@ TEST_F(SnapshotTest, ASnapshotFileGetsItsNameAfterTheLastPart) {
   for (const std::string& name : names()) EXPECT_FALSE(name.ends_with(".part")) << name;
 }
 
+TEST_F(SnapshotTest, ReplicasShareAPieceUntilItsFileIsReplaced) {
+  open_successfully();
+  append_many(3, 1);
+  write(id(3, 1));
+  const auto piece = [&](std::int64_t position) {
+    std::optional<driver::LogBytes> found;
+    log->read_snapshot(id(3, 1), position, 150, [&](bool, driver::LogBytes slice) { found = std::move(slice); });
+    run_until([&] { return found.has_value(); });
+    return *found;
+  };
+  const driver::LogBytes first = piece(10), second = piece(10);
+  EXPECT_EQ(first.parts.at(0).data(), second.parts.at(0).data());
+  EXPECT_NE(first.owner, second.owner) << "the budget must see when each response has been sent";
+  EXPECT_NE(as_text(piece(20).parts.at(0)), as_text(first.parts[0]));
+  write(id(3, 1), 200);
+  EXPECT_NE(as_text(piece(10).parts.at(0)), as_text(first.parts[0]));
+}
+
 TEST_F(SnapshotTest, TheLogCanCloseDuringASnapshot) {
   for (int rounds = 0; rounds < 12; ++rounds) {
     open_successfully();

@@ -119,7 +119,7 @@ TEST_F(ReplicaReadsTest, PiecesFromMemoryShrinkOnlyIfThereAreManyObserversAndNev
   };
   EXPECT_EQ(piece_bytes(64, false), mebibyte);
   EXPECT_EQ(piece_bytes(256, false), mebibyte / 4);
-  EXPECT_EQ(piece_bytes(5000, false), mebibyte / 16);
+  EXPECT_EQ(piece_bytes(5000, false), mebibyte / 8);
   EXPECT_EQ(piece_bytes(5000, true), mebibyte);
 }
 

@@ -264,6 +264,19 @@ TEST_F(ShardsTest, AQueueOfHandshakesExtendsTheLeasesOfOtherShards) {
   EXPECT_LE(waited_ms, session_ms + 100);
 }
 
+TEST_F(ShardsTest, AHeartbeatOvertakesTheRecordsThatTheControllerHasForOthers) {
+  for (std::uint32_t slot = 0; slot < 100; ++slot) set_.reply_with_log_bytes(connection(1, slot), {}, {}, {}, true);
+  port_.iterations = {[this] { receive(heartbeat(connection(1, 9999))); }};
+  run_both();
+  ASSERT_EQ(calls_1_.size(), 1U + 8U);
+  EXPECT_TRUE(calls_1_[0].starts_with("reply 9999 "));
+  while (calls_1_.size() <= 100) {
+    run_both();
+    ASSERT_FALSE(port_.waits.back()) << "the shard does not sleep while responses wait";
+  }
+  EXPECT_TRUE(calls_1_.back().starts_with("slice 99 "));
+}
+
 TEST_F(ShardsTest, AStalledReplicaIsCutOffByItsShard) {
   set_.cut_off(connection(1, 4));
   run_both();
@@ -302,8 +315,10 @@ class ManyFetchesTest : public ShardsTest {
       ASSERT_LE(answers_.size(), 8u) << "a heartbeat waits for one slice at most";
       for (const auto& answer : std::exchange(answers_, {})) {
         for (Bytes part : answer.records.parts) {
-          for (; const auto batch = parse_batch_header(part); part = part.subspan(batch->size()))
+          while (const auto batch = parse_batch_header(part)) {
             ASSERT_EQ(batch->base_offset.value, offsets_[answer.connection.slot]++);
+            part = part.subspan(batch->size());
+          }
         }
         largest_response_ = std::max(largest_response_, answer.records.size());
         ask(answer.connection.slot);
@@ -346,7 +361,7 @@ TEST_F(ManyFetchesTest, ResponsesToSoManyBrokersAreSmallEnoughForTheirSockets) {
   for (int i = 0; i < 2000; ++i) commit(records::FenceBrokerRecord{});
   run_now();
   EXPECT_EQ(std::ranges::min(offsets_), end_);
-  EXPECT_NEAR(static_cast<double>(largest_response_), (64 << 20) / 1000.0, 100);
+  EXPECT_NEAR(static_cast<double>(largest_response_), 128 << 10, 100);
 }
 
 TEST_F(ManyFetchesTest, TheEndOfTheLeadershipAnswersTheQueue) {
