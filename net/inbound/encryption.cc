@@ -41,9 +41,7 @@ std::span<const iovec> Encryption::next(Output& response) {
     clear_buffer(sending_);
     sent_ = 0;
     encrypt_next(response);
-    const Bytes encrypted = stream_->output();
-    sending_.assign(encrypted.begin(), encrypted.end());
-    stream_->clear_output();
+    stream_->swap_output(sending_);
     if (sending_.empty()) return {};
   }
   part_ = {sending_.data() + sent_, sending_.size() - sent_};
@@ -53,7 +51,18 @@ std::span<const iovec> Encryption::next(Output& response) {
 // Joins the small parts of a response, so that they become one TLS record.
 void Encryption::encrypt_next(Output& response) {
   std::array<std::byte, record_bytes> record;
+  constexpr std::size_t overhead_bytes = 1024;  // of a few records
+  std::size_t left = 0;
+  for (const iovec& part : response.parts()) left += part.iov_len;
+  if (left > record_bytes) stream_->reserve_output(std::min(left, tls_send_bytes) + overhead_bytes);
   for (std::size_t total = 0; total < tls_send_bytes && !response.done();) {
+    const iovec first = response.parts().front();
+    if (first.iov_len >= record_bytes) {  // a large part needs no joining
+      if (!stream_->encrypt({static_cast<const std::byte*>(first.iov_base), record_bytes})) return;
+      response.advance(record_bytes);
+      total += record_bytes;
+      continue;
+    }
     std::size_t size = 0;
     for (const iovec& part : response.parts()) {
       const std::size_t taken = std::min(part.iov_len, record.size() - size);

@@ -41,6 +41,9 @@ class TlsStream {
   // The encrypted bytes that must be sent, valid until another function of this object is called.
   Bytes output() const { return bytes_.to_send; }
   void clear_output() { clear_buffer(bytes_.to_send); }
+  // Exchanges the output with `empty`, whose memory is used for the next output.
+  void swap_output(Buffer& empty) { bytes_.to_send.swap(empty); }
+  void reserve_output(std::size_t more) { bytes_.to_send.reserve(bytes_.to_send.size() + more); }
 
   State state() const { return state_; }
   const std::string& error() const { return error_; }
