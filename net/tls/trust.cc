@@ -44,7 +44,8 @@ bool has_namesake(X509_STORE_CTX* verification, const X509* certificate) {
 // needed only to choose between chains. But OpenSSL sends our own chain even if a signature in it is wrong.
 bool is_only_chain_of_peer(X509_STORE_CTX* verification, const X509* certificate, const X509* issuer) {
   return X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()) != nullptr &&
-         !is_trust_anchor(verification, certificate) && !has_namesake(verification, issuer);
+         !is_trust_anchor(verification, certificate) &&
+         !is_trust_anchor(verification, X509_STORE_CTX_get0_cert(verification)) && !has_namesake(verification, issuer);
 }
 
 // Several trusted authorities can have the same name, for example after the renewal of an authority. Like Java, finds

@@ -187,6 +187,8 @@ TEST_F(TlsStreamTest, ATrustedAuthorityWithTheNameOfTheIssuerDoesNotHideTheRight
   };
   EXPECT_TRUE(connects({&authority_, &namesake}, issuer)) << "the client sends the real issuer";
   EXPECT_TRUE(connects({&leaf, &namesake}, namesake)) << "the client's own certificate is trusted";
+  const Certificate renewed = make_authority();
+  EXPECT_TRUE(connects({&leaf, &renewed}, issuer)) << "it is trusted, and the root above its issuer has a namesake";
   EXPECT_FALSE(connects({&authority_, &namesake}, namesake));
 }
 
