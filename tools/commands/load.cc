@@ -238,7 +238,12 @@ void clean_up_after(LoadOutcome& outcome, const LoadCommandOptions& options, con
 // A server without Fetch has no log, so there is nothing to warn about.
 void add_false_fences(LoadOutcome& outcome, const LeaderSearchOptions& search, const FoundController& found) {
   if (load_interrupted || found.identity.implementation == "other") return;
-  const auto fences = count_false_fences(search, found, outcome.footprint.lives);
+  auto fences = count_false_fences(search, found, outcome.footprint.lives);
+  if (!fences) {  // the leader may have changed
+    const auto leader = find_controller(search);
+    if (leader && leader->address != found.address && leader->cluster_id == found.cluster_id)
+      fences = count_false_fences(search, *leader, outcome.footprint.lives);
+  }
   if (fences) outcome.false_fences = *fences;
   else outcome.cautions.push_back("cannot tell whether living brokers were fenced: " + fences.error());
 }
@@ -276,7 +281,14 @@ int run_load_command(LoadCommandOptions options) {
   if (const int code = protect_inherited_cluster(options); code != exit_ok) return code;
   const FoundBrokers brokers = find_brokers(options, *found);
   if (const int code = options.clean_up ? protect_real_ids(load, brokers) : exit_ok; code != exit_ok) return code;
-  const std::vector<std::string> cautions = warn_about_real_brokers(brokers);
+  std::vector<std::string> cautions = warn_about_real_brokers(brokers);
+  for (const std::int32_t id : found->controller_ids) {
+    if (!load.crash || id < load.first_id || static_cast<std::size_t>(id - load.first_id) >= load.brokers) continue;
+    cautions.push_back(
+        fmt::format("the model broker {} has the id of a controller, so it does not fetch the log, and "
+                    "its crash is not noticed early; choose another --first-id",
+                    id));
+  }
   if (options.clean_up) {
     catch_first_interruption();
     load.interrupted = &load_interrupted;
@@ -284,6 +296,7 @@ int run_load_command(LoadCommandOptions options) {
   raise_descriptor_limit();
   if (load.cluster_id.empty()) load.cluster_id = found->cluster_id;
   load.fetch_version = found->fetch_version;
+  load.controller_ids = found->controller_ids;
   options.run.target = found->target;
   options.run.seed = random_seed();
   load.topic_prefix = fmt::format("load-{:08x}-", static_cast<std::uint32_t>(options.run.seed));

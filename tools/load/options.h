@@ -22,6 +22,7 @@ enum class PhaseKind : std::uint8_t { register_, unfence, steady, create, alter_
 struct LoadOptions {
   std::vector<PhaseKind> phases = {PhaseKind::register_, PhaseKind::unfence, PhaseKind::steady};
   std::string cluster_id;
+  std::vector<std::int32_t> controller_ids;
   std::int32_t first_id = 1000;
   std::size_t brokers = 20;
   double rate_per_s = 0;  // in the phase `steady`: heartbeats per second of all brokers together; 0: closed loop

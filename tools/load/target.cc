@@ -33,7 +33,9 @@ std::expected<FoundController, std::string> find_active(Client& client, const st
   }
   for (const auto& node : answer->brokers) {
     if (node.broker_id != answer->controller_id) continue;
-    return FoundController{fmt::format("{}:{}", node.host, node.port), std::string(answer->cluster_id), 17, {}};
+    FoundController found{fmt::format("{}:{}", node.host, node.port), std::string(answer->cluster_id), 17, {}};
+    for (const auto& controller : answer->brokers) found.controller_ids.push_back(controller.broker_id.value);
+    return found;
   }
   return std::unexpected(address + ": expected an active controller, found none");
 }

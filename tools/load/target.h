@@ -23,6 +23,7 @@ struct FoundController {
   std::int16_t fetch_version = 17;
   LoadTarget target;
   ControllerIdentity identity{};
+  std::vector<std::int32_t> controller_ids{};
 };
 
 // Retries until the timeout, because a controller that has just started refuses the question until it has read its

@@ -3,6 +3,7 @@
 #include "tools/load/worker.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "engine/base/counted.h"
 
@@ -126,11 +127,17 @@ void LoadWorker::add_connections(OwnedConnections& connections, std::size_t coun
 
 void LoadWorker::connect(Phase::Connections connections) {
   for (const auto& connection : connections) connection->open();
+  const auto count_ready = [&] {
+    return std::ranges::count_if(connections, [](const auto& connection) { return connection->ready(); });
+  };
   const auto all_ready = [&] {
     return std::ranges::all_of(connections, [](const auto& connection) { return connection->ready(); });
   };
-  if (wait_for(all_ready, port_.now_ns() + connect_timeout_ns)) return;
-  const auto ready = std::ranges::count_if(connections, [](const auto& connection) { return connection->ready(); });
+  // Thousands of TLS handshakes take a while, so only a time without progress counts.
+  std::ptrdiff_t ready = 0;
+  for (std::ptrdiff_t before = -1; ready > before && !interrupted(); before = std::exchange(ready, count_ready())) {
+    if (wait_for(all_ready, port_.now_ns() + connect_timeout_ns)) return;
+  }
   fail("expected " + counted(connections.size(), "connection") + " within 10 s, found " + std::to_string(ready) +
        " (the other connections were refused or broke)");
 }
@@ -140,6 +147,8 @@ void LoadWorker::connect_observers() {
   for (std::size_t i = 0; i < brokers_.size(); ++i) {
     // Hayward watches only brokers that fetch, as all real ones do. The fetches of the survivors show that these live.
     if (i >= share_of(options_.observers) && !options_.crash) continue;
+    // A fetch with the id of a controller would be refused, or would count as the progress of that voter.
+    if (std::ranges::count(options_.controller_ids, brokers_[i].id.value) > 0) continue;
     add_connections(observer_connections_, observers_.size() + 1, &bulk_buffers_);
     observers_.push_back(std::make_unique<Observer>(port_, *observer_connections_.back(), brokers_[i].id,
                                                     FetchSettings{options_.cluster_id, options_.fetch_version},

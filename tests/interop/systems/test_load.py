@@ -167,6 +167,12 @@ def test_the_verdict_counts_the_fences_of_living_brokers(cluster, jvm, kind):
     assert any("fenced a living broker" in warning for warning in found["verdict"]["warnings"])
 
 
+def test_a_broker_with_the_id_of_the_controller_is_unfenced_too(cluster):
+    controller = cluster.hayward()
+    found = report(controller, "--phases", "register,unfence", "--brokers", 3, "--observers", 3, "--first-id", controller.node_id - 1)
+    assert found["problem"] is None and found["failures"] == 0
+
+
 def test_a_broker_that_has_returned_can_crash_again(cluster):
     controller = cluster.hayward()
     found = report(controller, "--phases", "register,unfence,kill,return,kill", "--brokers", 4, "--kill", 1, "--crash",
@@ -213,6 +219,17 @@ def test_the_clean_up_waits_for_a_new_leader(cluster, jvm):
             load.send_signal(signal.SIGINT)
         out, err = load.communicate(timeout=120)
     assert "Removed 3 model brokers and 100 topics." in out and "incomplete" not in err, err
+
+
+@pytest.mark.skipif(not processes.LONG, reason="LEFT OUT: in the long form only")
+def test_a_new_leader_is_asked_for_false_fences(cluster, jvm):
+    quorum = Quorum(cluster, jvm, ["hayward"] * 3, settings={"broker.session.timeout.ms": 600_000})
+    leader = quorum.leader()
+    with start_load(quorum.bootstrap, "--brokers", 3, "--duration", 15, "--rate", 10, "--json", "-") as load:
+        assert any("steady:" in line for line in load.stderr)
+        leader.stop()
+        out, _ = load.communicate(timeout=120)
+    assert json.loads(out)["false_fences"] == 0
 
 
 def test_the_clean_up_spares_the_reused_brokers_of_an_earlier_run(cluster):
