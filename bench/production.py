@@ -9,14 +9,14 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from bench import controllers, rows, trios, warm_up, watch
-from bench.scaling import crowd, lab, messages, traffic
-from tests.harness import certificates
+from bench.scaling import crash, crowd, lab, messages, traffic
+from tests.harness import certificates, processes
 
 Figures = dict[str, Any]
 Work = Callable[[controllers.Bench, trios.Trio, rows.Durations], Figures]
 NAME, JAVA = "three voters", "java_linger_0"
 KINDS = ("hayward", "baseline", JAVA, "floor")
-ISR_BROKERS = range(3)
+ISR_BROKERS, FIRST_WATCHED = range(3), 7000
 JAVA_WARM_UP_S = 240
 WARM_PERCENT, WARM_UP_ROUNDS, MEASURED_ROUNDS = 10, 10, 3
 
@@ -31,8 +31,20 @@ def removing_brokers(bench: controllers.Bench, trio: trios.Trio, brokers: range)
             warm_up.unregister(bench, trio, brokers)
 
 
+@contextlib.contextmanager
+def with_lines(bench: controllers.Bench, trio: trios.Trio, count: int) -> Iterator[None]:
+    """Hayward keeps a line to each real broker, but the brokers of the load have no port. So as many idle brokers have one."""
+    ids = range(FIRST_WATCHED, FIRST_WATCHED + count if trio.kind in rows.BUILDS else 0)
+    with contextlib.ExitStack() as stack, removing_brokers(bench, trio, ids):
+        brokers = [stack.enter_context(contextlib.closing(crash.Broker(node, trio.port))) for node in ids]
+        for broker in brokers:
+            broker.has_ended.set()  # its lease lasts without heartbeats
+        processes.wait_until("each broker has a line", lambda: all(broker.has_line() for broker in brokers))
+        yield
+
+
 def heartbeats(bench: controllers.Bench, trio: trios.Trio, sizes: rows.Durations) -> Figures:
-    with removing_brokers(bench, trio, range(warm_up.FIRST_ID, warm_up.FIRST_ID + sizes.brokers)):
+    with with_lines(bench, trio, sizes.brokers), removing_brokers(bench, trio, range(warm_up.FIRST_ID, warm_up.FIRST_ID + sizes.brokers)):
         return dict(rows.heartbeats_on(bench, trio, sizes, 10_000))
 
 

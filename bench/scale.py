@@ -3,7 +3,7 @@
 
     bench/scale.py --baseline OLD/hayward                       this build, another build, Java and the floor
     bench/scale.py --largest --rounds 3 --baseline OLD/hayward  the largest sizes of the main rows, with medians and ranges
-    bench/scale.py --rows cold,cold_snapshot                    thousands of brokers start at once
+    bench/scale.py --rows cold,cold_snapshot,cold_tls           thousands of brokers start at once
     bench/scale.py --kinds hayward --rows mixed --minutes 60    memory under an hour of mixed load
     bench/scale.py --kinds java --rows tls --add                adds figures to the last results, or replaces them
 
@@ -42,6 +42,7 @@ def rows(sizes: lab.Sizes) -> dict[str, tuple[Measurement, tuple[int, ...]]]:
             "topics": (growth.topics, sizes.topics), "acls": (growth.acls, sizes.acls),
             "describe": (growth.describe_acls, (sizes.described_acls,)), "crash": (crash.crash, (sizes.crashed_replicas,)),
             "cold": (cold_start.empty, sizes.cold_brokers), "cold_snapshot": (cold_start.with_snapshot, (sizes.snapshot_brokers,)),
+            "cold_tls": (cold_start.with_tls, sizes.cold_brokers[-1:]),
             "tls": (three_voters.tls_failover, sizes.brokers[-1:]), "mixed": (three_voters.mixed, (0,))}
 
 

@@ -61,6 +61,9 @@ double transfer_ms(std::uint64_t connections, std::uint64_t bytes_each) {
   const int on = 1;
   const int listener = checked(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), "socket");
   checked(::setsockopt(listener, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on), "setsockopt");
+  // Kafka's default. With larger buffers, the sender would run ahead until the kernel has no memory left for TCP.
+  const int send_buffer_bytes = 102400;
+  checked(::setsockopt(listener, SOL_SOCKET, SO_SNDBUF, &send_buffer_bytes, sizeof send_buffer_bytes), "setsockopt");
   checked(::bind(listener, &address, length), "bind");
   checked(::listen(listener, SOMAXCONN), "listen");
   checked(::getsockname(listener, &address, &length), "getsockname");

@@ -56,21 +56,24 @@ def floor_ms(connections: int, bytes_each: int) -> float:
     return float(subprocess.run([controllers.FLOOR, "--transfer", str(connections), str(bytes_each)], check=True, stdout=subprocess.PIPE).stdout)
 
 
-def start_brokers(at: Lab, server: Any, probe: lab.Probe, name: str, size: int) -> None:
+def start_brokers(at: Lab, server: Any, probe: lab.Probe, name: str, size: int, open_port: int | None = None) -> None:
     """The floor sends each broker the snapshot, and the log up to the last registration. A broker is unfenced as soon as it
-    has read its own, so if the loopback has carried less than that, the floor sends only as much."""
+    has read its own, so if the loopback has carried less than that, the floor sends only as much. The probe uses
+    `open_port`, if the server's own port has TLS."""
     def wait() -> crowd.Script:
         while not ended.done() or not probe.samples:
             yield time.monotonic() + 0.01
 
+    port = open_port or server.port
     snapshot_end, snapshot_bytes = newest_snapshot(server)
     begun, cpu_s, carried = time.monotonic(), lab.cpu_s(server), loopback_bytes()
     with concurrent.futures.ThreadPoolExecutor(1) as thread, \
-            at.bench.loading(server, "--brokers", size, "--observers", size, "--phases", "register,unfence", "--give-up", lab.LONG_S) as load:
+            at.bench.loading(server, "--brokers", size, "--observers", size, "--first-id", 10_000,
+                             "--phases", "register,unfence", "--give-up", lab.LONG_S) as load:
         ended = thread.submit(controllers.finish, load, lab.LONG_S)
-        crowd.run(server.port, [wait()], probe.scripts())
+        crowd.run(port, [wait()], probe.scripts())
     cpu_s, carried, peak_mb = lab.cpu_s(server) - cpu_s, loopback_bytes() - carried, lab.peak_mb(server)
-    until = lab.describe(server.port)["high_watermark"]  # from now on, the brokers are really dead
+    until = lab.describe(port)["high_watermark"]  # from now on, the brokers are really dead
     server.kill()
     report = ended.result()
     phase = report.phases["unfence"]
@@ -83,13 +86,22 @@ def start_brokers(at: Lab, server: Any, probe: lab.Probe, name: str, size: int) 
                "_generator": sum(1000 * each["generator"]["cpu_share"] * each["seconds"] for each in report.phases.values())}
     for suffix, value in figures.items():
         at.note(f"brokers.{name}{suffix}", size, value)
-    at.note_percentile(f"brokers.{name}_heartbeats", size, probe.ms(), 99)
-    at.note_percentile(f"brokers.{name}_heartbeats_max", size, probe.ms(), 100)
+    waits_ms = probe.ms(begun, begun + took_ms / 1000)  # afterwards, the load closes all its connections
+    at.note_percentile(f"brokers.{name}_heartbeats", size, waits_ms, 99)
+    at.note_percentile(f"brokers.{name}_heartbeats_max", size, waits_ms, 100)
 
 
 def empty(at: Lab, size: int) -> None:
     with at.server(lab.DEFAULTS) as server:
         start_brokers(at, server, lab.Probe(server.port, counts_errors=True), "cold", size)
+
+
+def with_tls(at: Lab, size: int) -> None:
+    """Each broker needs two handshakes. The floor and the probe use no TLS."""
+    with at.voters(1, {**lab.DEFAULTS, **at.bench.certificates}, encrypted=True) as voters:
+        server = voters.active()
+        server.client_file, port = at.bench.client_file, voters.open_ports[server.node_id]
+        start_brokers(at, server, lab.Probe(port, counts_errors=True), "cold_tls", size, port)
 
 
 def with_snapshot(at: Lab, size: int) -> None:

@@ -49,6 +49,11 @@ class Broker:
             while not self.has_ended.wait(1):
                 self.heartbeats.sendall(self.heartbeat)
 
+    def has_line(self) -> bool:
+        waiting = select.poll()
+        waiting.register(self.listener, select.POLLIN)
+        return bool(self.lines or waiting.poll(0))
+
     def wait_probed(self) -> None:
         """The kernel resets a connection that was never accepted, and only a FIN is evidence of a crash."""
         assert select.select([self.listener], [], [], 20)[0], "expected a line to the broker's port within 20 s, found none"

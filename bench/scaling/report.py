@@ -15,14 +15,14 @@ CRASH_PARTS = {"leaders": "new leaders", "all": "all records"}
 CRASH = {"": "until committed (ms)", "_work": "the same without the detector's wait of 50 ms", "_floor": "floor for the same bytes (ms)",
          "_ratio": "time without that wait, divided by the floor", "_from_first": "from the first record until committed (ms)",
          "_size": "size (MB)"}
-COLD_STARTS = {"cold": "cold start", "cold_snapshot": "cold start with a snapshot"}
+COLD_STARTS = {"cold": "cold start", "cold_snapshot": "cold start with a snapshot", "cold_tls": "cold start with mutual TLS"}
 COLD = {"": "until all are unfenced (ms)", "_floor": "floor for the same bytes (ms)", "_ratio": "time divided by the floor",
         "_size": "bytes that the floor sends (MB)", "_carried": "bytes over loopback (MB)", "_cpu": "CPU (ms)", "_peak": "peak memory (MB)",
         "_fences": "fences of living brokers", "_failures": "failures that the brokers have counted",
         "_generator": "the generator's CPU (ms)", "_heartbeats": "others' heartbeats, p99 (ms)",
         "_heartbeats_max": "others' heartbeats, longest (ms)"}
 # The most that these figures may be.
-BOUNDS = {**{f"brokers.{start}{name}": bound for start in COLD_STARTS
+BOUNDS = {**{f"brokers.{start}{name}": bound for start in ("cold", "cold_snapshot")
              for name, bound in (("_fences", 0), ("_heartbeats", 50), ("_peak", 100), ("_ratio", 2))}, "replicas.leaders_ratio": 4}
 BY_UNIT = {
     "partitions": {**FILL, "written": "written to create them (MB)", **FENCE, "heartbeats": "others' heartbeats meanwhile, p99.9 (ms)",
