@@ -31,12 +31,14 @@ PartitionChangeBuilder::PartitionChangeBuilder(const Partition& partition, Topic
       eligibility_(eligibility),
       rules_(rules),
       replicas_(partition.replicas()),
-      removing_(list(partition.removing_replicas())),
-      adding_(list(partition.adding_replicas())),
-      elr_(list(partition.elr())),
       recovery_state_(partition.leader_recovery_state) {
   isr_.reserve(replicas_.size());
   isr_.assign(partition.isr().begin(), partition.isr().end());
+  if (partition.is_reassigning()) {
+    removing_ = list(partition.removing_replicas());
+    adding_ = list(partition.adding_replicas());
+  }
+  if (!partition.elr().empty()) elr_ = list(partition.elr());
   record_.topic_id = topic;
   record_.partition_id = partition.index;
 }
@@ -245,7 +247,7 @@ void PartitionChangeBuilder::write_last_known_leader() {
 }
 
 void PartitionChangeBuilder::write_assignment() {
-  if (!replicas_.empty()) {
+  if (!replicas_.empty() && !(new_replicas_.empty() && new_directories_.empty())) {
     if (rules_.version.directory_assignment()) write_directories();
     if (!std::ranges::equal(replicas_, partition_.replicas())) record_.replicas = view(replicas_);
   }
