@@ -112,6 +112,12 @@ void begin_stop(NodeState& node, const Time& now, Effects& out) {
 // Resigns when all waiting responses have been sent, or after stop_grace_ms. Adds the effect Stopped when the brokers
 // have left for the next leader, or if no other voter has begun an election after resignation_grace_ms.
 void finish_stop(NodeState& node, const Time& now, Effects& out) {
+  // A candidate can win while it waits for the brokers to leave. Nobody looks at these timers until it follows again,
+  // so they would expire in every step.
+  if (node.raft.quorum.leading() != nullptr) {
+    node.timers.clear(Timer::broker_grace);
+    node.timers.clear(Timer::redirection);
+  }
   const bool has_queued = node.waiting.any(WaitFor::turn) || node.waiting.any(WaitFor::broker_turn);
   const bool owes_responses = node.waiting.any(WaitFor::commit) || node.waiting.any(WaitFor::replay) ||
                               (has_queued && node.timers.is_set(Timer::stop_grace));

@@ -141,6 +141,10 @@ void Judge::before(Machine& machine, const core::Event& event) {
 
 void Judge::after(Machine& machine, const core::Event* event, const core::Effects& effects) {
   Seen& seen = seen_[machine.id()];
+  // The simulated time stands still while a timer is due, so such a busy loop would never end.
+  seen.steps_at_once =
+      std::exchange(seen.last_step_ns, clock_.now_ns()) == clock_.now_ns() ? seen.steps_at_once + 1 : 0;
+  HAYWARD_ASSERT(seen.steps_at_once < 1'000'000, "a controller clears or moves each timer that has expired");
   // Update the log first, because the oracle needs it to check the messages.
   for (const core::Effect& effect : effects) {
     if (const auto* cut = std::get_if<core::Truncate>(&effect)) {

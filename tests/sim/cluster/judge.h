@@ -130,7 +130,9 @@ class Judge : public MachineWatch {
     bool loaded_snapshot = false;  // a snapshot was loaded, but not yet compared with the image of the whole log
     std::int16_t metadata_version = 0;
     std::int64_t download_begun_ns = 0;  // when the download of a snapshot began
-    Epoch led{-1};                       // the last epoch in which the node was the leader
+    std::int64_t last_step_ns = 0;
+    std::int64_t steps_at_once = 0;
+    Epoch led{-1};  // the last epoch in which the node was the leader
     Epoch epoch{-1};
     NodeId leader = no_node;
     bool is_leader = false;
