@@ -53,7 +53,7 @@ void BatchWindow::truncate(Offset end) {
 }
 
 SharedBytes BatchWindow::read(Offset from, Offset to, std::size_t max_bytes) const {
-  HAYWARD_ASSERT(empty() || from >= base_, "older batches are not in the window");
+  HAYWARD_ASSERT(empty() || from >= base_, "S1: a read begins with the batch that was asked for");
   const auto first = std::ranges::upper_bound(batches_, from, {}, &BatchEnd::end);
   if (first == batches_.end() || first->end > to) return {};
   const std::size_t begin = first == batches_.begin() ? position_ : std::prev(first)->position;
