@@ -36,7 +36,7 @@ def with_lines(bench: controllers.Bench, trio: trios.Trio, count: int) -> Iterat
     """Hayward keeps a line to each real broker, but the brokers of the load have no port. So as many idle brokers have one."""
     ids = range(FIRST_WATCHED, FIRST_WATCHED + count if trio.kind in rows.BUILDS else 0)
     with contextlib.ExitStack() as stack, removing_brokers(bench, trio, ids):
-        brokers = [stack.enter_context(contextlib.closing(crash.Broker(node, trio.port))) for node in ids]
+        brokers = [stack.enter_context(contextlib.closing(crash.Broker(node, trio.port, reserves_port=False))) for node in ids]
         for broker in brokers:
             broker.has_ended.set()  # its lease lasts without heartbeats
         processes.wait_until("each broker has a line", lambda: all(broker.has_line() for broker in brokers))

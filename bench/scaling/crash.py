@@ -5,8 +5,10 @@ watermark once per millisecond. Afterwards, the leader's log shows which offsets
 lease, so only its times from the first record can be compared. They leave out the time in which it computes the records."""
 import contextlib
 import dataclasses
+import fcntl
 import math
 import os
+import resource
 import select
 import socket
 import threading
@@ -19,20 +21,29 @@ from bench.scaling.lab import Lab, Voters
 from tests.harness import model_brokers, processes, wire
 
 SURVIVORS, TOPIC_PARTITIONS = range(1, 6), 100
+SELECTABLE = 1024
 DETECTOR_WAIT_MS = 50  # from the end of the line to the deciding attempt; see docs/internals/leases.md
 LEADER_TAG = 1
+
+
+def moved_up(low: socket.socket) -> socket.socket:
+    """crowd.py waits with select(), which takes only low descriptors. So hundreds of brokers must leave those free."""
+    if resource.getrlimit(resource.RLIMIT_NOFILE)[0] < 2 * SELECTABLE:
+        return low
+    with low:
+        return socket.socket(fileno=fcntl.fcntl(low, fcntl.F_DUPFD_CLOEXEC, SELECTABLE))
 
 
 class Broker:
     """Like a real broker, it has a port, a connection for heartbeats and one for fetches. It reads no responses."""
 
-    def __init__(self, node: int, controller: int) -> None:
-        self.listener = socket.create_server(("127.0.0.1", processes.free_port()), backlog=1024)
+    def __init__(self, node: int, controller: int, reserves_port: bool = True) -> None:
+        self.listener = socket.create_server(("127.0.0.1", processes.free_port() if reserves_port else 0), backlog=1024)
         self.node, self.controller, self.port, self.directory = node, controller, self.listener.getsockname()[1], os.urandom(16)
         epoch = self.register()
         self.heartbeat = model_brokers.heartbeat(node, epoch, epoch)
         processes.wait_until("the broker is unfenced", lambda: not messages.is_fenced(crowd.ask_all(controller, [self.heartbeat])[0]))
-        self.heartbeats, self.fetches = (socket.create_connection(("127.0.0.1", controller)) for _ in range(2))
+        self.heartbeats, self.fetches = (moved_up(socket.create_connection(("127.0.0.1", controller))) for _ in range(2))
         self.lines: list[socket.socket] = []
         self.fetch(lab.describe(controller))
         self.has_ended = threading.Event()
