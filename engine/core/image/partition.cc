@@ -58,10 +58,9 @@ std::span<SharedDirectory> Partition::set_lists(const Lists& lists) {
   const std::size_t count = lists[replica_list].size();
   if (total <= small_nodes && count <= small_replicas && lists[removing_list].empty() && lists[adding_list].empty()) {
     unsigned end = 0, ends = 0;
-    NodeId* const nodes = storage_.nodes.data();
 #pragma GCC unroll 4
     for (unsigned i = 0; i < removing_list; ++i) {
-      for (const NodeId node : lists[i]) nodes[end++] = node;
+      for (const NodeId node : lists[i]) storage_.nodes[end++] = node;
       ends |= end << (4 * i);
     }
     ends_ = static_cast<std::uint16_t>(ends);

@@ -66,8 +66,7 @@ void UndoLog::apply(ImageParts& parts, Offset offset, Change&& change) {
     return;
   }
   if (start != no_offset && parts.transaction_start == no_offset) ended_.push_back({start, offset});
-  if (auto* usual = std::get_if<PartitionChange>(&change)) entries_.emplace_back(offset, std::move(*usual));
-  else entries_.emplace_back(offset, std::move(change));
+  entries_.emplace_back(offset, std::move(change));
 }
 
 void UndoLog::set_committed(const ImageParts& parts, Offset offset) {

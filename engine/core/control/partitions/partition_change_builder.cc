@@ -247,7 +247,7 @@ void PartitionChangeBuilder::write_last_known_leader() {
 }
 
 void PartitionChangeBuilder::write_assignment() {
-  if (!replicas_.empty() && !(new_replicas_.empty() && new_directories_.empty())) {
+  if (!replicas_.empty()) {
     if (rules_.version.directory_assignment()) write_directories();
     if (!std::ranges::equal(replicas_, partition_.replicas())) record_.replicas = view(replicas_);
   }
