@@ -170,13 +170,17 @@ FoundBrokers find_brokers(const LoadCommandOptions& options, const FoundControll
   return brokers_in(*report);
 }
 
+bool is_model_id(const LoadOptions& load, std::int32_t id) {
+  return id >= load.first_id && static_cast<std::size_t>(id - load.first_id) < load.brokers;
+}
+
 // A model broker would replace the registration of a stopped broker with the same id, and the clean-up would then
 // remove it. Returns an ExitCode.
 int protect_real_ids(const LoadOptions& load, const FoundBrokers& brokers) {
   if (!brokers)
     return report_error(exit_unavailable, "--clean-up: cannot tell which brokers are real: " + brokers.error());
   for (const std::int32_t id : brokers->real) {
-    if (id < load.first_id || static_cast<std::size_t>(id - load.first_id) >= load.brokers) continue;
+    if (!is_model_id(load, id)) continue;
     return report_error(
         exit_usage,
         fmt::format("--clean-up: expected unused ids, found the real broker {}; choose another --first-id", id));
@@ -283,7 +287,7 @@ int run_load_command(LoadCommandOptions options) {
   if (const int code = options.clean_up ? protect_real_ids(load, brokers) : exit_ok; code != exit_ok) return code;
   std::vector<std::string> cautions = warn_about_real_brokers(brokers);
   for (const std::int32_t id : found->controller_ids) {
-    if (!load.crash || id < load.first_id || static_cast<std::size_t>(id - load.first_id) >= load.brokers) continue;
+    if (!load.crash || !is_model_id(load, id)) continue;
     cautions.push_back(
         fmt::format("the model broker {} has the id of a controller, so it does not fetch the log, and "
                     "its crash is not noticed early; choose another --first-id",

@@ -3,7 +3,6 @@
 #include "tools/load/worker.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "engine/base/counted.h"
 
@@ -127,16 +126,16 @@ void LoadWorker::add_connections(OwnedConnections& connections, std::size_t coun
 
 void LoadWorker::connect(Phase::Connections connections) {
   for (const auto& connection : connections) connection->open();
-  const auto count_ready = [&] {
-    return std::ranges::count_if(connections, [](const auto& connection) { return connection->ready(); });
-  };
   const auto all_ready = [&] {
     return std::ranges::all_of(connections, [](const auto& connection) { return connection->ready(); });
   };
   // Thousands of TLS handshakes take a while, so only a time without progress counts.
   std::ptrdiff_t ready = 0;
-  for (std::ptrdiff_t before = -1; ready > before && !interrupted(); before = std::exchange(ready, count_ready())) {
+  while (!interrupted()) {
     if (wait_for(all_ready, port_.now_ns() + connect_timeout_ns)) return;
+    const std::ptrdiff_t before = ready;
+    ready = std::ranges::count_if(connections, [](const auto& connection) { return connection->ready(); });
+    if (ready <= before) break;
   }
   fail("expected " + counted(connections.size(), "connection") + " within 10 s, found " + std::to_string(ready) +
        " (the other connections were refused or broke)");
