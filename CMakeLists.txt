@@ -2,7 +2,7 @@
 # tests/tidy checks that the includes follow this order:
 #   schemas <- engine (base <- core <- host/driver) <- {log, net} <- {tools, tests, bench}
 cmake_minimum_required(VERSION 3.25)
-project(hayward VERSION 0.1.0 LANGUAGES CXX)
+project(hayward VERSION 0.2.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -17,7 +17,13 @@ list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 include(CompilerCache)
 include(WarningsAsErrors)
 include(Hardening)
+# Tables of lines turn the addresses in a crash report into functions and lines, also where the compiler has inlined them.
+if(NOT HAYWARD_SANITIZE)
+  add_compile_options($<$<CONFIG:Release>:-g1>)
+endif()
+add_link_options(LINKER:--build-id=sha1)
 include(HaywardLayer)
+include(BuildName)
 
 add_subdirectory(schemas)
 add_subdirectory(tools/record_json)  # early, so that the code generated here is ready when the build of tools/ begins
@@ -28,6 +34,9 @@ add_subdirectory(tools)
 include(DebianPackage)
 if(HAYWARD_TESTS)
   enable_testing()
+  if(NOT HAYWARD_SANITIZE)
+    add_compile_options($<$<AND:$<CONFIG:Release>,$<CXX_COMPILER_ID:GNU>>:-g0>)  # the tests compile faster without the tables
+  endif()
   add_subdirectory(tests)
   if(NOT HAYWARD_SANITIZE)
     add_subdirectory(bench)

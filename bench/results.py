@@ -24,7 +24,7 @@ def conditions(load_average_before, **more):
     return {"date": datetime.date.today().isoformat(), "cpu": controllers.cpu_model(), "cores": os.cpu_count(),
             "kernel": platform.release(), "jdk": controllers.first_line("java", "-version"),
             "kafka": kafka_jars.DEFAULT_VERSION,
-            "hayward": "Hayward " + controllers.first_line(str(processes.HAYWARD), "--version"),
+            "hayward": "Hayward " + controllers.first_line(str(processes.HAYWARD), "version"),
             "load_average_before": load_average_before, "load_average_after": controllers.load_average(), **more}
 
 

@@ -2,6 +2,7 @@
 find_package(OpenSSL 3 REQUIRED)
 hayward_library(hayward_net DIRS wire system tls sasl inbound outbound
                 LINKS hayward_core hayward_driver hayward_ring OpenSSL::SSL ${CMAKE_DL_LIBS})
+target_compile_definitions(hayward_net PRIVATE HAYWARD_VERSION="${PROJECT_VERSION}")
 
 # The process loads libcurl at run time, when it first needs it (see http_client.cc). So the build uses only the
 # headers.

@@ -9,6 +9,7 @@ if(NOT HAYWARD_SANITIZE)
   find_package(mimalloc REQUIRED)
 endif()
 
+hayward_library(hayward_crash_report RUNS_RARELY DIRS server/process LINKS hayward_build_name ${CMAKE_DL_LIBS})
 hayward_library(hayward_config RUNS_RARELY DIRS server/config server/config/providers server/config/security
                 LINKS hayward_base hayward_http_client hayward_net hayward_patterns simdjson::simdjson)
 hayward_library(hayward_format RUNS_RARELY DIRS format LINKS hayward_config hayward_core hayward_net hayward_records)
@@ -32,14 +33,14 @@ add_subdirectory(server/monitor/web)
 hayward_library(hayward_topic_view DIRS server/monitor/topics LINKS hayward_core fmt::fmt)
 hayward_library(hayward_http RUNS_RARELY DIRS server/monitor
                 LINKS hayward_web hayward_quorum_view hayward_topic_view hayward_login hayward_core hayward_net hayward_messages fmt::fmt
-                      PkgConfig::MICROHTTPD)
+                      hayward_build_name PkgConfig::MICROHTTPD)
 target_compile_definitions(hayward_http PRIVATE HAYWARD_VERSION="${PROJECT_VERSION}")
 hayward_library(hayward_inspect RUNS_RARELY DIRS inspect LINKS hayward_config hayward_control hayward_record_json hayward_log fmt::fmt)
 hayward_library(hayward_recovery RUNS_RARELY DIRS recovery
                 LINKS hayward_http hayward_inspect hayward_quorum hayward_topic_view hayward_core fmt::fmt)
 hayward_library(hayward_history DIRS history history/undo LINKS hayward_recovery)
 hayward_library(hayward_explain RUNS_RARELY DIRS explain LINKS hayward_history)
-hayward_library(hayward_check RUNS_RARELY DIRS check LINKS hayward_recovery hayward_server)
+hayward_library(hayward_check RUNS_RARELY DIRS check LINKS hayward_launcher hayward_recovery hayward_server)
 # The base class of this port is compiled without type information.
 set_source_files_properties(check/dry_run_port.cc PROPERTIES COMPILE_OPTIONS -fno-rtti SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 hayward_library(hayward_launcher RUNS_RARELY DIRS launcher LINKS hayward_config hayward_log fmt::fmt)
@@ -54,7 +55,8 @@ add_executable(hayward main.cc ${commands})
 hayward_group_sources(hayward ${commands})
 target_link_libraries(hayward PRIVATE
   hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect hayward_recovery fmt::fmt CLI11::CLI11
-  hayward_explain hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
+  hayward_crash_report hayward_explain hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin
+  $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
 hayward_compile_as(hayward rare)
 set_target_properties(hayward PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/host/shard/signal_stack.h"
 #include "tools/commands/arguments.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/kafka_names.h"
@@ -15,6 +16,7 @@
 #include "tools/launcher/archive.h"
 #include "tools/launcher/java_command.h"
 #include "tools/launcher/metrics_port.h"
+#include "tools/server/process/crash_report.h"
 #include "tools/server/process/end_process.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
@@ -34,7 +36,8 @@ constexpr const char* description =
 constexpr const char* about_addresses =
     "status, quorum, explain, history, backup and load find the controllers by --controller HOST:PORT,... or\n"
     "$HAYWARD_CONTROLLER (default: 127.0.0.1:9093), and the settings for TLS and SASL by --command-config FILE or\n"
-    "$HAYWARD_COMMAND_CONFIG.\n\n";
+    "$HAYWARD_COMMAND_CONFIG. If that file is a server.properties and the default does not answer, it gives the "
+    "address too.\n\n";
 constexpr const char* footer =
     "Exit codes: 0 success; 1 the command started and failed; 2 wrong arguments or configuration, nothing was done;\n"
     "            3 the log directory cannot be used (not formatted, already formatted, locked, damaged), nothing was\n"
@@ -105,6 +108,8 @@ int main(int argc, char** argv) {
   for (int stream = 0; stream < 3; ++stream) {
     if (::fcntl(stream, F_GETFD) < 0 && ::open("/dev/null", O_RDWR) < 0) break;
   }
+  const hayward::shard::SignalStack signal_stack;
+  report_crashes();
   const std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
   const std::string called = argc > 0 ? argv[0] : "hayward";
   if (called == "java" || called.ends_with("/java")) end_process(run_as_java(arguments));

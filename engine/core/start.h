@@ -41,6 +41,7 @@ struct NodeConfig : WorkLimits {
   std::string cluster_id;                                     // meta.properties
   DirectoryId directory_id{};                                 // meta.properties of the metadata directory
   IncarnationId incarnation_id{};                             // random for each process
+  std::string build_name;                                     // the version and the commit of this program
   std::vector<Endpoint> advertised;                           // advertised.listeners; other controllers connect to the
                                                               // first one (the first in controller.listener.names)
   std::vector<Voter> static_voters;                           // controller.quorum.voters; empty: dynamic quorum

@@ -22,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/host/shard/signal_stack.h"
 #include "net/wire/limits.h"
 #include "schemas/runtime/assert.h"
 
@@ -133,6 +134,7 @@ class Handshakes::Worker {
   }
 
   void run() {
+    const shard::SignalStack signal_stack;
     std::array<epoll_event, 64> events;
     while (!stopping_) {
       const int count = ::epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), wait_ms());

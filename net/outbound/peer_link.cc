@@ -142,7 +142,7 @@ void PeerLink::ask_versions() {
   state_ = State::asking_versions;
   ApiVersionsRequest request;
   request.client_software_name = "hayward";
-  request.client_software_version = "0.1.0";
+  request.client_software_version = HAYWARD_VERSION;
   Buffer body(encoded_size(request, asked_version));
   Writer writer(body);
   encode(writer, request, asked_version);

@@ -1,9 +1,10 @@
-// `hayward help` and `hayward version`: the same as the flags --help and --version.
+// `hayward help` and `hayward version`. The flag --version prints the version without the commit, for scripts.
 // Owner: tools. Runs on the main thread.
 #include <cstdio>
 
 #include "tools/commands/arguments.h"
 #include "tools/commands/commands.h"
+#include "tools/server/process/build_name.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
 
@@ -36,9 +37,9 @@ void add_help(CLI::App& app, Command& chosen) {
 }
 
 void add_version(CLI::App& app, Command& chosen) {
-  app.add_subcommand("version", "Print the version of this program")->callback([&chosen] {
+  app.add_subcommand("version", "Print the version and the commit of this program")->callback([&chosen] {
     chosen = [] {
-      std::puts(HAYWARD_VERSION);
+      std::puts(build_name());
       return exit_ok;
     };
   });

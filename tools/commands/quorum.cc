@@ -54,7 +54,6 @@ struct QuorumOptions {
   AccessFlags access;
   ChangeOptions change;
   bool json = false;
-  bool programs = false;
   std::size_t history = 3;
   std::int32_t node = -1;
   std::string config, directory, endpoint;
@@ -75,7 +74,7 @@ int quorum_status(const QuorumOptions& options) {
   auto leader = find_leader(options.change.search);
   if (!leader) report_lost_metadata(find_lost_metadata(options.change.search, nullptr));
   if (!leader) return report_error(exit_unavailable, leader.error().line);
-  if (options.change.search.probe) probe(leader->view, options.change.search.security, options.programs);
+  if (options.change.search.probe) probe(leader->view, options.change.search.security, true);
   const auto history = read_history(leader->client, leader->view, options.history);
   if (!history) report_error(0, "cannot read when the leader changed: " + history.error());
   const auto changes = history.value_or(std::vector<LeaderChange>{});
@@ -257,7 +256,8 @@ void add_quorum(CLI::App& app, Command& chosen) {
   status_sub->add_option("--history", options->history, "how many changes of the leader to show")
       ->check(CLI::Range(0, 100))
       ->capture_default_str();
-  status_sub->add_flag("--programs", options->programs, "also show the release of each Hayward controller");
+  status_sub->add_flag("--programs")
+      ->description("has no effect, because the build of each Hayward controller is always shown");
   status_sub->add_flag("--json", options->json, "print one JSON object instead of text");
   auto* replication_sub = add_sub(*quorum, chosen, "replication",
                                   "show log end, lag and last fetch of every voter and observer", options, replication);

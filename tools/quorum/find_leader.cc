@@ -196,7 +196,7 @@ class Search {
 
 std::string release_of_hayward(Client& client) {
   const auto answer = client.call<messages::HaywardStatusResponse>(messages::HaywardStatusRequest{}, 0);
-  return answer ? "Hayward " + std::string(answer->version) : "other";
+  return answer && !answer->version.empty() ? "Hayward " + std::string(answer->version) : "other";
 }
 
 void probe_replica(ReplicaView& replica, const ClientSecurity& security, bool programs) {

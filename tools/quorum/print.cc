@@ -26,10 +26,12 @@ std::string list(const std::vector<NodeId>& ids) {
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
 
 // Empty if the node was not asked, or has not answered.
-std::string program_text(const ReplicaView& r) {
-  if (r.implementation == "hayward") return r.program.starts_with("Hayward") ? r.program : "Hayward";
+std::string kind_text(const ReplicaView& r) {
+  if (r.implementation == "hayward") return "Hayward";
   return r.implementation == "java" ? "Java" : r.implementation;
 }
+
+std::string program_text(const ReplicaView& r) { return r.program.starts_with("Hayward") ? r.program : kind_text(r); }
 
 std::string answer_text(const ReplicaView& r) {
   return r.answers.value_or(true) ? or_dash(program_text(r)) : "no answer";
@@ -50,7 +52,7 @@ std::string summary(const QuorumView& view) {
 
 std::string leader_lines(const QuorumView& view, const std::vector<LeaderChange>& history) {
   const ReplicaView* leader = view.find(view.leader);
-  const std::string program = leader != nullptr ? program_text(*leader) : "";
+  const std::string program = leader != nullptr ? kind_text(*leader) : "";
   std::string text = terminal::format("leader     {}{} in epoch {}", view.leader.value,
                                       program.empty() ? "" : " (" + program + ")", view.epoch.value);
   if (history.empty()) return text + "\n";
@@ -125,13 +127,17 @@ std::string status_text(const QuorumView& view, const std::vector<LeaderChange>&
               ? fmt::format("committed  nothing in this epoch yet; the leader's log ends at {}\n", view.log_end)
               : fmt::format("committed  up to {}; the leader's log ends at {}\n", view.high_watermark, view.log_end);
   text += fmt::format("voters     {}\n", summary(view));
-  text += fmt::format("{:>11}  {:<13} {:<22} {:<8} {:>7}  {:<13} {}\n", "node", "program", "address", "state", "behind",
-                      "fetched", "can be stopped");
+  std::size_t width = 13;
+  for (const auto* group : {&view.voters, &view.observers})
+    for (const auto& r : *group) width = std::max(width, answer_text(r).size());
+  text += fmt::format("{:>11}  {:<{}} {:<22} {:<8} {:>7}  {:<13} {}\n", "node", "program", width, "address", "state",
+                      "behind", "fetched", "can be stopped");
   for (const auto* group : {&view.voters, &view.observers})
     for (const auto& r : *group)
       text += terminal::format(
-          "{:>11}  {:<13} {:<22} {:<8} {:>7}  {:<13} {}\n", fmt::format("{}{}", r.id.value, r.voter ? "" : " (obs.)"),
-          answer_text(r), or_dash(r.address), name(r.state), r.lag, ago_text(r.fetched_ago_ms),
+          "{:>11}  {} {:<22} {:<8} {:>7}  {:<13} {}\n", fmt::format("{}{}", r.id.value, r.voter ? "" : " (obs.)"),
+          fmt::format("{:<{}}", answer_text(r), width), or_dash(r.address), name(r.state), r.lag,
+          ago_text(r.fetched_ago_ms),
           r.voter || !r.address.empty() ? verdict_text(may_stop(view, r))
                                         : "ask " + access.advise("quorum may-stop", std::to_string(r.id.value)));
   return text;

@@ -7,6 +7,8 @@
 #include <cstring>
 #include <utility>
 
+#include "engine/host/shard/signal_stack.h"
+
 namespace hayward::shard {
 
 int pin_to_core(int core) {
@@ -21,6 +23,7 @@ std::expected<std::unique_ptr<ShardThread>, ring::RingError> ShardThread::start(
   std::unique_ptr<ShardThread> shard(new ShardThread);
   shard->thread_ = std::thread([self = shard.get(), options = std::move(options), body = std::move(body)] {
     pthread_setname_np(pthread_self(), options.name.substr(0, 15).c_str());
+    const SignalStack signal_stack;
     self->run(options, body);
   });
   shard->ready_.acquire();

@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/host/shard/signal_stack.h"
 #include "net/system/address.h"
 #include "tools/server/process/descriptor_limit.h"
 
@@ -272,6 +273,7 @@ class HttpServer::Daemon {
   }
 
   void run() {
+    const shard::SignalStack signal_stack;
     pthread_setname_np(pthread_self(), "http");
     ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), niceness);
     const int epoll = MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;

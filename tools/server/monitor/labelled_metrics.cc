@@ -4,6 +4,7 @@
 #include <openssl/crypto.h>
 
 #include "schemas/messages/api_keys.h"
+#include "tools/server/process/build_name.h"
 
 namespace hayward::tools {
 
@@ -14,9 +15,9 @@ void add_build_info(MetricsText& text) {
   constexpr std::string_view compiler = "GCC " __VERSION__;
 #endif
   text.family("hayward_build_info", "gauge",
-              "Always 1; the labels name the versions of Hayward, its compiler and OpenSSL");
+              "Always 1; the labels name the versions of Hayward, its compiler and OpenSSL, and the commit");
   text.sample(1, label("version", HAYWARD_VERSION) + "," + label("compiler", compiler) + "," +
-                     label("openssl", OpenSSL_version(OPENSSL_VERSION_STRING)));
+                     label("openssl", OpenSSL_version(OPENSSL_VERSION_STRING)) + "," + label("commit", build_commit()));
 }
 
 void add_lifetimes(std::span<const key_store::ListenerLifetimes> listeners, MetricsText& text) {

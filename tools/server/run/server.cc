@@ -17,6 +17,7 @@
 #include "net/system/resolver.h"
 #include "tools/server/monitor/http_settings.h"
 #include "tools/server/monitor/monitor.h"
+#include "tools/server/process/build_name.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/run/connection_limits.h"
@@ -119,6 +120,7 @@ class Controller {
     if (!bootstrap) return report_error(exit_refused, bootstrap.error());
     identity_ = *identity;
     node_config_ = config_.node;
+    node_config_.build_name = build_name();
     node_config_.cluster_id = identity->cluster_id;
     node_config_.directory_id = identity->directory_id;
     Prng prng(random_seed());
@@ -132,7 +134,7 @@ class Controller {
   void prepare_monitor() {
     if (!http_) return;
     monitor_ = std::make_unique<Monitor>(
-        shards_, Monitor::Facts{.version = HAYWARD_VERSION,
+        shards_, Monitor::Facts{.version = build_name(),
                                 .session_ms = config_.node.broker_session_timeout_ms,
                                 .last_events = [this] { return out_.last(); },
                                 .limit_log = limit_log_,
@@ -344,7 +346,7 @@ int run_server(const config::ServerConfig& config, bool accept_data_loss) {
   const bool show_all = events != config.node.static_configs.end() && events->second == "all";
   OperatorLog out(json ? LogFormat::json : LogFormat::text, config.node.node_id,
                   config.node.authorizer.enabled && !show_all);
-  out.line(Level::info, "Hayward " HAYWARD_VERSION ", node " + std::to_string(config.node.node_id.value));
+  out.line(Level::info, "Hayward " + std::string(build_name()) + ", node " + std::to_string(config.node.node_id.value));
   for (const auto& note : config.notes) out.line(Level::warn, note);
   if (const auto note = log_note_at_start()) out.line(Level::warn, *note);
   Controller controller(config, *http, out);

@@ -12,8 +12,6 @@ namespace {
 
 using messages::HaywardStatusResponse;
 
-constexpr std::string_view version = "0.1.0";
-
 std::int64_t age_ms(MonoTime since, const Time& now) { return (now.mono - since) / ms_to_ns(1); }
 
 HaywardStatusResponse::Broker broker_status(const NodeState& node, const BrokerRegistration& broker, const Time& now) {
@@ -106,7 +104,7 @@ HaywardStatusResponse status(NodeState& node, const Time& now) {
   HaywardStatusResponse response;
   response.node_id = node.config.node_id;
   response.cluster_id = node.config.cluster_id;
-  response.version = version;
+  response.version = node.config.build_name;
   response.is_active = node.active;
   const Report report = make_report(node, now);
   add_health(report, node.arena, response);

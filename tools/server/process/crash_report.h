@@ -1,0 +1,16 @@
+// Reports a fatal signal on standard error: the build, the signal, the thread and its stack. A failed assertion and an
+// uncaught exception end in SIGABRT, so they get the same report.
+//
+// The quorum replaces a controller fastest when its process is gone, and its memory may be damaged. So the handler
+// neither allocates nor reads symbols. libgcc's unwinder finds the addresses, and addr2line names them later. Then the
+// process ends by the same signal, so that service managers and core dumps see the real cause.
+// Owner: main(). The handler runs on the thread that gets the signal.
+#pragma once
+
+namespace hayward::tools {
+
+// Installs the handler, except for signals that already have one, for example from a sanitizer. An overflow of the
+// stack is reported only in threads that have a shard::SignalStack.
+void report_crashes();
+
+}  // namespace hayward::tools
