@@ -21,7 +21,6 @@ struct Options {
   int timeout_ms = 10000;
 };
 
-void check_node(const std::expected<Properties, config::Faults>& properties, const Options& options,
-                Findings& findings);
+void check_node(std::expected<Properties, config::Faults> properties, const Options& options, Findings& findings);
 
 }  // namespace hayward::tools::check

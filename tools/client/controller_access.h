@@ -16,7 +16,7 @@ inline constexpr const char* default_controller = "127.0.0.1:9093";
 inline constexpr const char* controller_variable = "HAYWARD_CONTROLLER";
 inline constexpr const char* command_config_variable = "HAYWARD_COMMAND_CONFIG";
 
-enum class ValueSource : std::uint8_t { given, variable, built_in };
+enum class ValueSource : std::uint8_t { given, variable, built_in, command_config };
 
 struct ControllerAccess {
   std::string servers;  // host:port,...

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "tools/client/file_addresses.h"
 #include "tools/client/read_security.h"
 #include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/security/jvm_options.h"
@@ -106,6 +107,7 @@ std::expected<void, std::string> SecurityFiles::read(const Properties& propertie
     return std::unexpected(path_ + " now describes a connection without TLS or without a login, which needs a restart");
   auto security = make_security(*settings);
   if (!security) return std::unexpected(security.error());
+  security->controllers = controllers_in(resolved->values);
   security_ = std::move(*security);
   inputs_ = std::move(inputs);
   unresolved_ = resolved->notes.size();

@@ -7,6 +7,8 @@
 #include <tuple>
 #include <utility>
 
+#include "tools/client/client.h"
+
 namespace hayward::tools {
 namespace {
 
@@ -18,13 +20,23 @@ std::pair<std::string, ValueSource> flag_or_variable(const std::optional<std::st
   return {built_in, ValueSource::built_in};
 }
 
+// No login is tried, because a refused password may count against its user.
+bool default_answers(const ClientSecurity& security) {
+  constexpr int patience_ms = 1000;
+  auto client = Client::connect(default_controller, patience_ms, {.tls = security.tls});
+  if (!client) return false;
+  const auto peer = client->peer();
+  return peer && peer->implementation() != Implementation::no_controller;
+}
+
 }  // namespace
 
 void add_access_flags(CLI::App& command, AccessFlags& flags) {
   command.add_option_function<std::string>(
       "--controller,--bootstrap-controller", [&flags](const std::string& value) { flags.controller = value; },
-      fmt::format("host:port,... of one or more controllers; default: ${}, or else {}", controller_variable,
-                  default_controller));
+      fmt::format("host:port,... of one or more controllers; default: ${}, or else {},\nor if that does not answer, "
+                  "those in the server.properties of --command-config",
+                  controller_variable, default_controller));
   command.add_option_function<std::string>(
       "--command-config", [&flags](const std::string& value) { flags.command_config = value; },
       fmt::format("{};\ndefault: ${}", command_config_help, command_config_variable));
@@ -44,6 +56,12 @@ std::expected<void, std::string> resolve_access(const AccessFlags& flags, Contro
       load_client_security(access.command_config, flags.command_config ? "--command-config" : command_config_variable);
   if (!security) return std::unexpected(security.error());
   access.security = std::move(*security);
+  // The default comes first, because scripts that were written for 0.1.0 rely on it.
+  if (access.servers_source == ValueSource::built_in && !access.security.controllers.empty() &&
+      access.security.controllers != default_controller && !default_answers(access.security)) {
+    access.servers = access.security.controllers;
+    access.servers_source = ValueSource::command_config;
+  }
   return {};
 }
 

@@ -70,7 +70,7 @@ int run_check(const CheckArguments& arguments) {
       findings.problem(exit_refused, "directory", chosen.error());
     for (const std::string& note : notes) findings.note("directory", note);
   }
-  check::check_node(properties, arguments.options, findings);
+  check::check_node(std::move(properties), arguments.options, findings);
   if (arguments.json) print_findings_as_json(findings, command_after_check(arguments));
   else print_findings(findings, command_after_check(arguments));
   return findings.exit_code;

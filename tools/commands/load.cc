@@ -127,13 +127,15 @@ RegisteredBrokers brokers_in(const status::Report& report) {
 // HAYWARD_CONTROLLER may have been set for another command, and name a production cluster. Model brokers would get
 // replicas of its new topics. Returns an ExitCode.
 int protect_inherited_cluster(const LoadCommandOptions& options) {
-  if (options.search.servers_source != ValueSource::variable) return exit_ok;
+  const ValueSource source = options.search.servers_source;
+  if (source == ValueSource::given || source == ValueSource::built_in) return exit_ok;
+  const std::string place = source == ValueSource::variable ? controller_variable : options.search.command_config;
   const std::string way_out = "add --controller " + as_shell_word(options.search.servers);
   const auto report = status::StatusReader(options.search).read_active();
   if (!report || !report->why_no_metadata.empty()) {
     return report_error(exit_unavailable,
-                        fmt::format("cannot tell whether {} names a test cluster: {}. If it does, {}",
-                                    controller_variable, report ? report->why_no_metadata : report.error(), way_out));
+                        fmt::format("cannot tell whether {} names a test cluster: {}. If it does, {}", place,
+                                    report ? report->why_no_metadata : report.error(), way_out));
   }
   const BrokerIds real = brokers_in(*report).real;
   if (real.empty()) return exit_ok;
@@ -141,7 +143,7 @@ int protect_inherited_cluster(const LoadCommandOptions& options) {
       exit_usage,
       fmt::format("expected a test cluster in {}, found one with broker {}. Model brokers and their topics would "
                   "stay in it. If you want that, {}",
-                  controller_variable, real.front(), way_out));
+                  place, real.front(), way_out));
 }
 
 // Every running broker fetches the log, so the leader lists it as an observer.

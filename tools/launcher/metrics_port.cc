@@ -13,6 +13,7 @@ namespace {
 // "HOST:PORT" or ":PORT"; empty if no port is wanted. The error says why a wanted port stays closed.
 using WantedAddress = std::expected<std::string, std::string>;
 
+constexpr const char* own_key = "hayward.http.listener";
 constexpr const char* reporter_listener = "prometheus.metrics.reporter.listener";
 constexpr const char* reporter_switch = "prometheus.metrics.reporter.listener.enable";
 
@@ -34,20 +35,30 @@ std::string address_of_exporter() {
   return "";
 }
 
+// Returns the address as hayward.http.listener needs it.
+std::string take_address(const std::string& address, Properties& settings) {
+  // Otherwise the log would say that these keys have no effect.
+  settings.erase(reporter_listener);
+  settings.erase(reporter_switch);
+  return (address.starts_with(':') ? "0.0.0.0" : "") + address;
+}
+
 }  // namespace
 
 void keep_metrics_port(Properties& settings) {
-  constexpr const char* own_key = "hayward.http.listener";
   if (settings.contains(own_key)) return;
   WantedAddress address = address_of_reporter(config::Settings(settings));
   if (address && address->empty()) address = address_of_exporter();
   if (!address)
     report_error(exit_ok, "the metrics port stays closed, because " + address.error() + "; to open it, set " + own_key);
   if (!address || address->empty()) return;
-  settings[own_key] = (address->starts_with(':') ? "0.0.0.0" : "") + *address;
-  // Otherwise the log would say that these keys have no effect.
-  settings.erase(reporter_listener);
-  settings.erase(reporter_switch);
+  settings[own_key] = take_address(*address, settings);
+}
+
+std::string take_reporter_address(Properties& settings) {
+  if (settings.contains(own_key)) return "";
+  const std::string address = address_of_reporter(config::Settings(settings)).value_or("");
+  return address.empty() ? "" : take_address(address, settings);
 }
 
 }  // namespace hayward::tools::launcher

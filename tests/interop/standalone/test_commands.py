@@ -80,7 +80,7 @@ def test_the_help_of_all_commands_has_the_same_flags_for_the_address():
 def test_help_and_version_are_also_commands():
     for name, text in reference.help_texts():
         assert subprocess.check_output([HAYWARD, "help", *name.split()[1:]], text=True) == text
-    assert run("version").stdout == run("--version").stdout
+    assert run("version").stdout.startswith(run("--version").stdout.strip() + "+")
     unknown, nothing = run("help", "quorum", "nothing"), run()
     assert unknown.returncode == 2 and "`hayward help quorum` lists them" in unknown.stderr
     assert nothing.returncode == 2 and nothing.stderr == run("help").stdout
@@ -119,6 +119,36 @@ def test_all_commands_have_the_same_default_address(cluster, tmp_path, own_netwo
         # The variable of a script is not set.
         run_until(2, "--controller: expected host:port", *words(command), "--controller", "", **options)
     run_until(2, "--from: expected a directory", "explain", "orders", "--from", "", **options)
+
+
+def test_a_controllers_own_file_gives_the_address_if_the_default_does_not_answer(cluster, tmp_path, own_network):
+    node = cluster.hayward(start=False, inside=own_network, settings=SHORT_SESSIONS).start()
+    options, flag = {"inside": own_network, "cwd": tmp_path}, ("--command-config", node.config)
+    for command in COMMANDS:
+        announced = f"The address is from {node.config}, because no controller answers at 127.0.0.1:9093" in reach(command, *flag, **options).stderr
+        assert announced == (command in NAME_THEIR_CLUSTER)
+    # A broker's file has only the quorum, whose first voter is down here. A variable in it is resolved.
+    broker = tmp_path / "broker.properties"
+    write_properties(broker, {"process.roles": "broker", "controller.listener.names": "CONTROLLER", "listeners": "PLAINTEXT://127.0.0.1:1",
+                              "listener.security.protocol.map": "CONTROLLER:PLAINTEXT", "controller.quorum.voters": "1@[::1]:1,3000@${env:VOTER}",
+                              "config.providers": "env",
+                              "config.providers.env.class": "org.apache.kafka.common.config.provider.EnvVarConfigProvider"})
+    reach("status", HAYWARD_COMMAND_CONFIG=broker, VOTER=node.bootstrap, **options)
+    # An address of the user, and a default that answers, are never replaced.
+    run_until(4, "127.0.0.1:1: ", "status", "--controller", "127.0.0.1:1", "--timeout-ms", 50, *flag, **options)
+    run_until(4, "127.0.0.1:1: ", "status", "--timeout-ms", 50, *flag, HAYWARD_CONTROLLER="127.0.0.1:1", **options)
+    cluster.hayward(start=False, name="default", node_id=7, port=9093, inside=own_network).start()
+    run_until(0, "leader     7 ", "quorum", "status", *flag, **options)
+
+
+def test_load_refuses_a_real_cluster_whose_address_is_from_a_file(cluster, own_network):
+    node = cluster.hayward(settings=PATIENT)
+    register_broker((node.host, node.port))
+    assert node.stop() == 0
+    node.inside = own_network
+    node.start()
+    run_until(2, f"expected a test cluster in {node.config}, found one with broker 1", *words("load"), "--command-config", node.config,
+              inside=own_network)
 
 
 @pytest.mark.parametrize("arguments, text", [

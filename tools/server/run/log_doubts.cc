@@ -55,7 +55,8 @@ void LogDoubts::load_batch(Bytes batch) {
 void LogDoubts::loaded(std::size_t most) {
   // The first part of the key is false for the severe reasons, so that they come first.
   std::map<std::pair<bool, std::string>, std::vector<std::string>> groups;
-  for (auto& [place, doubt] : doubts_) groups[{!is_severe(doubt), doubt.reason}].push_back(std::move(doubt.subject));
+  for (auto& [place, doubt] : doubts_)
+    if (!is_harmless_repeat(doubt)) groups[{!is_severe(doubt), doubt.reason}].push_back(std::move(doubt.subject));
   std::size_t reported = 0;
   for (auto& [group, subjects] : groups) {
     const auto& [mild, reason] = group;
@@ -172,7 +173,14 @@ void LogDoubts::forget_topic(TopicId id) {
 void LogDoubts::set(Place place, std::optional<Doubt> doubt) {
   if (!doubt) doubts_.erase(place);
   else if (loading_) doubts_[std::move(place)] = std::move(*doubt);
-  else report_arrival(*doubt);
+  else if (!is_harmless_repeat(*doubt)) report_arrival(*doubt);
+}
+
+bool LogDoubts::is_harmless_repeat(const Doubt& doubt) {
+  if (!doubt.harmless) return false;
+  if (named_harmless_.contains(doubt.reason)) return true;
+  if (named_harmless_.size() < most_reasons) named_harmless_.insert(doubt.reason);
+  return false;
 }
 
 void LogDoubts::report_arrival(const Doubt& doubt) {

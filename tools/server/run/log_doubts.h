@@ -11,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -48,6 +49,7 @@ class LogDoubts {
   void forget_topic(TopicId id);
   void set(Place place, std::optional<Doubt> doubt);
   void report_arrival(const Doubt& doubt);
+  bool is_harmless_repeat(const Doubt& doubt);
   bool is_severe(const Doubt& doubt) const { return has_authorizer_ && doubt.locks_out; }
 
   ConfigScope scope_;
@@ -64,6 +66,8 @@ class LogDoubts {
   Buffer snapshot_rest_;  // the beginning of a batch whose end is in the next part of the leader's snapshot
   MonoTime hour_began_{0};
   std::map<std::string, std::size_t> arrivals_;  // of this hour, by reason
+  // Strimzi writes some configs again at each reconciliation. So a harmless reason is named only once.
+  std::set<std::string> named_harmless_;
 };
 
 }  // namespace hayward::tools

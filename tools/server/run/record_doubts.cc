@@ -22,6 +22,10 @@ namespace hayward::tools {
 namespace {
 
 constexpr const char* unreadable_value = "Hayward cannot read the value, and does not obey it. Set it again";
+constexpr const char* unknown_key =
+    "Hayward does not know this key, so only brokers and their plug-ins can obey it. Nothing needs to be done if it is "
+    "meant for them";
+constexpr const char* unused_key = "this key has no effect in Hayward. Nothing needs to be done";
 
 // A text in a record can be 32 KiB long.
 std::string in_quotes(std::string_view text) {
@@ -112,16 +116,14 @@ std::string reason_for_broker_config(const records::ConfigRecord& record, const 
   const bool prefixed = record.name.starts_with("listener.name.");
   const auto is_prefix = [&](const std::string& prefix) { return record.name.starts_with(prefix); };
   if (prefixed && std::ranges::none_of(scope.listener_prefixes, is_prefix)) return "";
-  if (core::broker_config_type(record.name) == core::ConfigType::unknown)
-    return "Hayward does not know this key, so only brokers and their plug-ins can obey it. Nothing needs to be done "
-           "if it is meant for them";
+  if (core::broker_config_type(record.name) == core::ConfigType::unknown) return unknown_key;
   const std::string_view name = prefixed ? core::broker_config_synonyms(record.name).back() : record.name;
   const config::Key* key = config::find_key(name);
   // Java's controller ignores the keys of brokers too, and those that cannot change at run time.
   if (key == nullptr || key->use == config::Use::broker) return "";
   const core::BrokerKey* defined = core::find_broker_key(name);
   if (!prefixed && (defined == nullptr || defined->kind != core::BrokerKey::Kind::dynamic)) return "";
-  if (key->use == config::Use::unused) return "this key has no effect in Hayward. Nothing needs to be done";
+  if (key->use == config::Use::unused) return unused_key;
   if (!follows(*key, prefixed, !record.resource_name.empty()))
     return "Hayward does not take this key from the log. If it is meant for this controller, set it in "
            "server.properties";
@@ -174,7 +176,9 @@ std::optional<Doubt> doubt_about(const records::AccessControlEntryRecord& record
 std::optional<Doubt> doubt_about(const records::ConfigRecord& record, const ConfigScope& scope) {
   const std::string reason = record.value ? reason_for_config(record, scope) : "";
   if (reason.empty()) return std::nullopt;
-  return Doubt{config_owner(record), "config " + in_quotes(record.name) + ": " + reason};
+  return Doubt{.subject = config_owner(record),
+               .reason = "config " + in_quotes(record.name) + ": " + reason,
+               .harmless = reason == unknown_key || reason == unused_key};
 }
 
 std::optional<Doubt> doubt_about(const records::ClientQuotaRecord& record) {

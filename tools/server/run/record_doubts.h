@@ -19,6 +19,7 @@ struct Doubt {
   std::string subject;     // names the ACL, the topic, the user, ...
   std::string reason;      // what Hayward does, and the cure. Similar records have the same reason
   bool locks_out = false;  // Hayward may deny clients that Java lets in
+  bool harmless = false;   // nothing needs to be done
 };
 
 // What decides whether a broker config concerns this controller.

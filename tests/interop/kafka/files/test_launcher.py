@@ -62,10 +62,21 @@ def test_a_pool_with_strimzis_settings_starts_and_rolls(java, cluster, jvm):
             assert "kafka_server_raftmetrics_current_leader" in scrape.metrics(metrics)
         check = [*prefix, java.parents[1] / "usr/bin/hayward", "check", "-c", node.config]
         wait_until(lambda: run(*check), lambda: run(*check).returncode == 0, 120, 0.5)
+        checked = run(*check).stdout
+        assert f"launcher serves them at the address of Strimzi's Metrics Reporter, http://127.0.0.1:{metrics}/" in checked
+        assert LISTENER not in checked
+        status = [*prefix, java.parents[1] / "usr/bin/hayward", "status", "--command-config", node.config]
+        wait_until(lambda: run(*status), lambda: "active controller" in run(*status).stdout, 120, 0.5)
         operator = cluster.folder / "operator.properties"
         write_properties(operator, {"security.protocol": "SSL", **machine.certificates.as_settings()})
         describe = ("metadata-quorum", "--bootstrap-controller", node.bootstrap, "--command-config", operator, "describe", "--replication")
         wait_until(lambda: jvm.tool(*describe), lambda: jvm.tool(*describe, check=False).out.count("Follower") == 2, 120, 0.5)
+        since = len(node.log())
+        for _ in range(3):  # the operator cannot read this config back, so it sets it at each reconciliation
+            jvm.tool("configs", "--bootstrap-controller", node.bootstrap, "--command-config", operator, "--alter", "--entity-type", "brokers",
+                     "--entity-name", node.node_id, "--add-config", "prometheus.metrics.reporter.allowlist=.*")
+        node.wait_for_log("does not know this key", since=since)
+        assert node.stop() == 0 and node.log()[since:].count("does not know this key") == 1
     finally:
         machine.stop()
 

@@ -172,6 +172,22 @@ TEST_F(LogDoubtsTest, ManyRecordsGiveFewLinesAndHideNoSevereOne) {
   EXPECT_TRUE(lines.back().contains("an.hour.later"));
 }
 
+TEST_F(LogDoubtsTest, AHarmlessConfigThatAnOperatorKeepsWritingIsNamedOnce) {
+  const auto allow_list = setting(broker, "1", "prometheus.metrics.reporter.allowlist");
+  doubts.load_batch(batch_of(allow_list));
+  doubts.loaded(5);
+  for (std::int64_t minute = 0; minute < 180; minute += 2) {
+    arrive(minute * 60'000, allow_list);
+    arrive(minute * 60'000, setting(broker, "1", "metric.reporters"));
+  }
+  ASSERT_EQ(lines.size(), 2u);
+  EXPECT_TRUE(lines[0].contains("allowlist"));
+  EXPECT_TRUE(lines[1].contains("metric.reporters"));
+  // An operator who corrects a value must learn that the new one is wrong too.
+  for (int attempt = 0; attempt < 2; ++attempt) arrive(180 * 60'000, setting(broker, "", "max.connections"));
+  EXPECT_EQ(lines.size(), 4u);
+}
+
 TEST_F(LogDoubtsTest, ASnapshotOfTheLeaderIsReadInAnyParts) {
   doubts.loaded(5);
   Buffer snapshot = batch_of(deny(1, "first"));
