@@ -105,6 +105,12 @@ test -e /var/lib/hayward/meta.properties
 test -e /var/lib/hayward-backup/backup.properties
 if systemctl is-enabled hayward-backup; then exit 1; fi
 
+# Without a running systemd, as in a machine image, the administrator formats.
+rm -r /run/systemd/system /var/lib/hayward
+dpkg -i /new.deb
+test "$(stat -c %U:%a /var/lib/hayward)" = hayward:750
+runuser -u hayward -- hayward format -t $(hayward random-uuid) -c /etc/hayward/server.properties --standalone
+
 # Only the two starts that had to be refused have failed.
 test "$(grep -v ' 0$' /run/ended-services | xargs)" = "hayward-backup 2 hayward 3"
 INSIDE
