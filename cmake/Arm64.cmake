@@ -1,5 +1,5 @@
 # A toolchain file for a cross build for arm64. Set CMAKE_SYSROOT to a folder with Debian's unpacked arm64 packages.
-# qemu-user runs the code generators and the tests. tests/interop/systems/test_other_builds.py has the commands.
+# qemu-user runs the code generators and the tests. packaging/systems.py has the commands.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_CXX_COMPILER clang++-19)

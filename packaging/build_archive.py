@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Builds the movable archive and its checksum. The archive has the program with all its libraries and their loader, so it runs
 from any folder, whatever C library the host has. The libraries come from the installed Debian packages.
+Beside the archive, it writes the program's symbols (.debug), which name the addresses in a crash report.
 
-    packaging/build_archive.py [--output FOLDER]
+    packaging/build_archive.py [--arm64] [--output FOLDER]
 """
 import argparse
 import gzip
@@ -10,14 +11,14 @@ import hashlib
 import io
 import pathlib
 import platform
-import subprocess
 import tarfile
 import tempfile
 
 import libraries
 import manual
+import systems
+from systems import ROOT
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
 KAFKA_NAMES = ("kafka-storage.sh", "kafka-server-start.sh", "kafka-server-stop.sh")
 LEGACY = "ossl-modules/legacy.so"  # OpenSSL needs it to read the key stores of old tools
 # The host's modules for names and users (nsswitch.conf) may ask for these parts of the C library. They must get ours.
@@ -26,33 +27,38 @@ PARTS_OF_LIBC = ("libdl.so.2", "libpthread.so.0", "librt.so.1")
 Tree = dict[str, bytes | str]  # for each path, the content of the file or the target of the link
 
 
-def build_program() -> pathlib.Path:
-    folder = ROOT / "build"
-    if not (folder / "build.ninja").exists():
-        subprocess.run([ROOT / "tools/install_dependencies.sh", "build"], check=True)
-        subprocess.run(["cmake", "--preset", "release", "-DHAYWARD_TESTS=OFF"], cwd=ROOT, check=True)
-    subprocess.run(["cmake", "--build", str(folder), "--target", "hayward"], check=True)
-    return folder / "hayward"
+def add_program_options(parser: argparse.ArgumentParser) -> None:
+    choice = parser.add_mutually_exclusive_group()
+    choice.add_argument("--program", type=pathlib.Path, help="a program that is already built; default: build it")
+    choice.add_argument("--arm64", action="store_true", help="build for arm64; on another machine, this is a cross build in build-arm64")
+
+
+def chosen_program(parser: argparse.ArgumentParser, options: argparse.Namespace) -> pathlib.Path:
+    program: pathlib.Path | None = options.program
+    if program and not program.is_file():
+        parser.error(f"--program: expected a built hayward, found no file {program}")
+    return (program or systems.for_machine("aarch64" if options.arm64 else platform.machine()).build_program()).resolve()
 
 
 def made_by(*command: object) -> bytes:
+    """The name of the output file becomes the last word of the command."""
     with tempfile.TemporaryDirectory() as folder:
-        libraries.output_of(*command, "-o", f"{folder}/result")
+        systems.output_of(*command, f"{folder}/result")
         return pathlib.Path(folder, "result").read_bytes()
 
 
 def runtime(program: pathlib.Path) -> Tree:
     """Everything that is needed to run, and its licenses. starter.cc explains how the parts work together."""
-    system = libraries.system_folder()
-    found = libraries.named_in(program) | {system / name for name in PARTS_OF_LIBC}
-    found |= libraries.needed_by(program, *found)
+    system = systems.of_program(program)
+    found = libraries.named_in(system, program) | {system.library_folder / name for name in PARTS_OF_LIBC}
+    found |= libraries.needed_by(system, program, *found)
     tree: Tree = {"lib/hayward" if path.name.startswith("ld-") else f"lib/{path.name}": path.read_bytes() for path in found}
-    tree[f"lib/{LEGACY}"] = (system / LEGACY).read_bytes()
-    tree["libexec/hayward"] = made_by("strip", program)
-    tree["bin/hayward"] = made_by("g++", "-O1", "-s", "-static-pie", "-fstack-protector-strong", ROOT / "packaging/starter.cc")
+    tree[f"lib/{LEGACY}"] = (system.library_folder / LEGACY).read_bytes()
+    tree["libexec/hayward"] = made_by(system.objcopy, "--strip-all", program)
+    tree["bin/hayward"] = made_by(*system.compiler, "-O1", "-s", "-static-pie", "-fstack-protector-strong", ROOT / "packaging/starter.cc", "-o")
     # These names are not in bin, where they would hide the real Java and Kafka's scripts from a user with bin in the PATH.
     tree.update({f"launcher/bin/{name}": "../../bin/hayward" for name in ("java", *KAFKA_NAMES)})
-    tree.update({f"share/doc/hayward/licenses/{name}": text for name, text in libraries.licenses(found).items()})
+    tree.update({f"share/doc/hayward/licenses/{name}": text for name, text in libraries.licenses(system, found).items()})
     tree.update({f"share/doc/hayward/{name}": (ROOT / name).read_bytes() for name in ("LICENSE", "NOTICE")})
     return tree
 
@@ -85,16 +91,16 @@ def write_archive(archive: pathlib.Path, top: str, tree: Tree) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--output", type=pathlib.Path, default=ROOT / "build", help="the folder for the archive; default: build")
-    parser.add_argument("--program", type=pathlib.Path, help="a program that is already built; default: build it")
+    add_program_options(parser)
     options = parser.parse_args()
-    if options.program and not options.program.is_file():
-        parser.error(f"--program: expected a built hayward, found no file {options.program}")
-    program = (options.program or build_program()).resolve()
-    name = f"hayward-{libraries.output_of(program, '--version').strip()}-linux-{platform.machine()}"
+    program = chosen_program(parser, options)
+    system = systems.of_program(program)
+    name = f"hayward-{systems.ask(program, '--version').strip()}-linux-{system.machine}"
     options.output.mkdir(parents=True, exist_ok=True)
     archive = options.output / f"{name}.tar.gz"
     write_archive(archive, name, {**runtime(program), **documents(), **manual.files(program)})
     pathlib.Path(f"{archive}.sha256").write_text(f"{hashlib.sha256(archive.read_bytes()).hexdigest()}  {archive.name}\n")
+    (options.output / f"{name}.debug").write_bytes(made_by(system.objcopy, "--only-keep-debug", "--compress-debug-sections=zlib", program))
     print(f"{archive}: {archive.stat().st_size / 1e6:.1f} MB")
 
 

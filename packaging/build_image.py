@@ -2,7 +2,7 @@
 """Builds the container image. It contains the folder of the movable archive (build_archive.py) as /opt/hayward, and the
 certificates of the public authorities. The image has no shell. The build does not need root, a container engine or a registry.
 
-    packaging/build_image.py [--output hayward-image.tar]
+    packaging/build_image.py [--arm64] [--output hayward-image.tar]
     podman load -i hayward-image.tar            (or: docker load)
 """
 import argparse
@@ -10,10 +10,11 @@ import hashlib
 import io
 import json
 import pathlib
+import platform
 import tarfile
 
-from build_archive import KAFKA_NAMES, build_program, mode_of, runtime
-from libraries import output_of, system_folder
+import systems
+from build_archive import KAFKA_NAMES, add_program_options, chosen_program, mode_of, runtime
 
 USER = 1000  # as in the image apache/kafka
 SPAKE = "krb5/plugins/preauth/spake.so"  # Kerberos looks for this way to log in only in the folder of the system
@@ -60,7 +61,7 @@ class Layer:
 
 def make_layer(program) -> bytes:
     layer = Layer()
-    for path, content in sorted(runtime(pathlib.Path(program).resolve()).items()):
+    for path, content in sorted(runtime(program).items()):
         if isinstance(content, str):
             layer.link(f"/opt/hayward/{path}", content)
         else:
@@ -71,7 +72,8 @@ def make_layer(program) -> bytes:
     layer.link("/usr/share/doc/hayward", "../../../opt/hayward/share/doc/hayward")
     for name in KAFKA_NAMES:
         layer.link(f"/opt/kafka/bin/{name}", "/usr/bin/hayward")
-    layer.file(str(system_folder() / SPAKE), (system_folder() / SPAKE).read_bytes(), 0o755)
+    system = systems.of_program(program)
+    layer.file(f"/{system.library_folder.relative_to(system.root)}/{SPAKE}", (system.library_folder / SPAKE).read_bytes(), 0o755)
     layer.file("/etc/ssl/certs/ca-certificates.crt", pathlib.Path("/etc/ssl/certs/ca-certificates.crt").read_bytes())
     layer.link("/usr/lib/ssl/certs", "/etc/ssl/certs")
     layer.link("/usr/lib/ssl/cert.pem", "/etc/ssl/certs/ca-certificates.crt")
@@ -86,20 +88,24 @@ def make_layer(program) -> bytes:
     return layer.finish()
 
 
-def write_image(path, layer: bytes, version: str):
+def write_image(path, layer: bytes, program: pathlib.Path):
+    version, _, commit = systems.ask(program, "version").strip().partition("+")
     write_archive(path, layer, [f"hayward:{version}", "hayward:latest"], {
         "User": f"{USER}:{USER}", "WorkingDir": "/", "Env": ["PATH=/opt/kafka/bin:/usr/bin"],
         "Cmd": ["/usr/bin/hayward", "container"], "StopSignal": "SIGTERM", "ExposedPorts": {"9093/tcp": {}, "9404/tcp": {}},
         "Volumes": {"/var/lib/kafka/data": {}, "/mnt/shared/config": {}, "/etc/kafka/secrets": {}},
         "Labels": {"org.opencontainers.image.title": "Hayward", "org.opencontainers.image.version": version,
-                   "org.opencontainers.image.licenses": "Apache-2.0"}})
+                   "org.opencontainers.image.revision": commit, "org.opencontainers.image.licenses": "Apache-2.0"}},
+        systems.of_program(program).machine)
+    return version
 
 
-def write_archive(path: str | pathlib.Path, layer: bytes, tags: list[str], settings: dict[str, object]) -> None:
+def write_archive(path: str | pathlib.Path, layer: bytes, tags: list[str], settings: dict[str, object],
+                  machine: str = platform.machine()) -> None:
     """Writes the archive format that `docker load` and `podman load` read. `settings` say how a container starts."""
     digest = hashlib.sha256(layer).hexdigest()
     config = json.dumps({
-        "architecture": output_of("dpkg", "--print-architecture").strip(), "os": "linux",
+        "architecture": systems.DEBIAN_NAMES[machine], "os": "linux",
         "created": "1970-01-01T00:00:00Z", "config": settings,
         "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}"]},
         "history": [{"created": "1970-01-01T00:00:00Z", "created_by": "packaging/build_image.py"}]}).encode()
@@ -114,11 +120,10 @@ def write_archive(path: str | pathlib.Path, layer: bytes, tags: list[str], setti
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--output", default="hayward-image.tar")
-    parser.add_argument("--program", help="a program that is already built; default: build it")
+    add_program_options(parser)
     options = parser.parse_args()
-    program = options.program or build_program()
-    version = output_of(program, "--version").strip().split()[-1]
-    write_image(options.output, make_layer(program), version)
+    program = chosen_program(parser, options)
+    version = write_image(options.output, make_layer(program), program)
     size = pathlib.Path(options.output).stat().st_size
     print(f"{options.output}: hayward:{version}, {size / 1e6:.1f} MB")
 

@@ -7,6 +7,7 @@ import sys
 
 import libraries
 import manual
+import systems
 from build_archive import KAFKA_NAMES, ROOT
 
 # These libraries have another name in each release of Debian, so the package has its own copies. All others, and above all
@@ -23,12 +24,13 @@ def changelog(version: str, maintainer: str) -> bytes:
 
 def main() -> None:
     program, prefix, maintainer = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2]), sys.argv[3]
-    copied = [path for path in libraries.needed_by(program) if path.name.startswith(COPIED)]
+    system = systems.of_program(program)
+    copied = [path for path in libraries.needed_by(system, program) if path.name.startswith(COPIED)]
     files = manual.files(program)
     files.update({f"share/man/man1/{name}.1.gz": gzip.compress(b".so man1/hayward.1\n", mtime=0) for name in KAFKA_NAMES})
-    files["share/doc/hayward/changelog.gz"] = gzip.compress(changelog(libraries.output_of(program, "--version").strip(), maintainer), mtime=0)
+    files["share/doc/hayward/changelog.gz"] = gzip.compress(changelog(systems.ask(program, "--version").strip(), maintainer), mtime=0)
     files.update({f"lib/hayward/{path.name}": path.read_bytes() for path in copied})
-    files.update({f"share/doc/hayward/licenses/{name}": text for name, text in libraries.licenses(copied).items()})
+    files.update({f"share/doc/hayward/licenses/{name}": text for name, text in libraries.licenses(system, copied).items()})
     os.umask(0o022)
     for name, content in files.items():
         (prefix / name).parent.mkdir(parents=True, exist_ok=True)

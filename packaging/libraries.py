@@ -4,46 +4,45 @@ import re
 import subprocess
 from typing import Iterable
 
-
-def output_of(*command: object) -> str:
-    return subprocess.check_output([str(word) for word in command], text=True)
+from systems import System, output_of
 
 
-def system_folder() -> pathlib.Path:
-    return pathlib.Path("/usr/lib", output_of("gcc", "-dumpmachine").strip())
-
-
-def needed_by(*files: pathlib.Path) -> set[pathlib.Path]:
+def needed_by(system: System, *files: pathlib.Path) -> set[pathlib.Path]:
     """The loader, and the libraries that it loads for these files. The copies of an installed Hayward do not count."""
-    listed = output_of("env", f"LD_LIBRARY_PATH={system_folder()}", "ldd", *files)
-    if missing := re.findall(r"(\S+) => not found", listed):
-        raise SystemExit(f"expected all libraries of the program, found no {', '.join(missing)}; build it on this machine")
-    return {pathlib.Path(path) for path in re.findall(r"(/\S+) \(0x", listed)}
+    found: set[pathlib.Path] = set()
+    waiting = set(files)
+    while waiting:
+        names = re.findall(r"\(NEEDED\).*\[(.+)\]", output_of("readelf", "--dynamic", *waiting))
+        waiting = {system.library_folder / name for name in names} - found
+        if missing := sorted(path.name for path in waiting if not path.exists()):
+            raise SystemExit(f"expected all libraries of the program, found no {', '.join(missing)}; build it on this machine")
+        found |= waiting
+    return found
 
 
-def named_in(program: pathlib.Path) -> set[pathlib.Path]:
+def named_in(system: System, program: pathlib.Path) -> set[pathlib.Path]:
     """The libraries whose names the program contains. This includes those that it loads only when it needs them."""
-    return {system_folder() / name.decode() for name in re.findall(rb"(lib[\w.+-]+\.so\.\d+)\0", program.read_bytes())}
+    return {system.library_folder / name.decode() for name in re.findall(rb"(lib[\w.+-]+\.so\.\d+)\0", program.read_bytes())}
 
 
-def packages_of(paths: Iterable[pathlib.Path]) -> set[str]:
+def packages_of(system: System, paths: Iterable[pathlib.Path]) -> set[str]:
     # dpkg knows some files by their old path, without /usr.
-    wanted = {str(path.resolve()).removeprefix("/usr") for path in paths}
-    found = subprocess.run(["dpkg-query", "-S", *wanted, *("/usr" + path for path in wanted)], capture_output=True, text=True).stdout
+    wanted = {f"/{path.resolve().relative_to(system.root.resolve())}".removeprefix("/usr") for path in paths}
+    found = subprocess.run([*system.dpkg_query, "-S", *wanted, *("/usr" + path for path in wanted)], capture_output=True, text=True).stdout
     owners = {path.removeprefix("/usr"): package for package, path in re.findall(r"^(\S+): (/.*)$", found, re.M)}
     if unknown := wanted - set(owners):
         raise SystemExit(f"expected files of Debian packages, found {', '.join(sorted(unknown))}")
     return set(owners.values())
 
 
-def licenses(paths: Iterable[pathlib.Path]) -> dict[str, bytes]:
+def licenses(system: System, paths: Iterable[pathlib.Path]) -> dict[str, bytes]:
     """The content of a folder with the version and the license of each package that has one of the files."""
-    packages = sorted(packages_of([*paths, pathlib.Path("/usr/include/CLI/CLI.hpp")]))  # CLI11 is compiled into the program
-    table = output_of("dpkg-query", "-W", "-f", "${Package;-20} ${Version;-34} ${source:Package}=${source:Version}\n", *packages)
+    packages = sorted(packages_of(system, [*paths, system.root / "usr/include/CLI/CLI.hpp"]))  # CLI11 is compiled into the program
+    table = output_of(*system.dpkg_query, "-W", "-f", "${Package;-20} ${Version;-34} ${source:Package}=${source:Version}\n", *packages)
     files = {"VERSIONS": ("Unchanged files of these Debian packages are included. `apt-get source` with the last column gets their source.\n\n"
                           + table).encode()}
     for name in (package.partition(":")[0] for package in packages):
-        text = files[f"{name}.copyright"] = pathlib.Path("/usr/share/doc", name, "copyright").read_bytes()
+        text = files[f"{name}.copyright"] = (system.root / "usr/share/doc" / name / "copyright").read_bytes()
         files.update({f"common-licenses/{common.name}": common.read_bytes() for common in pathlib.Path("/usr/share/common-licenses").iterdir()
                       if bytes(common) in text})
     return files

@@ -2,8 +2,9 @@
 import gzip
 import pathlib
 import re
-import subprocess
 from typing import Iterator, NamedTuple
+
+from systems import ask
 
 BASH = """# Completion of hayward for bash.
 _hayward() {
@@ -46,7 +47,7 @@ class Command(NamedTuple):
 
 
 def read_commands(program: pathlib.Path, *words: str) -> Iterator[Command]:
-    command = Command(" ".join(["hayward", *words]), subprocess.check_output([str(program), *words, "--help"], text=True))
+    command = Command(" ".join(["hayward", *words]), ask(program, *words, "--help"))
     yield command
     for word in command.below():
         yield from read_commands(program, *words, word)
@@ -87,7 +88,7 @@ def man_page(commands: list[Command], version: str) -> str:
 def files(program: pathlib.Path) -> dict[str, bytes]:
     """By their paths below a prefix such as /usr."""
     commands = list(read_commands(program))
-    version = subprocess.check_output([str(program), "--version"], text=True).strip()
+    version = ask(program, "--version").strip()
     return {"share/man/man1/hayward.1.gz": gzip.compress(man_page(commands, version).encode(), mtime=0),
             "share/bash-completion/completions/hayward": completion(BASH, commands).encode(),
             "share/zsh/vendor-completions/_hayward": completion(ZSH, commands).encode()}

@@ -12,7 +12,7 @@ ALLOWED = (
     (r"tests\.interop\.standalone\.test_replicas_reading\..*", "in the long form only"),
     (r"tests\.interop\.systems\.test_load\..*_is_asked_for_false_fences", "in the long form only"),
     (r"tests\.interop\.systems\.random_failures\..*", "in the long form only"),
-    (r"tests\.interop\.systems\.test_(kubelet|kubelet_recovery|short_timeouts|systemd)\..*", "in the long form only"),
+    (r"tests\.interop\.systems\.test_(arm64|kubelet|kubelet_recovery|last_release|short_timeouts|systemd)\..*", "in the long form only"),
     (r"tests\.interop\.systems\.test_(archive|examples|other_builds)\..*", "only with HAYWARD_OTHER_SYSTEMS=1"),
     (r"tests\.interop\.systems\.test_fips_mode\.test_with_a_provider_.*", "only with HAYWARD_OTHER_SYSTEMS=1"),
     (r"tests\.interop\.systems\.test_release\..*", "releases are built on Debian 12"),

@@ -11,11 +11,11 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     container: debian:12
-    timeout-minutes: 60
+    timeout-minutes: 90
     permissions:
       contents: read
     steps:
-      # The container has no git yet, so this downloads the files without their history. The build does not use git.
+      # The container has no git yet, so this downloads the files without their history. The download names its commit (.gitattributes).
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
@@ -26,8 +26,8 @@ jobs:
         run: |
           apt-get update
           apt-get upgrade -y
-          tools/install_dependencies.sh build
-      - name: Build the archive, the package and the image
+          tools/install_dependencies.sh arm64
+      - name: Build the archives and the images for x86-64 and arm64, and the package
         run: packaging/build_release.py "$GITHUB_REF_NAME" --output release --homepage "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - uses: actions/upload-artifact@v7
         with:

@@ -12,8 +12,8 @@ pytestmark = pytest.mark.skipif(platform.freedesktop_os_release().get("VERSION_C
 
 
 def build_release(tag, folder, *options):
-    return subprocess.run([sys.executable, ROOT / "packaging/build_release.py", tag, "--program", HAYWARD, "--output", folder, *options],
-                          capture_output=True, text=True, timeout=900)
+    return subprocess.run([sys.executable, ROOT / "packaging/build_release.py", tag, "--program", HAYWARD, "--output", folder,
+                           "--without-arm64", *options], capture_output=True, text=True, timeout=900)
 
 
 @pytest.fixture
@@ -21,14 +21,16 @@ def version():
     return run(HAYWARD, "--version").strip()
 
 
-def test_a_release_has_three_files_with_their_checksums(version, tmp_path):
+def test_a_release_has_its_files_with_their_checksums(version, tmp_path):
+    """test_arm64.py has the files for arm64."""
     done = build_release(f"v{version}", tmp_path, "--homepage", "https://example.com/hayward")
     assert done.returncode == 0, done.stdout + done.stderr
     archive = f"hayward-{version}-linux-{platform.machine()}.tar.gz"
+    symbols = f"hayward-{version}-linux-{platform.machine()}.debug"
     image = f"hayward-{version}-image-{platform.machine()}.tar"
     package = f"hayward_{version}_{run('dpkg', '--print-architecture').strip()}.deb"
-    assert {path.name for path in tmp_path.iterdir()} == {archive, f"{archive}.sha256", image, package, "SHA256SUMS"}
-    assert set(run("sha256sum", "--check", "SHA256SUMS", cwd=tmp_path).splitlines()) == {f"{name}: OK" for name in (archive, image, package)}
+    assert {path.name for path in tmp_path.iterdir()} == {archive, f"{archive}.sha256", symbols, image, package, "SHA256SUMS"}
+    assert set(run("sha256sum", "--check", "SHA256SUMS", cwd=tmp_path).splitlines()) == {f"{name}: OK" for name in (archive, symbols, image, package)}
     assert run("dpkg-deb", "-f", tmp_path / package, "Homepage").strip() == "https://example.com/hayward"
 
 

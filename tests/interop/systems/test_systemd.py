@@ -4,12 +4,14 @@ import shutil
 
 import pytest
 
+from tests.harness import last_release
 from tests.harness.other_systems import run
 from tests.harness.processes import HAYWARD, LONG
 from tests.harness.real_platforms import sandbox, systemd_machine
 
 pytestmark = pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
 CLUSTER_ID = "grep cluster.id /var/lib/hayward/meta.properties"
+DATA = "/var/lib/hayward"
 
 
 @pytest.fixture(scope="module")
@@ -105,6 +107,37 @@ def test_an_upgrade_restarts_the_services_that_run(machine):
     assert "Failed with result" not in machine.journal("hayward") + machine.journal("hayward-backup")
     machine.run("systemctl stop hayward; dpkg -i /packages/new.deb")
     assert machine.show("hayward", "ActiveState") == "inactive"
+
+
+def test_the_package_of_the_last_release_is_upgraded(packages, tmp_path):
+    with systemd_machine.booted(tmp_path) as machine:
+        shutil.copy(last_release.files() / "hayward.deb", machine.root / "release.deb")
+        shutil.copy(packages / "old.deb", machine.root / "today.deb")
+        machine.run("dpkg -i /release.deb")
+        start_backup(machine)
+        machine.run("echo '# changed by the administrator' >> /etc/hayward/server.properties")
+        serving_pid(machine)
+        machine.run("hayward load --controller 127.0.0.1:9093 --phases register --brokers 3 --quiet")
+        cluster_id, backup = machine.run(CLUSTER_ID), machine.show("hayward-backup", "MainPID")
+        assert f"Hayward {last_release.VERSION}, up" in machine.run("hayward status --timeout-ms 60000")
+        registered = machine.run(f"hayward inspect --type RegisterBrokerRecord {DATA} | grep RegisterBrokerRecord")
+        machine.run("apt-get install -y /today.deb")
+        serving_pid(machine)
+        assert f"Hayward {run(HAYWARD, 'version').strip()}, up" in machine.run("hayward status --timeout-ms 60000")
+        assert machine.run(f"hayward inspect --type RegisterBrokerRecord {DATA} | grep RegisterBrokerRecord") == registered
+        assert machine.run(CLUSTER_ID) == cluster_id and "by the administrator" in machine.run("cat /etc/hayward/server.properties")
+        machine.wait_until("the new backup continues the old copy", lambda: machine.journal("hayward-backup").count("backup is complete") > 1)
+        assert machine.show("hayward-backup", "MainPID") not in ("0", backup)
+        assert "Failed with result" not in machine.journal("hayward") + machine.journal("hayward-backup")
+    shutil.rmtree(machine.root)
+
+
+def test_a_crash_is_in_the_journal_and_the_controller_is_restarted(machine):
+    first = serving_pid(machine)
+    machine.run("systemctl kill --signal=SEGV hayward")
+    wait_for_restart(machine)
+    assert serving_pid(machine) != first
+    assert re.search(r"crashed: SIGSEGV.*\n(.*\n)*.*#\d+ hayward\+0x(.*\n)*.*status=11/SEGV", machine.journal("hayward"))
 
 
 def test_the_backup_service_can_restore_the_controller(machine):
