@@ -93,3 +93,13 @@ def test_the_commands_for_a_report_print_no_secret(cluster, jvm, tmp_path):
     for part in (run(HAYWARD, "version"), os.uname().release, "read for node 3000", "can be stopped", "active controller", "plugin.password"):
         assert part in report, report
     assert "s3cret" not in report and "PRIVATE KEY" not in report, report
+
+
+def test_a_key_or_password_that_has_lost_its_backslashes_is_not_printed(cluster, tmp_path):
+    key = re.search(r"-+BEGIN[A-Z ]+KEY-+\n(.*?)\n-+END.*?\n", certificates.Authority(tmp_path / "keys").sign("node").read_text(), re.S)
+    node = cluster.hayward(start=False)
+    node.config.write_text(f"{node.config.read_text()}ssl.keystore.key={key[0]}ssl.key.password=\nS3cret.word\nabcdEFGH==\nplugin.key=\n")
+    node.start().wait_for_log("active controller")
+    for text in (node.log(), commands.run("check", "-c", node.config).stdout):
+        assert "end the line before with a backslash" in text and "unknown key plugin.key" in text
+        assert [line for line in (*key[1].split(), "S3cret", "abcdEFGH") if line.rstrip("=") in text] == []

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "engine/base/counted.h"
 #include "engine/base/patterns/topic_pattern.h"
 #include "engine/core/control/configs/own_configs.h"
 #include "engine/core/topic_rule_names.h"
@@ -67,6 +68,14 @@ std::optional<std::string> check_topic_pattern(const Key& key, std::string_view 
   return "Invalid value " + std::string(shown) + " for configuration " + std::string(key.name) + ": " + pattern.error();
 }
 
+// A line of a private key or a password looks like a setting if the line before it has lost its backslash. The last
+// line of a key can end with "==".
+bool may_be_rest_of_value(std::string_view name, std::string_view value) {
+  const bool looks_like_key =
+      name.contains('.') && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz.") == std::string_view::npos;
+  return !looks_like_key && (trim(value).empty() || trim(value) == "=");
+}
+
 class KeyChecks {
  public:
   KeyChecks(const Properties& properties, const Properties& raw, Faults& faults, std::vector<std::string>& notes)
@@ -80,10 +89,17 @@ class KeyChecks {
   void check(const std::string& name, const std::string& value) {
     if (const Key* key = find_key(name)) check_known(*key, name, value);
     else if (name.starts_with(any_listener)) check_prefixed(name, value);
-    else if (!name.starts_with("config.providers.") && !is_authorizer_key(name)) note_unknown(name);
+    else if (name.starts_with("config.providers.") || is_authorizer_key(name)) return;
+    else if (may_be_rest_of_value(name, value)) ++stray_lines_;
+    else note_unknown(name);
   }
 
   void note_keys_without_effect() {
+    if (stray_lines_ > 0) {
+      notes_.push_back("the configuration has " + counted(stray_lines_, "line", "lines") +
+                       " without a known key and without a value. If a value continues there, end the line before with "
+                       "a backslash. The text is not shown, because it may be a secret");
+    }
     if (!unused_.empty()) notes_.push_back("these keys have no effect in Hayward: " + joined(unused_));
     if (!without_mechanism_.empty()) {
       notes_.push_back("these keys have no effect without the prefix listener.name.LISTENER.MECHANISM: " +
@@ -155,6 +171,7 @@ class KeyChecks {
   std::vector<std::string>& notes_;
   std::vector<std::string> prefixes_;  // the key prefixes of this node's listeners
   std::vector<std::string> unused_, without_mechanism_, broker_, other_listeners_;
+  std::size_t stray_lines_ = 0;
 };
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include <dlfcn.h>
 #include <link.h>
+#include <poll.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 #include <unwind.h>
@@ -35,9 +36,12 @@ constexpr std::array<FatalSignal, 7> fatal_signals{{{SIGSEGV, "SIGSEGV"},
                                                     {SIGTRAP, "SIGTRAP"},
                                                     {SIGSYS, "SIGSYS"}}};
 constexpr int most_frames = 64;
-constexpr unsigned report_limit_s = 1;  // the reader of standard error may have stopped
+// The other threads go on during the report, and the quorum does not replace this controller yet.
+constexpr int reader_limit_ms = 50;     // the reader of standard error may have stopped
+constexpr unsigned report_limit_s = 1;  // a disk may hang, or another thread may hold the loader's lock
 
 std::atomic<int> first_signal = 0;
+bool reader_has_stopped = false;
 std::span<const unsigned char> build_id;  // the linker's hash of the program, which the file of its symbols has too
 
 // One line, written by one system call, so that the lines of other threads do not break it.
@@ -52,6 +56,9 @@ class Line {
     return text({digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), value, base).ptr});
   }
   void write() {
+    pollfd output{STDERR_FILENO, POLLOUT, 0};
+    reader_has_stopped = reader_has_stopped || ::poll(&output, 1, reader_limit_ms) == 0;
+    if (reader_has_stopped) return;
     bytes_[size_] = '\n';
     while (::write(STDERR_FILENO, bytes_.data(), size_ + 1) < 0 && errno == EINTR) continue;
   }
@@ -86,7 +93,7 @@ void write_cause(const siginfo_t& signal) {
   line.text("Hayward ").text(build_name()).text(" crashed: ");
   line.text(std::ranges::find(fatal_signals, signal.si_signo, &FatalSignal::number)->name);
   if (is_fault(signal)) line.text(" at address 0x").number(reinterpret_cast<std::uintptr_t>(signal.si_addr), 16);
-  else if (signal.si_pid != ::getpid()) line.text(" from process ").number(signal.si_pid, 10);
+  else if (signal.si_pid != 0 && signal.si_pid != ::getpid()) line.text(" from process ").number(signal.si_pid, 10);
   std::array<char, 17> thread{};
   ::prctl(PR_GET_NAME, thread.data());
   line.text(", in thread ").text(thread.data()).text(", build ID ");
