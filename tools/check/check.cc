@@ -49,15 +49,11 @@ void check_host(const char* subject, const std::string& host, Findings& findings
     findings.problem(exit_usage, subject, fmt::format("cannot resolve {}: {}", host, found.error));
 }
 
-void check_system(const config::ServerConfig& settings, const std::string& reporter_address, Findings& findings) {
+void check_system(const config::ServerConfig& settings, Findings& findings) {
   check_resources(settings, findings);
   const auto http = read_http_settings(settings.node.static_configs);
   if (!http) findings.problem(exit_usage, "metrics", http.error());
   else if (const auto& at = *http) findings.ok("metrics", fmt::format("on http://{}:{}/metrics", at->host, at->port));
-  else if (!reporter_address.empty())
-    findings.ok("metrics", fmt::format("the launcher serves them at the address of Strimzi's Metrics Reporter, "
-                                       "http://{}/metrics; `hayward run` would need hayward.http.listener",
-                                       reporter_address));
   else findings.note("metrics", "Hayward has no JMX. To get Kafka's metrics for Prometheus, set hayward.http.listener");
   if (http && *http) check_host("metrics", (*http)->host, findings);
   for (const auto& listener : settings.net.listeners) check_host("listeners", listener.host, findings);
@@ -87,9 +83,11 @@ std::optional<ClientSecurity> check_listeners(const config::ServerConfig& settin
 }  // namespace
 
 void check_node(std::expected<Properties, config::Faults> properties, const Options& options, Findings& findings) {
-  // `hayward container` is never started by the launcher.
-  const std::string reporter_address =
-      properties && !options.container ? launcher::take_reporter_address(*properties) : "";
+  // Strimzi starts Hayward by the launcher, so this is rehearsed too.
+  if (properties && !options.container && launcher::keep_port_of_reporter(*properties))
+    findings.note("metrics",
+                  "the launcher takes hayward.http.listener from the address of Strimzi's Metrics Reporter, and so "
+                  "does this check. For `hayward run`, set it yourself");
   check_bitnami_variables(options.container, findings);
   if (properties && config::Settings(*properties).boolean("zookeeper.metadata.migration.enable"))
     findings.problem(exit_usage, "settings",
@@ -117,7 +115,7 @@ void check_node(std::expected<Properties, config::Faults> properties, const Opti
     if (std::ranges::count(addresses, note) > 0) findings.problem(exit_usage, "settings", note);
     else findings.note("settings", note);
   }
-  check_system(*settings, reporter_address, findings);
+  check_system(*settings, findings);
   findings.note("log", log_note_for_check());
   const Stored stored = check_directory(*settings, findings);
   const auto security = check_listeners(*settings, stored.node_settings, running, findings);

@@ -3,11 +3,15 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <tuple>
 #include <utility>
 
+#include "tools/client/addresses.h"
 #include "tools/client/client.h"
+#include "tools/server/process/report_error.h"
 
 namespace hayward::tools {
 namespace {
@@ -20,13 +24,29 @@ std::pair<std::string, ValueSource> flag_or_variable(const std::optional<std::st
   return {built_in, ValueSource::built_in};
 }
 
-// No login is tried, because a refused password may count against its user.
-bool default_answers(const ClientSecurity& security) {
-  constexpr int patience_ms = 1000;
-  auto client = Client::connect(default_controller, patience_ms, {.tls = security.tls});
-  if (!client) return false;
-  const auto peer = client->peer();
-  return peer && peer->implementation() != Implementation::no_controller;
+// No login is tried, because a refused password may count against its user. Silence counts as a controller, because
+// a short stall must not lead a script to another cluster.
+bool default_may_be_controller(const ClientSecurity& security) {
+  constexpr std::chrono::milliseconds patience{1000};
+  const auto begun = std::chrono::steady_clock::now();
+  if (auto client = Client::connect(default_controller, static_cast<int>(patience.count()), {.tls = security.tls}))
+    if (const auto peer = client->peer()) return peer->implementation() != Implementation::no_controller;
+  return std::chrono::steady_clock::now() - begun > patience / 2;
+}
+
+// The default comes first, because scripts that were written for 0.1.0 rely on it.
+void consider_addresses_of_file(ControllerAccess& access) {
+  const std::string& named = access.security.controllers;
+  if (named.empty() || named == default_controller) return;
+  if (!default_may_be_controller(access.security)) {
+    access.servers = named;
+    access.servers_source = ValueSource::command_config;
+  } else if (std::ranges::none_of(split_addresses(named),
+                                  [](const auto& address) { return address.ends_with(":9093"); })) {
+    report_error(exit_ok, fmt::format("warning: using the default address {}, which may belong to another cluster than "
+                                      "{}. For that one, add --controller {}",
+                                      default_controller, access.command_config, as_shell_word(named)));
+  }
 }
 
 }  // namespace
@@ -56,12 +76,7 @@ std::expected<void, std::string> resolve_access(const AccessFlags& flags, Contro
       load_client_security(access.command_config, flags.command_config ? "--command-config" : command_config_variable);
   if (!security) return std::unexpected(security.error());
   access.security = std::move(*security);
-  // The default comes first, because scripts that were written for 0.1.0 rely on it.
-  if (access.servers_source == ValueSource::built_in && !access.security.controllers.empty() &&
-      access.security.controllers != default_controller && !default_answers(access.security)) {
-    access.servers = access.security.controllers;
-    access.servers_source = ValueSource::command_config;
-  }
+  if (access.servers_source == ValueSource::built_in) consider_addresses_of_file(access);
   return {};
 }
 

@@ -35,12 +35,11 @@ std::string address_of_exporter() {
   return "";
 }
 
-// Returns the address as hayward.http.listener needs it.
-std::string take_address(const std::string& address, Properties& settings) {
+void serve_at(const std::string& address, Properties& settings) {
+  settings[own_key] = (address.starts_with(':') ? "0.0.0.0" : "") + address;
   // Otherwise the log would say that these keys have no effect.
   settings.erase(reporter_listener);
   settings.erase(reporter_switch);
-  return (address.starts_with(':') ? "0.0.0.0" : "") + address;
 }
 
 }  // namespace
@@ -51,14 +50,14 @@ void keep_metrics_port(Properties& settings) {
   if (address && address->empty()) address = address_of_exporter();
   if (!address)
     report_error(exit_ok, "the metrics port stays closed, because " + address.error() + "; to open it, set " + own_key);
-  if (!address || address->empty()) return;
-  settings[own_key] = take_address(*address, settings);
+  if (address && !address->empty()) serve_at(*address, settings);
 }
 
-std::string take_reporter_address(Properties& settings) {
-  if (settings.contains(own_key)) return "";
+bool keep_port_of_reporter(Properties& settings) {
   const std::string address = address_of_reporter(config::Settings(settings)).value_or("");
-  return address.empty() ? "" : take_address(address, settings);
+  if (settings.contains(own_key) || address.empty()) return false;
+  serve_at(address, settings);
+  return true;
 }
 
 }  // namespace hayward::tools::launcher

@@ -2,8 +2,6 @@
 // Owner: tools/launcher. Runs on the main thread.
 #pragma once
 
-#include <string>
-
 #include "engine/base/properties.h"
 
 namespace hayward::tools::launcher {
@@ -12,8 +10,7 @@ namespace hayward::tools::launcher {
 // such protection stays closed, and a line in the log says so.
 void keep_metrics_port(Properties& settings);
 
-// For `hayward check`. If the launcher would take over the port of Strimzi's Metrics Reporter, this removes the keys
-// that it obeys, and returns the address. Otherwise the result is empty.
-std::string take_reporter_address(Properties& settings);
+// For `hayward check`: does the same for Strimzi's Metrics Reporter only, and silently. Returns whether it has a port.
+bool keep_port_of_reporter(Properties& settings);
 
 }  // namespace hayward::tools::launcher

@@ -137,8 +137,12 @@ def test_a_controllers_own_file_gives_the_address_if_the_default_does_not_answer
     # An address of the user, and a default that answers, are never replaced.
     run_until(4, "127.0.0.1:1: ", "status", "--controller", "127.0.0.1:1", "--timeout-ms", 50, *flag, **options)
     run_until(4, "127.0.0.1:1: ", "status", "--timeout-ms", 50, *flag, HAYWARD_CONTROLLER="127.0.0.1:1", **options)
-    cluster.hayward(start=False, name="default", node_id=7, port=9093, inside=own_network).start()
-    run_until(0, "leader     7 ", "quorum", "status", *flag, **options)
+    other = cluster.hayward(start=False, name="default", node_id=7, port=9093, inside=own_network).start()
+    assert f"For that one, add --controller {node.bootstrap}" in run_until(0, "leader     7 ", "quorum", "status", *flag, **options).stderr
+    assert run_until(0, "leader     7 ", "quorum", "status", "--command-config", other.config, **options).stderr == ""
+    other.pause()
+    other.wait_paused()
+    assert run("quorum", "status", "--timeout-ms", 300, *flag, **options).returncode == 4, "a stall leads to no other cluster"
 
 
 def test_load_refuses_a_real_cluster_whose_address_is_from_a_file(cluster, own_network):

@@ -63,8 +63,8 @@ def test_a_pool_with_strimzis_settings_starts_and_rolls(java, cluster, jvm):
         check = [*prefix, java.parents[1] / "usr/bin/hayward", "check", "-c", node.config]
         wait_until(lambda: run(*check), lambda: run(*check).returncode == 0, 120, 0.5)
         checked = run(*check).stdout
-        assert f"launcher serves them at the address of Strimzi's Metrics Reporter, http://127.0.0.1:{metrics}/" in checked
-        assert LISTENER not in checked
+        assert f"on http://127.0.0.1:{metrics}/metrics" in checked and "the launcher takes" in checked and LISTENER not in checked
+        assert run(*check, "--override", f"{LISTENER}=http://:99999").returncode == 2
         status = [*prefix, java.parents[1] / "usr/bin/hayward", "status", "--command-config", node.config]
         wait_until(lambda: run(*status), lambda: "active controller" in run(*status).stdout, 120, 0.5)
         operator = cluster.folder / "operator.properties"
