@@ -4,13 +4,16 @@
 set(commit "$Format:%H$")
 set(changes "")
 # A downloaded folder may lie in the repository of another project, so git is asked only if the folder is a repository itself.
-if(EXISTS "${SOURCE}/.git" AND NOT commit MATCHES "^[0-9a-f]+$")
+if(EXISTS "${SOURCE}/.git")
   set(git git --no-optional-locks -C "${SOURCE}")
   execute_process(COMMAND ${git} rev-parse HEAD OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
   # Only these paths go into the program. A new file counts too, because the build finds its sources by their folders.
   execute_process(COMMAND ${git} status --porcelain --untracked-files=normal --
                           CMakeLists.txt CMakePresets.json cmake engine log net schemas tools
-                  OUTPUT_VARIABLE changes ERROR_QUIET)
+                  OUTPUT_VARIABLE changes RESULT_VARIABLE failed ERROR_QUIET)
+  if(failed)
+    set(commit "")
+  endif()
 endif()
 
 if(commit MATCHES "^[0-9a-f]+$")

@@ -64,6 +64,8 @@ def test_a_new_commit_compiles_one_file_and_a_changed_source_shows(clone):
     assert build(clone) == (f"1.2.3+{first}.modified", 1)
     second = commit(clone)
     assert build(clone) == (f"1.2.3+{second}", 1)
+    (clone / ".git/index").write_text("damaged")
+    assert build(clone)[0] == "1.2.3+unknown"
 
 
 def test_a_download_has_its_commit_and_a_copy_does_not_take_that_of_another_project(clone):
