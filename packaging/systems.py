@@ -28,10 +28,6 @@ class System:
     emulator: tuple[str, ...] = ()
 
     @property
-    def architecture(self) -> str:
-        return DEBIAN_NAMES[self.machine]
-
-    @property
     def library_folder(self) -> pathlib.Path:
         return self.root / f"usr/lib/{self.machine}-linux-gnu"
 
@@ -84,7 +80,7 @@ def unpack_arm64_packages(root: pathlib.Path) -> None:
     (state / "status").touch()
     (unfinished / "lib").symlink_to("usr/lib")
     apt = ["apt-get", "-qy", f"-oDir::State={state}", f"-oDir::State::status={state}/status", f"-oDir::Cache={state}",
-           "-oAPT::Architecture=arm64", "-oAPT::Architectures=arm64", "-oDebug::NoLocking=1", "-oAPT::Sandbox::User=root"]
+           "-oAPT::Architecture=arm64", "-oAPT::Architectures=arm64"]
     output_of(*apt, "update")
     output_of(*apt, "install", "--download-only", "--no-install-recommends", *ARM64_PACKAGES.split())
     for package in sorted(state.glob("archives/*.deb")):
