@@ -11,7 +11,7 @@ import pytest
 from tests.harness import commands
 from tests.harness.mixed_builds import builds_in, let_each_voter_lead, quorum_of
 from tests.harness.other_systems import run
-from tests.harness.processes import HAYWARD, LONG, ROOT
+from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, ROOT
 from tests.harness.quorum import fencings
 from tests.runner import googletest
 
@@ -25,6 +25,12 @@ printf %s ':arm64:M:18:\xb7\x00::/usr/bin/qemu-aarch64:P' > /proc/sys/fs/binfmt_
 exec env QEMU_CPU=neoverse-n1 "$@" """, "sh")
 # For each program, the tests that qemu cannot run, and why.
 BEYOND_QEMU = {
+    "test_ring": ("*/uring", "CreateUring.*", "OpenPort.PrefersIoUring", "ShardLoop.RunReturnsImmediatelyAfterAnEarlierStop",
+                  "RealSockets.SendWithoutDelay",  # these need io_uring
+                  "OpenPort.UsesEpollWhenIoUringIsRefused", "Epoll.WorksWithoutNewSystemCalls"),  # qemu refuses seccomp filters
+    "test_http": ("HttpServerTest.AnswersLargerHeadersWith431",),  # qemu returns only the first four bytes of TCP_INFO
+    # qemu adds a line of its own to a crash, and waits for ever if the pipe is full.
+    "test_crash_report": ("CrashReport.AReaderThatHasStoppedOrGoneDoesNotChangeTheEnd",),
 }
 
 
@@ -70,8 +76,8 @@ def test_the_image_serves_and_its_symbols_name_a_crash(release, cluster, tmp_pat
     programs = [path for path in tmp_path.rglob("*") if path.is_file() and not path.is_symlink() and path.read_bytes().startswith(b"\x7fELF")]
     assert run("readelf", "-h", *programs).count("AArch64") == len(programs) > 20
     node = cluster.hayward(start=False, format=False)
-    variables = [f"{name}={value}" for name, value in commands.container_variables(node.settings).items()]
-    node.command = lambda: ["prlimit", "--core=0", *WITH_QEMU, "env", *variables, tmp_path / "usr/bin/hayward", "container"]
+    variables = [f"CLUSTER_ID={CLUSTER_ID}", *(f"{name}={value}" for name, value in commands.container_variables(node.settings).items())]
+    node.command = lambda: ["prlimit", "--core=0", *WITH_QEMU, "env", *variables, tmp_path / "usr/bin/hayward", "container", "--standalone"]
     node.start().wait_for_log("active controller")
     node.signal(6)
     node.wait_for_exit(-6)
@@ -88,7 +94,7 @@ def test_the_unit_tests_pass(release, tell):
     for program in programs:
         done = subprocess.run([*WITH_QEMU, program.path, "--gtest_brief=1", f"--gtest_output=json:{program.path}.json",
                                f"--gtest_filter=-{':'.join(BEYOND_QEMU.get(program.name, ()))}"],
-                              cwd=program.path.parent, env=variables, capture_output=True, text=True, errors="replace", timeout=7200)
+                              cwd=program.path.parent, env=variables, capture_output=True, text=True, errors="replace", timeout=1800)
         if done.returncode != 0:
             failures.append(f"{program.name}: exit {done.returncode}\n{done.stdout[-3000:]}{done.stderr[-1000:]}")
         else:
