@@ -3,6 +3,7 @@ import atexit
 import json
 import pathlib
 import random
+import signal
 import sys
 
 import pytest
@@ -31,8 +32,16 @@ def pytest_collection_modifyitems(config, items):
         items.sort(key=lambda item: item.path)
 
 
+def let_children_get_signals():
+    """Under nohup or in the background, pytest ignores some signals, and its children would inherit that. They do not inherit a handler."""
+    for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP):
+        if signal.getsignal(number) == signal.SIG_IGN:
+            signal.signal(number, lambda *_: None)
+
+
 def pytest_configure(config):
     atexit.unregister(children.fail_script)
+    let_children_get_signals()
     config.addinivalue_line("markers", "alone: a busy machine disturbs this test, so the long form does not run it at the same time as others")
 
 

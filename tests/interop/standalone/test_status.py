@@ -110,8 +110,7 @@ def test_a_watch_redraws_a_terminal_until_ctrl_c(cluster):
     rows = 7
     screen, terminal = pty.openpty()
     fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("4H", rows, 200, 0, 0))
-    with open(screen, "rb", buffering=0) as output, watching(node.bootstrap, stdout=terminal, env={**os.environ, "TERM": "xterm"},
-                                                             preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as watch:
+    with open(screen, "rb", buffering=0) as output, watching(node.bootstrap, stdout=terminal, env={**os.environ, "TERM": "xterm"}) as watch:
         os.close(terminal)
         received = bytearray()
 
