@@ -70,7 +70,7 @@ class Plan:
             return []
         jobs = self.python.jobs(folder)
         if has_clang_tidy:
-            jobs.append(script("unit", "clang-tidy", "tests/tidy/linters.py", "--clang-tidy", folder, patient=True))
+            jobs.append(script("unit", "clang-tidy", "tests/tidy/linters.py", "--clang-tidy", folder, cores=CORES, patient=True))
         if has_hostile:
             # Without --long, a heartbeat may wait for 60 ms instead of 20 ms, because the test machine may be slow or busy.
             long = ("--sizes=1,250,33000,1048576,16000000,100000000", "--random-seconds=600", f"--report={folder}/hostile-requests.md")

@@ -3,6 +3,7 @@ its text, a header, an option, the configuration or clang-tidy has changed. All 
 import hashlib
 import json
 import pathlib
+import re
 import subprocess
 import tempfile
 
@@ -11,6 +12,7 @@ from tests.harness.kafka_jars import cache_dir
 PROGRAM, PREPROCESSOR = "clang-tidy-22", "clang++-22"
 CONFIGURATION = ".clang-tidy"
 COMMAND = (PROGRAM, "--quiet", f"--config-file={CONFIGURATION}", "--header-filter=.*")
+LINE_MARKER = re.compile(rb'\n# \d+ "(.+)"')
 
 
 def fingerprint(root, unit, options, reported):
@@ -19,7 +21,8 @@ def fingerprint(root, unit, options, reported):
     expanded = subprocess.run(command, input=unit.encode(), cwd=root, capture_output=True)
     if expanded.returncode != 0:
         return None
-    words = [*COMMAND, pathlib.Path(__file__).read_text(), *options, *(path for path in reported if path.encode() in expanded.stdout)]
+    included = b"\n".join(set(LINE_MARKER.findall(expanded.stdout)))  # the whole text is too large to search for each path
+    words = [*COMMAND, pathlib.Path(__file__).read_text(), *options, *(path for path in reported if path.encode() in included)]
     parts = [subprocess.check_output([PROGRAM, "--version"]), (root / CONFIGURATION).read_bytes(), *map(str.encode, words), expanded.stdout]
     return hashlib.sha256(b"\0".join(parts).replace(bytes(root), b"")).hexdigest()
 

@@ -2,7 +2,9 @@
 """Runs the standard linters on all files that exempt.txt does not name: flake8, mypy (outside tests/), shellcheck and
 actionlint, or with --clang-tidy BUILD the checks of C++ files. The exit code is 1 if a linter reports anything."""
 import argparse
+import concurrent.futures
 import json
+import os
 import pathlib
 import re
 import shlex
@@ -66,7 +68,8 @@ def translation_units(build, files):
 
 def check_cpp(build, files):
     files = [path for path in files if path.endswith((".cc", ".h"))]
-    return all([clang_tidy.passes(ROOT, group, options, files) for group, options in translation_units(build, files)])
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as threads:
+        return all(list(threads.map(lambda unit: clang_tidy.passes(ROOT, *unit, files), translation_units(build, files))))
 
 
 def main():
