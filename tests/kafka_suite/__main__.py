@@ -98,7 +98,8 @@ def run_control(launcher, record):
 
 
 def run_classes(launchers, selected, record, with_hayward):
-    """Each class runs in the next JVM that is free."""
+    """Each class runs in the next JVM that is free. Beside a second class, a producer can be too slow to exceed its quota, so the
+    tests of quotas run last, and one at a time."""
     free = queue.SimpleQueue()
     for launcher in launchers:
         free.put(launcher)
@@ -110,8 +111,11 @@ def run_classes(launchers, selected, record, with_hayward):
         finally:
             free.put(launcher)
 
+    alone = [name for name in selected if name.endswith("QuotaTest")]
     with concurrent.futures.ThreadPoolExecutor(len(launchers)) as threads:
-        list(threads.map(run_one, selected))
+        list(threads.map(run_one, [name for name in selected if name not in alone]))
+    for name in alone:
+        run_one(name)
 
 
 def main():
