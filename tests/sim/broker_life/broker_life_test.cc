@@ -111,6 +111,9 @@ TEST(BrokerLife, SeedsThatFailedInThePastSucceedOnSeveralShards) {
        })) {
     EXPECT_NO_FATAL_FAILURE(simulate(options_of(seed, 4), all));
   }
+  // The controller gives up a lease whose expiration is already on its way from the shard.
+  EXPECT_NO_FATAL_FAILURE(simulate(options_of(282, 2), all));
+  EXPECT_NO_FATAL_FAILURE(simulate(options_of(146, 4), all));
 }
 
 TEST(BrokerLife, TheSameSeedGivesTheSameTrace) {

@@ -244,7 +244,10 @@ void LeaseOracle::dropped(NodeId broker) {
   const Incarnation given_up{broker, contact->second.epoch};
   contact->second.fenced_before = known->fenced_at;
   crashed_.insert(given_up);
+  // The shard may already have reported the same lease as expired. This report still arrives, and is not early.
+  const bool is_on_its_way = contact->second.mailed && !contact->second.confirmed;
   expiry_handled({given_up});
+  contact->second.mailed = is_on_its_way;
 }
 
 bool LeaseOracle::being_fenced(const Incarnation& broker) const {
