@@ -26,7 +26,7 @@ include(HaywardLayer)
 include(BuildName)
 
 add_subdirectory(schemas)
-add_subdirectory(tools/record_json)  # early, so that the code generated here is ready when the build of tools/ begins
+add_subdirectory(tools/lib/record_json)  # early, so that the code generated here is ready when the build of tools/ begins
 add_subdirectory(engine)
 add_subdirectory(log)
 add_subdirectory(net)

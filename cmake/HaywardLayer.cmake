@@ -102,9 +102,11 @@ hayward_headers(per_partition HEADERS ${HAYWARD_STANDARD_HEADERS} OPTIONS -fno-e
 
 # hayward_library(NAME [PURE | RUNS_PER_PARTITION | RUNS_RARELY] [DIRS dir...] [LINKS lib...]): a static library of all *.cc files
 # in DIRS. PURE: without exceptions and RTTI. RUNS_PER_PARTITION: pure, with more optimization. RUNS_RARELY: with less optimization.
+# The files after EXCEPT are left out.
 function(hayward_library name)
-  cmake_parse_arguments(arg "PURE;RUNS_PER_PARTITION;RUNS_RARELY" "" "LINKS;DIRS" ${ARGN})
+  cmake_parse_arguments(arg "PURE;RUNS_PER_PARTITION;RUNS_RARELY" "" "LINKS;DIRS;EXCEPT" ${ARGN})
   hayward_sources(sources ${arg_DIRS})
+  list(REMOVE_ITEM sources ${arg_EXCEPT})
   add_library(${name} STATIC ${sources})
   hayward_group_sources(${name} ${sources})
   set_target_properties(${name} PROPERTIES LINKER_LANGUAGE CXX)

@@ -9,25 +9,17 @@ if(NOT HAYWARD_SANITIZE)
   find_package(mimalloc REQUIRED)
 endif()
 
-hayward_library(hayward_crash_report RUNS_RARELY DIRS server/process LINKS hayward_build_name ${CMAKE_DL_LIBS})
+# The server.
+hayward_library(hayward_process RUNS_RARELY DIRS server/process LINKS hayward_base hayward_build_name ${CMAKE_DL_LIBS})
 hayward_library(hayward_config RUNS_RARELY DIRS server/config server/config/providers server/config/security
                 LINKS hayward_base hayward_http_client hayward_net hayward_patterns simdjson::simdjson)
-hayward_library(hayward_format RUNS_RARELY DIRS format LINKS hayward_config hayward_core hayward_net hayward_records)
 # Reads certificates and private keys in all formats that Kafka supports.
 hayward_library(hayward_key_store RUNS_RARELY DIRS server/security/key_store LINKS hayward_config hayward_net OpenSSL::SSL fmt::fmt)
 # Makes the SASL mechanisms of clients and servers from their settings.
 hayward_library(hayward_login RUNS_RARELY DIRS server/security server/security/sasl
                 LINKS hayward_key_store hayward_net hayward_oauth hayward_kerberos spdlog::spdlog)
-hayward_library(hayward_client RUNS_RARELY DIRS client LINKS hayward_login hayward_key_store hayward_messages fmt::fmt)
-hayward_library(hayward_server DIRS server/run
-                LINKS hayward_http hayward_login hayward_key_store hayward_core hayward_driver hayward_log hayward_net
-                      hayward_messages spdlog::spdlog)
-target_compile_definitions(hayward_server PUBLIC HAYWARD_VERSION="${PROJECT_VERSION}")
-hayward_library(hayward_load DIRS load
-                LINKS hayward_web hayward_client hayward_net hayward_ring hayward_batch hayward_messages hayward_records fmt::fmt)
+hayward_library(hayward_launcher RUNS_RARELY DIRS server/launcher LINKS hayward_config hayward_log fmt::fmt)
 hayward_library(hayward_quorum_view RUNS_RARELY DIRS server/monitor/quorum LINKS hayward_base hayward_messages fmt::fmt)
-hayward_library(hayward_quorum RUNS_RARELY DIRS quorum
-                LINKS hayward_quorum_view hayward_client hayward_config hayward_log hayward_batch hayward_messages fmt::fmt)
 add_subdirectory(server/monitor/web)
 # Finds out why partitions are offline, for the status page and for `hayward explain`.
 hayward_library(hayward_topic_view DIRS server/monitor/topics LINKS hayward_core fmt::fmt)
@@ -35,27 +27,46 @@ hayward_library(hayward_http RUNS_RARELY DIRS server/monitor
                 LINKS hayward_web hayward_quorum_view hayward_topic_view hayward_login hayward_core hayward_net hayward_messages fmt::fmt
                       hayward_build_name PkgConfig::MICROHTTPD)
 target_compile_definitions(hayward_http PRIVATE HAYWARD_VERSION="${PROJECT_VERSION}")
-hayward_library(hayward_inspect RUNS_RARELY DIRS inspect LINKS hayward_config hayward_control hayward_record_json hayward_log fmt::fmt)
-hayward_library(hayward_recovery RUNS_RARELY DIRS recovery
-                LINKS hayward_http hayward_inspect hayward_quorum hayward_topic_view hayward_core fmt::fmt)
-hayward_library(hayward_history DIRS history history/undo LINKS hayward_recovery)
-hayward_library(hayward_explain RUNS_RARELY DIRS explain LINKS hayward_history)
-hayward_library(hayward_check RUNS_RARELY DIRS check LINKS hayward_launcher hayward_recovery hayward_server)
-# The base class of this port is compiled without type information.
-set_source_files_properties(check/dry_run_port.cc PROPERTIES COMPILE_OPTIONS -fno-rtti SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
-hayward_library(hayward_launcher RUNS_RARELY DIRS launcher LINKS hayward_config hayward_log fmt::fmt)
-hayward_library(hayward_status RUNS_RARELY DIRS status LINKS hayward_recovery)
-hayward_library(hayward_planner DIRS replicas/plan LINKS hayward_base fmt::fmt)
-hayward_library(hayward_replicas RUNS_RARELY DIRS replicas LINKS hayward_planner)
-hayward_library(hayward_kafka_admin RUNS_RARELY DIRS replicas/kafka
-                LINKS hayward_planner hayward_client hayward_events hayward_broker_messages)
+hayward_library(hayward_server DIRS server/run
+                LINKS hayward_process hayward_http hayward_login hayward_key_store hayward_core hayward_driver hayward_log hayward_net
+                      hayward_messages spdlog::spdlog)
+target_compile_definitions(hayward_server PUBLIC HAYWARD_VERSION="${PROJECT_VERSION}")
 
-file(GLOB commands CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cc")
+# The libraries of the commands.
+hayward_library(hayward_tools_base RUNS_RARELY DIRS lib/base LINKS hayward_process hayward_log fmt::fmt)
+hayward_library(hayward_client RUNS_RARELY DIRS lib/client LINKS hayward_quorum_view hayward_login hayward_key_store hayward_messages fmt::fmt)
+set_source_files_properties(lib/client/find_leader.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # client.cc has one of its private names
+hayward_library(hayward_log_copy RUNS_RARELY DIRS lib/log_copy LINKS hayward_tools_base hayward_client hayward_http)
+
+# The commands. CLI11 takes long to compile, so the files that declare flags are compiled together, as a part of the program.
+file(GLOB commands CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cc" "${CMAKE_CURRENT_SOURCE_DIR}/commands/*/*_command.cc")
+function(hayward_command name)
+  hayward_library(${name} ${ARGN} EXCEPT ${commands})
+endfunction()
+
+hayward_command(hayward_check RUNS_RARELY DIRS commands/check LINKS hayward_launcher hayward_log_copy hayward_server)
+# The base class of this port is compiled without type information.
+set_source_files_properties(commands/check/dry_run_port.cc
+                            PROPERTIES COMPILE_OPTIONS -fno-rtti SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+hayward_command(hayward_format RUNS_RARELY DIRS commands/format LINKS hayward_config hayward_core hayward_net hayward_records)
+hayward_command(hayward_history DIRS commands/history commands/history/undo LINKS hayward_log_copy)
+hayward_command(hayward_explain RUNS_RARELY DIRS commands/history/explain LINKS hayward_history)
+hayward_command(hayward_inspect RUNS_RARELY DIRS commands/inspect LINKS hayward_tools_base hayward_config hayward_control hayward_record_json)
+hayward_command(hayward_load DIRS commands/load
+                LINKS hayward_web hayward_client hayward_net hayward_ring hayward_batch hayward_messages hayward_records fmt::fmt)
+hayward_command(hayward_quorum RUNS_RARELY DIRS commands/quorum LINKS hayward_tools_base hayward_client hayward_config hayward_batch)
+hayward_command(hayward_recovery RUNS_RARELY DIRS commands/recovery LINKS hayward_log_copy)
+hayward_command(hayward_planner DIRS commands/replicas/plan LINKS hayward_base fmt::fmt)
+hayward_command(hayward_replicas RUNS_RARELY DIRS commands/replicas LINKS hayward_planner)
+hayward_command(hayward_kafka_admin RUNS_RARELY DIRS commands/replicas/kafka
+                LINKS hayward_planner hayward_client hayward_events hayward_broker_messages)
+hayward_command(hayward_status RUNS_RARELY DIRS commands/status LINKS hayward_log_copy)
+
 add_executable(hayward main.cc ${commands})
 hayward_group_sources(hayward ${commands})
 target_link_libraries(hayward PRIVATE
   hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect hayward_recovery fmt::fmt CLI11::CLI11
-  hayward_crash_report hayward_explain hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin
+  hayward_process hayward_explain hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin
   $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
 hayward_compile_as(hayward rare)
 set_target_properties(hayward PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "engine/base/prng.h"
-#include "tools/replicas/plan/pace.h"
-#include "tools/replicas/plan/planner.h"
+#include "tools/commands/replicas/plan/pace.h"
+#include "tools/commands/replicas/plan/planner.h"
 
 namespace hayward::tools::replicas {
 namespace {

@@ -20,7 +20,7 @@
 #include "schemas/runtime/assert.h"
 #include "tests/fuzz/checksums.h"
 #include "tests/sim/ring/sim_port.h"
-#include "tools/inspect/walk.h"
+#include "tools/commands/inspect/walk.h"
 
 namespace {
 

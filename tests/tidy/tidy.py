@@ -29,6 +29,8 @@ LAYERS = {
     "net/tls": ["schemas", "engine"],
     "tools": ["schemas", "engine", "log", "net"],
     "tools/server": ["schemas", "engine", "log", "net"],
+    "tools/lib": ["schemas", "engine", "log", "net", "tools/server"],
+    "tools/commands": ["schemas", "engine", "log", "net", "tools/server", "tools/lib"],
     "bench": ["schemas", "engine", "log", "net", "tools", "tests"],
     "tests": ["schemas", "engine", "log", "net", "tools"],
 }
@@ -41,8 +43,10 @@ FOLDER_ORDERS = {
     "engine/core": CORE_ORDER,
     "log": ("io", "formats", "store", "recovery", ""),
     "net": ("wire", "system", "tls", "sasl", "inbound", "outbound"),
-    "tools/server": ("process", "config", "security", "monitor", "run"),
+    "tools/server": ("process", "config", "security", "launcher", "monitor", "run"),
+    "tools/lib": ("base", "client", "log_copy", "record_json"),
 }
+COMMAND = r"tools/commands/(\w+)/"
 OUR_TOPS = ("schemas/", "engine/", "log/", "net/", "tools/", "bench/", "tests/")
 
 # Folders with deterministic code: no clock, no threads, no global random numbers, no system calls, and nothing that depends
@@ -119,6 +123,17 @@ def check_folder_order(path, text, findings):
     for target in re.findall(rf'^#include "({part}/[^"]+)"', text, re.M):
         if folder_rank(part, target) > rank:
             findings.append(f"{path}: {FOLDER_ORDERS[part][rank] or part} must not include {target}")
+
+
+def check_tools(path: str, text: str, findings: list[str]) -> None:
+    """No command may include another. Every command may include the headers directly in tools/commands, so these include no command."""
+    if layer_of(path) == "tools" and path.endswith((".cc", ".h")) and path != "tools/main.cc":
+        findings.append(f"{path}: it belongs in tools/server, tools/lib or tools/commands")
+    own = re.match(COMMAND, path)
+    if own or (layer_of(path) == "tools/commands" and not path.endswith(".cc")):
+        for target, command in re.findall(rf'^#include "({COMMAND}[^"]+)"', text, re.M):
+            if not own or command != own[1]:
+                findings.append(f"{path}: it must not include {target}; move what commands share to tools/lib")
 
 
 def check_format(files, findings):
@@ -221,6 +236,7 @@ def check(path, findings):
             findings.append(f"{path}:{number}: spaces at the end of the line")
     check_includes(path, text, findings)
     check_folder_order(path, text, findings)
+    check_tools(path, text, findings)
     check_head(path, text, findings)
     check_pure(path, text, findings)
     check_plurals(path, text, findings)

@@ -9,8 +9,8 @@
 #include <tuple>
 #include <utility>
 
-#include "tools/client/addresses.h"
-#include "tools/client/client.h"
+#include "tools/lib/client/addresses.h"
+#include "tools/lib/client/client.h"
 #include "tools/server/process/report_error.h"
 
 namespace hayward::tools {

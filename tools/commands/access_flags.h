@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/client/controller_access.h"
+#include "tools/lib/client/controller_access.h"
 
 namespace hayward::tools {
 

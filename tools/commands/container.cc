@@ -11,6 +11,7 @@
 
 #include "tools/commands/commands.h"
 #include "tools/commands/container_directory.h"
+#include "tools/commands/format/format_command.h"
 #include "tools/commands/steps.h"
 #include "tools/server/config/environment.h"
 #include "tools/server/process/descriptor_limit.h"

@@ -1,7 +1,5 @@
 // `hayward load`: tests a controller with model brokers and reports the latencies.
 // Owner: tools. Runs on the main thread.
-#include "tools/commands/load.h"
-
 #include <fmt/format.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -18,20 +16,21 @@
 #include "engine/base/counted.h"
 #include "engine/base/text.h"
 #include "tools/commands/commands.h"
-#include "tools/load/brokers.h"
-#include "tools/load/clean_up.h"
-#include "tools/load/comparison.h"
-#include "tools/load/false_fences.h"
-#include "tools/load/report.h"
-#include "tools/load/runner.h"
-#include "tools/load/target.h"
-#include "tools/load/threshold.h"
+#include "tools/commands/load/brokers.h"
+#include "tools/commands/load/clean_up.h"
+#include "tools/commands/load/comparison.h"
+#include "tools/commands/load/false_fences.h"
+#include "tools/commands/load/load_command.h"
+#include "tools/commands/load/report.h"
+#include "tools/commands/load/runner.h"
+#include "tools/commands/load/target.h"
+#include "tools/commands/load/threshold.h"
+#include "tools/commands/status/reader.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/process/exit_code.h"
+#include "tools/server/process/random_seed.h"
 #include "tools/server/process/read_file.h"
 #include "tools/server/process/report_error.h"
-#include "tools/server/run/random_seed.h"
-#include "tools/status/reader.h"
 
 namespace hayward::tools {
 namespace {

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "tools/commands/access_flags.h"
-#include "tools/recovery/private_copy.h"
+#include "tools/lib/log_copy/private_copy.h"
 
 namespace hayward::tools {
 

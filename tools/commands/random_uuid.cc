@@ -5,7 +5,7 @@
 #include "engine/base/prng.h"
 #include "tools/commands/commands.h"
 #include "tools/server/process/exit_code.h"
-#include "tools/server/run/random_seed.h"
+#include "tools/server/process/random_seed.h"
 
 namespace hayward::tools {
 

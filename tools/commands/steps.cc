@@ -1,9 +1,12 @@
 #include "tools/commands/steps.h"
 
+#include <cstdio>
+#include <filesystem>
 #include <utility>
 
+#include "engine/base/json.h"
 #include "tools/commands/container_directory.h"
-#include "tools/recovery/stop.h"
+#include "tools/lib/base/stop.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
 
@@ -25,6 +28,23 @@ std::expected<Properties, config::Faults> read_node_settings(const std::string& 
   if (const auto chosen = choose_container_directory(*properties, notes); !chosen)
     recovery::refuse("{}", chosen.error());
   return properties;
+}
+
+int run_until_stop(bool json, const std::function<void()>& steps) {
+  const auto stopped = [&](int exit_code, const char* line) {
+    if (json)
+      std::puts(Json().begin_object().key("done").value(false).key("error").value(line).end_object().text().c_str());
+    std::fflush(stdout);
+    return report_error(exit_code, line);
+  };
+  try {
+    steps();
+    return exit_ok;
+  } catch (const recovery::Stop& stop) {
+    return stopped(stop.exit_code, stop.what());
+  } catch (const std::filesystem::filesystem_error& error) {
+    return stopped(exit_failed, error.what());
+  }
 }
 
 }  // namespace hayward::tools

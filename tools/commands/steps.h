@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "engine/base/properties.h"
-#include "tools/format/plan.h"
 #include "tools/server/config/server_config.h"
 
 namespace hayward::tools {
@@ -23,25 +22,16 @@ std::optional<config::ServerConfig> check_settings(const std::expected<Propertie
 std::expected<Properties, config::Faults> read_container_settings();
 
 // The settings of a stopped node, for a command with --config FILE and --container. Adds what the operator should know
-// to `notes`. Throws; see tools/recovery/stop.h.
+// to `notes`. Throws; see tools/lib/base/stop.h.
 std::expected<Properties, config::Faults> read_node_settings(const std::string& file, bool container,
                                                              std::vector<std::string>& notes);
 
-// Runs steps that can throw (see tools/recovery/stop.h), prints their error, and returns an ExitCode.
+// Runs steps that can throw (see tools/lib/base/stop.h), prints their error, and returns an ExitCode.
 int run_until_stop(bool json, const std::function<void()>& steps);
 
-struct FormatOptions {
-  FormatArguments arguments;
-  bool ignore_formatted = false;
-  bool dry_run = false;
-};
-
-// The commands `format` and `run`. Both check the settings, and return an ExitCode.
-int format(const FormatOptions& options, const std::expected<Properties, config::Faults>& properties);
+// The command `run`. It checks the settings, and returns an ExitCode.
 int run(const std::expected<Properties, config::Faults>& properties, bool accept_data_loss);
 
-// Adds the options of `format` that say how the cluster begins, for example --standalone.
-void add_format_options(CLI::App& command, FormatArguments& arguments);
 void add_accept_data_loss(CLI::App& command, bool& accept_data_loss);
 
 }  // namespace hayward::tools

@@ -7,7 +7,7 @@
 #include "engine/base/base64.h"
 #include "net/tls/stream.h"
 #include "net/tls/subject_name.h"
-#include "tools/client/read_security.h"
+#include "tools/lib/client/read_security.h"
 #include "tools/server/config/security/jaas_of_process.h"
 #include "tools/server/config/security/kerberos_names.h"
 #include "tools/server/config/text.h"

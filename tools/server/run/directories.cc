@@ -9,9 +9,9 @@
 #include "log/io/files.h"
 #include "log/io/names.h"
 #include "schemas/batch/batch_reader.h"
+#include "tools/server/process/random_seed.h"
 #include "tools/server/process/read_error.h"
 #include "tools/server/process/read_file.h"
-#include "tools/server/run/random_seed.h"
 
 namespace hayward::tools {
 namespace {

@@ -14,7 +14,7 @@
 #include "schemas/batch/batch_reader.h"
 #include "tests/hostile/message.h"
 #include "tests/source_folder.h"
-#include "tools/record_json/record_json.h"
+#include "tools/lib/record_json/record_json.h"
 
 namespace hayward::core {
 namespace {

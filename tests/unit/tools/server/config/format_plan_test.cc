@@ -2,7 +2,7 @@
 // options that contradict each other.
 #include <gtest/gtest.h>
 
-#include "tools/format/plan.h"
+#include "tools/commands/format/plan.h"
 
 namespace hayward::tools {
 namespace {

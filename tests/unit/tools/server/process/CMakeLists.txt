@@ -1,1 +1,1 @@
-hayward_test(test_crash_report LINKS hayward_crash_report hayward_ring)
+hayward_test(test_crash_report LINKS hayward_process hayward_ring)

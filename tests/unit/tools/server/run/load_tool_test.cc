@@ -7,7 +7,7 @@
 
 #include "tests/unit/real_port.h"
 #include "tests/unit/tools/server/run/running_server.h"
-#include "tools/load/runner.h"
+#include "tools/commands/load/runner.h"
 
 namespace hayward::tools {
 namespace {

@@ -1,0 +1,1 @@
+hayward_test(test_quorum_tool LINKS hayward_quorum hayward_recovery)

@@ -1,1 +1,0 @@
-hayward_test(test_quorum_tool LINKS hayward_quorum)

@@ -1,0 +1,126 @@
+// See check.h.
+#include "tools/commands/check/check.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <ctime>
+
+#include "net/system/resolver.h"
+#include "tools/commands/check/directory.h"
+#include "tools/commands/check/handshake.h"
+#include "tools/commands/check/ports.h"
+#include "tools/commands/check/resources.h"
+#include "tools/commands/check/user.h"
+#include "tools/commands/check/voters.h"
+#include "tools/server/config/address_faults.h"
+#include "tools/server/config/settings.h"
+#include "tools/server/launcher/metrics_port.h"
+#include "tools/server/monitor/http_settings.h"
+#include "tools/server/process/read_error.h"
+#include "tools/server/run/log_output.h"
+#include "tools/server/run/login_tracker.h"
+#include "tools/server/run/prepared_net.h"
+
+namespace hayward::tools::check {
+namespace {
+
+// Only the names are shown, because the values can be passwords.
+void check_bitnami_variables(bool container, Findings& findings) {
+  std::vector<std::string> names;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view variable = *entry;
+    if (variable.starts_with("KAFKA_CFG_")) names.emplace_back(variable.substr(0, variable.find('=')));
+  }
+  if (names.empty()) return;
+  std::ranges::sort(names);
+  const std::string text = "Hayward does not read Bitnami's variables " + config::joined(names) +
+                           ". Use the file that Bitnami's script writes from them, or, for Hayward's image, remove "
+                           "CFG_ from their names";
+  if (container) findings.problem(exit_usage, "environment", text);
+  else findings.note("environment", text);
+}
+
+// That Java has found the host proves nothing, because the archive and the image have a C library of their own.
+void check_host(const char* subject, const std::string& host, Findings& findings) {
+  if (host.empty()) return;
+  const net::NameRecord found = net::look_up_record(host, 0);
+  if (found.addresses.empty())
+    findings.problem(exit_usage, subject, fmt::format("cannot resolve {}: {}", host, found.error));
+}
+
+void check_system(const config::ServerConfig& settings, Findings& findings) {
+  check_resources(settings, findings);
+  const auto http = read_http_settings(settings.node.static_configs);
+  if (!http) findings.problem(exit_usage, "metrics", http.error());
+  else if (const auto& at = *http) findings.ok("metrics", fmt::format("on http://{}:{}/metrics", at->host, at->port));
+  else findings.note("metrics", "Hayward has no JMX. To get Kafka's metrics for Prometheus, set hayward.http.listener");
+  if (http && *http) check_host("metrics", (*http)->host, findings);
+  for (const auto& listener : settings.net.listeners) check_host("listeners", listener.host, findings);
+}
+
+// Returns what this node would use for its connections to other controllers.
+std::optional<ClientSecurity> check_listeners(const config::ServerConfig& settings, const Properties& changed_settings,
+                                              const RunningController& running, Findings& findings) {
+  LoginTracker logins;
+  const auto prepared = prepare_net(settings, logins.store(), [&](core::LogLevel level, const std::string& text) {
+    if (level == core::LogLevel::error) findings.problem(exit_usage, "listeners", text);
+    else if (level == core::LogLevel::warn) findings.note("listeners", text);
+    else findings.ok("listeners", text);
+  });
+  if (!prepared) {
+    findings.problem(exit_usage, "listeners", prepared.error());
+    return std::nullopt;
+  }
+  prepared->certificates->set_node_settings(changed_settings);
+  prepared->certificates->check(std::time(nullptr));
+  check_handshakes(settings, *prepared->certificates, findings);
+  check_ports(settings, prepared->listeners, running, findings);
+  const auto tls = prepared->certificates->outgoing();
+  return ClientSecurity{.tls = tls ? tls->get() : nullptr, .login = prepared->login};
+}
+
+}  // namespace
+
+void check_node(std::expected<Properties, config::Faults> properties, const Options& options, Findings& findings) {
+  // Strimzi starts Hayward by the launcher, so this is rehearsed too.
+  if (properties && !options.container && launcher::keep_port_of_reporter(*properties))
+    findings.note("metrics",
+                  "the launcher takes hayward.http.listener from the address of Strimzi's Metrics Reporter, and so "
+                  "does this check. For `hayward run`, set it yourself");
+  check_bitnami_variables(options.container, findings);
+  if (properties && config::Settings(*properties).boolean("zookeeper.metadata.migration.enable"))
+    findings.problem(exit_usage, "settings",
+                     fmt::format("zookeeper.metadata.migration.enable is true: {}", unfinished_migration));
+  if (properties && properties->contains("zookeeper.connect") && !properties->contains("process.roles"))
+    return findings.problem(exit_usage, "settings",
+                            "this node uses ZooKeeper. Migrate to KRaft with Kafka 3.9, and upgrade to Kafka 4 first");
+  auto settings = properties ? config::read_server_config(*properties) : std::unexpected(properties.error());
+  const RunningController running =
+      settings ? find_running_controller(settings->log.metadata_dir) : RunningController{};
+  if (settings && become_user_of_controller(options.user, running, settings->log.metadata_dir, findings)) {
+    // This user must be able to read the same files: the settings, and those that they name.
+    std::error_code ignored;
+    const auto error = std::filesystem::is_other(options.config, ignored) ? std::nullopt : read_error(options.config);
+    if (error) findings.problem(exit_usage, "settings", *error);
+    settings = config::read_server_config(*properties);
+  }
+  if (!settings) {
+    for (const std::string& fault : settings.error()) findings.problem(exit_usage, "settings", fault);
+    return;
+  }
+  findings.ok("settings", fmt::format("read for node {}", settings->node.node_id.value));
+  const config::Faults addresses = config::address_faults(*settings);
+  for (const std::string& note : settings->notes) {
+    if (std::ranges::count(addresses, note) > 0) findings.problem(exit_usage, "settings", note);
+    else findings.note("settings", note);
+  }
+  check_system(*settings, findings);
+  findings.note("log", log_note_for_check());
+  const Stored stored = check_directory(*settings, findings);
+  const auto security = check_listeners(*settings, stored.node_settings, running, findings);
+  if (options.skip_voters || !security) findings.note("voters", "they were not asked");
+  else check_voters(*settings, stored, *security, options.timeout_ms, findings);
+}
+
+}  // namespace hayward::tools::check

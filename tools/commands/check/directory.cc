@@ -1,0 +1,183 @@
+// See directory.h.
+#include "tools/commands/check/directory.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "engine/base/counted.h"
+#include "engine/core/node/node.h"
+#include "log/io/files.h"
+#include "log/io/names.h"
+#include "log/log.h"
+#include "schemas/batch/batch_reader.h"
+#include "schemas/records/frame.h"
+#include "schemas/records/zk_migration_state_record.h"
+#include "tools/commands/check/dry_run_port.h"
+#include "tools/commands/check/ports.h"
+#include "tools/commands/check/running_controller.h"
+#include "tools/lib/base/stop.h"
+#include "tools/lib/log_copy/copy.h"
+#include "tools/server/run/directories.h"
+#include "tools/server/run/log_doubts.h"
+#include "tools/server/run/server.h"
+
+namespace hayward::tools::check {
+namespace {
+
+namespace fs = std::filesystem;
+using recovery::refuse;
+
+// The running controller can delete or truncate a file while it is read. Real damage is there every time.
+constexpr int read_attempts = 3;
+// How many ACLs, configs or quotas are named that Hayward does not obey for the same reason.
+constexpr std::size_t subjects_per_reason = 100;
+
+// The image does not keep the state of a migration, because Kafka 4 has none.
+void follow_migration(const BatchHeader& header, Bytes batch, bool& migrating) {
+  constexpr std::int8_t never_begun = 0, finished = 3;
+  if (header.is_control()) return;
+  RecordIterator iterator(header, batch);
+  while (const auto record = iterator.next()) {
+    const auto frame = records::parse_frame(record->value.value_or(Bytes{}));
+    if (!frame || frame->type != records::RecordType::zk_migration_state) continue;
+    Arena arena;
+    if (const auto body = records::decode_body<records::ZkMigrationStateRecord>(*frame, arena))
+      migrating = body->zk_migration_state != never_begun && body->zk_migration_state != finished;
+  }
+}
+
+// Ends the rehearsal after an error of the log.
+template <class T>
+void require(const log::Result<T>& result, const config::LogSettings& settings) {
+  if (result) return;
+  const log::LogError& error = result.error();
+  struct stat status{};
+  if (!error.found.contains("(EACCES)") || ::stat(error.path.c_str(), &status) != 0 || status.st_uid == ::geteuid())
+    refuse("{}", error.to_line());
+  // Another owner would take the directory away from the controller that runs.
+  if (const RunningController running = find_running_controller(settings.metadata_dir);
+      running.exists && !running.process)
+    refuse("{}: {}. It belongs to user {}. Run this as the user of the controller that runs now, or as root",
+           error.path, error.found, status.st_uid);
+  refuse(
+      "{}: {}. It belongs to user {}. Run this as the controller's user, or, if that is user {}, run as root: "
+      "chown -R {}:{} {}",
+      error.path, error.found, status.st_uid, ::geteuid(), ::geteuid(), ::getegid(), settings.metadata_dir.string());
+}
+
+// Loads the log into a controller, whose first effects are not carried out.
+void rehearse_start(const core::NodeConfig& config, log::Log& log, const ring::Port& port,
+                    const config::LogSettings& settings) {
+  core::Node node(config, log.state());
+  require(log.replay_now([&](Bytes batch) { return node.load_snapshot(batch); },
+                         [&](Bytes batch) { return node.load_batch(batch); }),
+          settings);
+  core::Effects effects;
+  node.start({{port.now_ns()}, port.wall_ms()}, effects);
+  for (const core::Effect& effect : effects)
+    if (const auto* failure = std::get_if<core::Fail>(&effect)) refuse("{}", failure->reason);
+}
+
+// A controller replays the records after the snapshot only when it learns that they are committed. This replays all.
+void replay_all_records(log::Log& log, const config::LogSettings& settings, recovery::Metadata& metadata,
+                        LogDoubts& doubts) {
+  const fs::path folder = settings.metadata_dir / log::partition_directory_name;
+  const Offset start = log.state().snapshots.empty() ? Offset{0} : log.state().snapshots.back().id.end;
+  bool migrating = false;
+  const auto load_from = [&](core::ReplaySource source) {
+    return [&, source](Bytes batch) -> std::expected<void, std::string> {
+      const BatchHeader header = *parse_batch_header(batch);
+      follow_migration(header, batch, migrating);
+      doubts.load_batch(batch);
+      try {
+        metadata.add(folder, start, source, header, batch);
+      } catch (const recovery::Stop& stop) {  // no exception may pass through the log's coroutines
+        return std::unexpected(stop.what());
+      }
+      return {};
+    };
+  };
+  const auto loaded = log.replay_now(load_from(core::ReplaySource::snapshot), load_from(core::ReplaySource::log));
+  if (!loaded && loaded.error().kind == log::LogError::Kind::record) refuse("{}", loaded.error().found);
+  require(loaded, settings);
+  if (migrating) refuse("{}: {}", folder.string(), unfinished_migration);
+}
+
+// After its start, a controller replaces its small files at each election, writes snapshots, and deletes old files.
+void rehearse_later_writes(DryRunPort& port, const core::LogState& state, const config::LogSettings& settings,
+                           Findings& findings) {
+  const fs::path folder = settings.metadata_dir / log::partition_directory_name;
+  for (const auto name : {log::quorum_state_name, log::quorum_state_copy_name, log::epoch_checkpoint_name})
+    require(log::wait(port, log::replace_file(port, folder, std::string(name), Buffer(1))), settings);
+  const std::int64_t wanted = settings.segment_bytes + (state.snapshots.empty() ? 0 : state.snapshots.back().size);
+  if (port.free_bytes() < wanted) {
+    findings.note("directory", fmt::format("only {} free, and the next segment and snapshot can take {}. Hayward stops "
+                                           "when the disk is full, so free some space",
+                                           counted(port.free_bytes(), "byte is", "bytes are"), wanted));
+  }
+  int ignored = 0;
+  for (const std::string& name : port.list_directory(folder.c_str(), ignored)) {
+    if (log::parse_segment_file_name(name, log::log_suffix) || log::parse_snapshot_file_name(name))
+      require(log::wait(port, log::remove_file(port, folder / name)), settings);
+  }
+}
+
+// Takes the steps of a start in their order. Returns the end of the log.
+Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& findings) {
+  const auto identity = read_identity(settings.log, settings.node.node_id);
+  if (!identity) refuse("{}", identity.error());
+  const auto bootstrap = read_bootstrap_records(settings.log);
+  if (!bootstrap) refuse("{}", bootstrap.error());
+  core::NodeConfig config = settings.node;
+  config.cluster_id = stored.cluster_id = identity->cluster_id;
+  config.directory_id = identity->directory_id;
+  config.bootstrap_records = *bootstrap;
+  const fs::path folder = settings.log.metadata_dir / log::partition_directory_name;
+  DryRunPort port(fs::exists(folder) ? folder : settings.log.metadata_dir);
+  const auto opened = log::Log::open(port, log_options(settings.log, false));
+  require(opened, settings.log);
+  log::Log& log = **opened;
+  for (const std::string& note : log.notes())
+    findings.note("directory", "nothing was changed, but a start would say: " + note);
+  rehearse_start(config, log, port, settings.log);
+  require(store_directory_ids(port, *identity), settings.log);
+  recovery::Metadata metadata;
+  LogDoubts doubts(settings, [&](bool severe, const std::string& line) {
+    if (severe) findings.problem(exit_refused, "metadata", line);
+    else findings.note("metadata", line);
+  });
+  replay_all_records(log, settings.log, metadata, doubts);
+  doubts.loaded(subjects_per_reason);
+  stored.voters = metadata.voters;
+  name_ports_of_brokers(config, metadata.image, findings);
+  const auto& own = metadata.image.configs().of(core::ConfigResourceType::broker, std::to_string(config.node_id.value));
+  stored.node_settings = Properties(own.begin(), own.end());
+  // This comes last, because the log cannot be replayed after it.
+  rehearse_later_writes(port, log.state(), settings.log, findings);
+  return log.state().end;
+}
+
+}  // namespace
+
+Stored check_directory(const config::ServerConfig& settings, Findings& findings) {
+  Stored stored;
+  std::string failure;
+  for (int attempt = 0; attempt < read_attempts; ++attempt) {
+    try {
+      Findings extended = findings;  // an attempt that fails must leave no findings
+      const Offset end = replay(settings, stored, extended);
+      stored.is_replayed = true;
+      findings = std::move(extended);
+      findings.ok("directory", fmt::format("replayed {} of cluster {} up to offset {}",
+                                           settings.log.metadata_dir.string(), stored.cluster_id, end.value));
+      return stored;
+    } catch (const std::runtime_error& error) {  // recovery::Stop, or an error of std::filesystem
+      failure = error.what();
+    }
+  }
+  findings.problem(exit_refused, "directory", failure);
+  return stored;
+}
+
+}  // namespace hayward::tools::check

@@ -1,0 +1,27 @@
+// Recovers and replays the log directory of a node in memory, with the code of a real start, while its controller may
+// be writing to it. Owner: tools/commands/check. Runs on the main thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/commands/check/findings.h"
+#include "tools/server/config/server_config.h"
+
+namespace hayward::tools::check {
+
+inline constexpr const char* unfinished_migration =
+    "the migration from ZooKeeper is not finished, and Hayward does not write to ZooKeeper. Finish it with Kafka 3.9, "
+    "and upgrade to Kafka 4 first";
+
+// What the other checks need from the directory. A field is empty if the directory does not have it or is unreadable.
+struct Stored {
+  bool is_replayed = false;
+  std::string cluster_id;
+  std::vector<core::Voter> voters;
+  Properties node_settings;  // those that were changed at run time, such as a new key store
+};
+
+Stored check_directory(const config::ServerConfig& settings, Findings& findings);
+
+}  // namespace hayward::tools::check

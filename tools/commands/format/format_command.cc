@@ -1,0 +1,147 @@
+// `hayward format`: prepares log directories, with the options of `kafka-storage format`.
+// Owner: tools. Runs on the main thread.
+#include "tools/commands/format/format_command.h"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <filesystem>
+
+#include "engine/base/counted.h"
+#include "engine/base/prng.h"
+#include "engine/host/ring/backend.h"
+#include "log/io/names.h"
+#include "log/store/format_directory.h"
+#include "tools/commands/commands.h"
+#include "tools/commands/steps.h"
+#include "tools/server/config/address_faults.h"
+#include "tools/server/monitor/http_settings.h"
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/random_seed.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/process/terminal.h"
+
+namespace hayward::tools {
+namespace {
+
+log::FormatRequest make_request(const FormatOptions& options, const config::ServerConfig& config,
+                                const FormatPlan& plan) {
+  log::FormatRequest request;
+  request.cluster_id = plan.cluster_id;
+  request.node_id = config.node.node_id;
+  for (const auto& dir : config.log.log_dirs) request.directories.push_back(dir);
+  request.metadata_directory = config.log.metadata_dir;
+  request.metadata_directory_id = plan.metadata_directory_id;
+  request.bootstrap_records = plan.bootstrap_records();
+  request.separate_bootstrap = !plan.metadata_version.bootstrap_in_snapshot();
+  request.kraft_version = plan.kraft_version;
+  request.voters = plan.voters;
+  request.ignore_formatted = options.ignore_formatted;
+  request.random_seed = random_seed();
+  return request;
+}
+
+void print_plan(const FormatPlan& plan, const log::FormatWork& work, bool dry_run) {
+  terminal::print("cluster {}, metadata.version {}\n", plan.cluster_id, plan.metadata_version.name());
+  for (const auto& [name, level] : plan.features)
+    if (name != core::metadata_version_feature) terminal::print("  {}={}\n", name, level);
+  terminal::print("  kraft.version={}\n", plan.kraft_version);
+  for (const auto& voter : plan.voters)
+    terminal::print("voter {} at {}:{}, directory {}\n", voter.id.value, voter.endpoints[0].host,
+                    voter.endpoints[0].port, voter.directory.to_string());
+  for (const auto& credential : plan.scram)
+    terminal::print("SCRAM-SHA-{} credential of {}\n", credential.mechanism == 1 ? 256 : 512, credential.name);
+  for (const std::string& directory : work.unreadable) {
+    terminal::print("I/O error trying to read log directory {}. Ignoring...\n", directory);
+  }
+  for (const auto& directory : work.directories) {
+    terminal::print(
+        "{} {}: {}\n", directory.kind, directory.path,
+        directory.formatted ? "already formatted, not changed" : "directory id " + directory.id.to_string());
+  }
+  for (const auto& file : work.files)
+    terminal::print("{} {}/{}, {}\n", dry_run ? "would write" : "wrote", file.directory, file.name,
+                    counted(file.content.size(), "byte"));
+  const std::string_view level = plan.metadata_version.name();
+  if (!work.files.empty() && plan.metadata_version == core::latest_metadata_version(false)) {
+    terminal::print(
+        "A new cluster at this level needs brokers of Kafka {} or later. For older ones, format with "
+        "--release-version.\n",
+        level.substr(0, level.find('-')));
+  }
+}
+
+// Prints the addresses that cannot work, and returns whether to go on. Platforms run `format --ignore-formatted` before
+// every start, so for a node that is formatted already, they are only warnings.
+bool accept_addresses(const FormatArguments& arguments, const config::ServerConfig& config) {
+  config::Faults faults = config::address_faults(config);
+  std::ranges::move(initial_controller_faults(arguments), std::back_inserter(faults));
+  const auto http = read_http_settings(config.node.static_configs);
+  if (!http) faults.push_back(http.error());
+  else if (const auto cure = *http ? config::cure_for_host((*http)->host) : std::nullopt)
+    faults.push_back(fmt::format("hayward.http.listener: expected host:port, found \"{}\". {}",
+                                 config.node.static_configs.at("hayward.http.listener"), *cure));
+  std::error_code error;
+  const bool is_formatted = std::filesystem::exists(config.log.metadata_dir / log::meta_properties_name, error);
+  for (const std::string& fault : faults) report_error(exit_usage, is_formatted ? "warning: " + fault : fault);
+  return is_formatted || faults.empty();
+}
+
+}  // namespace
+
+int format(const FormatOptions& options, const std::expected<Properties, config::Faults>& properties) {
+  const auto settings = check_settings(properties);
+  if (!settings) return exit_usage;
+  const DirectoryId new_directory_id{Prng(random_seed()).uuid()};
+  const auto plan = plan_format(options.arguments, *settings, new_directory_id);
+  if (!plan) return report_error(exit_usage, plan.error());
+  if (!accept_addresses(options.arguments, *settings)) return exit_usage;
+  // This is usually an unset variable. But Kafka runs such clusters, and they need new nodes, too.
+  if (plan->cluster_id.empty())
+    report_error(exit_ok,
+                 "warning: the cluster id is empty. Unless the other nodes have an empty id, too, delete what this "
+                 "command writes, and format again with the right id; `hayward random-uuid` makes a new one");
+  auto opened = ring::open_port({}, ring::Backend::epoll);
+  if (!opened) return report_error(exit_unavailable, opened.error().what);
+  const auto work = log::format_directories(*opened->port, make_request(options, *settings, *plan), options.dry_run);
+  if (!work) return report_error(work.error());
+  print_plan(*plan, *work, options.dry_run);
+  return exit_ok;
+}
+
+void add_format_options(CLI::App& command, FormatArguments& arguments) {
+  command.add_flag("-s,--standalone", arguments.standalone,
+                   "start a new dynamic quorum with this node as its only voter");
+  command.add_option(
+      "-I,--initial-controllers", arguments.initial_controllers,
+      "start a new dynamic quorum with these voters: id@host:port:directoryId,... (the same list on each)");
+  command.add_flag("-N,--no-initial-controllers", arguments.no_initial_controllers,
+                   "this node will join an existing dynamic quorum");
+  command.add_option("-r,--release-version", arguments.release_version,
+                     "use the metadata.version and features of this Kafka release, e.g. 4.2");
+  command.add_option("-f,--feature", arguments.features, "name=level of one feature; may be repeated");
+  command.add_option("-S,--add-scram", arguments.scram, "SCRAM-SHA-256=[name=alice,password=secret]; may be repeated");
+}
+
+void add_format(CLI::App& app, Command& chosen) {
+  auto* command =
+      app.add_subcommand("format", "Prepare the log directories of a controller, like `kafka-storage format`");
+  auto options = std::make_shared<FormatOptions>();
+  auto config = std::make_shared<std::string>();
+  auto& arguments = options->arguments;
+  command->add_option("-c,--config", *config, "the controller's server.properties")->required();
+  command
+      ->add_option("-t,--cluster-id", arguments.cluster_id,
+                   "the id of the cluster; `hayward random-uuid` makes a new one")
+      ->required();
+  add_format_options(*command, arguments);
+  command->add_flag("-g,--ignore-formatted", options->ignore_formatted,
+                    "format only the directories that are not formatted yet");
+  command->add_flag("--dry-run", options->dry_run,
+                    "check everything and print what would be written, but write nothing");
+  command->callback([&chosen, options, config] {
+    chosen = [options, config] { return format(*options, config::load_properties(*config, {})); };
+  });
+}
+
+}  // namespace hayward::tools

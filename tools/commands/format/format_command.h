@@ -1,0 +1,25 @@
+// The parts of `hayward format` that `hayward container` uses for its first start.
+// Owner: tools. Runs on the main thread.
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <expected>
+
+#include "engine/base/properties.h"
+#include "tools/commands/format/plan.h"
+
+namespace hayward::tools {
+
+struct FormatOptions {
+  FormatArguments arguments;
+  bool ignore_formatted = false;
+  bool dry_run = false;
+};
+
+// Checks the settings, and returns an ExitCode.
+int format(const FormatOptions& options, const std::expected<Properties, config::Faults>& properties);
+
+// Adds the options of `format` that say how the cluster begins, for example --standalone.
+void add_format_options(CLI::App& command, FormatArguments& arguments);
+
+}  // namespace hayward::tools

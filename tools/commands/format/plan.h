@@ -1,0 +1,52 @@
+// Plans what `hayward format` will write. The whole plan is checked before anything is written.
+// Owner: tools. Runs on the main thread.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/core/metadata_version.h"
+#include "engine/core/types.h"
+#include "tools/commands/format/scram.h"
+#include "tools/server/config/server_config.h"
+
+namespace hayward::tools {
+
+// The options of `hayward format`. `kafka-storage format` has the same options.
+struct FormatArguments {
+  std::string cluster_id;               // -t
+  bool standalone = false;              // -s
+  std::string initial_controllers;      // -I id@host:port:directoryId,...
+  bool no_initial_controllers = false;  // -N
+  std::string release_version;          // -r
+  std::vector<std::string> features;    // -f name=level
+  std::vector<std::string> scram;       // -S
+};
+
+struct FormatPlan {
+  std::string cluster_id;
+  core::MetadataVersion metadata_version;
+  std::map<std::string, std::int16_t>
+      features;  // metadata.version, and the other features with a level above 0, by name
+  std::int16_t kraft_version = 0;
+  std::vector<core::Voter> voters;      // written to the first checkpoint (0-0); empty if the settings name the voters
+  DirectoryId metadata_directory_id{};  // written to meta.properties of the metadata directory
+  std::vector<ScramCredential> scram;
+
+  // The encoded records with which the new log begins: first metadata.version, then the other features by name, then
+  // SCRAM credentials.
+  std::vector<Buffer> bootstrap_records() const;
+};
+
+// `new_directory_id` is used if the arguments do not contain a directory id. The error message is a single line.
+std::expected<FormatPlan, std::string> plan_format(const FormatArguments& arguments, const config::ServerConfig& config,
+                                                   DirectoryId new_directory_id);
+
+// The hosts in --initial-controllers that no machine can have, one line each. Call this after plan_format() has passed.
+config::Faults initial_controller_faults(const FormatArguments& arguments);
+
+}  // namespace hayward::tools

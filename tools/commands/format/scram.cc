@@ -1,0 +1,109 @@
+#include "tools/commands/format/scram.h"
+
+#include <map>
+#include <optional>
+
+#include "engine/base/base64.h"
+#include "engine/base/hmac.h"
+#include "net/sasl/scram_messages.h"
+#include "schemas/runtime/utf8.h"
+#include "tools/server/config/text.h"
+
+namespace hayward::tools {
+namespace {
+
+constexpr std::int64_t min_iterations = 4096;
+constexpr std::int64_t max_iterations = 16384;
+constexpr std::size_t salt_bytes = 32;
+
+using Components = std::map<std::string, std::string>;
+
+std::unexpected<std::string> fault(std::string_view expected, std::string_view found) {
+  return std::unexpected("--add-scram: expected " + std::string(expected) + ", found \"" + std::string(found) + "\"");
+}
+
+std::expected<Components, std::string> parse_components(std::string_view list) {
+  Components components;
+  for (const auto& item : config::split_list(list)) {
+    const auto equals = item.find('=');
+    if (equals == std::string::npos) return fault("name=value in the brackets", item);
+    std::string value = item.substr(equals + 1);
+    if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"')) value = value.substr(1, value.size() - 2);
+    components[item.substr(0, equals)] = value;
+  }
+  return components;
+}
+
+std::optional<std::string> take(Components& components, const std::string& key) {
+  auto node = components.extract(key);
+  return node.empty() ? std::nullopt : std::optional(std::move(node.mapped()));
+}
+
+std::expected<Buffer, std::string> decode_base64(const std::string& key, const std::string& text) {
+  auto bytes = from_base64(text);
+  if (text.empty() || !bytes) return fault("base64 after " + key + "=", text);
+  return std::move(*bytes);
+}
+
+void derive_keys(ScramCredential& c, Hash hash, const Buffer& salted) {
+  c.stored_key = hash_of(hash, net::sasl::client_key(hash, salted));
+  c.server_key = hmac_of(hash, salted, as_bytes("Server Key"));
+}
+
+// Reads name, iterations and salt. The password is handled by make_credential().
+std::expected<void, std::string> read_components(Components& components, ScramCredential& c) {
+  const auto name = take(components, "name");
+  if (!name || name->empty()) return fault("name=USER in the brackets", "none");
+  c.name = *name;
+  if (const auto iterations = take(components, "iterations")) {
+    const auto parsed = config::parse_integer(*iterations);
+    if (!parsed || *parsed < min_iterations || *parsed > max_iterations)
+      return fault("iterations from 4096 to 16384", *iterations);
+    c.iterations = static_cast<std::int32_t>(*parsed);
+  }
+  if (const auto salt = take(components, "salt")) {
+    auto bytes = decode_base64("salt", *salt);
+    if (!bytes) return std::unexpected(bytes.error());
+    c.salt = std::move(*bytes);
+  }
+  return {};
+}
+
+std::expected<ScramCredential, std::string> make_credential(Hash hash, Components components) {
+  ScramCredential c;
+  c.mechanism = net::sasl::scram_number(hash);
+  if (auto read = read_components(components, c); !read) return std::unexpected(read.error());
+  const auto password = take(components, "password");
+  const auto salted = take(components, "saltedpassword");
+  if (!components.empty()) return fault("name, password, saltedpassword, salt, iterations", components.begin()->first);
+  if (!password && !salted) return fault("password=... or saltedpassword=...", "neither");
+  if (!password && c.salt.empty()) return fault("salt=... together with saltedpassword", "none");
+  if (c.salt.empty()) c.salt = net::sasl::random_bytes(salt_bytes);
+  if (password) {
+    derive_keys(c, hash, net::sasl::salted_password(hash, *password, c.salt, c.iterations));
+    return c;
+  }
+  const auto given = decode_base64("saltedpassword", *salted);
+  if (!given) return std::unexpected(given.error());
+  derive_keys(c, hash, *given);
+  return c;
+}
+
+}  // namespace
+
+std::expected<ScramCredential, std::string> parse_scram(std::string_view argument) {
+  Arena arena;
+  argument = decode_utf8(argument, arena);  // replaces invalid bytes: a terminal may send Latin-1
+  constexpr std::string_view form = "SCRAM-SHA-256=[...] or SCRAM-SHA-512=[...]";
+  argument = config::trim(argument);
+  const auto equals = argument.find('=');
+  const std::string_view mechanism = argument.substr(0, equals);
+  std::string_view list = equals == std::string_view::npos ? "" : argument.substr(equals + 1);
+  if ((mechanism != "SCRAM-SHA-256" && mechanism != "SCRAM-SHA-512") || !list.starts_with('[') || !list.ends_with(']'))
+    return fault(form, argument);
+  auto components = parse_components(list.substr(1, list.size() - 2));
+  if (!components) return std::unexpected(components.error());
+  return make_credential(mechanism == "SCRAM-SHA-256" ? Hash::sha256 : Hash::sha512, std::move(*components));
+}
+
+}  // namespace hayward::tools

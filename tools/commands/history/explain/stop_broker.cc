@@ -1,0 +1,115 @@
+// See stop_broker.h.
+#include "tools/commands/history/explain/stop_broker.h"
+
+#include "engine/base/counted.h"
+#include "tools/lib/log_copy/private_copy.h"
+#include "tools/server/monitor/topics/phrases.h"
+
+namespace hayward::tools::explain {
+namespace {
+
+constexpr std::size_t most_examples = 5;
+
+// The value that the partition's leader applies; nullopt if only its file can tell.
+std::optional<int> stored_min_insync(const core::Image& image, const core::Partition& p) {
+  return image.topics().min_isr().stored(image.topics().topic_of(p), p.leader);
+}
+
+// A broker that hangs stays in its ISRs until its lease ends, but the leader sees earlier that it does not fetch.
+std::set<NodeId> silent_nodes(const QuorumView& view) {
+  std::set<NodeId> silent;
+  for (const auto* group : {&view.voters, &view.observers}) {
+    for (const ReplicaView& r : *group) silent.insert(r.id);
+  }
+  for (const auto* group : {&view.voters, &view.observers}) {
+    for (const ReplicaView& r : *group) {
+      if (r.state != ReplicaState::silent && r.answers.value_or(true)) silent.erase(r.id);
+    }
+  }
+  return silent;
+}
+
+// What must happen before the broker can be stopped.
+struct Remedies {
+  std::set<NodeId> to_start;
+  std::set<NodeId> to_wait_for;
+  std::size_t lack_replicas = 0;  // partitions that need the broker even if all their other replicas are in sync
+  std::string first_lacking;
+
+  std::string advice() const {
+    const auto names = [](const std::set<NodeId>& ids) { return broker_names(std::vector(ids.begin(), ids.end())); };
+    std::string text;
+    if (!to_start.empty()) text = "start " + names(to_start) + ", and ";
+    if (!to_wait_for.empty()) {
+      const bool waits_for_one = to_wait_for.size() == 1;
+      const std::string who = to_wait_for != to_start ? names(to_wait_for) : waits_for_one ? "it" : "they";
+      text += fmt::format("wait until {} {} in sync", who, waits_for_one ? "is" : "are");
+    }
+    if (lack_replicas == 0) return text;
+    const bool is_one = lack_replicas == 1;
+    return fmt::format("{}{} {}, or move {}, with kafka-reassign-partitions",
+                       text.empty() ? "" : text + ". Even then, ", enumeration({first_lacking}, lack_replicas),
+                       is_one ? "has no replica to spare, so give it more replicas"
+                              : "have no replica to spare, so give them more replicas",
+                       is_one ? "it" : "them");
+  }
+};
+
+Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeId id, int min_in_files) {
+  const std::set<NodeId> silent = silent_nodes(view);
+  const auto stays = [&](NodeId other) {
+    return other != id && image.cluster().is_active(other) && !silent.contains(other);
+  };
+  std::size_t served = 0, harmed = 0, offline = 0;
+  bool assumed = false;
+  Remedies remedies;
+  std::string examples;
+  for (const core::Partition& p : image.topics().in_isr_of(id)) {
+    if (!p.has_leader()) continue;
+    ++served;
+    const std::optional<int> stored = stored_min_insync(image, p);
+    assumed = assumed || (!stored && min_in_files == 0);
+    // Kafka never asks for more replicas than the partition has.
+    const auto needed = std::clamp<std::ptrdiff_t>(stored.value_or(min_in_files), 1, std::ssize(p.replicas()));
+    const auto left = std::ranges::count_if(p.isr(), stays);
+    if (left >= needed) continue;
+    if (left == 0) ++offline;
+    std::ptrdiff_t others = 0;
+    for (const NodeId other : p.replicas()) {
+      if (other == id || image.cluster().broker(other) == nullptr) continue;  // an unregistered one is gone for good
+      ++others;
+      if (!stays(other)) remedies.to_start.insert(other);
+      if (!stays(other) || !p.in_isr(other)) remedies.to_wait_for.insert(other);
+    }
+    if (others < needed && ++remedies.lack_replicas == 1)
+      remedies.first_lacking = fmt::format("{}-{}", image.topics().topic_of(p).name, p.index.value);
+    if (++harmed > most_examples) continue;
+    examples += fmt::format("{}{}-{} would have {} in sync and needs {}", examples.empty() ? "" : ", ",
+                            image.topics().topic_of(p).name, p.index.value, left, needed);
+  }
+  if (harmed > 0) {
+    return {false,
+            fmt::format("{} of its {} would fall below min.insync.replicas, and {} would go offline: {}{}", harmed,
+                        counted(served, "partition"), offline, examples, harmed > most_examples ? ", and others" : ""),
+            remedies.advice()};
+  }
+  if (served == 0) return {true, "no partition that is online has it in its ISR", {}};
+  return {true,
+          (served == 1 ? "its only partition" : "each of its " + counted(served, "partition")) +
+              " keeps min.insync.replicas",
+          assumed ? "the metadata has no default for it, so 1 was assumed; if the brokers' files set more, add "
+                    "--min-insync-replicas"
+                  : ""};
+}
+
+}  // namespace
+
+std::optional<Verdict> may_stop_broker(const recovery::BackupOptions& source, const QuorumView& view, NodeId id,
+                                       int min_in_files) {
+  const recovery::PrivateCopy copy;
+  const recovery::Metadata metadata(copy.fetch(source));
+  if (metadata.image.cluster().broker(id) == nullptr) return std::nullopt;
+  return judge_partitions(metadata.image, view, id, min_in_files);
+}
+
+}  // namespace hayward::tools::explain

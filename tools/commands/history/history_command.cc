@@ -1,0 +1,153 @@
+// `hayward history`: what has changed in the metadata, with the old values and the commands that restore them.
+// Owner: tools. Runs on the main thread.
+#include <chrono>
+
+#include "tools/commands/commands.h"
+#include "tools/commands/history/report.h"
+#include "tools/commands/history/times.h"
+#include "tools/commands/log_source.h"
+#include "tools/commands/steps.h"
+#include "tools/lib/base/time_text.h"
+#include "tools/server/process/printable.h"
+#include "tools/server/process/report_error.h"
+
+namespace hayward::tools {
+namespace {
+
+constexpr const char* history_footer =
+    R"(It reads the metadata log of Hayward or of Java's controllers, and changes nothing. Secrets stay hidden.
+A TIME is an age (90m, 2h, "3 days ago"), a date ("2026-03-01 14:30", "yesterday 14:00", 14:30), or ms since 1970. It is
+local unless it ends with UTC, Z or an offset like +01:00.
+A change must pass each filter. To choose several values of one filter, repeat its flag.
+Exit codes: 0 the log was read; 2 wrong arguments; 3 the directory cannot be used; 4 no controller answers.)";
+
+struct HistoryArguments {
+  history::Question question;
+  LogSource source;
+  std::optional<std::string> since, until;
+  bool net = false, undo = false;
+};
+
+template <class... T>
+[[noreturn]] void wrong(fmt::format_string<T...> pattern, T&&... values) {
+  throw recovery::Stop(exit_usage, fmt::format(pattern, std::forward<T>(values)...));
+}
+
+std::optional<std::int64_t> time_of(const char* flag, const std::optional<std::string>& text, std::int64_t now_ms) {
+  if (!text) return std::nullopt;
+  const auto time_ms = history::parse_time(*text, now_ms);
+  if (!time_ms) {
+    wrong(
+        R"({}: expected a time like 2h, "yesterday 14:00" or "2026-03-01 14:30 UTC", found "{}". Add the zone to a time near a change of the clocks. Offsets have {}-offset)",
+        flag, *text, flag);
+  }
+  return time_ms;
+}
+
+void read_window(HistoryArguments& arguments) {
+  using namespace std::chrono;
+  auto& [since, until] = arguments.question.window;
+  const std::int64_t now_ms = duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
+  since.time_ms = time_of("--since", arguments.since, now_ms);
+  until.time_ms = time_of("--until", arguments.until, now_ms);
+  // "Nothing has changed" would be a misleading answer to a slip in the time zone.
+  if (since.time_ms > now_ms)
+    wrong("--since: expected a time in the past, found {}. It is now {}. Add \"yesterday\", a date or a zone",
+          recovery::utc_text(since.time_ms.value_or(0)), recovery::utc_text(now_ms));
+  if ((until.time_ms && since.time_ms >= until.time_ms) || (until.offset && since.offset >= until.offset))
+    wrong("expected a range that begins before its end, found an empty one. The end is not a part of the range");
+  if (arguments.undo && !since.is_set())
+    wrong("--undo: expected --since or --since-offset, because the commands would otherwise undo all that the log has");
+}
+
+void check_names(const history::Question& question) {
+  const auto is_empty = [](const std::string& name) { return name.empty(); };
+  if (std::ranges::any_of(question.filter.topics, is_empty) ||
+      std::ranges::any_of(question.filter.principals, is_empty))
+    wrong("expected the name of a topic or principal, found an empty one");
+  for (const std::string& text : {question.tools.servers, question.tools.command_config})
+    if (printable(text) != text) wrong("expected an address or a file without control characters, found \"{}\"", text);
+}
+
+int run_history(HistoryArguments& arguments) {
+  constexpr std::int64_t most_older_bytes = std::int64_t{2} << 30;  // two segments of the default size
+  history::Question& question = arguments.question;
+  recovery::Copy copy;
+  const int code = run_until_stop(question.json, [&] {
+    read_window(arguments);
+    check_names(question);
+    question.view = arguments.undo ? history::View::undo : arguments.net ? history::View::net : history::View::changes;
+    const history::Bound& since = question.window.since;
+    arguments.source.options.older_records = {most_older_bytes, since.time_ms, since.offset};
+    copy = arguments.source.read();
+    question.is_live = arguments.source.temporary != nullptr;
+  });
+  static std::shared_ptr<void> memory;  // end_process() destroys no static object
+  // The report puts an error into its own object of JSON.
+  const int result =
+      code != exit_ok ? code : run_until_stop(false, [&] { memory = history::report(copy, question, stdout); });
+  arguments.source.temporary.reset();
+  return result;
+}
+
+template <class T>
+CLI::Option* add_optional(CLI::App& command, const std::string& flag, std::optional<T>& to, const std::string& help) {
+  return command.add_option_function<T>(flag, [&to](const T& value) { to = value; }, help);
+}
+
+void add_window(CLI::App& command, HistoryArguments& arguments) {
+  auto& [since, until] = arguments.question.window;
+  const CLI::Range offsets(std::int64_t{0}, INT64_MAX);
+  add_optional(command, "--since", arguments.since, "begin at this time; default: the start of the log")
+      ->type_name("TIME");
+  add_optional(command, "--until", arguments.until, "end before this time; default: the end of the log")
+      ->type_name("TIME");
+  add_optional(command, "--since-offset", since.offset, "begin at this offset")
+      ->check(offsets.description(""))
+      ->excludes("--since");
+  add_optional(command, "--until-offset", until.offset, "end before this offset")
+      ->check(offsets.description(""))
+      ->excludes("--until");
+}
+
+void add_filter(CLI::App& command, history::Filter& filter) {
+  const std::vector<std::string> kinds(history::kind_names.begin(), history::kind_names.end());
+  command.add_option("--topic", filter.topics, "only this topic, with its configs and the ACLs that apply to it")
+      ->delimiter(',');
+  command.add_option("--principal", filter.principals,
+                     "only the ACLs, quotas and passwords that apply to User:NAME or NAME");
+  command
+      .add_option("--broker", filter.brokers, "only this broker, with its replicas and the configs that apply to it")
+      ->delimiter(',')
+      ->check(CLI::Range(0, INT32_MAX).description(""));
+  command.add_option("--kind", filter.kinds, "only changes of this kind")
+      ->delimiter(',')
+      ->transform(CLI::IsMember(kinds, CLI::ignore_case));
+}
+
+}  // namespace
+
+void add_history(CLI::App& app, Command& chosen) {
+  auto* command = app.add_subcommand("history", "List what has changed, with the old values and how to restore them");
+  command->footer(history_footer);
+  auto arguments = std::make_shared<HistoryArguments>();
+  history::Question& question = arguments->question;
+  add_window(*command, *arguments);
+  add_filter(*command, question.filter);
+  command->add_flag("--net", arguments->net, "show only the difference between the two ends of the range");
+  command
+      ->add_flag("--undo", arguments->undo,
+                 "print the commands of Kafka's tools that undo the changes of configs, ACLs and quotas")
+      ->excludes("--net");
+  command
+      ->add_option("--undo-server", question.tools.servers,
+                   "--bootstrap-server of those commands; default: $BOOTSTRAP, when they run")
+      ->needs("--undo");
+  command->add_option("--undo-config", question.tools.command_config, "--command-config of those commands")
+      ->needs("--undo");
+  arguments->source.add_flags(*command);
+  command->add_flag("--json", question.json, "print one JSON object instead of text");
+  command->callback([&chosen, arguments] { chosen = [arguments] { return run_history(*arguments); }; });
+}
+
+}  // namespace hayward::tools

@@ -1,0 +1,28 @@
+// Answers a question about a copy of the log, as text, as JSON or as a script. A log can have millions of changes, so
+// they are written while it is read, and what is known only at its end comes last.
+// Owner: `hayward history`. Runs on the main thread.
+#pragma once
+
+#include "tools/commands/history/filter.h"
+#include "tools/commands/history/undo/kafka_tools.h"
+#include "tools/commands/history/walk.h"
+
+namespace hayward::tools::history {
+
+enum class View : std::uint8_t { changes, net, undo };
+
+struct Question {
+  Window window{};
+  Filter filter{};
+  View view = View::changes;
+  bool json = false;
+  ToolAccess tools{};
+  bool is_live = false;  // the copy was just fetched from a leader, which may have older records
+};
+
+// Throws recovery::Stop if the log cannot be replayed. It then prints an object of JSON to its end, with the key
+// "error".
+// Returns its memory, so that a process which is about to end need not free millions of objects one by one.
+std::shared_ptr<void> report(const recovery::Copy& copy, const Question& question, std::FILE* out);
+
+}  // namespace hayward::tools::history

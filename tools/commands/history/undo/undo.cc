@@ -1,0 +1,155 @@
+// See undo.h.
+#include "tools/commands/history/undo/undo.h"
+
+#include <fmt/format.h>
+
+#include "engine/base/counted.h"
+#include "engine/base/parse_number.h"
+#include "engine/base/text.h"
+#include "engine/core/control/configs/own_configs.h"
+#include "tools/commands/history/words.h"
+
+namespace hayward::tools::history {
+namespace {
+
+constexpr std::size_t most_examples = 10;
+
+// In the order of Item. A kind without a reason has commands.
+constexpr std::array<std::string_view, kind_names.size()> why_it_lasts{
+    "creating or deleting a topic cannot be undone without a loss of records",
+    "Kafka cannot remove partitions",
+    "moving replicas copies data, so plan it with kafka-reassign-partitions.sh",
+    "",
+    "",
+    "",
+    "the log has no passwords",
+    "Kafka can lower only some features, with kafka-features.sh",
+    "brokers report this themselves",
+    "change voters with hayward quorum"};
+
+TopicId id_of_topic(const core::Image& image, const Item& item) {
+  const std::string* name = topic_of(item);
+  const core::Topic* topic = name == nullptr ? nullptr : image.topics().find(*name);
+  return topic == nullptr ? TopicId{} : topic->id;
+}
+
+// These lines become comments, so they have no arrow: see comment_line().
+std::string lasting_text(const Change& change) {
+  if (std::holds_alternative<TopicItem>(change.item)) return change_text(change);
+  return item_text(change.item) + ", was " + value_text(change.item, change.before);
+}
+
+std::string refusal_text(const Item& item, const Value& old_value, const std::string& reason) {
+  if (!std::holds_alternative<core::Acl>(item))
+    return fmt::format("{}, was {}: {}", item_text(item), value_text(item, old_value), reason);
+  return fmt::format("{} the {}: {}", exists(old_value) ? "removed" : "added", item_text(item), reason);
+}
+
+bool belongs_to_a_move(const Restoration& restoration) {
+  const auto* config = std::get_if<ConfigItem>(&restoration.item);
+  return config != nullptr && (config->key.contains(".replication.throttled.") || core::resembles_mark(config->key));
+}
+
+// Such a config lets Kafka delete records as soon as it applies.
+bool can_delete_records(const Restoration& restoration) {
+  const auto* config = std::get_if<ConfigItem>(&restoration.item);
+  if (config == nullptr || restoration.value == Value(std::string("-1"))) return false;
+  const std::string& key = config->key;
+  return key.ends_with("retention.ms") || key.ends_with("retention.bytes") || key.ends_with("cleanup.policy");
+}
+
+bool counts_threads(std::string_view key) { return key.contains("thread") || key.ends_with(".fetchers"); }
+
+// A config that is not set has the value of the broker's file, which the log does not know.
+bool within_factor_of_two(const Value& first, const Value& last) {
+  const auto number = [](const Value& value) {
+    const auto* text = std::get_if<std::string>(&value);
+    return text == nullptr ? 0 : parse_integer(trim(*text), 1, INT32_MAX).value_or(0);
+  };
+  const auto [low, high] = std::minmax({number(first), number(last)});
+  return low > 0 && high <= 2 * low;
+}
+
+}  // namespace
+
+void Undo::add(const Change& change) {
+  if (const auto* topic = std::get_if<TopicItem>(&change.item)) forget_configs(topic->topic);
+  if (!filter_.passes(change)) return;
+  if (why_it_lasts[change.item.index()].empty()) {
+    const auto [at, is_new] = spans_.try_emplace(change.item);
+    if (is_new) at->second.first = change.before;
+    at->second.last = change.after;
+    ++at->second.changes;
+    return;
+  }
+  Lasting& lasting = lasting_[change.item.index()];
+  ++lasting.count;
+  const bool deletes_topic =
+      std::holds_alternative<TopicValue>(change.before);  // its configs are needed to create it again
+  if (lasting.examples.size() < most_examples || deletes_topic) lasting.examples.push_back(lasting_text(change));
+}
+
+void Undo::forget_configs(const std::string& topic) {
+  auto at = spans_.lower_bound(ConfigItem{{core::ConfigResourceType::topic, topic}, ""});
+  while (at != spans_.end() && topic_of(at->first) != nullptr && *topic_of(at->first) == topic) at = spans_.erase(at);
+}
+
+void Undo::end_window(const recovery::Metadata& metadata) {
+  listing_.end_window(metadata);
+  for (auto& [item, span] : spans_) span.topic = id_of_topic(metadata.image, item);
+}
+
+// These rules of Kafka concern several changes together.
+std::optional<std::string> Undo::why_brokers_refuse(const Item& item, const Span& span) const {
+  const auto* config = std::get_if<ConfigItem>(&item);
+  if (config == nullptr || config->resource.type != core::ConfigResourceType::broker) return std::nullopt;
+  if (counts_threads(config->key) && span.changes > 1 && !within_factor_of_two(span.first, span.last))
+    return "Kafka can at most halve or double a number of threads at once, so go back in steps";
+  const std::size_t at = config->key.find("ssl.");
+  if (at == std::string::npos) return std::nullopt;
+  const std::string prefix = config->key.substr(0, at) + "ssl.";
+  for (auto other = spans_.lower_bound(ConfigItem{config->resource, prefix}); other != spans_.end(); ++other) {
+    const auto* its = std::get_if<ConfigItem>(&other->first);
+    if (its == nullptr || its->resource != config->resource || !its->key.starts_with(prefix)) break;
+    if (std::holds_alternative<Words>(other->second.first) && other->second.first != other->second.last)
+      return "it must be set in one command with the secret " + as_word(its->key);
+  }
+  return std::nullopt;
+}
+
+UndoPlan Undo::plan(const recovery::Metadata& present, const ToolAccess& access) {
+  UndoPlan plan;
+  std::vector<Restoration> restorations;
+  for (const auto& [item, span] : spans_) {
+    if (span.first == span.last) continue;
+    const Value now = read(present, item);
+    if (span.first == now) continue;
+    const Restoration restoration{item, span.first};
+    std::optional<std::string> reason;
+    if (span.topic != id_of_topic(present.image, item)) reason = "the topic was deleted later";
+    else if (now != span.last) reason = "it was changed again later, to " + value_text(item, now);
+    else reason = why_tools_cannot(restoration, present.image);
+    if (!reason) reason = why_brokers_refuse(item, span);
+    if (reason) plan.not_undone.push_back(refusal_text(item, span.first, *reason));
+    else restorations.push_back(restoration);
+  }
+  for (std::size_t kind = 0; kind < lasting_.size(); ++kind) {
+    auto& [examples, count] = lasting_[kind];
+    for (std::string& example : examples)
+      plan.not_undone.push_back(fmt::format("{}: {}", std::exchange(example, {}), why_it_lasts[kind]));
+    if (count > examples.size())
+      plan.not_undone.push_back(
+          fmt::format("{} of the kind {}", counted(count - examples.size(), "more change"), kind_names[kind]));
+  }
+  if (std::ranges::any_of(restorations, belongs_to_a_move))
+    plan.warnings.emplace_back(
+        "Some commands change the throttles or marks of a move of replicas. Compare them with hayward replicas status");
+  if (std::ranges::any_of(restorations, can_delete_records))
+    plan.warnings.emplace_back(
+        "Some commands change a retention or a cleanup policy. If the result keeps less, Kafka deletes records. "
+        "Without a value of its own, a topic gets that of the brokers");
+  plan.commands = commands_for(restorations, access);
+  return plan;
+}
+
+}  // namespace hayward::tools::history

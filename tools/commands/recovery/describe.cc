@@ -1,0 +1,82 @@
+// See describe.h.
+#include "tools/commands/recovery/describe.h"
+
+#include <algorithm>
+
+#include "engine/base/counted.h"
+#include "engine/base/json.h"
+#include "tools/lib/base/time_text.h"
+#include "tools/server/process/terminal.h"
+
+namespace hayward::tools::recovery {
+
+void print_plan(const Plan& plan, const config::ServerConfig& config) {
+  terminal::print("Copies of cluster {}:\n", shown_cluster_id(plan.cluster_id));
+  for (const Copy& copy : plan.copies)
+    terminal::print("  {} {}: epoch {}, end offset {}, last record at {}, {}\n", &copy == &plan.newest() ? "*" : " ",
+                    copy.node == no_node ? "backup" : "node " + std::to_string(copy.node.value), copy.epoch.value,
+                    copy.end.value, utc_text(copy.time_ms), copy.folder.string());
+  const auto has_answered = [](const BrokerAnswer& answer) { return answer.end.has_value(); };
+  if (const auto answers = std::ranges::count_if(plan.brokers, has_answered); answers > 0) {
+    const BrokerAnswer& furthest = *std::ranges::max_element(plan.brokers, {}, &BrokerAnswer::end);
+    terminal::print("Answers from {} of {}. Broker {} has the most, up to end offset {}.\n", answers,
+                    counted(plan.brokers.size(), "broker"), furthest.broker.value,
+                    furthest.end.value_or(no_offset).value);
+  }
+  terminal::print("Plan for node {}:\n  Write the newest copy (*), with {}, to {}.\n", config.node.node_id.value,
+                  counted(plan.topics, "topic"), config.log.metadata_dir.string());
+  if (plan.old_log) terminal::print("  Keep the present log in {}.\n", *plan.old_log);
+  for (const auto& topic : plan.adopted) terminal::print("  Adopt the topic {}, with unlimited retention.\n", topic);
+  terminal::print("  Continue after epoch {}, as a {} quorum of:\n", plan.epoch.value,
+                  plan.dynamic ? "dynamic" : "static");
+  for (const auto& voter : plan.voters)
+    for (const auto& endpoint : voter.endpoints)
+      terminal::print("    {} at {}:{}\n", voter.id.value, endpoint.host, endpoint.port);
+  for (const auto& warning : plan.warnings) terminal::print("Warning: {}\n", warning);
+}
+
+std::string plan_json(const Plan& plan, bool done) {
+  Json json;
+  json.begin_object().key("done").value(done).key("cluster_id").value(plan.cluster_id).key("copies").begin_array();
+  for (const Copy& copy : plan.copies) {
+    json.begin_object().key("path").value(copy.folder.string()).key("node").value(copy.node.value);
+    json.key("epoch").value(copy.epoch.value).key("end_offset").value(copy.end.value);
+    json.key("time_ms").value(copy.time_ms).key("chosen").value(&copy == &plan.newest()).end_object();
+  }
+  json.end_array().key("brokers").begin_array();
+  for (const BrokerAnswer& answer : plan.brokers) {
+    json.begin_object().key("id").value(answer.broker.value).key("answers").value(answer.end.has_value());
+    if (answer.end) json.key("address").value(answer.address).key("end_offset").value(answer.end->value);
+    else json.key("error").value(answer.error);
+    json.end_object();
+  }
+  json.end_array().key("topics").value(plan.topics).key("dynamic").value(plan.dynamic);
+  json.key("epoch").value(plan.epoch.value).key("old_log").value(plan.old_log).key("voters").begin_array();
+  for (const auto& voter : plan.voters) json.value(voter.id.value);
+  json.end_array().key("adopted").begin_array();
+  for (const auto& topic : plan.adopted) json.value(topic);
+  json.end_array().key("warnings").begin_array();
+  for (const auto& warning : plan.warnings) json.value(warning);
+  return json.end_array().key("next_step").value(next_step(plan)).end_object().take();
+}
+
+std::string next_step(const Plan& plan) {
+  if (plan.in_container && plan.voters.size() > 1 && !plan.copy_to_others)
+    return "Recover every other voter from the same copies. Start no controller before that, because empty containers "
+           "can elect a leader of their own.";
+  if (!plan.dynamic && plan.voters.size() > 1)
+    return "Start this controller. Give each other voter an empty directory, format it with this cluster id, and start "
+           "it. A voter must not start on its old log, unless you have recovered it, too.";
+  if (plan.copy_to_others)
+    return "Recover every other voter --from a copy of this directory, with --without-brokers all. Then start them "
+           "all.";
+  if (plan.voters.size() > 1)
+    return "Run this command with the same copies on every other voter. Then start them all. Or repeat it here with "
+           "--standalone, so that the others can start empty.";
+  return plan.dynamic ? "Start this controller. Give each other one an empty directory, format it with "
+                        "--no-initial-controllers, and start it. With controller.quorum.auto.join.enable=true, it "
+                        "becomes a voter by itself. Otherwise, use `hayward quorum add`."
+                      : "Start this controller.";
+}
+
+}  // namespace hayward::tools::recovery

@@ -1,0 +1,21 @@
+// Carries out the plan of `hayward recover`.
+// Owner: tools. Runs on the main thread.
+#pragma once
+
+#include "tools/commands/recovery/plan.h"
+
+namespace hayward::tools::recovery {
+
+// Refuses if anything accepts connections at an address of the plan. A controller that hangs or rejects our login may
+// still lead, and one that does not lead may win an election in the next moment. Only a leader counts at the addresses
+// `assumed_down`. `security_file` is as for --command-config.
+void check_controllers_stopped(const Plan& plan, const std::vector<std::string>& assumed_down,
+                               const std::string& security_file);
+
+// Refuses one of the node's log directories if a log must not be installed there. Returns its meta.properties.
+std::optional<log::MetaProperties> check_log_directory(const fs::path& directory, const config::ServerConfig& config);
+
+// The caller holds the lock of the metadata directory.
+void install(const Plan& plan, const config::ServerConfig& config);
+
+}  // namespace hayward::tools::recovery

@@ -1,0 +1,145 @@
+// See witnesses.h.
+#include "tools/commands/recovery/witnesses.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "engine/base/counted.h"
+#include "tools/lib/base/stop.h"
+
+namespace hayward::tools::recovery {
+namespace {
+
+using BrokerIds = std::vector<std::int32_t>;
+
+bool is_waived(const std::vector<std::string>& waived, NodeId id) {
+  return std::ranges::count(waived, "all") + std::ranges::count(waived, std::to_string(id.value)) > 0;
+}
+
+const BrokerAnswer* answer_of(const Plan& plan, NodeId id) {
+  const auto found = std::ranges::find(plan.brokers, id, &BrokerAnswer::broker);
+  return found == plan.brokers.end() ? nullptr : &*found;
+}
+
+// The offset of a broker whose copy has a break belongs to another history.
+bool has_comparable_offset(const Plan& plan, const BrokerAnswer& answer) {
+  const auto is_its_broken_copy = [&](const Copy& copy) { return copy.node == answer.broker && copy.has_break; };
+  return answer.end && std::ranges::none_of(plan.copies, is_its_broken_copy);
+}
+
+void check_brokers_ahead(const std::vector<std::string>& waived, Plan& plan) {
+  const Offset end = plan.newest().end;
+  BrokerIds ahead;
+  const BrokerAnswer* furthest = nullptr;
+  bool is_confirmed = true;
+  for (const BrokerAnswer& answer : plan.brokers) {
+    if (!has_comparable_offset(plan, answer) || answer.end <= end) continue;
+    ahead.push_back(answer.broker.value);
+    is_confirmed = is_confirmed && is_waived(waived, answer.broker);
+    if (furthest == nullptr || answer.end > furthest->end) furthest = &answer;
+  }
+  if (furthest == nullptr) return;
+  const Offset needed = furthest->end.value_or(end);
+  const std::string loss = counted(static_cast<std::size_t>(needed.value - end.value), "record");
+  if (!is_confirmed)
+    refuse(
+        "the newest copy is behind: it ends at offset {}, but broker {} at {} has applied {} more. Copy "
+        "meta.properties and __cluster_metadata-0 of that broker, and add the copy to --from. To lose these records "
+        "instead, see \"Only a backup is left\" in docs/operating/backups.md (--replicas), or add --without-brokers "
+        "{}",
+        end.value, furthest->broker.value, furthest->address, loss, fmt::format("{}", fmt::join(ahead, ",")));
+  plan.warnings.push_back(fmt::format(
+      "This loses {} that broker {} has applied. Before you start a controller, stop the brokers {}, and move their "
+      "__cluster_metadata-0 away. They can then lose data, such as newer topics.",
+      loss, furthest->broker.value, fmt::join(ahead, ",")));
+}
+
+// A running broker is normally at the end of the log. Controllers on old or empty disks can have written a longer
+// history of their own. And before a login, a broker does not check that it is the one that was asked for.
+void warn_if_no_broker_has_followed(Plan& plan) {
+  constexpr std::int64_t records_of_an_election = 3;
+  const auto furthest = std::ranges::max_element(plan.brokers, {}, &BrokerAnswer::end);
+  if (furthest == plan.brokers.end() || !furthest->end) return;
+  const std::int64_t gap = plan.newest().end.value - furthest->end.value_or(no_offset).value;
+  if (gap <= records_of_an_election) return;
+  plan.warnings.push_back(fmt::format(
+      "No broker that answers has the last {} of the newest copy. The copy may be from controllers that have run on "
+      "old or empty disks, or {} may belong to another cluster. Add the copy of broker {} to compare them.",
+      counted(static_cast<std::size_t>(gap), "record"), furthest->address, furthest->broker.value));
+}
+
+void check_silent_brokers(const core::Image& image, const std::vector<Listing>& listings,
+                          const std::vector<std::string>& waived, Plan& plan) {
+  BrokerIds missing, left_out;
+  for (const auto& entry : image.cluster().brokers()) {
+    const NodeId id = entry.first;
+    const BrokerAnswer* answer = answer_of(plan, id);
+    const bool is_known =
+        listings.empty() ? (answer != nullptr && answer->end) || std::ranges::count(plan.copies, id, &Copy::node) > 0
+                         : std::ranges::count(listings, id, &Listing::broker) > 0;
+    if (!is_known) (is_waived(waived, id) ? left_out : missing).push_back(id.value);
+  }
+  const char* kind = listings.empty() ? "copy" : "listing";
+  if (!missing.empty()) {
+    const BrokerAnswer* first = answer_of(plan, NodeId{missing.front()});
+    const std::string advice =
+        first == nullptr ? ""
+                         : fmt::format(
+                               " A running broker needs no copy, but broker {} does not answer ({}). If the brokers "
+                               "have lost their metadata logs, stop them, and add --replicas with the output of "
+                               "`hayward list-replicas`.",
+                               missing.front(), first->error);
+    refuse(
+        "expected a {0} from every registered broker, found none from {1}. A broker that knows more than the "
+        "recovered log stops or loses data.{2} If these brokers are gone for good, add --without-brokers {1}",
+        kind, fmt::format("{}", fmt::join(missing, ",")), advice);
+  }
+  if (!left_out.empty())
+    plan.warnings.push_back(
+        fmt::format("There is no {} from the brokers {}. If one knows more than this log, it stops or loses data.",
+                    kind, fmt::join(left_out, ",")));
+}
+
+// A broker applies only committed records.
+bool was_committed(const Fork& fork, const Plan& plan) {
+  const BrokerAnswer* answer = answer_of(plan, fork.copy->node);
+  return shows_commit(fork) || (answer != nullptr && answer->end > fork.at);
+}
+
+}  // namespace
+
+void check_forks(const core::Image& image, const Comparison& comparison, Plan& plan) {
+  const auto is_witness = [&](const Copy& copy) {
+    const bool is_broker = image.cluster().broker(copy.node) != nullptr &&
+                           std::ranges::count(plan.voters, copy.node, &core::Voter::id) == 0;
+    return (copy.is_backup() || is_broker) && std::ranges::count(comparison.too_old, &copy) == 0 &&
+           std::ranges::count(comparison.forks, &copy, &Fork::copy) == 0;
+  };
+  for (const Fork& fork : comparison.forks) {
+    const Copy& copy = *fork.copy;
+    if (was_committed(fork, plan)) refuse_histories(plan.newest(), copy, fork.at, "");
+    const auto has_followed = [&](const Copy& other) { return is_witness(other) && other.epoch > copy.epoch; };
+    const auto witness = std::ranges::find_if(plan.copies, has_followed);
+    if (witness == plan.copies.end())
+      refuse_histories(plan.newest(), copy, fork.at,
+                       "Either an election has replaced uncommitted records, or controllers have run on old disks. A "
+                       "current backup or the copy of a running broker can show the first, so add one. ");
+    plan.warnings.push_back(fmt::format(
+        "{} ends with {} that a later leader has replaced, as {} shows. This is normal after an election. But "
+        "if controllers have run on old or empty disks, these records are lost, so do not continue.",
+        copy.folder.string(), counted(static_cast<std::size_t>(copy.end.value - fork.at.value), "record"),
+        witness->folder.string()));
+  }
+}
+
+void check_witnesses(const core::Image& image, const std::vector<Listing>& listings,
+                     const std::vector<std::string>& waived, Plan& plan) {
+  check_brokers_ahead(waived, plan);
+  check_silent_brokers(image, listings, waived, plan);
+  warn_if_no_broker_has_followed(plan);
+  if (image.cluster().brokers().empty() && listings.empty())
+    plan.warnings.emplace_back("The newest copy has no brokers. If the cluster had any, do not continue.");
+}
+
+}  // namespace hayward::tools::recovery

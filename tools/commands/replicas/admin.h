@@ -1,0 +1,96 @@
+// Admin: all that `hayward replicas` asks of a cluster. KafkaAdmin sends these requests to real brokers, and the tests
+// have a model of a cluster.
+//
+// A call throws Unavailable if a later attempt may succeed, and recovery::Stop if it cannot. A change that ends with
+// Unavailable may have been made or not.
+// Owner: `hayward replicas`. Runs on the main thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "schemas/runtime/error_code.h"
+#include "tools/commands/replicas/plan/cluster.h"
+#include "tools/lib/base/stop.h"
+
+namespace hayward::tools::replicas {
+
+using recovery::Stop;
+
+struct Unavailable : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+inline constexpr const char* follower_rate = "follower.replication.throttled.rate";
+inline constexpr const char* leader_rate = "leader.replication.throttled.rate";
+inline constexpr const char* follower_list = "follower.replication.throttled.replicas";
+inline constexpr const char* leader_list = "leader.replication.throttled.replicas";
+inline constexpr const char* cordon = "cordoned.log.dirs";
+
+// An operator cordons single directories, for example one with a failing disk. No command replaces or removes that.
+inline bool has_partial_cordon(const Broker& broker) {
+  const auto found = broker.configs.find(cordon);
+  return found != broker.configs.end() && found->second != "*" && !broker.is_cordoned();
+}
+
+struct ConfigChange {
+  enum class Operation : std::int8_t { set = 0, remove = 1, append = 2, subtract = 3 };  // as in Kafka's protocol
+
+  Operation operation = Operation::set;
+  std::string key;
+  std::string value{};
+};
+using ConfigChanges = std::vector<ConfigChange>;
+
+struct TopicChange {
+  std::string topic;
+  ConfigChanges changes;
+};
+
+struct Placement : PartitionRef {
+  std::string directory;
+};
+
+struct Reassignment : PartitionRef {
+  std::optional<Nodes> target{};  // nullopt cancels the move
+};
+
+struct Refusal {
+  std::string partition;
+  ErrorCode code = ErrorCode::none;
+  std::string text;
+};
+
+// Reading the configs of all topics and brokers takes long in a large cluster. A quick reading repeats the earlier
+// values, except for topics that are new, have a move or a throttle, or were changed through this Admin.
+// Listing all logs costs the brokers much work, too. A quick reading has fresh sizes for the partitions that move, or
+// whose replicas, ISR or leader have changed since the last reading, and fresh directories for their brokers. Other
+// sizes can be 30 s old. The directories and the silence of other brokers can be 1 s old, and that a broker is
+// unregistered 10 s.
+enum class Reading : std::uint8_t { quick, full };
+
+class Admin {
+ public:
+  virtual ~Admin() = default;
+
+  // The result contains every change that was complete before the call.
+  virtual Cluster read(Reading reading) = 0;
+  // Throws Stop unless the user may change the cluster's configs, the configs of these topics, and, if there is any
+  // such topic, the replicas of partitions. Changes nothing.
+  virtual void check_rights(const std::vector<std::string>& topics) = 0;
+
+  // The changes of one resource are made together or not at all.
+  virtual void change_cluster(const ConfigChanges& changes) = 0;
+  virtual void change_broker(NodeId broker, const ConfigChanges& changes) = 0;
+  virtual void change_topics(const std::vector<TopicChange>& changes) = 0;
+
+  // Tells a broker where to create the logs of replicas that it does not have yet.
+  virtual std::vector<Refusal> place(NodeId broker, const std::vector<Placement>& placements) = 0;
+  virtual std::vector<Refusal> reassign(const std::vector<Reassignment>& reassignments, bool may_change_factor) = 0;
+  virtual std::vector<Refusal> elect_preferred(const std::vector<PartitionRef>& partitions) = 0;
+};
+
+}  // namespace hayward::tools::replicas

@@ -1,0 +1,188 @@
+// See kafka_admin.h.
+#include "tools/commands/replicas/kafka/kafka_admin.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <span>
+
+#include "engine/core/marks.h"
+#include "schemas/broker_messages/alter_replica_log_dirs_request.h"
+#include "schemas/broker_messages/alter_replica_log_dirs_response.h"
+#include "schemas/messages/alter_partition_reassignments_request.h"
+#include "schemas/messages/alter_partition_reassignments_response.h"
+#include "schemas/messages/elect_leaders_request.h"
+#include "schemas/messages/elect_leaders_response.h"
+#include "schemas/messages/incremental_alter_configs_request.h"
+#include "schemas/messages/incremental_alter_configs_response.h"
+
+namespace hayward::tools::replicas {
+namespace {
+
+// A controller refuses a request with more than 10,000 records.
+constexpr std::size_t changes_in_one_request = 2000;
+constexpr const char* alter_right = "Alter on the cluster";
+
+template <class T, class Send>
+void in_parts(std::span<const T> all, Send&& send) {
+  for (std::size_t at = 0; at < all.size(); at += changes_in_one_request)
+    send(all.subspan(at, std::min(changes_in_one_request, all.size() - at)));
+}
+
+// A TopicChange stands for a broker if `type` says so.
+void alter_configs(Connection& broker, std::int8_t type, const std::vector<TopicChange>& changes, bool validate_only) {
+  in_parts(std::span(changes), [&](std::span<const TopicChange> part) {
+    Arena arena;
+    messages::IncrementalAlterConfigsRequest request;
+    request.validate_only = validate_only;
+    for (const TopicChange& each : part) {
+      auto& resource = request.resources.push_back(arena);
+      resource.resource_type = type;
+      resource.resource_name = each.topic;
+      for (const ConfigChange& change : each.changes) {
+        auto& config = resource.configs.push_back(arena);
+        config.name = change.key;
+        config.config_operation = static_cast<std::int8_t>(change.operation);
+        config.value = change.value;
+        if (change.operation == ConfigChange::Operation::remove) config.value = std::nullopt;
+      }
+    }
+    for (const auto& result : broker.call<messages::IncrementalAlterConfigsResponse>(request, 1).responses) {
+      if (result.error_code == ErrorCode::unknown_topic_or_partition) continue;  // it was deleted a moment ago
+      check(result.error_code, result.error_message,
+            type == topic_resource ? fmt::format("AlterConfigs on the topic {}", result.resource_name)
+                                   : "AlterConfigs on the cluster");
+    }
+  });
+}
+
+template <class T>
+std::map<std::string_view, std::vector<const T*>> by_topic(std::span<const T> items) {
+  std::map<std::string_view, std::vector<const T*>> groups;
+  for (const T& item : items) groups[item.topic->name].push_back(&item);
+  return groups;
+}
+
+void add_refusal(std::vector<Refusal>& refusals, std::string_view topic, PartitionIndex index, ErrorCode code,
+                 std::optional<std::string_view> message) {
+  if (code == ErrorCode::none) return;
+  if (code == ErrorCode::cluster_authorization_failed) lack_right(alter_right);
+  refusals.push_back({fmt::format("{}-{}", topic, index.value), code,
+                      std::string(message.value_or("").empty() ? name(code) : *message)});
+}
+
+}  // namespace
+
+Cluster KafkaAdmin::read(Reading reading) {
+  try {
+    return reader_.read(reading);
+  } catch (const Unavailable&) {
+    connections_.try_another();  // this broker may be cut off from the controllers
+    throw;
+  }
+}
+
+void KafkaAdmin::check_rights(const std::vector<std::string>& topics) {
+  if (!topics.empty() && !reader_.may_alter_cluster()) lack_right(alter_right);
+  const ConfigChange mark{ConfigChange::Operation::set, std::string(core::moving_mark), "true"};
+  alter_configs(connections_.any(), broker_resource, {{"", {mark}}}, true);
+  std::vector<TopicChange> changes;
+  changes.reserve(topics.size());
+  for (const std::string& topic : topics)
+    changes.push_back({topic, {{ConfigChange::Operation::set, follower_list, "0:0"}}});
+  alter_configs(connections_.any(), topic_resource, changes, true);
+}
+
+void KafkaAdmin::change_cluster(const ConfigChanges& changes) {
+  alter_configs(connections_.any(), broker_resource, {{"", changes}}, false);
+}
+
+// Only the broker itself accepts a config with its id.
+void KafkaAdmin::change_broker(NodeId broker, const ConfigChanges& changes) {
+  reader_.forget(broker);
+  alter_configs(connections_.to(broker), broker_resource, {{std::to_string(broker.value), changes}}, false);
+}
+
+void KafkaAdmin::change_topics(const std::vector<TopicChange>& changes) {
+  for (const TopicChange& change : changes) reader_.forget(change.topic);
+  alter_configs(connections_.any(), topic_resource, changes, false);
+}
+
+std::vector<Refusal> KafkaAdmin::place(NodeId broker, const std::vector<Placement>& placements) {
+  std::map<std::string_view, std::vector<PartitionRef>> by_directory;
+  for (const Placement& placement : placements) by_directory[placement.directory].push_back(placement);
+  Arena arena;
+  broker_messages::AlterReplicaLogDirsRequest request;
+  for (const auto& [path, partitions] : by_directory) {
+    auto& directory = request.dirs.push_back(arena);
+    directory.path = path;
+    for (const auto& [name, of_topic] : by_topic(std::span(partitions))) {
+      auto& topic = directory.topics.push_back(arena);
+      topic.name = name;
+      for (const PartitionRef* each : of_topic) topic.partitions.push_back(arena, each->partition->index);
+    }
+  }
+  std::vector<Refusal> refusals;
+  for (const auto& topic :
+       connections_.to(broker).call<broker_messages::AlterReplicaLogDirsResponse>(request, 2).results) {
+    for (const auto& result : topic.partitions) {
+      // The broker has no such replica yet, and says so. It remembers the directory all the same.
+      if (result.error_code != ErrorCode::replica_not_available)
+        add_refusal(refusals, topic.topic_name, result.partition_index, result.error_code, std::nullopt);
+    }
+  }
+  return refusals;
+}
+
+std::vector<Refusal> KafkaAdmin::reassign(const std::vector<Reassignment>& reassignments, bool may_change_factor) {
+  std::vector<Refusal> refusals;
+  in_parts(std::span(reassignments), [&](std::span<const Reassignment> part) {
+    Arena arena;
+    messages::AlterPartitionReassignmentsRequest request;
+    request.timeout_ms = request_ms;
+    for (const auto& [name, of_topic] : by_topic(part)) {
+      auto& topic = request.topics.push_back(arena);
+      topic.name = name;
+      for (const Reassignment* each : of_topic) {
+        auto& partition = topic.partitions.push_back(arena);
+        partition.partition_index = each->partition->index;
+        if (each->target) partition.replicas = std::span<const NodeId>(*each->target);
+      }
+    }
+    // From Kafka 4.1 on, the controller can refuse a target that was planned for another number of replicas.
+    Connection& broker = connections_.any();
+    const std::int16_t version = broker.knows(request.api_key, 1) ? 1 : 0;
+    request.allow_replication_factor_change = may_change_factor || version == 0;
+    const auto response = broker.call<messages::AlterPartitionReassignmentsResponse>(request, version);
+    check(response.error_code, response.error_message, alter_right);
+    for (const auto& topic : response.responses) {
+      for (const auto& result : topic.partitions)
+        add_refusal(refusals, topic.name, result.partition_index, result.error_code, result.error_message);
+    }
+  });
+  return refusals;
+}
+
+std::vector<Refusal> KafkaAdmin::elect_preferred(const std::vector<PartitionRef>& partitions) {
+  Arena arena;
+  messages::ElectLeadersRequest request;
+  request.timeout_ms = request_ms;
+  for (const auto& [name, of_topic] : by_topic(std::span(partitions))) {
+    auto& topic = request.topic_partitions.push_back(arena);
+    topic.topic = name;
+    for (const PartitionRef* each : of_topic) topic.partitions.push_back(arena, each->partition->index);
+  }
+  const auto response = connections_.any().call<messages::ElectLeadersResponse>(request, 2);
+  check(response.error_code, std::nullopt, alter_right);
+  std::vector<Refusal> refusals;
+  for (const auto& topic : response.replica_election_results) {
+    for (const auto& result : topic.partition_result) {
+      if (result.error_code != ErrorCode::election_not_needed)
+        add_refusal(refusals, topic.topic, result.partition_id, result.error_code, result.error_message);
+    }
+  }
+  return refusals;
+}
+
+}  // namespace hayward::tools::replicas

@@ -1,0 +1,93 @@
+// Carries out a goal in rounds. Each round reads the cluster, plans again, and makes the next few changes.
+//
+// The order of the changes lets the command die after any of them: first the marks, then the throttle of a move, then
+// its directory, and then the move. The throttle goes after the move has ended, and the mark hayward.moving last. What
+// the mover remembers between rounds only serves to notice what others have changed.
+// Owner: `hayward replicas`. Runs on the main thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tools/commands/replicas/ending_moves.h"
+#include "tools/commands/replicas/plan/pace.h"
+#include "tools/commands/replicas/plan/planner.h"
+#include "tools/commands/replicas/session.h"
+#include "tools/commands/replicas/stalls.h"
+
+namespace hayward::tools::replicas {
+
+class Mover {
+ public:
+  // `first` is the plan that the user has confirmed.
+  Mover(Session& session, const Goal& goal, const Plan& first);
+
+  // Returns when no own move is under way and no own throttle is left. The result says why the goal was not reached,
+  // and is empty if it was.
+  std::string run();
+
+  std::int64_t moved_partitions() const { return moved_partitions_; }
+  std::int64_t copied_bytes() const { return copied_bytes_; }
+
+ private:
+  struct Started {
+    std::string topic;
+    TopicId topic_id;
+    PartitionIndex index;
+    Nodes target;
+    std::map<NodeId, std::string> directories{};  // those that were named, and are not checked yet
+    std::int64_t copies = 0;
+    bool is_cancelled = false;  // by this mover
+  };
+
+  bool round();
+  bool step(const Cluster& cluster, Reading reading);
+  void notice_ended_moves(const Cluster& cluster);
+  Nodes registered_and_drained(const Cluster& cluster) const;
+  bool check_marks(const Cluster& cluster);
+  std::vector<PartitionRef> own_moves(const Cluster& cluster);
+  bool cancel_harmful_moves(const Cluster& cluster, const std::vector<PartitionRef>& own);
+  void set_marks(const Cluster& cluster, const std::vector<PartitionRef>& own, const std::vector<Move>& next);
+  void set_cordons(const Cluster& cluster);
+  void set_throttles(const Cluster& cluster, const std::vector<PartitionRef>& own, const std::vector<Move>& next);
+  void start(const Cluster& cluster, std::vector<Move> next);
+  bool elect(const Plan& plan);
+  bool waits_for(const Plan& plan);
+  bool waits_for_strangers(const Cluster& cluster);
+  void remove_marks(const Cluster& cluster);
+  bool is_reached(const Cluster& cluster) const;
+  Pace pace() const { return {rate_, session_.options.places}; }
+  void show_progress(const Plan& plan);
+  void count_setback(const std::string& partition, const std::string& reason);
+  void give_up(const std::string& reason);
+
+  Session& session_;
+  Goal goal_;
+  const Nodes drained_;
+  std::optional<std::int64_t> rate_to_set_;
+  std::int64_t rate_;
+  std::set<std::string> first_obstacles_;
+  std::map<std::string, Started> started_;  // by the name of the partition
+  std::map<std::string, int> setbacks_;
+  std::map<std::string, std::string> left_out_;  // partitions with too many setbacks, and the last one
+  std::set<std::string> elected_;
+  std::map<std::string, double> marks_due_s_;  // from this time on, each mark must be there
+  std::set<std::string> missed_marks_;
+  std::set<NodeId> seen_cordons_, refused_cordons_;
+  EndingMoves ending_;
+  Stalls stalls_;
+  Reading reading_ = Reading::quick;
+  std::string given_up_;       // why no further move starts
+  bool is_forbidden_ = false;  // by a rule, so another run would fail too
+  bool shows_only_own_moves_ = false, has_named_strangers_ = false;
+  std::string result_;
+  std::optional<double> blocked_since_;
+  double begun_s_, next_warning_s_ = 0;
+  std::int64_t total_bytes_ = 0, done_bytes_ = 0, moved_partitions_ = 0, copied_bytes_ = 0;
+};
+
+}  // namespace hayward::tools::replicas

@@ -1,0 +1,205 @@
+// See fill.h.
+#include "tools/commands/replicas/plan/fill.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <tuple>
+#include <utility>
+
+#include "tools/commands/replicas/plan/safety.h"
+#include "tools/commands/replicas/plan/shares.h"
+
+namespace hayward::tools::replicas {
+namespace {
+
+// The early passes take an equal part of each topic, so that the broker gets its share of the traffic too.
+enum class Pass : std::uint8_t { part_rounded_down, part_rounded_up, anything, with_risks };
+
+// An order that has nothing to do with names or sizes, and is the same in each run (FNV-1a).
+std::uint64_t scatter(std::string_view text) {
+  std::uint64_t hash = 14695981039346656037U;
+  for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211U;
+  return hash * 0x9E3779B97F4A7C15U;
+}
+
+class Filler {
+ public:
+  Filler(Layout& layout, const Goal& goal, Hosts receivers)
+      : layout_(layout), goal_(goal), receivers_(std::move(receivers)), shares_(shares_by_rack(layout)) {
+    count_totals();
+    std::vector<std::pair<std::uint64_t, TopicDraft*>> keyed;
+    for (TopicDraft& topic : layout_.topics()) keyed.emplace_back(scatter(topic.topic->name), &topic);
+    std::ranges::sort(keyed);
+    for (const auto& [key, topic] : keyed) order_.push_back(topic);
+  }
+
+  void take_replicas() {
+    for (const Pass pass : {Pass::part_rounded_down, Pass::part_rounded_up}) take_replicas(pass);
+    for (const Pass pass : {Pass::anything, Pass::with_risks}) {
+      while (take_replicas(pass)) shares_ = shares_by_rack(layout_);
+    }
+  }
+
+  // Changing the order of the replicas copies nothing.
+  void take_leaderships() {
+    for (bool changed = true; std::exchange(changed, false);) {
+      for (TopicDraft* topic : order_) layout_.visit(*topic, [&](Draft& draft) { changed |= take_leadership(draft); });
+    }
+  }
+
+  // Why the broker has not got its share, if it has passed over a replica.
+  std::optional<Obstacle::Kind> obstacle_of(const Host& host) const {
+    const auto found = obstacles_.find(host.id());
+    return wants_replicas(host) && found != obstacles_.end() ? std::optional(found->second) : std::nullopt;
+  }
+  bool wants_replicas(const Host& host) const { return surplus(host) < 0; }
+
+ private:
+  void count_totals() {
+    std::int64_t partitions = 0, leaders = 0;
+    for (const TopicDraft& topic : layout_.topics()) {
+      partitions += std::ssize(topic.partitions);
+      for (const Draft& draft : topic.partitions) replicas_ += std::ssize(draft.replicas);
+    }
+    for (const Host& host : layout_.hosts()) leaders += host.counts && !host.broker->demoted;
+    leader_share_ = partitions / std::max<std::int64_t>(1, leaders);
+  }
+
+  std::int64_t surplus(const Host& host) const { return host.replicas - shares_[host.rack]; }
+  bool should_hand_over(const Host& from, const Host& to) const {
+    return to.preferred < leader_share_ && from.preferred > leader_share_;
+  }
+
+  // There is a choice, so partitions that would need further copies, or that are in trouble, stay where they are.
+  static bool may_change(const Draft& draft) {
+    return draft.has_leader && !draft.partition->is_moving() && std::ranges::all_of(draft.replicas, &Host::is_open);
+  }
+
+  bool take_replicas(Pass pass) {
+    bool changed = false;
+    for (TopicDraft* topic : order_) {
+      Hosts hungry = receivers_;
+      std::erase_if(hungry, [this](const Host* host) { return !wants_replicas(*host); });
+      if (hungry.empty()) break;
+      std::int64_t of_topic = 0;
+      for (const Draft& draft : topic->partitions) of_topic += std::ssize(draft.replicas);
+      const std::int64_t rounding = pass == Pass::part_rounded_up ? replicas_ - 1 : 0;
+      const auto wants_topic = [&](const Host& host) {
+        return pass >= Pass::anything || (host.of_topic + 1) * replicas_ <= shares_[host.rack] * of_topic + rounding;
+      };
+      layout_.visit(*topic, [&](Draft& draft) {
+        if (!may_change(draft)) return;
+        for (Host* host : hungry) {
+          if (wants_replicas(*host) && wants_topic(*host) && !draft.is_on(*host)) changed |= take(draft, *host, pass);
+        }
+      });
+    }
+    return changed;
+  }
+
+  bool take(Draft& draft, Host& receiver, Pass pass) {
+    if (draft.would_pause() && pass != Pass::with_risks) return false;
+    const auto position = choose_giver(draft, receiver, pass);
+    if (!position) return false;
+    if (receiver.largest_fit < draft.bytes) {
+      obstacles_[receiver.id()] = Obstacle::Kind::no_space;
+      return false;
+    }
+    Hosts replicas = draft.replicas;
+    replicas[*position] = &receiver;
+    const Risks risks{weakening(layout_, draft, draft.replicas, replicas) != Weakening::none, draft.would_pause()};
+    if (const auto objection = goal_.objection(draft.ref(), risks)) {
+      obstacles_.try_emplace(receiver.id(), *objection);
+      return false;
+    }
+    layout_.assign(draft, std::move(replicas), risks);
+    return true;
+  }
+
+  // No share is worth a partition that is certainly weaker.
+  std::optional<std::size_t> choose_giver(const Draft& draft, Host& receiver, Pass pass) {
+    const Hosts& replicas = draft.replicas;
+    const auto rank = [&](std::size_t i) { return std::tuple(replicas[i]->of_topic, surplus(*replicas[i])); };
+    const Weakening worst = pass == Pass::with_risks ? Weakening::possible : Weakening::none;
+    std::optional<std::size_t> best;
+    for (std::size_t i = 0; i < replicas.size(); ++i) {
+      const Host& giver = *replicas[i];
+      if (surplus(giver) <= 0 || !contains(draft.partition->replicas, giver.id())) continue;
+      if (i == 0 && pass < Pass::anything && !should_hand_over(giver, receiver)) continue;
+      if (best && rank(i) <= rank(*best)) continue;
+      if (giver.rack != receiver.rack) {
+        if (count_in(replicas, giver.rack) <= count_in(replicas, receiver.rack)) continue;
+        Hosts after = replicas;
+        after[i] = &receiver;
+        if (weakening(layout_, draft, replicas, after) > worst) {
+          if (pass == Pass::with_risks && draft.partition->isr.size() < replicas.size())
+            obstacles_.try_emplace(receiver.id(), Obstacle::Kind::not_in_sync);
+          continue;
+        }
+      }
+      best = i;
+    }
+    return best;
+  }
+
+  bool take_leadership(Draft& draft) {
+    if (!may_change(draft)) return false;
+    for (std::size_t i = 1; i < draft.replicas.size(); ++i) {
+      Host* host = draft.replicas[i];
+      if (!should_hand_over(*draft.replicas.front(), *host) || std::ranges::count(receivers_, host) == 0) continue;
+      Hosts replicas = draft.replicas;
+      std::swap(replicas.front(), replicas[i]);
+      layout_.assign(draft, std::move(replicas));
+      return true;
+    }
+    return false;
+  }
+
+  Layout& layout_;
+  const Goal& goal_;
+  Hosts receivers_;
+  std::vector<std::int64_t> shares_;  // of one broker, by rack
+  std::vector<TopicDraft*> order_;
+  std::int64_t replicas_ = 0, leader_share_ = 0;
+  std::map<NodeId, Obstacle::Kind> obstacles_;
+};
+
+void add_elections(Layout& layout, const Nodes& brokers, Plan& plan) {
+  for (const TopicDraft& topic : layout.topics()) {
+    for (const Draft& draft : topic.partitions) {
+      const Partition& now = *draft.partition;
+      if (now.is_moving() || !draft.has_leader || draft.replicas.empty()) continue;
+      const NodeId first = draft.replicas.front()->id();
+      if (first != now.leader && first == now.replicas.front() && contains(now.isr, first) && contains(brokers, first))
+        plan.elections.push_back({topic.topic, &now});
+    }
+  }
+}
+
+}  // namespace
+
+void plan_fill(Layout& layout, const Goal& goal, Plan& plan) {
+  const Nodes& brokers = goal.brokers;
+  Hosts receivers;
+  for (const NodeId id : brokers) {
+    Host* host = layout.find(id);
+    if (host != nullptr && host->is_open()) receivers.push_back(host);
+    else plan.obstacles.push_back({{}, Obstacle::Kind::broker_down, id});
+  }
+  Filler filler(layout, goal, receivers);
+  filler.take_replicas();
+  filler.take_leaderships();
+  for (const Host* host : receivers) {
+    if (const auto obstacle = filler.obstacle_of(*host)) plan.obstacles.push_back({{}, *obstacle, host->id()});
+  }
+  if (std::ranges::any_of(receivers, [&](const Host* host) { return filler.wants_replicas(*host); })) {
+    for (const Host& host : layout.hosts()) {
+      if (!host.is_open() && host.replicas > 0 && !contains(brokers, host.id()))
+        plan.obstacles.push_back({{}, Obstacle::Kind::cannot_give, host.id()});
+    }
+  }
+  add_elections(layout, brokers, plan);
+}
+
+}  // namespace hayward::tools::replicas

@@ -1,0 +1,255 @@
+// See print.h.
+#include "tools/commands/status/print.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <ctime>
+
+#include "engine/base/counted.h"
+#include "engine/core/metadata_version_text.h"
+#include "tools/commands/status/model.h"
+#include "tools/commands/status/print_moves.h"
+#include "tools/lib/base/time_text.h"
+#include "tools/server/monitor/topics/phrases.h"
+#include "tools/server/process/terminal.h"
+
+namespace hayward::tools::status {
+namespace {
+
+using terminal::or_unknown;
+
+constexpr std::string_view names_need_right = "their names need the right DESCRIBE on the topics";
+
+// The value of the JSON key "state", on which scripts rely. People get state_text().
+const char* broker_state(const Values::Broker& broker) {
+  if (broker.fenced) return "fenced";
+  return broker.in_controlled_shutdown ? "shutting down" : "unfenced";
+}
+
+std::string ago(std::int64_t ms) { return ms < 0 ? "unknown" : duration_text(ms) + " ago"; }
+
+std::string node_lines(const Report& report, const Model& model) {
+  const Values& s = report.values;
+  const std::string program =
+      report.is_java() ? "Java's controller" : fmt::format("Hayward {}, up {}", s.version, duration_text(s.uptime_ms));
+  std::string text = terminal::format("node {} of cluster {}, {}\n", or_unknown(s.node_id.value),
+                                      s.cluster_id.empty() ? std::string_view("unknown") : s.cluster_id, program);
+  return text + terminal::format("role:      {}, at {}\n", role_text(model.report), report.address);
+}
+
+// These lines come early, because a watch cuts off what does not fit into the window.
+std::string problem_lines(const Model& model) {
+  std::string text;
+  for (const Problem& problem : model.problems)
+    text += terminal::format("{}   {}\n", problem.severe ? "PROBLEM:" : "WARNING:", problem.text);
+  return text;
+}
+
+std::string quorum_lines(const Report& report) {
+  const Values& s = report.values;
+  const char* nobody =
+      report.is_java() ? "leader unknown" : "no leader";  // Java's standby does not describe the quorum
+  const std::string leader = s.leader_id == no_node ? nobody : fmt::format("leader {}", s.leader_id.value);
+  std::string text = fmt::format("quorum:    {}, epoch {}\n", leader, or_unknown(s.epoch.value));
+  for (const auto& v : s.voters) {
+    text += terminal::format("           voter {} at {}:{}, log end {}, directory {}{}\n", v.id.value, v.host, v.port,
+                             or_unknown(v.log_end_offset.value), v.directory_id.to_string(),
+                             v.last_fetch_age_ms < 0 ? "" : ", fetched " + ago(v.last_fetch_age_ms));
+  }
+  for (const auto& o : s.observers) {
+    text += fmt::format("           observer {}, log end {}, fetched {}\n", o.id.value,
+                        or_unknown(o.log_end_offset.value), ago(o.last_fetch_age_ms));
+  }
+  return text;
+}
+
+std::string log_lines(const Report& report) {
+  const Values& s = report.values;
+  const std::string end = or_unknown(s.log_end_offset.value), committed = or_unknown(s.high_watermark.value);
+  if (report.is_java()) return fmt::format("log:       end {}, committed {}\n", end, committed);
+  std::string text = fmt::format("log:       {} to {}, flushed {}, committed {}\n", s.log_start_offset.value, end,
+                                 or_unknown(s.flushed_offset.value), committed);
+  for (const auto& snapshot : s.snapshots) {
+    text += fmt::format("           snapshot {}-{}, {}\n", snapshot.end_offset.value, snapshot.epoch.value,
+                        counted(snapshot.size, "byte"));
+  }
+  return text;
+}
+
+std::string feature_line(const Report& report) {
+  std::string text;
+  for (const auto& [feature, level] : report.features) {
+    const bool has_name = feature == core::metadata_version_feature;
+    text += terminal::format("{}{}={}", text.empty() ? "" : ", ", feature,
+                             has_name ? core::metadata_version_text(level) : std::to_string(level));
+  }
+  return text.empty() ? "" : "features:  " + text + "\n";
+}
+
+std::string offline_lines(const Report& report, const ControllerAccess& access) {
+  const Values& s = report.values;
+  if (s.offline_count < 0) return "offline:   unknown\n";
+  if (s.offline_count == 0) return {};
+  std::string text = terminal::format("offline:   {} of {}; {}\n", s.offline_count,
+                                      counted(s.partition_count, "partition"), offline_advice(report, access));
+  for (const auto& partition : s.offline_partitions) text += terminal::format("           {}\n", partition);
+  if (!s.offline_partitions.empty() && std::ssize(s.offline_partitions) < s.offline_count)
+    text += fmt::format("           and {}\n", counted(s.offline_count - std::ssize(s.offline_partitions), "other"));
+  return text;
+}
+
+std::string topic_names(const std::vector<std::string>& topics) {
+  return topics.empty() ? "" : terminal::format("           topics: {}\n", fmt::join(topics, ", "));
+}
+
+std::string min_isr_lines(const Values& s, const core::Report& report, const ControllerAccess& access) {
+  const core::MinIsrCounts& counts = report.min_isr;
+  if (counts.below < 0) return "min ISR:   unknown; this release of Hayward does not tell it\n";
+  std::string text;
+  const auto add = [&](std::int64_t count, const std::string& what) {
+    text += terminal::format("{:<10} {} of {} {}\n", text.empty() ? "min ISR:" : "", count,
+                             counted(s.partition_count, "partition"), what);
+  };
+  if (counts.below > 0) {
+    const auto& topics = report.topics_below_min_isr;
+    add(counts.below,
+        "below it; " + (topics.empty() ? std::string(names_need_right)
+                                       : access.advise("explain", topics[0]) + " says which brokers to start"));
+    text += topic_names(topics);
+  }
+  if (counts.at > 0) {
+    add(counts.at, "exactly at it");
+    text += topic_names(report.topics_at_min_isr);
+  }
+  return text;
+}
+
+std::string broker_line(const Report& report, const Values::Broker& b, std::string_view state) {
+  const std::string address = b.port == 0 ? "no listener" : fmt::format("{}:{}", b.host, b.port);
+  std::string text =
+      terminal::format("           {:>6} {:<14} {}  epoch {}", b.id.value, state, address, b.epoch.value);
+  if (!report.is_java()) text += ", last heartbeat " + ago(b.lease_age_ms);
+  text += fmt::format(", leads {} of {}", b.leader_count, counted(b.replica_count, "replica"));
+  if (!report.is_java()) text += ", metadata offset " + or_unknown(b.metadata_offset.value);
+  if (b.cordoned_count > 0)
+    text +=
+        fmt::format(", {} of {} cordoned", b.cordoned_count, counted(b.directory_count, "directory", "directories"));
+  return text + "\n";
+}
+
+std::string metadata_lines(const Report& report, const Model& model, const ControllerAccess& access) {
+  if (!report.why_no_metadata.empty()) {
+    return terminal::format("metadata:  not known{}: {}\n", report.is_java() ? "" : " yet", report.why_no_metadata);
+  }
+  const Values& s = report.values;
+  const std::string_view stale = is_stale(model.report) ? " (stale)" : "";
+  std::string text = fmt::format("metadata:  version {}, {}, {}{}\n", core::metadata_version_text(s.metadata_version),
+                                 counted(s.topic_count, "topic"), counted(s.partition_count, "partition"), stale);
+  text += offline_lines(report, access) + min_isr_lines(s, model.report, access) + moves_and_rules_text(report) +
+          fmt::format("brokers:   {}{}\n", s.brokers.size(), stale);
+  for (std::size_t i = 0; i < s.brokers.size(); ++i)
+    text += broker_line(report, s.brokers[i], state_text(model.report.brokers[i], s.session_ms));
+  return text;
+}
+
+void add_brokers(Json& json, const Values& s, const Model& model) {
+  json.key("brokers").begin_array();
+  for (std::size_t i = 0; i < s.brokers.size(); ++i) {
+    const Values::Broker& b = s.brokers[i];
+    json.begin_object();
+    json.key("id").value(b.id.value).key("epoch").value(b.epoch.value).key("state").value(broker_state(b));
+    json.key("host").value(b.host).key("port").value(b.port).key("rack").value(b.rack);
+    json.key("lease_age_ms").value(b.lease_age_ms).key("metadata_offset").value(b.metadata_offset.value);
+    json.key("leaders").value(b.leader_count).key("replicas").value(b.replica_count);
+    json.key("directories").value(b.directory_count).key("cordoned_directories").value(b.cordoned_count);
+    json.key("state_text").value(state_text(model.report.brokers[i], s.session_ms)).end_object();
+  }
+  json.end_array();
+}
+
+void add_quorum(Json& json, const Values& s) {
+  json.key("quorum").begin_object().key("leader").value(s.leader_id.value).key("epoch").value(s.epoch.value);
+  json.key("voters").begin_array();
+  for (const auto& v : s.voters) {
+    json.begin_object().key("id").value(v.id.value).key("directory_id").value(v.directory_id.to_string());
+    json.key("host").value(v.host).key("port").value(v.port).key("log_end").value(v.log_end_offset.value);
+    json.key("last_fetch_age_ms").value(v.last_fetch_age_ms).end_object();
+  }
+  json.end_array().key("observers").begin_array();
+  for (const auto& o : s.observers) {
+    json.begin_object().key("id").value(o.id.value).key("log_end").value(o.log_end_offset.value);
+    json.key("last_fetch_age_ms").value(o.last_fetch_age_ms).end_object();
+  }
+  json.end_array().end_object();
+}
+
+void add_log(Json& json, const Values& s) {
+  json.key("log").begin_object().key("start").value(s.log_start_offset.value).key("end").value(s.log_end_offset.value);
+  json.key("flushed").value(s.flushed_offset.value).key("high_watermark").value(s.high_watermark.value);
+  json.key("snapshots").begin_array();
+  for (const auto& snapshot : s.snapshots) {
+    json.begin_object().key("end").value(snapshot.end_offset.value).key("epoch").value(snapshot.epoch.value);
+    json.key("bytes").value(snapshot.size).end_object();
+  }
+  json.end_array().end_object();
+}
+
+void add_metadata(Json& json, const Report& report) {
+  const Values& s = report.values;
+  json.key("metadata").begin_object().key("version").value(s.metadata_version);
+  json.key("version_name").value(core::metadata_version_text(s.metadata_version)).key("topics").value(s.topic_count);
+  json.key("partitions").value(s.partition_count).key("known").value(report.why_no_metadata.empty());
+  json.key("offline").value(s.offline_count).key("offline_partitions").begin_array();
+  for (const auto& partition : s.offline_partitions) json.value(partition);
+  json.end_array().end_object();
+}
+
+}  // namespace
+
+std::string offline_advice(const Report& report, const ControllerAccess& access) {
+  const auto& named = report.values.offline_partitions;
+  if (named.empty()) return std::string(names_need_right);
+  return access.advise("explain", std::string(named[0])) + " says why";
+}
+
+std::string as_text(const Report& report, const ControllerAccess& access) {
+  const Model model = model_of(report);
+  std::string text = node_lines(report, model) + problem_lines(model) + quorum_lines(report) + log_lines(report) +
+                     feature_line(report) + metadata_lines(report, model, access);
+  for (const auto& certificate : report.certificates) {
+    text += terminal::format("certificate: {}, {}\n", certificate.subject,
+                             key_store::expiry_text(certificate.expires_s, std::time(nullptr)));
+  }
+  return text;
+}
+
+void add_keys(Json& json, const Report& report) {
+  const Values& s = report.values;
+  json.key("node").value(s.node_id.value).key("cluster").value(s.cluster_id).key("version").value(s.version);
+  json.key("implementation").value(json_name(report.implementation)).key("address").value(report.address);
+  json.key("uptime_ms").value(s.uptime_ms).key("active").value(s.is_active);
+  add_quorum(json, s);
+  add_log(json, s);
+  json.key("features").begin_object();
+  for (const auto& [feature, level] : report.features) json.key(feature).value(level);
+  json.end_object();
+  add_metadata(json, report);
+  json.key("problems").begin_array();
+  for (const auto& problem : s.problems) json.value(problem);
+  json.end_array();
+  const Model model = model_of(report);
+  add_problems(json, "all_problems", model.problems);
+  json.key("role").value(role_text(model.report)).key("stale").value(is_stale(model.report));
+  add_min_isr(json, model.report);
+  add_brokers(json, s, model);
+  add_moves_and_rules_keys(json, report);
+  json.key("certificates").begin_array();
+  for (const auto& certificate : report.certificates) {
+    json.begin_object().key("subject").value(certificate.subject).key("expires_s").value(certificate.expires_s);
+    json.end_object();
+  }
+  json.end_array();
+}
+
+}  // namespace hayward::tools::status

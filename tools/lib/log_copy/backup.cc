@@ -1,0 +1,420 @@
+// See backup.h.
+#include "tools/lib/log_copy/backup.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <csignal>
+#include <thread>
+
+#include "engine/base/json.h"
+#include "log/io/batch_check.h"
+#include "log/io/names.h"
+#include "schemas/batch/batch_reader.h"
+#include "schemas/messages/fetch_response.h"
+#include "schemas/messages/fetch_snapshot_response.h"
+#include "schemas/runtime/assert.h"
+#include "tools/lib/base/stop.h"
+#include "tools/lib/client/lost_metadata.h"
+#include "tools/lib/client/metadata_fetch.h"
+#include "tools/lib/log_copy/backup_directory.h"
+#include "tools/lib/log_copy/backup_metrics.h"
+#include "tools/lib/log_copy/backup_source.h"
+#include "tools/lib/log_copy/copy.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/process/terminal.h"
+
+namespace hayward::tools::recovery {
+namespace {
+
+constexpr std::int16_t fetch_version = 17, fetch_snapshot_version = 1;
+constexpr std::int32_t fetch_wait_ms = 500;
+using Fetched = messages::FetchResponse::PartitionData;
+using Clock = std::chrono::steady_clock;
+
+std::atomic<bool> stop_requested{false};
+std::atomic<bool> is_writing{false};
+
+// A search for the leader, or a request to one that hangs, can take longer than a service manager waits.
+void request_stop(int) {
+  if (!is_writing) ::_exit(exit_ok);
+  stop_requested = true;
+}
+
+// A problem that another attempt or another leader can solve.
+[[noreturn]] void unavailable(const std::string& line) { throw Stop(exit_unavailable, line); }
+
+void check_code(ErrorCode code) {
+  if (code == ErrorCode::inconsistent_cluster_id)
+    refuse("expected the cluster id of the backup, found a leader with another");
+  if (code == ErrorCode::cluster_authorization_failed)
+    throw Stop(exit_failed, "expected the right CLUSTER_ACTION on the cluster, found CLUSTER_AUTHORIZATION_FAILED");
+  if (code != ErrorCode::none) unavailable("the leader answered " + std::string(name(code)));
+}
+
+auto only_partition(const auto& topics) {
+  if (topics.size() != 1 || topics[0].partitions.size() != 1) unavailable("expected one partition in the answer");
+  check_code(topics[0].partitions[0].error_code);
+  return topics[0].partitions[0];
+}
+
+std::optional<core::SnapshotId> offered_snapshot(const Fetched& fetched) {
+  if (fetched.snapshot_id.end_offset <= Offset{0}) return std::nullopt;
+  return core::SnapshotId{fetched.snapshot_id.end_offset, fetched.snapshot_id.epoch};
+}
+
+class Backup {
+ public:
+  explicit Backup(const BackupOptions& options)
+      : options_(options),
+        search_(options.search),
+        files_(options.directory),
+        directory_(files_.path()),
+        copy_(files_.copy()),
+        cluster_id_(files_.cluster_id()) {}
+
+  void run() {
+    if (!options_.cluster_id.empty()) check_cluster(options_.cluster_id);
+    if (options_.http) metrics_.emplace(*options_.http, directory_, copy_);
+    progress_at_ = Clock::now();
+    std::string last_problem;
+    while (!stop_requested) {
+      try {
+        copy_from_leader();
+        return;
+      } catch (const Stop& stop) {
+        is_writing = false;
+        if (stop.exit_code != exit_unavailable || (!never_gives_up() && (refused_ || overdue()))) throw;
+        const bool lasts = never_gives_up() && last_problem == stop.what();
+        if (std::exchange(current_, false) || last_problem != stop.what())
+          report_error(0, std::string("trying again: ") + stop.what());
+        last_problem = stop.what();
+        std::this_thread::sleep_for(std::chrono::milliseconds(lasts ? 500 : 100));
+      }
+    }
+  }
+
+ private:
+  bool never_gives_up() const { return options_.follow && (files_.is_prepared() || options_.patient); }
+  bool overdue() const { return Clock::now() - progress_at_ >= std::chrono::milliseconds(search_.timeout_ms); }
+
+  [[noreturn]] void not_connected(const ClientError& error) {
+    refused_ = error.is_refusal;
+    unavailable(error.line);
+  }
+
+  void check_cluster(const std::string& id) {
+    if (!cluster_id_) cluster_id_ = id;
+    if (id != cluster_id_)
+      refuse("{}: expected the cluster id {}, found {}", directory_.string(), shown_cluster_id(*cluster_id_),
+             shown_cluster_id(id));
+  }
+
+  Leader find_source() {
+    auto leader = find_leader(search_);
+    if (!leader) not_connected(leader.error());
+    const QuorumView& view = leader->view;
+    if (leader->told_cluster_id) check_cluster(view.cluster_id);
+    if (!cluster_id_ && options_.has_cluster_id) cluster_id_ = options_.cluster_id;
+    if (!cluster_id_) unavailable("the leader did not tell its cluster id. Add --cluster-id");
+    if (view.high_watermark <= 0) unavailable("the leader has not committed anything yet");
+    search_.servers = options_.search.servers;
+    for (const auto& voter : view.voters)
+      if (!voter.address.empty()) search_.servers += "," + voter.address;
+    if (!options_.heed_alarms) return std::move(*leader);
+    BackupSource source = choose_source(search_, std::move(*leader));
+    for (const std::string& alarm : source.alarms) {
+      if (is_about_few_brokers(alarm)) continue;
+      // A service waits, because a recovery ends the alarm.
+      throw Stop(never_gives_up() ? exit_unavailable : exit_refused,
+                 "nothing is copied, because the leader's log may be the wrong one. The controllers show " + alarm +
+                     ". To copy a log anyway, name only its leader, use a new directory, and add --ignore-alarms");
+    }
+    return std::move(source.leader);
+  }
+
+  void copy_from_leader() {
+    const Leader leader = find_source();
+    const QuorumView& view = leader.view;
+    auto client = Client::connect(leader.address, search_.timeout_ms + fetch_wait_ms, search_.security);
+    if (!client) not_connected(client.error());
+    leader_epoch_ = view.epoch;
+    check_history(*client);
+    warn_of_lost_metadata(leader);
+    if (!options_.json && !options_.quiet)
+      terminal::print("Cluster {}, leader {}: bring {} from offset {} to {}.\n", shown_cluster_id(*cluster_id_),
+                      view.leader.value, directory_.string(), copy_.end.value, view.high_watermark);
+    if (options_.dry_run) return report(false, view.high_watermark);
+    if (!files_.is_prepared()) prepare_directory();
+    if (metrics_) metrics_->update(copy_.end, Offset{view.high_watermark});
+    while (copy_.end.value < view.high_watermark) {
+      if (stop_requested) return;
+      if (!step(*client) && overdue()) unavailable("the leader sends no committed records");
+      show_progress("fetching the offsets of", directory_, copy_.end.value,
+                    std::max(copy_.end.value, view.high_watermark));
+    }
+    if (!std::exchange(checked_, true)) {
+      const Metadata replayed(read_log(copy_.folder));  // refuses a backup on which no controller could start
+    }
+    if (needs_older_records()) try_older_records(*client);
+    report(true, copy_.end.value);
+    current_ = true;
+    while (options_.follow && !stop_requested) step(*client);
+  }
+
+  // For the alarms that do not stop the copy: an alarm can be false, and a copy of the wrong history helps to compare.
+  void warn_of_lost_metadata(const Leader& leader) {
+    LeaderSearchOptions only_leader = search_;
+    only_leader.probe = false;
+    for (const std::string& alarm : find_lost_metadata(only_leader, &leader))
+      if (std::exchange(last_alarm_, alarm) != alarm)
+        report_error(0, "warning: the leader's log may be the wrong one. It reports " + alarm);
+  }
+
+  void report(bool done, std::int64_t end) const {
+    if (options_.quiet) return;
+    Json json;
+    json.begin_object()
+        .key("done")
+        .value(done)
+        .key("cluster_id")
+        .value(*cluster_id_)
+        .key("end_offset")
+        .value(end)
+        .end_object();
+    if (options_.json) std::puts(json.text().c_str());
+    else if (done) terminal::print("The backup is complete up to offset {}.\n", end);
+    else terminal::print("This was a dry run. Nothing was changed.\n");
+    std::fflush(stdout);
+  }
+
+  [[noreturn]] void refuse_history() const {
+    refuse(
+        "{}: expected a leader that has the records up to offset {} of epoch {}, found different histories. The quorum "
+        "may have lost "
+        "metadata. Keep this backup, and use another directory for a new one",
+        directory_.string(), copy_.end.value, copy_.epoch.value);
+  }
+
+  // A quorum that began again from nothing uses the same epochs and offsets, so the last batch itself is compared.
+  void check_history(Client& client) {
+    if (leader_epoch_ < copy_.epoch)
+      unavailable(fmt::format(
+          "expected a leader in epoch {} or later, found epoch {}. It was replaced, or the quorum has lost metadata",
+          copy_.epoch.value, leader_epoch_.value));
+    if (!copy_.last_crc) return;
+    const Fetched fetched = fetch(client, Offset{copy_.end.value - 1}, copy_.epoch);
+    if (const auto id = offered_snapshot(fetched)) {
+      if (id->end.value < copy_.end.value - 1) refuse_history();
+      return;
+    }
+    const auto header = check_batch(fetched.records.value_or(Bytes{}));
+    if (!header) unavailable("the leader did not send the last batch of the backup");
+    if (header->crc != copy_.last_crc || log::end_of(*header) != copy_.end) refuse_history();
+  }
+
+  void prepare_directory() {
+    is_writing = true;
+    files_.prepare(*cluster_id_);
+    is_writing = false;
+  }
+
+  Fetched fetch(Client& client, Offset offset, Epoch last_epoch) {
+    Arena arena;
+    auto request = metadata_fetch(leader_epoch_, offset, last_epoch, arena);
+    request.cluster_id = *cluster_id_;
+    request.max_wait_ms = fetch_wait_ms;
+    const auto answer = client.call<messages::FetchResponse>(request, fetch_version);
+    if (!answer) unavailable(answer.error());
+    check_code(answer->error_code);
+    Fetched fetched = only_partition(answer->responses);
+    if (fetched.diverging_epoch.end_offset != no_offset) refuse_history();
+    return fetched;
+  }
+
+  // Returns whether the backup has grown.
+  bool step(Client& client) {
+    const Fetched fetched = fetch(client, copy_.end, copy_.epoch);
+    is_writing = true;
+    const bool has_grown = store(client, fetched);
+    is_writing = false;
+    if (metrics_) metrics_->update(copy_.end, fetched.high_watermark);
+    return has_grown;
+  }
+
+  // The leader's log begins after the backup, so no batch can be compared. But the metadata itself can be.
+  void check_successor(const fs::path& staged) const {
+    if (copy_.end == Offset{0}) return;
+    const std::string reason = why_no_successor(Metadata(copy_).image, Metadata(read_log(staged)).image);
+    if (reason.empty()) return;
+    fs::remove_all(directory_ / stage_name);
+    refuse(
+        "{}: expected a leader that continues the backup, found different histories: its snapshot has {}. The quorum "
+        "may have lost metadata. Keep this backup, and use another directory for a new one",
+        directory_.string(), reason);
+  }
+
+  bool store(Client& client, const Fetched& fetched) {
+    if (const auto id = offered_snapshot(fetched)) {
+      if (id->end <= copy_.end || id->epoch < copy_.epoch) refuse_history();
+      const fs::path staged = begin_stage(directory_);
+      download(client, *id, staged);
+      check_successor(staged);
+      if (copy_.end > Offset{0})
+        report_error(0, "the leader's log begins after the backup. The old backup is kept in " +
+                            place_for_old_log(directory_).string());
+      files_.use_stage();
+    } else if (!append_committed(fetched)) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(5));  // Java's leaders send uncommitted batches at once
+      return false;
+    } else if (copy_.segments.back().size >= options_.segment_bytes) {
+      trim(client);
+    }
+    progress_at_ = Clock::now();
+    return true;
+  }
+
+  bool append_committed(const Fetched& fetched) {
+    const Bytes bytes = fetched.records.value_or(Bytes{});
+    std::optional<BatchHeader> last;
+    std::size_t size = 0;
+    while (true) {
+      const Offset next = last ? log::end_of(*last) : copy_.end;
+      const Epoch epoch = last ? last->epoch : copy_.epoch;
+      const auto header = check_batch(bytes.subspan(size));
+      if (!header && header.error() == BatchError::truncated) break;
+      if (!header || header->base_offset != next || header->epoch < epoch || header->epoch > leader_epoch_)
+        unavailable(
+            fmt::format("expected an intact batch at offset {} from the leader, found other bytes", next.value));
+      if (header->last_offset() >= fetched.high_watermark) break;
+      size += header->size();
+      last = *header;
+    }
+    if (!last) return false;
+    files_.append(bytes.first(size), *last, options_.segment_bytes);
+    HAYWARD_ASSERT(copy_.end <= fetched.high_watermark, "a backup has only committed records");
+    return true;
+  }
+
+  void download(Client& client, core::SnapshotId id, const fs::path& folder) {
+    const fs::path path = folder / "snapshot.part";
+    File file(path, O_WRONLY | O_CREAT | O_TRUNC);
+    Arena arena;
+    auto request = snapshot_fetch(leader_epoch_, id.end, id.epoch, 0, arena);
+    request.cluster_id = *cluster_id_;
+    auto& wanted = request.topics[0].partitions[0];
+    for (std::int64_t size = 1; wanted.position < size;) {
+      const auto answer = client.call<messages::FetchSnapshotResponse>(request, fetch_snapshot_version);
+      if (!answer) unavailable(answer.error());
+      check_code(answer->error_code);
+      const auto part = only_partition(answer->topics);
+      const Bytes bytes = part.unaligned_records.value_or(Bytes{});
+      if (bytes.empty() || part.position != wanted.position)
+        unavailable("the leader sent a wrong part of its snapshot");
+      file.write(bytes);
+      wanted.position += std::ssize(bytes);
+      size = part.size;
+      show_progress("fetching the bytes of", path, wanted.position, size);
+    }
+    file.sync();
+    check_snapshot_file(path);
+    rename_durably(path, folder / log::snapshot_file_name(id));
+  }
+
+  // Replaces old segments by the leader's newest snapshot, which a fetch at offset 0 names.
+  void trim(Client& client) {
+    const auto id = offered_snapshot(fetch(client, Offset{0}, Epoch{0}));
+    if (!id || id->end <= copy_.snapshot_end() || id->end > copy_.end) return;
+    download(client, *id, copy_.folder);
+    files_.drop_before(*id);
+  }
+
+  bool needs_older_records() const {
+    const auto& [most_bytes, since_ms, since_offset] = options_.older_records;
+    if (most_bytes == 0 || !copy_.snapshot || since_offset >= copy_.snapshot_end().value) return false;
+    if (!since_ms) return true;
+    const std::int64_t snapshot_ms = check_snapshot_file(copy_.path_of(*copy_.snapshot));
+    return snapshot_ms <= 0 || snapshot_ms >= *since_ms;
+  }
+
+  // The copy is complete without the older records, so a failure only makes its history shorter.
+  void try_older_records(Client& client) {
+    try {
+      add_older_records(client);
+    } catch (const Stop& stop) {
+      report_error(0, std::string("the records before the newest snapshot are left out: ") + stop.what());
+    }
+  }
+
+  // A fetch at offset 0 names the newest snapshot, although the leader may still have older records. A fetch with the
+  // leader's own epoch gets them at any offset except the first. That offset needs the epoch of the oldest snapshot,
+  // which is nearly always the epoch of the next record. Offset 0 is left out; it is a change of the leader.
+  void add_older_records(Client& client) {
+    const Offset start = fetch(client, Offset{0}, Epoch{0}).log_start_offset;
+    const Offset until = copy_.segments.empty() ? copy_.end : copy_.segments.front().base;
+    if (start < Offset{0} || start.value >= until.value - 1) return;
+    const auto batches_at = [&](Offset offset, Epoch epoch) {
+      const Bytes bytes = fetch(client, offset, epoch).records.value_or(Bytes{});
+      if (!check_batch(bytes)) unavailable(fmt::format("the leader did not send offset {}", offset.value));
+      return bytes;
+    };
+    Bytes bytes = batches_at(Offset{start.value + 1}, leader_epoch_);
+    if (start > Offset{0}) {
+      const core::SnapshotId oldest{start, check_batch(bytes)->epoch};
+      download(client, oldest, copy_.folder);
+      bytes = batches_at(start, oldest.epoch);
+    }
+    const Offset base = check_batch(bytes)->base_offset;
+    const fs::path path = copy_.folder / "older.part";
+    File file(path, O_WRONLY | O_CREAT | O_TRUNC);
+    std::int64_t size = 0;
+    for (Offset next = base;; bytes = batches_at(next, leader_epoch_)) {
+      std::size_t used = 0;
+      while (const auto header = check_batch(bytes.subspan(used))) {
+        if (header->base_offset != next || next >= until) break;
+        used += header->size();
+        next = log::end_of(*header);
+      }
+      if (used == 0) unavailable(fmt::format("the leader did not send offset {}", next.value));
+      size += static_cast<std::int64_t>(used);
+      if (const std::int64_t most = options_.older_records.most_bytes; size > most)
+        unavailable(fmt::format("they have more than {} MiB. Use --from with a controller's directory", most >> 20));
+      file.write(bytes.first(used));
+      if (next >= until) break;
+      show_progress("fetching the older offsets of", directory_, next.value, until.value);
+    }
+    fs::rename(path, copy_.folder / log::segment_file_name(base, log::log_suffix));
+  }
+
+  const BackupOptions& options_;
+  LeaderSearchOptions search_;
+  BackupDirectory files_;
+  const fs::path& directory_;
+  const Copy& copy_;
+  std::optional<std::string> cluster_id_;  // it is known once a leader was found
+  std::string last_alarm_;
+  std::optional<BackupMetrics> metrics_;
+  Epoch leader_epoch_{0};
+  Clock::time_point progress_at_;
+  bool refused_ = false;  // TLS or the login has failed
+  bool checked_ = false;  // the backup was read back once
+  bool current_ = false;  // it has caught up with the present leader
+};
+
+}  // namespace
+
+void back_up(const BackupOptions& options) {
+  // This comes before the lock, whose refusal would advise to stop the node.
+  if (fs::exists(fs::path(options.directory) / log::meta_properties_name))
+    refuse(
+        "{}: expected a backup or an empty directory, found the log directory of a node. Name the place for the copy",
+        options.directory);
+  ::umask(077);  // the log contains credentials
+  if (options.follow)
+    for (const int number : {SIGTERM, SIGINT}) std::signal(number, request_stop);
+  Backup(options).run();
+}
+
+}  // namespace hayward::tools::recovery

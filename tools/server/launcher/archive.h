@@ -1,0 +1,13 @@
+// The libraries of the movable archive look for their files where Debian has them. This points them to the right
+// places. Owner: tools/server/launcher. Runs on the main thread, before any other thread exists.
+#pragma once
+
+namespace hayward::tools::launcher {
+
+// packaging/starter.cc sets this variable to the folder of the archive.
+inline constexpr const char* archive_variable = "HAYWARD_ARCHIVE";
+
+// Does nothing if this program is not that of an archive.
+void find_files_for_archive();
+
+}  // namespace hayward::tools::launcher
