@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
-#include "schemas/messages/describe_quorum_request.h"
 #include "tools/lib/client/find_leader.h"
 #include "tools/server/config/settings.h"
+#include "tools/server/monitor/quorum/view.h"
 
 namespace hayward::tools::check {
 namespace {
@@ -35,10 +35,7 @@ std::expected<ErrorCode, std::string> log_in(const std::string& address, const C
   auto client = Client::connect(address, timeout_ms, security);
   if (!client) return std::unexpected(client.error().line);
   Arena arena;
-  messages::DescribeQuorumRequest request;
-  auto& topic = request.topics.push_back(arena);
-  topic.topic_name = "__cluster_metadata";
-  topic.partitions.push_back(arena);
+  const auto request = describe_quorum_request(arena);
   const auto answer = client->call<messages::DescribeQuorumResponse>(request, 0);
   if (!answer) return std::unexpected(answer.error());
   return answer->error_code;

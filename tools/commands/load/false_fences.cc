@@ -5,7 +5,6 @@
 #include <optional>
 
 #include "schemas/batch/batch_reader.h"
-#include "schemas/messages/fetch_response.h"
 #include "schemas/records/broker_registration_change_record.h"
 #include "schemas/records/frame.h"
 #include "tools/lib/client/client.h"
@@ -66,11 +65,11 @@ std::expected<std::uint64_t, std::string> count_false_fences(const ControllerAcc
     arena.reset();
     auto request = metadata_fetch(epoch, next, epoch, arena);
     request.max_wait_ms = 0;
-    const auto response = client->call<messages::FetchResponse>(request, controller.fetch_version);
+    const auto response = fetch_metadata(*client, request, controller.fetch_version);
     if (!response) return std::unexpected(response.error());
-    if (response->responses.size() != 1 || response->responses[0].partitions.size() != 1)
+    if (!response->partition)
       return std::unexpected("expected the metadata log, found " + std::string(name(response->error_code)));
-    const auto& partition = response->responses[0].partitions[0];
+    const auto& partition = *response->partition;
     if (epoch == Epoch{0} && partition.current_leader.leader_epoch > epoch) {
       epoch = partition.current_leader.leader_epoch;
       continue;

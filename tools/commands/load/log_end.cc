@@ -1,9 +1,9 @@
 // See log_end.h.
 #include "tools/commands/load/log_end.h"
 
-#include "schemas/messages/describe_quorum_request.h"
 #include "schemas/messages/describe_quorum_response.h"
 #include "tools/commands/load/frame.h"
+#include "tools/server/monitor/quorum/view.h"
 
 namespace hayward::tools {
 namespace {
@@ -15,10 +15,7 @@ constexpr std::int16_t describe_quorum_version = 2;
 Bytes LogEndWork::request(std::size_t) {
   sent_ = true;
   arena_.reset();
-  messages::DescribeQuorumRequest request;
-  auto& topic = request.topics.push_back(arena_);
-  topic.topic_name = "__cluster_metadata";
-  topic.partitions.push_back(arena_);
+  const auto request = describe_quorum_request(arena_);
   frame_ = load_frame(request, describe_quorum_version);
   return frame_;
 }

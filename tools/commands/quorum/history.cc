@@ -34,14 +34,14 @@ std::expected<FetchedPartition, std::string> fetch(Client& leader, const QuorumV
   Arena arena;
   auto request = metadata_fetch(view.epoch, Offset{position.offset}, position.last_epoch, arena);
   if (!view.cluster_id.empty()) request.cluster_id = view.cluster_id;
-  const auto answer = leader.call<messages::FetchResponse>(request, fetch_version);
+  const auto answer = fetch_metadata(leader, request, fetch_version);
   if (!answer) return std::unexpected(answer.error());
   if (answer->error_code != ErrorCode::none)
     return std::unexpected("the log: " + std::string(name(answer->error_code)));
-  if (answer->responses.size() != 1 || answer->responses[0].partitions.size() != 1) {
+  if (!answer->partition) {
     return std::unexpected("the log: expected one partition in the answer");
   }
-  const FetchedPartition& found = answer->responses[0].partitions[0];
+  const FetchedPartition& found = *answer->partition;
   if (found.error_code != ErrorCode::none) return std::unexpected("the log: " + std::string(name(found.error_code)));
   return found;
 }

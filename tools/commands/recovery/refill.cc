@@ -10,7 +10,6 @@
 
 #include "engine/base/prng.h"
 #include "log/io/names.h"
-#include "schemas/messages/fetch_response.h"
 #include "schemas/runtime/assert.h"
 #include "tools/commands/recovery/confirm_leader.h"
 #include "tools/commands/recovery/install.h"
@@ -47,11 +46,11 @@ std::expected<Epoch, std::string> epoch_at(const std::string& address, const std
   Arena arena;
   auto request = metadata_fetch(Epoch{0}, Offset{0}, Epoch{0}, arena);
   if (!cluster_id.empty()) request.cluster_id = cluster_id;
-  const auto answer = client->call<messages::FetchResponse>(request, version);
+  const auto answer = fetch_metadata(*client, request, version);
   if (!answer) return std::unexpected(answer.error());
   ErrorCode error = answer->error_code;
-  if (error == ErrorCode::none && answer->responses.size() == 1 && answer->responses[0].partitions.size() == 1) {
-    const auto& partition = answer->responses[0].partitions[0];
+  if (error == ErrorCode::none && answer->partition) {
+    const auto& partition = *answer->partition;
     if (partition.current_leader.leader_epoch >= Epoch{0}) return partition.current_leader.leader_epoch;
     error = partition.error_code;
   }

@@ -11,7 +11,6 @@
 
 #include "schemas/messages/describe_cluster_request.h"
 #include "schemas/messages/describe_cluster_response.h"
-#include "schemas/messages/describe_quorum_request.h"
 #include "schemas/messages/describe_quorum_response.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/hayward_status_response.h"
@@ -214,10 +213,7 @@ void probe_replica(ReplicaView& replica, const ClientSecurity& security, bool pr
 
 std::expected<QuorumView, ErrorCode> describe_quorum(Client& client, std::int64_t patience_ms, std::string& fault) {
   Arena arena;
-  messages::DescribeQuorumRequest request;
-  auto& topic = request.topics.push_back(arena);
-  topic.topic_name = "__cluster_metadata";
-  topic.partitions.push_back(arena);
+  const auto request = describe_quorum_request(arena);
   const auto answer = client.call<messages::DescribeQuorumResponse>(request, 2);
   if (!answer) {
     fault = answer.error();

@@ -9,8 +9,8 @@
 #include <thread>
 #include <utility>
 
-#include "schemas/messages/describe_quorum_request.h"
 #include "schemas/messages/describe_quorum_response.h"
+#include "tools/server/monitor/quorum/view.h"
 
 namespace hayward::tools {
 namespace {
@@ -27,10 +27,7 @@ Testimony hear(const std::string& address, const LeaderSearchOptions& options) {
   auto client = Client::connect(address, testimony_ms, options.security);
   if (!client) return heard;
   Arena arena;
-  messages::DescribeQuorumRequest request;
-  auto& topic = request.topics.push_back(arena);
-  topic.topic_name = "__cluster_metadata";
-  topic.partitions.push_back(arena);
+  const auto request = describe_quorum_request(arena);
   const auto answer = client->call<messages::DescribeQuorumResponse>(request, 2);
   if (!answer || answer->error_code != ErrorCode::none) return heard;
   const std::string_view message = answer->error_message.value_or("");

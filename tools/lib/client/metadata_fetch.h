@@ -3,7 +3,9 @@
 #pragma once
 
 #include "schemas/messages/fetch_request.h"
+#include "schemas/messages/fetch_response.h"
 #include "schemas/messages/fetch_snapshot_request.h"
+#include "tools/lib/client/client.h"
 
 namespace hayward::tools {
 
@@ -19,6 +21,25 @@ inline messages::FetchRequest metadata_fetch(Epoch leader_epoch, Offset offset, 
   partition.fetch_offset = offset;
   partition.last_fetched_epoch = last_epoch;
   return request;
+}
+
+// Empty unless these topics of a response have exactly one partition.
+auto only_partition(const auto& topics) {
+  const bool has_one = topics.size() == 1 && topics[0].partitions.size() == 1;
+  return has_one ? std::optional(topics[0].partitions[0]) : std::nullopt;
+}
+
+struct FetchedMetadata {
+  ErrorCode error_code;  // of the whole response; the partition has its own
+  std::optional<messages::FetchResponse::PartitionData> partition;
+};
+
+// The records are valid until the next call of `client`.
+inline std::expected<FetchedMetadata, std::string> fetch_metadata(Client& client, const messages::FetchRequest& request,
+                                                                  std::int16_t version) {
+  const auto answer = client.call<messages::FetchResponse>(request, version);
+  if (!answer) return std::unexpected(answer.error());
+  return FetchedMetadata{answer->error_code, only_partition(answer->responses)};
 }
 
 // `end` and `epoch` are the id of the snapshot.

@@ -54,10 +54,10 @@ void check_code(ErrorCode code) {
   if (code != ErrorCode::none) unavailable("the leader answered " + std::string(name(code)));
 }
 
-auto only_partition(const auto& topics) {
-  if (topics.size() != 1 || topics[0].partitions.size() != 1) unavailable("expected one partition in the answer");
-  check_code(topics[0].partitions[0].error_code);
-  return topics[0].partitions[0];
+auto checked_partition(const auto& partition) {
+  if (!partition) unavailable("expected one partition in the answer");
+  check_code(partition->error_code);
+  return *partition;
 }
 
 std::optional<core::SnapshotId> offered_snapshot(const Fetched& fetched) {
@@ -226,10 +226,10 @@ class Backup {
     auto request = metadata_fetch(leader_epoch_, offset, last_epoch, arena);
     request.cluster_id = *cluster_id_;
     request.max_wait_ms = fetch_wait_ms;
-    const auto answer = client.call<messages::FetchResponse>(request, fetch_version);
+    const auto answer = fetch_metadata(client, request, fetch_version);
     if (!answer) unavailable(answer.error());
     check_code(answer->error_code);
-    Fetched fetched = only_partition(answer->responses);
+    Fetched fetched = checked_partition(answer->partition);
     if (fetched.diverging_epoch.end_offset != no_offset) refuse_history();
     return fetched;
   }
@@ -309,7 +309,7 @@ class Backup {
       const auto answer = client.call<messages::FetchSnapshotResponse>(request, fetch_snapshot_version);
       if (!answer) unavailable(answer.error());
       check_code(answer->error_code);
-      const auto part = only_partition(answer->topics);
+      const auto part = checked_partition(only_partition(answer->topics));
       const Bytes bytes = part.unaligned_records.value_or(Bytes{});
       if (bytes.empty() || part.position != wanted.position)
         unavailable("the leader sent a wrong part of its snapshot");

@@ -9,7 +9,6 @@
 #include <tuple>
 
 #include "schemas/batch/batch_reader.h"
-#include "schemas/messages/fetch_response.h"
 #include "tools/lib/client/lost_metadata.h"
 #include "tools/lib/client/metadata_fetch.h"
 
@@ -28,9 +27,9 @@ BatchAtOffset batch_of(Leader& leader, Offset offset) {
   constexpr std::int16_t version = 17;
   Arena arena;
   const auto request = metadata_fetch(leader.view.epoch, offset, leader.view.epoch, arena);
-  const auto answer = leader.client.call<messages::FetchResponse>(request, version);
-  if (!answer || answer->responses.size() != 1 || answer->responses[0].partitions.size() != 1) return {};
-  const auto& fetched = answer->responses[0].partitions[0];
+  const auto answer = fetch_metadata(leader.client, request, version);
+  if (!answer || !answer->partition) return {};
+  const auto& fetched = *answer->partition;
   const auto header = check_batch(fetched.records.value_or(Bytes{}));
   if (!header) return {.identity = std::nullopt, .only_in_snapshot = fetched.snapshot_id.end_offset > offset};
   return {.identity = std::tuple(header->base_offset, header->epoch, header->crc)};

@@ -79,10 +79,7 @@ std::optional<QuorumView> QuorumWatch::update(const core::Report& report) {
 
 void QuorumWatch::ask_leader(const core::Report& report) {
   Arena arena;
-  DescribeQuorumRequest request;
-  auto& topic = request.topics.push_back(arena);
-  topic.topic_name = metadata_topic;
-  topic.partitions.push_back(arena);
+  const auto request = describe_quorum_request(arena);
   Buffer body(encoded_size(request, version));
   Writer writer(body);
   encode(writer, request, version);

@@ -12,9 +12,9 @@
 #include "engine/core/marks.h"
 #include "schemas/messages/describe_cluster_request.h"
 #include "schemas/messages/describe_cluster_response.h"
-#include "schemas/messages/describe_quorum_request.h"
 #include "schemas/messages/describe_quorum_response.h"
 #include "tools/server/config/text.h"
+#include "tools/server/monitor/quorum/view.h"
 
 namespace hayward::tools::replicas {
 namespace {
@@ -115,10 +115,7 @@ void ClusterReader::find_late_brokers(Cluster& cluster) {
 
 Nodes ClusterReader::wait_until_current() {
   Arena arena;
-  messages::DescribeQuorumRequest request;
-  auto& topic = request.topics.push_back(arena);
-  topic.topic_name = "__cluster_metadata";
-  topic.partitions.push_back(arena);
+  const auto request = describe_quorum_request(arena);
   Connection& connection = connections_.any();
   const auto response = connection.ask<messages::DescribeQuorumResponse>(request, 2);
   check(response.error_code, response.error_message, "Describe on the cluster");

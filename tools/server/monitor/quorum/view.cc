@@ -113,6 +113,14 @@ std::size_t QuorumView::spare() const {
 
 bool QuorumView::healthy() const { return high_watermark >= 0 && up_to_date() == voters.size(); }
 
+messages::DescribeQuorumRequest describe_quorum_request(Arena& arena) {
+  messages::DescribeQuorumRequest request;
+  auto& topic = request.topics.push_back(arena);
+  topic.topic_name = "__cluster_metadata";
+  topic.partitions.push_back(arena);
+  return request;
+}
+
 QuorumView make_view(const DescribeQuorumResponse& response, std::int64_t patience_ms) {
   QuorumView view;
   if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1) return view;

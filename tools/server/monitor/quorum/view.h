@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "schemas/messages/describe_quorum_request.h"
 #include "schemas/messages/describe_quorum_response.h"
 #include "schemas/runtime/ids.h"
 
@@ -65,6 +66,9 @@ struct QuorumView {
   // Whether every voter is up to date and the leader can commit.
   bool healthy() const;
 };
+
+// Asks for the quorum of the metadata log.
+messages::DescribeQuorumRequest describe_quorum_request(Arena& arena);
 
 // A replica that has not fetched for `patience_ms` is silent. A replica that fetches, but has not had the whole log for
 // `patience_ms`, is behind.
