@@ -18,6 +18,7 @@
 #include "schemas/batch/crc32c.h"
 #include "schemas/runtime/assert.h"
 #include "tests/fuzz/checksums.h"
+#include "tests/fuzz/folder.h"
 #include "tools/commands/recovery/listing.h"
 #include "tools/commands/recovery/plan.h"
 #include "tools/lib/base/stop.h"
@@ -36,24 +37,6 @@ using namespace hayward;
 namespace fs = std::filesystem;
 namespace recovery = tools::recovery;
 using Parts = std::array<std::string, 5>;
-
-// An empty folder, which is the working directory while this object exists.
-class Folder {
- public:
-  Folder() : path_(fs::temp_directory_path() / "hayward-fuzz-XXXXXX") {
-    HAYWARD_ASSERT(::mkdtemp(path_.data()) != nullptr, "the temporary folder can be made");
-    fs::current_path(path_);
-  }
-  ~Folder() {
-    std::error_code error;
-    fs::current_path(before_, error);
-    fs::remove_all(path_, error);
-  }
-
- private:
-  fs::path before_ = fs::current_path();
-  std::string path_;
-};
 
 void put(const fs::path& path, std::string_view content) {
   if (content.empty()) return;
@@ -203,7 +186,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     part = rest.substr(0, rest.find("\n--\n"));
     rest.remove_prefix(std::min(part.size() + 4, rest.size()));
   }
-  const Folder folder;
+  const test::Folder folder;
   config::JvmOptions::set_command_line({});  // forget the options of the previous input
   try {
     switch (data[0]) {
