@@ -13,6 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from tests.harness import jvm as jvm_module  # noqa: E402
 from tests.harness import children, kafka_jars, processes, stalls  # noqa: E402
 from tests.harness.cluster import Cluster  # noqa: E402
+from tests.runner.usage import Usage  # noqa: E402
 
 _left_out = []
 
@@ -42,6 +43,7 @@ def let_children_get_signals():
 def pytest_configure(config):
     atexit.unregister(children.fail_script)
     let_children_get_signals()
+    config.pluginmanager.register(Usage())
     config.addinivalue_line("markers", "alone: a busy machine disturbs this test, so the long form does not run it at the same time as others")
 
 

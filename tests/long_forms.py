@@ -14,6 +14,10 @@ import sys
 import xml.etree.ElementTree
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
+sys.path.insert(0, str(ROOT))
+
+from tests.runner import usage  # noqa: E402
+
 HEAD = """# {title}
 
 The last run of each test that has a long variant (`tools/test.sh --long`). `tests/long_forms.py` writes this table from
@@ -31,7 +35,7 @@ def cases(report):
         begun = suite.get("timestamp")[:16].replace("T", " ")
         for case in suite.iter("testcase"):
             failed = case.find("failure") is not None or case.find("error") is not None
-            figures = [f"{p.get('name').replace('_', ' ')} {p.get('value')}" for p in case.iter("property")]
+            figures = [f"{p.get('name').replace('_', ' ')} {p.get('value')}" for p in case.iter("property") if p.get("name") not in usage.PROPERTIES]
             if not figures and not failed:
                 continue
             name = f"{case.get('classname').rpartition('.')[2]}::{case.get('name')}"

@@ -11,7 +11,6 @@ ALLOWED = (
     (r"tests\.interop\.standalone\.test_refill\..*", "in the long form only"),
     (r"tests\.interop\.standalone\.test_replicas_reading\..*", "in the long form only"),
     (r"tests\.interop\.systems\.test_load\..*_is_asked_for_false_fences", "in the long form only"),
-    (r"tests\.interop\.systems\.random_failures\..*", "in the long form only"),
     (r"tests\.interop\.systems\.test_(arm64|kubelet|kubelet_recovery|last_release|short_timeouts|systemd)\..*", "in the long form only"),
     (r"tests\.interop\.systems\.test_(archive|examples|other_builds)\..*", "only with HAYWARD_OTHER_SYSTEMS=1"),
     (r"tests\.interop\.systems\.test_fips_mode\.test_with_a_provider_.*", "only with HAYWARD_OTHER_SYSTEMS=1"),
@@ -27,5 +26,4 @@ ALLOWED = (
 
 
 def is_allowed(test, reason):
-    """`reason` is None if the report has no reasons, as that of GoogleTest."""
-    return any(re.fullmatch(pattern, test) and (reason is None or listed in reason) for pattern, listed in ALLOWED)
+    return any(re.fullmatch(pattern, test) and listed in reason for pattern, listed in ALLOWED)

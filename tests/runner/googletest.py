@@ -63,6 +63,12 @@ def programs_of(folder):
     return sorted(programs, key=lambda program: ("sim" not in program.name, program.path))
 
 
+def reason_to_skip(test: str, output: str) -> str:
+    """The report of GoogleTest 1.12 has no reasons."""
+    of_test = output.partition(f"[ RUN      ] {test}\n")[2].partition("[  SKIPPED ]")[0]
+    return of_test.partition(": Skipped\n")[2].strip() or "it gives no reason"
+
+
 def count_report(job, program, report, fail_fast):
     for suite in json.loads(report.read_text())["testsuites"]:
         for test in suite["testsuite"]:
@@ -73,7 +79,7 @@ def count_report(job, program, report, fail_fast):
                 if fail_fast:  # the report calls all later tests skipped
                     return
             elif test.get("result") in ("SKIPPED", "SUPPRESSED"):
-                job.skip(name, short)
+                job.skip(name, short, reason_to_skip(short, job.output()))
             else:
                 job.passed.append(name)
 

@@ -1,4 +1,5 @@
 """A job is a part of a stage: a build, a test program, or a run of pytest. It runs commands and collects results."""
+import collections
 import contextlib
 import dataclasses
 import os
@@ -44,6 +45,10 @@ class Job:
         self.stage, self.name, self.work, self.cores, self.patient = stage, name, work, cores, patient
         self.passed, self.failures, self.skipped = [], [], []
         self.repeated = []  # a line for each failure that a test has repeated or excused
+        self.skip_reasons, self.has_unlisted_skip = [], False
+        self.pages = set()  # the names of the Markdown files on which the result depends
+        self.cpu_seconds_of_files = collections.Counter()
+        self.is_preparation = False  # whether the other jobs of its stage wait for it, in each run
         self.whole = whole or {stage: [name]}
         self.remark = ""  # what the line of the job says besides its counts
         self.noise = None  # a pattern for the parts of the output that say nothing about a failure
@@ -141,11 +146,14 @@ class Job:
         else:
             self.fail(self.name, ending(code))
 
-    def skip(self, name, listed_as, reason=None):
-        if os.environ.get("CI") and not skips.is_allowed(listed_as, reason):
-            self.fail(name, f"was skipped, but tests/skips.py does not allow it: {reason or 'see its output'}")
+    def skip(self, name, listed_as, reason):
+        is_listed = skips.is_allowed(listed_as, reason)
+        if os.environ.get("CI") and not is_listed:
+            self.fail(name, f"was skipped, but tests/skips.py does not allow it: {reason}")
         else:
             self.skipped.append(name)
+            self.skip_reasons.append(f"{name}: {' '.join(reason.split())}")
+            self.has_unlisted_skip |= not is_listed
 
     def fail(self, name, reason="failed", message=""):
         """`message` is what the test said. It may name the seed that failed."""

@@ -34,9 +34,9 @@ def fuzz(name, folder, seconds):
 class Plan:
     """Builds only what the selected tests need."""
 
-    def __init__(self, selection, fail_fast):
+    def __init__(self, selection, fail_fast, kafka_results=None):
         self.selection, self.fail_fast = selection, fail_fast
-        self.python = PythonTests(selection, fail_fast)
+        self.python = PythonTests(selection, fail_fast, kafka_results)
 
     def needs_all_packages(self):
         others = (("tidy", "house_rules"), ("tidy", "linters"), ("unit", "clang-tidy"))
@@ -45,7 +45,9 @@ class Plan:
     def first_jobs(self):
         """The jobs that can begin immediately."""
         stages = self.selection.names
-        tidy = [script("tidy", "house_rules", "tests/tidy/tidy.py", cores=0), script("tidy", "linters", "tests/tidy/linters.py", cores=0)]
+        house_rules = script("tidy", "house_rules", "tests/tidy/tidy.py", cores=0)
+        house_rules.pages.add("cases.md")
+        tidy = [house_rules, script("tidy", "linters", "tests/tidy/linters.py", cores=0)]
         jobs = [*(job for job in tidy if self.selection.has_job("tidy", job.name)), *self.python.first_jobs()]
         for preset, work, served in (("release", self.release, ("unit", "interop")), ("asan", self.asan, ("sanitize",)),
                                      ("tsan", self.tsan, ("threads",))):

@@ -1,5 +1,7 @@
 """The jobs of the stage interop: the tests in Python, and Apache Kafka's own tests."""
+import fractions
 import json
+import pathlib
 import re
 import shutil
 import subprocess
@@ -7,6 +9,7 @@ import sys
 import xml.etree.ElementTree
 
 from tests.kafka_suite import results as kafka_results
+from tests.runner import usage
 from tests.runner.job import CORES, ROOT, Job, ending
 from tests.runner.selection import ALL, LONG, QUICK, contains
 
@@ -15,18 +18,33 @@ FOLDERS = ("tests/compatibility", "tests/conformance", "tests/interop", "tests/d
 SOAK = "tests/soak"  # it mostly waits, so it has a job of its own, which runs beside the others
 # These tests need only the program `hayward`, the newest release of Kafka, and the packages of the quick form.
 IN_QUICK_FORM = ("tests/interop/kafka/test_first_cluster.py", "tests/compatibility", "tests/runner")
+# A stopped job begins anew. In the long form, a test of these files takes up to half an hour, so each is a job of its own.
+TEST_BY_TEST = ("tests/interop/systems/test_network.py", "tests/interop/systems/test_kubelet.py")
 KAFKA_SUITE = "kafka_suite"
 PYTEST = (sys.executable, "-m", "pytest", "-q", "-rs", "-p", "no:cacheprovider", "--color=no")
 
 
-def collect():
+def collect(*options):
     """Returns the names of all tests, and the files that cannot be imported."""
-    listed = subprocess.run([*PYTEST, "-rE", "--collect-only", *FOLDERS, SOAK], cwd=ROOT, capture_output=True, text=True)
+    listed = subprocess.run([*PYTEST, "-rE", "--collect-only", *options, *FOLDERS, SOAK], cwd=ROOT, capture_output=True, text=True)
     lines = listed.stdout.splitlines()
     tests = [line for line in lines if line.startswith("tests/") and "::" in line.split()[0]]
     if not tests:
         sys.exit(f"pytest cannot list the tests:\n{listed.stdout}{listed.stderr}")
     return tests, [line.split()[1] for line in lines if line.startswith("ERROR tests/")]
+
+
+def parts_of_the_long_form() -> list[tuple[str, fractions.Fraction]]:
+    """The files or tests that are jobs, each with the cores that it occupies."""
+    tests, broken = collect()
+    alone = {test.partition("::")[0] for test in collect("-m", "alone")[0]}
+    parts = {}
+    for test in (*broken, *tests):
+        file = test.partition("::")[0]
+        at_once = 1 if file in alone else CORES if file in TEST_BY_TEST else CORES + 1
+        if not file.startswith(SOAK):
+            parts[test if file in TEST_BY_TEST else file] = fractions.Fraction(CORES, at_once)
+    return list(parts.items())
 
 
 def choose(selection):
@@ -55,24 +73,29 @@ def count_report(job, report, outer=None):
                 name = re.sub(r"new\d*\]$", f"{seed[1]}]", name)
             job.fail(name, f"failed in {function}" if outer else "failed", message)
         elif (skipped := case.find("skipped")) is not None:
-            job.skip(name, f"{module}.{function}", skipped.get("message", ""))
+            job.skip(name, f"{module}.{function}", skipped.get("message", "") + (f" ({function})" if outer else ""))
         else:
             job.passed.append(name)
         for repeat in case.iterfind("properties/property[@name='repeated']"):
             job.repeated.append(f"{name}{f', {function}' if outer else ''}: {repeat.get('value')}")
+        job.pages.update(page.get("value") for page in case.iterfind(f"properties/property[@name='{usage.PAGE}']"))
+        for cost in () if outer else case.iterfind(f"properties/property[@name='{usage.CPU_SECONDS}']"):
+            job.cpu_seconds_of_files[name.partition("::")[0]] += float(cost.get("value"))
         for nested in case.iterfind("properties/property[@name='nested_report']"):
             count_report(job, nested.get("value"), name)
 
 
 class PythonTests:
-    def __init__(self, selection, fail_fast):
-        self.form, self.fail_fast = selection.form, fail_fast
+    def __init__(self, selection, fail_fast, kept_results: pathlib.Path | None = None):
+        """Kafka's own tests go on from the results in the file `kept_results`."""
+        self.form, self.fail_fast, self.kept_results = selection.form, fail_fast, kept_results
         self.is_whole = selection.is_whole(STAGE)
         self.chosen = choose(selection)
         self.whole = {STAGE: selection.names.get(STAGE)}
         self.kafka_cases = selection.with_prefix(STAGE, f"{KAFKA_SUITE}:")
         self.has_kafka_suite = selection.has_job(STAGE, KAFKA_SUITE) or bool(self.kafka_cases)
         self.preparation = Job(STAGE, "kafka_releases", self.prepare, cores=0, whole=self.whole)  # it mostly waits for downloads
+        self.preparation.is_preparation = True
 
     def has_tests(self):
         return self.is_whole or bool(self.chosen) or self.has_kafka_suite
@@ -105,14 +128,14 @@ class PythonTests:
         elif self.is_whole and self.form == ALL:
             jobs.append(self.pytest("all", folder, *parallel, *FOLDERS))
         elif self.is_whole:  # only the long form measures times
-            jobs.append(self.pytest("together", folder, "-m", "not alone", *parallel, *FOLDERS))
-            jobs.append(self.pytest("alone", folder, "-m", "alone", *FOLDERS))
+            jobs += [self.pytest(part, folder, part, cores=cores, whole={STAGE: [part]}) for part, cores in parts_of_the_long_form()]
+            jobs.sort(key=lambda job: job.cores)  # the jobs that share the machine give the most results in a short time
         return jobs
 
-    def pytest(self, name, folder, *options, cores=CORES):
+    def pytest(self, name, folder, *options, cores=CORES, whole=None):
         def work(job):
             self.preparation.ended.wait()
-            report = folder / f"pytest-{name}.xml"
+            report = folder / ("pytest-" + re.sub(r"\W+", "-", name) + ".xml")
             report.unlink(missing_ok=True)
             # If a test runs for more than ten minutes, pytest prints its stack, which shows where it hangs.
             command = [*PYTEST, f"--junitxml={report}", "-o", "junit_family=xunit1", "-o", "faulthandler_timeout=600", *options]
@@ -127,7 +150,7 @@ class PythonTests:
                 job.remark = "; ".join(re.findall(r"^SKIPPED \[\d+\] \S+ (.*)$", job.output(), re.M))
             if self.form == LONG and self.is_whole and report.exists():
                 job.run([sys.executable, "tests/long_forms.py", *folder.glob("pytest-*.xml")], 60)
-        return Job(STAGE, f"pytest, {name}", work, cores, whole=self.whole)
+        return Job(STAGE, name if whole else f"pytest, {name}", work, cores, whole=whole or self.whole)
 
     def kafka_suite(self, folder):
         """The job for Apache Kafka's own tests. It waits most of the time, so it runs beside the other tests with Kafka."""
@@ -136,9 +159,12 @@ class PythonTests:
             if shutil.which("mvn") is None:
                 job.skip(KAFKA_SUITE, "tests.kafka_suite", "mvn is missing")
                 return
-            report = folder / "kafka-suite" / "results.jsonl"
-            report.unlink(missing_ok=True)
-            options = self.kafka_cases or (["--all"] if self.form == LONG else [])
+            options = self.kafka_cases or (["--all", "--jvms", 2] if self.form == LONG else [])
+            if report := self.kept_results:
+                options += ["--resume", "--results", report]
+            else:
+                report = folder / "kafka-suite" / "results.jsonl"
+                report.unlink(missing_ok=True)
             code = job.run([sys.executable, "-m", "tests.kafka_suite", *options], 14400 if self.form == LONG else 7200, HAYWARD_BUILD=str(folder))
             results = kafka_results.Results(report)
             for case in results.cases.values():

@@ -6,7 +6,8 @@ import shlex
 
 from tests.runner.selection import ALL, FORMS, LONG, QUICK, Selection
 
-VARIABLES = ("HAYWARD_SEED", "HAYWARD_TEST_")  # the beginnings of the variables that change what a test does
+# the beginnings of the variables that change what a test does
+VARIABLES = ("HAYWARD_SEED", "HAYWARD_TEST_", "HAYWARD_SOAK_", "HAYWARD_UPDATE", "GTEST_", "PYTEST_ADDOPTS")
 
 
 def variables_of_this_run():

@@ -1,24 +1,31 @@
 """Runs jobs in parallel, and shows one line for each of them."""
+import collections
 import concurrent.futures
+import math
 import shutil
 import signal
 import sys
 import time
 
-from tests.runner.job import CORES
+from tests.runner.job import CORES, Job
 
 CLEAN_UP_SECONDS = 20  # the time that a stopped job has to end by itself
+PROGRESS_SECONDS = 60  # without a terminal, a line says this often what is running
 MOST_DETAILS = 100_000  # characters of a failed job's output; its log has the rest
 
 
 class Schedule:
     """Starts the jobs in the given order. Patient jobs and other jobs have separate limits: each of the two groups may
-    occupy all cores. Their output goes to files in the folder `logs`."""
+    occupy all cores. Their output goes to files in the folder `logs`.
 
-    def __init__(self, jobs, logs, fail_fast=False):
+    `after(job, followers)` learns of each job that has ended, and returns those of its followers that must run. All jobs are
+    stopped when time.monotonic() reaches `deadline`."""
+
+    def __init__(self, jobs, logs, fail_fast=False, deadline=math.inf, after=lambda job, followers: followers):
         self.waiting, self.running, self.ended = jobs, {}, []
         self.logs, self.fail_fast = logs, fail_fast
         self.begun, self.stopped_at, self.interrupted = time.monotonic(), None, False
+        self.deadline, self.after, self.is_out_of_time, self.shown_at = deadline, after, False, self.begun
 
     def next(self, patient):
         """The job that can begin now, or None."""
@@ -47,25 +54,37 @@ class Schedule:
         self.show_running()
         for future in concurrent.futures.wait(self.running, 0.5, concurrent.futures.FIRST_COMPLETED).done:
             self.ended.append(self.running.pop(future))
-            self.waiting += future.result()
             show(self.ended[-1])
+            self.waiting += self.after(self.ended[-1], future.result())
         if self.stopped_at:
             if time.monotonic() > self.stopped_at + CLEAN_UP_SECONDS:
                 self.kill()
         elif self.interrupted or (self.fail_fast and any(job.failures for job in self.ended)):
-            self.stopped_at = time.monotonic()
-            for job in self.running.values():
-                job.stop()
+            self.stop()
+        elif time.monotonic() >= self.deadline and (self.running or self.waiting):
+            self.is_out_of_time = True
+            self.stop()
+
+    def stop(self) -> None:
+        self.stopped_at = time.monotonic()
+        for job in self.running.values():
+            job.stop()
 
     def kill(self):
         for job in self.running.values():
             job.stopped = True
             job.signal(signal.SIGKILL)
 
+    def status(self) -> str:
+        jobs = ", ".join(f"{job.name} {job.progress()}".strip() for job in self.running.values())
+        return f"{duration(time.monotonic() - self.begun)}  {jobs}"
+
     def show_running(self):
         if sys.stdout.isatty():
-            jobs = ", ".join(f"{job.name} {job.progress()}".strip() for job in self.running.values())
-            show_status(f"{duration(time.monotonic() - self.begun)}  {jobs}")
+            show_status(self.status())
+        elif time.monotonic() >= self.shown_at + PROGRESS_SECONDS:
+            self.shown_at += PROGRESS_SECONDS
+            print(f"running {self.status()}", flush=True)
 
 
 def duration(seconds):
@@ -89,3 +108,14 @@ def show(job):
         if len(details) > MOST_DETAILS:
             details = f"{details[:MOST_DETAILS // 2]}\n[...]\n{details[-MOST_DETAILS // 2:]}"
         print(f"{details}\nThe whole output is in {job.log}\n", flush=True)
+
+
+def costliest(jobs: list[Job]) -> list[str]:
+    """The lines that say where the CPU time went. A job with one Python file is listed only once."""
+    of_jobs = collections.Counter({job.title: job.cpu_seconds for job in jobs})
+    of_files = sum((job.cpu_seconds_of_files for job in jobs if len(job.cpu_seconds_of_files) > 1), collections.Counter())
+    lines = []
+    for what, costs in (("jobs", of_jobs), ("Python files", of_files)):
+        if rows := [f"{seconds:7.0f} s  {name}" for name, seconds in costs.most_common(10) if seconds >= 10]:
+            lines += [f"The {what} with the most CPU time:", *rows]
+    return lines

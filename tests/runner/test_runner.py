@@ -7,9 +7,9 @@ import pytest
 from tests.harness.children import Child
 from tests.harness.processes import wait_until
 from tests.runner import googletest, python_tests
-from tests.runner.job import Failure, Job
+from tests.runner.job import ROOT, Failure, Job
 from tests.runner.repeats import FailedTests, Repeat, selection_of
-from tests.runner.schedule import Schedule
+from tests.runner.schedule import Schedule, costliest
 from tests.runner.selection import ALL, LONG, QUICK, Selection
 
 EXAMPLE = """
@@ -22,6 +22,7 @@ TEST(Lease, EndsLate) {
 }
 TEST(Lease, IsRenewed) {}
 TEST(Log, Crashes) { std::abort(); }
+TEST(Net, HasIpv6) { GTEST_SKIP() << "not on this machine"; }
 class Disk : public testing::TestWithParam<int> {};
 TEST_P(Disk, Syncs) {}
 INSTANTIATE_TEST_SUITE_P(Sizes, Disk, testing::Values(1, 2));
@@ -116,6 +117,54 @@ def test_the_first_failure_stops_all_jobs_and_their_processes(tmp_path):
     assert slow.stopped and not slow.failures and not slow.passed
     assert schedule.waiting == [later]
     wait_until("the child of the stopped job has ended", lambda: has_ended(child))
+
+
+def test_a_skip_in_cpp_has_its_reason(example, tmp_path):
+    job = run_example(example, tmp_path, "HasIpv6")
+    assert job.skip_reasons == ["test_example:Net.HasIpv6: not on this machine"] and job.has_unlisted_skip
+
+
+def test_without_a_terminal_a_line_says_what_is_running_once_a_minute(tmp_path, capsys):
+    job = shell_job("release", "echo '[12/405] Building'")
+    job(tmp_path)
+    schedule = Schedule([], tmp_path)
+    schedule.running = {None: job}
+    schedule.show_running()
+    assert capsys.readouterr().out == ""
+    schedule.shown_at -= 60
+    schedule.show_running()
+    schedule.show_running()
+    line, = capsys.readouterr().out.splitlines()
+    assert line.startswith("running ") and line.endswith("release 12/405")
+
+
+def test_the_summary_names_the_costliest_jobs_and_files():
+    jobs = [Job("interop", name, None) for name in ("cheap", "one.py", "pytest")]
+    for job, files in zip(jobs, ({"cheap.py": 1}, {"one.py": 20}, {"a.py": 30, "b.py": 40})):
+        job.cpu_seconds_of_files.update(files)
+        job.cpu_seconds = sum(files.values())
+    assert [line.strip() for line in costliest(jobs)] == [
+        "The jobs with the most CPU time:", "70 s  interop: pytest", "20 s  interop: one.py",
+        "The Python files with the most CPU time:", "40 s  b.py", "30 s  a.py"]
+
+
+def test_the_report_of_pytest_has_the_pages_and_the_cpu_time_of_running_children(tmp_path):
+    (tmp_path / "conftest.py").write_text(
+        "from tests.runner.usage import Usage\n"
+        "def pytest_configure(config): config.pluginmanager.register(Usage())\n")
+    (tmp_path / "busy.py").write_text("import sys, time\nwhile time.process_time() < 0.3: pass\nprint(flush=True)\nsys.stdin.read()\n")
+    (tmp_path / "test_guide.py").write_text(
+        "import pathlib, subprocess, sys\n"
+        "kept = [pathlib.Path('imported.md').read_text()]\n"
+        "def test_steps():\n"
+        "    kept.append(subprocess.Popen([sys.executable, 'busy.py'], stdin=subprocess.PIPE, stdout=subprocess.PIPE))\n"
+        "    assert kept[-1].stdout.readline() and open('followed.md')\n")
+    for page in ("imported.md", "followed.md", "other.md"):
+        (tmp_path / page).touch()
+    subprocess.run([*python_tests.PYTEST, "--junitxml=report.xml"], cwd=tmp_path, env={"PYTHONPATH": str(ROOT)}, check=True)
+    job = Job("interop", "pytest", None)
+    python_tests.count_report(job, tmp_path / "report.xml")
+    assert job.pages == {"imported.md", "followed.md"} and job.cpu_seconds_of_files["test_guide.py"] > 0.2
 
 
 def test_a_command_that_hangs_fails(tmp_path):

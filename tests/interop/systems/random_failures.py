@@ -144,8 +144,6 @@ def recovered(quorum, failed):
 @pytest.mark.parametrize("encrypted", [True, False], ids=["encrypted", "plain"])
 @pytest.mark.parametrize("kinds", [["hayward", "hayward", "java"], ["hayward"] * 3], ids=["with Java", "Hayward alone"])
 def test_the_cluster_recovers_from_random_failures(cluster, jvm, islands, make, tell, kinds, encrypted):
-    if not LONG and not (encrypted and "java" in kinds):
-        pytest.skip("LEFT OUT, in the long form only")
     seed = int(os.environ.get("HAYWARD_SEED", "1"))
     controllers, brokers = {}, {}
     if encrypted:
