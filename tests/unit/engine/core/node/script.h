@@ -26,6 +26,7 @@ namespace hayward::core {
 class Script {
  public:
   std::vector<std::string> run(const std::string& command);
+  Machine& machine() { return *machine_; }
 
  private:
   using Words = std::map<std::string, std::string>;
