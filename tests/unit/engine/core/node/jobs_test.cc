@@ -164,6 +164,28 @@ TEST_F(Jobs, AStopWaitsForAForwardedChange) {
   EXPECT_EQ(image().topics().find("a"), nullptr);
 }
 
+TEST_F(Jobs, AStopWaitsForTheQueuedRequestsOfUsers) {
+  machine.ask(1, deletion({"a"}));
+  for (const std::uint32_t slot : {2u, 3u}) machine.ask(slot, deletion({"b"}));
+  machine.step(Stop{});
+  machine.finish_all_writes();
+  EXPECT_FALSE(machine.stopped());
+  ticks(10);
+  EXPECT_TRUE(machine.answered(3));
+  EXPECT_TRUE(machine.stopped());
+}
+
+TEST_F(Jobs, AStopWaitsForTheQueuedRequestsOfBrokers) {
+  machine.ask(1, deletion({"a"}));
+  for (const std::uint32_t slot : {2u, 3u}) machine.ask(slot, heartbeat(1));
+  machine.step(Stop{});
+  machine.finish_all_writes();
+  EXPECT_FALSE(machine.stopped());
+  ticks(10);
+  EXPECT_TRUE(machine.answered(3));
+  EXPECT_TRUE(machine.stopped());
+}
+
 TEST_F(Jobs, ARecordThatIsRefusedInALaterStepUndoesTheWholeChange) {
   const std::uint64_t before = image().hash();
   const Offset end = machine.disk.end();
