@@ -4,7 +4,9 @@
 
 `data` is the directory. `state.checkpoint` is a snapshot that the same release wrote after it had opened `data` again.
 From format 3 on, `data` has a set-aside file, `backup` is a backup of it, and `listing` is the output of `hayward list-replicas`.
-From format 4 on, `data` has marks of brokers, rules for topics and `aside-ages`, and the replica of `listing` has a gap."""
+From format 4 on, `data` has marks of brokers, rules for topics and `aside-ages`, and the replica of `listing` has a gap.
+From format 5 on, `data` has a partition that is moving, a list of protected topics, and the cluster-wide switches. `data.tar` and
+`backup.tar` are the output of `hayward pack`. refilled.py adds the folder `refilled`."""
 import json
 import pathlib
 import shutil
@@ -28,13 +30,14 @@ MANY_SNAPSHOTS = {**SETTINGS, "metadata.log.max.record.bytes.between.snapshots":
 VOTER_PORTS = {3000: 14000, 3001: 14001, 3002: 14002}
 LISTED_DIRECTORY_ID, LISTED_TOPIC_ID = "listedDirectoryIdAAAAA", "listedTopicIdAAAAAAAAA"
 AFTER_THE_GAP = 1000
-CONFIGS_IN_SNAPSHOT = {"hayward.drain.1": "true", "hayward.topics.protected": ".*-kept", "hayward.topics.name.pattern": "[a-z-]+"}
+SWITCHES = {"hayward.broker.crash.detection": "observe", "hayward.quorum.fast.failover": "false"}
+CONFIGS_IN_SNAPSHOT = {"hayward.drain.1": "true", "hayward.topics.protected": "orders,.*-kept", "hayward.topics.name.pattern": "[a-z-]+", **SWITCHES}
 CONFIGS_AFTER_SNAPSHOT = {"hayward.demote.11": "true", "hayward.topics.min.replication.factor": "2", "hayward.topics.max.partitions": "12"}
 
 
-def hayward(*arguments):
+def hayward(*arguments, stdin=None):
     """Runs a command that must succeed. Returns its output."""
-    return subprocess.check_output([HAYWARD, *map(str, arguments)], text=True, timeout=180)
+    return subprocess.check_output([HAYWARD, *map(str, arguments)], stdin=stdin, text=True, timeout=180)
 
 
 def snapshots(controller):
@@ -103,6 +106,16 @@ def set_cluster_configs(controller, jvm, configs):
     changes = [{"name": name, "configOperation": 0, "value": value} for name, value in configs.items()]
     answer = jvm.rpc(controller.port, 44, 1, {"validateOnly": False, "resources": [{"resourceType": 4, "resourceName": "", "configs": changes}]})
     assert answer["response"]["responses"][0]["errorCode"] == wire.NONE, answer
+
+
+def add_a_moving_partition(controller, jvm):
+    """Broker 2 is fenced, so the move never ends."""
+    grown = jvm.rpc(controller.port, 37, 3, {"timeoutMs": 30000, "validateOnly": False, "topics": [
+        {"name": "second-kept", "count": 3, "assignments": [{"brokerIds": [11, 12, 14]}]}]})
+    assert grown["response"]["results"][0]["errorCode"] == wire.NONE, grown
+    moved = jvm.rpc(controller.port, 45, 0, {"timeoutMs": 30000, "topics": [
+        {"name": "second-kept", "partitions": [{"partitionIndex": 2, "replicas": [11, 12, 2]}]}]})
+    assert moved["response"]["responses"][0]["partitions"][0]["errorCode"] == wire.NONE, moved
 
 
 def aside_age_ms(controller):
@@ -183,6 +196,7 @@ def store(folder, scratch, jvm):
         run_until_snapshot(Hayward(scratch, port=controller.port, settings=MANY_SNAPSHOTS), jvm)
         controller = Hayward(scratch, port=controller.port, settings={**SETTINGS, "hayward.set.aside.ms": 100_000})  # ages grow each second
         change_everything(controller.start().wait_ready(), jvm, "second", 11)
+        add_a_moving_partition(controller, jvm)
         set_cluster_configs(controller, jvm, CONFIGS_AFTER_SNAPSHOT)
         wait_until("a NoOpRecord", lambda: controller.records(jvm, "NoOpRecord"), interval=0.5)
         set_a_topic_aside(controller, scratch)
@@ -192,6 +206,8 @@ def store(folder, scratch, jvm):
     finally:
         controller.kill()
     shutil.copytree(controller.data, folder / "data")
+    for copy in ("data", "backup"):
+        (folder / f"{copy}.tar").write_bytes(subprocess.check_output([HAYWARD, "pack", folder / copy], timeout=180))
     (folder / "listing").write_text(list_replicas(scratch / "broker", controller.segments()[0]))
     shutil.copy(run_until_snapshot(Hayward(scratch, settings=MANY_SNAPSHOTS), jvm), folder / "state.checkpoint")
 

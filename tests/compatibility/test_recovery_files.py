@@ -1,4 +1,4 @@
-"""The set-aside file, the backup and the listing that a release has written are still good for a recovery."""
+"""The set-aside file, the backup, the listing and the packed copies that a release has written are still good for a recovery."""
 import json
 import re
 import shutil
@@ -10,7 +10,7 @@ from tests.compatibility.directories import (LISTED_DIRECTORY_ID, LISTED_TOPIC_I
 from tests.harness.processes import Hayward
 
 
-@pytest.fixture(params=["format-3", "format-4"])
+@pytest.fixture(params=["format-3", "format-4", "format-5"])
 def stored(request, tmp_path):
     return shutil.copytree(STORED / request.param, tmp_path / "stored")
 
@@ -21,9 +21,10 @@ def controller(tmp_path):
     return Hayward(tmp_path / "controller", settings=MANY_SNAPSHOTS)
 
 
-def recover(controller, *sources):
+def recover(controller, *sources, stdin=None):
     """Returns the plan that was carried out."""
-    return json.loads(hayward("recover", "-c", controller.config, *sources, "--standalone", "--without-brokers", "all", "--yes", "--json"))
+    flags = ("--standalone", "--without-brokers", "all", "--yes", "--json")
+    return json.loads(hayward("recover", "-c", controller.config, *sources, *flags, stdin=stdin))
 
 
 def test_the_set_aside_file_brings_its_topic_back(jvm, stored, controller):
@@ -39,6 +40,13 @@ def test_the_set_aside_file_brings_its_topic_back(jvm, stored, controller):
 def test_the_backup_has_all_metadata(jvm, stored, controller):
     recover(controller, "--from", stored / "backup")
     assert state(jvm, run_until_snapshot(controller, jvm)) == state(jvm, stored / "state.checkpoint")
+
+
+@pytest.mark.parametrize("name", ["format-5/data.tar", "format-5/backup.tar"])
+def test_the_packed_copy_has_all_metadata(jvm, controller, name):
+    with open(STORED / name, "rb") as stream:
+        recover(controller, "--from", "-", stdin=stream)
+    assert state(jvm, run_until_snapshot(controller, jvm)) == state(jvm, (STORED / name).with_name("state.checkpoint"))
 
 
 def test_the_backup_can_be_brought_up_to_date(stored):

@@ -1,16 +1,16 @@
-"""The marks, the rules for topics and the ages that a release has stored still take effect."""
+"""The marks, the rules for topics, the switches and the ages that a release has stored still take effect."""
 import shutil
 
 import pytest
 
-from tests.compatibility.directories import SETTINGS, STORED, aside_age_ms, snapshots
+from tests.compatibility.directories import SETTINGS, STORED, SWITCHES, aside_age_ms, snapshots
 from tests.harness import model_brokers, wire
 from tests.harness.processes import CLUSTER_ID, active, wait_until
 
 POLICY_VIOLATION = 44
 
 
-@pytest.fixture(params=["format-4"])
+@pytest.fixture(params=["format-4", "format-5"])
 def stored(request, cluster):
     """stored(settings) makes a controller for a copy of the stored directory."""
     shutil.copytree(STORED / request.param / "data", cluster.folder / "controller/data")
@@ -41,6 +41,12 @@ def test_the_rules_refuse_topics(jvm, controller):
         assert wire.created(answer) == POLICY_VIOLATION and f"hayward.topics.{rule}=".encode() in answer
     deletion, = jvm.rpc(controller.port, 20, 5, {"topicNames": ["first-kept"], "timeoutMs": 60000})["response"]["responses"]
     assert deletion["errorCode"] == POLICY_VIOLATION and "hayward.topics.protected=" in deletion["errorMessage"]
+
+
+@pytest.mark.parametrize("stored", ["format-5"], indirect=True)
+def test_the_switches_override_the_defaults(controller):
+    for name, value in SWITCHES.items():
+        controller.wait_for_log(f"{name} is now {value}")
 
 
 def test_the_set_aside_file_keeps_its_age(stored):
