@@ -9,11 +9,12 @@ import pathlib
 import re
 import shutil
 import struct
-import subprocess
 import sys
 import tempfile
 
 from tests.compatibility.directories import STORED
+from tests.compatibility.lines import json_keys, json_page, metrics, page_with, run, run_until
+from tests.compatibility.situations import copies, replicas, secured_container, static_quorum, troubled_partitions
 from tests.harness import commands, model_brokers, scrape, wire
 from tests.harness.processes import CLUSTER_ID, HAYWARD, Hayward, free_port, wait_until
 from tools import reference, settings_reference
@@ -21,38 +22,11 @@ from tools import reference, settings_reference
 LIST = pathlib.Path(__file__).with_name("interface.txt")
 ROUTES = ("/", "/metrics", "/livez", "/readyz", "/may-stop", "/status.json")
 OBSERVATIONS = 5
+SITUATIONS = (copies, replicas, secured_container, static_quorum, troubled_partitions)
 
 
 def released():
     return set(LIST.read_text().splitlines())
-
-
-def json_keys(value, path):
-    if isinstance(value, list):
-        for item in value:
-            yield from json_keys(item, path + "[]")
-    elif isinstance(value, dict):
-        for key, item in value.items():
-            yield f"{path}.{key}"
-            yield from json_keys(item, f"{path}.{key}")
-
-
-def run(case, *arguments):
-    """The exit code and the JSON keys of a command. `case` is the command, and after a colon the situation."""
-    command = case.partition(":")[0]
-    done = subprocess.run([HAYWARD, *command.split(), *map(str, arguments)], stdin=subprocess.DEVNULL, capture_output=True,
-                          text=True, timeout=180)
-    yield f"exit {case} = {done.returncode}"
-    if "--json" in arguments and done.stdout:
-        yield from json_keys(json.loads(done.stdout), f"json {command} ")
-
-
-def run_until(exit_code, case, *arguments):
-    """Like run(), for a situation that takes some time to arise. Repeats the command until it has this exit code."""
-    def attempt():
-        lines = list(run(case, *arguments))
-        return f"exit {case} = {exit_code}" in lines and lines
-    return wait_until(f"exit {case} = {exit_code}", attempt, 120, 0.1)
 
 
 def names(source):
@@ -60,10 +34,12 @@ def names(source):
         yield f"command {command}"
         for flags in re.findall(r"^  (-[\w,-]+)", text.partition("Options:\n")[2].partition("\n\n")[0], re.M):
             yield from (f"flag {command} {flag}" for flag in flags.split(","))
-    yield from (f"command {link.name}" for link in HAYWARD.parent.glob("kafka-*"))
+    yield from (f"command {link.name}" for link in HAYWARD.parent.glob("kafka-*") if link.resolve() == HAYWARD.resolve())
     for setting in settings_reference.settings(source):
         if setting.use in ("honoured", "security"):
             yield f"setting {setting.name}"
+    for setting in settings_reference.own_settings(source):
+        yield from (f"setting {setting.name} = {word}" for word in re.findall(r"[a-z_]+", setting.valid))
 
 
 def offline(controller):
@@ -76,6 +52,8 @@ def offline(controller):
     yield from run("format: already formatted", *config, "-t", CLUSTER_ID, "--standalone")
     yield from run("info: formatted", *config)
     yield from run("random-uuid: always")
+    yield from run("version: always")
+    yield from run("help: a command", "quorum", "add")
     yield from run("check: an invalid setting", *config, "--override", "node.id=x", "--json")
     yield from run("status: no controller", "--controller", controller.bootstrap, "--timeout-ms", 200, "--json")
     yield from run("load: no controller", "--controller", controller.bootstrap)
@@ -85,6 +63,13 @@ def offline(controller):
     yield from run("quorum transfer: no controller", *nobody, "--json")
     yield from run("explain: no controller", "orders", *nobody, "--json")
     yield from run("backup: no controller", controller.folder / "backup", *nobody, "--json")
+    yield from run("history: no controller", *nobody, "--json")
+    yield from run("quorum replication: no controller", *nobody, "--json")
+    yield from run("quorum add: no controller", *config, *nobody, "--json")
+    yield from run("quorum remove: no controller", 3000, *nobody, "--json")
+    yield from run("status: --fail-if-offline, and no controller", *nobody, "--fail-if-offline")
+    yield from run("status: flags that exclude each other", *nobody, "--fail-if-offline", "--watch")
+    yield from run("load: an unknown phase", *nobody, "--phases", "unknown")
     no_broker = ("--bootstrap-server", controller.bootstrap, "--timeout-ms", 50, "--json")
     yield from run("replicas status: no broker", *no_broker)
     yield from run("replicas drain: no broker", 1, *no_broker, "--yes")
@@ -193,36 +178,20 @@ def reports(controller, http_port):
         yield from metrics(pages["/metrics"][1])
 
 
-def metrics(page):
-    """One metric has the role in its name. A single voter has other roles than that of the leader only for a moment."""
-    yield from (f"metric {name} {kind}" for name, kind in scrape.names(page).items() if not re.search("_current_state_(?!leader|info)", name))
-    for name, labels in re.findall(r"^(\w+)\{(.*)\}", page, re.M):
-        yield from (f"label {name} {label}" for label in re.findall(r'(\w+)="', labels))
-
-
 def marks_and_topics(folder):
     """The reports of a controller with marks of brokers, rules for topics, and at last an offline partition."""
     http_port = free_port()
     settings = {"broker.session.timeout.ms": 3_600_000, "hayward.http.listener": f"127.0.0.1:{http_port}"}
     controller = Hayward(shutil.copytree(STORED / "format-4", folder), settings=settings)
-
-    def page_with(text, path):
-        return wait_until(f"{path} has {text}", lambda: (page := scrape.get(http_port, path))[0] == 200 and text in page[1] and page[1], 90, 0.1)
-
-    def json_page(text, path):
-        route = path.partition("?")[0]
-        yield from json_keys(json.loads(page_with(text, path)), f"json {route} ")
-        yield f"route {route} = 200"
-
     try:
         controller.start().wait_ready()
-        yield from metrics(page_with("hayward_demoted_broker_leaders{", "/metrics"))
+        yield from metrics(page_with(http_port, "hayward_demoted_broker_leaders{", "/metrics"))
         yield from run_until(0, "status: marks and rules", "--controller", controller.bootstrap, "--json")
-        yield from json_page("hayward.topics.max.partitions", "/status.json")
-        yield from json_page("second-kept", "/topics.json")
-        yield from json_page("isr", "/topic.json?name=second-kept")
+        yield from json_page(http_port, "hayward.topics.max.partitions", "/status.json")
+        yield from json_page(http_port, "second-kept", "/topics.json")
+        yield from json_page(http_port, "isr", "/topic.json?name=second-kept")
         commands.unregister_broker([controller.port], 1)
-        yield from json_page("first-kept", "/offline.json")
+        yield from json_page(http_port, "first-kept", "/offline.json")
     finally:
         controller.kill()
 
@@ -243,8 +212,9 @@ def observe(folder, wanted):
         with concurrent.futures.ThreadPoolExecutor() as threads:
             changed = threads.submit(set, changes(controller))  # `hayward load` waits for leases to end, so the rest runs meanwhile
             marked = threads.submit(set, marks_and_topics(folder / "marked"))
+            others = threads.map(set, [situation.observe(folder / situation.__name__) for situation in SITUATIONS])
             found.update(stored_files(folder / "files"), growing_quorum(folder))
-            found.update(changed.result(), marked.result())
+            found.update(changed.result(), marked.result(), *others)
         wait_until(lambda: f"these lines appear: {sorted(wanted - found)}", has_all_wanted, 90, 0.2)
         brokers.stop()
     finally:

@@ -69,6 +69,7 @@ class MockBrokers:
         self.topics, self.before, self.versions = topics, before, dict(VERSIONS)
         self.configs, self.requests, self.readings, self.lock = {}, [], 0, threading.Lock()
         self.free_bytes = dict.fromkeys(ids, DISK_BYTES)
+        self.racks = {}
         self.listeners = {node: socket.create_server(("127.0.0.1", free_port())) for node in ids}
         self.bootstrap = f"127.0.0.1:{self.listeners[ids[0]].getsockname()[1]}"
 
@@ -113,7 +114,8 @@ class MockBrokers:
         return bytes(2) + structs(struct.pack(">hhh", api, 0, version) for api, version in self.versions.items()) + NO_THROTTLE
 
     def cluster(self, r, request):
-        brokers = (struct.pack(">i", node) + text("127.0.0.1") + struct.pack(">i", listener.getsockname()[1]) + b"\0\0"
+        brokers = (struct.pack(">i", node) + text("127.0.0.1") + struct.pack(">i", listener.getsockname()[1])
+                   + (text(self.racks[node]) if node in self.racks else b"\0") + b"\0"
                    for node, listener in self.listeners.items())
         return NO_THROTTLE + NO_ERROR + b"\1" + text(CLUSTER_ID) + struct.pack(">i", 1) + structs(brokers) + struct.pack(">i", 0xFFF)
 
