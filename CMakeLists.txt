@@ -10,7 +10,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(HAYWARD_SANITIZE "" CACHE STRING "sanitizers to build with: address,undefined or thread")
 option(HAYWARD_TESTS "build tests and benches (wants GoogleTest and Google Benchmark)" ON)
-option(HAYWARD_FUZZ "build the libFuzzer targets (clang)" OFF)
+option(HAYWARD_FUZZ "build the libFuzzer targets, with the coverage that guides them (clang)" OFF)
 option(HAYWARD_MUTANTS "contain bugs that the simulator's tests can switch on (tests/mutants/mutant.h)" OFF)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")

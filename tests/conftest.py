@@ -1,6 +1,7 @@
 """Fixtures for every test that needs real Kafka. If Java or Maven is missing, the tests are skipped with a message."""
 import atexit
 import json
+import os
 import pathlib
 import random
 import signal
@@ -13,6 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from tests.harness import jvm as jvm_module  # noqa: E402
 from tests.harness import children, kafka_jars, processes, stalls  # noqa: E402
 from tests.harness.cluster import Cluster  # noqa: E402
+from tests.runner import long_only  # noqa: E402
 from tests.runner.usage import Usage  # noqa: E402
 
 _left_out = []
@@ -28,6 +30,9 @@ def pytest_collection_modifyitems(config, items):
     if file := config.getoption("--chosen"):
         chosen = set(json.loads(file.read_text()))
         items[:] = [item for item in items if item.nodeid in chosen]
+    if os.environ.get(long_only.VARIABLE):
+        config.hook.pytest_deselected(items=[item for item in items if long_only.has(item.nodeid)])
+        items[:] = [item for item in items if not long_only.has(item.nodeid)]
     if seed := config.getoption("--shuffle"):
         random.Random(seed).shuffle(items)
         items.sort(key=lambda item: item.path)

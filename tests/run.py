@@ -3,8 +3,8 @@
 
 Without options, it runs the quick form: the unit tests, the simulators with fewer seeds, the compatibility tests, and one real cluster.
 
-Stages: tidy, unit (g++ release, hostile requests, clang-tidy), interop (real Kafka), sanitize (clang, address + undefined, with short
-fuzzing), threads (clang, thread sanitizer). A stage that cannot be built counts as failed.
+Stages: tidy, unit (g++ release, hostile requests, clang-tidy), interop (real Kafka), sanitize (clang, address + undefined, and the
+fuzzers), threads (clang, thread sanitizer). A stage that cannot be built counts as failed.
 
 The long form takes hours. So it records each job that has passed for the present source, and the next run goes on with the rest.
 
@@ -14,7 +14,7 @@ examples:
   tools/test.sh LeaseTable                        all tests with this text in their name
   tools/test.sh tests/interop/kafka/quorum -x     a folder of Python tests, until the first failure
   HAYWARD_SEED=7 tools/test.sh test_sim_quorum    one seed of a simulator
-  tools/test.sh --only sanitize fuzz_log          one job, by the name in its line of the output
+  tools/test.sh --long fuzz_log                   one job, by the name in its line of the output
   tools/test.sh --long --minutes 120              the next two hours of the long form
 """
 import argparse
@@ -31,13 +31,13 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
 from tests.harness.kafka_jars import cache_dir  # noqa: E402
-from tests.runner import googletest  # noqa: E402
+from tests.runner import googletest, long_only  # noqa: E402
 from tests.runner.job import CORES, ROOT  # noqa: E402
 from tests.runner.plan import Plan  # noqa: E402
 from tests.runner.record import Record  # noqa: E402
 from tests.runner.repeats import FailedTests, Repeat, selection_of, variables_of_this_run  # noqa: E402
 from tests.runner.schedule import Schedule, costliest, duration  # noqa: E402
-from tests.runner.selection import LONG, QUICK, STAGES, Selection, simplified  # noqa: E402
+from tests.runner.selection import ALL, LONG, QUICK, STAGES, Selection, simplified  # noqa: E402
 from tests.runner.source import Source  # noqa: E402
 
 EXIT_NOT_COMPLETE = 3
@@ -57,7 +57,7 @@ def parse_arguments():
     parser = argparse.ArgumentParser(prog="tools/test.sh", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME", help="run only the C++ and Python tests whose names contain one of these texts")
     parser.add_argument("--all", action="store_true", help="run all stages, as CI does")
-    parser.add_argument("--only", choices=STAGES, action="append", help="run this stage only, in full (may be repeated)")
+    parser.add_argument("--only", choices=STAGES, action="append", help="run this stage only, as in --all or --long (may be repeated)")
     parser.add_argument("--long", action="store_true", help="the long form: every test, more seeds, longer loads and fuzzing")
     parser.add_argument("--minutes", type=float, default=math.inf, metavar="N", help="stop after this time")
     of_record = parser.add_mutually_exclusive_group()
@@ -110,6 +110,7 @@ def run_jobs(selection, fail_fast, deadline, record):
     """Returns the schedule, after its end."""
     os.environ["HAYWARD_LONG"] = "1" if selection.form == LONG else ""
     os.environ["HAYWARD_QUICK"] = "1" if selection.form == QUICK else ""
+    os.environ[long_only.VARIABLE] = "1" if selection.form == ALL and selection.is_whole("interop") else ""
     plan = plan_of(record, fail_fast) if record else Plan(selection, fail_fast)
     if plan.needs_all_packages() and subprocess.run([ROOT / "tools/install_dependencies.sh", "test"]).returncode != 0:
         sys.exit(1)

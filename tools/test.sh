@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the packages for testing, builds, and runs the quick form of the tests. --all runs every test, and --help shows how
+# Installs the packages for testing, builds, and runs the quick form of the tests. --all runs what CI runs, and --help shows how
 # to select tests. The last line of the output is "N passed, N failed, N skipped".
 set -euo pipefail
 repository=$(dirname "$0")/..

@@ -1,8 +1,9 @@
-# libFuzzer targets: each *_fuzz.cc in this folder becomes the program fuzz_<name>. They are built only with HAYWARD_FUZZ
-# (preset fuzz). A file names the libraries that it needs in a line like this:
+# libFuzzer targets: each *_fuzz.cc in this folder becomes the program fuzz_<name>. They search only with HAYWARD_FUZZ
+# (preset fuzz). In the preset asan they see no coverage, so they only read their initial inputs.
+# A file names the libraries that it needs in a line like this:
 #   // links: hayward_net hayward_messages
 # The folder corpus/<name>/ may contain initial inputs. ctest runs each target for a short time.
-if(NOT HAYWARD_FUZZ)
+if(NOT HAYWARD_FUZZ AND NOT (HAYWARD_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"))
   return()
 endif()
 set(HAYWARD_FUZZ_SECONDS 5 CACHE STRING "seconds for which ctest runs each fuzz target")
@@ -16,6 +17,7 @@ foreach(source ${sources})
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})
   add_executable(fuzz_${name} ${source})
   target_link_libraries(fuzz_${name} PRIVATE ${links})
+  hayward_compile_as(fuzz_${name} any)
   target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
   set(found_dir "${CMAKE_CURRENT_BINARY_DIR}/found/${name}")
   file(MAKE_DIRECTORY ${found_dir})
@@ -23,6 +25,6 @@ foreach(source ${sources})
   if(IS_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
     set(corpus "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
   endif()
-  add_test(NAME fuzz_${name} COMMAND fuzz_${name} -max_total_time=${HAYWARD_FUZZ_SECONDS} -max_len=100000 -timeout=5
-    -rss_limit_mb=1024 -malloc_limit_mb=256 -artifact_prefix=${found_dir}/ ${found_dir} ${corpus})
+  add_test(NAME fuzz_${name} COMMAND fuzz_${name} $<IF:$<BOOL:${HAYWARD_FUZZ}>,-max_total_time=${HAYWARD_FUZZ_SECONDS},-runs=0>
+    -max_len=100000 -timeout=5 -rss_limit_mb=1024 -malloc_limit_mb=256 -artifact_prefix=${found_dir}/ ${found_dir} ${corpus})
 endforeach()

@@ -61,6 +61,7 @@ def fetch(folder: pathlib.Path, wanted: str) -> pathlib.Path:
         fetched = subprocess.run(
             ["mvn", "-q", "-B", "-f", str(pom), "dependency:copy-dependencies",
              f"-DoutputDirectory={folder}", "-DincludeScope=runtime"],
+            env={**os.environ, "MAVEN_OPTS": f"-XX:TieredStopAtLevel=1 {os.environ.get('MAVEN_OPTS', '')}"},
             capture_output=True, text=True, timeout=600)
         if fetched.returncode != 0:
             raise Unavailable(f"Maven could not fetch {folder}: {fetched.stdout[-400:]}{fetched.stderr[-400:]}")

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 
 from tests.runner.job import Job, ending
-from tests.runner.selection import contains
+from tests.runner.selection import LONG, contains
 
 # These tests have threads and use the real time, so they must not wait long for a core. Only these tests run with the thread
 # sanitizer.
@@ -15,6 +15,8 @@ THREADED = ("test_ring", "test_net", "test_log", "test_driver", "test_oauth", "t
 IN_REAL_TIME = (*THREADED, "test_http")
 # These tests use a real ring. They run once with io_uring and once with epoll.
 ON_BOTH_BACKENDS = ("test_log", "test_net", "test_shards")
+# The other tests of the log have a simulated disk and no threads, so only the long form repeats them with epoll.
+ON_A_REAL_DISK = ["test_log:RealLog.*"]
 DEFINITION = re.compile(r"\bTEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\s*\)")
 PASSED_TEST = r"^\[ RUN      \] .*\n(?:(?!\[ RUN      \] ).*\n)*?\[       OK \] .*\n|^\[(?:-{10}|={10})\].*\n\n?"
 
@@ -111,6 +113,8 @@ def work_of(program, backend, chosen, fail_fast):
         count_report(job, program, report, fail_fast)
         if code != 0 and not job.failures:
             job.fail(None, f"{ending(code)}, though no test failed")
+        if not (job.passed or job.failures or job.skipped):
+            job.fail(None, "has run no test")
     return work
 
 
@@ -126,6 +130,8 @@ def jobs_of(stage, program, selection, fail_fast):
         backends = ("epoll",)  # with io_uring, the log has no threads that this stage could check
     else:
         backends = ("io_uring", "epoll") if program.name in ON_BOTH_BACKENDS else ("io_uring",)
+    is_shortened = program.name == "test_log" and selection.is_whole(stage) and selection.form != LONG
+    tests_with = {"io_uring": chosen, "epoll": ON_A_REAL_DISK if is_shortened else chosen}
     return [Job(stage, f"{program.name} with {backend}" if program.name in ON_BOTH_BACKENDS else program.name,
-                work_of(program, backend, chosen, fail_fast), patient=program.name not in IN_REAL_TIME, whole=whole)
+                work_of(program, backend, tests_with[backend], fail_fast), patient=program.name not in IN_REAL_TIME, whole=whole)
             for backend in backends]

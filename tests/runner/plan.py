@@ -21,11 +21,13 @@ def hostile_requests(stage, folder, *options):
 
 
 def fuzz(name, folder, seconds):
+    """With 0 seconds, the fuzzer only reads the inputs of its corpus."""
     def work(job):
         corpus = ROOT / "tests" / "fuzz" / "corpus" / name.removeprefix("fuzz_")
         scratch = folder / "corpus" / name
         scratch.mkdir(parents=True, exist_ok=True)
-        job.count(job.run([folder / "tests/fuzz" / name, scratch, *([corpus] if corpus.exists() else []), f"-max_total_time={seconds}",
+        limit = f"-max_total_time={seconds}" if seconds else "-runs=0"
+        job.count(job.run([folder / "tests/fuzz" / name, scratch, *([corpus] if corpus.exists() else []), limit,
                            "-print_final_stats=0", "-verbosity=0", f"-max_len={FUZZ_BYTES}", f"-artifact_prefix={scratch}/",
                            "-rss_limit_mb=2048", "-timeout=10"], seconds + 1200))
     return Job("sanitize", name, work)
@@ -80,16 +82,20 @@ class Plan:
         return jobs + self.jobs_of("unit", programs)
 
     def asan(self, job):
-        folder = ROOT / "build-asan"
-        if not configure(job, "asan", "-DHAYWARD_FUZZ=ON", "-DHAYWARD_MUTANTS=ON"):
+        # Coverage and optimization cost much time in the build. They pay only for fuzzing and for the simulator, which the long form runs.
+        is_long = self.selection.form == LONG
+        preset = "fuzz" if is_long else "asan"
+        folder = ROOT / f"build-{preset}"
+        if not configure(job, preset, f"-DHAYWARD_FUZZ={is_long}", "-DHAYWARD_MUTANTS=ON"):
             return []
         # Simulations are slow with the address sanitizer, so only test_sim_cluster runs with it. This simulator also runs the code
         # that the other simulators test.
-        programs = self.programs("sanitize", folder, lambda path: path.is_relative_to(folder / "tests/unit") or path.name == "test_sim_cluster")
+        simulators = ["test_sim_cluster"] if is_long or not self.selection.is_whole("sanitize") else []
+        programs = self.programs("sanitize", folder, lambda path: path.is_relative_to(folder / "tests/unit") or path.name in simulators)
         fuzzers = sorted(f"fuzz_{path.stem.removesuffix('_fuzz')}" for path in ROOT.glob("tests/fuzz/*_fuzz.cc"))
         # hostile_requests forks a child for each trial. This is slow with the address sanitizer, so there are fewer trials.
         others = [hostile_requests("sanitize", folder, "--only-random", "--random=300", "--sizes=1,33000"),
-                  *(fuzz(name, folder, 600 if self.selection.form == LONG else 5) for name in fuzzers)]
+                  *(fuzz(name, folder, 600 if is_long else 0) for name in fuzzers)]
         chosen = [other for other in others if self.selection.has_job("sanitize", other.name)]
         if not build(job, folder, [part.name for part in (*programs, *chosen)]):
             return []
