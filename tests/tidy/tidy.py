@@ -47,6 +47,7 @@ FOLDER_ORDERS = {
     "tools/lib": ("base", "client", "log_copy", "record_json"),
 }
 COMMAND = r"tools/commands/(\w+)/"
+JOINING_COMMANDS = ("tools/commands/container.cc", "tools/commands/load.cc", "tools/commands/quorum.cc")
 OUR_TOPS = ("schemas/", "engine/", "log/", "net/", "tools/", "bench/", "tests/")
 
 # Folders with deterministic code: no clock, no threads, no global random numbers, no system calls, and nothing that depends
@@ -126,11 +127,14 @@ def check_folder_order(path, text, findings):
 
 
 def check_tools(path: str, text: str, findings: list[str]) -> None:
-    """No command may include another. Every command may include the headers directly in tools/commands, so these include no command."""
+    """No command may include another. Every command may use the shared files directly in tools/commands, so these include no command."""
     if layer_of(path) == "tools" and path.endswith((".cc", ".h")) and path != "tools/main.cc":
         findings.append(f"{path}: it belongs in tools/server, tools/lib or tools/commands")
+    for target in re.findall(r'^#include ("[^"]+"|<tools/.+>)', text, re.M) if path.startswith("tools/") else ():
+        if target.startswith("<") or ".." in target or not target[1:].startswith(OUR_TOPS):
+            findings.append(f"{path}: the rules cannot check {target}; write its whole path in quotes")
     own = re.match(COMMAND, path)
-    if own or (layer_of(path) == "tools/commands" and not path.endswith(".cc")):
+    if layer_of(path) == "tools/commands" and path not in JOINING_COMMANDS:
         for target, command in re.findall(rf'^#include "({COMMAND}[^"]+)"', text, re.M):
             if not own or command != own[1]:
                 findings.append(f"{path}: it must not include {target}; move what commands share to tools/lib")
