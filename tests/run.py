@@ -93,7 +93,7 @@ def record_for(selection: Selection) -> Record | None:
 
 def plan_of(record: Record, fail_fast: bool) -> Plan:
     """Also loads the record. It must know what is missing in all stages, even if only some of them run."""
-    plan = Plan(Selection(LONG, dict.fromkeys(STAGES, [])), fail_fast, record.kafka_results)
+    plan = Plan(Selection(LONG, dict.fromkeys(STAGES, [])), fail_fast)
     record.load(plan.first_jobs())
     return plan
 
@@ -143,9 +143,13 @@ class Runs:
             record.lock()
             if again:
                 record.discard()
+            if new := [path for path, stamp in record.source.stamps.items() if stamp.is_new]:
+                print(f"note: git does not know {new[0]}. Add it before a long run, because adding it begins a new record.", flush=True)
         schedule = run_jobs(selection, self.fail_fast, self.deadline, record)
-        self.is_unfinished |= schedule.is_out_of_time or bool(record and record.missing(selection.names))
+        self.is_unfinished |= schedule.is_out_of_time
         if record:
+            record = record.of_present_source()
+            self.is_unfinished |= bool(record.missing(selection.names))
             self.summary_of_record = record.summary()
         self.jobs += schedule.ended
         self.stopped = schedule.stopped_at is not None

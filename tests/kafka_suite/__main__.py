@@ -127,13 +127,11 @@ def main():
     parser.add_argument("--jvms", type=int, default=1, help="how many classes run at the same time")
     parser.add_argument("--java", action="store_true", help="use Java's own controller, to see whether a case fails with it, too")
     parser.add_argument("--output", type=pathlib.Path, default=OUTPUT, help="the folder for the results and the logs")
-    parser.add_argument("--results", type=pathlib.Path, help="the file for the results, if it is not in that folder")
     arguments = parser.parse_args()
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # the JVMs get it too, and threads that went on would record their ends as failures
     selected = select(arguments.names or (CLASSES if arguments.all else lines_of("closest.txt")))
     arguments.output.mkdir(parents=True, exist_ok=True)
-    file = arguments.results or arguments.output / "results.jsonl"
-    logs = [arguments.output / f"jvm-{number}.log" for number in range(arguments.jvms)]
+    file, logs = arguments.output / "results.jsonl", [arguments.output / f"jvm-{number}.log" for number in range(arguments.jvms)]
     for old in () if arguments.resume else (file, *logs):
         old.unlink(missing_ok=True)
     record = results.Results(file)

@@ -48,6 +48,8 @@ class Job:
         self.skip_reasons, self.has_unlisted_skip = [], False
         self.pages = set()  # the names of the Markdown files on which the result depends
         self.cpu_seconds_of_files = collections.Counter()
+        self.earlier_cases = ""  # the lines that a job which can go on has written in earlier runs of the long form
+        self.file_of_cases = None  # the file with these lines and the new ones
         self.is_preparation = False  # whether the other jobs of its stage wait for it, in each run
         self.whole = whole or {stage: [name]}
         self.remark = ""  # what the line of the job says besides its counts

@@ -36,9 +36,9 @@ def fuzz(name, folder, seconds):
 class Plan:
     """Builds only what the selected tests need."""
 
-    def __init__(self, selection, fail_fast, kafka_results=None):
+    def __init__(self, selection, fail_fast):
         self.selection, self.fail_fast = selection, fail_fast
-        self.python = PythonTests(selection, fail_fast, kafka_results)
+        self.python = PythonTests(selection, fail_fast)
 
     def needs_all_packages(self):
         others = (("tidy", "house_rules"), ("tidy", "linters"), ("unit", "clang-tidy"))

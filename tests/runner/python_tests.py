@@ -1,7 +1,6 @@
 """The jobs of the stage interop: the tests in Python, and Apache Kafka's own tests."""
 import fractions
 import json
-import pathlib
 import re
 import shutil
 import subprocess
@@ -44,7 +43,9 @@ def parts_of_the_long_form() -> list[tuple[str, fractions.Fraction]]:
         at_once = 1 if file in alone else CORES if file in TEST_BY_TEST else CORES + 1
         if not file.startswith(SOAK):
             parts[test if file in TEST_BY_TEST else file] = fractions.Fraction(CORES, at_once)
-    return list(parts.items())
+    # pytest lists no test of a file that skips itself as a whole.
+    files = {str(path.relative_to(ROOT)) for folder in FOLDERS for path in (ROOT / folder).rglob("test_*.py")}
+    return [*parts.items(), *((file, fractions.Fraction(CORES)) for file in sorted(files - {part.partition("::")[0] for part in parts}))]
 
 
 def choose(selection):
@@ -86,9 +87,8 @@ def count_report(job, report, outer=None):
 
 
 class PythonTests:
-    def __init__(self, selection, fail_fast, kept_results: pathlib.Path | None = None):
-        """Kafka's own tests go on from the results in the file `kept_results`."""
-        self.form, self.fail_fast, self.kept_results = selection.form, fail_fast, kept_results
+    def __init__(self, selection, fail_fast):
+        self.form, self.fail_fast = selection.form, fail_fast
         self.is_whole = selection.is_whole(STAGE)
         self.chosen = choose(selection)
         self.whole = {STAGE: selection.names.get(STAGE)}
@@ -159,12 +159,12 @@ class PythonTests:
             if shutil.which("mvn") is None:
                 job.skip(KAFKA_SUITE, "tests.kafka_suite", "mvn is missing")
                 return
+            report = folder / "kafka-suite" / "results.jsonl"
+            report.parent.mkdir(exist_ok=True)
+            report.write_text(job.earlier_cases)
+            job.file_of_cases = report
             options = self.kafka_cases or (["--all", "--jvms", 2] if self.form == LONG else [])
-            if report := self.kept_results:
-                options += ["--resume", "--results", report]
-            else:
-                report = folder / "kafka-suite" / "results.jsonl"
-                report.unlink(missing_ok=True)
+            options = [*options, "--resume"] if job.earlier_cases else options
             code = job.run([sys.executable, "-m", "tests.kafka_suite", *options], 14400 if self.form == LONG else 7200, HAYWARD_BUILD=str(folder))
             results = kafka_results.Results(report)
             for case in results.cases.values():

@@ -13,8 +13,7 @@ import textwrap
 from collections.abc import Collection
 
 from tests.runner.job import Job
-from tests.runner.python_tests import KAFKA_SUITE
-from tests.runner.schedule import Schedule, duration
+from tests.runner.schedule import Schedule, duration, show_status
 from tests.runner.selection import STAGES
 from tests.runner.source import Source
 
@@ -31,6 +30,7 @@ class Entry:
     pages: list[str] = dataclasses.field(default_factory=list)
     manual: str = ""  # the fingerprint of these pages
     followers: list[str] | None = None  # the titles of the jobs that need this build
+    cases: str = ""  # see Job.earlier_cases
 
 
 def lack_of(job: Job) -> str | None:
@@ -41,10 +41,16 @@ def lack_of(job: Job) -> str | None:
     return "tests/skips.py does not allow its skips" if job.has_unlisted_skip else None
 
 
+def whole_lines(file: pathlib.Path) -> str:
+    """The job may have been stopped before its first line, or within its last."""
+    text = file.read_text() if file.exists() else ""
+    return text[:text.rfind("\n") + 1]
+
+
 class Record:
     def __init__(self, records: pathlib.Path, source: Source) -> None:
         self.source, self.folder = source, records / source.code
-        self.file, self.kafka_results = self.folder / "jobs.json", self.folder / "kafka-suite.jsonl"
+        self.file = self.folder / "jobs.json"
         self.entries: dict[str, Entry] = {}
         self.first_jobs: list[Job] = []
 
@@ -58,14 +64,14 @@ class Record:
             sys.exit("error: the long form is already running for this source; `tools/test.sh --long --missing` shows how far it is")
 
     def discard(self) -> None:
-        for file in (self.kafka_results, self.file):
-            file.unlink(missing_ok=True)
+        self.file.unlink(missing_ok=True)
 
     def load(self, first_jobs: list[Job]) -> None:
         """`first_jobs` are those of all stages."""
         self.first_jobs = first_jobs
         try:
             self.entries = {title: Entry(**fields) for title, fields in json.loads(self.file.read_bytes()).items()}
+            self.summary()  # it fails on a value of the wrong type
         except FileNotFoundError:
             self.entries = {}
         except (ValueError, TypeError, AttributeError) as error:
@@ -75,15 +81,15 @@ class Record:
         if job.is_preparation:
             return
         if changed := self.source.changes(job.pages):
+            show_status("")
             print(f"NOT RECORDED: {job.title}, because {changed[0]} has changed during this run", flush=True)
-            if job.name == KAFKA_SUITE:
-                self.kafka_results.unlink(missing_ok=True)
             return
         before, lack = self.entries.get(job.title, Entry()), lack_of(job)
         failures = [" ".join(f"{failure.name or ''} {failure.reason} {failure.seed}".split()) for failure in job.failures]
         titles = [follower.title for follower in followers] if job.stage == "build" and lack is None else before.followers
+        cases = whole_lines(job.file_of_cases) if job.file_of_cases else before.cases
         self.entries[job.title] = Entry(lack, len(job.passed), job.skip_reasons, job.repeated, before.failures + failures,
-                                        sorted(job.pages), self.source.manual(job.pages), titles)
+                                        sorted(job.pages), self.source.manual(job.pages), titles, cases)
         with open(self.file.with_suffix(".new"), "w") as new:
             json.dump({title: dataclasses.asdict(entry) for title, entry in self.entries.items()}, new, indent=1)
             new.flush()
@@ -91,6 +97,12 @@ class Record:
         os.replace(new.name, self.file)
 
     # What is missing.
+
+    def of_present_source(self) -> "Record":
+        """The source may have changed after the end of a job."""
+        record = Record(self.folder.parent, Source(self.source.root))
+        record.load(self.first_jobs)
+        return record
 
     def lack(self, title: str) -> str | None:
         entry = self.entries.get(title, Entry())
@@ -118,6 +130,8 @@ class Record:
         """A schedule that runs what is missing in these stages, and records it."""
         def after(job: Job, followers: list[Job]) -> list[Job]:
             self.add(job, followers)
+            for follower in followers:
+                follower.earlier_cases = self.entries.get(follower.title, Entry()).cases
             return self.to_run(followers, stages)
         return Schedule(self.to_run(self.first_jobs, stages), logs, fail_fast, deadline, after)
 

@@ -54,8 +54,8 @@ class Schedule:
         self.show_running()
         for future in concurrent.futures.wait(self.running, 0.5, concurrent.futures.FIRST_COMPLETED).done:
             self.ended.append(self.running.pop(future))
-            show(self.ended[-1])
             self.waiting += self.after(self.ended[-1], future.result())
+            show(self.ended[-1])
         if self.stopped_at:
             if time.monotonic() > self.stopped_at + CLEAN_UP_SECONDS:
                 self.kill()

@@ -4,10 +4,17 @@ import os
 import pathlib
 import stat
 import subprocess
+import typing
 from collections.abc import Iterable
 
 # The build and pytest find such files also before git knows them. Other new files, such as the log of a run, are no source.
-SUFFIXES_OF_NEW_FILES = (".cc", ".h", ".inc", ".py", ".java", ".json", ".patch", ".md", "CMakeLists.txt")
+SUFFIXES_OF_NEW_FILES = (".cc", ".h", ".inc", ".py", ".java", ".json", ".patch", "CMakeLists.txt")
+
+
+class Stamp(typing.NamedTuple):
+    changed_ns: int
+    is_program: bool
+    is_new: bool  # the linters see a file only when git knows it
 
 
 def is_page(path: str) -> bool:
@@ -18,8 +25,7 @@ def listed_by_git(root: pathlib.Path, *options: str) -> list[str]:
     return os.fsdecode(subprocess.run(["git", "ls-files", "-z", *options], cwd=root, capture_output=True, check=True).stdout).split("\0")[:-1]
 
 
-def stamps_of(root: pathlib.Path) -> dict[str, tuple[int, int]]:
-    """The time of the last change and the right to execute, for each file of the source."""
+def stamps_of(root: pathlib.Path) -> dict[str, Stamp]:
     new = [path for path in listed_by_git(root, "--others", "--exclude-standard") if "/" in path and path.endswith(SUFFIXES_OF_NEW_FILES)]
     stamps = {}
     for path in sorted((*listed_by_git(root), *new)):
@@ -28,7 +34,7 @@ def stamps_of(root: pathlib.Path) -> dict[str, tuple[int, int]]:
         except (FileNotFoundError, NotADirectoryError):
             continue
         if stat.S_ISREG(status.st_mode):
-            stamps[path] = (status.st_mtime_ns, status.st_mode & stat.S_IXUSR)
+            stamps[path] = Stamp(status.st_mtime_ns, bool(status.st_mode & stat.S_IXUSR), path in new)
     return stamps
 
 
@@ -42,7 +48,7 @@ class Source:
     def __init__(self, root: pathlib.Path) -> None:
         self.root, self.stamps = root, stamps_of(root)
         hashes = {path: hashlib.sha256((root / path).read_bytes()).hexdigest() for path in self.stamps}
-        self.code = digest((path, self.stamps[path][1], content) for path, content in hashes.items() if not is_page(path))
+        self.code = digest((path, stamp.is_program, stamp.is_new, hashes[path]) for path, stamp in self.stamps.items() if not is_page(path))
         self.pages = {path: content for path, content in hashes.items() if is_page(path)}
 
     def pages_called(self, names: Iterable[str]) -> set[str]:

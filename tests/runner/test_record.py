@@ -51,7 +51,7 @@ class Project:
             record.load([download, job("build", "release", followers, whole={"unit": [], "interop": []})])
             self.schedule = record.schedule(stages, self.folder / "logs", False, math.inf)
             self.schedule.run()
-        self.summary = record.summary()
+        self.summary = record.of_present_source().summary()
         return [job.name for job in self.schedule.ended]
 
     def time_is_up(self, job):
@@ -119,7 +119,7 @@ def test_the_tests_on_request_run_when_they_are_requested_later(project, monkeyp
     ("git mv log/log.cc log/moved.cc", EVERYTHING),
     ("chmod +x log/log.cc", EVERYTHING),
     ("echo more >> docs/guide.md", ["download", "release", "guide.py"]),
-    ("echo new > docs/new.md", ["download", "release", "guide.py"]),
+    ("echo new > docs/new.md; git add .", ["download", "release", "guide.py"]),
     ("rm docs/guide.md", ["download", "release", "guide.py"]),
     ("echo more >> docs/other.md", []),
     ("touch -d 2020-01-01 log/log.cc docs/guide.md nohup.out log/.log.cc.swp", []),
@@ -128,6 +128,37 @@ def test_a_change_repeats_the_jobs_that_depend_on_it(project, change, repeated):
     project.run()
     subprocess.run(change, shell=True, cwd=project.root, check=True)
     assert project.run() == repeated and COMPLETE in project.summary
+
+
+def test_a_new_file_is_tested_again_when_the_linters_can_see_it(project):
+    project.write("log/new.cc", "new")
+    project.run()
+    subprocess.run(["git", "add", "."], cwd=project.root, check=True)
+    assert project.run() == EVERYTHING
+
+
+def test_a_page_that_changes_after_its_job_is_missing_in_the_same_run(project):
+    project.run({"quorum.py": lambda job: project.write("docs/guide.md", "second")})
+    assert project.missing() == ["Missing in interop: guide.py (the manual has changed)"]
+
+
+def test_a_job_goes_on_with_the_whole_cases_that_it_has_run_on_this_source(project):
+    def stop_after(cases, edits=False):
+        def work(job):
+            given.append(job.earlier_cases)
+            job.file_of_cases = project.folder / "cases"
+            job.file_of_cases.write_text(job.earlier_cases + cases)
+            if edits:
+                os.utime(project.root / "log/log.cc", (1, 1))
+            project.time_is_up(job)
+        project.run({"quorum.py": work})
+
+    given = []
+    stop_after("one\ntw")
+    stop_after("edited\n", edits=True)
+    stop_after("two\n")
+    stop_after("")
+    assert given == ["", "one\n", "one\n", "one\ntwo\n"]
 
 
 def test_another_clone_has_the_same_record(project):
@@ -143,7 +174,7 @@ def test_a_file_that_is_saved_during_a_run_keeps_its_jobs_out_of_the_record(proj
     assert f"NOT RECORDED: interop: guide.py, because {path} has changed" in capsys.readouterr().out
 
 
-@pytest.mark.parametrize("content", [b"", b"[1]", b'{"unit: test_log": {"unknown": 1}}', b"\xff\xfe{"])
+@pytest.mark.parametrize("content", [b"", b"[1]", b'{"unit: test_log": {"unknown": 1}}', b'{"unit: test_log": {"skips": 1}}', b"\xff\xfe{"])
 def test_a_damaged_record_is_kept_until_it_is_discarded(project, content):
     project.run()
     project.record().file.write_bytes(content)
@@ -161,9 +192,12 @@ def test_a_second_run_on_the_same_source_is_refused(project):
         project.run()
 
 
-def test_each_python_test_and_each_broken_file_is_in_one_job(monkeypatch):
+def test_each_python_test_and_each_broken_file_is_in_one_job(project, monkeypatch):
+    project.write("tests/interop/test_skipped.py", "")
+    monkeypatch.setattr(python_tests, "ROOT", project.root)
     slow = [f"{python_tests.TEST_BY_TEST[0]}::test_it[{case}]" for case in "ab"]
     tests = ["tests/a.py::one", "tests/a.py::two", "tests/b.py::quiet", "tests/b.py::any", f"{python_tests.SOAK}/c.py::one", *slow]
     monkeypatch.setattr(python_tests, "collect", lambda *options: (["tests/b.py::quiet"] if options else tests, ["tests/broken.py"]))
     at_once = {part: CORES / cores for part, cores in python_tests.parts_of_the_long_form()}
-    assert at_once == {"tests/broken.py": CORES + 1, "tests/a.py": CORES + 1, "tests/b.py": 1, **dict.fromkeys(slow, CORES)}
+    assert at_once == {"tests/broken.py": CORES + 1, "tests/a.py": CORES + 1, "tests/b.py": 1, "tests/interop/test_skipped.py": 1,
+                       **dict.fromkeys(slow, CORES)}
