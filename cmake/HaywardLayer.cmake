@@ -61,11 +61,6 @@ else()
   set(HAYWARD_RUNS_RARELY $<$<CONFIG:Release>:-O1>)
 endif()
 
-# The unit tests spend little time outside the core. So with sanitizers, only the fuzzers need the other code to be optimized.
-if(HAYWARD_SANITIZE AND NOT HAYWARD_FUZZ)
-  set(HAYWARD_OUTSIDE_THE_CORE -O0)
-endif()
-
 # g++ inlines too little at -O2 in the code that runs for each partition.
 if(NOT HAYWARD_SANITIZE)
   set(HAYWARD_RUNS_PER_PARTITION $<$<AND:$<CONFIG:Release>,$<CXX_COMPILER_ID:GNU>>:-O3>)
@@ -100,7 +95,7 @@ endfunction()
 # The compilers need much of their time for the headers of the standard library, so these are compiled only once for each set of options.
 set(HAYWARD_STANDARD_HEADERS <algorithm> <array> <deque> <expected> <functional> <map> <memory> <optional> <ranges> <set> <span> <string>
   <unordered_map> <variant> <vector>)
-hayward_headers(any HEADERS ${HAYWARD_STANDARD_HEADERS} <chrono> <mutex> <thread> OPTIONS ${HAYWARD_OUTSIDE_THE_CORE})
+hayward_headers(any HEADERS ${HAYWARD_STANDARD_HEADERS} <chrono> <mutex> <thread>)
 hayward_headers(rare HEADERS ${HAYWARD_STANDARD_HEADERS} <chrono> <filesystem> <mutex> <thread> OPTIONS ${HAYWARD_RUNS_RARELY})
 hayward_headers(pure HEADERS ${HAYWARD_STANDARD_HEADERS} OPTIONS -fno-exceptions -fno-rtti)
 hayward_headers(per_partition HEADERS ${HAYWARD_STANDARD_HEADERS} OPTIONS -fno-exceptions -fno-rtti ${HAYWARD_RUNS_PER_PARTITION})

@@ -82,7 +82,7 @@ class Plan:
         return jobs + self.jobs_of("unit", programs)
 
     def asan(self, job):
-        # Coverage and optimization cost much time in the build. They pay only for fuzzing and for the simulator, which the long form runs.
+        # The coverage that guides the fuzzers slows the build and the tests, so only the long form has it.
         is_long = self.selection.form == LONG
         preset = "fuzz" if is_long else "asan"
         folder = ROOT / f"build-{preset}"

@@ -91,7 +91,9 @@ void RealBrokers::run_once() {
   }
   wait();
   receive();
-  if (!lines_.empty() && prng_.chance(options_.breaks, 1000)) {
+  // Brokers that lag behind the log make few, long iterations, so chance alone can take minutes for the first break.
+  const bool is_first_due = options_.breaks > 0 && broken_ == 0 && answers_ > 100;
+  if (!lines_.empty() && (prng_.chance(options_.breaks, 1000) || is_first_due)) {
     auto at = std::next(lines_.begin(), static_cast<std::ptrdiff_t>(prng_.below(lines_.size())));
     if (at->second.socket) {
       ++broken_;
