@@ -145,7 +145,7 @@ def main():
         for launcher in launchers:
             launcher.stop()
     for case in record.repeated():
-        print(f"REPEATED {results.title(case)} passed only after it had failed")
+        print(f"{results.title(case)} passed only after it had failed")
     print(f"Kafka {classpath.VERSION}, {len(record.finished)} classes: {results.counts(record.cases.values())}. The logs are in {arguments.output}.")
     return 1 if record.failures() else 0
 
