@@ -34,5 +34,6 @@ template void Effects::push_back(LogLine);
 template void Effects::push_back(Fail);
 template void Effects::push_back(Stopped);
 template void Effects::push_back(WatchBroker);
+template void Effects::push_back(ProbeBrokers);
 
 }  // namespace hayward::core

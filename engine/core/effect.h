@@ -39,7 +39,7 @@ struct Stopped {};
 using Effect = std::variant<Append, PersistQuorumState, Truncate, Reply, ReplyWithRecords, ReplyWithSnapshotBytes,
                             CloseConnection, SendToPeer, WriteSnapshot, WriteSnapshotPart, ArmTimer, ResetLeases,
                             GrantLease, DropLease, PublishBroker, WithdrawBroker, SignOfLife, PublishClusterAccess,
-                            PublishLog, LogLine, Fail, Stopped, WatchBroker>;
+                            PublishLog, LogLine, Fail, Stopped, WatchBroker, ProbeBrokers>;
 
 // The effects of one event. The compiler needs about one second for std::vector<Effect>::push_back(). So this class has
 // its own push_back(), which is compiled only once, in effect.cc.

@@ -97,6 +97,8 @@ struct LogStartMoved {
 struct LeasesExpired {
   Epoch controller_epoch;
   std::vector<BrokerIncarnation> brokers;
+  // From this time until the end of the leases, the controller has listened for one session (shards/deaf_time.h).
+  MonoTime session_began = mono_never;
 };
 
 // A connection has begun to carry the heartbeats or fetches of a broker, or has ended (shards/broker_connections.h).
@@ -130,6 +132,11 @@ struct LineNews {
   MonoTime tried_at{};       // when the attempt that has failed began
   int failures = 0;          // of attempts since ended_at; 0: this event reports no attempt
   bool was_refused = false;  // that attempt got RST, and not just no answer
+};
+
+// A broker has answered a probe of ProbeBrokers. A probe that fails causes no event.
+struct ProbeAnswered {
+  NodeId broker;
 };
 
 // The latest heartbeat of each broker whose lease was renewed since the previous BrokerContacts event. The controller
@@ -179,6 +186,6 @@ struct Stop {};
 
 using Event = std::variant<Tick, Request, ConnectionClosed, Flushed, QuorumStatePersisted, SnapshotChunkWritten,
                            SnapshotWritten, SnapshotDamaged, SnapshotPartWritten, LogStartMoved, LeasesExpired,
-                           BrokerContacts, ObserverContacts, PeerReply, Stop, ConnectionNews, LineNews>;
+                           BrokerContacts, ObserverContacts, PeerReply, Stop, ConnectionNews, LineNews, ProbeAnswered>;
 
 }  // namespace hayward::core

@@ -74,4 +74,16 @@ struct WatchBroker {
   friend bool operator==(const WatchBroker&, const WatchBroker&) = default;
 };
 
+// Open a new connection to each of these advertised listeners, and ask something that only a running broker answers.
+// The probes that have not begun within `length_ns` are dropped, and each one waits at most that long for its answer.
+struct ProbeBrokers {
+  struct Probe {
+    NodeId broker;
+    Endpoint listener;
+    std::size_t address = 0;  // which address of the host's name, modulo their number
+  };
+  std::int64_t length_ns = 0;
+  std::vector<Probe> probes{};
+};
+
 }  // namespace hayward::core

@@ -84,21 +84,23 @@ enum class Mutant : std::uint8_t {
   leads_in_failed_directory,    // a broker keeps leading its partitions in a log directory that has failed
   fences_a_crowd,               // an early fence needs no witness, so all brokers behind one proxy are fenced
   keeps_first_topics_setting,   // the decision on an early fence takes the setting of the first topic for all topics
-  ignores_late_brokers,         // a broker whose line is open gets no more time to find the new leader
-  hurries_without_lines,        // in a rolling restart, a broker without a line gets no more time either
-  lets_partitions_wait,         // a late broker keeps its lease, although a partition has changed and waits for it
-  trusts_returned_proxy,        // the first broker whose proxy is back is a witness against the others
-  keeps_old_connection,         // a connection of a broker's earlier life hides its crash
-  lists_acls_at_once,           // DescribeAcls sorts and lists all ACLs in one step
-  follows_outsider,             // a voter takes the epoch of a leader outside its voters without a comparison
-  believes_one_fetch,           // one Fetch beyond the end of the log raises the alarm that a broker is ahead
-  ignores_start_of_epoch,       // a broker's last record may have an epoch that begins later in the leader's log
-  keeps_broker_at_follower,     // a follower does not send on a broker that knows a higher epoch
-  names_second_leader,          // a follower tells a broker that is ahead of another leader of its epoch
-  grows_past_broker,            // a leader that reuses a broker's epoch writes no-ops past its offset
-  guesses_commits,              // all records of a broker without a high watermark count as committed
-  trusts_order_of_epochs,       // a leader's first batch of a lower epoch counts as another history
-  empty_voters_go_ahead,        // empty voters elect each other although a broker has records
+  ignores_late_brokers,         // a broker that answers probes gets no more time to find the new leader
+  trusts_open_line,          // an open line counts as a sign of life, although a frozen broker or a proxy keeps it open
+  trusts_second_process,     // the fetches of a restarted broker extend the lease of its previous process
+  forgets_earlier_changes,   // a probe counts, although the broker has missed a change under an earlier leader
+  lets_partitions_wait,      // a late broker keeps its lease, although a partition has changed and waits for it
+  trusts_returned_proxy,     // the first broker whose proxy is back is a witness against the others
+  keeps_old_connection,      // a connection of a broker's earlier life hides its crash
+  lists_acls_at_once,        // DescribeAcls sorts and lists all ACLs in one step
+  follows_outsider,          // a voter takes the epoch of a leader outside its voters without a comparison
+  believes_one_fetch,        // one Fetch beyond the end of the log raises the alarm that a broker is ahead
+  ignores_start_of_epoch,    // a broker's last record may have an epoch that begins later in the leader's log
+  keeps_broker_at_follower,  // a follower does not send on a broker that knows a higher epoch
+  names_second_leader,       // a follower tells a broker that is ahead of another leader of its epoch
+  grows_past_broker,         // a leader that reuses a broker's epoch writes no-ops past its offset
+  guesses_commits,           // all records of a broker without a high watermark count as committed
+  trusts_order_of_epochs,    // a leader's first batch of a lower epoch counts as another history
+  empty_voters_go_ahead,     // empty voters elect each other although a broker has records
   count_,
 };
 

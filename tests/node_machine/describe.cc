@@ -173,6 +173,11 @@ struct DescribeEffect {
   std::string operator()(const LogLine& e) const { return "log: " + e.text; }
   std::string operator()(const Fail& e) const { return "FAIL: " + e.reason; }
   std::string operator()(const Stopped&) const { return "stopped"; }
+  std::string operator()(const ProbeBrokers& e) const {
+    std::string text = "probe the brokers";
+    for (const ProbeBrokers::Probe& probe : e.probes) text += " " + std::to_string(probe.broker.value);
+    return text;
+  }
   std::string operator()(const WatchBroker& e) const {
     return (e.ports.empty() ? "close the line to broker " : "keep a line to broker ") +
            std::to_string(e.broker.id.value);

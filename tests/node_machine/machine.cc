@@ -329,6 +329,7 @@ void Machine::take(Effect& effect) {
           [&](Stopped&) { stopped_ = true; },
           [](WriteSnapshotPart&) {},  // tests of snapshot downloads send SnapshotPartWritten themselves
           [](WatchBroker&) {},
+          [](ProbeBrokers&) {},
           [](ShardEffect auto&) {},
       },
       effect);

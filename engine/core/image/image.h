@@ -69,6 +69,9 @@ class Image {
   void advance(Offset offset) { last_offset_ = offset; }
   // The offset of the last replayed record; -1 if there is none.
   Offset last_offset() const { return last_offset_; }
+  // No partition has got a new leader or a smaller ISR after this offset; -1 if none ever has. Writes wait for a
+  // replica that misses such a change. The exact offset is lost in a snapshot, and when the change is undone.
+  Offset last_role_change() const { return last_role_change_; }
 
   // Called when all records up to `offset` are committed, so revert_to() will never undo them. If this is called before
   // the records are replayed, the image need not save the old values.
@@ -128,6 +131,7 @@ class Image {
   Arena arena_;  // for the arrays of the record that is being replayed
   ReplayCursor cursor_;
   Offset last_offset_ = no_offset;
+  Offset last_role_change_ = no_offset;
 };
 
 }  // namespace hayward::core

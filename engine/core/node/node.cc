@@ -98,6 +98,7 @@ class EventHandler {
   }
   void operator()(const ConnectionNews& news) { node_.brokers.watch.note(news, now_.mono, out_); }
   void operator()(const LineNews& news) { note_line(node_, news, now_, out_); }
+  void operator()(const ProbeAnswered& answer) { node_.brokers.late.note(answer, now_.mono); }
   void operator()(const BrokerContacts& contacts) {
     node_.brokers.states.note_contacts(contacts);
     if (!node_.active || contacts.controller_epoch != node_.raft.quorum.epoch()) return;
@@ -187,7 +188,7 @@ MonoTime watch_brokers(NodeState& node, const Time& now, Effects& out) {
   if (!node.active) return node.brokers.addresses.poll(node, now, out);
   node.published.brokers.update(changed, node.brokers.work.ineligible(), node.image.cluster(), node.raft.log.end(),
                                 node.raft.high_watermark(), now.mono, out);
-  return poll_absence(node, now);
+  return std::min(poll_absence(node, now), node.brokers.late.poll(node, now.mono, out));
 }
 
 // Sends the shards the data that they need to answer fetches. This data must not name this node as the leader before
@@ -224,10 +225,6 @@ void begin(NodeState& node, const Time& now, Effects& out) {
 
 // The work that follows every event.
 void follow_up(NodeState& node, const Time& now, Effects& out) {
-  if (node.active && !node.failed) {
-    const LeasesExpired given_up = node.brokers.late.take_given_up(node, now.mono, out);
-    if (!given_up.brokers.empty()) fence_expired(node, given_up, now, out);
-  }
   if (!node.failed) follow_image(node, now, out);
   if (!node.failed) advance(node, now, out);
   if (node.failed) return;

@@ -183,9 +183,10 @@ struct NodeState {
   Arena arena;                     // memory for the requests and responses of one event
 
   // Loading.
-  std::vector<Buffer> bootstrap_records;  // the first records of an empty log
-  Offset load_position = no_offset;       // the next record to load; -1: nothing is loaded yet
-  std::int64_t last_append_wall_ms = 0;   // timestamp of the last batch in the log
+  std::vector<Buffer> bootstrap_records;      // the first records of an empty log
+  Offset load_position = no_offset;           // the next record to load; -1: nothing is loaded yet
+  std::int64_t last_append_wall_ms = 0;       // timestamp of the last batch in the log
+  std::int64_t last_role_change_wall_ms = 0;  // timestamp of Image::last_role_change()
 
   // Life cycle.
   MonoTime started;
@@ -201,6 +202,11 @@ struct NodeState {
   // A stopping leader still answers raft requests if there are other voters, because they must fetch the last records.
   raft::StateView raft_view() const {
     return {config, raft.quorum, raft.log, raft.voters, stopping && raft.quorum.is_only_voter()};
+  }
+  // Call this when the image has got the batch that begins at `base`. For a snapshot, `base` is -1.
+  void note_timestamp(Offset base, std::int64_t wall_ms) {
+    last_append_wall_ms = wall_ms;
+    if (image.last_role_change() >= base) last_role_change_wall_ms = wall_ms;
   }
   raft::Context raft_context(const Time& now, Effects& out);
   // Sends a response that names no epoch and no vote, even while quorum-state is being written. If the disk hangs, the

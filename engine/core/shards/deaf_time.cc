@@ -39,6 +39,14 @@ std::int64_t DeafTime::since(MonoTime time) const {
   return total_ns;
 }
 
+MonoTime DeafTime::one_session_before(MonoTime end) const {
+  MonoTime begin = end + -session_ns_;
+  for (auto pause = pauses_.rbegin(); pause != pauses_.rend() && pause->end > begin; ++pause) {
+    if (pause->begin < end) begin = begin + -(std::min(pause->end, end) - pause->begin);
+  }
+  return begin;
+}
+
 DeafTime::Verdict DeafTime::review(Epoch controller_epoch, std::span<const LeaseTable::Lease> leases) const {
   Verdict verdict{.extended = {}, .expired = {controller_epoch, {}}};
   if (controller_epoch != controller_epoch_) return verdict;  // invariant L9
@@ -48,6 +56,7 @@ DeafTime::Verdict DeafTime::review(Epoch controller_epoch, std::span<const Lease
       verdict.extended.push_back({lease.broker, lease.offset, lease.last_contact, lost_ns});
     } else {
       verdict.expired.brokers.push_back(lease.broker);
+      verdict.expired.session_began = std::min(verdict.expired.session_began, one_session_before(lease.deadline));
     }
   }
   return verdict;

@@ -51,6 +51,7 @@ class DeafTime {
 
  private:
   std::int64_t since(MonoTime time) const;
+  MonoTime one_session_before(MonoTime end) const;
 
   std::int64_t session_ns_;
   Epoch controller_epoch_{-1};

@@ -74,10 +74,15 @@ PeerEvents Driver::peer_events() {
   }};
 }
 
+ProbePort::Answered Driver::probe_events() {
+  return [this](const core::ProbeAnswered& answer) { post(answer); };
+}
+
 void Driver::attach(const Attached& attached) {
   log_ = &attached.log;
   net_ = &attached.net;
   peers_ = attached.peers;
+  probes_ = attached.probes;
   shards_ = attached.shards;
   reads_.attach(*log_, shards_ != nullptr ? *shards_ : *net_);
   if (shards_ == nullptr) return;
@@ -286,6 +291,9 @@ void Driver::carry_out(core::Effect& effect) {
                  [&](core::CloseConnection& close) { net_->close_connection(close.connection, close.reason); },
                  [&](core::SendToPeer& send) { send_to_peer(send); },
                  [&](core::WatchBroker& watch) { lines_.carry_out(std::move(watch)); },
+                 [&](core::ProbeBrokers& round) {
+                   if (probes_ != nullptr) probes_->probe(std::move(round));
+                 },
                  [&](core::WriteSnapshot& snapshot) { log_->write_snapshot(std::move(snapshot)); },
                  [&](core::WriteSnapshotPart& part) {
                    log_end_ = part.last ? part.id.end : log_end_;
@@ -325,6 +333,7 @@ void Driver::set_log_end(Offset end) {
 void Driver::shut_down() {
   if (std::exchange(shutting_down_, true)) return;
   if (peers_ != nullptr) peers_->stop();
+  if (probes_ != nullptr) probes_->stop();
   lines_.stop();
   reads_.stop();
   net_->stop([this] {

@@ -51,6 +51,7 @@ class Driver {
   LogEvents log_events();
   NetEvents net_events();
   PeerEvents peer_events();
+  ProbePort::Answered probe_events();
   // `net` handles the client connections of shard 0. `peers` is null if there are no other controllers. `shards` is
   // null if there is only one shard; otherwise the other shards own all leases.
   struct Attached {
@@ -58,6 +59,7 @@ class Driver {
     NetPort& net;
     PeerPort* peers = nullptr;
     ShardSet* shards = nullptr;
+    ProbePort* probes = nullptr;  // null: no broker is probed
   };
   void attach(const Attached& attached);
 
@@ -108,6 +110,7 @@ class Driver {
   LogPort* log_ = nullptr;
   NetPort* net_ = nullptr;
   PeerPort* peers_ = nullptr;
+  ProbePort* probes_ = nullptr;
   ShardSet* shards_ = nullptr;
 
   core::ShardLeases leases_;  // owns leases only if there are no other shards

@@ -74,6 +74,16 @@ class PeerPort {
   virtual void stop() = 0;
 };
 
+class ProbePort {
+ public:
+  using Answered = std::function<void(const core::ProbeAnswered& answer)>;
+
+  virtual ~ProbePort() = default;
+  virtual void probe(core::ProbeBrokers&& round) = 0;
+  // Closes all connections, and opens no more.
+  virtual void stop() = 0;
+};
+
 // Encrypts a connection and knows who its client is. The net folder implements it; other folders only pass it on.
 class ConnectionSecurity {
  public:

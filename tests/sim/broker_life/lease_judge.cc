@@ -106,7 +106,6 @@ void LeaseJudge::after(Machine& machine, const core::Event* event, const core::E
   std::vector<LeaseOracle::Incarnation> granted;
   bool activated = false;
   for (const core::Effect& effect : effects) {
-    if (const auto* drop = std::get_if<core::DropLease>(&effect)) leases_.dropped(drop->broker);
     if (const auto* append = std::get_if<core::Append>(&effect))
       leases_.appended(log_.emplace_back(append->batch)->bytes, clock_.now_ns());
     if (std::holds_alternative<core::ResetLeases>(effect)) activated = true;

@@ -236,20 +236,6 @@ void LeaseOracle::extended(const Incarnation& broker, std::int64_t now_ns) {
   contact.extended_ns = now_ns;
 }
 
-void LeaseOracle::dropped(NodeId broker) {
-  const auto contact = contacts_.find(broker);
-  const auto* known = appended_.broker(broker);
-  if (contact == contacts_.end() || !contact->second.extended_ns || contact->second.is_known || known == nullptr)
-    return;
-  const Incarnation given_up{broker, contact->second.epoch};
-  contact->second.fenced_before = known->fenced_at;
-  crashed_.insert(given_up);
-  // The shard may already have reported the same lease as expired. This report still arrives, and is not early.
-  const bool is_on_its_way = contact->second.mailed && !contact->second.confirmed;
-  expiry_handled({given_up});
-  contact->second.mailed = is_on_its_way;
-}
-
 bool LeaseOracle::being_fenced(const Incarnation& broker) const {
   const auto found = fencing_.find(broker.id);
   return found != fencing_.end() && found->second.epoch == broker.epoch;

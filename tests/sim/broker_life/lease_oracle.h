@@ -73,8 +73,6 @@ class LeaseOracle {
   void expiry_handled(const std::vector<Incarnation>& brokers);
   // Instead of fencing the broker, the controller waits longer for its first heartbeat (L13).
   void extended(const Incarnation& broker, std::int64_t now_ns);
-  // The controller ends a lease. If it had been extended, this counts as its expiration.
-  void dropped(NodeId broker);
   // The controller has evidence of a crash, which the Judge checks (L11). It may now fence and replace the broker.
   void broker_crashed(const Incarnation& broker) { crashed_.insert(broker); }
   void appended(Bytes batch, std::int64_t now_ns);

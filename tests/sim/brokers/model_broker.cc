@@ -110,7 +110,7 @@ void ModelBroker::send_registration(std::int64_t now_ms, std::vector<OutFrame>& 
   request.incarnation_id = incarnation_;
   auto& listener = request.listeners.push_back(arena_);
   listener.name = "PLAINTEXT";
-  listener.host = "127.0.0.1";
+  listener.host = options_.host;
   listener.port = port();
   const auto feature = [&](std::string_view name, std::int16_t min, std::int16_t max) {
     auto& to = request.features.push_back(arena_);

@@ -37,6 +37,7 @@ void BrokerHost::start() {
 
 void BrokerHost::kill() {
   broker_.kill();
+  is_frozen_ = false;
   port_.reset();
   connections_.reset();
   update_listener();
@@ -58,10 +59,7 @@ void BrokerHost::update_listener() {
   const bool accepts = front_ == Front::proxy || (front_ == Front::nothing && runs());
   if (!accepts) return listener_.reset();
   if (listener_) return;
-  listener_ = std::make_unique<SimPort>(clock_, disk_, 1);
-  listener_->attach(network_, host_, {.recv_buffers = 0, .recv_buffer_bytes = 0});
-  const sockaddr_in at = SimNetwork::address(host_, broker_.port());
-  listener_->make_listener(reinterpret_cast<const sockaddr*>(&at), sizeof at, 100);
+  listener_ = std::make_unique<BrokerPort>(clock_, network_, disk_, host_, broker_.port());
 }
 
 void BrokerHost::received(Connections::Number connection, Bytes frame) {
@@ -93,7 +91,8 @@ void BrokerHost::send(const OutFrame& frame) {
 }
 
 void BrokerHost::run() {
-  if (!port_) return;
+  if (!port_ || is_frozen_) return;
+  if (serves_port() && listener_->next_due_ns() <= clock_.now_ns()) listener_->run();
   port_->run_once(false);
   std::vector<OutFrame> frames;
   broker_.run(now_ms(), frames);
@@ -103,10 +102,11 @@ void BrokerHost::run() {
 }
 
 std::int64_t BrokerHost::next_due_ns() const {
-  if (!port_) return SimPort::never;
+  if (!port_ || is_frozen_) return SimPort::never;
   const std::int64_t wake_ms = broker_.next_wake_ms();
   const std::int64_t wake_ns = wake_ms == INT64_MAX ? SimPort::never : wake_ms * 1'000'000;
-  return std::max(std::min(port_->next_due_ns(), wake_ns), clock_.now_ns());
+  const std::int64_t probed_ns = serves_port() ? listener_->next_due_ns() : SimPort::never;
+  return std::max(std::min({port_->next_due_ns(), wake_ns, probed_ns}), clock_.now_ns());
 }
 
 }  // namespace hayward::sim

@@ -8,6 +8,7 @@
 
 #include "engine/core/types.h"
 #include "tests/sim/brokers/model_broker.h"
+#include "tests/sim/cluster/broker_port.h"
 #include "tests/sim/cluster/connections.h"
 
 namespace hayward::sim {
@@ -20,6 +21,8 @@ class BrokerHost {
 
   void start();
   void kill();
+  // The process stands still until it is killed, but its kernel keeps all connections.
+  void freeze() { is_frozen_ = true; }
   void run();
   std::int64_t next_due_ns() const;
   bool runs() const { return port_ != nullptr; }
@@ -39,6 +42,7 @@ class BrokerHost {
     return static_cast<std::uint64_t>(channel) << 32 | connection;
   }
   void update_listener();
+  bool serves_port() const { return listener_ && broker_.state() >= ModelBroker::State::running; }
   void send(const OutFrame& frame);
   void received(Connections::Number connection, Bytes frame);
   void ended(Connections::Number connection);
@@ -55,8 +59,9 @@ class BrokerHost {
   std::unique_ptr<Connections> connections_;
   std::array<std::uint32_t, channel_count> newest_{};  // the newest connection of each channel
   Front front_ = Front::nothing;
-  std::unique_ptr<SimPort> listener_;  // null while the port refuses; connections only enter its backlog
-  bool has_looked_dead_ = false;       // since the start of the process
+  std::unique_ptr<BrokerPort> listener_;  // null while the port refuses
+  bool is_frozen_ = false;
+  bool has_looked_dead_ = false;  // since the start of the process
   bool wants_other_server_ = false;
 };
 

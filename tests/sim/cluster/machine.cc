@@ -20,6 +20,7 @@ constexpr std::string_view directory = "/m";
 class HostNames final : public net::Resolver {
  public:
   void resolve(const std::string& host, std::uint16_t port, Done done) override {
+    if (!host.starts_with(host_prefix)) return done({});
     const auto number = static_cast<Host>(std::stoi(host.substr(host_prefix.size())));
     const sockaddr_in place = SimNetwork::address(number, port);
     net::Addresses addresses(1);
@@ -211,8 +212,9 @@ void Machine::serve() {
   net::PeersConfig peers;
   peers.client_id = "raft-client-" + std::to_string(id());
   peers_ = std::make_unique<net::Peers>(*port_, *resolver_, peers, driver_->peer_events(), write_line);
+  probes_ = std::make_unique<net::BrokerProbes>(*port_, *resolver_, /*at_once=*/4, driver_->probe_events());
   log_->start(driver_->log_events());
-  driver_->attach({*log_, *net_, peers_.get(), shards_ ? &shards_->set() : nullptr});
+  driver_->attach({*log_, *net_, peers_.get(), shards_ ? &shards_->set() : nullptr, probes_.get()});
   const sockaddr_in at = SimNetwork::address(static_cast<Host>(id()), tcp_port);
   const Fd listener = port_->make_listener(reinterpret_cast<const sockaddr*>(&at), sizeof at, 50);
   net_->listen({{.name = "CONTROLLER", .fd = listener, .port = tcp_port}});
@@ -320,6 +322,7 @@ void Machine::end(Loss loss) {
   for (SimPort* port : ports()) port->crash_now();
   while (recovery_ && !recovery_->done()) port_->run_once(false);
   recovery_.reset();
+  probes_.reset();
   peers_.reset();
   net_.reset();
   shards_.reset();

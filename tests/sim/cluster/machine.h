@@ -13,6 +13,7 @@
 #include "engine/host/driver/driver.h"
 #include "log/log.h"
 #include "net/inbound/server.h"
+#include "net/outbound/broker_probes.h"
 #include "net/outbound/peers.h"
 #include "tests/sim/cluster/machine_shards.h"
 #include "tests/sim/ring/sim_port.h"
@@ -162,6 +163,7 @@ class Machine {
   std::unique_ptr<net::Server> net_;
   std::unique_ptr<MachineShards> shards_;  // also null if there is only one shard
   std::unique_ptr<net::Peers> peers_;
+  std::unique_ptr<net::BrokerProbes> probes_;
 };
 
 }  // namespace hayward::sim

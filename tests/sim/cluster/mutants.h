@@ -26,7 +26,7 @@ struct KnownMutant {
   bool needs_lost_world() const { return found_by.starts_with('G') && !needs_procedure_world(); }
   bool needs_procedure_world() const { return found_by == "G4" || found_by == "G5"; }
   bool needs_crash_world() const {
-    return found_by == "L12" || found_by == "L13" || found_by == "L14" || found_by == "L15";
+    return found_by == "L12" || found_by == "L13" || found_by == "L14" || found_by == "L15" || found_by == "L16";
   }
   ClusterWorld::Options options(std::uint64_t for_seed) const {
     // None of the bugs is in the probes of fast failover, and a simulation without them is faster.
@@ -112,7 +112,9 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::fences_a_crowd, "fences_a_crowd", "H1", 3},
     KnownMutant{Mutant::keeps_first_topics_setting, "keeps_first_topics_setting", "L12", 47},
     KnownMutant{Mutant::ignores_late_brokers, "ignores_late_brokers", "L13", 1},
-    KnownMutant{Mutant::hurries_without_lines, "hurries_without_lines", "L13", 6},
+    KnownMutant{Mutant::trusts_open_line, "trusts_open_line", "L16", 1},
+    KnownMutant{Mutant::trusts_second_process, "trusts_second_process", "L16", 1},
+    KnownMutant{Mutant::forgets_earlier_changes, "forgets_earlier_changes", "L15", 1},
     KnownMutant{Mutant::lets_partitions_wait, "lets_partitions_wait", "L15", 13},
     KnownMutant{Mutant::trusts_returned_proxy, "trusts_returned_proxy", "H1", 7},
     KnownMutant{Mutant::keeps_old_connection, "keeps_old_connection", "L14", 9},

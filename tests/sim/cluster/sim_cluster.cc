@@ -72,6 +72,7 @@ std::unique_ptr<Machine> SimCluster::make_controller(core::NodeConfig config, Ma
 
 std::unique_ptr<BrokerHost> SimCluster::make_broker(int number, ModelBroker::Options options) {
   constexpr int first_broker_host = 20;
+  options.host = std::string(host_prefix) + std::to_string(first_broker_host + number);
   return std::make_unique<BrokerHost>(clock_, network_, no_disk_, static_cast<Host>(first_broker_host + number),
                                       std::move(options), controller_hosts(), prng_.next());
 }

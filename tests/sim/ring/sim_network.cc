@@ -190,7 +190,7 @@ SimNetwork::Connect SimNetwork::connect(const SocketPtr& socket, SocketName to) 
   const auto found = listeners_.find(to);
   if (found == listeners_.end() || refusals_.contains({from, to.host})) return Connect::refused;
   SimSocket& listener = *found->second[prng_.below(found->second.size())];
-  // The port of a model broker never accepts, so the connections that have ended must not fill its backlog.
+  // The port of a frozen broker never accepts, so the connections that have ended must not fill its backlog.
   if (listener.backlog.size() >= listener.backlog_limit && listener.waiting.empty())
     std::erase_if(listener.backlog, [](const auto& entry) { return entry.second->peer == nullptr; });
   if (listener.backlog.size() >= listener.backlog_limit) return Connect::waits;

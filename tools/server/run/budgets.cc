@@ -27,6 +27,7 @@ constexpr int descriptors_of_services = 60;
 constexpr int fewest_lines = 16;
 constexpr int low_limit = 1024;
 constexpr int descriptors_per_line = 8;
+constexpr int most_probes = 64;          // each can need a thread for its name
 constexpr int descriptors_of_shard = 4;  // with its thread for handshakes
 constexpr int descriptors_of_listener = 1 + ring::max_accepts_at_once;
 constexpr int fewest_clients = 32;
@@ -43,7 +44,8 @@ SocketBudget socket_budget(const config::ServerConfig& config, const net::LogLin
   const std::int32_t limit = descriptor_limit();
   const auto http = read_http_settings(config.node.static_configs);
   const int lines = fewest_lines + std::max(limit - low_limit, 0) / descriptors_per_line;
-  const int reserved = open_descriptors() + descriptors_of_log + descriptors_of_services + lines +
+  const int probes = std::min(lines / 2, most_probes);
+  const int reserved = open_descriptors() + descriptors_of_log + descriptors_of_services + lines + probes +
                        descriptors_of_shard * shard_count(config.shards) +
                        descriptors_of_listener * static_cast<int>(config.net.listeners.size()) +
                        static_cast<int>(net::Admission::max_waiting) +
@@ -55,7 +57,7 @@ SocketBudget socket_budget(const config::ServerConfig& config, const net::LogLin
     log_line(core::LogLevel::warn,
              subject + "is too low to keep enough of them for the log; raise it to 1024 or more (ulimit -n)");
   }
-  return {clients, static_cast<std::size_t>(lines)};
+  return {clients, static_cast<std::size_t>(lines), static_cast<std::size_t>(probes)};
 }
 
 void limit_request_memory(const config::ServerConfig& config, net::ServerConfig& server, const net::LogLine& log_line) {

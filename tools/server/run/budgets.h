@@ -15,6 +15,7 @@ namespace hayward::tools {
 struct SocketBudget {
   std::int32_t clients;  // on all listeners together
   std::size_t lines;     // to brokers
+  std::size_t probes;    // of late brokers
 };
 SocketBudget socket_budget(const config::ServerConfig& config, const net::LogLine& log_line);
 

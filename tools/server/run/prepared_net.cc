@@ -38,6 +38,7 @@ std::expected<PreparedNet, std::string> prepare_net(const config::ServerConfig& 
   const SocketBudget sockets = socket_budget(config, log);
   prepared.most_clients = sockets.clients;
   prepared.most_lines = sockets.lines;
+  prepared.most_probes = sockets.probes;
   prepared.listeners = listener_specs(config.net);
   prepared.server = net_config(config.net);
   prepared.server.handshake_helpers = shard_count(config.shards) - 1u;

@@ -26,6 +26,7 @@ struct PreparedNet {
   Properties file_settings;                                 // for read_connection_limits()
   std::int32_t most_clients = 0;                            // what the limit of open files allows
   std::size_t most_lines = 0;                               // likewise
+  std::size_t most_probes = 0;
 };
 
 // The error is one line.

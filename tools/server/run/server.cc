@@ -13,6 +13,7 @@
 #include "log/io/file_system.h"
 #include "log/log.h"
 #include "net/inbound/server.h"
+#include "net/outbound/broker_probes.h"
 #include "net/outbound/peers.h"
 #include "net/system/resolver.h"
 #include "tools/server/monitor/http_settings.h"
@@ -252,8 +253,11 @@ class Controller {
                                         .sasl = prepared_.login,
                                         .metrics = monitor_ ? &monitor_->controller_metrics.peers : nullptr};
     peers_ = std::make_unique<net::Peers>(*port_, *resolver_, peers_config, driver_->peer_events(), write_line());
+    names_of_brokers_ = net::make_resolver(*port_);
+    probes_ =
+        std::make_unique<net::BrokerProbes>(*port_, *names_of_brokers_, prepared_.most_probes, driver_->probe_events());
     log_->start(driver_->log_events());
-    driver_->attach({*log_, *net_, peers_.get(), threads_ ? &threads_->set() : nullptr});
+    driver_->attach({*log_, *net_, peers_.get(), threads_ ? &threads_->set() : nullptr, probes_.get()});
     net_->listen(std::move(listeners_),
                  {.listener = node_config_.advertised.at(0).listener,
                   .exist = [this] { return node_->has_other_voters(); },
@@ -329,6 +333,8 @@ class Controller {
   std::unique_ptr<net::Resolver> resolver_;
   std::unique_ptr<ServiceManager> systemd_;
   std::unique_ptr<net::Peers> peers_;
+  std::unique_ptr<net::Resolver> names_of_brokers_;  // they must not displace the last addresses of the voters
+  std::unique_ptr<net::BrokerProbes> probes_;
   std::unique_ptr<StopSignal> stop_;
   std::unique_ptr<EventWriter> events_;
 };

@@ -13,7 +13,6 @@ void BrokerStates::activate(const Cluster& cluster, Epoch controller_epoch, Mono
                             std::int64_t unknown_for_ns) {
   controller_epoch_ = controller_epoch;
   activated_at_ = now;
-  first_heartbeat_at_ = mono_never;
   states_.clear();
   awaited_ = {};
   out.push_back(ResetLeases{controller_epoch, unknown_for_ns});
@@ -50,7 +49,6 @@ Offset BrokerStates::lowest_active_offset(const Cluster& cluster) const {
 void BrokerStates::note_heartbeat(NodeId broker, BrokerState& state, MonoTime arrival) {
   state.last_contact = std::max(state.last_contact, arrival);
   awaited_.remove(broker);
-  first_heartbeat_at_ = std::min(first_heartbeat_at_, arrival);
 }
 
 void BrokerStates::apply(const BrokerStateUpdate& update, Effects& out) {

@@ -96,15 +96,13 @@ class BrokerStates {
   // Both count from the start of this process.
   std::uint64_t early_fences() const { return early_fences_; }
   std::uint64_t mistaken_fences() const { return mistaken_fences_; }
-  // When this node became active, and when the first heartbeat of any broker arrived after that (or mono_never).
+  // When this node became active.
   MonoTime activated_at() const { return activated_at_; }
-  MonoTime first_heartbeat_at() const { return first_heartbeat_at_; }
 
  private:
   void note_heartbeat(NodeId broker, BrokerState& state, MonoTime arrival);
 
   MonoTime activated_at_{};
-  MonoTime first_heartbeat_at_ = mono_never;
   std::uint64_t early_fences_ = 0;
   std::uint64_t mistaken_fences_ = 0;
   Epoch controller_epoch_{-1};

@@ -75,8 +75,15 @@ class BrokerWatch {
   // Whether the trouble that has caused this evidence against another broker has spared this one.
   bool was_spared(NodeId id, const CrashEvidence& evidence) const;
   LineNews::State line_of(NodeId id) const;
-  // Call this only if the broker has a line that has ended.
-  MonoTime line_ended_at(NodeId id) const { return brokers_.at(id).line.ended_at; }
+  // The port of the broker's last line, or 0 if it has had none.
+  std::uint16_t port_of_line(NodeId id) const {
+    return line_of(id) == LineNews::State::none ? 0 : brokers_.at(id).line.port;
+  }
+  // Where the line should go. Returns nullptr if no line is wanted, or if the broker's address is not known.
+  const WatchBroker* wanted_line(NodeId id) const {
+    const Known* known = find(id);
+    return known != nullptr && known->watch ? &*known->watch : nullptr;
+  }
   bool has_address(BrokerIncarnation broker) const;
   template <class Visit>
   void for_each_address(Visit visit) const {

@@ -43,12 +43,9 @@ class Eligibility {
   bool may_lead(const Partition& partition, NodeId broker) const;
   // Whether `broker` is active and `directory` is online.
   bool may_lead_in_directory(DirectoryId directory, NodeId broker) const;
-  // See awaited_brokers.h for both.
+  // See awaited_brokers.h.
   bool is_awaited(NodeId broker) const {
     return context_->awaited_brokers != nullptr && context_->awaited_brokers->has(broker);
-  }
-  bool is_overdue(NodeId broker) const {
-    return context_->awaited_brokers != nullptr && context_->awaited_brokers->is_overdue(broker);
   }
   // The directory id of a new replica on `broker`. It is MIGRATING if the metadata version has no directory assignment.
   DirectoryId default_dir(NodeId broker) const;

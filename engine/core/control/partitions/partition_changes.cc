@@ -70,8 +70,6 @@ const Partition* PartitionChanges::add(const Partition& partition, PartitionChan
   const records::PartitionChangeRecord* record = builder.build();
   if (record == nullptr) return nullptr;
   const Partition& before = now(partition);
-  if (context_.awaited_brokers != nullptr)
-    context_.awaited_brokers->note_change(before, *record, settings_of(topics().topic_of(partition)).min_isr);
   if (!merges) {
     records_.add(*record);
     return &partition;

@@ -75,9 +75,9 @@ struct HandlerContext {
   MutationQuota* mutation_quota = nullptr;
   // Gets a text for the log if the client lacks a permission (see control/request/access.h); nullptr: no log.
   std::string* denied = nullptr;
-  TopicDefaults* topic_defaults = nullptr;    // nullptr: they are not kept between requests
-  TopicRules* topic_rules = nullptr;          // nullptr: their patterns are compiled for each request
-  AwaitedBrokers* awaited_brokers = nullptr;  // nullptr: no broker is awaited longer than by Java's controller
+  TopicDefaults* topic_defaults = nullptr;          // nullptr: they are not kept between requests
+  TopicRules* topic_rules = nullptr;                // nullptr: their patterns are compiled for each request
+  const AwaitedBrokers* awaited_brokers = nullptr;  // nullptr: no broker is awaited longer than by Java's controller
 };
 
 // Kafka's error text for a user operation that is too large.

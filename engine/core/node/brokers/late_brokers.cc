@@ -2,130 +2,146 @@
 #include "engine/core/node/brokers/late_brokers.h"
 
 #include <algorithm>
-#include <cstddef>
-#include <string>
+#include <utility>
+#include <vector>
 
 #include "engine/base/counted.h"
-#include "engine/core/image/sorted_search.h"
+#include "engine/core/node/brokers/probed_listeners.h"
 #include "engine/core/node/node_state.h"
+#include "schemas/runtime/assert.h"
 
 namespace hayward::core {
 namespace {
 
-// A broker closes an idle line, and a lost packet can end one. A new line is open within this time.
-constexpr std::int64_t renewal_ns = ms_to_ns(3000);
+constexpr MonoTime no_sign{INT64_MIN};
 
-std::int64_t longest_wait_ns(const NodeState& node) {
-  return (max_reconnect_sessions + 1) * ms_to_ns(node.config.broker_session_timeout_ms);
+std::int64_t session_ns_of(const NodeState& node) { return ms_to_ns(node.config.broker_session_timeout_ms); }
+std::int64_t longest_wait_ns(const NodeState& node) { return (max_reconnect_sessions + 1) * session_ns_of(node); }
+MonoTime end_of_wait(const NodeState& node) { return node.brokers.states.activated_at() + longest_wait_ns(node); }
+std::string longest_wait_text(const NodeState& node) {
+  return std::to_string(longest_wait_ns(node) / ms_to_ns(1000)) + " s";
 }
 
-// A Java leader tells no addresses, so the first leader after a migration has no lines. But if this node has just
-// restarted beside a working leader, a silent broker is far more likely to have its old address than to be dead. That
-// is not so after a restart of the whole quorum, because the same power cut may have ended brokers.
-bool is_in_rolling_restart(const NodeState& node, MonoTime now) {
-  return node.has_fetched && now - node.started < longest_wait_ns(node) &&
-         node.brokers.watch.mode() != CrashDetection::off;
-}
-
-bool has_living_line(const BrokerWatch& watch, NodeId id, MonoTime now) {
-  const LineNews::State line = watch.line_of(id);
-  return line == LineNews::State::open || (line != LineNews::State::none && now - watch.line_ended_at(id) < renewal_ns);
-}
-
-// A broker looks for the leader twice, and its fetches often find it long before its heartbeats do.
-bool holds_up_partition(const NodeState& node, NodeId id) {
+// A voter can outlive a broker with the same id, so its fetches say nothing about that broker.
+MonoTime last_fetch_of_broker(const NodeState& node, NodeId id) {
   const raft::Leader* leader = node.raft.quorum.leading();
-  const AwaitedBrokers& awaited = node.brokers.states.awaited();
-  const auto has_old_metadata = [&](NodeId broker) {
-    return awaited.has(broker) && (leader == nullptr || !leader->last_fetch_of(broker));
-  };
-  const auto can_serve = [&](NodeId other) {
-    return node.image.cluster().is_active(other) && !contains_sorted(node.brokers.work.ineligible(), other) &&
-           !has_old_metadata(other);
-  };
-  return has_old_metadata(id) && awaited.holds_up_partition(id, can_serve);
+  if (leader == nullptr || leader->voter(id) != nullptr) return no_sign;
+  return leader->last_fetch_of(id).value_or(no_sign);
+}
+
+// A broker may already have been late under an earlier leader. Only the timestamps in the log say how old the changes
+// of that leader are. Those of this one are always recent, whatever the system time does (invariant L8).
+bool roles_changed_recently(const NodeState& node) {
+  if (node.image.last_role_change() == no_offset) return false;
+  return node.raft.log.epochs().at(node.image.last_role_change()) == node.raft.quorum.epoch() ||
+         node.last_role_change_wall_ms > node.last_append_wall_ms - longest_wait_ns(node) / ms_to_ns(1);
+}
+
+std::string not_found_text(const std::vector<NodeId>& brokers) {
+  return "broker " + std::to_string(brokers.front().value) +
+         (brokers.size() > 1 ? " and " + counted(brokers.size() - 1, "other broker") + " have" : " has") +
+         " not found this controller";
 }
 
 }  // namespace
 
-AwaitedBrokers* awaited_brokers_for_elections(NodeState& node) {
-  AwaitedBrokers& awaited = node.brokers.states.awaited();
+const AwaitedBrokers* awaited_brokers_for_elections(const NodeState& node) {
+  const AwaitedBrokers& awaited = node.brokers.states.awaited();
   return !awaited.empty() && (node.has_fetched || node.brokers.watch.has_lines()) ? &awaited : nullptr;
 }
 
-bool LateBrokers::is_worth_waiting_for(const NodeState& node, BrokerIncarnation broker, MonoTime now) const {
+// --- signs of life
+
+// With the default session, a round begins every 2 s from 4 s on, so a broker has three chances in its first lease.
+MonoTime LateBrokers::poll(const NodeState& node, MonoTime now, Effects& out) {
   const BrokerStates& states = node.brokers.states;
-  const BrokerState state = states.of(broker);
-  const std::int64_t session_ns = ms_to_ns(node.config.broker_session_timeout_ms);
-  if (!state.leased || !states.awaited().has(broker.id) || state.fenced_early()) return false;
-  if (now - states.activated_at() >= longest_wait_ns(node)) return false;
-  if (node.brokers.watch.line_of(broker.id) != LineNews::State::none)
-    return has_living_line(node.brokers.watch, broker.id, now);
-  return !has_seen_restart_ && (now + -session_ns < states.first_heartbeat_at() || is_in_rolling_restart(node, now));
+  if (states.awaited().empty() || now >= end_of_wait(node) || node.stopping) return mono_never;
+  if (node.brokers.watch.mode() == CrashDetection::off) return mono_never;
+  const std::int64_t round_ns = 2 * session_ns_of(node) / 9;
+  next_probes_ = std::max(next_probes_, states.activated_at() + 2 * round_ns);
+  if (now < next_probes_) return next_probes_;
+
+  ProbeBrokers round{.length_ns = round_ns};
+  const ProbedListeners choice(node.image.cluster(), node.config);
+  for (const auto& [id, broker] : node.image.cluster().brokers()) {
+    if (broker.fenced || !states.awaited().has(id) || last_fetch_of_broker(node, id) > now + -round_ns) continue;
+    const std::vector<const Endpoint*> listeners = choice.of(broker, node.brokers.watch.port_of_line(id));
+    if (listeners.empty()) continue;
+    Signs& signs = signs_[id];
+    if (std::exchange(signs.is_unanswered, true)) ++signs.unanswered;
+    signs.probed = *listeners[signs.unanswered % listeners.size()];
+    round.probes.push_back({id, *signs.probed, signs.unanswered / listeners.size()});
+  }
+  if (!round.probes.empty()) out.push_back(std::move(round));
+  return next_probes_ = now + round_ns;
+}
+
+void LateBrokers::note(const ProbeAnswered& answer, MonoTime now) {
+  const auto found = signs_.find(answer.broker);
+  if (found == signs_.end()) return;
+  found->second.answered_at = now;
+  found->second.is_unanswered = false;
+}
+
+void LateBrokers::note(const messages::BrokerRegistrationRequest& request, const NodeState& node) {
+  const BrokerRegistration* old = node.image.cluster().broker(request.broker_id);
+  if (request.cluster_id != node.config.cluster_id || old == nullptr || old->incarnation_id == request.incarnation_id)
+    return;
+  if (node.brokers.states.awaited().has(old->id)) signs_[old->id].has_second_process = true;
+}
+
+MonoTime LateBrokers::last_sign_of_life(const NodeState& node, NodeId id) {
+  const Signs& signs = signs_[id];
+  if (signs.has_second_process) return no_sign;
+  return std::max(last_fetch_of_broker(node, id), roles_changed_recently(node) ? no_sign : signs.answered_at);
+}
+
+// --- leases
+
+std::string LateBrokers::why_not_waiting(const NodeState& node, NodeId id, MonoTime session_began) {
+  const Signs& signs = signs_[id];
+  if (signs.has_second_process) return "is being replaced by another process";
+  if (last_sign_of_life(node, id) > session_began) return "has sent no heartbeat within " + longest_wait_text(node);
+  if (signs.answered_at > session_began)
+    return "answers probes, but may have missed a change of partitions in the last " + longest_wait_text(node);
+  if (!signs.probed) return "does not fetch, and is not probed";
+  constexpr std::size_t longest_host = 253;
+  return "answers no probe at " + signs.probed->host.substr(0, longest_host) + ":" + std::to_string(signs.probed->port);
 }
 
 LeasesExpired LateBrokers::review(NodeState& node, const LeasesExpired& expired, MonoTime now, Effects& out) {
+  HAYWARD_ASSERT(node.active, "only the active controller has leases");
   LeasesExpired rest{expired.controller_epoch, {}};
   if (expired.controller_epoch != node.raft.quorum.epoch()) return rest;
-  const MonoTime activated_at = node.brokers.states.activated_at();
-  const std::int64_t session_ns = ms_to_ns(node.config.broker_session_timeout_ms);
-  // The lease grows in small steps, because the reason to wait can end at any time.
-  const std::int64_t extra_ns = (now - activated_at) - session_ns + session_ns / 16;
-  std::size_t new_ones = 0;
-  NodeId example = no_node;
+  BrokerStates& states = node.brokers.states;
+  const std::int64_t session_ns = session_ns_of(node);
+  const MonoTime session_began = std::min(expired.session_began, now + -session_ns);
+  std::vector<NodeId> newly_overdue, given_up;
   for (const BrokerIncarnation& broker : expired.brokers) {
-    if (!is_worth_waiting_for(node, broker, now)) {
+    const BrokerState state = states.of(broker);
+    const bool is_late = state.leased && states.awaited().has(broker.id) && !state.fenced_early();
+    const MonoTime sign = is_late && now < end_of_wait(node) ? last_sign_of_life(node, broker.id) : no_sign;
+    if (sign <= session_began) {
       rest.brokers.push_back(broker);
+      if (is_late) given_up.push_back(broker.id);
       continue;
     }
-    if (holds_up_partition(node, broker.id)) {
-      out.push_back(
-          LogLine{LogLevel::warn, "broker " + std::to_string(broker.id.value) +
-                                      " has not found this controller, and one of its partitions has changed and "
-                                      "waits for it; its session ends now"});
-      rest.brokers.push_back(broker);
-      continue;
-    }
-    out.push_back(GrantLease{broker, no_offset, activated_at, extra_ns});
-    if (!node.brokers.states.awaited().is_overdue(broker.id) && new_ones++ == 0) example = broker.id;
-    node.brokers.states.awaited().note_overdue(broker.id);
+    // The lease grows in small steps, because the reason to wait can end at any time.
+    const MonoTime until = now + std::min({session_ns / 16, sign - session_began, end_of_wait(node) - now});
+    out.push_back(GrantLease{broker, no_offset, states.activated_at(), (until - states.activated_at()) - session_ns});
+    if (!states.awaited().is_overdue(broker.id)) newly_overdue.push_back(broker.id);
+    states.awaited().note_overdue(broker.id);
   }
-  if (new_ones > 0) {
-    const std::string who = "broker " + std::to_string(example.value) +
-                            (new_ones > 1 ? " and " + counted(new_ones - 1, "other broker") + " have" : " has");
-    out.push_back(LogLine{LogLevel::warn, who + " not found this controller yet; the first heartbeat may take up to " +
-                                              std::to_string(longest_wait_ns(node) / ms_to_ns(1000)) +
-                                              " s after a failover"});
+  if (!newly_overdue.empty()) {
+    out.push_back(LogLine{LogLevel::warn, not_found_text(newly_overdue) + " yet; the first heartbeat may take up to " +
+                                              longest_wait_text(node) + " after a failover"});
+  }
+  if (!given_up.empty()) {
+    out.push_back(LogLine{LogLevel::info, not_found_text(given_up) + " in time: broker " +
+                                              std::to_string(given_up.front().value) + " " +
+                                              why_not_waiting(node, given_up.front(), session_began)});
   }
   return rest;
-}
-
-bool LateBrokers::is_replaced_by(const messages::BrokerRegistrationRequest& request, const NodeState& node) {
-  const BrokerRegistration* old = node.image.cluster().broker(request.broker_id);
-  if (request.cluster_id != node.config.cluster_id || old == nullptr || old->incarnation_id == request.incarnation_id ||
-      !node.brokers.states.awaited().is_overdue(old->id))
-    return false;
-  replaced_.insert({old->id, old->epoch});
-  return true;
-}
-
-LeasesExpired LateBrokers::take_given_up(const NodeState& node, MonoTime now, Effects& out) {
-  LeasesExpired given_up{node.raft.quorum.epoch(), {}};
-  if (replaced_.empty()) return given_up;
-  const auto is_overdue = [&](const BrokerIncarnation& broker) {
-    return node.brokers.states.awaited().is_overdue(broker.id);
-  };
-  has_seen_restart_ = has_seen_restart_ || std::ranges::any_of(replaced_, is_overdue);
-  for (const auto& [id, registration] : node.image.cluster().brokers()) {
-    const BrokerIncarnation broker{id, registration.epoch};
-    if (!is_overdue(broker)) continue;
-    const bool has_line = has_living_line(node.brokers.watch, id, now);
-    if (!replaced_.contains(broker) && (has_line || !has_seen_restart_)) continue;
-    given_up.brokers.push_back(broker);
-    out.push_back(DropLease{id});
-  }
-  replaced_.clear();
-  return given_up;
 }
 
 }  // namespace hayward::core

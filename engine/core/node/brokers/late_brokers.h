@@ -3,15 +3,17 @@
 //
 // A broker cannot be told who leads. It asks the controllers at random, also a dead one, and its JVM keeps the old
 // address of a restarted pod for 30 s. A connection to such an address hangs for up to 30 s more. So a healthy broker
-// can be much later than its lease allows. Its first lease goes on, for at most max_reconnect_sessions more sessions:
-//   - while its line is open or being renewed, because then its process lives;
-//   - if it never had a line, until one session after the first heartbeat of any broker, and in a rolling restart
-//     for as long as it can be stuck at the old address of this node.
-// A broker whose line does not come back gets no more time than Java's controller would give it. Nor does one that
-// holds up a partition (awaited_brokers.h).
+// can be much later than its lease allows. For at most max_reconnect_sessions more sessions, two other signs of life
+// therefore count like a heartbeat:
+//   - a fetch of metadata, because a broker looks for the leader separately for its fetches and its heartbeats;
+//   - its answer to a probe, unless it may have missed a change of its role in a partition (invariant L15).
+// An open line is no sign of life, because a frozen JVM and a proxy also keep it open.
 #pragma once
 
-#include <set>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
 
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
@@ -23,25 +25,33 @@ class AwaitedBrokers;
 struct NodeState;
 
 // Returns nullptr if no broker is awaited, or if this node knows no more about the brokers than Java's controller.
-AwaitedBrokers* awaited_brokers_for_elections(NodeState& node);
+const AwaitedBrokers* awaited_brokers_for_elections(const NodeState& node);
 
 class LateBrokers {
  public:
   // Extends the leases of the brokers that are worth waiting for, and returns the others.
   LeasesExpired review(NodeState& node, const LeasesExpired& expired, MonoTime now, Effects& out);
 
-  // A restarted broker must not wait longer than under Java. If this returns true, the request must be handled again
-  // after take_given_up().
-  bool is_replaced_by(const messages::BrokerRegistrationRequest& request, const NodeState& node);
-  // Call this after each event. Ends the extended leases of replaced brokers. Those without a line go with them:
-  // perhaps the whole cluster was down, and a broker that never returns must not remain the last one in its ISRs.
-  LeasesExpired take_given_up(const NodeState& node, MonoTime now, Effects& out);
+  // Call this after each event. Asks for the probes that are due, and returns when to call it again.
+  MonoTime poll(const NodeState& node, MonoTime now, Effects& out);
+  void note(const ProbeAnswered& answer, MonoTime now);
+  // Neither a fetch nor a probe names an incarnation, so they prove nothing once a second process has the broker's id.
+  void note(const messages::BrokerRegistrationRequest& request, const NodeState& node);
 
  private:
-  bool is_worth_waiting_for(const NodeState& node, BrokerIncarnation broker, MonoTime now) const;
+  struct Signs {
+    MonoTime answered_at{INT64_MIN};
+    std::optional<Endpoint> probed;  // in the last round
+    std::uint32_t unanswered = 0;    // rounds; each of them moves on to another listener or address
+    bool is_unanswered = false;
+    bool has_second_process = false;
+  };
 
-  std::set<BrokerIncarnation> replaced_;
-  bool has_seen_restart_ = false;
+  MonoTime last_sign_of_life(const NodeState& node, NodeId id);
+  std::string why_not_waiting(const NodeState& node, NodeId id, MonoTime session_began);
+
+  std::map<NodeId, Signs> signs_;  // only of brokers that were awaited
+  MonoTime next_probes_{INT64_MIN};
 };
 
 }  // namespace hayward::core

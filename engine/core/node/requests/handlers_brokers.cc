@@ -25,11 +25,7 @@ Outcome handle_broker_registration(HandlerCall& call) {
   if (!call.is_active()) return refuse_request(call, request, ErrorCode::not_controller);
   ActiveBrokers& brokers = call.node.brokers;
   brokers.ahead.note_broker(request.broker_id);
-  if (brokers.late.is_replaced_by(request, call.node)) {
-    Outcome after_the_fence;
-    after_the_fence.wait = WaitFor::broker_turn;
-    return after_the_fence;
-  }
+  brokers.late.note(request, call.node);
   const RegisterBrokerOutcome decided =
       register_broker(call.handler(), brokers.states, call.node.raft.voters.kraft_version(), request, call.records);
   Outcome outcome = encode_and_append(call, request, decided.response);

@@ -9,11 +9,15 @@ namespace hayward::sim {
 namespace {
 
 constexpr std::string_view rolled = "controllers are rolled, and get new addresses";
-constexpr std::string_view rolled_blindly = "restarted controllers get no lines, as under a Java leader";
+constexpr std::string_view rolled_blindly = "controllers are rolled while the ports of the brokers are closed";
 constexpr std::string_view leader_lost = "the machine of the active controller dies";
 constexpr std::string_view beside_late = "a broker ends while another one has not found the new leader";
-constexpr std::string_view late_holds_up = "a partition would work without the late broker";
-constexpr std::string_view late_is_needed = "a changed partition needs the late broker";
+constexpr std::string_view topic_beside_late = "a topic is created while a broker has not found the new leader";
+constexpr std::string_view second_failover = "the leader changes again after a late broker has missed a change";
+constexpr std::string_view late_holds_up = "a changed partition waits for the late broker";
+constexpr std::string_view frozen = "a broker freezes near a failover";
+constexpr std::string_view killed_behind_proxy = "a broker is killed behind a proxy near a failover";
+constexpr std::string_view dead_keeps_lease = "L16: a dead or frozen broker keeps its lease for more than a session";
 constexpr std::string_view rebooted = "a broker's machine reboots, and leaves its connections open";
 constexpr std::string_view firewalled = "a firewall resets the links of a broker";
 constexpr std::string_view unplugged_briefly = "a broker is unplugged for a second";
@@ -39,9 +43,9 @@ constexpr std::int64_t longest_stale_address_ms = 40'000;
 
 void CrashWorld::disturb() {
   using enum core::CrashDetection;
-  switch (prng_.below(8)) {
+  switch (prng_.below(9)) {
     case 0: return roll_without_lines();
-    case 1: return roll_controllers();
+    case 1: wait_until_probes_count(); return roll_controllers();
     case 2: return lose_machine_of_leader();
     case 3: return reboot_broker();
     case 4: {
@@ -58,12 +62,25 @@ void CrashWorld::disturb() {
       set_plugged(host, true);
       return run_for(3000);
     }
-    case 6: return end_broker_beside_late_one();
+    case 6: return change_beside_late_broker();
+    case 7: return end_broker_near_failover();
     default:
       happens(switched);
       switch_to(off);
       run_until(1000, [this] { return why_not_whole(); });
       switch_to(std::array{refused, silent, silent, observe}[prng_.below(4)]);
+  }
+}
+
+// The episode before this one has changed partitions.
+void CrashWorld::wait_until_probes_count() { run_for(6 * session_ms); }
+
+// A failover begins a new session. After a silent leader, the fetch timeout does not count in it.
+void CrashWorld::expect_fence(NodeId broker, std::int64_t by_ns, std::string_view violation) {
+  constexpr std::int64_t margin_ms = 700;  // a waiting fetch ends within 500 ms
+  for (; unfenced_.contains(broker) && !has_failed(); run_for(100)) {
+    const std::int64_t due_ns = std::max(by_ns, failover_ns_ + (session_ms + core::default_fetch_timeout_ms) * ms);
+    if (clock_.now_ns() > due_ns + margin_ms * ms) judge_.report(std::string(violation));
   }
 }
 
@@ -101,19 +118,18 @@ void CrashWorld::roll_without_lines() {
     }
   };
   set_firewall(&SimNetwork::refuse);
-  roll_controllers();
-  if (prng_.chance(1, 2)) run_for(longest_stale_address_ms + session_ms);
-  // From now on, a late broker can hold up the victim's partitions (L15).
+  // No probe gets through, so a late broker is fenced as under Java.
   for (const auto& broker : brokers_) may_be_fenced_.insert(broker->broker().id());
+  roll_controllers();
   BrokerHost& victim = any_living_broker();
   victim.kill();
-  run_for(7 * session_ms);
-  if (unfenced_.contains(victim.broker().id())) judge_.report("L13: the wait for a dead broker does not end");
+  expect_fence(victim.broker().id(), clock_.now_ns() + session_ms * ms, dead_keeps_lease);
   set_firewall(&SimNetwork::admit);
   victim.start();
 }
 
 void CrashWorld::lose_machine_of_leader() {
+  wait_until_probes_count();
   happens(leader_lost);
   Machine& leader = *active_controller();
   const auto host = static_cast<Host>(leader.id());
@@ -125,47 +141,97 @@ void CrashWorld::lose_machine_of_leader() {
   leader.start({});
 }
 
-// Java's controller fences the late broker in any case. This one must do so exactly if that helps a partition (L15).
-void CrashWorld::end_broker_beside_late_one() {
+void CrashWorld::keep_from_controllers(const BrokerHost& broker) {
+  calm_ns_ = clock_.now_ns() + longest_stale_address_ms * ms;
+  for (const auto& voter : machines_) keep_stale_address(broker, *voter, longest_stale_address_ms);
+  for (const Host voter : controller_hosts()) network_.reset(broker.host(), voter);
+  run_for(1000);  // the lines are open again
+}
+
+void CrashWorld::restart_leader() {
+  Machine* leader = active_controller();
+  if (leader == nullptr) return;
+  leader->end(Machine::Loss::process);
+  plan(1000, [leader] { leader->start({}); });
+}
+
+// Java's controller fences the late broker in any case. This one must do so when a partition waits for it (L15).
+void CrashWorld::change_beside_late_broker() {
   BrokerHost& late = any_living_broker();
   BrokerHost& victim = any_living_broker();
-  if (&late == &victim) return;
-  happens(beside_late);
   const NodeId late_id = late.broker().id(), victim_id = victim.broker().id();
-  may_be_fenced_.insert({late_id, victim_id});
-  calm_ns_ = clock_.now_ns() + longest_stale_address_ms * ms;
-  for (const auto& voter : machines_) keep_stale_address(late, *voter, longest_stale_address_ms);
-  for (const Host voter : controller_hosts()) network_.reset(late.host(), voter);
-  run_for(1000);  // the lines are open again
-  Machine& leader = *active_controller();
-  leader.end(Machine::Loss::process);
-  plan(1000, [&leader] { leader.start({}); });
+  wait_until_probes_count();
+  happens(&late == &victim ? topic_beside_late : beside_late);
+  keep_from_controllers(late);
+  restart_leader();
   run_for(pick(5000, 12'000));
 
+  may_be_fenced_.insert({late_id, victim_id});
   const auto before = judge_.committed().partitions();
-  if (prng_.chance(1, 2)) victim.kill();
-  else victim.broker().begin_shutdown(clock_.now_ns() / ms);
-  run_until(session_ms + 1000, [&]() -> std::optional<std::string> {
-    return judge_.committed().broker(victim_id)->may_join() ? std::optional("a broker does not leave") : std::nullopt;
-  });
-  run_for(session_ms);
+  if (&late == &victim) {
+    create_topic(allows_unclean_.size() + 1);
+  } else {
+    if (prng_.chance(1, 2)) victim.kill();
+    else victim.broker().begin_shutdown(clock_.now_ns() / ms);
+    run_until(session_ms + 1000, [&]() -> std::optional<std::string> {
+      return judge_.committed().broker(victim_id)->may_join() ? std::optional("a broker does not leave") : std::nullopt;
+    });
+  }
   bool holds_up = false;
-  for (const auto& [key, partition] : before) {
-    const auto is_in_sync = [&](NodeId id) { return std::ranges::count(partition.isr, id) > 0; };
-    if (!is_in_sync(late_id) || !is_in_sync(victim_id) ||
-        (partition.leader != late_id && partition.leader != victim_id))
-      continue;
-    const bool works_without = partition.isr.size() - 2 >= min_isr_.at(key.topic);
-    story_.count(works_without ? late_holds_up : late_is_needed);
-    holds_up = holds_up || works_without;
-    if (partition.leader == victim_id && partition.isr.size() > 2 &&
-        judge_.committed().partitions().at(key).leader == late_id)
+  for (const auto& [key, partition] : judge_.committed().partitions()) {
+    const auto old = before.find(key);
+    if (std::ranges::count(partition.isr, late_id) == 0) continue;
+    const bool is_new = old == before.end(), leads = partition.leader == late_id;
+    holds_up =
+        holds_up || is_new || partition.leader != old->second.leader || (leads && partition.isr != old->second.isr);
+    if (!is_new && leads && old->second.leader != late_id && partition.isr.size() > 1)
       judge_.report("L15: the late broker is elected, although another one could lead");
   }
-  if (holds_up == unfenced_.contains(late_id))
-    judge_.report(holds_up ? "L15: a partition waits for a late broker" : "L13: a late broker is fenced for nothing");
+  if (holds_up) {
+    story_.count(late_holds_up);
+    if (prng_.chance(1, 2)) {
+      happens(second_failover);
+      restart_leader();
+      run_for(3000);
+    }
+    expect_fence(late_id, clock_.now_ns(), "L15: a partition waits for a late broker");
+  }
+  if (&late == &victim) return;
   victim.kill();
   victim.start();
+}
+
+// In each case, the line stays open. The broker ends shortly before the failover, or while the new leader waits for it.
+void CrashWorld::end_broker_near_failover() {
+  BrokerHost& victim = any_living_broker();
+  const bool freezes = prng_.chance(1, 2), ends_first = prng_.chance(1, 2);
+  wait_until_probes_count();
+  happens(freezes ? frozen : killed_behind_proxy);
+  if (!freezes) victim.set_front(BrokerHost::Front::proxy);
+  if (!ends_first) {
+    keep_from_controllers(victim);
+    restart_leader();
+    run_for(pick(3000, 25'000));
+  }
+  may_be_fenced_.insert(victim.broker().id());
+  freezes ? victim.freeze() : victim.kill();
+  const std::int64_t by_ns = clock_.now_ns() + session_ms * ms;
+  if (ends_first) {
+    run_for(pick(0, 5000));
+    Machine* leader = active_controller();
+    if (leader != nullptr && prng_.chance(1, 2)) leader->pause_until(clock_.now_ns() + pick(800, 2000) * ms);
+    else restart_leader();
+  }
+  const auto start_again = [&victim] {
+    victim.kill();
+    victim.start();
+  };
+  // The fetches of a new process must not keep the old one unfenced.
+  const bool returns_early = prng_.chance(1, 3);
+  if (returns_early) start_again();
+  expect_fence(victim.broker().id(), by_ns, dead_keeps_lease);
+  if (!returns_early) start_again();
+  victim.set_front(BrokerHost::Front::nothing);
 }
 
 void CrashWorld::reboot_broker() {
@@ -257,10 +323,10 @@ void CrashWorld::check_verdict(NodeId victim, Expected expected, std::int64_t li
 std::vector<std::string> crash_cases_that_never_occurred(const Tally& tally) {
   std::vector<std::string> missing;
   for (const std::string_view what :
-       {rolled,       rolled_blindly,   leader_lost,       late_holds_up,    late_is_needed,
-        rebooted,     firewalled,       unplugged_briefly, switched,         deaths[0],
-        deaths[1],    deaths[2],        deaths[3],         fenced_early,     only_observed,
-        last_in_sync, unclean_election, without_witness,   harmless_unclean, harmless_lag}) {
+       {rolled,       rolled_blindly,      leader_lost,     late_holds_up,    topic_beside_late, second_failover,
+        frozen,       killed_behind_proxy, rebooted,        firewalled,       unplugged_briefly, switched,
+        deaths[0],    deaths[1],           deaths[2],       deaths[3],        fenced_early,      only_observed,
+        last_in_sync, unclean_election,    without_witness, harmless_unclean, harmless_lag}) {
     if (!tally.contains(what)) missing.emplace_back(what);
   }
   return missing;

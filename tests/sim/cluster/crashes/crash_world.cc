@@ -40,7 +40,10 @@ CrashWorld::CrashWorld(const Options& options)
   for (int number = static_cast<int>(pick(5, 8)); number > 0; --number) add_broker(number, broker_options(number));
   add_process(user_port_);
   judge_.has_looked_alive = [this](const core::BrokerIncarnation& broker) { return broker_has_looked_alive(broker); };
-  judge_.commits = [this](const EncodedBatch&) { check_fences(); };
+  judge_.commits = [this](const EncodedBatch& batch) {
+    if (std::exchange(last_epoch_, batch.epoch) != batch.epoch) failover_ns_ = clock_.now_ns();
+    check_fences();
+  };
   judge_.decides = [this](const core::BrokerIncarnation& broker, Judge::Verdict verdict) {
     verdicts_.try_emplace(broker.id, verdict, clock_.now_ns());
   };
@@ -99,7 +102,6 @@ void CrashWorld::create_topic(std::size_t number) {
   });
   for (const auto& [key, partition] : judge_.committed().partitions()) {
     allows_unclean_.try_emplace(key.topic, unclean);
-    min_isr_.try_emplace(key.topic, min_isr);
   }
 }
 

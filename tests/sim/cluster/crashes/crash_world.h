@@ -53,7 +53,12 @@ class CrashWorld final : public SimCluster {
   void roll_controllers();
   void roll_without_lines();
   void lose_machine_of_leader();
-  void end_broker_beside_late_one();
+  void change_beside_late_broker();
+  void end_broker_near_failover();
+  void keep_from_controllers(const BrokerHost& broker);
+  void restart_leader();
+  void wait_until_probes_count();
+  void expect_fence(NodeId broker, std::int64_t by_ns, std::string_view violation);
   void reboot_broker();
   void give_new_address(const Machine& controller);
   void crash_brokers();
@@ -68,11 +73,12 @@ class CrashWorld final : public SimCluster {
   Connections users_;
   Connections::Number requests_ = 0;
   std::map<TopicId, bool> allows_unclean_;
-  std::map<TopicId, std::size_t> min_isr_;
   std::set<NodeId> may_be_fenced_;  // the first broker is always among them: it retires, and so is out of sync
   std::set<NodeId> unfenced_;
   std::map<NodeId, std::pair<Judge::Verdict, std::int64_t>> verdicts_;  // of the present episode, with their times
-  std::int64_t calm_ns_ = 0;  // when all brokers know the addresses of all controllers again
+  Epoch last_epoch_{-1};
+  std::int64_t failover_ns_ = 0;  // of the first commit in that epoch
+  std::int64_t calm_ns_ = 0;      // when all brokers know the addresses of all controllers again
 };
 
 // What should have occurred in a longer run, but did not.

@@ -37,7 +37,7 @@ class BrokerSlices : public ::testing::Test {
     request.broker_id = NodeId{id};
     request.cluster_id = test_cluster;
     request.incarnation_id = IncarnationId{Uuid{1, incarnation}};
-    request.listeners.push_back(arena, {"PLAINTEXT", "h", 9092, 0});
+    request.listeners.push_back(arena, {"PLAINTEXT", arena.copy("h" + std::to_string(id)), 9092, 0});
     request.log_dirs.push_back(arena, dir(id));
     request.features.push_back(arena, {"metadata.version", 7, latest_metadata_version(false).level});
     request.features.push_back(arena, {"transaction.version", 0, 2});

@@ -10,8 +10,6 @@
 #include "schemas/messages/elect_leaders_response.h"
 #include "schemas/messages/hayward_broker_addresses_request.h"
 #include "schemas/messages/hayward_broker_addresses_response.h"
-#include "schemas/messages/incremental_alter_configs_request.h"
-#include "schemas/messages/incremental_alter_configs_response.h"
 #include "tests/unit/engine/core/node/watched_brokers.h"
 
 namespace hayward::core {
@@ -19,14 +17,31 @@ namespace {
 
 class AfterFailover : public WatchedBrokers {
  protected:
+  using Ids = std::vector<std::int32_t>;
+
   AfterFailover() {
     start_brokers(3);
     create_topic("t", 1, {1, 2, 3});
+    machine.advance_time_ms(63'000);
     restart();
+  }
+  // Meanwhile, the brokers in `answering` and `fetching` do so.
+  void pass(std::int64_t ms) {
+    for (; ms > 0; ms -= 100) {
+      machine.advance_time_ms(std::min<std::int64_t>(ms, 100));
+      machine.finish_all_writes();
+      for (; answered < probes.size(); ++answered) {
+        if (std::ranges::count(answering, probes[answered].broker.value) > 0)
+          machine.step(ProbeAnswered{probes[answered].broker});
+      }
+      for (const std::int32_t id : fetching)
+        machine.step(ObserverContacts{machine.node().view().epoch,
+                                      {{NodeId{id}, dir(id), Offset{0}, Offset{0}, machine.now()}}});
+    }
   }
   // Lets this time pass, ends the leases of all unfenced brokers except `but`, and returns the fenced brokers.
   std::vector<std::int32_t> fenced_after(std::int64_t ms, std::int32_t but = 0) {
-    machine.advance_time_ms(ms);
+    pass(ms);
     std::vector<std::int32_t> ids{1, 2, 3};
     std::erase_if(ids, [&](std::int32_t id) { return id == but || broker(id).fenced; });
     report_expired(ids);
@@ -35,28 +50,79 @@ class AfterFailover : public WatchedBrokers {
     std::erase_if(ids, [&](std::int32_t id) { return !broker(id).fenced; });
     return ids;
   }
-  void set_min_isr(int count) {
-    constexpr std::int8_t of_topic = 2, set_value = 0;
-    const std::string value = std::to_string(count);
-    IncrementalAlterConfigsRequest request;
-    request.resources.push_back(arena, {of_topic, "t"})
-        .configs.push_back(arena, {"min.insync.replicas", set_value, value});
-    ASSERT_EQ(machine.asked<IncrementalAlterConfigsResponse>(request).responses[0].error_code, ErrorCode::none);
+  // Lets broker 2 advertise these listeners. Returns where its first three probes after a failover go.
+  std::string probed_among(const std::vector<BrokerRegistrationRequest::Listener>& listeners, bool has_line = false) {
+    BrokerRegistrationRequest request = registration(2, 2);
+    request.listeners = std::span(listeners);
+    EXPECT_EQ(machine.asked<BrokerRegistrationResponse>(request).error_code, ErrorCode::none);
+    restart();
+    if (has_line) watch(2);
+    const std::size_t first = probes.size();
+    pass(8500);
+    std::string names;
+    for (const auto& probe : std::span(probes).subspan(first)) {
+      if (probe.broker == NodeId{2}) names += probe.listener.listener + std::to_string(probe.address) + " ";
+    }
+    return names;
   }
-  using Ids = std::vector<std::int32_t>;
+
+  Ids answering{1, 2, 3}, fetching;
+  std::size_t answered = 0;
 };
 
-TEST_F(AfterFailover, ABrokerIsAwaitedWhileItsLineIsOpenButNotForEver) {
-  set_min_isr(2);
-  watch_all();
+TEST_F(AfterFailover, ABrokerIsAwaitedWhileItAnswersProbesButNotForEver) {
   hear(3);
   EXPECT_EQ(fenced_after(9001, 3), Ids{});
+  EXPECT_EQ(probes.size(), 6u) << "at 4, 6 and 8 s";
   EXPECT_TRUE(log.contains("broker 1 and 1 other broker have not found this controller yet")) << log;
-  set_line(2, State::lost);
-  EXPECT_EQ(fenced_after(2900, 3), Ids{}) << "the line may only be renewed";
-  EXPECT_EQ(fenced_after(700, 3), Ids{2});
-  EXPECT_EQ(fenced_after(50'000, 3), Ids{2});
-  EXPECT_EQ(fenced_after(600, 3), (Ids{1, 2}));
+  EXPECT_EQ(fenced_after(53'900, 3), Ids{});
+  EXPECT_EQ(fenced_after(100, 3), (Ids{1, 2}));
+  EXPECT_TRUE(log.contains("broker 1 has sent no heartbeat within 63 s")) << log;
+}
+
+TEST_F(AfterFailover, AnOpenLineIsNoSignOfLife) {
+  watch_all();
+  answering = {1, 3};
+  EXPECT_EQ(fenced_after(9001), Ids{2});
+  EXPECT_TRUE(log.contains("broker 2 answers no probe at h2:9092")) << log;
+}
+
+TEST_F(AfterFailover, ABrokerIsFencedOneSessionAfterItsLastSignOfLife) {
+  fetching = {2};
+  ASSERT_EQ(fenced_after(20'000), Ids{});
+  answering = {1};
+  fetching = {};
+  EXPECT_EQ(fenced_after(8900, 1), Ids{});
+  EXPECT_EQ(fenced_after(101, 1), (Ids{2, 3}));
+}
+
+TEST_F(AfterFailover, TimeInWhichTheControllerCouldNotListenDoesNotAgeASign) {
+  ASSERT_EQ(fenced_after(20'000), Ids{});
+  const MonoTime before_pause = machine.now().mono + -ms_to_ns(8000);
+  machine.advance_time_ms(15'000);
+  machine.step(LeasesExpired{machine.node().view().epoch, {incarnation(2)}, before_pause});
+  finish();
+  EXPECT_FALSE(broker(2).fenced);
+}
+
+TEST_F(AfterFailover, TheModeOffSendsNoProbeButAFetchStillCounts) {
+  restart(CrashDetection::off);
+  fetching = {2};
+  EXPECT_EQ(fenced_after(9001), (Ids{1, 3}));
+  EXPECT_TRUE(probes.empty());
+}
+
+TEST_F(AfterFailover, AProbeGoesWhereTheBrokerItselfListens) {
+  answering = {};
+  const std::vector<BrokerRegistrationRequest::Listener> listeners{
+      {"INGRESS", "outside", 443, 1}, {"BROKERS", "h2", 9095, 1}, {"CLIENTS", "h2", 9092, 0}, {"LOW", "h2", 9091, 1}};
+  EXPECT_EQ(probed_among(listeners), "LOW0 LOW1 LOW2 ");
+  machine.config.static_configs["inter.broker.listener.name"] = "brokers";
+  EXPECT_EQ(probed_among(listeners, true), "CLIENTS0 BROKERS0 CLIENTS1 ");
+  answering = {2};
+  EXPECT_EQ(probed_among(listeners, true), "CLIENTS0 CLIENTS0 CLIENTS0 ");
+  EXPECT_EQ(probed_among({{"SHARED", "h3", 9092, 0}}), "");
+  EXPECT_EQ(probed_among({}), "");
 }
 
 TEST_F(AfterFailover, AnUnansweredAttemptIsNoEvidenceAgainstABrokerThatHasNotArrived) {
@@ -84,49 +150,23 @@ TEST_F(AfterFailover, OnlyTheFirstLeaseIsExtended) {
   EXPECT_EQ(fenced_after(9001), Ids{1});
 }
 
-TEST_F(AfterFailover, WithoutLinesTheLeasesCountFromTheFirstHeartbeatOfAnyBroker) {
-  EXPECT_EQ(fenced_after(30'000), Ids{});
-  hear(3);
-  EXPECT_EQ(fenced_after(8999, 3), Ids{});
-  EXPECT_EQ(fenced_after(1, 3), (Ids{1, 2}));
-}
-
-TEST_F(AfterFailover, ARestartedBrokerWaitsNoLongerThanUnderJava) {
-  EXPECT_EQ(register_broker(1, 50).error_code, ErrorCode::duplicate_broker_registration);
-  watch(2);
+TEST_F(AfterFailover, ASecondProcessEndsTheWaitOnlyForItsOwnId) {
+  fetching = {2};
   ASSERT_EQ(fenced_after(9001), Ids{});
-  machine.ask(1, registration(1, 50));
+  EXPECT_EQ(register_broker(2, 50).error_code, ErrorCode::duplicate_broker_registration);
+  report_expired({2, 3});
   finish();
-  EXPECT_EQ(machine.answer<BrokerRegistrationResponse>(1).value().error_code, ErrorCode::none);
-  EXPECT_FALSE(broker(2).fenced) << "its line is open";
-  EXPECT_TRUE(broker(3).fenced) << "it may never return, and must not remain as the last replica in sync";
+  EXPECT_FALSE(broker(3).fenced);
+  EXPECT_EQ(register_broker(2, 50).error_code, ErrorCode::none);
 }
 
-TEST_F(AfterFailover, AnotherRegistrationDoesNotEndTheWaitForABrokerWhoseLineIsBeingRenewed) {
-  watch_all();
-  ASSERT_EQ(fenced_after(9001), Ids{});
-  set_line(2, State::lost);
-  machine.ask(1, registration(1, 50));
-  finish();
-  EXPECT_EQ(machine.answer<BrokerRegistrationResponse>(1).value().error_code, ErrorCode::none);
-  EXPECT_FALSE(broker(2).fenced);
-}
-
-TEST_F(AfterFailover, AnElectionAvoidsALateBrokerWhichIsThenFencedIfThePartitionWorksWithoutIt) {
+TEST_F(AfterFailover, AnElectionAvoidsALateBrokerWhichIsThenFenced) {
   watch_all();
   hear(3);
   ASSERT_TRUE(fences(end_line(1, {3})));
   EXPECT_EQ(partition("t", 0).leader, NodeId{3});
   EXPECT_EQ(fenced_after(9001, 3), (Ids{1, 2}));
-  EXPECT_TRUE(log.contains("broker 2 has not found this controller, and one of its partitions has changed")) << log;
-}
-
-TEST_F(AfterFailover, ALateBrokerIsKeptIfAPartitionCannotTakeWritesWithoutIt) {
-  set_min_isr(2);
-  watch_all();
-  hear(3);
-  ASSERT_TRUE(fences(end_line(1, {3})));
-  EXPECT_EQ(fenced_after(9001, 3), Ids{1});
+  EXPECT_TRUE(log.contains("broker 2 answers probes, but may have missed a change of partitions")) << log;
 }
 
 TEST_F(AfterFailover, ALateLeaderIsFencedIfItsIsrHasShrunk) {
@@ -137,57 +177,35 @@ TEST_F(AfterFailover, ALateLeaderIsFencedIfItsIsrHasShrunk) {
   EXPECT_EQ(fenced_after(9001, 3), (Ids{1, 2}));
 }
 
-TEST_F(AfterFailover, ALateFollowerIsKeptWhileItsLeaderStays) {
-  watch_all();
-  hear(1);
-  ASSERT_TRUE(fences(end_line(2, {1})));
-  EXPECT_EQ(fenced_after(9001, 1), Ids{2});
-}
-
-TEST_F(AfterFailover, ALateBrokerThatHadToBeElectedGivesWayToOneThatArrives) {
-  set_min_isr(2);
-  watch_all();
-  request_controlled_shutdown(1);
-  finish();
-  ASSERT_EQ(partition("t", 0).leader, NodeId{2});
+TEST_F(AfterFailover, AfterANewPartitionOnlyAFetchCounts) {
   hear(3);
-  machine.advance_time_ms(9001);
-  report_expired({2});
-  finish();
-  EXPECT_EQ(partition("t", 0).leader, NodeId{3});
-}
-
-TEST_F(AfterFailover, OneLateBrokerIsNoSubstituteForAnother) {
-  watch_all();
-  request_controlled_shutdown(1);
-  finish();
-  ASSERT_EQ(partition("t", 0).leader, NodeId{2});
-  EXPECT_EQ(fenced_after(9001, 1), Ids{});
-}
-
-TEST_F(AfterFailover, ALateBrokerIsNoLongerNeededWhenTheMissingOneIsBack) {
-  set_min_isr(2);
-  watch_all();
-  hear(3);
-  ASSERT_TRUE(fences(end_line(1, {3})));
-  ASSERT_EQ(fenced_after(9001, 3), Ids{1});
-  ASSERT_EQ(register_broker(1, 50).error_code, ErrorCode::none);
-  beat(1);
-  report_expired({2});
-  finish();
-  EXPECT_TRUE(broker(2).fenced);
-}
-
-TEST_F(AfterFailover, ANewPartitionLeavesOutOverdueBrokersUnlessItHasNoOthers) {
-  watch_all();
-  hear(3);
+  fetching = {2};
   ASSERT_EQ(fenced_after(9001, 3), Ids{});
-  create_topic("mixed", 1, {1, 3});
-  create_topic("late", 1, {1, 2});
-  EXPECT_EQ(partition("mixed", 0).leader, NodeId{3});
-  EXPECT_EQ(partition("mixed", 0).isr().size(), 1u);
-  EXPECT_EQ(partition("late", 0).isr().size(), 2u);
-  EXPECT_EQ(fenced_after(600, 3), Ids{});
+  create_topic("new", 1, {1, 2, 3});
+  EXPECT_EQ(fenced_after(600, 3), Ids{1});
+}
+
+TEST_F(AfterFailover, AChangeUnderAnEarlierLeaderCountsForSevenSessions) {
+  create_topic("new", 1, {1, 2, 3});
+  pass(50'000);
+  restart();
+  fetching = {2, 3};
+  EXPECT_EQ(fenced_after(9001), Ids{1});
+  fetching = {};
+  pass(56'000);
+  restart();
+  EXPECT_EQ(fenced_after(9001), Ids{1});
+}
+
+TEST_F(AfterFailover, ASnapshotHidesNoRecentChange) {
+  machine.config.snapshot_bytes = 1;
+  restart();
+  create_topic("new", 1, {1, 2, 3});
+  const Offset end = machine.disk.end();
+  pass(2000);
+  ASSERT_GE(machine.disk.snapshots.back().id.end, end);
+  restart();
+  EXPECT_EQ(fenced_after(9001), (Ids{1, 2, 3}));
 }
 
 TEST_F(AfterFailover, APreferredElectionWaitsUntilTheBrokerHasArrived) {
@@ -208,13 +226,13 @@ TEST_F(AfterFailover, APreferredElectionWaitsUntilTheBrokerHasArrived) {
 }
 
 TEST_F(AfterFailover, ALateBrokerHoldsUpAControlledShutdownNoLongerThanUnderJava) {
-  set_min_isr(2);
+  fetching = {3};
   watch_all();
   request_controlled_shutdown(1);
   finish();
   EXPECT_FALSE(request_controlled_shutdown(1).should_shut_down);
   hear(2, Offset{0});
-  machine.advance_time_ms(9001);
+  pass(9001);
   report_expired({3});
   finish();
   ASSERT_FALSE(broker(3).fenced);

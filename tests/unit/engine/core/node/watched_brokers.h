@@ -20,6 +20,8 @@ class WatchedBrokers : public BrokerSlices {
   explicit WatchedBrokers(const MachineOptions& options = {}) : BrokerSlices(options) {
     machine.watch = [this](const Effect& effect) {
       if (const auto* line = std::get_if<LogLine>(&effect)) log += line->text + "\n";
+      if (const auto* round = std::get_if<ProbeBrokers>(&effect))
+        probes.insert(probes.end(), round->probes.begin(), round->probes.end());
     };
   }
 
@@ -74,6 +76,7 @@ class WatchedBrokers : public BrokerSlices {
   }
 
   std::string log;
+  std::vector<ProbeBrokers::Probe> probes;
 };
 
 }  // namespace hayward::core

@@ -42,6 +42,18 @@ TEST_F(DeafTimeTest, OnlyTheTimeAfterTheLastHeartbeatCounts) {
   EXPECT_EQ(end_of_lease(at(41'000)), at(50'000));
 }
 
+TEST_F(DeafTimeTest, TheLastSessionOfALongLeaseBeginsEarlierByItsPauses) {
+  account.add({at(20'000), at(23'000)});
+  account.add({at(30'000), at(40'000)});
+  const auto session_before = [&](std::int64_t end_ms) {
+    const std::vector<LeaseTable::Lease> report{{broker(1), at(0), Offset{5}, at(end_ms)}};
+    return account.review(Epoch{3}, report).expired.session_began;
+  };
+  EXPECT_EQ(session_before(30'500), at(18'000));
+  EXPECT_EQ(session_before(44'000), at(25'000));
+  EXPECT_EQ(session_before(50'000), at(41'000));
+}
+
 TEST_F(DeafTimeTest, APauseOfSeveralShardsCountsOnce) {
   account.add({at(20'000), at(30'000)});
   account.add({at(5000), at(12'000)});
