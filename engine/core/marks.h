@@ -21,6 +21,10 @@ inline constexpr std::string_view demote_mark = "hayward.demote.";
 // `hayward replicas` has set throttles, and has not yet removed them.
 inline constexpr std::string_view moving_mark = "hayward.moving";
 
+// `hayward replicas elect` has compared the logs, and has put the best replica first. So an unclean election that is
+// requested with this client id takes that replica or none.
+inline constexpr std::string_view choosing_client_id = "hayward-replicas-elect";
+
 inline std::string mark_name(std::string_view mark, NodeId broker) {
   return std::string(mark) + std::to_string(broker.value);
 }

@@ -89,6 +89,7 @@ enum class Mutant : std::uint8_t {
   trusts_second_process,     // the fetches of a restarted broker extend the lease of its previous process
   forgets_earlier_changes,   // a probe counts, although the broker has missed a change under an earlier leader
   lets_partitions_wait,      // a late broker keeps its lease, although a partition has changed and waits for it
+  trusts_new_disk,           // a replica that was created anew on another disk is elected like the old one
   trusts_returned_proxy,     // the first broker whose proxy is back is a witness against the others
   keeps_old_connection,      // a connection of a broker's earlier life hides its crash
   lists_acls_at_once,        // DescribeAcls sorts and lists all ACLs in one step

@@ -185,7 +185,8 @@ HandlerContext handler_context(NodeState& node, const RequestContext& request) {
           &node.denied,
           &node.topic_defaults,
           &node.topic_rules,
-          awaited_brokers_for_elections(node)};
+          awaited_brokers_for_elections(node),
+          node.brokers.states.copied_directories()};
 }
 
 std::expected<void, Unstorable> append_frames(NodeState& node, std::span<const Bytes> frames, const Time& now,

@@ -74,6 +74,7 @@ class ModelBroker {
   // The last log directory fails. It works again after the next start.
   void lose_directory() { lost_directory_ = options_.dirs.back(); }
   std::optional<DirectoryId> lost_directory() const { return lost_directory_; }
+  void set_directories(std::vector<DirectoryId> directories) { options_.dirs = std::move(directories); }
   void behave() { options_.misbehaviour = {}; }
 
   // Appends the requests that are due at `now_ms`. Gives up requests without a response after request_timeout_ms.

@@ -21,7 +21,7 @@ BrokerHost::BrokerHost(SimClock& clock, SimNetwork& network, SimDisk& disk, Host
       prng_(seed),
       broker_(std::move(options), prng_.next()) {}
 
-void BrokerHost::start() {
+void BrokerHost::start(std::optional<bool> was_clean) {
   port_ = std::make_unique<SimPort>(clock_, disk_, prng_.next());
   port_->attach(network_, host_, {.recv_buffers = 0, .recv_buffer_bytes = 0});
   connections_ = std::make_unique<Connections>(
@@ -31,7 +31,7 @@ void BrokerHost::start() {
   newest_ = {};
   has_looked_dead_ = front_ == Front::stopped_proxy;
   const IncarnationId incarnation{prng_.uuid()};
-  broker_.start(incarnation, prng_.chance(1, 2), now_ms());
+  broker_.start(incarnation, was_clean.value_or(prng_.chance(1, 2)), now_ms());
   update_listener();
 }
 

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "engine/core/types.h"
@@ -19,7 +20,8 @@ class BrokerHost {
   BrokerHost(SimClock& clock, SimNetwork& network, SimDisk& disk, Host host, ModelBroker::Options options,
              std::vector<Host> controllers, std::uint64_t seed);
 
-  void start();
+  // Without `was_clean`, chance decides whether the broker reports a clean shutdown.
+  void start(std::optional<bool> was_clean = std::nullopt);
   void kill();
   // The process stands still until it is killed, but its kernel keeps all connections.
   void freeze() { is_frozen_ = true; }

@@ -9,6 +9,7 @@
 #include "tests/sim/cluster/abort_note.h"
 #include "tests/sim/cluster/coverage.h"
 #include "tests/sim/cluster/crashes/crash_world.h"
+#include "tests/sim/cluster/crashes/disk_world.h"
 #include "tests/sim/cluster/harmless/harmless_world.h"
 #include "tests/sim/cluster/lost/lost_world.h"
 #include "tests/sim/cluster/mutants.h"
@@ -157,6 +158,18 @@ TEST(Crashes, AreFencedEarlyUnlessThereIsAnObstacleAndRollsFenceNobody) {
   EXPECT_EQ(crash_cases_that_never_occurred(all), std::vector<std::string>{});
 }
 
+TEST(BrokerDisks, AnEmptyReplicaDoesNotLeadWhileAnotherHasTheRecords) {
+  const Seeds seeds = Seeds::scaled(100);
+  Tally all;
+  for (const std::uint64_t seed : seeds) {
+    DiskWorld world({.seed = seed});
+    ASSERT_EQ(world.run(), std::nullopt) << "To see the story, run: hayward-sim --broker-disks --seed " << seed;
+    for (const auto& [what, times] : world.tally()) all[what] += times;
+  }
+  if (!seeds.are_enough()) return;
+  EXPECT_EQ(disk_cases_that_never_occurred(all), std::vector<std::string>{});
+}
+
 #ifdef HAYWARD_MUTANTS
 class Mutants : public testing::TestWithParam<KnownMutant> {};
 
@@ -171,6 +184,7 @@ TEST_P(Mutants, TheSimulationDetectsTheMutant) {
       const std::uint64_t seed = GetParam().seed + i;
       const auto violation = GetParam().needs_harmless_world()    ? HarmlessWorld({.seed = seed}).run()
                              : GetParam().needs_crash_world()     ? CrashWorld({.seed = seed}).run()
+                             : GetParam().needs_disk_world()      ? DiskWorld({.seed = seed}).run()
                              : GetParam().needs_lost_world()      ? LostWorld({.seed = seed}).run()
                              : GetParam().needs_procedure_world() ? ProcedureWorld({.seed = seed}).run()
                                                                   : ClusterWorld(GetParam().options(seed)).run();

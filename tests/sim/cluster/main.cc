@@ -21,6 +21,7 @@
 #include "tests/sim/cluster/abort_note.h"
 #include "tests/sim/cluster/coverage.h"
 #include "tests/sim/cluster/crashes/crash_world.h"
+#include "tests/sim/cluster/crashes/disk_world.h"
 #include "tests/sim/cluster/harmless/harmless_world.h"
 #include "tests/sim/cluster/lost/lost_world.h"
 #include "tests/sim/cluster/mutants.h"
@@ -41,6 +42,7 @@ constexpr std::string_view usage =
     "  --lost-disks  voters get empty or old disks, which must raise the alarm and harm no broker\n"
     "  --procedures  an operator follows the manual, and no guard may stand in the way\n"
     "  --crashes    controllers are rolled or lost, which must fence nobody; then brokers crash\n"
+    "  --broker-disks  brokers return with new disks, which must not lead while another replica has the records\n"
     "  --marks      the administrators also drain and demote brokers\n"
     "  --story      print what happens, even if nothing fails\n"
     "  --report=F   write the numbers of faults and checks to this file, as Markdown tables\n"
@@ -64,6 +66,7 @@ struct Arguments {
   bool lost_disks = false;
   bool procedures = false;
   bool crashes = false;
+  bool broker_disks = false;
   bool marks = false;
   const KnownMutant* mutant = nullptr;
   std::string report;
@@ -123,13 +126,11 @@ ClusterWorld::Options options_of(const Arguments& arguments, std::uint64_t seed)
 }
 
 bool parse(int count, char** words, Arguments& out) {
-  const std::map<std::string_view, bool*> flags = {{"--topic-rules", &out.topic_rules},
-                                                   {"--story", &out.tell},
-                                                   {"--harmless", &out.harmless},
-                                                   {"--lost-disks", &out.lost_disks},
-                                                   {"--procedures", &out.procedures},
-                                                   {"--crashes", &out.crashes},
-                                                   {"--marks", &out.marks}};
+  const std::map<std::string_view, bool*> flags = {
+      {"--topic-rules", &out.topic_rules},   {"--story", &out.tell},
+      {"--harmless", &out.harmless},         {"--lost-disks", &out.lost_disks},
+      {"--procedures", &out.procedures},     {"--crashes", &out.crashes},
+      {"--broker-disks", &out.broker_disks}, {"--marks", &out.marks}};
   bool has_seed = false;
   for (int i = 1; i < count; ++i) {
     const std::string_view word = words[i];
@@ -149,6 +150,7 @@ bool parse(int count, char** words, Arguments& out) {
       out.lost_disks = out.mutant->needs_lost_world();
       out.procedures = out.mutant->needs_procedure_world();
       out.crashes = out.mutant->needs_crash_world();
+      out.broker_disks = out.mutant->needs_disk_world();
       continue;
     }
     char* end = nullptr;
@@ -182,14 +184,15 @@ void explain(const ClusterWorld::Options& options, const std::string& violation)
 // Prints how often each fault occurred and each invariant was checked. Returns false if one of these numbers is still 0
 // after many simulations.
 bool report(const Arguments& arguments, std::uint64_t seeds, const std::string& summary, const Tally& all) {
-  const auto table_of = arguments.lost_disks || arguments.procedures ? lost_disks_table
-                        : arguments.harmless || arguments.crashes    ? harmless_table
-                                                                     : coverage_tables;
-  const auto missing_in = arguments.lost_disks   ? cases_that_never_occurred
-                          : arguments.procedures ? procedures_that_never_occurred
-                          : arguments.crashes    ? crash_cases_that_never_occurred
-                          : arguments.harmless   ? mishaps_that_never_occurred
-                                                 : never_reached;
+  const auto table_of = arguments.lost_disks || arguments.procedures                        ? lost_disks_table
+                        : arguments.harmless || arguments.crashes || arguments.broker_disks ? harmless_table
+                                                                                            : coverage_tables;
+  const auto missing_in = arguments.lost_disks     ? cases_that_never_occurred
+                          : arguments.procedures   ? procedures_that_never_occurred
+                          : arguments.crashes      ? crash_cases_that_never_occurred
+                          : arguments.broker_disks ? disk_cases_that_never_occurred
+                          : arguments.harmless     ? mishaps_that_never_occurred
+                                                   : never_reached;
   const std::string tables = table_of(all);
   std::printf("%s\n%s\n", tables.c_str(), summary.c_str());
   if (!arguments.report.empty()) std::ofstream(arguments.report) << report_head << summary << "\n\n" << tables;
@@ -254,6 +257,9 @@ Result run_seeds(const Arguments& arguments, std::uint64_t process) {
     } else if (arguments.crashes) {
       note_on_abort("To see the story, run: hayward-sim --crashes --story --seed " + std::to_string(seed) + "\n");
       run_world<CrashWorld>({.seed = seed, .tell = tell}, crashes_in, result.short_lived, result);
+    } else if (arguments.broker_disks) {
+      note_on_abort("To see the story, run: hayward-sim --broker-disks --story --seed " + std::to_string(seed) + "\n");
+      run_world<DiskWorld>({.seed = seed, .tell = tell}, changed_disks_in, result.short_lived, result);
     } else if (arguments.harmless) {
       run_world<HarmlessWorld>({.seed = seed, .tell = tell}, mishaps_in, result.short_lived, result);
     } else {
@@ -361,6 +367,7 @@ int run(const Arguments& arguments) {
     if (arguments.lost_disks) LostWorld({.seed = seed, .tell = !arguments.tell}).run();
     else if (arguments.procedures) ProcedureWorld({.seed = seed, .tell = !arguments.tell}).run();
     else if (arguments.crashes) CrashWorld({.seed = seed, .tell = !arguments.tell}).run();
+    else if (arguments.broker_disks) DiskWorld({.seed = seed, .tell = !arguments.tell}).run();
     else if (!arguments.harmless) explain(options_of(arguments, seed), violation);
     else if (!arguments.tell || arguments.mutant != nullptr) HarmlessWorld({.seed = seed, .tell = true}).run();
   }

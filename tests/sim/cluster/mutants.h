@@ -25,6 +25,7 @@ struct KnownMutant {
   bool needs_harmless_world() const { return found_by.starts_with('H'); }
   bool needs_lost_world() const { return found_by.starts_with('G') && !needs_procedure_world(); }
   bool needs_procedure_world() const { return found_by == "G4" || found_by == "G5"; }
+  bool needs_disk_world() const { return found_by == "C29"; }
   bool needs_crash_world() const {
     return found_by == "L12" || found_by == "L13" || found_by == "L14" || found_by == "L15" || found_by == "L16";
   }
@@ -116,6 +117,7 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::trusts_second_process, "trusts_second_process", "L16", 1},
     KnownMutant{Mutant::forgets_earlier_changes, "forgets_earlier_changes", "L15", 1},
     KnownMutant{Mutant::lets_partitions_wait, "lets_partitions_wait", "L15", 13},
+    KnownMutant{Mutant::trusts_new_disk, "trusts_new_disk", "C29", 1},
     KnownMutant{Mutant::trusts_returned_proxy, "trusts_returned_proxy", "H1", 7},
     KnownMutant{Mutant::keeps_old_connection, "keeps_old_connection", "L14", 9},
     KnownMutant{Mutant::lists_acls_at_once, "lists_acls_at_once", "H2", 23},

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/core/control/partitions/leader_and_isr.h"
+#include "engine/core/image/emptied_replicas.h"
 #include "engine/core/image/image.h"
 #include "engine/core/marks.h"
 #include "schemas/records/broker_registration_change_record.h"
@@ -87,9 +88,10 @@ void unfence(const HandlerContext& context, BrokerIncarnation broker, std::span<
              RecordList& records) {
   add_unfence_record(broker, records);
   PartitionChanges changes(context, records);
+  const BrokerRegistration* registration = context.image.cluster().broker(broker.id);
   for (const Partition& partition : context.image.topics().leaderless_of(broker.id)) {
     const DirectoryId* dir = partition.directory_of(broker.id);
-    if (dir != nullptr && std::ranges::find(offline_dirs, *dir) != offline_dirs.end()) continue;
+    if (dir != nullptr && std::ranges::count(offline_dirs, reported_directory(registration, *dir)) > 0) continue;
     update_leader_and_isr(partition, {.to_add = {&broker.id, 1}}, changes);
   }
   // Other offline partitions may allow an unclean election by now, which Kafka holds whenever it unfences a broker. If

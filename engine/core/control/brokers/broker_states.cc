@@ -26,6 +26,7 @@ void BrokerStates::activate(const Cluster& cluster, Epoch controller_epoch, Mono
 
 void BrokerStates::deactivate(Effects& out) {
   controller_epoch_ = Epoch{-1};
+  copied_.clear();
   states_.clear();
   awaited_ = {};
   out.push_back(ResetLeases{controller_epoch_});
@@ -99,7 +100,15 @@ void BrokerStates::set_shutdown_offset(BrokerIncarnation broker, Offset offset) 
   if (!state.in_controlled_shutdown()) state.shutdown_offset = offset;
 }
 
+void BrokerStates::note_copied(NodeId broker, std::span<const DirectoryId> directories) {
+  for (const DirectoryId directory : directories) {
+    const LostDirectory copied{broker, directory};
+    copied_.insert(std::ranges::lower_bound(copied_, copied), copied);
+  }
+}
+
 void BrokerStates::forget(NodeId broker, Effects& out) {
+  std::erase_if(copied_, [broker](const LostDirectory& copied) { return copied.broker == broker; });
   const auto found = states_.find(broker);
   if (found == states_.end()) return;
   if (found->second.leased) out.push_back(DropLease{broker});

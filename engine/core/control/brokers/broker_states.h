@@ -7,10 +7,12 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <vector>
 
 #include "engine/base/time.h"
 #include "engine/core/control/partitions/awaited_brokers.h"
+#include "engine/core/control/request/context.h"
 #include "engine/core/event.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/ids.h"
@@ -88,6 +90,10 @@ class BrokerStates {
   // controller granted or that belong to an old incarnation.
   std::vector<BrokerIncarnation> take_expired(const LeasesExpired& expired);
 
+  // See RegisterBrokerOutcome. This is known until the broker registers again, or until a failover.
+  void note_copied(NodeId broker, std::span<const DirectoryId> directories);
+  std::span<const LostDirectory> copied_directories() const { return copied_; }
+
   AwaitedBrokers& awaited() { return awaited_; }
   const AwaitedBrokers& awaited() const { return awaited_; }
 
@@ -108,6 +114,7 @@ class BrokerStates {
   Epoch controller_epoch_{-1};
   std::map<NodeId, BrokerState> states_;
   AwaitedBrokers awaited_;
+  std::vector<LostDirectory> copied_;  // ascending
 };
 
 }  // namespace hayward::core

@@ -68,6 +68,17 @@ bool was_shut_down_cleanly(const HandlerContext& context, const BrokerRegistrati
          existing->epoch == request.previous_broker_epoch;
 }
 
+// A broker reports a clean shutdown only if each of its directories has the file that says so. If that is true of a new
+// directory, it is a copy. But a directory that was merely left out has none.
+std::vector<DirectoryId> copied_after_clean_shutdown(const BrokerRegistration& old,
+                                                     const BrokerRegistrationRequest& request) {
+  const std::set<DirectoryId> present(request.log_dirs.begin(), request.log_dirs.end());
+  if (present.size() < old.log_dirs.size()) return {};
+  std::vector<DirectoryId> gone = old.log_dirs;
+  std::erase_if(gone, [&](DirectoryId directory) { return present.contains(directory); });
+  return gone;
+}
+
 }  // namespace
 
 RegisterBrokerOutcome register_broker(const HandlerContext& context, const BrokerStates& states,
@@ -90,6 +101,7 @@ RegisterBrokerOutcome register_broker(const HandlerContext& context, const Broke
       outcome.response.error_code = ErrorCode::duplicate_broker_registration;
       return outcome;
     }
+    if (clean) outcome.copied_directories = copied_after_clean_shutdown(*existing, request);
   } else {
     record.broker_epoch = existing->epoch;
     record.fenced = existing->fenced;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "engine/core/control/brokers/broker_states.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
@@ -19,6 +20,8 @@ struct RegisterBrokerOutcome {
   // broker gets duplicate_broker_registration and tries again.
   BrokerChangeKind work = BrokerChangeKind::none;
   BrokerEpoch previous_epoch = no_broker_epoch;  // the epoch of the old incarnation
+  // Directories of the old incarnation that are gone, but whose logs are in new ones.
+  std::vector<DirectoryId> copied_directories;
 };
 
 // Makes the same checks as Kafka in the same order. Then removes the old incarnation from ISRs and adds the

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "engine/core/image/emptied_replicas.h"
 #include "engine/core/image/image.h"
 
 namespace hayward::core {
@@ -29,6 +30,10 @@ bool Eligibility::may_lead_in_directory(DirectoryId directory, NodeId broker) co
 bool has_online_dir(const HandlerContext& context, const BrokerRegistration& broker, DirectoryId directory) {
   return broker.has_online_dir(directory) &&
          !std::ranges::binary_search(context.lost_directories, LostDirectory{broker.id, directory});
+}
+
+DirectoryId Eligibility::reported_directory(DirectoryId stored, NodeId broker) const {
+  return core::reported_directory(context_->image.cluster().broker(broker), stored);
 }
 
 DirectoryId Eligibility::default_dir(NodeId broker) const {

@@ -43,6 +43,8 @@ class Eligibility {
   bool may_lead(const Partition& partition, NodeId broker) const;
   // Whether `broker` is active and `directory` is online.
   bool may_lead_in_directory(DirectoryId directory, NodeId broker) const;
+  // See image/emptied_replicas.h.
+  DirectoryId reported_directory(DirectoryId stored, NodeId broker) const;
   // See awaited_brokers.h.
   bool is_awaited(NodeId broker) const {
     return context_->awaited_brokers != nullptr && context_->awaited_brokers->has(broker);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "engine/core/control/partitions/reassignment.h"
+#include "engine/core/image/emptied_replicas.h"
 
 namespace hayward::core {
 namespace {
@@ -76,12 +77,20 @@ PartitionChangeBuilder& PartitionChangeBuilder::directory(NodeId broker, Directo
   return *this;
 }
 
+// Beside a leader, the replica copies the records again, and can be elected once it has joined the ISR.
+PartitionChangeBuilder& PartitionChangeBuilder::directory_after_loss(NodeId broker, DirectoryId directory) {
+  if (partition_.has_leader()) std::erase(elr_, broker);
+  else if (replicas_.size() > 1) directory = placeholder_for(directory);
+  return this->directory(broker, directory);
+}
+
 // The order of the steps in build() matters. The election needs the new replicas and the new ELR, and whether the
 // leader epoch must be raised depends on the result of the election.
 const records::PartitionChangeRecord* PartitionChangeBuilder::build() {
   complete_reassignment();
   populate_elr();
   apply_election();
+  if (!partition_.has_leader() && !leader_unchanged()) replace_placeholders();
   bump_leader_epoch_if_replica_left();
   write_elr();
   write_isr();
@@ -137,8 +146,36 @@ void PartitionChangeBuilder::populate_elr() {
 // caller removes the replica from the ISR with a second change.
 bool PartitionChangeBuilder::may_lead(NodeId node) const {
   if (eligibility_.may_lead(partition_, node)) return true;
+  if (!partition_.has_leader() && all_are_emptied()) return is_emptied_and_ready(node);
   const auto moved = new_directories_.find(node);
   return moved != new_directories_.end() && eligibility_.may_lead_in_directory(moved->second, node);
+}
+
+DirectoryId PartitionChangeBuilder::directory_of(NodeId node) const {
+  if (const auto moved = new_directories_.find(node); moved != new_directories_.end()) return moved->second;
+  const DirectoryId* current = partition_.directory_of(node);
+  return current != nullptr ? *current : eligibility_.default_dir(node);
+}
+
+[[gnu::noinline]] bool PartitionChangeBuilder::is_emptied_and_ready(NodeId node) const {
+  const DirectoryId stored = directory_of(node);
+  return is_placeholder(stored) &&
+         eligibility_.may_lead_in_directory(eligibility_.reported_directory(stored, node), node);
+}
+
+// A directory that has only failed does not count, because it may have been full, and can return with its records.
+[[gnu::noinline]] bool PartitionChangeBuilder::all_are_emptied() const {
+  return std::ranges::all_of(replicas_, [this](NodeId node) { return is_placeholder(directory_of(node)); });
+}
+
+[[gnu::noinline]] void PartitionChangeBuilder::replace_placeholders() {
+  for (const NodeId node : replicas_) {
+    const DirectoryId stored = directory_of(node);
+    if (!is_placeholder(stored)) continue;
+    new_directories_[node] = eligibility_.reported_directory(stored, node);
+    std::erase(elr_, node);
+    if (node != record_.leader) std::erase(isr_, node);
+  }
 }
 
 bool PartitionChangeBuilder::is_valid_leader(NodeId node) const {
@@ -179,7 +216,13 @@ PartitionChangeBuilder::Elected PartitionChangeBuilder::elect() const {
         if (may_lead(node) && rules_.demoted.has(node) == is_demoted) return {node, true};
       }
     }
+    for (NodeId node : replicas_) {
+      if (is_emptied_and_ready(node)) return {node, true};
+    }
   }
+  if (election_ == Election::chosen && !replicas_.empty() &&
+      (may_lead(replicas_[0]) || is_emptied_and_ready(replicas_[0])))
+    return {replicas_[0], true};
   return {};
 }
 
@@ -257,13 +300,7 @@ void PartitionChangeBuilder::write_assignment() {
 
 void PartitionChangeBuilder::write_directories() {
   if (new_directories_.empty() && std::ranges::equal(replicas_, partition_.replicas())) return;
-  for (NodeId node : replicas_) {
-    const auto moved = new_directories_.find(node);
-    const DirectoryId* current = partition_.directory_of(node);
-    directories_.push_back(moved != new_directories_.end() ? moved->second
-                           : current != nullptr            ? *current
-                                                           : eligibility_.default_dir(node));
-  }
+  for (NodeId node : replicas_) directories_.push_back(directory_of(node));
   if (std::ranges::equal(directories_, partition_.directories())) return;
   record_.directories = Array<DirectoryId>(std::span<const DirectoryId>(directories_));
 }

@@ -24,6 +24,7 @@ enum class Election : std::uint8_t {
   online,     // keeps the leader if possible, otherwise elects a replica of the ISR, or of the ELR if the ISR is empty
   unclean,    // like `online`, but as a last resort elects any active replica, which can lose records
   hand_over,  // replaces a demoted leader by a replica that is not demoted, otherwise like `online`
+  chosen,     // like `unclean`, but the last resort is only the first replica, even if it is demoted or has a new disk
 };
 
 class PartitionChangeBuilder {
@@ -57,6 +58,8 @@ class PartitionChangeBuilder {
   PartitionChangeBuilder& spread_leaders(std::function<std::int64_t(NodeId)> leaderships);
   // Sets the log directory in which `broker` has its replica.
   PartitionChangeBuilder& directory(NodeId broker, DirectoryId directory);
+  // The same for a replica whose old directory is gone, so that it has no records (image/emptied_replicas.h).
+  PartitionChangeBuilder& directory_after_loss(NodeId broker, DirectoryId directory);
 
   // Returns nullptr if nothing changes. The record is valid as long as the builder exists. Call this only once.
   const records::PartitionChangeRecord* build();
@@ -71,6 +74,10 @@ class PartitionChangeBuilder {
   void complete_reassignment();
   void populate_elr();
   bool may_lead(NodeId node) const;
+  DirectoryId directory_of(NodeId node) const;
+  bool is_emptied_and_ready(NodeId node) const;
+  bool all_are_emptied() const;
+  void replace_placeholders();
   bool is_valid_leader(NodeId node) const;
   std::optional<NodeId> best_valid_leader(bool is_demoted) const;
   bool can_elect_last_known_leader() const;

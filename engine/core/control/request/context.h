@@ -78,6 +78,8 @@ struct HandlerContext {
   TopicDefaults* topic_defaults = nullptr;          // nullptr: they are not kept between requests
   TopicRules* topic_rules = nullptr;                // nullptr: their patterns are compiled for each request
   const AwaitedBrokers* awaited_brokers = nullptr;  // nullptr: no broker is awaited longer than by Java's controller
+  // Brokers have copied the logs of these directories to new ones. In ascending order.
+  std::span<const LostDirectory> copied_directories{};
 };
 
 // Kafka's error text for a user operation that is too large.

@@ -1,5 +1,6 @@
 #include "engine/core/control/topics/assign_replicas_to_dirs.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "engine/core/control/partitions/broker_epoch.h"
@@ -12,14 +13,23 @@ namespace {
 using messages::AssignReplicasToDirsRequest;
 using messages::AssignReplicasToDirsResponse;
 
+// Whether the replica was in a directory that its broker no longer has, and nothing shows that its log was copied.
+bool has_lost_directory(const HandlerContext& context, NodeId broker, DirectoryId stored, DirectoryId reported) {
+  if (stored == reported || is_reserved(reported)) return false;
+  return !context.image.cluster().broker(broker)->has_online_dir(stored) &&
+         !std::ranges::binary_search(context.copied_directories, LostDirectory{broker, stored});
+}
+
 ErrorCode assign(NodeId broker, DirectoryId directory, const Topic* topic, const Partition* partition,
                  PartitionChanges& changes) {
   if (topic == nullptr) return ErrorCode::unknown_topic_id;
   if (partition == nullptr) return ErrorCode::unknown_topic_or_partition;
-  if (!partition->is_replica(broker)) return ErrorCode::not_leader_or_follower;
+  if (!changes.now(*partition).is_replica(broker)) return ErrorCode::not_leader_or_follower;
   const Eligibility eligibility(changes.context());
   PartitionChangeBuilder builder(changes.now(*partition), topic->id, eligibility, changes.rules_of(*topic));
-  builder.directory(broker, directory);
+  if (has_lost_directory(changes.context(), broker, *changes.now(*partition).directory_of(broker), directory))
+    builder.directory_after_loss(broker, directory);
+  else builder.directory(broker, directory);
   changes.add(*partition, builder);
   return ErrorCode::none;
 }

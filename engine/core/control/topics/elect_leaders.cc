@@ -9,6 +9,7 @@
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/error_responses.h"
 #include "engine/core/control/topics/topic_name.h"
+#include "engine/core/marks.h"
 
 namespace hayward::core {
 namespace {
@@ -33,7 +34,8 @@ ErrorCode elect(const Topic& topic, const Partition& partition, Election electio
   if (!is_needed(changes.now(partition), election)) return ErrorCode::election_not_needed;
   const Eligibility eligibility(changes.context());
   PartitionChangeBuilder builder(changes.now(partition), topic.id, eligibility, changes.rules_of(topic));
-  builder.election(election);
+  const bool is_chosen = election == Election::unclean && changes.context().request.client_id == choosing_client_id;
+  builder.election(is_chosen ? Election::chosen : election);
   if (changes.add(partition, builder)) return ErrorCode::none;
   return election == Election::preferred ? ErrorCode::preferred_leader_not_available
                                          : ErrorCode::eligible_leaders_not_available;

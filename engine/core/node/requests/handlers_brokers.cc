@@ -32,6 +32,7 @@ Outcome handle_broker_registration(HandlerCall& call) {
   if (outcome.refused) return outcome;
   events::note_refusal(call.node, call.context, request, decided.response.error_code);
   if (decided.new_incarnation) brokers.states.forget(request.broker_id, call.out);
+  brokers.states.note_copied(request.broker_id, decided.copied_directories);
   brokers.work.add(decided.work, {request.broker_id, decided.previous_epoch});
   note_broker_change(call);
   return outcome;

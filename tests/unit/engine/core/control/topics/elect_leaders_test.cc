@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/core/image/emptied_replicas.h"
+#include "engine/core/marks.h"
 #include "tests/unit/engine/core/control/cluster.h"
 
 namespace hayward::core {
@@ -105,6 +107,39 @@ TEST_F(ElectLeaders, ARequestWithoutAPartitionListElectsLeadersForAllPartitions)
   EXPECT_EQ(response.replica_election_results[2].partition_result[0].error_code,
             ErrorCode::preferred_leader_not_available);
   EXPECT_EQ(cluster_.lines, (Lines{"Change moved-0 leader 1"}));
+}
+
+class WithANewDisk : public ElectLeaders {
+ protected:
+  WithANewDisk() {
+    cluster_.add_topic("t", {.replicas = {1, 2},
+                             .isr = {1},
+                             .leader = -1,
+                             .directories = {placeholder_for(directory(100)), directory(200)}});
+  }
+  std::int32_t elected() {
+    elect_one(unclean, "t");
+    return cluster_.partition("t").leader.value;
+  }
+};
+
+TEST_F(WithANewDisk, AnUncleanElectionPrefersAnOldDiskAndStoresTheReportedDirectory) {
+  EXPECT_EQ(elect_one(preferred, "t"), ErrorCode::preferred_leader_not_available);
+  EXPECT_EQ(elected(), 2);
+  EXPECT_EQ(cluster_.partition("t").directories(), (std::vector{directory(100), directory(200)}));
+}
+
+TEST_F(WithANewDisk, ItLeadsIfAnUncleanElectionHasNoOtherReplica) {
+  cluster_.fence({2});
+  EXPECT_EQ(elected(), 1);
+}
+
+TEST_F(WithANewDisk, AClientThatHasComparedTheLogsGetsTheFirstReplicaOrNone) {
+  cluster_.request.client_id = choosing_client_id;
+  cluster_.fence({1});
+  EXPECT_EQ(elected(), -1);
+  cluster_.unfence(1);
+  EXPECT_EQ(elected(), 1);
 }
 
 }  // namespace

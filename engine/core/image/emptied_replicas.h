@@ -1,0 +1,38 @@
+// How the metadata remembers that a replica has lost its records with its directory (invariant C29).
+// Owner: engine/core/image; pure functions. Runs on any shard.
+//
+// A broker with a new disk creates an empty log for each of its replicas, and reports their new directory. With that
+// report in the log, nothing would show the loss, so the empty replica could be elected, and the others would truncate
+// their logs. Kafka's records have no field for this. So while the partition has no leader, the controller stores a
+// placeholder instead of the reported directory. No broker has registered it, so Java's controller does not elect the
+// replica either. The record that elects a leader also stores the reported directory.
+#pragma once
+
+#include <cstdint>
+
+#include "engine/core/image/cluster.h"
+#include "schemas/runtime/ids.h"
+
+namespace hayward::core {
+
+// In text, a placeholder begins with "new-disk--". It cannot be a random UUID, because its version is not 4.
+inline constexpr std::uint64_t placeholder_prefix = 0x9dec'3e76'2b24'fbe0;
+
+constexpr bool is_placeholder(DirectoryId stored) { return stored.value.hi == placeholder_prefix; }
+
+constexpr DirectoryId placeholder_for(DirectoryId reported) {
+  return DirectoryId{Uuid{placeholder_prefix, reported.value.hi ^ reported.value.lo}};
+}
+
+// The directory that the broker has reported for a replica. For a placeholder, it is LOST if the broker no longer has
+// it.
+inline DirectoryId reported_directory(const BrokerRegistration* broker, DirectoryId stored) {
+  if (!is_placeholder(stored)) return stored;
+  if (broker == nullptr) return directory_lost;
+  for (const DirectoryId directory : broker->log_dirs) {
+    if (placeholder_for(directory) == stored) return directory;
+  }
+  return directory_lost;
+}
+
+}  // namespace hayward::core
