@@ -176,6 +176,12 @@ void follow_image(NodeState& node, const Time& now, Effects& out) {
     tell(fast_failover_key, switches.fast_failover ? "true" : "false");
 }
 
+void note_first_contacts(NodeState& node) {
+  const auto* follower = node.raft.quorum.as<raft::Follower>();
+  if (follower != nullptr && follower->fetched) node.has_fetched = true;
+  if (node.active || (follower != nullptr && follower->has_caught_up)) node.has_caught_up = true;
+}
+
 // The work on brokers that follows every event. Returns when it is due again.
 MonoTime watch_brokers(NodeState& node, const Time& now, Effects& out) {
   const std::set<NodeId> changed = node.image.take_changed_brokers();
@@ -183,8 +189,6 @@ MonoTime watch_brokers(NodeState& node, const Time& now, Effects& out) {
     node.brokers.watch.follow(id, out);
     node.brokers.stalled.forget(id);
   }
-  if (const auto* follower = node.raft.quorum.as<raft::Follower>(); follower != nullptr && follower->fetched)
-    node.has_fetched = true;
   if (!node.active) return node.brokers.addresses.poll(node, now, out);
   node.published.brokers.update(changed, node.brokers.work.ineligible(), node.image.cluster(), node.raft.log.end(),
                                 node.raft.high_watermark(), now.mono, out);
@@ -233,6 +237,7 @@ void follow_up(NodeState& node, const Time& now, Effects& out) {
   if (node.stopping) finish_stop(node, now, out);
   start_job(Job::free_memory, node, now, out);
   start_job(Job::snapshot, node, now, out);
+  note_first_contacts(node);
   const MonoTime brokers_at = watch_brokers(node, now, out);
   schedule_jobs(node, now);
   node.timers.arm(std::min({node.waiting.fetches.next_deadline(), node.raft.poll_at, brokers_at}), out);

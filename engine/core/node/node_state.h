@@ -191,12 +191,13 @@ struct NodeState {
   // Life cycle.
   MonoTime started;
   bool begun = false;
-  bool active = false;       // this node is the active controller
-  bool stopping = false;     // after the event Stop
-  bool stopped = false;      // after the effect Stopped: ignores all events
-  bool failed = false;       // after the effect Fail: ignores all events
-  bool was_reached = false;  // since the start, another voter has connected to this node by its address
-  bool has_fetched = false;  // since the start, a leader has answered a fetch of this node
+  bool active = false;         // this node is the active controller
+  bool stopping = false;       // after the event Stop
+  bool stopped = false;        // after the effect Stopped: ignores all events
+  bool failed = false;         // after the effect Fail: ignores all events
+  bool was_reached = false;    // since the start, another voter has connected to this node by its address
+  bool has_fetched = false;    // since the start, a leader has answered a fetch of this node
+  bool has_caught_up = false;  // since the start, the log has reached a leader's high watermark
   Stopping stop;
 
   // A stopping leader still answers raft requests if there are other voters, because they must fetch the last records.

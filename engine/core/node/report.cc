@@ -55,6 +55,7 @@ void add_quorum(const NodeState& node, const Time& now, Report& report) {
   report.leader_answers = raft.quorum.has_live_leader(now.mono);
   report.has_recent_leader = raft.quorum.has_recent_leader(now.mono);
   report.awaits_leader_call = awaits_leader_call(node, now.mono);
+  report.has_caught_up = node.has_caught_up;
   report.voted = raft.quorum.voted() ? raft.quorum.voted()->id : no_node;
   report.epoch = raft.quorum.epoch();
   report.last_epoch = raft.log.last_epoch();

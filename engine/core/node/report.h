@@ -68,6 +68,7 @@ struct Report {
   bool leader_answers = false;              // this node leads, or the leader answers its fetches
   bool has_recent_leader = false;           // the same, but a silence below the fetch timeout does not count
   bool awaits_leader_call = false;          // this voter has just started, and the leader has not reached it yet
+  bool has_caught_up = false;               // since the start, the log has reached a leader's high watermark
   NodeId voted = no_node;
   Epoch epoch{0};
   Epoch last_epoch{0};  // the epoch of the last record in the log

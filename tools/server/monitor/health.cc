@@ -34,6 +34,7 @@ std::string why_not_ready(const Status& status) {
   if (self != nullptr && self->state != ReplicaState::current) {
     return counted(self->lag, "record of the leader's log is", "records of the leader's log are") + " missing";
   }
+  if (!report.has_caught_up) return "this node has not caught up with the leader since its start";
   if (report.applied < report.high_watermark || report.unapplied_records > 0)
     return "committed records are still being applied";
   if (report.awaits_leader_call)

@@ -94,7 +94,10 @@ RequestResult apply_fetched(Context& context, const FetchedPartition& p, const I
   const Offset committed = std::max(context.committed, std::min(p.high_watermark, context.log.end()));
   const bool has_news = any || committed > context.committed;
   context.committed = committed;
-  if (p.high_watermark >= Offset{0} && p.high_watermark <= context.log.end()) context.empty_start.end();
+  if (p.high_watermark >= Offset{0} && p.high_watermark <= context.log.end()) {
+    context.empty_start.end();
+    context.quorum.as<Follower>()->has_caught_up = true;
+  }
   // This node can be sure that it is a voter only when it has fetched the whole log and the newest voter set is
   // committed. Until then, a later record may remove it, or the voter set that contains it may be lost.
   const bool knows_voters = p.high_watermark > context.voters.last_offset() && p.high_watermark <= context.log.end();

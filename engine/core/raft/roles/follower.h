@@ -22,6 +22,7 @@ struct Follower {
   MonoTime fetch_deadline = mono_never;
   MonoTime early_election_at = mono_never;  // set when the leader is gone: start an election at this time at the latest
   bool fetched = false;                     // this leader has answered a fetch in this epoch
+  bool has_caught_up = false;               // the log has reached the high watermark of this leader
   bool leader_gone = false;                 // the leader has said that it no longer leads
   bool leader_refuses = false;              // its port has refused the last request; only operators need to know this
   bool leader_silent = false;               // the leader does not answer probes (leader_watch.h)

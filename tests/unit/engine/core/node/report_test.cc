@@ -12,6 +12,7 @@
 #include "schemas/records/partition_record.h"
 #include "schemas/records/topic_record.h"
 #include "tests/node_machine/machine.h"
+#include "tests/unit/engine/core/node/scripted_voter.h"
 
 namespace hayward::core {
 namespace {
@@ -77,6 +78,24 @@ TEST_F(ReportTest, DoesNotCountElectionsInRefusedBatches) {
   Effects effects;
   EXPECT_FALSE(append_frames(node, frames, Time{}, effects));
   EXPECT_EQ(node.elections.unclean, 0u);
+}
+
+using CatchingUp = ScriptedVoter;
+
+TEST_F(CatchingUp, TheOfferOfASnapshotIsNotEnough) {
+  play({"begin conn 1 from 2 epoch 6", "persisted", "snapshot peer 2 end 300 epoch 6"});
+  ASSERT_TRUE(report().has_recent_leader);
+  EXPECT_FALSE(report().has_caught_up);
+}
+
+TEST_F(CatchingUp, ReachingTheHighWatermarkOnceIsEnough) {
+  play({"begin conn 1 from 2 epoch 6", "persisted", "fetched peer 2 epoch 6 records 2 high-watermark 4",
+        "finish-writes"});
+  EXPECT_FALSE(report().has_caught_up);
+  play({"fetched peer 2 epoch 6 records 2 high-watermark 4", "finish-writes"});
+  EXPECT_TRUE(report().has_caught_up);
+  play({"begin conn 2 from 3 epoch 7", "persisted"});
+  EXPECT_TRUE(report().has_caught_up);
 }
 
 }  // namespace

@@ -12,7 +12,7 @@ class HealthTest : public testing::Test {
     report_.node = NodeId{2};
     report_.state = "follower";
     report_.leader = NodeId{1};
-    report_.leader_answers = report_.has_recent_leader = true;
+    report_.leader_answers = report_.has_recent_leader = report_.has_caught_up = true;
     report_.at.mono.ns = now_ns_;
     report_.applied = report_.high_watermark = Offset{100};
     self().id = report_.node;
@@ -52,6 +52,11 @@ TEST_F(HealthTest, AVoterOrObserverThatLacksRecordsIsNotReady) {
   }
   std::swap(quorum_.voters, quorum_.observers);
   EXPECT_EQ(ready(), "503 7 records of the leader's log are missing\n");
+}
+
+TEST_F(HealthTest, ANodeThatHasNeverCaughtUpIsNotReadyAlthoughTheLeaderRemembersItAsCurrent) {
+  report_.has_caught_up = false;
+  EXPECT_EQ(ready(), "503 this node has not caught up with the leader since its start\n");
 }
 
 TEST_F(HealthTest, ANodeThatHasNotAppliedAllCommittedRecordsIsNotReady) {
