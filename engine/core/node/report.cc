@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "engine/core/authorizer/access_rules.h"
 #include "engine/core/node/node_state.h"
 
 namespace hayward::core {
@@ -110,16 +111,30 @@ void add_leases(const NodeState& node, const Time& now, Report& report) {
   }
 }
 
+// Returns for example "10.0.0.7:9091,9092".
+std::string tried_address(const WatchBroker* line) {
+  constexpr std::size_t most_ports = 8;
+  if (line == nullptr || line->ports.empty()) return "";
+  const std::string host = to_host_text(line->address);
+  std::string text = host.contains(':') ? "[" + host + "]" : host;
+  for (std::size_t i = 0; i < std::min(line->ports.size(), most_ports); ++i)
+    text += (i == 0 ? ":" : ",") + std::to_string(line->ports[i]);
+  return text;
+}
+
 void add_crash_detection(const NodeState& node, Report& report) {
   const ActiveBrokers& brokers = node.brokers;
+  report.crash_detection = name(brokers.watch.mode());
   report.early_fences = brokers.states.early_fences();
   report.mistaken_fences = brokers.states.mistaken_fences();
   report.observed_closed = brokers.observed.counts(CrashEvidence::Kind::closed);
   report.observed_silent = brokers.observed.counts(CrashEvidence::Kind::silent);
-  for (const Report::Broker& broker : report.brokers) {
+  for (Report::Broker& broker : report.brokers) {
     if (broker.fenced) continue;
     if (brokers.watch.line_of(broker.id) == LineNews::State::open) ++report.watched_brokers;
-    else if (node.active && brokers.watch.mode() != CrashDetection::off) ++report.unwatched_brokers;
+    else if (node.active && brokers.watch.mode() != CrashDetection::off)
+      broker.unwatched_at = tried_address(brokers.watch.wanted_line(broker.id));
+    if (broker.unwatched_at) ++report.unwatched_brokers;
     if (brokers.stalled.is_stalled(broker.id)) ++report.stalled_brokers;
   }
 }

@@ -39,6 +39,8 @@ struct Report {
     std::size_t in_sync = 0;  // of its replicas
     std::size_t offline = 0;  // partitions without a leader that have a replica on it
     std::size_t copying = 0;  // replicas that are not in sync only because a move is still copying them
+    // Set if the broker counts in unwatched_brokers: the address and ports that are tried, or "" if they are not known.
+    std::optional<std::string> unwatched_at{};
   };
   // Only the leader knows the log end and the fetch times of a replica.
   struct Replica {
@@ -95,6 +97,7 @@ struct Report {
   // the waiting records, and the brokers and topics below are incomplete. Afterwards it is 0.
   std::int64_t unapplied_records = 0;
   std::vector<Broker> brokers;
+  std::string crash_detection;                      // the mode that is in force
   std::uint64_t early_fences = 0;                   // on evidence of a crash
   std::uint64_t mistaken_fences = 0;                // early fences after which the same process came back
   ObservedCounts observed_closed, observed_silent;  // what the mode `observe` has found, for each kind of evidence

@@ -63,6 +63,11 @@ Model model_of(const Report& answer) {
     row.shutting_down = broker.in_controlled_shutdown;
     row.lease_age_ms = if_known(broker.lease_age_ms);
   }
+  report.crash_detection = values.crash_detection;
+  for (const auto& unwatched : values.unwatched_brokers) {
+    const auto row = std::ranges::lower_bound(report.brokers, unwatched.id, {}, &core::Report::Broker::id);
+    if (row != report.brokers.end() && row->id == unwatched.id) row->unwatched_at = unwatched.tried_address;
+  }
   add_partitions(values, report);
   if (!report.knows_metadata()) report.min_isr = {-1, -1, -1};
   for (const auto& rule : values.topic_rules) report.topic_rules.emplace_back().problem = rule.problem;

@@ -138,6 +138,16 @@ std::string broker_line(const Report& report, const Values::Broker& b, std::stri
   return text + "\n";
 }
 
+std::string crash_lines(const core::Report& report) {
+  if (report.crash_detection.empty()) return "";
+  std::string text = terminal::format("crashes:   detection mode {}\n", report.crash_detection);
+  for (const core::Report::Broker& broker : report.brokers) {
+    if (broker.unwatched_at)
+      text += terminal::format("           broker {} is {}\n", broker.id.value, unwatched_text(broker));
+  }
+  return text;
+}
+
 std::string metadata_lines(const Report& report, const Model& model, const ControllerAccess& access) {
   if (!report.why_no_metadata.empty()) {
     return terminal::format("metadata:  not known{}: {}\n", report.is_java() ? "" : " yet", report.why_no_metadata);
@@ -150,7 +160,7 @@ std::string metadata_lines(const Report& report, const Model& model, const Contr
           fmt::format("brokers:   {}{}\n", s.brokers.size(), stale);
   for (std::size_t i = 0; i < s.brokers.size(); ++i)
     text += broker_line(report, s.brokers[i], state_text(model.report.brokers[i], s.session_ms));
-  return text;
+  return text + crash_lines(model.report);
 }
 
 void add_brokers(Json& json, const Values& s, const Model& model) {
@@ -243,6 +253,7 @@ void add_keys(Json& json, const Report& report) {
   json.key("role").value(role_text(model.report)).key("stale").value(is_stale(model.report));
   add_min_isr(json, model.report);
   add_brokers(json, s, model);
+  add_crash_detection(json, model.report);
   add_moves_and_rules_keys(json, report);
   json.key("certificates").begin_array();
   for (const auto& certificate : report.certificates) {

@@ -72,6 +72,7 @@ void add_leader_changes(const core::Report& report, Json& json) {
 }
 
 void add_brokers(const core::Report& report, std::int64_t session_ms, Json& json) {
+  add_crash_detection(json, report);
   json.key("brokers").begin_array();
   for (const core::Report::Broker& broker : report.brokers) {
     json.begin_object()

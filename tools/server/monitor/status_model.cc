@@ -150,6 +150,26 @@ std::string_view state_text(const core::Report::Broker& broker, std::int64_t ses
                                                             : broker_state_text(broker.fenced, broker.shutting_down);
 }
 
+std::string unwatched_text(const core::Report::Broker& broker) {
+  if (!broker.unwatched_at) return "";
+  return broker.unwatched_at->empty() ? "not watched: its address is not known yet"
+                                      : "not watched: no line of its own at " + *broker.unwatched_at;
+}
+
+void add_crash_detection(Json& json, const core::Report& report) {
+  const auto or_null = [](const std::string& text) {
+    return text.empty() ? std::nullopt : std::optional<std::string_view>(text);
+  };
+  json.key("crash_detection").begin_object().key("mode").value(or_null(report.crash_detection));
+  json.key("unwatched").begin_array();
+  for (const core::Report::Broker& broker : report.brokers) {
+    if (!broker.unwatched_at) continue;
+    json.begin_object().key("id").value(broker.id.value).key("tried").value(or_null(*broker.unwatched_at));
+    json.key("text").value(unwatched_text(broker)).end_object();
+  }
+  json.end_array().end_object();
+}
+
 void add_min_isr(Json& json, const core::Report& report) {
   json.key("min_isr").begin_object().key("below").value(report.min_isr.below).key("at").value(report.min_isr.at);
   json.key("assumed").value(report.min_isr.assumed).key("topics_below").begin_array();

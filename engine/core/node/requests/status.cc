@@ -75,6 +75,10 @@ void add_health(const Report& report, Arena& arena, HaywardStatusResponse& respo
   response.unapplied_records = report.unapplied_records;
   response.unclean_elections = static_cast<std::int64_t>(report.unclean_elections);
   response.open_write_ms = report.open_write_ms;
+  response.crash_detection = arena.copy(report.crash_detection);
+  for (const Report::Broker& broker : report.brokers) {
+    if (broker.unwatched_at) response.unwatched_brokers.push_back(arena, {broker.id, arena.copy(*broker.unwatched_at)});
+  }
 }
 
 }  // namespace

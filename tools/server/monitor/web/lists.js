@@ -59,6 +59,7 @@ function brokersView() {
   const heading = (key, text) => link(changed({sort: key}), key === order ? text + '\u00a0▾' : text);
   const topicsOf = (b, value, style, show) =>
     value > 0 && status.shows_topics ? link(address('topics', {broker: b.id, show}), whole(value), style) : amount(value, style);
+  const unwatched = new Map(status.crash_detection.unwatched.map(b => [b.id, b.text]));
   const columns = [
     [heading('id', 'id'), '', b => b.id],
     [heading('state', 'state'), '', b => html`<i class="key ${stateOf(b)}"></i><span class="${b.fenced && 'bad'}">${b.state_text}</span>`],
@@ -68,20 +69,25 @@ function brokersView() {
     [heading('replicas', 'replicas'), 'number', b => topicsOf(b, b.replicas, '')],
     [heading('behind', 'not in sync'), 'number spare', b => topicsOf(b, behind(b), 'warn', 'troubled')],
     [heading('offline', 'offline'), 'number spare', b => topicsOf(b, b.offline, 'bad', 'offline')]];
-  if (status.leader === status.node) {
+  if (shown === 'unwatched') {
+    columns.splice(3, Infinity, ['crash detection', 'name', b => unwatched.get(b.id)]);
+  } else if (status.leader === status.node) {
     columns.push([heading('heartbeat', 'last heartbeat'), 'number spare', b => b.lease_age_ms !== null && duration(b.lease_age_ms) + ' ago']);
   }
   function content() {
     const found = status.brokers.filter(b => (!id || String(b.id) === id) && (shown !== 'troubled' || stateOf(b) !== 'active' || behind(b) > 0) &&
+      (shown !== 'unwatched' || unwatched.has(b.id)) &&
       (String(b.id) === searched() || hasSearchedText(b.address) || hasSearchedText(b.rack))).sort(orders.get(order));
     const skipped = (Math.max(1, Math.min(parseInt(here.options.page) || 1, Math.ceil(found.length / pageSize))) - 1) * pageSize;
     const page = found.slice(skipped, skipped + pageSize);
     const nothing = status.brokers.length === 0 ? 'No broker has registered yet.' : id ? `Broker ${id} is not registered, or does not match.` :
-      searched() ? 'No broker matches this search.' : 'All brokers are active and in sync.';
+      searched() ? 'No broker matches this search.' :
+      shown === 'unwatched' ? `Crash detection: ${status.crash_detection.mode}. The active controller lists here each broker that lacks its line.` :
+      'All brokers are active and in sync.';
     return {rows: table(columns, page) || empty(nothing), pager: numberedPager(skipped, page.length, found.length, 'broker', pageSize)};
   }
   return {heading: 'Brokers', search: 'Search by id, host or rack', content,
-    filters: [choices('show', {'': 'All', troubled: 'In trouble'}), removable('id', 'Broker')]};
+    filters: [choices('show', {'': 'All', troubled: 'In trouble', unwatched: 'Not watched'}), removable('id', 'Broker')]};
 }
 
 // --- topics

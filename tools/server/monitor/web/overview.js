@@ -86,7 +86,7 @@ function chooseTile(event) {
   chosenBroker = status.brokers[[...byId('tiles').children].indexOf(event.target)]?.id ?? chosenBroker;
   showBrokerTiles(status);
 }
-function showBrokerTiles({brokers}) {
+function showBrokerTiles({brokers, crash_detection: {mode, unwatched}}) {
   const of = state => brokers.filter(b => stateOf(b) === state).length;
   const ages = brokers.filter(b => !b.fenced && b.lease_age_ms !== null).map(b => b.lease_age_ms);
   put('broker-figures', [figure(of('active'), 'active', '', 'active'), figure(of('late'), 'heartbeat late', 'warn', 'late'),
@@ -104,7 +104,9 @@ function showBrokerTiles({brokers}) {
   });
   const chosen = brokers.find(b => b.id === chosenBroker);
   put('broker', brokers.length === 0 ? 'No broker has registered yet.' :
-    [chosen ? describe(chosen) : 'Each square is a broker', '. ', link('#/brokers', 'Show the table', 'more')]);
+    [chosen ? describe(chosen) : 'Each square is a broker', '. ', link('#/brokers', 'Show the table', 'more'),
+      html`<br>Crash detection: ${mode}. `,
+      unwatched.length > 0 && link(address('brokers', {show: 'unwatched'}), `${count(unwatched.length, 'broker')} not watched`, 'warn')]);
 }
 
 function troubledPartitions(partitions) {
