@@ -117,7 +117,8 @@ RegisteredBrokers brokers_in(const status::Report& report) {
   RegisteredBrokers brokers;
   for (const auto& broker : report.values.brokers) {
     // Only model brokers have no listener.
-    const bool is_real = broker.port != 0 && broker.host != model_broker_host;
+    const bool is_real =
+        broker.port != 0 && broker.host != model_broker_host && broker.host != former_model_broker_host;
     (is_real ? brokers.real : brokers.models).push_back(broker.id.value);
   }
   return brokers;
