@@ -2,7 +2,7 @@
 import os
 import shutil
 
-from tests.harness import processes
+from tests.harness import processes, registered_hosts
 
 
 class Cluster:
@@ -41,5 +41,7 @@ class Cluster:
                 except ProcessLookupError:
                     pass
                 process.kill()
+        faults = registered_hosts.find_faults(self.started)
         for data in self.folder.glob("*/data"):
             shutil.rmtree(data, ignore_errors=True)
+        assert not faults, "\n".join(faults)

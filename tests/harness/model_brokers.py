@@ -1,6 +1,8 @@
 """Simulated brokers that only register and send heartbeats, always to the current leader. With them a quorum can
 create topics without a JVM."""
+import functools
 import os
+import socket
 import struct
 import threading
 import time
@@ -13,8 +15,21 @@ FEATURES = (("metadata.version", 7, 40), ("kraft.version", 0, 1), ("transaction.
 RETRY_S = 0.05
 
 
+@functools.cache
+def closed_socket(number):
+    """Its port refuses connections, and no other program can have it while this process runs."""
+    held = socket.socket()
+    held.bind(("127.0.0.1", 0))
+    return held
+
+
+def closed_port(node_id):
+    """Hayward connects to a registered port, so that must be ours. Thousands of brokers share a few ports."""
+    return closed_socket(node_id % 32).getsockname()[1]
+
+
 def registration(node_id, cluster_id, host="127.0.0.1", port=None, directory=None, rack=None):
-    listener = wire.text("PLAINTEXT") + wire.text(host) + struct.pack(">Hh", port or 1024 + node_id % 60000, 0) + b"\0"
+    listener = wire.text("PLAINTEXT") + wire.text(host) + struct.pack(">Hh", port or closed_port(node_id), 0) + b"\0"
     features = b"".join(wire.text(name) + struct.pack(">hh", low, high) + b"\0" for name, low, high in FEATURES)
     body = struct.pack(">i", node_id) + wire.text(cluster_id) + os.urandom(16) + b"\2" + listener
     body += bytes([len(FEATURES) + 1]) + features + (wire.text(rack) if rack else b"\0")

@@ -11,6 +11,7 @@ from tests.harness import certificates, scrape, wire
 from tests.harness.identity_provider import unsecured
 from tests.harness.model_brokers import registration
 from tests.harness.processes import CLUSTER_ID, HAYWARD, wait_until
+from tests.harness.registered_hosts import NO_PROBES
 from tests.harness.sasl import Login
 
 CONTROLS = [chr(code) for code in (*range(0x20), *range(0x7F, 0xA0), *range(0x2028, 0x202F), *range(0x2066, 0x206A))]
@@ -30,7 +31,7 @@ def assert_harmless(text):
 
 
 def test_the_hosts_of_brokers_and_voters(cluster):
-    controller = cluster.hayward()
+    controller = cluster.hayward(settings=NO_PROBES)
     hosts = [FORGED.encode() + b"".join(random.Random(seed).sample(PIECES, len(PIECES))) for seed in range(20)]
     for node, host in enumerate(hosts):
         request = registration(node, CLUSTER_ID, host)

@@ -2,7 +2,7 @@
 import re
 import subprocess
 
-from tests.harness.model_brokers import ModelBrokers
+from tests.harness.model_brokers import ModelBrokers, closed_port
 from tests.harness.processes import CLUSTER_ID, HAYWARD, write_properties
 
 
@@ -18,7 +18,7 @@ def test_check_names_the_ports_unless_the_detection_is_off(cluster):
     ModelBrokers([("127.0.0.1", node.port)], [101, 102], CLUSTER_ID).start_and_wait().stop()
     node.stop()
     (note,) = notes(node)
-    assert "advertised ports (1125, 1126)" in note
+    assert f"advertised ports {tuple(sorted(map(closed_port, (101, 102))))}" in note
 
     write_properties(node.config, {**node.settings, "hayward.broker.crash.detection": "off"})
     assert notes(node) == []

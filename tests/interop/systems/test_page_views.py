@@ -23,12 +23,12 @@ from tests.harness.login import Connection
 from tests.harness.model_brokers import ModelBrokers, registration
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until
 from tests.harness.reports import hayward, logged, page
+from tests.harness.registered_hosts import NO_PROBES
 from tests.harness.single_voter import create, register_broker
 
 pytestmark = pytest.mark.skipif(shutil.which("chromium") is None, reason="LEFT OUT: chromium is not installed")
 
 # Model brokers have no port that the controller could probe.
-NO_PROBES = {"hayward.broker.crash.detection": "off"}
 PATIENT = {**NO_PROBES, "broker.session.timeout.ms": 600000}
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 CAUSE = "168 partitions of 56 topics are offline because brokers 1, 2 and 3 are fenced."

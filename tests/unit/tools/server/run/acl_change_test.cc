@@ -78,7 +78,6 @@ class HeartbeatingBroker {
     request.broker_id = NodeId{id_};
     request.cluster_id = cluster_id;
     request.incarnation_id = IncarnationId{Uuid{1, static_cast<std::uint64_t>(id_)}};
-    request.listeners.push_back(arena, {"PLAINTEXT", "h", 9092, 0});
     request.features.push_back(arena, {"metadata.version", 7, core::latest_metadata_version(false).level});
     request.log_dirs.push_back(arena, DirectoryId{Uuid{3, 1000 + static_cast<std::uint64_t>(id_)}});
     BrokerRegistrationResponse response;
