@@ -1,10 +1,12 @@
 """Keeps programs that expect to own a machine away from this one. They get cgroups below ours, all namespaces but that of users,
 a network without a way out, and their own copy of each folder and kernel setting that they write."""
 import contextlib
+import ctypes
 import os
 import pathlib
 import subprocess
 
+from tests.harness.islands import CLONE_NEWNET
 from tests.harness.other_systems import run
 from tests.harness.processes import Process, wait_until
 from tests.harness.real_platforms import downloads
@@ -156,6 +158,12 @@ class Sandbox(contextlib.ExitStack):
         hierarchies = [name for name in self.cgroups if name or not pid]
         return [*self._in_cgroups(hierarchies), *self.clean_environment, "nsenter", f"--target={pid or self.pid}", "--all"]
 
+    def enter_network(self):
+        """Moves the calling thread into the sandbox's network, for good."""
+        with open(f"/proc/{self.pid}/ns/net") as namespace:
+            if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), CLONE_NEWNET) != 0:
+                raise OSError(ctypes.get_errno(), "cannot enter the sandbox's network namespace")
+
     def run(self, *command, timeout=600, **options):
         return run(*self.inside(), *command, timeout=timeout, **options)
 
@@ -163,13 +171,13 @@ class Sandbox(contextlib.ExitStack):
         self.daemons.append(Daemon(name, self.logs, [*self.inside(), *command]).start())
         return self.daemons[-1]
 
-    def wait_until(self, what, condition, timeout=300):
+    def wait_until(self, what, condition, timeout=300, interval=0.5):
         """Fails at once if a daemon has ended."""
         def holds():
             for daemon in self.daemons:
                 assert daemon.alive(), f"{daemon.name} has ended:\n{daemon.log()[-3000:]}"
             return condition()
-        return wait_until(f"{what}; see {self.logs}", holds, timeout, 0.5)
+        return wait_until(f"{what}; see {self.logs}", holds, timeout, interval)
 
     def succeeds(self, *command):
         return subprocess.run([*self.inside(), *map(str, command)], capture_output=True, timeout=600).returncode == 0

@@ -37,3 +37,22 @@ def test_a_migration_without_pauses_fences_no_broker(measure):
     """On the way back, a Java leader decides, so those rolls are not judged."""
     rolls = measure(["hayward", "java", "hayward", "java"], rolls=0, has_pauses=False, dns_cache_s=0)
     assert [roll.fences for roll in rolls if roll.controllers == "Java to Hayward"] == [[], []]
+
+
+def compare_with_java(measure, **options):
+    """Returns Hayward's rolls. Chance decides whether a single roll fences a broker, so each kind gets ten."""
+    rolls = measure(["hayward", "java"], rolls=10, has_pauses=False, dns_cache_s=0, **options)
+    hayward, java = ([roll for roll in rolls if roll.controllers == name] for name in ("Hayward", "Java"))
+    assert len(hayward) == len(java) == 10
+    assert sum(len(roll.fences) for roll in hayward) <= sum(len(roll.fences) for roll in java), rolls
+    return hayward
+
+
+def test_rolls_with_closed_ports_fence_no_more_brokers_than_under_java(measure):
+    rolls = compare_with_java(measure, closed_ports=True)
+    assert all(roll.dropped_packets for roll in rolls), "the controllers must have found the ports closed"
+
+
+def test_rolls_with_new_topics_fence_no_more_brokers_than_under_java(measure):
+    rolls = compare_with_java(measure, new_topics_s=20)
+    assert all(roll.new_topics for roll in rolls), "a topic must have been created during each roll"
