@@ -136,7 +136,6 @@ std::expected<void, ReplayError> Image::apply_record(Bytes record_frame, ReplayC
                                        std::move(applied.error().found)});
   }
   last_offset_ = offset;
-  if (context.changes_roles) last_role_change_ = offset;
   return {};
 }
 
@@ -150,7 +149,6 @@ void Image::take(Image&& other) {
   undo_.replace_by(std::move(other.undo_));
   cursor_ = {};
   last_offset_ = other.last_offset_;
-  last_role_change_ = other.last_role_change_;
 }
 
 void Image::discard(Image&& other) { discard(other.parts_); }
@@ -169,7 +167,7 @@ bool Image::revert_to(Offset offset, WalkBudget& budget) {
   cursor_ = {};
   if (!undo_.revert_to(parts_, offset, budget)) return false;
   last_offset_ = std::min(last_offset_, offset);
-  last_role_change_ = std::min(last_role_change_, offset);
+  parts_.role_changes.revert_to(offset);
   return true;
 }
 

@@ -69,9 +69,6 @@ class Image {
   void advance(Offset offset) { last_offset_ = offset; }
   // The offset of the last replayed record; -1 if there is none.
   Offset last_offset() const { return last_offset_; }
-  // No partition has got a new leader or a smaller ISR after this offset; -1 if none ever has. Writes wait for a
-  // replica that misses such a change. The exact offset is lost in a snapshot, and when the change is undone.
-  Offset last_role_change() const { return last_role_change_; }
 
   // Called when all records up to `offset` are committed, so revert_to() will never undo them. If this is called before
   // the records are replayed, the image need not save the old values.
@@ -113,6 +110,7 @@ class Image {
   const Acls& acls() const { return parts_.acls; }
   const Scram& scram() const { return parts_.scram; }
   const DelegationTokens& delegation_tokens() const { return parts_.delegation_tokens; }
+  const RoleChanges& role_changes() const { return parts_.role_changes; }
 
   // Images with the same content have the same hash, whether the content comes from the log or from a snapshot. Offsets
   // of broker registrations and feature changes are ignored, because a snapshot does not contain them.
@@ -131,7 +129,6 @@ class Image {
   Arena arena_;  // for the arrays of the record that is being replayed
   ReplayCursor cursor_;
   Offset last_offset_ = no_offset;
-  Offset last_role_change_ = no_offset;
 };
 
 }  // namespace hayward::core

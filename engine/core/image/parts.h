@@ -6,6 +6,7 @@
 #include "engine/core/image/configs.h"
 #include "engine/core/image/features.h"
 #include "engine/core/image/quotas.h"
+#include "engine/core/image/role_changes.h"
 #include "engine/core/image/security.h"
 #include "engine/core/image/topics.h"
 #include "schemas/runtime/ids.h"
@@ -24,6 +25,7 @@ struct ImageParts {
   Scram scram;
   DelegationTokens delegation_tokens;
   Offset transaction_start = no_offset;  // offset of the BeginTransactionRecord; -1 if no transaction is open
+  RoleChanges role_changes;
 };
 
 }  // namespace hayward::core

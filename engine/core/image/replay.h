@@ -54,7 +54,6 @@ struct ReplayContext {
   ReplayCursor& cursor;
   const Image* checked = nullptr;  // if set, changed partitions must keep the invariants C1 to C4 in this image
   bool complete = true;            // apply() clears this if the budget was not enough for the whole record
-  bool changes_roles = false;      // see Image::last_role_change()
 
   void apply_change(Change&& change) { undo.apply(parts, offset, std::move(change)); }
 };

@@ -149,7 +149,7 @@ Applied apply(ReplayContext& context, const records::PartitionRecord& record) {
   }
   if (auto set = set_directories(places, record.directories, &context.parts.directories); !set) return set;
   if (Applied valid = check_rules(context, **topic, nullptr, partition); !valid) return valid;
-  context.changes_roles = true;
+  context.parts.role_changes.note(nullptr, partition, context.offset);
   context.apply_change(PartitionChange{(*topic)->ordinal, record.partition_id, std::move(partition)});
   return {};
 }
@@ -171,7 +171,7 @@ Applied apply(ReplayContext& context, const records::PartitionChangeRecord& reco
   if (!next) return std::unexpected(std::move(next.error()));
   if (Applied valid = check_rules(context, **topic, before, *next); !valid) return valid;
   if (context.elections != nullptr) count_election(*before, *next, *context.elections);
-  context.changes_roles = record.leader != no_leader_change || next->isr().size() < before->isr().size();
+  context.parts.role_changes.note(before, *next, context.offset);
   context.apply_change(PartitionChange{(*topic)->ordinal, record.partition_id, std::move(*next)});
   return {};
 }

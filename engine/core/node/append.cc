@@ -40,7 +40,7 @@ void append_batch(NodeState& node, BatchBuilder batch, BatchKind kind, const Tim
   if (image_is_ready(node)) {
     if (encoded->control) node.image.advance(encoded->last);
     node.snapshots.writer.appended(encoded->bytes.size());
-    node.note_timestamp(encoded->base, now.wall_ms);
+    node.note_timestamp(encoded->last, now.wall_ms);
     node.image_end = Offset{encoded->last.value + 1};
   }
   out.push_back(Append{encoded});

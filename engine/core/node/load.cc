@@ -111,7 +111,7 @@ Result load_snapshot_batch(NodeState& node, Bytes batch) {
   };
   const auto load_control_record = [&](const ControlRecord& record, Offset offset) -> Result {
     if (const auto* snapshot_header = std::get_if<records::SnapshotHeaderRecord>(&record)) {
-      node.note_timestamp(no_offset, snapshot_header->last_contained_log_timestamp);
+      node.note_timestamp(last, snapshot_header->last_contained_log_timestamp);
     }
     return load_control(node, record, last, offset);
   };
@@ -150,7 +150,7 @@ Result load_log_batch(NodeState& node, Bytes batch) {
   }
   node.image_end = node.raft.committed = node.applied_commit = node.load_position;
   node.raft.voters.note_committed(node.raft.committed);
-  node.note_timestamp(header->base_offset, header->max_timestamp_ms);
+  node.note_timestamp(header->last_offset(), header->max_timestamp_ms);
   node.snapshots.writer.appended(batch.size());
   return {};
 }

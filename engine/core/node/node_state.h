@@ -27,6 +27,7 @@
 #include "engine/core/node/brokers/broker_addresses.h"
 #include "engine/core/node/brokers/late_brokers.h"
 #include "engine/core/node/brokers/observed_fences.h"
+#include "engine/core/node/brokers/settled_offset.h"
 #include "engine/core/node/brokers/stalled_brokers.h"
 #include "engine/core/node/brokers_ahead.h"
 #include "engine/core/node/download/snapshot_download.h"
@@ -97,6 +98,7 @@ struct ActiveBrokers {
   BrokerStates states;
   BrokerWatch watch;  // standbys have this and `addresses`, too
   AddressRequests addresses;
+  SettledOffset settled;
   LateBrokers late;
   StalledBrokers stalled;
   ObservedFences observed;
@@ -183,10 +185,9 @@ struct NodeState {
   Arena arena;                     // memory for the requests and responses of one event
 
   // Loading.
-  std::vector<Buffer> bootstrap_records;      // the first records of an empty log
-  Offset load_position = no_offset;           // the next record to load; -1: nothing is loaded yet
-  std::int64_t last_append_wall_ms = 0;       // timestamp of the last batch in the log
-  std::int64_t last_role_change_wall_ms = 0;  // timestamp of Image::last_role_change()
+  std::vector<Buffer> bootstrap_records;  // the first records of an empty log
+  Offset load_position = no_offset;       // the next record to load; -1: nothing is loaded yet
+  std::int64_t last_append_wall_ms = 0;   // timestamp of the last batch in the log
 
   // Life cycle.
   MonoTime started;
@@ -204,10 +205,10 @@ struct NodeState {
   raft::StateView raft_view() const {
     return {config, raft.quorum, raft.log, raft.voters, stopping && raft.quorum.is_only_voter()};
   }
-  // Call this when the image has got the batch that begins at `base`. For a snapshot, `base` is -1.
-  void note_timestamp(Offset base, std::int64_t wall_ms) {
+  // Call this when the image gets a batch or snapshot that ends with the offset `last`.
+  void note_timestamp(Offset last, std::int64_t wall_ms) {
     last_append_wall_ms = wall_ms;
-    if (image.last_role_change() >= base) last_role_change_wall_ms = wall_ms;
+    brokers.settled.note_batch(last, wall_ms, (max_reconnect_sessions + 1) * config.broker_session_timeout_ms);
   }
   raft::Context raft_context(const Time& now, Effects& out);
   // Sends a response that names no epoch and no vote, even while quorum-state is being written. If the disk hangs, the

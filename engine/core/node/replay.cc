@@ -50,7 +50,7 @@ bool replay_batch(NodeState& node, BatchReplay& work, WalkBudget& budget, Effect
     return false;
   }
   node.image_end = Offset{batch.last.value + 1};
-  node.note_timestamp(batch.base, batch.append_wall_ms);
+  node.note_timestamp(batch.last, batch.append_wall_ms);
   node.snapshots.writer.appended(batch.bytes.size());
   return true;
 }

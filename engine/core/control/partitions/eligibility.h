@@ -45,9 +45,12 @@ class Eligibility {
   bool may_lead_in_directory(DirectoryId directory, NodeId broker) const;
   // See image/emptied_replicas.h.
   DirectoryId reported_directory(DirectoryId stored, NodeId broker) const;
-  // See awaited_brokers.h.
+  // See awaited_brokers.h for both.
   bool is_awaited(NodeId broker) const {
     return context_->awaited_brokers != nullptr && context_->awaited_brokers->has(broker);
+  }
+  bool is_overdue(NodeId broker) const {
+    return context_->awaited_brokers != nullptr && context_->awaited_brokers->is_overdue(broker);
   }
   // The directory id of a new replica on `broker`. It is MIGRATING if the metadata version has no directory assignment.
   DirectoryId default_dir(NodeId broker) const;

@@ -65,10 +65,12 @@ std::string text_for_inactive_replicas(std::size_t replication_factor) {
 [[gnu::flatten]] bool add_partition(const Eligibility& eligibility, const MarkedBrokers& demoted, TopicId topic,
                                     PartitionIndex index, std::span<const NodeId> replicas, RecordList& records) {
   const auto is_active = [&](NodeId node) { return eligibility.is_active(node); };
+  const auto is_present = [&](NodeId node) { return is_active(node) && !eligibility.is_overdue(node); };
   std::span<const NodeId> isr = replicas;
   std::vector<NodeId> active;
-  if (!std::ranges::all_of(replicas, is_active)) {
-    std::ranges::copy_if(replicas, std::back_inserter(active), is_active);
+  if (!std::ranges::all_of(replicas, is_present)) {
+    std::ranges::copy_if(replicas, std::back_inserter(active), is_present);
+    if (active.empty()) std::ranges::copy_if(replicas, std::back_inserter(active), is_active);
     isr = active;
   }
   if (isr.empty()) return false;

@@ -35,6 +35,7 @@ std::string text_for_inactive_replicas(std::size_t replication_factor);
 
 // Adds the record of a new partition. All active replicas are in its ISR, and the first active replica leads. Returns
 // false and adds nothing if no replica is active. A demoted replica leads only if all active replicas are demoted.
+// An overdue replica (awaited_brokers.h) counts as active only if all active replicas are overdue.
 bool add_partition(const Eligibility& eligibility, const MarkedBrokers& demoted, TopicId topic, PartitionIndex index,
                    std::span<const NodeId> replicas, RecordList& records);
 

@@ -17,6 +17,7 @@ using messages::HaywardBrokerAddressesRequest;
 using messages::HaywardBrokerAddressesResponse;
 
 constexpr std::int64_t first_address_pause_ns = ms_to_ns(100);
+constexpr std::int64_t unsettled_pause_ns = ms_to_ns(1000);
 constexpr std::int64_t longest_address_pause_ns = ms_to_ns(30'000);
 
 bool is_loopback(const ClientAddress& address) {
@@ -39,6 +40,18 @@ HaywardBrokerAddressesResponse broker_addresses(const BrokerWatch& watch, const 
   return response;
 }
 
+Offset confirm_settled_offset(NodeState& node) {
+  SettledOffset& settled = node.brokers.settled;
+  if (!node.active) return settled.get();
+  Offset lowest{node.raft.committed.value - 1};
+  for (const auto& [id, broker] : node.image.cluster().brokers()) {
+    const Offset applied = std::max(node.brokers.states.of({id, broker.epoch}).metadata_offset, settled.get());
+    if (!broker.fenced && applied < node.image.role_changes().last_of(id)) lowest = std::min(lowest, applied);
+  }
+  settled.confirm(lowest);
+  return settled.get();
+}
+
 MonoTime AddressRequests::poll(NodeState& node, const Time& now, Effects& out) {
   const BrokerWatch& watch = node.brokers.watch;
   const auto* follower = node.raft.quorum.as<raft::Follower>();
@@ -47,7 +60,8 @@ MonoTime AddressRequests::poll(NodeState& node, const Time& now, Effects& out) {
   const bool has_new_leader = std::exchange(epoch_, node.raft.quorum.epoch()) != node.raft.quorum.epoch();
   if (std::exchange(addresses_missed_, watch.addresses_missed()) != watch.addresses_missed() || has_new_leader)
     pause_ns_ = first_address_pause_ns;
-  const MonoTime at = asked_at_ + (watch.misses_addresses() ? pause_ns_ : longest_address_pause_ns);
+  MonoTime at = asked_at_ + (watch.misses_addresses() ? pause_ns_ : longest_address_pause_ns);
+  if (node.image.role_changes().last() > node.brokers.settled.get()) at = std::min(at, asked_at_ + unsettled_pause_ns);
   if (now.mono < at) return at;
   const Endpoint* endpoint = raft::endpoint_to_use(node.raft_context(now, out), follower->leader_endpoints);
   if (endpoint == nullptr || !node.raft.quorum.is_voter()) return mono_never;
@@ -67,6 +81,7 @@ void AddressRequests::answered(NodeState& node, const PeerReply& reply, Effects&
   HaywardBrokerAddressesResponse response;
   Reader reader(reply.body);
   if (reply.failed || !decode(reader, reply.api_version, node.arena, response)) return;
+  node.brokers.settled.confirm(response.settled_offset);
   for (const auto& row : response.brokers) {
     if (row.address.size() != 4 && row.address.size() != 16) continue;
     ClientAddress address{.length = static_cast<std::uint8_t>(row.address.size())};

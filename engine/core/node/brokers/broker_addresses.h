@@ -19,6 +19,9 @@ struct NodeState;
 messages::HaywardBrokerAddressesResponse broker_addresses(const BrokerWatch& watch, const ClientAddress& standby,
                                                           Arena& arena);
 
+// For the same response (settled_offset.h). Standbys ask every second until it has reached the last change of a role.
+Offset confirm_settled_offset(NodeState& node);
+
 class AddressRequests {
  public:
   // Call this after each event. Returns when to call it again.

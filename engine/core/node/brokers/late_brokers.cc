@@ -29,12 +29,10 @@ MonoTime last_fetch_of_broker(const NodeState& node, NodeId id) {
   return leader->last_fetch_of(id).value_or(no_sign);
 }
 
-// A broker may already have been late under an earlier leader. Only the timestamps in the log say how old the changes
-// of that leader are. Those of this one are always recent, whatever the system time does (invariant L8).
-bool roles_changed_recently(const NodeState& node) {
-  if (node.image.last_role_change() == no_offset) return false;
-  return node.raft.log.epochs().at(node.image.last_role_change()) == node.raft.quorum.epoch() ||
-         node.last_role_change_wall_ms > node.last_append_wall_ms - longest_wait_ns(node) / ms_to_ns(1);
+// The changes of this leader are always recent, whatever the system time does (invariant L8).
+bool may_have_missed_change(const NodeState& node, NodeId id) {
+  const Offset change = node.image.role_changes().last_of(id);
+  return change > node.brokers.settled.get() || node.raft.log.epochs().at(change) == node.raft.quorum.epoch();
 }
 
 std::string not_found_text(const std::vector<NodeId>& brokers) {
@@ -93,7 +91,7 @@ void LateBrokers::note(const messages::BrokerRegistrationRequest& request, const
 MonoTime LateBrokers::last_sign_of_life(const NodeState& node, NodeId id) {
   const Signs& signs = signs_[id];
   if (signs.has_second_process) return no_sign;
-  return std::max(last_fetch_of_broker(node, id), roles_changed_recently(node) ? no_sign : signs.answered_at);
+  return std::max(last_fetch_of_broker(node, id), may_have_missed_change(node, id) ? no_sign : signs.answered_at);
 }
 
 // --- leases
@@ -102,8 +100,7 @@ std::string LateBrokers::why_not_waiting(const NodeState& node, NodeId id, MonoT
   const Signs& signs = signs_[id];
   if (signs.has_second_process) return "is being replaced by another process";
   if (last_sign_of_life(node, id) > session_began) return "has sent no heartbeat within " + longest_wait_text(node);
-  if (signs.answered_at > session_began)
-    return "answers probes, but may have missed a change of partitions in the last " + longest_wait_text(node);
+  if (signs.answered_at > session_began) return "answers probes, but may have missed a change of its partitions";
   if (!signs.probed) return "does not fetch, and is not probed";
   constexpr std::size_t longest_host = 253;
   return "answers no probe at " + signs.probed->host.substr(0, longest_host) + ":" + std::to_string(signs.probed->port);

@@ -104,7 +104,7 @@ void install(NodeState& node, Effects& out) {
   refresh_authorizer(node, out);
   node.brokers.watch.follow_all(node.brokers.watch.mode(), out);
   node.image_end = id.end;
-  node.note_timestamp(no_offset, download.last_contained_wall_ms());
+  node.note_timestamp(node.image.last_offset(), download.last_contained_wall_ms());
   node.raft.committed = std::max(node.raft.committed, id.end);
   node.snapshots.download.reset();
   cancel_download(node);

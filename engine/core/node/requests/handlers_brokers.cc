@@ -100,8 +100,9 @@ Outcome handle_describe_cluster(HandlerCall& call) {
 Outcome handle_broker_addresses(HandlerCall& call) {
   HaywardBrokerAddressesRequest request;
   if (auto refused = decode_request(call, request)) return std::move(*refused);
-  return outcome_with(call, broker_addresses(call.node.brokers.watch, call.context.client_address, call.node.arena),
-                      WaitFor::nothing);
+  auto response = broker_addresses(call.node.brokers.watch, call.context.client_address, call.node.arena);
+  response.settled_offset = confirm_settled_offset(call.node);
+  return outcome_with(call, response, WaitFor::nothing);
 }
 
 }  // namespace hayward::core

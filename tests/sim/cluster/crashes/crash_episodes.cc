@@ -15,6 +15,7 @@ constexpr std::string_view beside_late = "a broker ends while another one has no
 constexpr std::string_view topic_beside_late = "a topic is created while a broker has not found the new leader";
 constexpr std::string_view second_failover = "the leader changes again after a late broker has missed a change";
 constexpr std::string_view late_holds_up = "a changed partition waits for the late broker";
+constexpr std::string_view late_is_harmless = "no changed partition waits for the late broker";
 constexpr std::string_view frozen = "a broker freezes near a failover";
 constexpr std::string_view killed_behind_proxy = "a broker is killed behind a proxy near a failover";
 constexpr std::string_view dead_keeps_lease = "L16: a dead or frozen broker keeps its lease for more than a session";
@@ -72,8 +73,9 @@ void CrashWorld::disturb() {
   }
 }
 
-// The episode before this one has changed partitions.
-void CrashWorld::wait_until_probes_count() { run_for(6 * session_ms); }
+// The episode before this one has changed partitions. The standbys learn within a heartbeat and a second that all know
+// it.
+void CrashWorld::wait_until_probes_count() { run_for(3500); }
 
 // A failover begins a new session. After a silent leader, the fetch timeout does not count in it.
 void CrashWorld::expect_fence(NodeId broker, std::int64_t by_ns, std::string_view violation) {
@@ -177,11 +179,14 @@ void CrashWorld::change_beside_late_broker() {
       return judge_.committed().broker(victim_id)->may_join() ? std::optional("a broker does not leave") : std::nullopt;
     });
   }
+  const bool was_unfenced = unfenced_.contains(late_id);
   bool holds_up = false;
   for (const auto& [key, partition] : judge_.committed().partitions()) {
     const auto old = before.find(key);
     if (std::ranges::count(partition.isr, late_id) == 0) continue;
     const bool is_new = old == before.end(), leads = partition.leader == late_id;
+    // Unlike a real leader, a model broker adds a replica to the ISR although it has not fetched.
+    if (is_new && !leads && partition.partition_epoch > PartitionEpoch{0}) continue;
     holds_up =
         holds_up || is_new || partition.leader != old->second.leader || (leads && partition.isr != old->second.isr);
     if (!is_new && leads && old->second.leader != late_id && partition.isr.size() > 1)
@@ -195,6 +200,10 @@ void CrashWorld::change_beside_late_broker() {
       run_for(3000);
     }
     expect_fence(late_id, clock_.now_ns(), "L15: a partition waits for a late broker");
+  } else {
+    story_.count(late_is_harmless);
+    run_for(session_ms);
+    if (was_unfenced && !unfenced_.contains(late_id)) judge_.report("L13: a late broker is fenced for nothing");
   }
   if (&late == &victim) return;
   victim.kill();
@@ -323,10 +332,10 @@ void CrashWorld::check_verdict(NodeId victim, Expected expected, std::int64_t li
 std::vector<std::string> crash_cases_that_never_occurred(const Tally& tally) {
   std::vector<std::string> missing;
   for (const std::string_view what :
-       {rolled,       rolled_blindly,      leader_lost,     late_holds_up,    topic_beside_late, second_failover,
-        frozen,       killed_behind_proxy, rebooted,        firewalled,       unplugged_briefly, switched,
-        deaths[0],    deaths[1],           deaths[2],       deaths[3],        fenced_early,      only_observed,
-        last_in_sync, unclean_election,    without_witness, harmless_unclean, harmless_lag}) {
+       {rolled,          rolled_blindly, leader_lost,         late_holds_up,   late_is_harmless, topic_beside_late,
+        second_failover, frozen,         killed_behind_proxy, rebooted,        firewalled,       unplugged_briefly,
+        switched,        deaths[0],      deaths[1],           deaths[2],       deaths[3],        fenced_early,
+        only_observed,   last_in_sync,   unclean_election,    without_witness, harmless_unclean, harmless_lag}) {
     if (!tally.contains(what)) missing.emplace_back(what);
   }
   return missing;

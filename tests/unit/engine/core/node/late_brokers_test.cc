@@ -22,7 +22,7 @@ class AfterFailover : public WatchedBrokers {
   AfterFailover() {
     start_brokers(3);
     create_topic("t", 1, {1, 2, 3});
-    machine.advance_time_ms(63'000);
+    machine.advance_time_ms(65'000);
     restart();
   }
   // Meanwhile, the brokers in `answering` and `fetching` do so.
@@ -166,7 +166,7 @@ TEST_F(AfterFailover, AnElectionAvoidsALateBrokerWhichIsThenFenced) {
   ASSERT_TRUE(fences(end_line(1, {3})));
   EXPECT_EQ(partition("t", 0).leader, NodeId{3});
   EXPECT_EQ(fenced_after(9001, 3), (Ids{1, 2}));
-  EXPECT_TRUE(log.contains("broker 2 answers probes, but may have missed a change of partitions")) << log;
+  EXPECT_TRUE(log.contains("broker 2 answers probes, but may have missed a change of its partitions")) << log;
 }
 
 TEST_F(AfterFailover, ALateLeaderIsFencedIfItsIsrHasShrunk) {
@@ -177,12 +177,42 @@ TEST_F(AfterFailover, ALateLeaderIsFencedIfItsIsrHasShrunk) {
   EXPECT_EQ(fenced_after(9001, 3), (Ids{1, 2}));
 }
 
-TEST_F(AfterFailover, AfterANewPartitionOnlyAFetchCounts) {
-  hear(3);
+TEST_F(AfterFailover, ALateFollowerIsKeptWhileItsLeaderStays) {
+  watch_all();
+  hear(1);
+  ASSERT_TRUE(fences(end_line(2, {1})));
+  EXPECT_EQ(fenced_after(9001, 1), Ids{2});
+}
+
+TEST_F(AfterFailover, ForTheReplicasOfANewPartitionOnlyAFetchCounts) {
   fetching = {2};
+  create_topic("new", 1, {2, 3});
+  EXPECT_EQ(fenced_after(9001), Ids{3});
+}
+
+TEST_F(AfterFailover, ANewPartitionLeavesOutOverdueBrokersUnlessItHasNoOthers) {
+  watch_all();
+  hear(3);
   ASSERT_EQ(fenced_after(9001, 3), Ids{});
-  create_topic("new", 1, {1, 2, 3});
-  EXPECT_EQ(fenced_after(600, 3), Ids{1});
+  create_topic("mixed", 1, {1, 3});
+  EXPECT_EQ(partition("mixed", 0).leader, NodeId{3});
+  EXPECT_EQ(partition("mixed", 0).isr().size(), 1u);
+  EXPECT_EQ(fenced_after(600, 3), Ids{});
+  create_topic("late", 1, {2});
+  EXPECT_EQ(fenced_after(600, 3), Ids{2});
+}
+
+TEST_F(AfterFailover, AChangeIsSettledWhenAllItsBrokersHaveAppliedIt) {
+  const auto settled = [this] {
+    return machine.asked<HaywardBrokerAddressesResponse>(HaywardBrokerAddressesRequest{}).settled_offset;
+  };
+  create_topic("new", 1, {1, 2});
+  const Offset change = image().role_changes().last();
+  hear(1, change);
+  hear(2, Offset{change.value - 1});
+  EXPECT_LT(settled(), change);
+  hear(2, change);
+  EXPECT_EQ(settled(), change);
 }
 
 TEST_F(AfterFailover, AChangeUnderAnEarlierLeaderCountsForSevenSessions) {
