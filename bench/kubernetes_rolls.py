@@ -167,7 +167,7 @@ class Cluster:
         return list(self.node.box.wait_until("the cluster has recovered", steady_log, interval=LOOK_EVERY_S))
 
     def roll(self, kind: str) -> Roll:
-        if "hayward" in (self.kind, kind) and not self.new_topics_s:
+        if (self.kind, kind) == ("java", "hayward") and not self.new_topics_s:
             new_leaders.wait_until_forgotten(self.log())
         before, dropped_before, begun = self.log(), self.dropped_packets(), now_ms()
         if kind == self.kind:
