@@ -57,7 +57,7 @@ hayward_command(hayward_load DIRS commands/load
 hayward_command(hayward_quorum RUNS_RARELY DIRS commands/quorum LINKS hayward_tools_base hayward_client hayward_config hayward_batch)
 hayward_command(hayward_recovery RUNS_RARELY DIRS commands/recovery LINKS hayward_log_copy)
 hayward_command(hayward_planner DIRS commands/replicas/plan LINKS hayward_base fmt::fmt)
-hayward_command(hayward_replicas RUNS_RARELY DIRS commands/replicas LINKS hayward_planner)
+hayward_command(hayward_replicas RUNS_RARELY DIRS commands/replicas commands/replicas/elect LINKS hayward_planner)
 hayward_command(hayward_kafka_admin RUNS_RARELY DIRS commands/replicas/kafka
                 LINKS hayward_planner hayward_client hayward_events hayward_broker_messages)
 hayward_command(hayward_status RUNS_RARELY DIRS commands/status LINKS hayward_log_copy)

@@ -69,7 +69,7 @@ class MockBrokers:
         self.topics, self.before, self.versions = topics, before, dict(VERSIONS)
         self.configs, self.requests, self.readings, self.lock = {}, [], 0, threading.Lock()
         self.free_bytes = dict.fromkeys(ids, DISK_BYTES)
-        self.racks = {}
+        self.racks, self.more_handlers = {}, {}
         self.listeners = {node: socket.create_server(("127.0.0.1", free_port())) for node in ids}
         self.bootstrap = f"127.0.0.1:{self.listeners[ids[0]].getsockname()[1]}"
 
@@ -96,7 +96,7 @@ class MockBrokers:
     def serve(self, node, client):
         handlers = {METADATA: self.metadata, API_VERSIONS: self.api_versions, DESCRIBE_CONFIGS: self.describe_configs, LOG_DIRS: self.log_dirs,
                     ALTER_CONFIGS: self.alter_configs, REASSIGN: self.reassign, LIST_MOVES: self.list_moves, QUORUM: self.quorum,
-                    CLUSTER: self.cluster, LIST_RESOURCES: self.list_resources}
+                    CLUSTER: self.cluster, LIST_RESOURCES: self.list_resources, **self.more_handlers}
         with client, contextlib.suppress(OSError):
             while True:
                 data = wire.receive(client, int.from_bytes(wire.receive(client, 4), "big"))
@@ -126,13 +126,17 @@ class MockBrokers:
     def list_resources(self, r, request):
         return NO_THROTTLE + bytes(2) + structs(text(name) + bytes([TOPIC_RESOURCE]) for name in self.topics)
 
+    def partitions(self, name):
+        topic = self.topics[name]
+        state = struct.pack(">ii", topic.replicas[0], 0) + numbers(topic.replicas + topic.adding()) + numbers(topic.replicas) + b"\1"
+        return topic.each(bytes(2), state)
+
     def metadata(self, r, request):
         def described(name):
             topic = self.topics.get(name)
             if topic is None or topic.hidden:
                 return struct.pack(">h", NOT_AUTHORIZED if topic else UNKNOWN_TOPIC) + text(name) + bytes(17) + b"\1" + bytes(4)
-            state = struct.pack(">ii", topic.replicas[0], 0) + numbers(topic.replicas + topic.adding()) + numbers(topic.replicas) + b"\1"
-            return bytes(2) + text(name) + topic.id + b"\0" + topic.each(bytes(2), state) + bytes(4)
+            return bytes(2) + text(name) + topic.id + b"\0" + self.partitions(name) + bytes(4)
         names = array_or_null(r, lambda: (r.uuid(), r.text())[1])
         assert not r.take("?"), "the request may create topics"
         if names is None:

@@ -1,6 +1,7 @@
 """All subcommands of `hayward replicas`, each with new mock brokers."""
 from tests.compatibility.lines import run
 from tests.harness.mock_brokers import CLUSTER, TOPIC_RESOURCE, MockBrokers, Topic
+from tests.harness.offline_brokers import OfflineBrokers
 
 BROKER_RESOURCE = 4
 RACKS = {1: "east", 2: "east", 3: "west"}
@@ -46,6 +47,9 @@ def observe(folder):
     yield from ask(idle(), "drain: not confirmed", 2)
     yield from ask(idle(), "demote: a broker that leads nothing", 2, "--yes")
     yield from ask(idle(), "demote: an unknown broker", 99, "--yes")
+    yield from ask(OfflineBrokers(), "elect: an offline partition", "--yes")
+    yield from ask(OfflineBrokers(), "elect: not confirmed")
+    yield from ask(OfflineBrokers(), "elect: an unknown topic", "--topic", "other", "--yes")
     yield from ask(interrupted(), "status: an interrupted drain")
     yield from ask(interrupted(), "restore: an interrupted drain", 2, "--yes")
     yield from ask(interrupted(), "cancel: an interrupted drain", "--yes")

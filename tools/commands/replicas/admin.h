@@ -14,6 +14,7 @@
 
 #include "schemas/runtime/error_code.h"
 #include "tools/commands/replicas/plan/cluster.h"
+#include "tools/commands/replicas/plan/election.h"
 #include "tools/lib/base/stop.h"
 
 namespace hayward::tools::replicas {
@@ -64,6 +65,17 @@ struct Refusal {
   std::string text;
 };
 
+enum class LogPlace : std::uint8_t {
+  start,         // the first offset, and its epoch
+  end,           // the offset after the last record, and the present epoch of the partition
+  end_of_epoch,  // the log's last epoch up to the given one, and its end; not_in_log if all its epochs are older
+};
+
+struct LogQuestion : PartitionRef {
+  NodeId broker;
+  LeaderEpoch epoch{-1};  // only for end_of_epoch
+};
+
 // Reading the configs of all topics and brokers takes long in a large cluster. A quick reading repeats the earlier
 // values, except for topics that are new, have a move or a throttle, or were changed through this Admin.
 // Listing all logs costs the brokers much work, too. A quick reading has fresh sizes for the partitions that move, or
@@ -91,6 +103,14 @@ class Admin {
   virtual std::vector<Refusal> place(NodeId broker, const std::vector<Placement>& placements) = 0;
   virtual std::vector<Refusal> reassign(const std::vector<Reassignment>& reassignments, bool may_change_factor) = 0;
   virtual std::vector<Refusal> elect_preferred(const std::vector<PartitionRef>& partitions) = 0;
+
+  // Returns one answer for each question. A broker that does not answer causes no exception.
+  virtual std::vector<LogPosition> find_in_logs(LogPlace place, const std::vector<LogQuestion>& questions) = 0;
+  // Throws Stop unless the user may reassign partitions and elect leaders.
+  virtual void check_right_to_elect() = 0;
+  // A partition that has a leader is refused. With `only_first`, Hayward elects the first replica or none. Java and
+  // Hayward 0.2.0 ignore it.
+  virtual std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>& partitions, bool only_first) = 0;
 };
 
 }  // namespace hayward::tools::replicas

@@ -8,6 +8,7 @@
 #include "tools/commands/commands.h"
 #include "tools/commands/replicas/cancel.h"
 #include "tools/commands/replicas/demote.h"
+#include "tools/commands/replicas/elect/elect.h"
 #include "tools/commands/replicas/kafka/kafka_admin.h"
 #include "tools/commands/replicas/reach.h"
 #include "tools/commands/replicas/status.h"
@@ -36,6 +37,8 @@ Examples:
   Keep the leaderships away from a broker with a slow disk, and undo this later:
     hayward replicas demote 7 --bootstrap-server 10.0.0.1:9092
     hayward replicas restore 7 --bootstrap-server 10.0.0.1:9092
+  See what the replicas of offline partitions have, if the broker that they wait for will never return:
+    hayward replicas elect --dry-run --bootstrap-server 10.0.0.1:9092
 Exit codes: 0 the goal is reached, or the dry run found no obstacle; 1 refused, or the goal is not reached; 2 wrong arguments,
 or the plan was not confirmed; 4 no broker answers, or the brokers reach no controller.)";
 
@@ -46,6 +49,7 @@ struct ReplicasArguments {
   std::int64_t rate = 0;
   std::vector<std::int32_t> brokers;
   replicas::Goal goal;
+  replicas::Selection selection;
   replicas::Options options;
 };
 using ReplicasWork = std::function<void(replicas::Session&, ReplicasArguments&)>;
@@ -182,7 +186,8 @@ void add_replicas(CLI::App& app, Command& chosen) {
   using replicas::Session;
   using Kind = replicas::Goal::Kind;
   auto* parent = app.add_subcommand(
-      "replicas", "Drain, fill or demote a broker, and change the racks or the replication factor of partitions");
+      "replicas",
+      "Drain, fill or demote a broker, change racks or replication factors, and elect leaders for offline partitions");
   parent->require_subcommand(1);
   parent->footer(replicas_footer);
   ReplicasCommands commands(*parent, chosen);
@@ -212,6 +217,23 @@ void add_replicas(CLI::App& app, Command& chosen) {
   commands.add_brokers(
       commands.add_change("restore", "remove the marks of drain and demote from a broker, and its cordon", restore),
       false);
+  auto* elect = commands.add_change(
+      "elect", "make the most complete replica of each offline partition its leader; this can lose records",
+      [](Session& session, ReplicasArguments& given) { replicas::elect(session, given.selection); });
+  // CLI11 reads some values as an empty list, which would mean all partitions. So each value is taken as it is.
+  replicas::Selection& selection = commands.arguments->selection;
+  auto* topic = elect->add_option("--topic")->description("only this topic; can be repeated; default: all");
+  topic->type_name("TEXT")->take_all()->each(
+      [&selection](const std::string& name) { selection.topics.push_back(name); });
+  auto* partition = elect->add_option("--partition")->description("only this partition of the topics; can be repeated");
+  partition->type_name("INT")->take_all()->needs(topic)->each([&selection](const std::string& text) {
+    const auto index = parse_number<std::int32_t>(text);
+    if (!index || *index < 0)
+      throw CLI::ValidationError(fmt::format("expected a number from 0 on, found \"{}\"", text));
+    selection.partitions.push_back(*index);
+  });
+  elect->add_flag("--force", commands.arguments->options.force,
+                  "also elect where the logs cannot be compared for certain, or the plan names another risk");
   commands.add("status", "show the moves under way, the brokers with their marks, and all throttles",
                [](Session& session, ReplicasArguments&) { replicas::show_status(session); });
   commands

@@ -31,6 +31,8 @@ struct ClientError {
   bool is_unreachable = false;  // no connection was made
 };
 
+inline constexpr std::string_view usual_client_id = "hayward";
+
 class Client {
  public:
   // `address` is host:port. Logs in if `security` has a login. The error is one line that says what was expected and
@@ -64,20 +66,22 @@ class Client {
   // Sends `request` and waits for the response. The strings and arrays in the response are valid until the next call.
   // A request that the server does not know is not sent, and gives an error.
   template <class Response, class Request>
-  std::expected<Response, std::string> call(const Request& request, std::int16_t version) {
+  std::expected<Response, std::string> call(const Request& request, std::int16_t version,
+                                            std::string_view client_id = usual_client_id) {
     if (auto known = check_known(Request::api_key, version); !known) return std::unexpected(known.error());
-    return send<Response>(request, version);
+    return send<Response>(request, version, client_id);
   }
 
  private:
   template <class Response, class Request>
-  std::expected<Response, std::string> send(const Request& request, std::int16_t version) {
+  std::expected<Response, std::string> send(const Request& request, std::int16_t version,
+                                            std::string_view client_id = usual_client_id) {
     const bool flexible = version >= Request::first_flexible_version;
     messages::RequestHeader header;
     header.request_api_key = Request::api_key;
     header.request_api_version = version;
     header.correlation_id = ++correlation_id_;
-    header.client_id = "hayward";
+    header.client_id = client_id;
     const std::int16_t header_version = flexible ? 2 : 1;
     Buffer frame(encoded_size(header, header_version) + encoded_size(request, version));
     Writer writer(frame);

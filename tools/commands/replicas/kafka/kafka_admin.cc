@@ -16,12 +16,14 @@
 #include "schemas/messages/elect_leaders_response.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
+#include "tools/commands/replicas/kafka/log_reader.h"
 
 namespace hayward::tools::replicas {
 namespace {
 
 // A controller refuses a request with more than 10,000 records.
 constexpr std::size_t changes_in_one_request = 2000;
+constexpr std::int8_t preferred_election = 0, unclean_election = 1;
 constexpr const char* alter_right = "Alter on the cluster";
 
 template <class T, class Send>
@@ -70,6 +72,29 @@ void add_refusal(std::vector<Refusal>& refusals, std::string_view topic, Partiti
   if (code == ErrorCode::cluster_authorization_failed) lack_right(alter_right);
   refusals.push_back({fmt::format("{}-{}", topic, index.value), code,
                       std::string(message.value_or("").empty() ? name(code) : *message)});
+}
+
+std::vector<Refusal> elect_leaders(Connection& broker, std::int8_t type, std::string_view client_id,
+                                   const std::vector<PartitionRef>& partitions) {
+  Arena arena;
+  messages::ElectLeadersRequest request;
+  request.election_type = type;
+  request.timeout_ms = request_ms;
+  for (const auto& [name, of_topic] : by_topic(std::span(partitions))) {
+    auto& topic = request.topic_partitions.push_back(arena);
+    topic.topic = name;
+    for (const PartitionRef* each : of_topic) topic.partitions.push_back(arena, each->partition->index);
+  }
+  const auto response = broker.call<messages::ElectLeadersResponse>(request, 2, client_id);
+  check(response.error_code, std::nullopt, alter_right);
+  std::vector<Refusal> refusals;
+  for (const auto& topic : response.replica_election_results) {
+    for (const auto& result : topic.partition_result) {
+      if (type == unclean_election || result.error_code != ErrorCode::election_not_needed)
+        add_refusal(refusals, topic.topic, result.partition_id, result.error_code, result.error_message);
+    }
+  }
+  return refusals;
 }
 
 }  // namespace
@@ -165,24 +190,20 @@ std::vector<Refusal> KafkaAdmin::reassign(const std::vector<Reassignment>& reass
 }
 
 std::vector<Refusal> KafkaAdmin::elect_preferred(const std::vector<PartitionRef>& partitions) {
-  Arena arena;
-  messages::ElectLeadersRequest request;
-  request.timeout_ms = request_ms;
-  for (const auto& [name, of_topic] : by_topic(std::span(partitions))) {
-    auto& topic = request.topic_partitions.push_back(arena);
-    topic.topic = name;
-    for (const PartitionRef* each : of_topic) topic.partitions.push_back(arena, each->partition->index);
-  }
-  const auto response = connections_.any().call<messages::ElectLeadersResponse>(request, 2);
-  check(response.error_code, std::nullopt, alter_right);
-  std::vector<Refusal> refusals;
-  for (const auto& topic : response.replica_election_results) {
-    for (const auto& result : topic.partition_result) {
-      if (result.error_code != ErrorCode::election_not_needed)
-        add_refusal(refusals, topic.topic, result.partition_id, result.error_code, result.error_message);
-    }
-  }
-  return refusals;
+  return elect_leaders(connections_.any(), preferred_election, usual_client_id, partitions);
+}
+
+std::vector<LogPosition> KafkaAdmin::find_in_logs(LogPlace place, const std::vector<LogQuestion>& questions) {
+  return ask_about_logs(connections_, place, questions);
+}
+
+void KafkaAdmin::check_right_to_elect() {
+  if (!reader_.may_alter_cluster()) lack_right(alter_right);
+}
+
+std::vector<Refusal> KafkaAdmin::elect_unclean(const std::vector<PartitionRef>& partitions, bool only_first) {
+  return elect_leaders(connections_.any(), unclean_election, only_first ? core::choosing_client_id : usual_client_id,
+                       partitions);
 }
 
 }  // namespace hayward::tools::replicas

@@ -25,6 +25,9 @@ class KafkaAdmin final : public Admin {
   std::vector<Refusal> place(NodeId broker, const std::vector<Placement>& placements) override;
   std::vector<Refusal> reassign(const std::vector<Reassignment>& reassignments, bool may_change_factor) override;
   std::vector<Refusal> elect_preferred(const std::vector<PartitionRef>& partitions) override;
+  std::vector<LogPosition> find_in_logs(LogPlace place, const std::vector<LogQuestion>& questions) override;
+  void check_right_to_elect() override;
+  std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>& partitions, bool only_first) override;
 
  private:
   Connections connections_;

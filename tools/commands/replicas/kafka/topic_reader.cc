@@ -69,6 +69,7 @@ std::size_t add_topics(const MetadataResponse& response, const Nodes& listed, st
           topic.partitions.emplace_back(Partition{partition.partition_index, partition.leader_id,
                                                   nodes_of(partition.replica_nodes), nodes_of(partition.isr_nodes)});
       if (partition.error_code == ErrorCode::listener_not_found) added.leader = unlisted_leader(added, listed);
+      if (added.leader == no_node) added.offline = nodes_of(partition.offline_replicas);
     }
     std::ranges::sort(topic.partitions, {}, &Partition::index);
   }

@@ -60,6 +60,7 @@ struct Partition {
   Nodes replicas{};  // during a move, the old and the new ones
   Nodes isr{}, adding{}, removing{};
   std::vector<Copy> copies{};
+  Nodes offline{};  // only without a leader: the replicas whose broker or directory the metadata lists as offline
 
   bool is_moving() const { return !adding.empty() || !removing.empty(); }
   // The replicas after the move that is under way, and before it.

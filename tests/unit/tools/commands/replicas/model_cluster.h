@@ -17,7 +17,7 @@ inline constexpr std::int64_t mb = 1'000'000;
 
 Nodes nodes(const std::vector<int>& ids);
 
-class ModelCluster final : public Admin, public Console {
+class ModelCluster : public Admin, public Console {
  public:
   // Each directory is a volume of its own, with this size.
   Broker& add_broker(int id, std::string rack = "", const std::vector<std::int64_t>& directories = {1'000'000 * mb});
@@ -52,6 +52,10 @@ class ModelCluster final : public Admin, public Console {
   std::vector<Refusal> place(NodeId id, const std::vector<Placement>& placements) override;
   std::vector<Refusal> reassign(const std::vector<Reassignment>& reassignments, bool may_change_factor) override;
   std::vector<Refusal> elect_preferred(const std::vector<PartitionRef>& partitions) override;
+  void check_right_to_elect() override { check_rights({}); }
+  // This model knows only the sizes of logs. elect_test.cc adds their records.
+  std::vector<LogPosition> find_in_logs(LogPlace, const std::vector<LogQuestion>&) override { return {}; }
+  std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>&, bool) override { return {}; }
 
   void say(const std::string& line) override { lines.push_back(line); }
   void warn(const std::string& line) override { lines.push_back(line); }
@@ -78,9 +82,11 @@ class ModelCluster final : public Admin, public Console {
   std::set<std::string> own_moves;                       // those that the command has started, until they end
   int unclean_elections = 0, elections_of_partial_copies = 0;
 
- private:
+ protected:
   Partition& partition_of(const PartitionRef& ref);
   void count_request(bool is_change);
+
+ private:
   void add_copy(const Topic& topic, Partition& partition, NodeId id, std::int64_t bytes);
   void resize(Copy& copy, std::int64_t bytes);
   void start(Topic& topic, Partition& partition, const Nodes& target);

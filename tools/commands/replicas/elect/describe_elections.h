@@ -1,0 +1,18 @@
+// Puts the plan of `hayward replicas elect` into words and into JSON.
+// Owner: `hayward replicas elect`. Runs on the main thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/commands/replicas/session.h"
+
+namespace hayward::tools::replicas {
+
+void show_elections(Session& session, const Cluster& cluster, const std::vector<Election>& elections);
+void add_elections(Json& json, const std::vector<Election>& elections, bool force);
+
+// For an election that may not run: the reason, and what the user can do.
+std::string why_left_out(const Election& election);
+
+}  // namespace hayward::tools::replicas
