@@ -87,6 +87,21 @@ std::string feature_line(const Report& report) {
   return text.empty() ? "" : "features:  " + text + "\n";
 }
 
+// The response does not say whom each partition waits for, so this names all fenced brokers that have replicas.
+std::string offline_remedy(const Values& s) {
+  std::vector<NodeId> fenced;
+  for (const auto& broker : s.brokers) {
+    if (broker.fenced && broker.replica_count > 0) fenced.push_back(broker.id);
+  }
+  const std::string missing =
+      fenced.empty() ? "no broker with replicas is fenced, so look for a lost disk or an unregistered broker"
+                     : broker_names(fenced) + (fenced.size() == 1 ? " is fenced" : " are fenced");
+  return fmt::format(
+      "           first bring back the missing brokers with their old disks: {}\n"
+      "           as a last resort, `hayward replicas elect` elects the most complete replicas, and can lose records\n",
+      missing);
+}
+
 std::string offline_lines(const Report& report, const ControllerAccess& access) {
   const Values& s = report.values;
   if (s.offline_count < 0) return "offline:   unknown\n";
@@ -96,7 +111,7 @@ std::string offline_lines(const Report& report, const ControllerAccess& access) 
   for (const auto& partition : s.offline_partitions) text += terminal::format("           {}\n", partition);
   if (!s.offline_partitions.empty() && std::ssize(s.offline_partitions) < s.offline_count)
     text += fmt::format("           and {}\n", counted(s.offline_count - std::ssize(s.offline_partitions), "other"));
-  return text;
+  return text + offline_remedy(s);
 }
 
 std::string topic_names(const std::vector<std::string>& topics) {

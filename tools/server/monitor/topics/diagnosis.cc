@@ -9,6 +9,7 @@
 
 #include "engine/core/control/configs/topic_configs.h"
 #include "engine/core/control/partitions/marked_brokers.h"
+#include "engine/core/image/emptied_replicas.h"
 #include "tools/server/monitor/topics/phrases.h"
 
 namespace hayward::tools {
@@ -56,6 +57,16 @@ class OfflinePartition {
       return *best;
     if (partition_.isr().empty() && partition_.elr().empty() && is_available(last_leader())) return last_leader();
     return available.empty() ? no_node : available.front();
+  }
+
+  // An unclean election takes a replica on a new disk only if no other one is available.
+  NodeId first_on_new_disk() const {
+    const Nodes ready = replicas([&](NodeId node) {
+      const DirectoryId* stored = partition_.directory_of(node);
+      return stored != nullptr && core::is_placeholder(*stored) && image_.cluster().is_active(node) &&
+             core::reported_directory(image_.cluster().broker(node), *stored) != directory_lost;
+    });
+    return ready.empty() ? no_node : ready.front();
   }
 
  private:
@@ -253,6 +264,7 @@ Diagnosis diagnose(const core::Image& image, const core::Partition& partition) {
   const OfflinePartition offline(image, partition);
   diagnosis.remedy = offline.remedy();
   diagnosis.unclean_choice = offline.unclean_choice();
+  if (diagnosis.unclean_choice == no_node) diagnosis.unclean_choice = offline.first_on_new_disk();
   return diagnosis;
 }
 
@@ -272,16 +284,19 @@ std::string advice_of(const Remedy& remedy) {
                             " with its disks, so that an unclean election can choose its older copy.";
   if (!remedy.start.empty()) {
     return action_of(remedy) + " " + outcome_of(remedy) +
+           (remedy.without_disk.empty() ? "" : " A new, empty disk does not bring the messages back.") +
            (remedy.spare == no_node ? "" : " If the disk is lost for good, start " + spare);
   }
   if (remedy.outcome == Outcome::first_available) return outcome_of(remedy);
   return "No replica can be elected cleanly." + (remedy.spare == no_node ? "" : " Start " + spare);
 }
 
-std::string unclean_advice(NodeId choice) {
-  if (choice == no_node) return "An unclean election cannot help, because no replica is available.";
-  return "An unclean election would choose broker " + std::to_string(choice.value) +
-         ", and can lose all messages since it left the ISR.";
+std::string unclean_advice(const Nodes& choices) {
+  if (choices.empty()) return "`hayward replicas elect` cannot help until a replica is available.";
+  return fmt::format(
+      "As a last resort, `hayward replicas elect` makes the most complete available replica the leader, and the "
+      "messages that it lacks are lost. A plain unclean election would choose {}{} without comparing the logs.",
+      choices.size() > 1 ? "among " : "", broker_names(choices));
 }
 
 std::vector<std::string> advice_of(const Diagnosis& diagnosis) {
@@ -294,7 +309,7 @@ std::vector<std::string> advice_of(const Diagnosis& diagnosis) {
     return advice;
   }
   advice.push_back(advice_of(diagnosis.remedy));
-  advice.push_back(unclean_advice(diagnosis.unclean_choice));
+  advice.push_back(unclean_advice(diagnosis.unclean_choice == no_node ? Nodes{} : Nodes{diagnosis.unclean_choice}));
   return advice;
 }
 

@@ -73,6 +73,6 @@ std::vector<std::string> advice_of(const Diagnosis& diagnosis);
 // The parts of these sentences.
 std::string_view predicate_of(Obstacle obstacle, bool plural);  // for example "is fenced"
 std::string advice_of(const Remedy& remedy);
-std::string unclean_advice(NodeId choice);
+std::string unclean_advice(const std::vector<NodeId>& choices);  // whom unclean elections would choose
 
 }  // namespace hayward::tools

@@ -45,15 +45,8 @@ std::vector<std::string> OfflineCause::advice() const {
     left -= count;
   }
   if (left > 0) lines.push_back(for_some(left) + "Other brokers are needed. `hayward explain TOPIC` names them.");
-  if (unclean_choices.empty()) {
-    lines.push_back(unclean_advice(no_node));
-  } else if (unclean_choices.size() == 1) {
-    lines.push_back(for_some(with_unclean_choice) + unclean_advice(*unclean_choices.begin()));
-  } else {
-    lines.push_back(for_some(with_unclean_choice) + "An unclean election would choose among " +
-                    broker_names(std::vector(unclean_choices.begin(), unclean_choices.end())) +
-                    ", and can lose all messages since they left the ISR.");
-  }
+  lines.push_back((unclean_choices.empty() ? "" : for_some(with_unclean_choice)) +
+                  unclean_advice(std::vector(unclean_choices.begin(), unclean_choices.end())));
   return lines;
 }
 

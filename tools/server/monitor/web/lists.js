@@ -133,7 +133,7 @@ function topicView() {
   const advice = p => p.below_min_isr ?
     html`<div>${[...moves(p), ...p.advice.slice(0, -2)].join(' ')}</div><div class="bad">${p.advice.at(-2)}</div><div><strong>${p.advice.at(-1)}</strong></div>` :
     p.leader >= 0 ? [...moves(p), ...p.advice].join(' ') :
-    html`<div>${[...moves(p), ...p.advice.slice(0, -2)].join(' ')}</div><div><strong>${p.advice.at(-2)}</strong></div><div class="soft">${p.advice.at(-1)}</div>`;
+    html`<div>${[...moves(p), ...p.advice.slice(0, -2)].join(' ')}</div><div><strong>${p.advice.at(-2)}</strong></div><div class="soft">${sentence(p.advice.at(-1))}</div>`;
   function content(topic) {
     const nothing = topic.matches > 0 ? 'This page has no partitions.' : noneShown[shown] ?? 'All replicas are in sync.';
     return {

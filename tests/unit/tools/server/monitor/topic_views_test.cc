@@ -46,6 +46,9 @@ class TopicViews : public core::testing::ImageTest {
     return names_in(list);
   }
 
+  const std::string last_resort =
+      "As a last resort, `hayward replicas elect` makes the most complete available replica the leader, and the "
+      "messages that it lacks are lost. A plain unclean election would choose broker 4 without comparing the logs.";
   const std::string had_all = " had all committed messages, but a crash can lose the last writes.";
   std::uint64_t topics_ = 0;
 };
@@ -64,11 +67,9 @@ TEST_F(TopicViews, OfflinePartitionsAreGroupedByWhatKeepsTheirBestReplicaAway) {
   const OfflineCause& fenced = causes.at(Obstacle::fenced);
   EXPECT_EQ(fenced.text(), "1,003 partitions of 3 topics are offline because brokers 1, 2 and 3 are fenced.");
   EXPECT_EQ(fenced.first_topics, (Texts{"a", "b", "c"}));
-  EXPECT_EQ(fenced.advice(),
-            (Texts{"For 1,000 partitions: Start broker 3 with its disks. It" + had_all,
-                   "For 3 partitions: Start brokers 1 and 2 with their disks. They" + had_all,
-                   "For 2 partitions: An unclean election would choose broker 4, and can lose all messages since it "
-                   "left the ISR."}));
+  EXPECT_EQ(fenced.advice(), (Texts{"For 1,000 partitions: Start broker 3 with its disks. It" + had_all,
+                                    "For 3 partitions: Start brokers 1 and 2 with their disks. They" + had_all,
+                                    "For 2 partitions: " + last_resort}));
   EXPECT_EQ(causes.at(Obstacle::unregistered).text(),
             "1 partition of 1 topic is offline because broker 9 is not registered.");
   EXPECT_EQ(causes.at(Obstacle::not_in_sync).text(),
@@ -85,13 +86,14 @@ TEST_F(TopicViews, ABrokerThatRunsWithoutItsDiskIsNotToBeStarted) {
     apply(record);
     return advice_of(diagnose(image_, at(topics_, 0)).remedy);
   };
-  const std::string disk = "Restart broker 4 with its missing disk. It" + had_all;
+  const std::string no_new_disk = " A new, empty disk does not bring the messages back.";
+  const std::string disk = "Restart broker 4 with its missing disk. It" + had_all + no_new_disk;
   EXPECT_EQ(advice("other-runs", 5, {4}), disk);
   EXPECT_EQ(advice("other-is-fenced", 1, {4}), disk +
                                                    " If the disk is lost for good, start broker 1 with its disks, so "
                                                    "that an unclean election can choose its older copy.");
   EXPECT_EQ(advice("other-is-in-sync", 1, {4, 1}),
-            "Start broker 1 with its disks, and restart broker 4 with its missing disk. They" + had_all);
+            "Start broker 1 with its disks, and restart broker 4 with its missing disk. They" + had_all + no_new_disk);
 }
 
 TEST_F(TopicViews, ACauseWithAThousandBrokersStaysShort) {
@@ -186,8 +188,7 @@ TEST_F(TopicViews, ATopicWithTwoHundredThousandPartitionsTakesManySmallSteps) {
   EXPECT_EQ(details.rows().back().index.value, 199'999);
   EXPECT_EQ(advice_of(details.rows().back().diagnosis),
             (Texts{"Broker 1 is fenced.", "Broker 4 is active, but not in sync.",
-                   "Start broker 1 with its disks. It" + had_all,
-                   "An unclean election would choose broker 4, and can lose all messages since it left the ISR."}));
+                   "Start broker 1 with its disks. It" + had_all, last_resort}));
   TopicList list({});
   EXPECT_EQ(complete(list, 1000), 201u);
 }
