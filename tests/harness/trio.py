@@ -86,7 +86,7 @@ class Trio:
         told = self.tool("topics", "--describe", "--topic", topic, check=False)
         found = {}
         for line in told.out.splitlines() if told.exit == 0 else []:
-            fields = dict(re.findall(r"(\w+): ([\w,]*)", line))
+            fields = dict(re.findall(r"((?:Adding |Removing )?\w+): ([\w,]*)", line))
             if "Partition" in fields:
                 ids = {key: [int(i) for i in fields[key].split(",") if i] for key in ("Replicas", "Isr")}
                 leader = None if fields["Leader"] == "none" else int(fields["Leader"])

@@ -151,6 +151,11 @@ def fetch(replica: int, epoch: int, offset: int, max_wait_ms: int) -> bytes:
     return frame((1, 13), struct.pack(">iiiibii", replica, max_wait_ms, 0, 1 << 20, 0, 0, -1) + b"\2" + topic + b"\1\1\0")
 
 
+def reassign(topic: str, replicas: list[int]) -> bytes:
+    """AlterPartitionReassignments for partition 0."""
+    return frame((45, 0), struct.pack(">ib", 60_000, 2) + text(topic) + struct.pack(">bi", 2, 0) + numbers(replicas) + bytes(3))
+
+
 def error_after_throttle_time(answer: bytes) -> int:
     """The error of the whole request in a response to Fetch or BrokerHeartbeat."""
     return int.from_bytes(answer[9:11], "big", signed=True)

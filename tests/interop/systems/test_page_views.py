@@ -136,7 +136,7 @@ def test_the_banner_of_each_voter_names_the_cause_and_gives_the_advice_of_explai
     browser.resize(1200, 750)
     for node in sorted(bad_day.ports, key=lambda node: node == bad_day.quorum.leader().node_id):
         browser.open(bad_day.address(node))
-        browser.wait_for("#banner", CAUSE, "orders-000, orders-001", "51 others", remedy, unclean, "Brokers 1, 2 and 3 are fenced")
+        browser.wait_for("#banner", CAUSE, "orders-000, orders-001", "51 others", remedy, unclean.replace("`", ""), "Brokers 1, 2 and 3 are fenced")
     take_picture(browser, "status-page")
     browser.resize(1200, 1700)
     take_picture(browser, "overview")
