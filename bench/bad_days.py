@@ -164,7 +164,7 @@ def parse_options() -> argparse.Namespace:
 def main() -> int:
     options = parse_options()
     if options.list:
-        print("\n".join(f"{mishap.name:32}{mishap.title}" for mishap in CATALOGUE))
+        print("\n".join(f"{mishap.name:34}{mishap.title}" for mishap in CATALOGUE))
         return 0
     kafka_jars.lib()  # a download needs the machine's own network
     try:

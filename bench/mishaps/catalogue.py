@@ -14,11 +14,11 @@ from collections.abc import Callable, Sequence
 from bench import failover
 from bench.crash_trial import now_ms
 from bench.mishaps import requests
-from bench.mishaps.cluster import BROKER_WITH_DISK
+from bench.mishaps.cluster import BROKER_WITH_DISK, HEAL_S
 from bench.mishaps.observation import Observation
 from bench.mishaps.proxies import Proxy, proxy_before_controllers, sidecars
 from tests.harness import processes, wire
-from tests.harness.data_center import BROKERS, DETECTION, RACK, VOTERS
+from tests.harness.data_center import BROKER_PORT, BROKERS, DETECTION, RACK, VOTERS
 from tests.harness.model_brokers import ModelBrokers
 
 ACLS, ACLS_PER_REQUEST = 150_000, 1000  # larger requests could slow the leader, and make the followers patient
@@ -50,6 +50,13 @@ def pause(process: processes.Process, seconds: float) -> None:
     process.pause()
     time.sleep(seconds)
     process.resume()
+
+
+def freeze(day: Observation, *frozen: processes.Process) -> None:
+    """Until the observation ends, only their kernels answer."""
+    for process in frozen:
+        process.pause()
+        day.cleanup.callback(process.resume)
 
 
 def unplug(day: Observation, node: int, seconds: float) -> None:
@@ -221,6 +228,7 @@ def machine_dies_silent(day: Observation) -> None:
 
 @mishap("The leader's machine dies")
 def leader_machine_dies(day: Observation) -> None:
+    day.cluster.wait_until_probes_count()
     day.begin()
     day.cluster.center.power_off(day.leader.node_id)
 
@@ -260,6 +268,7 @@ def follower_killed(day: Observation) -> None:
 
 @mishap("The leader is frozen for 12 s")
 def leader_frozen(day: Observation) -> None:
+    day.cluster.wait_until_probes_count()
     day.begin()
     pause(day.leader, 12)
 
@@ -288,6 +297,57 @@ def disk_hangs(day: Observation) -> None:
     day.begin()
     with day.cluster.disks[day.leader.node_id].hanging():
         time.sleep(12)
+
+
+@mishap("A host with the leader and a broker freezes")
+def leader_and_broker_frozen(day: Observation) -> None:
+    day.cluster.wait_until_probes_count()
+    day.begin(2)
+    freeze(day, day.leader, day.cluster.brokers[2])
+
+
+@mishap("The leader is killed, and a broker behind its sidecar proxy")
+def leader_and_proxied_broker_killed(day: Observation) -> None:
+    day.cluster.wait_until_probes_count()
+    sidecars([3], day)
+    leader_and_broker_killed(day)
+
+
+@mishap("The brokers' ports are closed; the followers restart, then the leader's rack dies")
+def rack_dies_with_closed_ports(day: Observation) -> None:
+    cluster = day.cluster
+    for node in BROKERS:
+        cluster.islands.close_port(node, BROKER_PORT, VOTERS)
+    leader = cluster.quorum.leader().node_id
+    for node in VOTERS:
+        if node != leader:
+            cluster.quorum.nodes[node].stop()
+            cluster.quorum.start(node).wait_caught_up()
+    day.begin(*RACK, can_be_watched=False)
+    cluster.center.power_off(day.leader.node_id, *RACK)
+
+
+@mishap("The leader is killed, and a new topic has a replica that reaches no controller")
+def new_topic_with_late_replica(day: Observation) -> None:
+    cluster = day.cluster
+    cluster.wait_until_probes_count()
+    day.begin(2)
+    cluster.islands.ignore_answers(2, cluster.quorum.ports.values())
+    day.leader.kill()
+    cluster.change(wire.assigned_topic("late", [(2, 1, 3)]), lambda response: wire.created(response) in (wire.NONE, wire.TOPIC_EXISTS))
+    day.cleanup.callback(cluster.change, requests.delete_topics(["late"]),
+                         lambda response: requests.first_error(response, after_name=True) == wire.NONE)
+    processes.wait_until("the late broker is fenced", lambda: day.has_fenced(2), HEAL_S, 0.5)
+    cluster.islands.heal()
+
+
+@mishap("A broker freezes, and 5 s later the leader pauses for 0.8 s")
+def broker_frozen_leader_pauses(day: Observation) -> None:
+    day.cluster.wait_until_probes_count()
+    day.begin(2)
+    freeze(day, day.cluster.brokers[2])
+    time.sleep(5)
+    pause(day.leader, 0.8)
 
 
 @mishap("One Fetch beyond the log's end has a stopped broker's id", harmless=True)
@@ -354,6 +414,7 @@ def killed_after_moving(day: Observation) -> None:
 
 @mishap("The controllers are rolled twice, and get new addresses")
 def controllers_rolled(day: Observation) -> None:
+    day.cluster.wait_until_probes_count()
     day.begin()
     for _ in range(2):
         day.cluster.center.roll()

@@ -9,7 +9,7 @@ from typing import Any
 from bench import failover
 from bench.crash_trial import Producer, now_ms
 from bench.mishaps.short_timeouts import advised_for
-from tests.harness import wire
+from tests.harness import new_leaders, wire
 from tests.harness.data_center import ASSIGNMENTS, VOTERS, DataCenter
 from tests.harness.machine import Machine
 from tests.harness.processes import Controller, free_port, wait_until
@@ -72,6 +72,11 @@ class RunningCluster:
         self.quorum.wait_caught_up(*self.quorum.living(), *(node for node, broker in self.brokers.items() if broker.alive()), timeout=HEAL_S)
         begun = now_ms()
         wait_until("the producers are served quickly", lambda: all([p.is_calm(begun) for p in self.producers.values()]), HEAL_S, 0.1)
+
+    def wait_until_probes_count(self) -> None:
+        """The healing gives partitions new leaders, after which Hayward waits for no late broker."""
+        if self.kind == "hayward":
+            new_leaders.wait_until_forgotten(self.records_since(self.quorum.leader(), 0))
 
     def heal(self, fenced: Iterable[int]) -> None:
         """Starts what has ended, and waits for full ISRs and the preferred leaders. Hayward leaves a broker to its lease

@@ -88,6 +88,10 @@ class Observation:
             time.sleep(0.2)
         return int(watched)
 
+    def has_fenced(self, broker: int) -> bool:
+        log = self.cluster.records_since(self.cluster.quorum.leader(), self.before["high_watermark"])
+        return bool(outcome.healthy_fenced(log, {broker}))
+
     def is_over(self, happened: int) -> bool:
         now = now_ms()
         calm = all([producer.is_calm(max(happened, now - 2 * CALM_MS)) for producer in self.cluster.producers.values()])

@@ -190,4 +190,4 @@ class DataCenter:
             # `ss` leaves out a time of 0.
             idle_ms = [int(found[1]) if (found := re.search(r"lastrcv:(\d+)", line)) else 0 for line in lines if "bytes_received" in line]
             return sum(ms < HEARTBEAT_AND_MARGIN_MS for ms in idle_ms) >= 2
-        return [node for node, broker in self.kafka.brokers.items() if broker.alive() and not has_arrived(node)]
+        return [node for node, broker in self.kafka.brokers.items() if broker.alive() and not broker.frozen and not has_arrived(node)]

@@ -115,6 +115,12 @@ class Islands:
             self.run(node, "iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--sport", port, "-j", "DROP")
         self.bad.add(node)
 
+    def close_port(self, node, port, senders):
+        """Drops the packets of `senders` to this port of a node, as a NetworkPolicy does."""
+        hosts = ",".join(self.hosts[sender] for sender in senders)
+        self.run(node, "iptables", "-A", "INPUT", "-s", hosts, "-p", "tcp", "--dport", port, "-j", "DROP")
+        self.bad.add(node)
+
     def refuse(self, some, others, seconds):
         """A firewall before each of `some` resets its connections with `others`, and refuses new ones in both directions for
         this time. Returns how many connections were reset."""
