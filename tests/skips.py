@@ -17,6 +17,7 @@ ALLOWED = (
     (r"tests\.interop\.systems\.test_release\..*", "releases are built on Debian 12"),
     (r"tests\.interop\.standalone\.test_syncs\.test_no_page_.*", "cachestat cannot show it here"),
     (r"tests\.interop\.systems\.real_networks\.test_a_broker_whose_disk_hangs.*", "cannot mount a loop device"),
+    (r"tests\.interop\.systems\.test_double_faults\..*", "cannot mount a loop device"),
     (r"tests\.interop\.standalone\.test_syncs\.test_.*_survives_a_power_failure.*", "cannot mount a loop device"),
     (r"Listener\.AllWildcardsAcceptIpv6", "no IPv6 here"),
     (r"Listener\.AnIpv4AndAnIpv6ListenerCanUseTheSamePort", "no IPv6 here"),

@@ -10,6 +10,7 @@ import time
 
 import pytest
 
+from tests.harness import new_leaders
 from tests.harness.data_center import ASSIGNMENTS, BROKERS, DETECTION, RACK, RESTORE_S, VOTERS, DataCenter
 from tests.harness.machine import Machine
 from tests.harness.processes import LONG, wait_until
@@ -18,6 +19,8 @@ from tests.harness.stalls import repeat_after_stall
 
 REPEATS = 10 if LONG else 1
 LONE_BROKER = 2  # the only one in its rack; it has a replica of each partition
+LATE_BROKER = 3
+SESSION_AND_MARGIN_S = 15
 
 
 def can_mount_disks():
@@ -29,7 +32,7 @@ class Drill:
 
     def __init__(self, center):
         self.center, self.quorum, self.kafka = center, center.quorum, center.kafka
-        center.restore([center.topic])
+        center.restore([center.topic, center.lenient_topic])
         self.wait_settled()
         self.before = self.quorum.wait_caught_up()
         self.leader = self.quorum.nodes[self.before["leader"]]
@@ -46,6 +49,10 @@ class Drill:
     def wait_all_arrived(self):
         """Until a broker has found the active controller, it can still be fenced."""
         wait_until(lambda: f"{self.center.brokers_astray()} find the leader", lambda: not self.center.brokers_astray(), RESTORE_S, 0.3)
+
+    def wait_until_probes_count(self):
+        new_leaders.wait_until_forgotten(self.quorum.records(self.kafka.jvm))
+        self.leader = self.quorum.leader()
 
     def set_config(self, key, value):
         """None removes the config. Only a controller is asked, because a tool would wait long for a dead broker."""
@@ -102,6 +109,7 @@ def center(tmp_path_factory):
         cleanup.callback(machine.end)
         made = DataCenter(machine, tmp_path_factory.mktemp("center"), cleanup, [LONE_BROKER] if can_mount_disks() else []).start("hayward")
         made.topic = made.kafka.create(ASSIGNMENTS, "min.insync.replicas=2")
+        made.lenient_topic = made.kafka.create([(LONE_BROKER, LATE_BROKER, 1)], "min.insync.replicas=1")
         yield made
 
 
@@ -214,6 +222,7 @@ def test_a_broker_whose_disk_hangs_is_named_and_killing_it_frees_its_partitions(
 def test_the_death_of_the_active_controllers_machine_fences_nobody(center, repeat):
     @drill
     def story(day):
+        day.wait_until_probes_count()
         center.power_off(day.leader.node_id)
         day.wait_all_arrived()
         assert day.fenced() == [], day.logged()
@@ -221,32 +230,26 @@ def test_the_death_of_the_active_controllers_machine_fences_nobody(center, repea
 
 
 @drill
-def test_a_late_broker_is_not_elected_and_is_fenced_only_if_a_partition_works_without_it(day):
-    late, other_leader = 3, 4
-    lenient = day.kafka.create([(other_leader, late, 1)], "min.insync.replicas=1")
-    try:
-        day.center.islands.ignore_answers(late, day.quorum.ports.values())
-        day.leader.kill()
-        wait_until(day.logged, lambda: day.named("has not found this controller yet") == {late}, RESTORE_S, 0.2)
-        day.kafka.kill(LONE_BROKER)
-        day.wait_fenced_early(LONE_BROKER)
-        time.sleep(2)  # the controller reviews a late broker's lease twice a second
-        assert day.fenced() == [LONE_BROKER], "min.insync.replicas=2 needs the late broker"
-        assert day.elected() and late not in day.elected()
-        day.kafka.brokers[other_leader].signal(signal.SIGTERM)
-        wait_until(day.logged, lambda: day.named("one of its partitions has changed") == {late} and late in day.fenced(), RESTORE_S, 0.5)
-        subprocess.run(["kcat", "-P", "-b", day.kafka.brokers[1].bootstrap, "-t", lenient, "-X", "acks=all"],
-                       input="record", text=True, check=True, timeout=RESTORE_S)
-    finally:
-        day.kafka.kill(other_leader)
-        day.center.restore([day.center.topic])
-        day.kafka.tool("topics", "--delete", "--topic", lenient)
-
-
-@drill
 def test_rolling_restarts_with_new_addresses_fence_nobody(day):
     """The first roll can be mild, because it depends on who leads. Each later one begins while the brokers have old addresses."""
+    day.wait_until_probes_count()
     for _ in range(max(2, REPEATS)):
         day.center.roll()
     day.wait_all_arrived()
     assert day.fenced() == [], day.logged()
+
+
+@drill
+def test_a_late_broker_is_not_elected_and_is_kept_only_until_a_partition_gets_a_new_leader(day):
+    day.wait_until_probes_count()
+    day.center.islands.ignore_answers(LATE_BROKER, day.quorum.ports.values())
+    day.leader.kill()
+    time.sleep(SESSION_AND_MARGIN_S)
+    assert day.fenced() == [], day.logged()
+    day.kafka.kill(LONE_BROKER)
+    day.wait_fenced(LONE_BROKER, LATE_BROKER)
+    fenced_ms = day.kafka.fences(day.before["high_watermark"])
+    assert fenced_ms[LATE_BROKER] - fenced_ms[LONE_BROKER] < SESSION_AND_MARGIN_S * 1000, day.logged()
+    assert day.elected() and LATE_BROKER not in day.elected()
+    subprocess.run(["kcat", "-P", "-b", day.kafka.brokers[1].bootstrap, "-t", day.center.lenient_topic, "-X", "acks=all"],
+                   input="record", text=True, check=True, timeout=RESTORE_S)

@@ -13,7 +13,7 @@ import pytest
 
 from bench import kubernetes_rolls
 from bench.crash_trial import TOPIC, now_ms
-from tests.harness import kafka_jars
+from tests.harness import kafka_jars, new_leaders
 from tests.harness.jvm import TOOLS, Jvm
 from tests.harness.processes import LONG
 from tests.harness.real_platforms import kafka_pods, kubernetes_node
@@ -75,6 +75,8 @@ class Site(kubernetes_rolls.Cluster):
 
     def lose_volumes(self, *voters: int) -> None:
         """Their pods cannot start again until they get new claims."""
+        new_leaders.wait_until_forgotten(self.log())
+        self.lost_ms = now_ms()
         for voter in voters:
             folder = self.node.folder_of_claim(f"data-hayward-{voter}")
             folder.rename(folder.with_suffix(".lost"))
@@ -148,6 +150,7 @@ class Site(kubernetes_rolls.Cluster):
         assert self.lives("broker") == self.first_brokers
         assert self.stateful_sets() == self.first_sets, "the patch must be undone"
         fences = [record for record in kubernetes_rolls.fence_changes(self.log()) if record["data"]["fenced"] == 1]
+        assert [fence for fence in fences if fence["timestamp"] >= self.lost_ms] == []
         return {"acknowledged": len(acknowledged), "fences_so_far": len(fences), "longest_wait_ms": self.producer.longest_wait_ms(0)}
 
 

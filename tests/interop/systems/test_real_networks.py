@@ -1,4 +1,4 @@
-"""Runs the tests of real_networks.py in a process of their own, because their test bed moves it into new namespaces."""
+"""Runs the tests of real_networks.py and late_brokers.py in a process of their own, because their test bed moves it into new namespaces."""
 import os
 import pathlib
 import subprocess
@@ -14,14 +14,23 @@ PROBE = """ip link add br9 type bridge && ip link add veth9 type veth peer name 
 iptables -A INPUT -p tcp --syn -j REJECT --reject-with tcp-reset"""
 
 
-def test_a_cluster_with_addresses_and_names_of_its_own(jvm, record_property):
+def run_tests_of(name, record_property):
     tried = subprocess.run([*AS_ROOT, "unshare", "--net", "--mount", "sh", "-c", PROBE], capture_output=True, text=True)
     if tried.returncode != 0:
         pytest.skip(f"LEFT OUT, no network namespaces here: {tried.stderr.strip()}")
-    report = HAYWARD.parent / "pytest-real_networks.xml"
+    report = HAYWARD.parent / f"pytest-{name}.xml"
     done = subprocess.run([*AS_ROOT, sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--durations=0", f"--junitxml={report}",
-                           "-o", "junit_family=xunit1", pathlib.Path(__file__).with_name("real_networks.py")],
+                           "-o", "junit_family=xunit1", pathlib.Path(__file__).with_name(f"{name}.py")],
                           cwd=ROOT, capture_output=True, text=True, timeout=9000)
     print(done.stdout)
     record_property("nested_report", str(report))
     assert done.returncode == 0, done.stdout[-8000:] + done.stderr[-2000:]
+
+
+def test_a_cluster_with_addresses_and_names_of_its_own(jvm, record_property):
+    run_tests_of("real_networks", record_property)
+
+
+@pytest.mark.alone
+def test_late_brokers_with_each_kind_of_listener(jvm, record_property):
+    run_tests_of("late_brokers", record_property)
