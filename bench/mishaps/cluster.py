@@ -74,9 +74,9 @@ class RunningCluster:
         wait_until("the producers are served quickly", lambda: all([p.is_calm(begun) for p in self.producers.values()]), HEAL_S, 0.1)
 
     def wait_until_probes_count(self) -> None:
-        """The healing gives partitions new leaders, after which Hayward waits for no late broker."""
+        """The healing gives partitions new leaders, and Hayward waits for no late broker that may have missed them."""
         if self.kind == "hayward":
-            new_leaders.wait_until_forgotten(self.records_since(self.quorum.leader(), 0))
+            new_leaders.wait_until_confirmed()
 
     def heal(self, fenced: Iterable[int]) -> None:
         """Starts what has ended, and waits for full ISRs and the preferred leaders. Hayward leaves a broker to its lease

@@ -3,6 +3,13 @@ Tests and benchmarks wait for the end of that time, because their own preparatio
 import time
 
 REMEMBERED_S = 63
+CONFIRMED_S = 5
+
+
+def wait_until_confirmed():
+    """This is enough if Hayward leads and a standby survives. Each broker's next heartbeat says what it has applied, and the standbys
+    ask the leader for that every second."""
+    time.sleep(CONFIRMED_S)
 
 
 def wait_until_forgotten(records):

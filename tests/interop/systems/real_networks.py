@@ -51,7 +51,7 @@ class Drill:
         wait_until(lambda: f"{self.center.brokers_astray()} find the leader", lambda: not self.center.brokers_astray(), RESTORE_S, 0.3)
 
     def wait_until_probes_count(self):
-        new_leaders.wait_until_forgotten(self.quorum.records(self.kafka.jvm))
+        new_leaders.wait_until_confirmed()
         self.leader = self.quorum.leader()
 
     def set_config(self, key, value):
@@ -240,7 +240,7 @@ def test_rolling_restarts_with_new_addresses_fence_nobody(day):
 
 
 @drill
-def test_a_late_broker_is_not_elected_and_is_kept_only_until_a_partition_gets_a_new_leader(day):
+def test_a_late_broker_is_not_elected_and_is_kept_only_until_its_partition_gets_a_new_leader(day):
     day.wait_until_probes_count()
     day.center.islands.ignore_answers(LATE_BROKER, day.quorum.ports.values())
     day.leader.kill()
