@@ -1,0 +1,145 @@
+"""Real brokers return on new disks after all replicas of a partition have failed (invariant C29). No topic allows unclean elections."""
+import shutil
+import subprocess
+
+import pytest
+
+from tests.harness.commands import run_until
+from tests.harness.processes import CLUSTER_ID, wait_until
+from tests.harness.replicas import Replicas
+from tests.harness.trio import PATIENT_CONTROLLER, Trio, consume
+
+VALUES = [f"{number:01000}" for number in range(1000)]
+
+
+@pytest.fixture(params=["with_elr", "without_elr"])
+def site(request, cluster, jvm):
+    trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER))
+    if request.param == "without_elr":
+        trio.tool("features", "downgrade", "--feature", "eligible.leader.replicas.version=0")
+    return trio
+
+
+def filled(trio, name, replicas):
+    trio.create([replicas], "min.insync.replicas=2", name=name)
+    subprocess.run(["kcat", "-P", "-b", trio.bootstrap, "-t", name, "-X", "acks=all"], input="\n".join(VALUES), text=True, check=True, timeout=120)
+    wait_until("the brokers have reported their directories", lambda: not any(each.startswith("AAAA") for each in stored(trio, name, "directories")))
+
+
+def stored(trio, topic, field):
+    records = trio.records("PartitionRecord", topic) + trio.records("PartitionChangeRecord", topic)
+    return [record["data"][field] for record in records if record["data"].get(field) is not None][-1]
+
+
+def kill_in_turn(trio, *nodes):
+    for node in nodes:
+        since = trio.end_offset()
+        trio.kill(node)
+        wait_until(f"broker {node} is fenced", lambda: node in trio.fences(since), 60, 0.3)
+
+
+def give_new_disks(trio, node, copies=False, only_of=None):
+    """Each new disk gets its own directory id. With `only_of`, only the disk with that topic is replaced."""
+    broker = trio.brokers[node]
+    disks = [broker.folder / name for name in ("data", "second") if only_of is None or (broker.folder / name / f"{only_of}-0").exists()]
+    for disk in disks:
+        shutil.rmtree(disk.with_suffix(".old"), ignore_errors=True)
+        disk.rename(disk.with_suffix(".old"))
+    trio.jvm.tool("storage", "format", "-t", CLUSTER_ID, "-c", broker.config, "--ignore-formatted")
+    for disk in disks if copies else []:
+        shutil.copytree(disk.with_suffix(".old"), disk, ignore=shutil.ignore_patterns("meta.properties"), dirs_exist_ok=True)
+
+
+def expect_offline(trio, topic):
+    wait_until("the new directory is reported", lambda: stored(trio, topic, "directories")[0].startswith("new-disk--"))
+    assert stored(trio, topic, "leader") == -1
+
+
+def expect_whole(trio, topic, leader, values):
+    trio.wait_for(topic, lambda parts: parts[0]["leader"] == leader and len(parts[0]["isr"]) == len(parts[0]["replicas"]))
+    wait_until(f"{topic} has its records", lambda: consume(trio, topic) == values, 60, 0.3)
+
+
+def test_an_empty_disk_waits_for_an_unclean_election_unless_no_replica_has_records(site, cluster, jvm):
+    for name, replicas in {"orders": (1, 2), "plain": (1, 2), "alone": (1,), "both-lost": (1, 3)}.items():
+        filled(site, name, replicas)
+    kill_in_turn(site, 2, 3, 1)
+    site.start(2)
+    give_new_disks(site, 1)
+    give_new_disks(site, 3)
+    site.start(1, 3)
+    expect_whole(site, "alone", 1, [])
+    expect_whole(site, "both-lost", 1, [])
+    site.controller.stop()
+    site.controller.start().wait_ready()
+    advice = run_until(0, "new disk", "explain", "orders", "--controller", site.controller.bootstrap).stdout
+    assert "hayward replicas elect" in advice
+    expect_offline(site, "orders")
+    expect_offline(site, "plain")
+
+    Replicas(jvm, site.bootstrap, cluster.folder).follow("elect", TOPIC="orders")
+    expect_whole(site, "orders", 2, VALUES)
+    site.tool("leader-election", "--election-type", "unclean", "--all-topic-partitions")
+    expect_whole(site, "plain", 2, VALUES)
+    site.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions")
+    expect_whole(site, "orders", 1, VALUES)
+
+
+def test_logs_that_were_copied_to_a_new_disk_lead_again(site, cluster, jvm):
+    """After a clean shutdown, the copy proves itself. After a crash, the logs must be compared."""
+    filled(site, "orders", (1, 2))
+    kill_in_turn(site, 2)
+    site.stop(1)
+    give_new_disks(site, 1, copies=True)
+    site.start(1, 2)
+    expect_whole(site, "orders", 1, VALUES)
+
+    kill_in_turn(site, 2)
+    subprocess.run(["kcat", "-P", "-b", site.brokers[1].bootstrap, "-t", "orders", "-X", "acks=1"], input="last", text=True, check=True, timeout=120)
+    kill_in_turn(site, 1)
+    give_new_disks(site, 1, copies=True, only_of="orders")
+    site.start(1, 2)
+    expect_offline(site, "orders")
+    Replicas(jvm, site.bootstrap, cluster.folder)("elect --force")
+    expect_whole(site, "orders", 1, [*VALUES, "last"])
+
+
+def test_the_old_disk_can_return_after_a_start_without_it(cluster, jvm):
+    trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER))
+    filled(trio, "orders", (1, 2))
+    kill_in_turn(trio, 2, 1)
+    give_new_disks(trio, 1)
+    trio.start(1)
+    expect_offline(trio, "orders")
+    trio.stop(1)
+    for old in list(trio.brokers[1].folder.glob("*.old")):
+        shutil.rmtree(old.with_suffix(""))
+        old.rename(old.with_suffix(""))
+    on_empty_disk = stored(trio, "orders", "directories")
+    trio.start(1)
+    wait_until("the old directory is reported", lambda: stored(trio, "orders", "directories") != on_empty_disk)
+    Replicas(jvm, trio.bootstrap, cluster.folder)("elect --force")
+    trio.start(2)
+    expect_whole(trio, "orders", 1, VALUES)
+
+
+def test_javas_controller_takes_over_a_partition_that_waits(cluster, jvm):
+    """It does not know the placeholder, so the broker must restart before its replica can lead again."""
+    trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER))
+    filled(trio, "orders", (1, 2))
+    kill_in_turn(trio, 2, 1)
+    give_new_disks(trio, 1, only_of="orders")
+    trio.start(1, 2)
+    expect_offline(trio, "orders")
+    trio.controller.stop()
+    trio.controller = cluster.java(format=False, name="controller", port=trio.controller.port, settings=PATIENT_CONTROLLER)
+    trio.create([(1, 2)])
+    expect_offline(trio, "orders")
+    Replicas(jvm, trio.bootstrap, cluster.folder)("elect")
+    expect_whole(trio, "orders", 2, VALUES)
+    trio.stop(1)
+    trio.start(1)
+    trio.wait_in_sync("orders")
+    wait_until("the placeholder is gone", lambda: not stored(trio, "orders", "directories")[0].startswith("new-disk--"))
+    trio.stop(2)
+    trio.wait_for("orders", lambda parts: parts[0]["leader"] == 1)
