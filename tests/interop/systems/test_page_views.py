@@ -325,6 +325,19 @@ def test_five_thousand_brokers(cluster, browser):
     browser.wait_for("#list", "4999 fenced", "4,901 to 5,000 of 5,000 brokers")
 
 
+def test_a_broker_that_is_not_watched_is_named(cluster, browser):
+    node, port = single_node(cluster, {"hayward.broker.crash.detection": "observe"})
+    ModelBrokers([("127.0.0.1", node.port)], [7], CLUSTER_ID).start_and_wait().stop()
+    browser.open(f"http://127.0.0.1:{port}/")
+    browser.wait_for("#broker", "Crash detection: observe.")
+    browser.wait_for("#broker", "1 broker not watched")
+    browser.follow("#broker", "1 broker not watched")
+    browser.wait_for("#rows", "7 active", "not watched: its address is not known yet")
+    told = json.loads(hayward(node, "status", "--json").stdout)["crash_detection"]
+    assert told == get(port, "/status.json")[1]["crash_detection"]
+    assert [(each["id"], each["tried"]) for each in told["unwatched"]] == [(7, None)]
+
+
 def test_hostile_names_and_addresses_stay_text(cluster, browser):
     node, port = single_node(cluster, {})
     assert wire.ask(node.port, registration(0, CLUSTER_ID, host="host" + HOSTILE, rack="rack" + HOSTILE * 20), 60)

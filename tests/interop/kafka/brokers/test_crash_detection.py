@@ -11,6 +11,7 @@ import pytest
 
 from tests.conftest import Cluster
 from tests.harness import certificates, scrape
+from tests.harness.commands import run_until
 from tests.harness.login import login_settings
 from tests.harness.ports import close_in_order
 from tests.harness.processes import LONG, free_port, wait_until, write_properties
@@ -165,6 +166,9 @@ def test_a_firewall_that_resets_and_refuses_fences_nobody(site):
     with site.quorum.without(3):
         site.front.close()  # the kernel resets the connections that were never accepted
         wait_until("the reset is noticed", lambda: metric(site.quorum.leader(), "hayward_unwatched_brokers") == 1, 60, 0.2)
+        named = f"broker 3 is not watched: no line of its own at {FRONT}:{site.trio.brokers[3].port}\n"
+        printed = run_until(0, named, "status", "--controller", site.quorum.leader().bootstrap).stdout
+        assert "detection mode refused" in printed and printed.count("not watched") == 1
         time.sleep(2)
         site.open_front(site.trio.brokers[3])
     site.wait_watched()
