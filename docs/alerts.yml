@@ -56,7 +56,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The active controller cannot connect to {{ $value }} brokers, so their crash would cost a whole session. Open their ports to it, or raise its limit for open files."
+          summary: "The active controller cannot connect to {{ $value }} brokers, so their crash would cost a whole session. `hayward status` names them. Open their ports to it, or raise its limit for open files."
       - alert: BrokerStalled
         expr: max by (job) (hayward_stalled_brokers) > 0
         labels: {severity: critical}

@@ -13,7 +13,7 @@ MEANINGS = {
         "Which [evidence of a crash](../internals/leases.md#evidence-of-a-crash) fences a broker before its session times out. "
         "`refused`: its kernel closes the controller's connection to it, and accepts no new one. `silent`: also a machine that does not "
         "answer. `observe`: only logs and counts what `silent` would do. `disconnected`: like `refused`, but closed connections are "
-        "enough, too. `off`: only the timeout counts, as in Kafka. A cluster-wide config overrides it at run time.",
+        "enough, too. `off`: none, and late brokers are not probed. A cluster-wide config overrides it at run time.",
     "hayward.http.events":
         "The status page has no password, so with an authorizer, `auto` hides callers and the events of settings and security. "
         "`all` shows [every line of the log](../operating/events.md#what-the-page-shows).",
