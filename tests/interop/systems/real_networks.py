@@ -230,16 +230,6 @@ def test_the_death_of_the_active_controllers_machine_fences_nobody(center, repea
 
 
 @drill
-def test_rolling_restarts_with_new_addresses_fence_nobody(day):
-    """The first roll can be mild, because it depends on who leads. Each later one begins while the brokers have old addresses."""
-    day.wait_until_probes_count()
-    for _ in range(max(2, REPEATS)):
-        day.center.roll()
-    day.wait_all_arrived()
-    assert day.fenced() == [], day.logged()
-
-
-@drill
 def test_a_late_broker_is_not_elected_and_is_kept_only_until_its_partition_gets_a_new_leader(day):
     day.wait_until_probes_count()
     day.center.islands.ignore_answers(LATE_BROKER, day.quorum.ports.values())
@@ -253,3 +243,13 @@ def test_a_late_broker_is_not_elected_and_is_kept_only_until_its_partition_gets_
     assert day.elected() and LATE_BROKER not in day.elected()
     subprocess.run(["kcat", "-P", "-b", day.kafka.brokers[1].bootstrap, "-t", day.center.lenient_topic, "-X", "acks=all"],
                    input="record", text=True, check=True, timeout=RESTORE_S)
+
+
+@drill
+def test_rolling_restarts_with_new_addresses_fence_nobody(day):
+    """The first roll can be mild, because it depends on who leads. Each later one begins while the brokers have old addresses."""
+    day.wait_until_probes_count()
+    for _ in range(max(2, REPEATS)):
+        day.center.roll()
+    day.wait_all_arrived()
+    assert day.fenced() == [], day.logged()
