@@ -20,8 +20,17 @@ inline constexpr std::uint64_t placeholder_prefix = 0x9dec'3e76'2b24'fbe0;
 
 constexpr bool is_placeholder(DirectoryId stored) { return stored.value.hi == placeholder_prefix; }
 
-constexpr DirectoryId placeholder_for(DirectoryId reported) {
-  return DirectoryId{Uuid{placeholder_prefix, reported.value.hi ^ reported.value.lo}};
+constexpr std::uint32_t fingerprint(DirectoryId directory) {
+  const std::uint64_t halves = directory.value.hi ^ directory.value.lo;
+  return static_cast<std::uint32_t>(halves ^ halves >> 32);
+}
+
+// Returns what to store instead of `stored`, which is gone. A placeholder remembers the directory that has the records,
+// because a broker may only have started without its mount.
+constexpr DirectoryId placeholder_for(DirectoryId stored, DirectoryId reported) {
+  const std::uint64_t with_records = is_placeholder(stored) ? stored.value.lo >> 32 : fingerprint(stored);
+  if (is_placeholder(stored) && with_records == fingerprint(reported)) return reported;
+  return DirectoryId{Uuid{placeholder_prefix, with_records << 32 | fingerprint(reported)}};
 }
 
 // The directory that the broker has reported for a replica. For a placeholder, it is LOST if the broker no longer has
@@ -30,7 +39,7 @@ inline DirectoryId reported_directory(const BrokerRegistration* broker, Director
   if (!is_placeholder(stored)) return stored;
   if (broker == nullptr) return directory_lost;
   for (const DirectoryId directory : broker->log_dirs) {
-    if (placeholder_for(directory) == stored) return directory;
+    if (fingerprint(directory) == static_cast<std::uint32_t>(stored.value.lo)) return directory;
   }
   return directory_lost;
 }

@@ -32,6 +32,14 @@ bool has_online_dir(const HandlerContext& context, const BrokerRegistration& bro
          !std::ranges::binary_search(context.lost_directories, LostDirectory{broker.id, directory});
 }
 
+bool Eligibility::lack_their_directories(const Partition& partition, std::span<const NodeId> members) const {
+  return !partition.has_leader() && std::ranges::all_of(members, [&](NodeId member) {
+    const BrokerRegistration* broker = context_->image.cluster().broker(member);
+    const DirectoryId* stored = partition.directory_of(member);
+    return stored != nullptr && (broker == nullptr ? is_placeholder(*stored) : !broker->has_online_dir(*stored));
+  });
+}
+
 DirectoryId Eligibility::reported_directory(DirectoryId stored, NodeId broker) const {
   return core::reported_directory(context_->image.cluster().broker(broker), stored);
 }

@@ -43,6 +43,9 @@ class Eligibility {
   bool may_lead(const Partition& partition, NodeId broker) const;
   // Whether `broker` is active and `directory` is online.
   bool may_lead_in_directory(DirectoryId directory, NodeId broker) const;
+  // Whether the partition has no leader, and these members of its ISR have all lost their directories. Its other
+  // replicas may then have the only records, so they must not be removed (invariant C29).
+  bool lack_their_directories(const Partition& partition, std::span<const NodeId> members) const;
   // See image/emptied_replicas.h.
   DirectoryId reported_directory(DirectoryId stored, NodeId broker) const;
   // See awaited_brokers.h for both.

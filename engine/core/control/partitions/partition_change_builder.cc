@@ -79,8 +79,11 @@ PartitionChangeBuilder& PartitionChangeBuilder::directory(NodeId broker, Directo
 
 // Beside a leader, the replica copies the records again, and can be elected once it has joined the ISR.
 PartitionChangeBuilder& PartitionChangeBuilder::directory_after_loss(NodeId broker, DirectoryId directory) {
+  // A report can be late. A restart leaves a broker in an ISR only without ELR, and only as its last member.
+  const bool has_rejoined =
+      contains(isr_, broker) && (isr_.size() > 1 || (rules_.elr_enabled && !partition_.last_known_elr().empty()));
   if (partition_.has_leader()) std::erase(elr_, broker);
-  else if (replicas_.size() > 1) directory = placeholder_for(directory);
+  else if (replicas_.size() > 1 && !has_rejoined) directory = placeholder_for(directory_of(broker), directory);
   return this->directory(broker, directory);
 }
 
@@ -110,6 +113,7 @@ void PartitionChangeBuilder::complete_reassignment() {
   Nodes isr = without(isr_, removing_);
   Nodes replicas = without(replicas_, removing_);
   if (!removing_.empty() && (isr.empty() || replicas.empty())) return;
+  if (!removing_.empty() && eligibility_.lack_their_directories(partition_, isr)) return;
   // A replica is in both `adding_` and `removing_` if the previous reassignment was adding it and the new reassignment
   // removes it. Such a replica counts neither as added nor as removed.
   const Nodes added = without(adding_, removing_), removed = without(removing_, adding_);
@@ -165,7 +169,10 @@ DirectoryId PartitionChangeBuilder::directory_of(NodeId node) const {
 
 // A directory that has only failed does not count, because it may have been full, and can return with its records.
 [[gnu::noinline]] bool PartitionChangeBuilder::all_are_emptied() const {
-  return std::ranges::all_of(replicas_, [this](NodeId node) { return is_placeholder(directory_of(node)); });
+  return std::ranges::all_of(replicas_, [this](NodeId node) {
+    const DirectoryId stored = directory_of(node);
+    return is_placeholder(stored) && eligibility_.reported_directory(stored, node) != directory_lost;
+  });
 }
 
 [[gnu::noinline]] void PartitionChangeBuilder::replace_placeholders() {

@@ -28,12 +28,13 @@ std::optional<ApiError> cancel(const Topic& topic, const Partition& partition, P
     return ApiError{ErrorCode::invalid_replica_assignment,
                     "Invalid replica assignment: addingReplicas contains all replicas."};
   }
-  if (reverted.unclean && election != Election::unclean) {
+  const Eligibility eligibility(changes.context());
+  const bool drops_records = !now.adding_replicas().empty() && eligibility.lack_their_directories(now, reverted.isr);
+  if ((reverted.unclean || drops_records) && election != Election::unclean) {
     return ApiError{ErrorCode::invalid_replica_assignment, "Unable to revert partition assignment for " + topic.name +
                                                                ":" + std::to_string(now.index.value) +
                                                                " because it would require an unclean leader election."};
   }
-  const Eligibility eligibility(changes.context());
   PartitionChangeBuilder builder(now, topic.id, eligibility, changes.rules_of(topic));
   builder.election(election)
       .target_isr(reverted.isr)

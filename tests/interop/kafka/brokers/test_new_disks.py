@@ -72,7 +72,7 @@ def test_an_empty_disk_waits_for_an_unclean_election_unless_no_replica_has_recor
     expect_whole(site, "both-lost", 1, [])
     site.controller.stop()
     site.controller.start().wait_ready()
-    advice = run_until(0, "new disk", "explain", "orders", "--controller", site.controller.bootstrap).stdout
+    advice = run_until(0, "Restart broker 1 with its missing disk", "explain", "orders", "--controller", site.controller.bootstrap).stdout
     assert "hayward replicas elect" in advice
     expect_offline(site, "orders")
     expect_offline(site, "plain")
@@ -115,11 +115,7 @@ def test_the_old_disk_can_return_after_a_start_without_it(cluster, jvm):
     for old in list(trio.brokers[1].folder.glob("*.old")):
         shutil.rmtree(old.with_suffix(""))
         old.rename(old.with_suffix(""))
-    on_empty_disk = stored(trio, "orders", "directories")
-    trio.start(1)
-    wait_until("the old directory is reported", lambda: stored(trio, "orders", "directories") != on_empty_disk)
-    Replicas(jvm, trio.bootstrap, cluster.folder)("elect --force")
-    trio.start(2)
+    trio.start(1, 2)
     expect_whole(trio, "orders", 1, VALUES)
 
 

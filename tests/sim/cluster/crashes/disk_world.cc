@@ -18,6 +18,7 @@ namespace {
 constexpr std::string_view disk_replaced = "a disk is replaced by an empty one";
 constexpr std::string_view disk_left_out = "one of two disks is left out";
 constexpr std::string_view disk_copied = "a disk is copied to a new one";
+constexpr std::string_view mount_missing = "a broker starts once without its disks";
 constexpr std::string_view voters_restart = "voters restart while the brokers return";
 constexpr std::string_view waits_for_operator = "a partition waits for an unclean election";
 constexpr std::string_view all_empty = "a partition returns after all its replicas were emptied";
@@ -105,7 +106,11 @@ void DiskWorld::run_episode() {
     });
   });
   if (has_failed()) return;
-  for (auto& [host, is_clean] : stopped) is_clean = change_disks(*host, is_clean);
+  for (auto& [host, is_clean] : stopped) {
+    const bool lacks_mount = stopped.size() == brokers_.size() && host == stopped.front().first && prng_.chance(1, 3);
+    if (lacks_mount) start_once_without_disks(*host);
+    is_clean = !lacks_mount && change_disks(*host, is_clean);
+  }
   for (const auto& [host, is_clean] : shuffled(stopped, prng_)) {
     host->start(is_clean);
     disks_[host->broker().id()].reports_from_ns = clock_.now_ns() + (prng_.chance(1, 2) ? 0 : pick(0, 3000)) * ms;
@@ -124,6 +129,28 @@ void DiskWorld::run_episode() {
   for (auto& [id, disks] : disks_) {
     for (auto& [key, replica] : disks.replicas) replica.fate = Fate::kept;
   }
+}
+
+void DiskWorld::start_once_without_disks(BrokerHost& host) {
+  story_.count(mount_missing);
+  Disks& disks = disks_[host.broker().id()];
+  const auto start_and_stop = [&] {
+    host.start(/*was_clean=*/false);
+    run_until("the broker starts", [&] { return disks.unreported.empty() && host.broker().reported_unfenced(); });
+    host.broker().begin_shutdown(clock_.now_ns() / ms);
+    run_until("the broker stops", [&] { return !host.runs(); });
+  };
+  const std::vector<DirectoryId> mounted = host.broker().options().dirs;
+  for (const auto& [key, replica] : disks.replicas) disks.unreported.insert(key);
+  const Disks before = disks;
+  const DirectoryId empty{prng_.uuid()};
+  for (auto& [key, replica] : disks.replicas) replica = {empty, Fate::emptied};
+  host.broker().set_directories({empty});
+  start_and_stop();
+  host.broker().set_directories(mounted);
+  disks = before;
+  // Until this report, no controller can know that the old disks still exist.
+  start_and_stop();
 }
 
 // Returns whether each directory still has the file of a clean shutdown.
@@ -283,8 +310,8 @@ void DiskWorld::broker_ran(BrokerHost& host) {
 
 std::vector<std::string> disk_cases_that_never_occurred(const Tally& tally) {
   std::vector<std::string> missing;
-  for (const std::string_view what :
-       {disk_replaced, disk_left_out, disk_copied, voters_restart, waits_for_operator, all_empty, copy_leads}) {
+  for (const std::string_view what : {disk_replaced, disk_left_out, disk_copied, mount_missing, voters_restart,
+                                      waits_for_operator, all_empty, copy_leads}) {
     if (!tally.contains(what)) missing.emplace_back(what);
   }
   return missing;

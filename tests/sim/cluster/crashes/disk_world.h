@@ -47,6 +47,7 @@ class DiskWorld final : public SimCluster {
   void set_up();
   void run_episode();
   bool change_disks(BrokerHost& host, bool was_clean);
+  void start_once_without_disks(BrokerHost& host);
   void restart_voters();
   void run_until(std::string_view what, const std::function<bool()>& is_reached);
   void pass(std::int64_t length_ms);

@@ -51,7 +51,8 @@ Words words_of(Election::Problem problem) {
           "the logs cannot be compared for certain, because a leader epoch is unknown, so only their lengths count"};
     case offline_directory:
       return {"offline_directory",
-              "the best available replica is on a new or offline disk, which Java's controller would pass over"};
+              "the best available replica is on a new or offline disk, so it may lack records, and Java's controller "
+              "would pass it over"};
     case drops_replica:
       return {"drops_replica",
               "the order of the replicas must change, which removes those on unregistered brokers and lowers the "
@@ -83,11 +84,13 @@ void show_losses(Session& session, const std::vector<Election>& elections) {
   std::map<std::string, std::vector<std::string>> notes;
   for (const Election& election : elections) {
     const auto note = [&](const std::string& text) { notes[text].push_back(election.name()); };
+    for (const NodeId id : election.may_run(true) ? election.missing() : Nodes{}) missing.insert(id);
     if (!election.may_run(session.options.force)) {
       note("no election, because " + why_left_out(election));
+      if (election.may_run(true) && election.log_on(election.leader)->end.offset == 0)
+        note("--force would elect an empty replica, so all records would be lost, if there were any");
       continue;
     }
-    for (const NodeId id : election.missing()) missing.insert(id);
     for (const Election::Problem problem : election.problems) note(words_of(problem).text);
     if (election.log_on(election.leader)->end.offset == 0)
       note("the new leader is empty, so all records are lost, if there were any");

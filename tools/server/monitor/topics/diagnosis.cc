@@ -18,12 +18,22 @@ namespace {
 using Nodes = std::vector<NodeId>;
 using Outcome = Remedy::Outcome;
 
+// Such a partition elects a leader as if no disk were lost.
+bool has_only_new_disks(const core::Image& image, const core::Partition& partition) {
+  return !partition.has_leader() && std::ranges::all_of(partition.replicas(), [&](NodeId node) {
+    const DirectoryId stored = *partition.directory_of(node);
+    return core::is_placeholder(stored) &&
+           core::reported_directory(image.cluster().broker(node), stored) != directory_lost;
+  });
+}
+
 // Why the replica on `node` cannot serve; nullopt if it can.
 std::optional<Obstacle> why_unavailable(const core::Image& image, const core::Partition& partition, NodeId node) {
   const auto* broker = image.cluster().broker(node);
   const DirectoryId* directory = partition.directory_of(node);
   if (broker == nullptr) return Obstacle::unregistered;
-  if (directory != nullptr && !broker->has_online_dir(*directory)) return Obstacle::lost_disk;
+  if (directory != nullptr && !broker->has_online_dir(*directory) && !has_only_new_disks(image, partition))
+    return Obstacle::lost_disk;
   if (broker->fenced) return Obstacle::fenced;
   if (broker->in_controlled_shutdown) return Obstacle::shutting_down;
   return std::nullopt;
@@ -41,9 +51,6 @@ class OfflinePartition {
     remedy.needs_all = remedy.needs_all && remedy.start.size() > 1;
     remedy.without_disk = replicas([&](NodeId node) { return lacks_disk(node) && contains(remedy.start, node); });
     if (remedy.without_disk == remedy.start && unclean_choice() == no_node) remedy.spare = spare(remedy);
-    const auto is_new = [&](NodeId node) { return core::is_placeholder(*partition_.directory_of(node)); };
-    remedy.has_new_disk =
-        std::ranges::any_of(remedy.without_disk, is_new) && !std::ranges::all_of(partition_.replicas(), is_new);
     std::ranges::sort(remedy.start);
     std::ranges::sort(remedy.enough_if_clean);
     std::ranges::sort(remedy.without_disk);
@@ -285,12 +292,6 @@ std::string_view predicate_of(Obstacle obstacle, bool plural) {
 std::string advice_of(const Remedy& remedy) {
   const std::string spare = "broker " + std::to_string(remedy.spare.value) +
                             " with its disks, so that an unclean election can choose its older copy.";
-  if (remedy.has_new_disk && remedy.outcome != Outcome::first_available) {
-    return action_of(remedy) + (remedy.enough_if_clean.empty() ? "" : " " + best_case_of(remedy)) +
-           " A replica that was reported on a new disk leads only by an unclean election, even after the old disk is "
-           "back." +
-           (remedy.spare == no_node ? "" : " If the disk is lost for good, start " + spare);
-  }
   if (!remedy.start.empty()) {
     return action_of(remedy) + " " + outcome_of(remedy) +
            (remedy.without_disk.empty() ? "" : " A new, empty disk does not bring the messages back.") +

@@ -33,7 +33,6 @@ struct Remedy {
   std::vector<NodeId> enough_if_clean{};  // each of these avoids the worst case alone, if it has not crashed
   std::vector<NodeId> without_disk{};     // these need the disk with the replica back
   bool needs_all = false;                 // false: any one of `start` is enough
-  bool has_new_disk = false;              // one of `without_disk` has already reported another disk
   Outcome outcome = Outcome::nobody;
   NodeId spare = no_node;  // a broker to start for an unclean election, if no other replica can become available
 

@@ -211,6 +211,14 @@ TEST_F(Elect, AnOfflineDirectoryIsARiskOnlyWhileItsLogAnswers) {
   EXPECT_TRUE(has_said("broker 2 is missing (it lacks the disk)") && has_said("the new leader is empty"));
 }
 
+TEST_F(Elect, ARefusalSaysWhatForceWouldLose) {
+  orders().offline = nodes({1});
+  broker(2).state = Broker::State::fenced;
+  logs = {{1, {}}};
+  EXPECT_PRED2(says, command(), "new or offline disk");
+  EXPECT_TRUE(has_said("--force would elect an empty replica") && has_said("If you can, start brokers 2, 3"));
+}
+
 TEST_F(Elect, WithoutAnyReplicaTheBrokersAreNamed) {
   broker(1).state = broker(2).state = Broker::State::fenced;
   EXPECT_PRED2(says, command({.force = true}), "Start brokers 1, 2, 3");

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/core/control/topics/assign_replicas_to_dirs.h"
 #include "engine/core/image/emptied_replicas.h"
 #include "engine/core/marks.h"
 #include "tests/unit/engine/core/control/cluster.h"
@@ -109,13 +110,47 @@ TEST_F(ElectLeaders, ARequestWithoutAPartitionListElectsLeadersForAllPartitions)
   EXPECT_EQ(cluster_.lines, (Lines{"Change moved-0 leader 1"}));
 }
 
+void report_directory(TestCluster& cluster, std::int32_t broker, DirectoryId where) {
+  messages::AssignReplicasToDirsRequest request{NodeId{broker}, cluster.epoch_of(broker)};
+  auto& listed = request.directories.push_back(cluster.arena, {where, {}});
+  listed.topics.push_back(cluster.arena, {cluster.topic("t").id, {}}).partitions.push_back(cluster.arena);
+  cluster.run([&](const HandlerContext& context, RecordList& records) {
+    return assign_replicas_to_dirs(context, request, records);
+  });
+}
+
+TEST(ReportOfADirectory, AnOldDiskThatReturnsIsNotTakenForAnEmptyOne) {
+  for (const std::int32_t last_leader : {1, 2}) {
+    TestCluster cluster;
+    cluster.add_topic("t", {.replicas = {1, 2},
+                            .isr = {last_leader},
+                            .leader = -1,
+                            .directories = {directory(150), placeholder_for(directory(200), directory(250))}});
+    report_directory(cluster, 1, directory(100));
+    EXPECT_EQ(cluster.partition("t").leader, no_node);
+    report_directory(cluster, 2, directory(200));
+    EXPECT_EQ(cluster.partition("t").leader, last_leader == 2 ? NodeId{2} : no_node);
+  }
+}
+
+TEST(ReportOfADirectory, ALateOneDoesNotBarAReplicaThatHasCaughtUp) {
+  TestCluster cluster({.elr = true});
+  cluster.add_topic("t", {.replicas = {1, 2},
+                          .isr = {2},
+                          .last_known = {1},
+                          .leader = -1,
+                          .directories = {directory(100), directory(250)}});
+  report_directory(cluster, 2, directory(200));
+  EXPECT_EQ(cluster.partition("t").leader, NodeId{2});
+}
+
 class WithANewDisk : public ElectLeaders {
  protected:
   WithANewDisk() {
     cluster_.add_topic("t", {.replicas = {1, 2},
                              .isr = {1},
                              .leader = -1,
-                             .directories = {placeholder_for(directory(100)), directory(200)}});
+                             .directories = {placeholder_for(directory(150), directory(100)), directory(200)}});
   }
   std::int32_t elected() {
     elect_one(unclean, "t");

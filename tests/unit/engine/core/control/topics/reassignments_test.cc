@@ -4,6 +4,7 @@
 #include "engine/core/control/partitions/reassignment.h"
 #include "engine/core/control/topics/alter_partition_reassignments.h"
 #include "engine/core/control/topics/list_partition_reassignments.h"
+#include "engine/core/image/emptied_replicas.h"
 #include "tests/unit/engine/core/control/cluster.h"
 
 namespace hayward::core {
@@ -70,6 +71,18 @@ class Reassignments : public ::testing::Test {
 
   TestCluster cluster_;
 };
+
+TEST_F(Reassignments, NoReplicaIsRemovedInFavorOfOneThatHasLostItsDisk) {
+  for (const DirectoryId lost : {directory(150), placeholder_for(directory(150), directory(100))}) {
+    const std::string name = is_placeholder(lost) ? "reported" : "unreported";
+    cluster_.add_topic(
+        name, {.replicas = {1, 2}, .isr = {1}, .leader = -1, .adding = {2}, .directories = {lost, directory(200)}});
+    EXPECT_EQ(cancel(name), ErrorCode::invalid_replica_assignment);
+    EXPECT_EQ(reassign(name, Ids{1}), ErrorCode::none);
+    EXPECT_EQ(ids(cluster_.partition(name).replicas()), (Ids{1, 2}));
+    EXPECT_FALSE(cluster_.partition(name).has_leader());
+  }
+}
 
 TEST_F(Reassignments, NewReplicasAreAddedBeforeOldOnesAreRemoved) {
   cluster_.add_topic("a", {.replicas = {2, 1}, .isr = {2, 1}});
