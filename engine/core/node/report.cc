@@ -2,6 +2,7 @@
 #include "engine/core/node/report.h"
 
 #include <algorithm>
+#include <set>
 
 #include "engine/core/authorizer/access_rules.h"
 #include "engine/core/node/node_state.h"
@@ -170,6 +171,22 @@ void add_missing_replicas(const Cluster& cluster, const Topics& topics, Report& 
   }
 }
 
+void add_missing_brokers(const Cluster& cluster, const Topics& topics, Report& report) {
+  std::set<NodeId> missing, without_disk;
+  std::size_t searched = 0;
+  for (const Partition& partition : topics.leaderless()) {
+    if (++searched > max_searched) break;
+    for (const NodeId id : partition.replicas()) {
+      if (!partition.in_isr(id) && !partition.in_elr(id) && !Partition::contains(partition.last_known_elr(), id))
+        continue;
+      if (!cluster.is_active(id)) missing.insert(id);
+      else if (!cluster.broker(id)->has_online_dir(*partition.directory_of(id))) without_disk.insert(id);
+    }
+  }
+  report.missing_brokers.assign(missing.begin(), missing.end());
+  report.brokers_without_disk.assign(without_disk.begin(), without_disk.end());
+}
+
 std::vector<std::string> some_topics(const Topics& topics, IsrLevel level) {
   std::vector<std::string> names;
   for (const TopicOrdinal topic : topics.min_isr().some_topics(level, max_listed))
@@ -188,6 +205,7 @@ void add_partitions(const Cluster& cluster, const Topics& topics, Report& report
     if (report.troubled.size() == max_listed) break;
     add_partition_with_problem(topics, partition, report);
   }
+  add_missing_brokers(cluster, topics, report);
   add_missing_replicas(cluster, topics, report);
   report.min_isr = topics.min_isr().counts();
   if (report.min_isr.below > 0) report.topics_below_min_isr = some_topics(topics, IsrLevel::below_minimum);

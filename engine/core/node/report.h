@@ -113,6 +113,8 @@ struct Report {
   std::size_t imbalanced = 0;        // partitions whose leader is not the first replica
   std::size_t reassigning = 0;
   std::vector<Partition> troubled;  // some partitions that are offline, and some whose replicas are not in sync
+  // The brokers for which offline partitions wait, in ascending order. Of very many partitions, only some are examined.
+  std::vector<NodeId> missing_brokers, brokers_without_disk;
   MinIsrCounts min_isr;
   std::vector<std::string> topics_below_min_isr, topics_at_min_isr;  // some of them
   std::uint64_t unclean_elections = 0;

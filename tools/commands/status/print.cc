@@ -87,19 +87,15 @@ std::string feature_line(const Report& report) {
   return text.empty() ? "" : "features:  " + text + "\n";
 }
 
-// The response does not say whom each partition waits for, so this names all fenced brokers that have replicas.
 std::string offline_remedy(const Values& s) {
-  std::vector<NodeId> fenced;
-  for (const auto& broker : s.brokers) {
-    if (broker.fenced && broker.replica_count > 0) fenced.push_back(broker.id);
-  }
-  const std::string missing =
-      fenced.empty() ? "no broker with replicas is fenced, so look for a lost disk or an unregistered broker"
-                     : broker_names(fenced) + (fenced.size() == 1 ? " is fenced" : " are fenced");
-  return fmt::format(
-      "           first bring back the missing brokers with their old disks: {}\n"
-      "           as a last resort, `hayward replicas elect` elects the most complete replicas, and can lose records\n",
-      missing);
+  const auto line = [](const char* action, const Array<NodeId>& brokers, const char* disks) {
+    return brokers.empty() ? ""
+                           : fmt::format("           first {} {} with the {}\n", action,
+                                         broker_names(std::vector(brokers.begin(), brokers.end())), disks);
+  };
+  return line("start", s.missing_brokers, "old disks") + line("restart", s.brokers_without_disk, "missing disks") +
+         "           as a last resort, `hayward replicas elect` elects the most complete replicas, and can lose "
+         "records\n";
 }
 
 std::string offline_lines(const Report& report, const ControllerAccess& access) {

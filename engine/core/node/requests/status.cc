@@ -95,6 +95,8 @@ void add_partition_status(const Report& report, Arena& arena, HaywardStatusRespo
   }
   response.lagging_replica_count = static_cast<std::int64_t>(report.lagging_replicas);
   response.lagging_brokers = Array<NodeId>::copy(arena, report.behind);
+  response.missing_brokers = Array<NodeId>::copy(arena, report.missing_brokers);
+  response.brokers_without_disk = Array<NodeId>::copy(arena, report.brokers_without_disk);
   response.below_min_isr_count = static_cast<std::int32_t>(report.min_isr.below);
   response.at_min_isr_count = static_cast<std::int32_t>(report.min_isr.at);
   response.assumed_min_isr_count = static_cast<std::int32_t>(report.min_isr.assumed);

@@ -74,6 +74,7 @@ def test_an_empty_disk_waits_for_an_unclean_election_unless_no_replica_has_recor
     site.controller.start().wait_ready()
     advice = run_until(0, "Restart broker 1 with its missing disk", "explain", "orders", "--controller", site.controller.bootstrap).stdout
     assert "hayward replicas elect" in advice
+    run_until(0, "first restart broker 1 with the missing disks", "status", "--controller", site.controller.bootstrap)
     expect_offline(site, "orders")
     expect_offline(site, "plain")
 

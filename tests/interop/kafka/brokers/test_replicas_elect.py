@@ -64,7 +64,7 @@ def test_the_most_complete_replica_is_elected(cluster: Cluster, jvm: Any, kind: 
     port = int(trio.brokers[1].bootstrap.rsplit(":", 1)[1])
     assert wire.ask(port, wire.reassign("moving", [1, 3]), 60)  # Kafka's tool refuses a fenced broker
 
-    for command, missing in ((["status"], "old disks: broker 3 is fenced"), (["explain", "orders"], "Start broker 3")):
+    for command, missing in ((["status"], "first start broker 3 with"), (["explain", "orders"], "Start broker 3")):
         advice = run_until(0, missing, *command, "--controller", controller.bootstrap).stdout
         assert advice.index(missing) < advice.index("`hayward replicas elect`")
 
@@ -102,7 +102,7 @@ def test_an_empty_disk_is_not_elected_after_a_power_cut(cluster: Cluster, jvm: A
     trio.kill(2)  # first, so that broker 1 is the last leader of the pair
     trio.wait_for("pair", lambda parts: parts[0]["isr"] == [1])
     trio.kill(1, 3)
-    run_until(0, "old disks: brokers 1, 2 and 3 are fenced", "status", "--controller", trio.controller.bootstrap)
+    run_until(0, "brokers 1, 2 and 3 are fenced", "status", "--controller", trio.controller.bootstrap)
     for directory in trio.brokers[1].settings["log.dirs"].split(","):
         shutil.rmtree(directory)
     trio.brokers[1].format(jvm)
