@@ -141,6 +141,7 @@ void BrokerLife::fault_controller(std::uint64_t kind) {
     happens("crash");
     story_.count("fetch that a shard answered", controller_.fetches_by_shards());
     controller_.end(Machine::Loss::power);
+    brokers_[prng_.below(brokers_.size())]->broker().hold_heartbeats(now_ms() + pick(0, 2 * options_.session_ms));
     plan(pick(20, prng_.chance(1, 4) ? 2 * options_.session_ms : 1000), [this] { start_controller(); });
   } else if (kind == 8) {
     happens("slow disk");

@@ -76,6 +76,7 @@ void ModelBroker::run(std::int64_t now_ms, std::vector<OutFrame>& out) {
     const auto channel = static_cast<Channel>(i);
     Line& line = lines_[i];
     if (line.in_flight && now_ms >= line.sent_ms + options_.request_timeout_ms) give_up(channel, now_ms);
+    if (channel == Channel::heartbeat) line.next_ms = std::max(line.next_ms, heartbeats_from_ms_);
     if (line.in_flight || now_ms < line.next_ms) continue;
     switch (channel) {
       case Channel::heartbeat:

@@ -71,6 +71,8 @@ class ModelBroker {
   void kill();
   // Sends nothing until this time, as during a pause of the process or a network failure.
   void be_silent(std::int64_t until_ms) { silent_until_ms_ = until_ms; }
+  // Until this time, only its fetches find the controller.
+  void hold_heartbeats(std::int64_t until_ms) { heartbeats_from_ms_ = until_ms; }
   // The last log directory fails. It works again after the next start.
   void lose_directory() { lost_directory_ = options_.dirs.back(); }
   std::optional<DirectoryId> lost_directory() const { return lost_directory_; }
@@ -154,6 +156,7 @@ class ModelBroker {
   ErrorCode heartbeat_error_ = ErrorCode::none;
   std::optional<DirectoryId> lost_directory_;
   std::int64_t silent_until_ms_ = 0;
+  std::int64_t heartbeats_from_ms_ = 0;
   std::int64_t recovered_ms_ = 0;
   std::uint32_t shutdown_requests_ = 0;
   std::array<Line, channel_count> lines_;
