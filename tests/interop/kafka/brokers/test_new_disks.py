@@ -1,6 +1,7 @@
 """Real brokers return on new disks after all replicas of a partition have failed (invariant C29). No topic allows unclean elections."""
 import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -128,6 +129,7 @@ def test_javas_controller_takes_over_a_partition_that_waits(cluster, jvm):
     give_new_disks(trio, 1, only_of="orders")
     trio.start(1, 2)
     expect_offline(trio, "orders")
+    time.sleep(5)  # the broker answers the placeholder with one more report, which Java would store
     trio.controller.stop()
     trio.controller = cluster.java(format=False, name="controller", port=trio.controller.port, settings=PATIENT_CONTROLLER)
     trio.create([(1, 2)])
