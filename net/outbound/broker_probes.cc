@@ -132,9 +132,8 @@ Buffer BrokerProbes::tls_hello(std::string host) {
     SSL_set_bio(ssl.get(), bio, bio);
     // A proxy may choose the broker by this name. But Java refuses a hello with a name that is not plain.
     while (host.ends_with('.')) host.pop_back();
-    if (host.contains('.') && !host.contains('_') && !tls::is_address(host))
-      SSL_set_tlsext_host_name(ssl.get(), host.c_str());
-    SSL_connect(ssl.get());
+    const bool sends_name = host.contains('.') && !host.contains('_') && !tls::is_address(host);
+    if (!sends_name || SSL_set_tlsext_host_name(ssl.get(), host.c_str()) == 1) SSL_connect(ssl.get());
   }
   tls::forget_errors();
   return std::move(bytes.to_send);
