@@ -204,6 +204,8 @@ def test_the_commands_that_messages_advise_work_in_another_shell(cluster, topic)
     for command, exit_code, result in situations:
         done = run_until(exit_code, "`hayward ", *command, HAYWARD_CONTROLLER=address, HAYWARD_COMMAND_CONFIG=config)
         for advice in re.findall("`(hayward .*?)`", done.stdout + done.stderr):
+            if advice == "hayward replicas elect --bootstrap-server BROKER":  # only the user knows a listener that admits them
+                continue
             assert f"--controller {address} " in advice
 
             def follow():

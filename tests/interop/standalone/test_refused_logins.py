@@ -18,7 +18,7 @@ COMMANDS = {
     "quorum add": "--id 7 --directory-id anotherClusterAAAAAAAQ --endpoint CONTROLLER://127.0.0.1:1", "quorum remove": "1",
     "quorum transfer": "", "explain": "orders", "history": "", "backup": "copy", "backup --follow": "copy", "load": "",
     "replicas status": "", "replicas drain": "1", "replicas fill": "1", "replicas racks": "", "replicas factor": "orders 2",
-    "replicas demote": "1", "replicas restore": "1", "replicas cancel": "",
+    "replicas demote": "1", "replicas restore": "1", "replicas cancel": "", "replicas elect": "",
 }
 # run() gives up earlier, so a command that waits for its timeout fails the test.
 PATIENT = ("--timeout-ms", 600_000)

@@ -94,7 +94,8 @@ std::string offline_remedy(const Values& s) {
                                          broker_names(std::vector(brokers.begin(), brokers.end())), disks);
   };
   return line("start", s.missing_brokers, "old disks") + line("restart", s.brokers_without_disk, "missing disks") +
-         "           as a last resort, `hayward replicas elect` elects the most complete replicas, and can lose "
+         "           as a last resort, `hayward replicas elect --bootstrap-server BROKER` elects the most complete "
+         "replicas, and can lose "
          "records\n";
 }
 

@@ -66,7 +66,7 @@ def test_the_most_complete_replica_is_elected(cluster: Cluster, jvm: Any, kind: 
 
     for command, missing in ((["status"], "first start broker 3 with"), (["explain", "orders"], "Start broker 3")):
         advice = run_until(0, missing, *command, "--controller", controller.bootstrap).stdout
-        assert advice.index(missing) < advice.index("`hayward replicas elect`")
+        assert advice.index(missing) < advice.index("`hayward replicas elect")
 
     printed = replicas.follow("elect", TOPIC="orders")
     for line in ("broker 1 ends at offset 10 in leader epoch 0", "broker 2 ends at offset 60 in leader epoch 1", "broker 3 is missing"):
@@ -109,7 +109,7 @@ def test_an_empty_disk_is_not_elected_after_a_power_cut(cluster: Cluster, jvm: A
     trio.start(1, 2)
     for topic, missing in (("orders", "Start broker 3"), ("pair", "Restart broker 1 with its missing disk")):
         advice = run_until(0, missing, "explain", topic, "--controller", trio.controller.bootstrap).stdout
-        assert advice.index(missing) < advice.index("`hayward replicas elect`")
+        assert advice.index(missing) < advice.index("`hayward replicas elect")
 
     done = Replicas(jvm, trio.bootstrap, cluster.folder).json("elect")
     assert [(each["result"], each["leader"]) for each in done["results"]] == [("elected", 2)] * 3
