@@ -37,6 +37,8 @@ TOOLS = {
     "log-dirs": "org.apache.kafka.tools.LogDirsCommand",
 }
 BEFORE_4_4 = {"configs": "kafka.admin.ConfigCommand"}
+BEFORE_4_0 = {"acls": "kafka.admin.AclCommand", "dump-log": "kafka.tools.DumpLogSegments",
+              "console-producer": "kafka.tools.ConsoleProducer", "broker-api-versions": "kafka.admin.BrokerApiVersionsCommand"}
 
 
 class ToolFailed(AssertionError):
@@ -51,6 +53,13 @@ class Result:
         return f"exit {self.exit}\n--- out\n{self.out}\n--- err\n{self.err}"
 
 
+def for_kafka_3(source, folder):
+    """A copy of a source file in `folder`, with the names that the packages have in Kafka 3.x."""
+    copy = pathlib.Path(folder, source.name)
+    copy.write_text(source.read_text().replace("common.record.internal.", "common.record.").replace("utils.internals.*", "utils.*"))
+    return copy
+
+
 def compile_classes(version):
     """Compiles the classes in tests/harness/java if they have changed."""
     jar, sources = kafka_jars.harness(version), sorted(SOURCES.glob("*.java"))
@@ -59,6 +68,8 @@ def compile_classes(version):
     if jar.exists() and stamp.exists() and stamp.read_text() == digest:
         return
     with tempfile.TemporaryDirectory(dir=jar.parent) as folder:
+        if kafka_jars.release(version) < (4, 0):
+            sources = [for_kafka_3(source, folder) for source in sources]
         # The jar outlives a change of the JDK, so it is made for the oldest one that Kafka supports.
         subprocess.run(["javac", "--release", "17", "-cp", f"{kafka_jars.lib(version)}/*", "-d", f"{folder}/classes", *map(str, sources)],
                        check=True)
@@ -70,11 +81,10 @@ def compile_classes(version):
 class Jvm:
     def __init__(self, version: str = kafka_jars.DEFAULT_VERSION, heap="512m"):
         self.version, self.lib = version, kafka_jars.lib(version)
-        release = tuple(map(int, version.split(".")[:2]))
-        self.tools = TOOLS | (BEFORE_4_4 if release < (4, 4) else {})
+        release = kafka_jars.release(version)
+        self.tools = TOOLS | (BEFORE_4_4 if release < (4, 4) else {}) | (BEFORE_4_0 if release < (4, 0) else {})
         compile_classes(version)
-        self.command = kafka_jars.java("Harness", version=version, heap=heap,
-                                       options=[f"-Dlog4j2.configurationFile={SOURCES}/log4j2.properties"])
+        self.command = kafka_jars.java("Harness", version=version, heap=heap, options=[kafka_jars.logging_option(version, SOURCES)])
         self.start()
 
     def start(self):

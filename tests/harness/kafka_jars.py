@@ -11,6 +11,7 @@ import tempfile
 
 RELEASES = ("4.0.2", "4.1.2", "4.2.2", "4.3.1", "4.4.0")
 DEFAULT_VERSION = RELEASES[-1]
+OLDEST = "3.9.2"  # It is not in RELEASES, because it lacks much that the tests of those expect. It has its own tests.
 
 POM = """<project xmlns="http://maven.apache.org/POM/4.0.0"><modelVersion>4.0.0</modelVersion>
 <groupId>hayward.tests</groupId><artifactId>kafka</artifactId><version>1</version>
@@ -19,11 +20,25 @@ POM = """<project xmlns="http://maven.apache.org/POM/4.0.0"><modelVersion>4.0.0<
 DEPENDENCY = "<dependency><groupId>{0}</groupId><artifactId>{1}</artifactId><version>{2}</version></dependency>"
 
 
+def release(version: str) -> tuple[int, ...]:
+    """(3, 9) for "3.9.2"."""
+    return tuple(map(int, version.split(".")[:2]))
+
+
+def logging_option(version: str, folder: pathlib.Path) -> str:
+    """The JVM option that names the logging configuration in `folder`. Before 4.0, Kafka logs with reload4j."""
+    if release(version) < (4, 0):
+        return f"-Dlog4j.configuration=file:{folder}/log4j.properties"
+    return f"-Dlog4j2.configurationFile={folder}/log4j2.properties"
+
+
 def dependencies(version: str) -> str:
     """The artifacts of a Kafka release and of Log4j. Without Log4j, Kafka writes no log lines."""
     names = ["kafka_2.13", "kafka-tools"] + (["kafka-shell"] if version == DEFAULT_VERSION else [])  # some releases have no shell
     kafka = [("org.apache.kafka", name, version) for name in names]
     logging = [("org.apache.logging.log4j", name, "2.24.3") for name in ("log4j-api", "log4j-core", "log4j-slf4j-impl")]
+    if release(version) < (4, 0):
+        logging = [("ch.qos.reload4j", "reload4j", "1.2.25"), ("org.slf4j", "slf4j-reload4j", "1.7.36")]
     return "".join(DEPENDENCY.format(*d) for d in kafka + logging)
 
 

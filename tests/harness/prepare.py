@@ -38,7 +38,7 @@ def make_archive(jvm):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--newest", action="store_true", help="download only the newest release")
-    for release in [kafka_jars.DEFAULT_VERSION] if parser.parse_args().newest else kafka_jars.RELEASES:
+    for release in [kafka_jars.DEFAULT_VERSION] if parser.parse_args().newest else [kafka_jars.OLDEST, *kafka_jars.RELEASES]:
         kafka_jars.lib(release)
     jvm = Jvm()
     if not kafka_jars.has_archive(jvm.version):

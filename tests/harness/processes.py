@@ -29,6 +29,11 @@ appender.c.name=C
 appender.c.layout.type=PatternLayout
 appender.c.layout.pattern=%d{HH:mm:ss.SSS} %p %c{1} %m%n
 """
+RELOAD4J = """log4j.rootLogger=INFO, C
+log4j.appender.C=org.apache.log4j.ConsoleAppender
+log4j.appender.C.layout=org.apache.log4j.PatternLayout
+log4j.appender.C.layout.ConversionPattern=%d{HH:mm:ss.SSS} %p %c{1} %m%n
+"""
 
 
 def ports():
@@ -302,10 +307,10 @@ class Broker(MetadataReplica):
 
 
 def java_command(folder, version, config, heap="512m", plugins=()):
-    log4j = folder / "log4j2.properties"
-    log4j.write_text(LOG4J)
+    (folder / "log4j2.properties").write_text(LOG4J)
+    (folder / "log4j.properties").write_text(RELOAD4J)
     return kafka_jars.java("kafka.Kafka", config, version=version, heap=heap,
-                           options=[f"-Dlog4j2.configurationFile={log4j}"], plugins=plugins)
+                           options=[kafka_jars.logging_option(version, folder)], plugins=plugins)
 
 
 def active(controller, jvm):
