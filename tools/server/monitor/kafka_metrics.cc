@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <map>
 #include <utility>
 
 #include "tools/server/monitor/metrics_text.h"
@@ -89,6 +90,27 @@ void add_controller(const Status& status, MetricsText& text) {
             report.elections_from_elr);
 }
 
+void add_heartbeat_ages(const Status& status, MetricsText& text) {
+  text.family("kafka_controller_kafkacontroller_timesincelastheartbeatreceivedms", "gauge",
+              "Age of a broker's last heartbeat, at most the session timeout; only on the active controller");
+  if (!status.report->active) return;
+  for (const auto& broker : status.report->brokers) {
+    text.sample(std::min(broker.lease_age_ms.value_or(status.session_ms), status.session_ms),
+                label("broker", std::to_string(broker.id.value)));
+  }
+}
+
+// The histograms of JMX are filled from these counts (tools/java/src/hayward/jmx). Like Kafka's, they have whole ms.
+void add_events_by_duration(const std::string& name, const Distribution& events, MetricsText& text) {
+  std::map<std::int64_t, std::uint64_t> by_ms{{0, events.counts[0]}};
+  for (std::size_t bucket = 1; bucket < events.counts.size(); ++bucket) {
+    const std::int64_t lower_bound_ms = metrics::Histogram::bound_ns(bucket - 1) / ms_to_ns(1);
+    if (events.counts[bucket] != 0) by_ms[lower_bound_ms] += events.counts[bucket];
+  }
+  text.family(name, "counter", "The measured events by their time in ms, which is rounded down");
+  for (const auto& [ms, count] : by_ms) text.sample(count, label("ms", std::to_string(ms)));
+}
+
 // Writes both the quantiles and the count under the name `full`, because the rules of the JMX exporter differ:
 // Strimzi's rules use this name for the quantiles, and Confluent's rules use it for the count.
 void add_event_times(std::string_view name, std::string_view help, const Distribution& last,
@@ -103,6 +125,7 @@ void add_event_times(std::string_view name, std::string_view help, const Distrib
   }
   text.sample(total.count());
   text.counter(full + "_count_total", "How many events were measured", total.count());
+  add_events_by_duration(full + "_events_total", total, text);
 }
 
 // The probes of operators for Kubernetes search the text with grep and awk, so the exact form of these lines counts.
@@ -200,7 +223,7 @@ void add_metadata(const Status& status, MetricsText& text) {
   std::int16_t metadata_version = -1;
   for (const auto& [feature, level] : report.features) {
     if (feature == "metadata.version") metadata_version = level;
-    if (feature != "kraft.version") text.sample(level, label("featureName", camel_case(feature)));
+    if (feature != "kraft.version" || level > 0) text.sample(level, label("featureName", camel_case(feature)));
   }
   text.gauge("kafka_server_metadataloader_currentmetadataversion", "Finalized metadata.version", metadata_version);
   text.gauge("kafka_server_metadataloader_currentcontrollerid", "Id of the leader; -1: not known", report.leader.value);
@@ -217,6 +240,7 @@ void add_metadata(const Status& status, MetricsText& text) {
 
 void add_kafka_metrics(const Status& status, MetricsText& text) {
   add_controller(status, text);
+  add_heartbeat_ages(status, text);
   const History::Interval last = status.history.last(quantile_intervals);
   add_event_times("eventqueuetimems", "How long requests waited for the controller, in ms, and their number",
                   last.series[static_cast<std::size_t>(Series::event_wait)], status.controller.event_wait, text);
