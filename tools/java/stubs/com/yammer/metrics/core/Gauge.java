@@ -1,0 +1,5 @@
+package com.yammer.metrics.core;
+
+public abstract class Gauge<T> {
+  public abstract T value();
+}

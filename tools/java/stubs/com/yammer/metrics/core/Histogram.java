@@ -1,0 +1,5 @@
+package com.yammer.metrics.core;
+
+public class Histogram {
+  public native void update(long value);
+}

@@ -1,0 +1,5 @@
+package org.apache.kafka.common;
+
+public class MetricName {
+  public native String group();
+}
