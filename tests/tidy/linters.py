@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the standard linters on all files that exempt.txt does not name: flake8, mypy (outside tests/), shellcheck and
+"""Runs the standard linters on all files that exempt.txt does not name: flake8, mypy (outside tests/), shellcheck, checkstyle and
 actionlint, or with --clang-tidy BUILD the checks of C++ files. The exit code is 1 if a linter reports anything."""
 import argparse
 import concurrent.futures
@@ -10,6 +10,7 @@ import re
 import shlex
 import subprocess
 import sys
+import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT))
@@ -38,6 +39,17 @@ def check_workflows(files):
     return True
 
 
+def check_java(files):
+    java = [path for path in files if path.startswith("tools/java/") and path.endswith(".java")]
+    if not java:
+        return True
+    sources = sorted(ROOT.glob("tools/java/src/**/*.java"))  # the compiler needs all of them
+    with tempfile.TemporaryDirectory() as folder:
+        return all([passes(["clang-format-19", "--dry-run", "--Werror"], java),
+                    passes(["checkstyle", "-c", "tools/java/checkstyle.xml"], [path for path in java if ROOT / path in sources]),
+                    passes([sys.executable, "tools/java/build_jar.py", "--strict", f"{folder}/hayward.jar"], sources)])
+
+
 def check_scripts(files):
     gone = sorted(path for path in EXEMPT if not (ROOT / path).exists())
     for path in gone:
@@ -45,7 +57,7 @@ def check_scripts(files):
     python = [path for path in files if path.endswith(".py")]
     return all([not gone, passes([sys.executable, "-m", "flake8"], python),
                 passes([sys.executable, "-m", "mypy"], [path for path in python if not path.startswith("tests/")]),
-                passes(["shellcheck"], list(filter(is_shell_script, files))), check_workflows(files)])
+                passes(["shellcheck"], list(filter(is_shell_script, files))), check_workflows(files), check_java(files)])
 
 
 def translation_units(build, files):
