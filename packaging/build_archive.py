@@ -11,6 +11,7 @@ import hashlib
 import io
 import pathlib
 import platform
+import sys
 import tarfile
 import tempfile
 
@@ -47,8 +48,17 @@ def made_by(*command: object) -> bytes:
         return pathlib.Path(folder, "result").read_bytes()
 
 
+def require_jar(program: pathlib.Path) -> pathlib.Path:
+    jar = program.with_name("hayward.jar")
+    if not jar.is_file():
+        sys.exit(f"error: {jar} is missing, and combined mode needs it. The build leaves it out if there is no javac. Run:\n"
+                 f"  {ROOT}/tools/install_dependencies.sh package && cmake --build {program.parent} --target hayward")
+    return jar
+
+
 def runtime(program: pathlib.Path) -> Tree:
     """Everything that is needed to run, and its licenses. starter.cc explains how the parts work together."""
+    jar = require_jar(program)
     system = systems.of_program(program)
     found = libraries.named_in(system, program) | {system.library_folder / name for name in PARTS_OF_LIBC}
     found |= libraries.needed_by(system, program, *found)
@@ -58,6 +68,9 @@ def runtime(program: pathlib.Path) -> Tree:
     tree["bin/hayward"] = made_by(*system.compiler, "-O1", "-s", "-static-pie", "-fstack-protector-strong", ROOT / "packaging/starter.cc", "-o")
     # These names are not in bin, where they would hide the real Java and Kafka's scripts from a user with bin in the PATH.
     tree.update({f"launcher/bin/{name}": "../../bin/hayward" for name in ("java", *KAFKA_NAMES)})
+    tree["combined/bin/java"] = "../../bin/hayward"
+    tree["combined/combined-mode"] = (ROOT / "tools/java/combined-mode").read_bytes()
+    tree["share/hayward/hayward.jar"] = jar.read_bytes()
     tree.update({f"share/doc/hayward/licenses/{name}": text for name, text in libraries.licenses(system, found).items()})
     tree.update({f"share/doc/hayward/{name}": (ROOT / name).read_bytes() for name in ("LICENSE", "NOTICE")})
     return tree

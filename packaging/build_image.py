@@ -68,6 +68,7 @@ def make_layer(program) -> bytes:
             layer.file(f"/opt/hayward/{path}", content, mode_of(content))
     # These links are relative, so that they also work where Kubernetes mounts the image as a volume.
     layer.link("/bin/java", "../opt/hayward/bin/hayward")
+    layer.link("/combined", "opt/hayward/combined")
     layer.link("/usr/bin/hayward", "../../opt/hayward/bin/hayward")
     layer.link("/usr/share/doc/hayward", "../../../opt/hayward/share/doc/hayward")
     for name in KAFKA_NAMES:

@@ -8,7 +8,7 @@ import sys
 import libraries
 import manual
 import systems
-from build_archive import KAFKA_NAMES, ROOT
+from build_archive import KAFKA_NAMES, ROOT, require_jar
 
 # These libraries have another name in each release of Debian, so the package has its own copies. All others, and above all
 # OpenSSL, are the system's, and get its security updates.
@@ -24,6 +24,7 @@ def changelog(version: str, maintainer: str) -> bytes:
 
 def main() -> None:
     program, prefix, maintainer = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2]), sys.argv[3]
+    require_jar(program)
     system = systems.of_program(program)
     copied = [path for path in libraries.needed_by(system, program) if path.name.startswith(COPIED)]
     files = manual.files(program)

@@ -38,7 +38,7 @@ class System:
     def build_program(self) -> pathlib.Path:
         options = ["--toolchain", str(ROOT / "cmake/Arm64.cmake"), f"-DCMAKE_SYSROOT={self.root}"] if self.emulator else []
         if not (self.build / "build.ninja").exists():
-            subprocess.run([ROOT / "tools/install_dependencies.sh", "arm64" if self.emulator else "build"], check=True)
+            subprocess.run([ROOT / "tools/install_dependencies.sh", "arm64" if self.emulator else "package"], check=True)
             if not self.root.exists():
                 unpack_arm64_packages(self.root)
             subprocess.run(["cmake", "--preset", "release", "-B", str(self.build), "-DHAYWARD_TESTS=OFF", *options], cwd=ROOT, check=True)

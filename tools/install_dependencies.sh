@@ -2,6 +2,7 @@
 # Installs the packages that Hayward needs on Debian 12 or 13. The argument `build` (default) installs what is needed to build
 # and run Hayward. `demo` adds what real brokers need, `quick` what the quick form of the tests needs, and `test` what all
 # tests need. `arm64` adds the cross compiler and the emulator for the builds for arm64.
+# `package` adds a JDK, which the archive, the Debian package and the image need for hayward.jar. `arm64` includes it.
 # If all packages are installed, the script does nothing and needs neither root nor a network.
 set -euo pipefail
 
@@ -9,10 +10,11 @@ build=(g++ ccache cmake ninja-build pkg-config git ca-certificates dpkg-dev file
        liburing-dev libmimalloc-dev libsimdjson-dev libcli11-dev libspdlog-dev libfmt-dev libssl-dev
        libpcre2-dev libunistring-dev libcurl4-openssl-dev libkrb5-dev libmicrohttpd-dev)
 arm64=(clang-19 lld-19 llvm-19 qemu-user)
-demo=(maven kcat)
+jdk=()
 # Each release of Debian has another JDK, and Kafka runs with any from 17 on.
 has_jdk() { [[ $(javac -version 2>&1) =~ javac\ ([0-9]+) ]] && ((BASH_REMATCH[1] >= 17)); }
-[[ ${1:-build} =~ ^(build|arm64)$ ]] || has_jdk || demo+=(default-jdk-headless)
+[[ ${1:-build} == build ]] || has_jdk || jdk=(default-jdk-headless)
+demo=(maven kcat "${jdk[@]}")
 quick=(lld-19 libgtest-dev libbenchmark-dev python3-pytest python3-pytest-xdist python3-cryptography python3-fusepy python3-yaml
        "${demo[@]}")
 test=(clang-19 clang-format-19 libclang-rt-19-dev python3-autopep8 openssl procps strace krb5-kdc krb5-admin-server podman runc
@@ -22,11 +24,12 @@ test=(clang-19 clang-format-19 libclang-rt-19-dev python3-autopep8 openssl procp
 
 case "${1:-build}" in
   build) packages=("${build[@]}") ;;
-  arm64) packages=("${build[@]}" "${arm64[@]}") ;;
+  package) packages=("${build[@]}" "${jdk[@]}") ;;
+  arm64) packages=("${build[@]}" "${jdk[@]}" "${arm64[@]}") ;;
   demo) packages=("${build[@]}" "${demo[@]}") ;;
   quick) packages=("${build[@]}" "${quick[@]}") ;;
   test) packages=("${build[@]}" "${quick[@]}" "${test[@]}") ;;
-  *) echo "usage: $0 [build | arm64 | demo | quick | test]" >&2; exit 2 ;;
+  *) echo "usage: $0 [build | package | arm64 | demo | quick | test]" >&2; exit 2 ;;
 esac
 
 if ! command -v apt-get >/dev/null; then

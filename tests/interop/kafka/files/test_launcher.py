@@ -35,6 +35,14 @@ def run(*command, **variables):
     return subprocess.run(command, env={**os.environ, **variables}, capture_output=True, text=True, timeout=120)
 
 
+def test_the_image_has_the_files_of_combined_mode(java):
+    """Users mount the whole image, or copy only its /opt/hayward."""
+    volume = java.parents[1]
+    for path in ("combined/bin/java", "combined/combined-mode", "opt/hayward/share/hayward/hayward.jar"):
+        assert (volume / path).resolve(strict=True).is_relative_to((volume / "opt/hayward").resolve())
+    assert (volume / "combined/bin/java").samefile(java)
+
+
 def test_a_pool_with_strimzis_settings_starts_and_rolls(java, cluster, jvm):
     machine = Machine(cluster.folder, jvm)
     prefix = ["env", *(f"{name}={value}" for name, value in machine.kubernetes.environment.items())]
