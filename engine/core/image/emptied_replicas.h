@@ -5,7 +5,8 @@
 // report in the log, nothing would show the loss, so the empty replica could be elected, and the others would truncate
 // their logs. Kafka's records have no field for this. So while the partition has no leader, the controller stores a
 // placeholder instead of the reported directory. No broker has registered it, so Java's controller does not elect the
-// replica either. The record that elects a leader also stores the reported directory.
+// replica either, until the broker reports its directory again. The record that elects a leader also stores the
+// reported directory.
 #pragma once
 
 #include <cstdint>

@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "engine/core/broker_alias.h"
 #include "engine/core/limits.h"
+#include "engine/core/node/brokers/broker_fetches.h"
 #include "engine/core/node/node_state.h"
 #include "schemas/messages/fetch_snapshot_request.h"
 #include "schemas/runtime/assert.h"
@@ -52,7 +54,7 @@ std::size_t count_agreeing(const NodeState& node, const std::vector<NodeId>& ahe
   HAYWARD_ASSERT(leader != nullptr, "only the active controller reports brokers that are ahead");
   std::set<NodeId> agreeing;
   for (const auto& [key, progress] : leader->observers(now)) {
-    const bool is_broker = node.image.cluster().broker(key.id) != nullptr;
+    const bool is_broker = node.image.cluster().broker(broker_of_replica(node, key.id)) != nullptr;
     if (is_broker && now - progress.last_fetch <= broker_silence_ns && !std::ranges::binary_search(ahead, key.id))
       agreeing.insert(key.id);
   }
@@ -77,8 +79,8 @@ void warn_of_truncation(NodeState& node, const raft::FetchParameters& call, cons
   // Anybody can claim any id, so all senders share one limit for this warning.
   node.raft_context(now, out).warn_about(
       no_node, messages::FetchSnapshotRequest::api_key,
-      "node " + std::to_string(call.replica.id.value) + " must drop records that the leader lacks, up to offset " +
-          std::to_string(call.fetch_offset.value) +
+      "node " + std::to_string(broker_of_replica(node, call.replica.id).value) +
+          " must drop records that the leader lacks, up to offset " + std::to_string(call.fetch_offset.value) +
           ". This is normal after a failover from Java's controller. But if controllers "
           "have got empty or old disks, stop them now; see docs/operating/recovery.md");
 }
@@ -97,14 +99,16 @@ BrokersAhead::Position BrokersAhead::position_of(const raft::FetchParameters& ca
 
 bool BrokersAhead::are_most(const NodeState& node, const std::vector<NodeId>& ahead, MonoTime now) const {
   if (now >= all_heard_at_) return ahead.size() > count_agreeing(node, ahead, now);
-  const auto may_agree = [&](const auto& entry) { return !std::ranges::binary_search(ahead, entry.first); };
+  const auto may_agree = [&](const auto& entry) {
+    return !std::ranges::binary_search(ahead, entry.first) && !std::ranges::binary_search(ahead, alias_of(entry.first));
+  };
   return std::ssize(ahead) > std::ranges::count_if(node.image.cluster().brokers(), may_agree);
 }
 
 // A quorum with an empty or old log may know none of the running brokers, and they do not register again.
 bool BrokersAhead::is_reported(const NodeState& node, NodeId id, MonoTime now) const {
   const auto& registered = node.image.cluster().brokers();
-  if (registered.empty() || registered.contains(id)) return true;
+  if (registered.empty() || registered.contains(broker_of_replica(node, id))) return true;
   return now >= all_heard_at_ && node.image.cluster().controller(id) == nullptr && count_agreeing(node, {}, now) == 0;
 }
 
@@ -148,7 +152,8 @@ void BrokersAhead::note_fetch(const NodeState& node, const raft::FetchParameters
 }
 
 void BrokersAhead::note_broker(NodeId id) {
-  if (suspects_.contains(id)) brokers_.insert(id);
+  for (const NodeId replica : {id, alias_of(id)})
+    if (suspects_.contains(replica)) brokers_.insert(replica);
 }
 
 bool BrokersAhead::withholds(const NodeState& node, const raft::FetchParameters& call,
@@ -185,11 +190,12 @@ std::string BrokersAhead::problem(const NodeState& node, MonoTime now) const {
   if (ids.empty()) return {};
   const Position& position = suspects_.at(ids.front()).position;
   const std::size_t agreeing = count_agreeing(node, ids, now);
-  const std::string finding =
-      "broker " + std::to_string(ids.front().value) + " has records that the leader lacks, up to offset " +
-      std::to_string(std::get<Offset>(position).value) + " of epoch " +
-      std::to_string(std::get<Epoch>(position).value) + " (brokers ahead: " + std::to_string(ids.size()) +
-      ", brokers that agree with the leader: " + std::to_string(agreeing) + "). ";
+  const std::string finding = "broker " + std::to_string(broker_of_replica(node, ids.front()).value) +
+                              " has records that the leader lacks, up to offset " +
+                              std::to_string(std::get<Offset>(position).value) + " of epoch " +
+                              std::to_string(std::get<Epoch>(position).value) +
+                              " (brokers ahead: " + std::to_string(ids.size()) +
+                              ", brokers that agree with the leader: " + std::to_string(agreeing) + "). ";
   // `hayward quorum` reads the first two words.
   return are_most(node, ids, now)
              ? "lost metadata: " + finding +

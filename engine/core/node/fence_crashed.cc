@@ -10,6 +10,7 @@
 #include "engine/core/authorizer/access_rules.h"
 #include "engine/core/control/brokers/early_fence.h"
 #include "engine/core/node/append.h"
+#include "engine/core/node/brokers/broker_fetches.h"
 #include "engine/core/node/jobs.h"
 #include "engine/core/node/replay.h"
 #include "schemas/runtime/assert.h"
@@ -42,8 +43,7 @@ bool was_heard_after(const NodeState& node, NodeId id, MonoTime time) {
   if (broker == nullptr) return false;
   const BrokerState state = node.brokers.states.of({id, broker->epoch});
   if (state.leased && !node.brokers.states.awaited().has(id) && state.last_contact > time) return true;
-  const raft::Leader* leader = node.raft.quorum.leading();
-  return leader != nullptr && leader->last_fetch_of(id).value_or(time) > time;
+  return last_fetch_by_process_of(node, id).value_or(time) > time;
 }
 
 // Whether the broker has been heard since, has been replaced, or has been fenced already.

@@ -11,6 +11,7 @@
 #include "engine/core/node/activation.h"
 #include "engine/core/node/append.h"
 #include "engine/core/node/broker_slices.h"
+#include "engine/core/node/brokers/broker_fetches.h"
 #include "engine/core/node/commit.h"
 #include "engine/core/node/download/snapshot_download.h"
 #include "engine/core/node/fence_crashed.h"
@@ -96,7 +97,7 @@ class EventHandler {
     if (!node_.active || node_.stopping) return;
     fence_expired(node_, node_.brokers.late.review(node_, expired, now_.mono, out_), now_, out_);
   }
-  void operator()(const ConnectionNews& news) { node_.brokers.watch.note(news, now_.mono, out_); }
+  void operator()(const ConnectionNews& news) { note_connection(node_, news, now_.mono, out_); }
   void operator()(const LineNews& news) { note_line(node_, news, now_, out_); }
   void operator()(const ProbeAnswered& answer) { node_.brokers.late.note(answer, now_.mono); }
   void operator()(const BrokerContacts& contacts) {

@@ -208,7 +208,7 @@ struct NodeState {
   // Call this when the image gets a batch or snapshot that ends with the offset `last`.
   void note_timestamp(Offset last, std::int64_t wall_ms) {
     last_append_wall_ms = wall_ms;
-    brokers.settled.note_batch(last, wall_ms, (max_reconnect_sessions + 1) * config.broker_session_timeout_ms);
+    brokers.settled.note_batch(last, wall_ms, longest_first_lease_ms(config));
   }
   raft::Context raft_context(const Time& now, Effects& out);
   // Sends a response that names no epoch and no vote, even while quorum-state is being written. If the disk hangs, the

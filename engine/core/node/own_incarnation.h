@@ -12,4 +12,6 @@ constexpr IncarnationId hayward_incarnation(Uuid random) {
   return IncarnationId{Uuid{(random.hi & ~0xF000ull) | 0x8000ull, random.lo}};
 }
 
+constexpr bool is_hayward(IncarnationId id) { return hayward_incarnation(id.value) == id; }
+
 }  // namespace hayward::core

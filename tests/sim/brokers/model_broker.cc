@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "engine/core/broker_alias.h"
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/broker_heartbeat_request.h"
 #include "schemas/messages/broker_registration_request.h"
@@ -166,7 +167,7 @@ void ModelBroker::send_fetch(std::int64_t now_ms, std::vector<OutFrame>& out) {
   arena_.reset();
   messages::FetchRequest request;
   request.cluster_id = options_.cluster_id;
-  request.replica_state.replica_id = options_.id;
+  request.replica_state.replica_id = options_.has_alias ? core::alias_of(options_.id) : options_.id;
   request.max_wait_ms = fetch_max_wait_ms;
   request.max_bytes = 1 << 20;
   auto& topic = request.topics.push_back(arena_);
@@ -184,7 +185,7 @@ void ModelBroker::send_fetch_snapshot(std::int64_t now_ms, std::vector<OutFrame>
   arena_.reset();
   messages::FetchSnapshotRequest request;
   request.cluster_id = options_.cluster_id;
-  request.replica_id = options_.id;
+  request.replica_id = options_.has_alias ? core::alias_of(options_.id) : options_.id;
   request.max_bytes = 64 << 10;
   auto& topic = request.topics.push_back(arena_);
   topic.name = metadata_topic;

@@ -60,6 +60,7 @@ class ModelBroker {
     bool disks_may_fail = false;  // if true, a snapshot from the leader may be damaged; the broker fetches it again
     bool expands_isrs = true;     // false: a model of the data decides on the changes of the ISRs
     std::string host = "127.0.0.1";
+    bool has_alias = false;  // it fetches like the broker of a combined node
   };
 
   ModelBroker(Options options, std::uint64_t seed);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/base/counted.h"
+#include "engine/core/node/brokers/broker_fetches.h"
 #include "engine/core/node/brokers/probed_listeners.h"
 #include "engine/core/node/node_state.h"
 #include "schemas/runtime/assert.h"
@@ -16,7 +17,7 @@ namespace {
 constexpr MonoTime no_sign{INT64_MIN};
 
 std::int64_t session_ns_of(const NodeState& node) { return ms_to_ns(node.config.broker_session_timeout_ms); }
-std::int64_t longest_wait_ns(const NodeState& node) { return (max_reconnect_sessions + 1) * session_ns_of(node); }
+std::int64_t longest_wait_ns(const NodeState& node) { return ms_to_ns(longest_first_lease_ms(node.config)); }
 MonoTime end_of_wait(const NodeState& node) { return node.brokers.states.activated_at() + longest_wait_ns(node); }
 std::string longest_wait_text(const NodeState& node) {
   return std::to_string(longest_wait_ns(node) / ms_to_ns(1000)) + " s";
@@ -25,8 +26,8 @@ std::string longest_wait_text(const NodeState& node) {
 // A voter can outlive a broker with the same id, so its fetches say nothing about that broker.
 MonoTime last_fetch_of_broker(const NodeState& node, NodeId id) {
   const raft::Leader* leader = node.raft.quorum.leading();
-  if (leader == nullptr || leader->voter(id) != nullptr) return no_sign;
-  return leader->last_fetch_of(id).value_or(no_sign);
+  const bool is_voter = leader != nullptr && leader->voter(id) != nullptr;
+  return (is_voter ? last_fetch_under_alias(node, id) : last_fetch_by_process_of(node, id)).value_or(no_sign);
 }
 
 // The changes of this leader are always recent, whatever the system time does (invariant L8).

@@ -17,12 +17,18 @@
 
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
+#include "engine/core/limits.h"
+#include "engine/core/start.h"
 #include "schemas/messages/broker_registration_request.h"
 
 namespace hayward::core {
 
 class AwaitedBrokers;
 struct NodeState;
+
+inline std::int64_t longest_first_lease_ms(const NodeConfig& config) {
+  return (max_reconnect_sessions + 1) * config.broker_session_timeout_ms;
+}
 
 // Returns nullptr if no broker is awaited, or if this node knows no more about the brokers than Java's controller.
 const AwaitedBrokers* awaited_brokers_for_elections(const NodeState& node);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/core/broker_alias.h"
 #include "engine/core/limits.h"
 #include "engine/core/raft/requests/vote.h"
 #include "engine/core/raft/state/context.h"
@@ -87,8 +88,9 @@ std::string EmptyStart::problem(const Quorum& quorum, MonoTime now) const {
   const std::vector<NodeId> ids = brokers(quorum, now);
   if (ids.empty()) return {};
   const Offset end = copies_.at(ids.front()).log_end;
+  const NodeId broker = quorum.has_voter(node_with_alias(ids.front())) ? node_with_alias(ids.front()) : ids.front();
   // `hayward quorum` reads the first two words.
-  return "lost metadata: broker " + std::to_string(ids.front().value) + " has records up to offset " +
+  return "lost metadata: broker " + std::to_string(broker.value) + " has records up to offset " +
          std::to_string(end.value) + ", but " + name_of(quorum.self().id) +
          " has started with an empty log, and no candidate has them (brokers ahead: " + std::to_string(ids.size()) +
          "). So it elects no leader. Leave the brokers running, and start a controller that has the metadata. If none "

@@ -70,6 +70,7 @@ class Quorum {
   // Whether this node may become a candidate. A removed voter may still become a candidate until its removal is
   // committed, because it can be the only replica whose log is long enough to win.
   bool may_become_candidate() const { return voters_.may_be_voter(self_); }
+  bool has_voter(NodeId id) const { return voters_.last().find(id) != nullptr; }
   bool is_only_voter() const { return is_voter() && voters_.last().size() == 1; }
   // Whether this node leads, or follows a leader that answers its fetches. While this is true, this node accepts a
   // higher epoch only from voters.

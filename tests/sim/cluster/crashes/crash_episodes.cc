@@ -27,6 +27,8 @@ constexpr std::string_view switched = "the mode changes";
 constexpr std::array<std::string_view, 4> deaths = {
     "brokers are killed", "brokers are killed, and their addresses vanish",
     "brokers are killed with the active controller", "the machines of brokers die"};
+constexpr std::string_view combined_follower = "a combined node is killed";
+constexpr std::string_view combined_leader = "a combined node is killed while it leads";
 constexpr std::string_view fenced_early = "early fence";
 constexpr std::string_view only_observed = "observed fence";
 constexpr std::string_view last_in_sync = "obstacle: the last replica in sync";
@@ -292,11 +294,24 @@ CrashWorld::Expected CrashWorld::expectation(NodeId victim, Death death) {
   return Expected::early;
 }
 
+// The two processes of a combined node end together. The disturbances also let them fail alone, which is harder.
+CrashWorld::Death CrashWorld::kill_voter_beside(const BrokerHost& victim) {
+  for (const auto& voter : machines_) {
+    if (voter->id() != victim.broker().id().value) continue;
+    const bool leads = voter.get() == active_controller();
+    happens(leads ? combined_leader : combined_follower);
+    voter->end(Machine::Loss::process);
+    plan(pick(3000, 5000), [machine = voter.get()] { machine->start({}); });
+    if (leads) return Death::with_the_leader;
+  }
+  return Death::process;
+}
+
 void CrashWorld::crash_brokers() {
-  const auto death = static_cast<Death>(prng_.below(deaths.size()));
+  Death death = has_combined_nodes_ ? Death::process : static_cast<Death>(prng_.below(deaths.size()));
   happens(deaths.at(static_cast<std::size_t>(death)));
   std::vector<BrokerHost*> victims;
-  for (std::int64_t left = pick(1, 3); left > 0; --left) {
+  for (std::int64_t left = has_combined_nodes_ ? 1 : pick(1, 3); left > 0; --left) {
     BrokerHost& host = any_living_broker();
     if (may_be_fenced_.insert(host.broker().id()).second) victims.push_back(&host);
   }
@@ -305,6 +320,7 @@ void CrashWorld::crash_brokers() {
   verdicts_.clear();
   const std::int64_t killed_ns = clock_.now_ns();
   kill(victims, death);
+  if (has_combined_nodes_) death = kill_voter_beside(*victims.front());
 
   // After a failover, the witnesses must first find the new leader, and the leases begin anew.
   const std::int64_t early_ms = death == Death::machine ? 3000 : death == Death::with_the_leader ? 2500 : 1000;
@@ -331,11 +347,32 @@ void CrashWorld::check_verdict(NodeId victim, Expected expected, std::int64_t li
 
 std::vector<std::string> crash_cases_that_never_occurred(const Tally& tally) {
   std::vector<std::string> missing;
-  for (const std::string_view what :
-       {rolled,          rolled_blindly, leader_lost,         late_holds_up,   late_is_harmless, topic_beside_late,
-        second_failover, frozen,         killed_behind_proxy, rebooted,        firewalled,       unplugged_briefly,
-        switched,        deaths[0],      deaths[1],           deaths[2],       deaths[3],        fenced_early,
-        only_observed,   last_in_sync,   unclean_election,    without_witness, harmless_unclean, harmless_lag}) {
+  for (const std::string_view what : {rolled,
+                                      rolled_blindly,
+                                      leader_lost,
+                                      late_holds_up,
+                                      late_is_harmless,
+                                      topic_beside_late,
+                                      second_failover,
+                                      frozen,
+                                      killed_behind_proxy,
+                                      rebooted,
+                                      firewalled,
+                                      unplugged_briefly,
+                                      switched,
+                                      deaths[0],
+                                      deaths[1],
+                                      deaths[2],
+                                      deaths[3],
+                                      fenced_early,
+                                      only_observed,
+                                      last_in_sync,
+                                      unclean_election,
+                                      without_witness,
+                                      harmless_unclean,
+                                      harmless_lag,
+                                      combined_follower,
+                                      combined_leader}) {
     if (!tally.contains(what)) missing.emplace_back(what);
   }
   return missing;

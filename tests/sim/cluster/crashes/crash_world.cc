@@ -25,6 +25,7 @@ CrashWorld::CrashWorld(const Options& options)
     : SimCluster(options.seed, options.tell),
       judge_(clock_, story_, ids_up_to(3), core::default_fetch_timeout_ms * ms, session_ms * ms),
       unclean_by_default_(prng_.chance(1, 4)),
+      has_combined_nodes_(options.seed % 4 == 0),
       user_port_(make_client_port(crash_user_host)),
       users_(*user_port_, {1}, prng_.next(),
              {.received = [this](auto connection, Bytes) { users_.close(connection); }, .ended = [](auto) {}}) {
@@ -37,7 +38,12 @@ CrashWorld::CrashWorld(const Options& options)
     Machine& voter = add_controller(config, judge_, shards);
     if (dynamic) voter.format(voter_set(ids_up_to(3)));
   }
-  for (int number = static_cast<int>(pick(5, 8)); number > 0; --number) add_broker(number, broker_options(number));
+  for (int number = static_cast<int>(pick(5, 8)); number > 0; --number) {
+    ModelBroker::Options broker = broker_options(number);
+    broker.has_alias = has_combined_nodes_ && number <= 3;
+    if (broker.has_alias) broker.id = NodeId{number};
+    add_broker(number, std::move(broker));
+  }
   add_process(user_port_);
   judge_.has_looked_alive = [this](const core::BrokerIncarnation& broker) { return broker_has_looked_alive(broker); };
   judge_.commits = [this](const EncodedBatch& batch) {

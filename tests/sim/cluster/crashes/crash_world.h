@@ -62,12 +62,14 @@ class CrashWorld final : public SimCluster {
   void reboot_broker();
   void give_new_address(const Machine& controller);
   void crash_brokers();
+  Death kill_voter_beside(const BrokerHost& victim);
   void kill(const std::vector<BrokerHost*>& victims, Death death);
   Expected expectation(NodeId victim, Death death);
   void check_verdict(NodeId victim, Expected expected, std::int64_t limit_ms, std::int64_t killed_ns);
 
   Judge judge_;
   const bool unclean_by_default_;
+  const bool has_combined_nodes_;  // three brokers have the ids of the voters
   core::CrashDetection mode_ = core::CrashDetection::refused;
   std::unique_ptr<SimPort> user_port_;
   Connections users_;

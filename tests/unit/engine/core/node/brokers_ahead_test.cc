@@ -1,6 +1,7 @@
 // R25: what a leader does with an observer that has more than the leader.
 #include <gtest/gtest.h>
 
+#include "engine/core/broker_alias.h"
 #include "schemas/messages/broker_registration_request.h"
 #include "schemas/messages/broker_registration_response.h"
 #include "schemas/messages/describe_quorum_request.h"
@@ -89,6 +90,13 @@ TEST_F(ObserverAhead, CommittedRecordsAreKeptUntilTheOperatorRemovesThem) {
   EXPECT_TRUE(is_reported());
   EXPECT_EQ(fetch(100, 0, 0, -1), Told::go_on);
   EXPECT_FALSE(is_reported());
+}
+
+TEST_F(ObserverAhead, TheBrokerOfACombinedNodeIsReportedByItsTrueId) {
+  const NodeId own = machine.config.node_id;
+  register_broker(own.value);
+  EXPECT_EQ(fetch_twice(alias_of(own).value, old_end + 5, 1, old_end + 5), Told::nothing);
+  EXPECT_TRUE(is_reported("broker " + std::to_string(own.value) + " has records"));
 }
 
 TEST_F(ObserverAhead, WithoutAHighWatermarkItMustTruncateAndTheLeaderWarnsOnce) {
