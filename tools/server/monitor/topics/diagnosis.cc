@@ -15,16 +15,19 @@
 namespace hayward::tools {
 namespace {
 
+bool is_on_new_disk(const core::Image& image, const core::Partition& partition, NodeId node) {
+  const DirectoryId* stored = partition.directory_of(node);
+  return stored != nullptr && core::is_placeholder(*stored) &&
+         core::reported_directory(image.cluster().broker(node), *stored) != directory_lost;
+}
+
 using Nodes = std::vector<NodeId>;
 using Outcome = Remedy::Outcome;
 
 // Such a partition elects a leader as if no disk were lost.
 bool has_only_new_disks(const core::Image& image, const core::Partition& partition) {
-  return !partition.has_leader() && std::ranges::all_of(partition.replicas(), [&](NodeId node) {
-    const DirectoryId stored = *partition.directory_of(node);
-    return core::is_placeholder(stored) &&
-           core::reported_directory(image.cluster().broker(node), stored) != directory_lost;
-  });
+  return !partition.has_leader() &&
+         std::ranges::all_of(partition.replicas(), [&](NodeId node) { return is_on_new_disk(image, partition, node); });
 }
 
 // Why the replica on `node` cannot serve; nullopt if it can.
@@ -71,11 +74,8 @@ class OfflinePartition {
 
   // An unclean election takes a replica on a new disk only if no other one is available.
   NodeId first_on_new_disk() const {
-    const Nodes ready = replicas([&](NodeId node) {
-      const DirectoryId* stored = partition_.directory_of(node);
-      return stored != nullptr && core::is_placeholder(*stored) && image_.cluster().is_active(node) &&
-             core::reported_directory(image_.cluster().broker(node), *stored) != directory_lost;
-    });
+    const Nodes ready = replicas(
+        [&](NodeId node) { return image_.cluster().is_active(node) && is_on_new_disk(image_, partition_, node); });
     return ready.empty() ? no_node : ready.front();
   }
 
