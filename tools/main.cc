@@ -11,6 +11,7 @@
 #include "engine/host/shard/signal_stack.h"
 #include "tools/commands/arguments.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/jvm_child/jvm_child.h"
 #include "tools/commands/kafka_names.h"
 #include "tools/commands/steps.h"
 #include "tools/server/launcher/archive.h"
@@ -25,7 +26,7 @@
 namespace {
 
 constexpr const char* description =
-    "Hayward, a drop-in replacement for Apache Kafka's controller (process.roles=controller).\n"
+    "Hayward, a drop-in replacement for Apache Kafka's KRaft controller.\n"
     "\n"
     "Look at a cluster, Hayward or Java:  hayward status --controller 127.0.0.1:9093\n"
     "What has changed, and from what?     hayward history --since 1h\n"
@@ -91,9 +92,10 @@ int run_hayward(const std::vector<std::string>& given) {
 }
 
 // As in Kafka, every error has exit code 1.
-int run_as_java(const std::vector<std::string>& words) {
+int run_as_java(const std::string& called, const std::vector<std::string>& words) {
   auto command = launcher::take_java_command(words);
   if (!command) return launcher::become_real_java(words);
+  if (command->needs_jvm) return launcher::become_jvm_of_node(called, *command, words);
   launcher::find_files_for_archive();
   hayward::key_store::fips_mode();
   if (command->is_server) launcher::keep_metrics_port(command->settings);
@@ -112,8 +114,9 @@ int main(int argc, char** argv) {
   report_crashes();
   const std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
   const std::string called = argc > 0 ? argv[0] : "hayward";
-  if (called == "java" || called.ends_with("/java")) end_process(run_as_java(arguments));
+  if (called == "java" || called.ends_with("/java")) end_process(run_as_java(called, arguments));
   launcher::find_files_for_archive();
+  if (arguments.size() == 2 && arguments[0] == jvm_child_flag) end_process(run_as_jvm_child(arguments[1]));
   hayward::key_store::fips_mode();
   const auto exit_code = run_as_kafka_command(called, arguments, run_hayward);
   end_process(exit_code ? *exit_code : run_hayward(arguments));

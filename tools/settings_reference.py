@@ -25,6 +25,9 @@ MEANINGS = {
         "without an authorizer. `all`: also with one, to everyone who can reach the port. `off`: never.",
     "hayward.io.backend":
         "The kernel's interface for sockets and files. `auto` takes io_uring if it can be used, and otherwise epoll.",
+    "hayward.jmx.enable":
+        "With `true`, the launcher starts a JVM beside a pure controller, which serves [its MBeans](../operating/monitoring.md#jmx). "
+        "A combined node always has them.",
     "hayward.jvm.options.ignore":
         "A [security option of the JVM](../operating/jvm-options.md) that Hayward cannot obey stops the start. To start anyway, "
         "list its name here.",

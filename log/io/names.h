@@ -18,6 +18,10 @@ inline constexpr std::string_view partition_directory_name = "__cluster_metadata
 inline constexpr std::string_view meta_properties_name = "meta.properties";
 inline constexpr std::string_view bootstrap_checkpoint_name = "bootstrap.checkpoint";
 inline constexpr std::string_view lock_name = ".lock";
+// On a combined node, the broker takes that lock, and refuses to start if it finds a folder that is no partition. So
+// Hayward has a lock of its own, and keeps all its other folders in one whose name the broker skips.
+inline constexpr std::string_view own_lock_name = ".hayward.lock";
+inline constexpr std::string_view combined_directory_name = "__cluster_metadata-1";
 
 // Files in the partition directory.
 inline constexpr std::string_view quorum_state_name = "quorum-state";

@@ -55,7 +55,7 @@ Task<Result<void>> Recovery::lock_directory() {
     co_return error;
   }
   co_await close_file(context_.port, directory);
-  const std::string path = join_path(parent, lock_name);
+  const std::string path = join_path(parent, context_.options.has_own_lock ? own_lock_name : lock_name);
   const std::int32_t fd = co_await open_file(context_.port, path, O_RDWR | O_CREAT);
   if (fd < 0) co_return io_error(path, "open", fd);
   out_.lock_file = context_.adopt(fd);

@@ -21,6 +21,7 @@ struct LogOptions : LogLimits {
   // Set by `run --accept-data-loss`: start even if acknowledged data is lost or damaged, and set the rest aside.
   bool accept_data_loss = false;
   bool separate_sync = false;  // a durable write consists of a write and an fsync; see log/io/file_system.h
+  bool has_own_lock = false;   // lock own_lock_name instead of lock_name; the caller holds that one during the recovery
 };
 
 }  // namespace hayward::log

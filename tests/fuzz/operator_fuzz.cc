@@ -87,7 +87,8 @@ void read_java_command(Parts parts) {
   put("b", parts[2]);
   auto command = tools::launcher::take_java_command(config::split_list(parts[0], ' '));
   if (!command) return;
-  HAYWARD_ASSERT(!command->settings.at("process.roles").contains("broker"), "Java keeps each broker");
+  HAYWARD_ASSERT(command->needs_jvm || !command->settings.at("process.roles").contains("broker"),
+                 "Java keeps each broker");
   tools::launcher::keep_metrics_port(command->settings);
 }
 

@@ -74,8 +74,8 @@ int run_container(FormatOptions first_start, bool accept_data_loss) {
     const auto chosen = choose_container_directory(*properties, notes);
     if (!chosen) return report_error(exit_refused, chosen.error());
   }
-  auto settings = check_settings(properties);
-  if (!settings) return exit_usage;
+  auto settings = check_settings(properties, config::Purpose::serve);
+  if (!settings || !can_run_alone(*settings, accept_data_loss)) return exit_usage;
   const char* variable = std::getenv("CLUSTER_ID");
   const bool has_cluster_id = variable != nullptr && *variable != '\0';
   const std::string cluster_id = has_cluster_id ? variable : default_cluster_id;

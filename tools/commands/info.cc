@@ -35,7 +35,7 @@ std::string describe(const log::MetaProperties& meta) {
 }
 
 int info(const std::string& config) {
-  const auto settings = check_settings(config::load_properties(config, {}));
+  const auto settings = check_settings(config::load_properties(config, {}), config::Purpose::storage);
   if (!settings) return exit_usage;
   std::vector<std::string> found, problems;
   std::optional<log::MetaProperties> first;

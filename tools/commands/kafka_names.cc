@@ -16,10 +16,13 @@
 #include <cstring>
 #include <expected>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 
 #include "tools/server/config/server_config.h"
+#include "tools/server/launcher/archive.h"
+#include "tools/server/launcher/java_words.h"
+#include "tools/server/launcher/own_files.h"
+#include "tools/server/process/other_processes.h"
 
 namespace hayward::tools {
 namespace {
@@ -48,12 +51,13 @@ int storage(const Arguments& arguments, const RunHayward& run) {
 
 // --- kafka-server-start
 
+// The path of this program. argv[0] may be only a name if the shell has found the program in $PATH.
+fs::path started_path() { return reinterpret_cast<const char*>(::getauxval(AT_EXECFN)); }
+
 // As in Kafka's script, this is $LOG_DIR, or else the folder `logs` beside that of the program.
 fs::path folder_of_logs() {
   if (const char* given = std::getenv("LOG_DIR")) return given;
-  // The path of this program. argv[0] may be only a name if the shell has found the program in $PATH.
-  const auto* const program = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
-  return fs::absolute(program).parent_path().parent_path() / "logs";
+  return fs::absolute(started_path()).parent_path().parent_path() / "logs";
 }
 
 // Scripts expect only the lines of this start in the file. But it is the only log, and says why the last run ended, so
@@ -104,7 +108,26 @@ bool continue_in_background() {
   return true;
 }
 
+// Kafka's stop script, like many others, finds a server by these words in the output of `ps`.
+const Arguments words_for_ps = {"java", launcher::server_class};
+
+// Removes those words from the front of the arguments, and returns whether they were there.
+bool take_words_for_ps(Arguments& arguments) {
+  if (std::ranges::mismatch(words_for_ps, arguments).in1 != words_for_ps.end()) return false;
+  arguments.erase(arguments.begin(), arguments.begin() + std::ssize(words_for_ps));
+  return true;
+}
+
+// If this fails, the controller still runs, and our own stop script finds it.
+void restart_with_words_for_ps(const std::string& called, Arguments arguments) {
+  arguments.insert(arguments.begin(), words_for_ps.begin(), words_for_ps.end());
+  arguments.insert(arguments.begin(), called);
+  const bool is_archive = std::getenv(launcher::archive_variable) != nullptr;
+  launcher::replace_process(is_archive ? launcher::own_program() : started_path(), std::move(arguments));
+}
+
 int server_start(const std::string& called, Arguments arguments, const RunHayward& run) {
+  if (!take_words_for_ps(arguments)) restart_with_words_for_ps(called, arguments);
   const bool background = !arguments.empty() && arguments[0] == "-daemon";
   if (background) arguments.erase(arguments.begin());
   if (arguments.empty()) return fail("USAGE: " + called + " [-daemon] server.properties [--override property=value]*");
@@ -118,9 +141,7 @@ int server_start(const std::string& called, Arguments arguments, const RunHaywar
 // --- kafka-server-stop
 
 Arguments command_line(const fs::path& process) {
-  std::ifstream file(process / "cmdline");
-  Arguments words;
-  for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
+  Arguments words = words_in_proc(process / "cmdline");
   // The movable archive runs the program through a loader, whose five arguments come first (packaging/starter.cc).
   if (words.size() > 5 && words[1] == "--library-path") words.erase(words.begin() + 1, words.begin() + 6);
   return words;
@@ -131,9 +152,14 @@ std::optional<fs::path> config_of_controller(const fs::path& process, const std:
   std::error_code error;
   std::string running = fs::read_symlink(process / "exe", error).filename();
   if (running.ends_with(" (deleted)")) running.resize(running.size() - 10);  // an upgrade has replaced the program
-  if (error || running != program) return std::nullopt;
-  const Arguments words = command_line(process);
-  if (words.size() < 2) return std::nullopt;
+  Arguments words = command_line(process);
+  if (error || words.size() < 2) return std::nullopt;
+  Arguments arguments(words.begin() + 1, words.end());
+  const launcher::JavaWords java = launcher::read_java_words(arguments);
+  const bool is_launched = running == program || (running == "java" && java.has_own_class);
+  if (is_launched && java.main_class == launcher::server_class && !java.arguments.empty()) return java.arguments[0];
+  if (running != program) return std::nullopt;
+  if (take_words_for_ps(arguments)) words.erase(words.begin() + 1, words.begin() + 1 + std::ssize(words_for_ps));
   const bool start = fs::path(words[0]).filename().string().starts_with(start_name);
   if (!start && words[1] == "container") return fs::path();
   if (!start && words[1] != "run") return std::nullopt;
@@ -153,6 +179,12 @@ bool has_node_id(const fs::path& process, const fs::path& config, const std::str
   if (!properties) return false;
   const auto id = properties->find("node.id");
   return id != properties->end() && id->second == wanted;
+}
+
+// Like Kafka's script, this does not take a combined node for a "controller".
+bool has_role(const fs::path& process, const std::string& wanted) {
+  if (std::ranges::count(command_line(process), launcher::with_broker) == 0) return wanted == "controller";
+  return config::read_roles({{"process.roles", wanted}}) == config::Roles::combined;
 }
 
 int signal_of(std::string name) {
@@ -182,7 +214,7 @@ int server_stop(const Arguments& arguments) {
     pid_t pid = 0;
     if (std::from_chars(text.data(), text.data() + text.size(), pid).ec != std::errc() || pid == ::getpid()) continue;
     const auto config = config_of_controller(process.path(), program);
-    if (!config || (!role.empty() && role != "controller")) continue;
+    if (!config || (!role.empty() && !has_role(process.path(), role))) continue;
     if (!node_id.empty() && !has_node_id(process.path(), *config, node_id)) continue;
     if (::kill(pid, signal) == 0) ++stopped;
   }

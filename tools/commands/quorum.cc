@@ -109,9 +109,10 @@ int may_stop_command(const QuorumOptions& options) {
   const ReplicaView* node = leader->view.find(id);
   const bool is_controller = node != nullptr && (node->voter || !node->address.empty());
   std::optional<Verdict> of_broker;
-  if (options.broker || (!is_controller && !options.quorum_only)) {
+  const bool is_combined = std::ranges::count(leader->view.observers, id, &ReplicaView::alias_of) > 0;
+  if (options.broker || ((!is_controller || is_combined) && !options.quorum_only)) {
     NodeRole role = find_role(options.change.search, *leader, id);
-    if (options.broker) role.is_broker = true;
+    if (options.broker || is_combined) role.is_broker = true;
     if (!options.cluster_id.empty()) role.cluster_id = options.cluster_id;
     // A broker that is ahead does not start again, and the leader's partitions are then not the real ones.
     const bool follows = node != nullptr && node->state != ReplicaState::silent;

@@ -18,8 +18,8 @@ struct RunCommandOptions {
 }  // namespace
 
 int run(const std::expected<Properties, config::Faults>& properties, bool accept_data_loss) {
-  const auto settings = check_settings(properties);
-  if (!settings) return exit_usage;
+  const auto settings = check_settings(properties, config::Purpose::serve);
+  if (!settings || !can_run_alone(*settings, accept_data_loss)) return exit_usage;
   raise_descriptor_limit();
   return run_server(*settings, accept_data_loss);
 }

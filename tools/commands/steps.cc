@@ -12,11 +12,23 @@
 
 namespace hayward::tools {
 
-std::optional<config::ServerConfig> check_settings(const std::expected<Properties, config::Faults>& properties) {
-  auto settings = properties ? config::read_server_config(*properties) : std::unexpected(properties.error());
+std::optional<config::ServerConfig> check_settings(const std::expected<Properties, config::Faults>& properties,
+                                                   config::Purpose purpose) {
+  auto settings = properties ? config::read_server_config(*properties, purpose) : std::unexpected(properties.error());
   if (settings) return std::move(*settings);
   for (const auto& fault : settings.error()) report_error(exit_usage, fault);
   return std::nullopt;
+}
+
+// The launcher has no flags. So for the repair of its log, any controller can run alone.
+bool can_run_alone(const config::ServerConfig& settings, bool accept_data_loss) {
+  if (!settings.needs_jvm || accept_data_loss) return true;
+  report_error(exit_usage, settings.has_broker
+                               ? "process.roles: this node also has a broker, which needs Kafka's JVM. Start it with "
+                                 "Kafka's script and the launcher; see docs/operating/migrate.md#combined-nodes"
+                               : "hayward.jmx.enable: the MBeans need Kafka's JVM. Start this node with Kafka's script "
+                                 "and the launcher; see docs/operating/migrate.md#the-launcher");
+  return false;
 }
 
 std::expected<Properties, config::Faults> read_node_settings(const std::string& file, bool container,

@@ -16,7 +16,11 @@ namespace hayward::tools {
 
 // Returns the settings of a controller. If they have faults, prints them and returns nullopt; the exit code is then
 // exit_usage.
-std::optional<config::ServerConfig> check_settings(const std::expected<Properties, config::Faults>& properties);
+std::optional<config::ServerConfig> check_settings(const std::expected<Properties, config::Faults>& properties,
+                                                   config::Purpose purpose);
+
+// For the commands that run a controller without a JVM. Prints why that is not possible, if so.
+bool can_run_alone(const config::ServerConfig& settings, bool accept_data_loss);
 
 // The settings of `hayward container`, from its mounted file and its environment.
 std::expected<Properties, config::Faults> read_container_settings();

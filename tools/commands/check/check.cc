@@ -9,6 +9,7 @@
 #include "net/system/resolver.h"
 #include "tools/commands/check/directory.h"
 #include "tools/commands/check/handshake.h"
+#include "tools/commands/check/kafka_classes.h"
 #include "tools/commands/check/ports.h"
 #include "tools/commands/check/resources.h"
 #include "tools/commands/check/user.h"
@@ -16,6 +17,7 @@
 #include "tools/server/config/address_faults.h"
 #include "tools/server/config/settings.h"
 #include "tools/server/launcher/metrics_port.h"
+#include "tools/server/launcher/own_files.h"
 #include "tools/server/monitor/http_settings.h"
 #include "tools/server/process/read_error.h"
 #include "tools/server/run/log_output.h"
@@ -54,7 +56,10 @@ void check_system(const config::ServerConfig& settings, Findings& findings) {
   const auto http = read_http_settings(settings.node.static_configs);
   if (!http) findings.problem(exit_usage, "metrics", http.error());
   else if (const auto& at = *http) findings.ok("metrics", fmt::format("on http://{}:{}/metrics", at->host, at->port));
-  else findings.note("metrics", "Hayward has no JMX. To get Kafka's metrics for Prometheus, set hayward.http.listener");
+  else if (settings.needs_jvm) findings.ok("metrics", "the JVM shows the MBeans of the controller");
+  else
+    findings.note("metrics",
+                  "To get Kafka's metrics, set hayward.http.listener for Prometheus, or hayward.jmx.enable for JMX");
   if (http && *http) check_host("metrics", (*http)->host, findings);
   for (const auto& listener : settings.net.listeners) check_host("listeners", listener.host, findings);
 }
@@ -84,7 +89,8 @@ std::optional<ClientSecurity> check_listeners(const config::ServerConfig& settin
 
 void check_node(std::expected<Properties, config::Faults> properties, const Options& options, Findings& findings) {
   // Strimzi starts Hayward by the launcher, so this is rehearsed too.
-  if (properties && !options.container && launcher::keep_port_of_reporter(*properties))
+  if (properties && !options.container && !config::needs_jvm(*properties) &&
+      launcher::keep_port_of_reporter(*properties))
     findings.note("metrics",
                   "the launcher takes hayward.http.listener from the address of Strimzi's Metrics Reporter, and so "
                   "does this check. For `hayward run`, set it yourself");
@@ -116,7 +122,14 @@ void check_node(std::expected<Properties, config::Faults> properties, const Opti
     else findings.note("settings", note);
   }
   check_system(*settings, findings);
-  findings.note("log", log_note_for_check());
+  findings.note("log", log_note_for_check(settings->needs_jvm));
+  if (settings->needs_jvm && options.container) {
+    findings.problem(exit_usage, "settings",
+                     "a broker and JMX need Kafka's JVM, which `hayward container` does not have");
+  } else if (settings->needs_jvm) {
+    findings.java_home = launcher::combined_home();
+    check_kafka_classes(options.kafka, running, findings);
+  }
   const Stored stored = check_directory(*settings, findings);
   const auto security = check_listeners(*settings, stored.node_settings, running, findings);
   if (options.skip_voters || !security) findings.note("voters", "they were not asked");

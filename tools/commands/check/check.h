@@ -17,6 +17,7 @@ struct Options {
   bool container = false;  // the settings are those of `hayward container`
   std::string config;      // the file that the settings come from; empty for a container
   std::string user;        // see user.h
+  std::string kafka;       // see kafka_classes.h
   bool skip_voters = false;
   int timeout_ms = 10000;
 };

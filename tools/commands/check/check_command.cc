@@ -24,9 +24,14 @@ struct CheckArguments {
 };
 
 // The values of overrides are left out, because they can be passwords.
-std::string command_after_check(const CheckArguments& arguments) {
+std::string command_after_check(const CheckArguments& arguments, const check::Findings& findings) {
   if (arguments.options.container) return "hayward container";
-  std::string command = "hayward run -c " + as_shell_word(arguments.options.config);
+  std::string command = findings.java_home.empty()
+                            ? "hayward run -c "
+                            : "JAVA_HOME=" + as_shell_word(findings.java_home) + " " +
+                                  (arguments.options.kafka.empty() ? "KAFKA" : as_shell_word(arguments.options.kafka)) +
+                                  "/bin/kafka-server-start.sh ";
+  command += as_shell_word(arguments.options.config);
   for (const std::string& setting : arguments.overrides)
     command += " --override " + as_shell_word(setting.substr(0, setting.find('=')) + "=...");
   return command;
@@ -70,8 +75,8 @@ int run_check(const CheckArguments& arguments) {
     for (const std::string& note : notes) findings.note("directory", note);
   }
   check::check_node(std::move(properties), arguments.options, findings);
-  if (arguments.json) print_findings_as_json(findings, command_after_check(arguments));
-  else print_findings(findings, command_after_check(arguments));
+  if (arguments.json) print_findings_as_json(findings, command_after_check(arguments, findings));
+  else print_findings(findings, command_after_check(arguments, findings));
   return findings.exit_code;
 }
 
@@ -88,6 +93,10 @@ void add_check(CLI::App& app, Command& chosen) {
   command->add_option("--user", arguments->options.user,
                       "as root: check with the rights of this user; by default, that of the running controller, or "
                       "else the log's owner");
+  command
+      ->add_option("--kafka", arguments->options.kafka,
+                   "for a combined node or JMX: the folder of the Kafka to try; by default, that of the running node")
+      ->check(CLI::ExistingDirectory);
   command->add_flag("--skip-voters", arguments->options.skip_voters, "do not connect to the other controllers");
   command
       ->add_option("--timeout-ms", arguments->options.timeout_ms, "how long to wait for each voter, and for a leader")

@@ -150,6 +150,8 @@ Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& fi
   replay_all_records(log, settings.log, metadata, doubts);
   doubts.loaded(subjects_per_reason);
   stored.voters = metadata.voters;
+  if (const auto conflict = settings.has_broker ? find_alias_conflict(config, metadata.image) : std::nullopt)
+    findings.problem(exit_refused, "metadata", *conflict);
   name_ports_of_brokers(config, metadata.image, findings);
   const auto& own = metadata.image.configs().of(core::ConfigResourceType::broker, std::to_string(config.node_id.value));
   stored.node_settings = Properties(own.begin(), own.end());

@@ -29,6 +29,7 @@ struct Findings {
 
   std::vector<Finding> all;
   ExitCode exit_code = exit_ok;  // that of the first problem
+  std::string java_home;         // set if only the launcher can start this node
 };
 
 }  // namespace hayward::tools::check

@@ -23,6 +23,7 @@ struct RunningController {
     User user;
     std::set<std::uint16_t> ports{};   // on which it listens
     bool passes_on_low_ports = false;  // it has CAP_NET_BIND_SERVICE from its service, and not from its program file
+    std::filesystem::path jvm{};       // in /proc: the process that would have Kafka's classes
   };
 
   bool exists = false;

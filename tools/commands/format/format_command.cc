@@ -90,7 +90,7 @@ bool accept_addresses(const FormatArguments& arguments, const config::ServerConf
 }  // namespace
 
 int format(const FormatOptions& options, const std::expected<Properties, config::Faults>& properties) {
-  const auto settings = check_settings(properties);
+  const auto settings = check_settings(properties, config::Purpose::storage);
   if (!settings) return exit_usage;
   const DirectoryId new_directory_id{Prng(random_seed()).uuid()};
   const auto plan = plan_format(options.arguments, *settings, new_directory_id);

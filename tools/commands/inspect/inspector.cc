@@ -23,7 +23,7 @@ bool is_in_use(const fs::path& path) {
   std::error_code ignored;
   fs::path folder = fs::absolute(path, ignored);
   for (int level = 0; level < 3; ++level, folder = folder.parent_path())
-    if (is_locked(folder / log::lock_name)) return true;
+    if (is_locked(folder / log::lock_name) || is_locked(folder / log::own_lock_name)) return true;
   return false;
 }
 
@@ -68,7 +68,7 @@ std::expected<void, std::string> Inspector::file(const std::string& path) {
   else if (name == log::epoch_checkpoint_name) inspect_epoch_checkpoint(printer_, path);
   else if (name == log::partition_metadata_name) inspect_partition_metadata(printer_, path);
   else if (name == log::flush_mark_name) inspect_flush_mark(printer_, path, read_flush_mark(path), "");
-  else if (name == log::lock_name) inspect_lock(printer_, path);
+  else if (name == log::lock_name || name == log::own_lock_name) inspect_lock(printer_, path);
   else if (name.ends_with(log::time_index_suffix)) inspect_time_index(printer_, path, true);
   else if (name.ends_with(log::index_suffix)) inspect_index(printer_, path, true);
   else if (name.ends_with(log::producer_snapshot_suffix)) inspect_producer_snapshot(printer_, path);

@@ -34,6 +34,10 @@ std::string kind_text(const ReplicaView& r) {
 
 std::string program_text(const ReplicaView& r) { return r.program.starts_with("Hayward") ? r.program : kind_text(r); }
 
+std::string node_text(const ReplicaView& r) {
+  return fmt::format("{}{}", r.node().value, r.voter ? "" : r.alias_of != no_node ? " (broker)" : " (obs.)");
+}
+
 std::string answer_text(const ReplicaView& r) {
   return r.answers.value_or(true) ? or_dash(program_text(r)) : "no answer";
 }
@@ -70,6 +74,7 @@ std::string leader_lines(const QuorumView& view, const std::vector<LeaderChange>
 
 void add_replica(Json& json, const QuorumView& view, const ReplicaView& r) {
   json.begin_object().key("id").value(r.id.value).key("directory_id").value(r.directory.to_string());
+  json.key("node").value(r.node().value);
   json.key("voter").value(r.voter).key("state").value(name(r.state)).key("address").value(r.address);
   json.key("program").value(r.program).key("answers").value(r.answers).key("log_end").value(r.log_end).key("lag").value(
       r.lag);
@@ -128,11 +133,10 @@ std::string status_text(const QuorumView& view, const std::vector<LeaderChange>&
   for (const auto* group : {&view.voters, &view.observers})
     for (const auto& r : *group)
       text += terminal::format(
-          "{:>11}  {} {:<22} {:<8} {:>7}  {:<13} {}\n", fmt::format("{}{}", r.id.value, r.voter ? "" : " (obs.)"),
-          fmt::format("{:<{}}", answer_text(r), width), or_dash(r.address), name(r.state), r.lag,
-          ago_text(r.fetched_ago_ms),
+          "{:>11}  {} {:<22} {:<8} {:>7}  {:<13} {}\n", node_text(r), fmt::format("{:<{}}", answer_text(r), width),
+          or_dash(r.address), name(r.state), r.lag, ago_text(r.fetched_ago_ms),
           r.voter || !r.address.empty() ? verdict_text(may_stop(view, r))
-                                        : "ask " + access.advise("quorum may-stop", std::to_string(r.id.value)));
+                                        : "ask " + access.advise("quorum may-stop", std::to_string(r.node().value)));
   return text;
 }
 
@@ -162,10 +166,12 @@ std::string replication_text(const QuorumView& view) {
                                  "directory", "log end", "behind", "fetched", "caught up", "address");
   for (const auto* group : {&view.voters, &view.observers})
     for (const auto& r : *group)
-      text += terminal::format("{:>8} {:<9} {:<8} {:<22} {:>12} {:>8}  {:<14} {:<14} {}\n", r.id.value,
-                               r.voter ? "voter" : "observer", name(r.state), r.directory.to_string(),
-                               terminal::or_unknown(r.log_end), r.lag, ago_text(r.fetched_ago_ms),
-                               ago_text(r.caught_up_ago_ms), or_dash(r.address));
+      text += terminal::format("{:>8} {:<9} {:<8} {:<22} {:>12} {:>8}  {:<14} {:<14} {}\n", r.node().value,
+                               r.voter                 ? "voter"
+                               : r.alias_of != no_node ? "broker"
+                                                       : "observer",
+                               name(r.state), r.directory.to_string(), terminal::or_unknown(r.log_end), r.lag,
+                               ago_text(r.fetched_ago_ms), ago_text(r.caught_up_ago_ms), or_dash(r.address));
   return text;
 }
 

@@ -61,6 +61,12 @@ std::string plan_json(const Plan& plan, bool done) {
 }
 
 std::string next_step(const Plan& plan) {
+  if (plan.has_broker && !plan.copy_to_others) {
+    if (plan.voters.size() > 1)
+      return "Run this command with the same copies on every other voter. Then start them all.";
+    return "Start this node. Do not empty the directories of other nodes, because they hold partitions; follow "
+           "docs/operating/recovery.md#combined-nodes.";
+  }
   if (plan.in_container && plan.voters.size() > 1 && !plan.copy_to_others)
     return "Recover every other voter from the same copies. Start no controller before that, because empty containers "
            "can elect a leader of their own.";

@@ -52,6 +52,17 @@ void write_log(const Plan& plan, const fs::path& folder) {
   last.sync();
 }
 
+// The broker of a combined node must start from the new log, also if its own copy is longer.
+void keep_broker_copy_aside(const config::ServerConfig& config) {
+  const fs::path copy = work_directory(config) / log::partition_directory_name;
+  if (!fs::exists(copy)) return;
+  const fs::path kept = place_for_old_log(work_directory(config));
+  make_directories(kept);
+  write_whole(kept / log::meta_properties_name,
+              as_bytes(read_whole(config.log.metadata_dir / log::meta_properties_name).value_or("")));
+  rename_durably(copy, kept / log::partition_directory_name);
+}
+
 }  // namespace
 
 void check_controllers_stopped(const Plan& plan, const std::vector<std::string>& assumed_down,
@@ -98,10 +109,14 @@ std::optional<log::MetaProperties> check_log_directory(const fs::path& directory
   return meta;
 }
 
+fs::path work_directory(const config::ServerConfig& config) {
+  return config.has_broker ? config.log.metadata_dir / log::combined_directory_name : config.log.metadata_dir;
+}
+
 void install(const Plan& plan, const config::ServerConfig& config) {
   HAYWARD_ASSERT(!plan.copies.empty() && plan.end >= plan.newest().end, "the new log has all of the newest copy");
   HAYWARD_ASSERT(plan.epoch >= plan.newest().epoch, "the node knows each epoch of its log");
-  const fs::path folder = begin_stage(config.log.metadata_dir);
+  const fs::path folder = begin_stage(work_directory(config));
   write_log(plan, folder);
   const Copy written = read_log(folder);
   if (written.end != plan.end || written.torn)
@@ -116,7 +131,7 @@ void install(const Plan& plan, const config::ServerConfig& config) {
   write_whole(folder / log::quorum_state_copy_name, as_bytes(log::render_quorum_state_copy(state)));
   write_whole(folder / log::epoch_checkpoint_name, as_bytes(log::render_epoch_checkpoint(written.epochs)));
   write_whole(folder / log::partition_metadata_name, as_bytes(log::render_partition_metadata(metadata_topic_id)));
-  finish_stage(config.log.metadata_dir, log::meta_properties_name);
+  finish_stage(config.log.metadata_dir, log::meta_properties_name, work_directory(config));
   // The node gets the identity of a voter only after it has the log.
   for (const fs::path& directory : config.log.log_dirs) {
     const bool has_log = directory == config.log.metadata_dir;
@@ -129,6 +144,7 @@ void install(const Plan& plan, const config::ServerConfig& config) {
     make_directories(directory);
     write_whole(directory / log::meta_properties_name, as_bytes(log::render_meta_properties(meta)));
   }
+  if (config.has_broker) keep_broker_copy_aside(config);
 }
 
 }  // namespace hayward::tools::recovery

@@ -18,4 +18,7 @@ std::optional<log::MetaProperties> check_log_directory(const fs::path& directory
 // The caller holds the lock of the metadata directory.
 void install(const Plan& plan, const config::ServerConfig& config);
 
+// The directory for the folders that a recovery makes beside the log. A broker would not start with them in its own.
+fs::path work_directory(const config::ServerConfig& config);
+
 }  // namespace hayward::tools::recovery

@@ -32,7 +32,7 @@ bool is_future(const fs::path& folder) { return folder.native().ends_with("-futu
 
 std::optional<BrokerDisk::Partition> partition_of_folder(const fs::path& folder) {
   const std::string text = is_future(folder) ? folder.stem() : folder.filename();
-  if (text == log::partition_directory_name)
+  if (text == log::partition_directory_name || text == log::combined_directory_name)
     refuse(
         "{}: this broker still has a metadata log. If it is intact, recover from it with --from, which needs no "
         "listing. Otherwise move it out of the log directory",

@@ -72,6 +72,7 @@ class Planner {
     choose_newest();
     Metadata metadata(plan_.newest());
     plan_.topics = metadata.image.topics().all().size();
+    plan_.has_broker = config_.has_broker;
     plan_.dynamic = !metadata.voters.empty();
     plan_.voters = plan_.dynamic ? metadata.voters : node_.static_voters;
     collect_addresses(metadata.image);
@@ -94,7 +95,7 @@ class Planner {
     choose_epoch();
     if (options_.standalone || !listings.empty()) begin_epoch();
     if (!listings.empty()) adopt_replicas(listings, metadata.image, options_.unclean_by_default, plan_);
-    if (fs::exists(own_folder_)) plan_.old_log = place_for_old_log(log_.metadata_dir).string();
+    if (fs::exists(own_folder_)) plan_.old_log = place_for_old_log(work_directory(config_)).string();
     HAYWARD_ASSERT(std::ranges::count(plan_.voters, node_.node_id, &core::Voter::id) > 0, "this node can lead");
     for (const Copy& copy : plan_.copies) HAYWARD_ASSERT(plan_.epoch > copy.epoch, "no epoch is used twice");
     HAYWARD_ASSERT(plan_.batches.empty() == (plan_.end == plan_.newest().end), "only the batches move the end");
@@ -129,13 +130,16 @@ class Planner {
       Copy own = options_.ignore_own_log ? Copy{} : read_log(own_folder_);
       own.node = node_.node_id;
       own.cluster_id = own_cluster_.value_or("");
+      if (!options_.ignore_own_log && own_cluster_) add_copy_of_its_broker(own);
       if (own.end > Offset{0}) plan_.copies.push_back(std::move(own));
     } catch (const Stop& stop) {
       refuse("{}. Add --ignore-own-log to set this log aside, and to use only the other copies", stop.what());
     }
     for (const std::string& path : copies_in(options_.copies)) {
       try {
-        plan_.copies.push_back(read_copy(path, AtBreak::end));
+        Copy copy = read_copy(path, AtBreak::end);
+        if (fs::is_directory(path)) add_copy_of_its_broker(copy);
+        plan_.copies.push_back(std::move(copy));
       } catch (const Stop& stop) {
         refuse("{}. Copy it again, or leave it out", stop.what());
       }
@@ -152,6 +156,13 @@ class Planner {
         refuse("{}. Copy it again. If the original ends in the same way, add --accept-torn-end", text);
       plan_.warnings.push_back(text + ". This batch is not used.");
     }
+  }
+
+  // The broker of a combined node fetches from the leader, so it can know more than the voter beside it.
+  void add_copy_of_its_broker(const Copy& voter) {
+    const fs::path directory = voter.folder.parent_path();
+    if (is_broker_copy_ahead(directory, voter.epoch, voter.end))
+      plan_.copies.push_back(read_copy(directory / log::combined_directory_name));
   }
 
   void accept_break(const Copy& copy) {
@@ -214,6 +225,11 @@ class Planner {
              plan_.dynamic ? "Use the settings of an old voter, or add --standalone"
                            : "The quorum is static, so controller.quorum.voters must name this node");
     if (!plan_.dynamic) return;
+    if (log_.metadata_dir_has_partitions && plan_.directory_id != self->directory)
+      refuse(
+          "{}: expected the disk of this voter, found a new one. With the old directory id, its broker would seem to "
+          "have its old replicas. Add --standalone, if possible on a node that has its disk",
+          log_.metadata_dir.string());
     plan_.directory_id = self->directory;
     const std::string address = address_of(node_.advertised.at(0));
     if (std::ranges::count(self->endpoints, address, address_of) == 0)
@@ -229,7 +245,8 @@ class Planner {
     core::Voter self;
     self.id = node_.node_id;
     // The requests of the old voters name the old directory id, so this node refuses them.
-    plan_.directory_id = DirectoryId{Prng(random_seed()).uuid()};
+    // But the id must stay if it also says where the replicas of a broker are.
+    if (!log_.metadata_dir_has_partitions) plan_.directory_id = DirectoryId{Prng(random_seed()).uuid()};
     self.directory = plan_.directory_id;
     self.endpoints = node_.advertised;
     for (const auto& endpoint : self.endpoints)

@@ -36,6 +36,7 @@ struct Plan {
   bool dynamic = false;
   bool copy_to_others = false;  // the other voters need the result of this node
   bool in_container = false;
+  bool has_broker = false;  // the node is a combined one
   std::vector<core::Voter> voters;
   DirectoryId directory_id;
   Epoch epoch{0};                      // above all epochs that a copy knows

@@ -66,7 +66,7 @@ std::unique_ptr<recovery::PrivateCopy> receive_copies(RecoverArguments& argument
 void recover(RecoverArguments& arguments) {
   std::vector<std::string> notes;
   const auto properties = read_node_settings(arguments.config, arguments.container, notes);
-  const auto settings = check_settings(properties);
+  const auto settings = check_settings(properties, config::Purpose::storage);
   if (!settings) throw recovery::Stop(exit_usage, "the settings have errors");
   const auto unclean = properties->find("unclean.leader.election.enable");
   arguments.options.unclean_by_default = unclean != properties->end() && config::upper(unclean->second) != "FALSE";

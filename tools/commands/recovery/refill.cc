@@ -75,14 +75,15 @@ class Refill {
     repeat_until_timeout([this] { return confirm_leader(); });
     if (fs::exists(directory_ / log::partition_directory_name)) {
       read_old_log();
-      result_.old_log = place_for_old_log(directory_).string();
+      result_.old_log = place_for_old_log(work_directory(config_)).string();
     }
     if (options_.dry_run) {
       fetch_and_check(PrivateCopy());
       return result_;
     }
     lock_for_writing(directory_, lock);
-    const PrivateCopy download(directory_ / download_name);
+    if (config_.has_broker) make_directories(work_directory(config_));
+    const PrivateCopy download(work_directory(config_) / download_name);
     fetch_and_check(download);
     install_copy();
     return result_;

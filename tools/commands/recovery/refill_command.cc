@@ -50,7 +50,7 @@ void refill_voter(RefillArguments& arguments) {
   std::vector<std::string> notes;
   const auto properties = read_node_settings(arguments.config, arguments.container, notes);
   for (const std::string& note : notes) report_error(exit_ok, "warning: " + note);
-  const auto settings = check_settings(properties);
+  const auto settings = check_settings(properties, config::Purpose::storage);
   if (!settings) throw recovery::Stop(exit_usage, "the settings have errors");
   auto security = arguments.command_config.empty() ? client_security_from(*properties)
                                                    : load_client_security(arguments.command_config);

@@ -237,17 +237,7 @@ std::optional<fs::path> only_folder_in(const fs::path& folder) {
   return entries.front();
 }
 
-}  // namespace
-
-void pack_copy(const fs::path& directory, std::FILE* out) {
-  const fs::path folder = log::partition_directory_name;
-  const fs::path identity =
-      fs::exists(directory / log::meta_properties_name) ? log::meta_properties_name : backup_properties_name;
-  if (!fs::exists(directory / identity) || !fs::is_directory(directory / folder))
-    refuse("{}: expected a backup, or a log directory with {} and {}, found neither", directory.string(),
-           log::meta_properties_name, folder.string());
-  TarWriter archive(directory, out);
-  archive.add_file(identity);
+void add_log(TarWriter& archive, const fs::path& directory, const fs::path& folder) {
   archive.add_folder(folder);
   // A log that ends before its flush mark counts as damaged. So the mark is read before the log, which may grow.
   if (fs::exists(directory / folder / log::flush_mark_name)) archive.add_file(folder / log::flush_mark_name);
@@ -260,6 +250,24 @@ void pack_copy(const fs::path& directory, std::FILE* out) {
     if (is_needed && entry.is_regular_file()) names.insert(folder / name);
   }
   for (const fs::path& name : names) archive.add_file(name);
+}
+
+}  // namespace
+
+void pack_copy(const fs::path& directory, std::FILE* out) {
+  const fs::path folder = log::partition_directory_name;
+  const fs::path identity =
+      fs::exists(directory / log::meta_properties_name) ? log::meta_properties_name : backup_properties_name;
+  if (!fs::exists(directory / identity) || !fs::is_directory(directory / folder))
+    refuse("{}: expected a backup, or a log directory with {} and {}, found neither", directory.string(),
+           log::meta_properties_name, folder.string());
+  TarWriter archive(directory, out);
+  archive.add_file(identity);
+  add_log(archive, directory, folder);
+  if (const fs::path of_broker = log::combined_directory_name / folder; fs::is_directory(directory / of_broker)) {
+    archive.add_folder(log::combined_directory_name);
+    add_log(archive, directory, of_broker);
+  }
   archive.finish();
 }
 

@@ -7,6 +7,7 @@
 #include <ctime>
 
 #include "engine/base/counted.h"
+#include "engine/core/broker_alias.h"
 #include "engine/core/metadata_version_text.h"
 #include "tools/commands/status/model.h"
 #include "tools/commands/status/print_moves.h"
@@ -58,8 +59,12 @@ std::string quorum_lines(const Report& report) {
                              v.last_fetch_age_ms < 0 ? "" : ", fetched " + ago(v.last_fetch_age_ms));
   }
   for (const auto& o : s.observers) {
-    text += fmt::format("           observer {}, log end {}, fetched {}\n", o.id.value,
-                        or_unknown(o.log_end_offset.value), ago(o.last_fetch_age_ms));
+    const NodeId owner = core::node_with_alias(o.id);
+    const bool is_alias = std::ranges::any_of(s.voters, [&](const auto& v) { return v.id == owner; }) &&
+                          std::ranges::none_of(s.brokers, [&](const auto& b) { return b.id == o.id; });
+    text += fmt::format("           observer {}{}, log end {}, fetched {}\n", o.id.value,
+                        is_alias ? fmt::format(" (broker {})", owner.value) : "", or_unknown(o.log_end_offset.value),
+                        ago(o.last_fetch_age_ms));
   }
   return text;
 }

@@ -9,6 +9,7 @@
 
 #include "log/io/names.h"
 #include "tools/lib/base/stop.h"
+#include "tools/server/process/other_processes.h"
 #include "tools/server/process/read_file.h"
 #include "tools/server/process/terminal.h"
 
@@ -30,6 +31,10 @@ void sync_parent_if_empty(const fs::path& directory) {
   if (parent < 0) return;
   ::fsync(parent);
   ::close(parent);
+}
+
+[[noreturn]] void refuse_used(const fs::path& directory) {
+  refuse("{}: another process uses this directory. Stop it first", directory.string());
 }
 
 }  // namespace
@@ -61,7 +66,7 @@ bool File::try_lock(short type) {
   whole.l_whence = SEEK_SET;
   if (::fcntl(fd_, F_OFD_SETLK, &whole) == 0) return true;
   if (errno != EAGAIN && errno != EACCES) return false;
-  refuse("{}: another process uses this directory. Stop it first", path_.parent_path().string());
+  refuse_used(path_.parent_path());
 }
 
 void File::lock() {
@@ -72,10 +77,17 @@ void File::lock_for_reading() {
   if (!try_lock(F_RDLCK) && errno != ENOLCK && errno != EOPNOTSUPP) fail_to("lock", path_);
 }
 
+void refuse_other_writer(const fs::path& directory) {
+  if (const auto process = find_other_writer(directory))
+    refuse("{}: another process uses this directory (pid {}). Stop it first", directory.string(), *process);
+}
+
 std::optional<File> lock_if_used(const fs::path& directory) {
-  if (!fs::exists(directory / log::lock_name)) return std::nullopt;
-  File file(directory / log::lock_name, O_RDWR);
-  file.lock();
+  std::optional<File> file;
+  if (fs::exists(directory / log::lock_name)) file.emplace(directory / log::lock_name, O_RDWR).lock();
+  // The controller of a combined node starts before its broker takes that lock, and stops later.
+  if (has_lock_holder(directory / log::own_lock_name)) refuse_used(directory);
+  refuse_other_writer(directory);
   return file;
 }
 
@@ -135,8 +147,8 @@ fs::path place_for_old_log(const fs::path& directory) {
     if (fs::path path = directory / fmt::format("replaced.{}", number); !fs::exists(path)) return path;
 }
 
-void finish_stage(const fs::path& directory, std::string_view identity) {
-  const fs::path stage = directory / stage_name, target = directory / log::partition_directory_name;
+void finish_stage(const fs::path& directory, std::string_view identity, const fs::path& work) {
+  const fs::path stage = work / stage_name, target = directory / log::partition_directory_name;
   sync_path(stage / log::partition_directory_name);
   if (!fs::exists(target)) {
     rename_durably(stage / log::partition_directory_name, target);
@@ -145,7 +157,7 @@ void finish_stage(const fs::path& directory, std::string_view identity) {
   }
   if (const auto text = read_whole(directory / identity)) write_whole(stage / identity, as_bytes(*text));
   // The stage gets its final name first. The old log must never be in a folder that begin_stage() removes.
-  const fs::path kept = place_for_old_log(directory), source = kept / log::partition_directory_name;
+  const fs::path kept = place_for_old_log(work), source = kept / log::partition_directory_name;
   rename_durably(stage, kept);
   if (::renameat2(AT_FDCWD, source.c_str(), AT_FDCWD, target.c_str(), RENAME_EXCHANGE) != 0) {
     const int error = errno;

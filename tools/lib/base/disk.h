@@ -35,6 +35,8 @@ class File {
   int fd_;
 };
 
+// Refuses if another process has the metadata log of this directory open for writing.
+void refuse_other_writer(const fs::path& directory);
 // Locks a log directory if it has a lock file. Creates nothing.
 std::optional<File> lock_if_used(const fs::path& directory);
 // Creates the directory, and locks it unless `lock`, the earlier result of lock_if_used(), has done so. If the lock
@@ -56,8 +58,9 @@ inline constexpr const char* stage_name = "unfinished-log";
 fs::path begin_stage(const fs::path& directory);
 // Where finish_stage() will keep the old log.
 fs::path place_for_old_log(const fs::path& directory);
-// `identity` names the file with the cluster id. It is copied beside the old log.
-void finish_stage(const fs::path& directory, std::string_view identity);
+// `identity` names the file with the cluster id. It is copied beside the old log. `work` is the directory that
+// begin_stage() got.
+void finish_stage(const fs::path& directory, std::string_view identity, const fs::path& work);
 
 // Prints a line on standard error, at most every two seconds.
 void show_progress(std::string_view verb, const fs::path& path, std::int64_t done, std::int64_t total);

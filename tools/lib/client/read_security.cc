@@ -33,7 +33,8 @@ std::expected<ConnectionSecurity, std::string> read_controller(const Properties&
   const auto names = config::split_list(config::upper(value_of(properties, "controller.listener.names", "")));
   if (names.empty()) return std::unexpected("controller.listener.names: expected the name of a listener, found none");
   std::vector<std::string> faults;
-  config::SecuritySettings security = config::read_security_settings(properties, {names.front()}, faults);
+  config::SecuritySettings security =
+      config::read_security_settings(properties, {names.front()}, faults, config::Purpose::connect);
   if (!faults.empty()) return std::unexpected(faults.front());
   return std::move(security.outgoing);
 }

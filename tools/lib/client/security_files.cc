@@ -12,6 +12,7 @@
 #include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/server_config.h"
+#include "tools/server/config/used_settings.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/security/key_store/identity.h"
 #include "tools/server/security/key_store/tls_context.h"
@@ -94,7 +95,8 @@ std::expected<void, std::string> SecurityFiles::read_again() {
 
 std::expected<void, std::string> SecurityFiles::read(const Properties& properties) {
   const bool is_first = inputs_.empty();
-  const auto resolved = config::resolve_variables(properties, config::make_config_provider);
+  const auto resolved = config::resolve_variables(config::used_settings(properties, config::Purpose::connect),
+                                                  config::make_config_provider);
   if (!resolved) return std::unexpected(resolved.error());
   const auto settings = read_client_security(resolved->values);
   if (!settings) return std::unexpected(settings.error());

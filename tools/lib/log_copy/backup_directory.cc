@@ -108,7 +108,7 @@ void BackupDirectory::drop_before(core::SnapshotId id) {
 
 void BackupDirectory::use_stage() {
   HAYWARD_ASSERT(is_prepared_, "the old log is kept with its cluster id");
-  finish_stage(path_, backup_properties_name);
+  finish_stage(path_, backup_properties_name, path_);
   copy_ = read_log(copy_.folder);
 }
 

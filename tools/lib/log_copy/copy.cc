@@ -267,7 +267,8 @@ Copy read_copy(const fs::path& path, AtBreak at_break) {
   if (aside) directory = directory.parent_path();
   if (directory.filename() == log::partition_directory_name) directory = directory.parent_path();
   if (directory.filename() == stage_name) refuse("{}: expected a whole copy, found an unfinished one", path.string());
-  const auto meta = read_meta(directory);
+  const auto meta =
+      read_meta(directory.filename() == log::combined_directory_name ? directory.parent_path() : directory);
   const auto cluster_id = meta ? meta->cluster_id : cluster_of_backup(directory);
   if (!cluster_id)
     refuse("{}: expected a backup, or meta.properties with a cluster id, found neither", directory.string());
@@ -279,6 +280,15 @@ Copy read_copy(const fs::path& path, AtBreak at_break) {
   copy.cluster_id = *cluster_id;
   if (meta) copy.node = meta->node_id.value_or(no_node);
   return copy;
+}
+
+bool is_broker_copy_ahead(const fs::path& directory, Epoch epoch, Offset end) {
+  try {
+    const Copy copy = read_log(directory / log::combined_directory_name / log::partition_directory_name);
+    return std::pair(copy.epoch, copy.end) > std::pair(epoch, end);
+  } catch (const Stop&) {
+    return false;
+  }
 }
 
 Copy from_the_start(Copy copy) {

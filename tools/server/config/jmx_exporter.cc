@@ -149,7 +149,8 @@ void add_notes_on_metrics_ports(const Properties& properties, std::vector<std::s
   const char* variable = std::getenv("JMX_PORT");
   const std::string port = jvm.find("com.sun.management.jmxremote.port").value_or(variable == nullptr ? "" : variable);
   if (!port.empty())
-    notes.push_back("the JMX port " + port + " stays closed, because Hayward has no JMX; scrape " +
+    notes.push_back("the JMX port " + port +
+                    " stays closed, because hayward.jmx.enable is not set; set it and use the launcher, or scrape " +
                     (listener.empty() ? "the address that you set in hayward.http.listener" : listener));
 }
 

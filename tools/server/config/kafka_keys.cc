@@ -37,6 +37,7 @@ constexpr Key own_keys[] = {
     {"hayward.http.listener", Type::text, "", "", Use::honoured},
     {"hayward.http.topics", Type::text, "auto", "[auto, all, off]", Use::honoured},
     {"hayward.io.backend", Type::text, "auto", "[auto, io_uring, epoll]", Use::honoured},
+    {"hayward.jmx.enable", Type::boolean, "false", "", Use::honoured},
     {"hayward.jvm.options.ignore", Type::list, "", "", Use::honoured},
     {"hayward.leader.election.spread", Type::boolean, "false", "", Use::honoured},
     {"hayward.log.format", Type::text, "text", "[text, json]", Use::honoured},

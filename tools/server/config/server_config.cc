@@ -25,11 +25,10 @@ namespace {
 // Operators write the largest number to say "never". A century has the same effect, and fits into nanoseconds.
 constexpr std::int64_t century_ms = std::int64_t{1000} * 60 * 60 * 24 * 365 * 100;
 
-void read_identity(Settings& s, core::NodeConfig& node) {
-  if (const auto roles = distinct_items(s.text("process.roles")); roles != std::vector<std::string>{"controller"}) {
+void read_identity(Settings& s, Roles roles, core::NodeConfig& node) {
+  if (roles == Roles::other) {
     s.faults.push_back("process.roles: expected controller, found \"" + s.text("process.roles") +
-                       "\"; Hayward is a controller only, brokers stay Kafka's. For a node with both roles, see "
-                       "docs/operating/migrate.md#out-of-combined-mode");
+                       "\"; Hayward is a controller only, brokers stay Kafka's");
   }
   if (!s.given("node.id")) s.faults.push_back("node.id: expected a number of 0 or more, found nothing");
   s.integer("node.id", node.node_id.value);
@@ -120,7 +119,7 @@ std::int64_t tenth_of_volume(std::filesystem::path path) {
   return error || capacity == 0 ? INT64_MAX : static_cast<std::int64_t>(capacity / 10);
 }
 
-void read_log(Settings& s, LogSettings& log) {
+void read_log(Settings& s, bool has_broker, LogSettings& log) {
   const std::string dirs = s.given("log.dirs") ? s.text("log.dirs") : s.text("log.dir");
   for (const auto& dir : split_list(dirs)) add_directory(log.log_dirs, dir);
   if (log.log_dirs.empty()) {
@@ -130,7 +129,9 @@ void read_log(Settings& s, LogSettings& log) {
   log.metadata_dir = s.given("metadata.log.dir") ? std::filesystem::path(s.text("metadata.log.dir")) : log.log_dirs[0];
   if (log.metadata_dir.empty())
     s.faults.push_back("metadata.log.dir: expected a directory, found none; name one, or remove the key");
+  const std::size_t of_broker = has_broker ? log.log_dirs.size() : 0;
   add_directory(log.log_dirs, log.metadata_dir);
+  log.metadata_dir_has_partitions = log.log_dirs.size() == of_broker;
   s.integer("metadata.log.segment.bytes", log.segment_bytes);
   if (s.given("internal.metadata.log.segment.bytes"))
     s.integer("internal.metadata.log.segment.bytes", log.segment_bytes);
@@ -162,7 +163,8 @@ void read_sockets(Settings& s, NetSettings& net) {
 
 }  // namespace
 
-std::expected<ServerConfig, Faults> read_server_config(const Properties& raw) {
+std::expected<ServerConfig, Faults> read_server_config(const Properties& file, Purpose purpose) {
+  const Properties raw = used_settings(file, purpose);
   auto resolved = resolve_variables(raw, make_config_provider);
   if (!resolved) return std::unexpected(Faults{resolved.error()});
   Properties& properties = resolved->values;
@@ -171,17 +173,21 @@ std::expected<ServerConfig, Faults> read_server_config(const Properties& raw) {
     properties.try_emplace("node.id", id->second);
   ServerConfig config;
   config.notes = std::move(resolved->notes);
+  const Roles roles = read_roles(properties).value_or(Roles::other);
+  config.has_broker = roles == Roles::combined;
+  if (config.has_broker) remove_listeners_of_broker(properties);
   Settings s(properties);
+  config.needs_jvm = needs_jvm(properties);
   check_keys(properties, raw, s.faults, config.notes);
   if (!s.faults.empty()) return std::unexpected(std::move(s.faults));
   const std::vector<std::string> names = distinct_items(upper(s.text("controller.listener.names")));
   if (auto classes = find_vendor_classes(properties, names)) return std::unexpected(Faults{std::move(*classes)});
-  read_identity(s, config.node);
+  read_identity(s, roles, config.node);
   read_quorum(s, config.node, config.net, names.empty() ? "" : names[0]);
   read_listeners(s, config.node, config.net, names);
-  config.security = read_security_settings(properties, names, s.faults);
-  check_jvm_options(properties, config.security, s.faults, config.notes);
-  add_notes_on_metrics_ports(properties, config.notes);
+  config.security = read_security_settings(properties, names, s.faults, purpose);
+  if (purpose == Purpose::serve) check_jvm_options(properties, config.security, s.faults, config.notes);
+  if (!config.needs_jvm) add_notes_on_metrics_ports(properties, config.notes);
   add_notes_on_own_settings(properties, raw, config);
   for (const auto& setting : raw)
     if (setting.first.starts_with("config.providers")) config.security.providers.insert(setting);
@@ -191,7 +197,7 @@ std::expected<ServerConfig, Faults> read_server_config(const Properties& raw) {
   }
   read_controller(s, config.node);
   read_authorizer_and_tokens(properties, config.node, s.faults, config.notes);
-  read_log(s, config.log);
+  read_log(s, config.has_broker, config.log);
   read_sockets(s, config.net);
   s.integer("hayward.shards", config.shards.count);
   config.shards.pin = s.boolean("hayward.shards.pin");

@@ -12,6 +12,7 @@
 #include "engine/core/start.h"
 #include "engine/host/ring/backend.h"
 #include "tools/server/config/security/connection_security.h"
+#include "tools/server/config/used_settings.h"
 
 namespace hayward::config {
 
@@ -32,6 +33,7 @@ struct LogSettings {
   std::int64_t delete_delay_ms = 60000;         // internal.metadata.delete.delay.millis
   std::int64_t set_aside_bytes = 2147483648;    // hayward.set.aside.bytes
   std::int64_t set_aside_ms = 604800000;        // hayward.set.aside.ms
+  bool metadata_dir_has_partitions = false;     // the node has a broker, and metadata_dir is one of its log.dirs
 };
 
 struct NetSettings {
@@ -44,6 +46,7 @@ struct NetSettings {
   std::int32_t request_max_bytes = 104857600;   // socket.request.max.bytes
   std::int32_t peer_request_timeout_ms = 2000;  // controller.quorum.request.timeout.ms
   std::int64_t idle_ms = 600000;                // connections.max.idle.ms
+  bool has_late_listeners = false;              // early.start.listeners leaves some out
 };
 
 struct ShardSettings {
@@ -58,6 +61,8 @@ struct ServerConfig {
   ShardSettings shards;
   ring::Backend backend = ring::Backend::automatic;  // hayward.io.backend
   SecuritySettings security;
+  bool has_broker = false;         // process.roles=broker,controller
+  bool needs_jvm = false;          // for its broker, or for hayward.jmx.enable
   std::vector<std::string> notes;  // lines for the log at start, about keys that are unknown or have no effect
 };
 
@@ -66,7 +71,7 @@ using Faults = std::vector<std::string>;
 
 // First replaces the variables in `properties` by the values of the config providers, which can read files and the
 // environment. Then reads the settings.
-std::expected<ServerConfig, Faults> read_server_config(const Properties& properties);
+std::expected<ServerConfig, Faults> read_server_config(const Properties& properties, Purpose purpose = Purpose::serve);
 
 // Reads the file at `path`. Each of `overrides`, a "key=value", replaces the value in the file. Variables such as
 // ${env:NAME} stay as they are.

@@ -36,6 +36,7 @@ class StrictChecks {
     const auto early = split_list(upper(settings_.text("early.start.listeners")));
     const auto is_early = [&](const std::string& name) { return std::ranges::count(early, name) > 0; };
     if (!settings_.given("early.start.listeners") || std::ranges::all_of(names_, is_early)) return;
+    config_.net.has_late_listeners = true;
     config_.notes.emplace_back(
         "early.start.listeners: Hayward opens the other listeners early, too. Until the ACLs are loaded, the "
         "authorizer allows only super.users");

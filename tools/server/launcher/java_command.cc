@@ -8,11 +8,12 @@
 #include <cstring>
 #include <filesystem>
 
-#include "tools/server/config/listeners.h"
-#include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/settings.h"
+#include "tools/server/config/used_settings.h"
 #include "tools/server/launcher/archive.h"
+#include "tools/server/launcher/java_words.h"
+#include "tools/server/launcher/own_files.h"
 #include "tools/server/process/report_error.h"
 
 namespace hayward::tools::launcher {
@@ -21,23 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 using Words = std::vector<std::string>;
 
-constexpr std::string_view options_with_value[] = {
-    "-cp",           "-classpath",      "--class-path", "-p",          "--module-path",  "--upgrade-module-path",
-    "--add-modules", "--limit-modules", "--add-reads",  "--add-opens", "--patch-module", "--enable-native-access",
-    "--add-exports"};
-constexpr std::string_view options_without_class[] = {"-jar",      "-m", "--module", "--source", "-version",
-                                                      "--version", "-h", "-help",    "--help",   "--dry-run"};
-
-// Returns the index of the main class, or an index beyond the words.
-std::size_t find_class(const Words& words, Words& options) {
-  std::size_t at = 0;
-  for (; at < words.size() && (words[at].starts_with('-') || words[at].starts_with('@')); ++at) {
-    if (std::ranges::count(options_without_class, words[at]) > 0) return words.size();
-    if (std::ranges::count(options_with_value, words[at]) > 0) ++at;
-    else options.push_back(words[at]);
-  }
-  return at;
-}
+void tell_why_java(const std::string& reason) { report_error(exit_ok, "Java gets this node, because " + reason); }
 
 // Removes each "NAME VALUE" and "NAME=VALUE" from the words, and returns the values.
 Words take_values(Words& words, const std::string& name) {
@@ -54,8 +39,12 @@ Words take_values(Words& words, const std::string& name) {
 // The result is empty if the arguments or the file are wrong. Java then reports the mistake.
 Properties settings_of_server(Words arguments) {
   const Words overrides = take_values(arguments, "--override");
-  if (arguments.size() != 1) return {};
-  return config::load_properties(arguments[0], overrides).value_or(Properties{});
+  if (arguments.empty() || arguments[0].starts_with('-')) return {};
+  const auto settings = config::load_properties(arguments[0], overrides);
+  if (settings && arguments.size() == 1) return *settings;
+  tell_why_java(settings ? "Hayward knows no other arguments than a file and --override"
+                         : "its roles are not known: " + settings.error().front());
+  return {};
 }
 
 Properties settings_of_storage_tool(Words arguments) {
@@ -64,22 +53,6 @@ Properties settings_of_storage_tool(Words arguments) {
   if (files.empty()) files = take_values(arguments, "-c");
   if (files.size() != 1) return {};
   return config::load_properties(files[0], {}).value_or(Properties{});
-}
-
-// Only the roles are resolved, because the other settings of a broker may need providers that only Java has.
-bool is_pure_controller(Properties settings) {
-  constexpr const char* key = "process.roles";
-  if (settings[key].contains("${")) {
-    std::erase_if(settings,
-                  [](const auto& each) { return each.first != key && !each.first.starts_with("config.providers"); });
-    auto resolved = config::resolve_variables(settings, config::make_config_provider);
-    if (!resolved) {
-      report_error(exit_usage, "Java gets this node, because its roles are not known: " + resolved.error());
-      return false;
-    }
-    settings = std::move(resolved->values);
-  }
-  return config::distinct_items(settings[key]) == Words{"controller"};
 }
 
 bool is_real_java(const fs::path& path) {
@@ -93,21 +66,56 @@ std::string variable_or_empty(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+// Puts Hayward's class in the place of Kafka's. The error says why that is not possible.
+std::expected<Words, std::string> with_own_class(Words words, bool has_broker) {
+  const JavaWords java = read_java_words(words);
+  if (java.has_own_class) return words;
+  const auto jar = find_own_jar();
+  if (!jar) return std::unexpected(missing_jar);
+  if (jar->string().contains(':')) return std::unexpected("a class path cannot contain the colon in " + jar->string());
+  Words own{"-Dhayward.program=" + own_program().string(), own_class};
+  if (has_broker) own.insert(own.begin(), with_broker);
+  const std::string variable = variable_or_empty("CLASSPATH");
+  if (java.class_path_at) words[*java.class_path_at] += ":" + jar->string();
+  else if (!variable.empty()) own.insert(own.begin(), {"-cp", variable + ":" + jar->string()});
+  else return std::unexpected("Kafka's class path is neither on the command line nor in CLASSPATH");
+  words.insert(words.begin() + static_cast<std::ptrdiff_t>(java.class_at), own.begin(), own.end());
+  return words;
+}
+
 }  // namespace
 
 std::optional<ControllerCommand> take_java_command(const Words& words) {
-  Words options;
-  const std::size_t at = find_class(words, options);
-  if (at >= words.size()) return std::nullopt;
+  JavaWords java = read_java_words(words);
   ControllerCommand command;
-  command.is_server = words[at] == "kafka.Kafka";
-  if (!command.is_server && words[at] != "kafka.tools.StorageTool") return std::nullopt;
-  config::JvmOptions::set_command_line(std::move(options));
-  command.arguments.assign(words.begin() + static_cast<std::ptrdiff_t>(at) + 1, words.end());
+  command.is_server = java.main_class == server_class;
+  if (!command.is_server && java.main_class != "kafka.tools.StorageTool") return std::nullopt;
+  config::JvmOptions::set_command_line(std::move(java.options));
+  command.arguments = std::move(java.arguments);
   command.settings =
       command.is_server ? settings_of_server(command.arguments) : settings_of_storage_tool(command.arguments);
-  if (!is_pure_controller(command.settings)) return std::nullopt;
+  // Only the roles are resolved, because the other settings of a broker may need providers that only Java has.
+  const auto roles = config::read_roles(command.settings);
+  if (!roles) tell_why_java("its roles are not known: " + roles.error());
+  if (!roles || *roles == config::Roles::other) return std::nullopt;
+  command.has_broker = *roles == config::Roles::combined;
+  command.needs_jvm = command.is_server ? config::needs_jvm(command.settings) : command.has_broker;
   return command;
+}
+
+int become_jvm_of_node(const std::string& called, const ControllerCommand& command, const Words& words) {
+  const fs::path home =
+      called.contains('/') ? fs::path(called).parent_path() / ".." : fs::path(variable_or_empty("JAVA_HOME"));
+  auto changed = with_own_class(words, command.has_broker);
+  if (!command.is_server) {
+    report_error(exit_ok, "Java runs this command, because the directories of a combined node are also its broker's");
+    return become_real_java(words);
+  }
+  if (command.has_broker && !is_combined_home(home))
+    changed = std::unexpected("it also has a broker. To switch it, set JAVA_HOME to " + combined_home() +
+                              "; see docs/operating/migrate.md#combined-nodes");
+  if (!changed) tell_why_java(changed.error());
+  return become_real_java(changed.value_or(words));
 }
 
 int become_real_java(Words words) {
@@ -116,20 +124,17 @@ int become_real_java(Words words) {
   const auto folder =
       std::ranges::find_if(folders, [](const std::string& each) { return is_real_java(each + "/java"); });
   if (folder == folders.end()) {
-    return report_error(exit_failed,
-                        "this command is not for a pure controller, so it needs the real Java. Expected it in " +
-                            (home.empty() ? "PATH" : folders[0]) +
-                            ", found none; set HAYWARD_JAVA_HOME to the folder of Java");
+    return report_error(exit_failed, "this command needs the real Java. Expected it in " +
+                                         (home.empty() ? "PATH" : folders[0]) +
+                                         ", found none; set HAYWARD_JAVA_HOME to the folder of Java");
   }
   // The `java` that was found can be a script that runs $JAVA_HOME/bin/java. That must not lead back here.
   if (home.empty()) ::unsetenv("JAVA_HOME");
   else ::setenv("JAVA_HOME", home.c_str(), 1);
   ::unsetenv(archive_variable);
-  std::string java = *folder + "/java";
-  std::vector<char*> pointers{java.data()};
-  for (std::string& word : words) pointers.push_back(word.data());
-  pointers.push_back(nullptr);
-  ::execv(java.c_str(), pointers.data());
+  const std::string java = *folder + "/java";
+  words.insert(words.begin(), java);
+  replace_process(java, std::move(words));
   const char* reason = std::strerror(errno);
   return report_error(exit_failed, java + ": cannot run: " + reason);
 }

@@ -3,6 +3,7 @@
 // Operators such as Strimzi use one image for brokers and controllers, and start both with Kafka's scripts. These run
 // $JAVA_HOME/bin/java. If that is a link to Hayward, a single variable switches a node, and removing it switches back.
 // Hayward takes the commands that format or run a pure controller. The real Java gets all others unchanged.
+// A combined node needs both, so its JVM gets a main class of ours, which starts Hayward as a child (tools/java).
 // Owner: tools/server/launcher. Runs on the main thread, before any other thread exists.
 #pragma once
 
@@ -18,6 +19,8 @@ struct ControllerCommand {
   bool is_server = false;              // false: Kafka's storage tool
   std::vector<std::string> arguments;  // those after the class
   Properties settings;                 // with the overrides
+  bool has_broker = false;
+  bool needs_jvm = false;  // for its broker, or for hayward.jmx.enable
 };
 
 // Returns nullopt if `words`, the arguments of `java`, are for the real Java. Otherwise, their options are now those of
@@ -26,5 +29,9 @@ std::optional<ControllerCommand> take_java_command(const std::vector<std::string
 
 // Replaces this process. Returns an exit code only if that fails.
 int become_real_java(std::vector<std::string> words);
+// The same for a command that needs a JVM. `called` is the path of this `java`, which says whether combined nodes
+// switch.
+int become_jvm_of_node(const std::string& called, const ControllerCommand& command,
+                       const std::vector<std::string>& words);
 
 }  // namespace hayward::tools::launcher

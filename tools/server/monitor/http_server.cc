@@ -166,18 +166,22 @@ class HttpServer::Daemon {
   }
 
   bool start(int listener) {
-    ::fcntl(listener, F_SETFL, ::fcntl(listener, F_GETFL) | O_NONBLOCK);
+    unsigned flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME;
+    if (listener == no_listener) flags |= MHD_USE_NO_LISTEN_SOCKET;
+    else ::fcntl(listener, F_SETFL, ::fcntl(listener, F_GETFL) | O_NONBLOCK);
+    MHD_OptionItem socket[] = {{listener == no_listener ? MHD_OPTION_END : MHD_OPTION_LISTEN_SOCKET, listener, nullptr},
+                               {MHD_OPTION_END, 0, nullptr}};
     wake_ = ::eventfd(0, EFD_CLOEXEC);
-    daemon_ = MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, nullptr, nullptr, &Daemon::on_request, this,         //
-        MHD_OPTION_LISTEN_SOCKET, listener,                                                               //
-        MHD_OPTION_CONNECTION_LIMIT, most_connections_,                                                   //
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, most_of_one_address_, MHD_OPTION_CONNECTION_TIMEOUT, idle_s,  //
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory_of_one_connection,                                     //
-        MHD_OPTION_NOTIFY_CONNECTION, &Daemon::on_connection, this,                                       //
-        MHD_OPTION_URI_LOG_CALLBACK, &on_request_line, nullptr,                                           //
-        MHD_OPTION_NOTIFY_COMPLETED, &on_request_end, nullptr,                                            //
-        MHD_OPTION_END);
+    daemon_ = MHD_start_daemon(flags, 0, nullptr, nullptr, &Daemon::on_request, this,  //
+                               MHD_OPTION_ARRAY, socket,                               //
+                               MHD_OPTION_CONNECTION_LIMIT, most_connections_,         //
+                               MHD_OPTION_PER_IP_CONNECTION_LIMIT, most_of_one_address_, MHD_OPTION_CONNECTION_TIMEOUT,
+                               idle_s,                                                        //
+                               MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory_of_one_connection,  //
+                               MHD_OPTION_NOTIFY_CONNECTION, &Daemon::on_connection, this,    //
+                               MHD_OPTION_URI_LOG_CALLBACK, &on_request_line, nullptr,        //
+                               MHD_OPTION_NOTIFY_COMPLETED, &on_request_end, nullptr,         //
+                               MHD_OPTION_END);
     if (daemon_ == nullptr) return false;
     thread_ = std::thread([this] { run(); });
     return true;

@@ -45,6 +45,8 @@ class HttpServer {
     std::function<HttpAnswer(const HttpQuery& query)> query = [](const HttpQuery&) { return HttpAnswer{}; };
   };
 
+  static constexpr int no_listener = -1;  // the server then only ticks
+
   // Takes over the listening socket. The error message is a single line.
   static std::expected<std::unique_ptr<HttpServer>, std::string> start(int listener, Handlers handlers);
   ~HttpServer();  // closes all connections and waits for the thread

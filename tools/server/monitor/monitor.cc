@@ -44,23 +44,27 @@ HttpResponse metrics_page(const Status& status, const Monitor::Facts& facts, con
 
 }  // namespace
 
-std::expected<void, std::string> Monitor::start(const HttpSettings& settings, ring::Port& port, net::Resolver& resolver,
-                                                const net::PeersConfig& peers, Source source) {
-  const net::ListenerSpec spec{.name = "hayward.http.listener", .host = settings.host, .port = settings.port};
-  const auto listeners = net::open_listeners({&spec, 1});
-  if (!listeners) return std::unexpected(listeners.error());
+std::expected<void, std::string> Monitor::start(const std::optional<HttpSettings>& settings, ring::Port& port,
+                                                net::Resolver& resolver, const net::PeersConfig& peers, Source source) {
+  int listener = HttpServer::no_listener;
+  if (settings) {
+    const net::ListenerSpec spec{.name = "hayward.http.listener", .host = settings->host, .port = settings->port};
+    const auto listeners = net::open_listeners({&spec, 1});
+    if (!listeners) return std::unexpected(listeners.error());
+    listener = listeners->front().fd;
+    quorum_watch_ = std::make_unique<QuorumWatch>(port, resolver, peers);
+  }
   source_ = std::move(source);
-  quorum_watch_ = std::make_unique<QuorumWatch>(port, resolver, peers);
   wake_ = [&port] { port.wake(); };
   snapshot_ = make_snapshot();
   disk_.emplace(facts_.metadata_dir);
-  auto server = HttpServer::start(
-      listeners->front().fd,
-      {.get = [this](std::string_view path) { return get(path); },
-       .tick = [this] { tick(); },
-       .reached = [this](core::Limit limit,
-                         const core::ClientAddress& client) { facts_.limit_log->reached(limit, mono_ns(), client); },
-       .query = [this](const HttpQuery& asked) { return query(asked); }});
+  auto server = HttpServer::start(listener, {.get = [this](std::string_view path) { return get(path); },
+                                             .tick = [this] { tick(); },
+                                             .reached =
+                                                 [this](core::Limit limit, const core::ClientAddress& client) {
+                                                   facts_.limit_log->reached(limit, mono_ns(), client);
+                                                 },
+                                             .query = [this](const HttpQuery& asked) { return query(asked); }});
   if (!server) return std::unexpected(server.error());
   server_ = std::move(*server);
   return {};
@@ -73,7 +77,7 @@ void Monitor::update() {
 
 std::shared_ptr<const Snapshot> Monitor::make_snapshot() {
   core::Report report = source_.report();
-  std::optional<QuorumView> quorum = quorum_watch_->update(report);
+  std::optional<QuorumView> quorum = quorum_watch_ ? quorum_watch_->update(report) : std::nullopt;
   return std::make_shared<const Snapshot>(Snapshot{std::move(report), std::move(quorum)});
 }
 
@@ -83,20 +87,29 @@ void Monitor::tick() {
   history_.update(mono_ns(), ring::system_wall_ms(), snapshot_->report.log_end.value);
   surveys_.update(mono_ns());
   if (!wanted_.exchange(true)) wake_();
+  if (!facts_.show_in_jvm || mono_ns() - snapshot_->report.at.mono.ns > stuck_after_ns) return;
+  MetricsText text;
+  add_kafka_metrics(status_now(), text);
+  facts_.show_in_jvm(text.take());
+}
+
+Status Monitor::status_now() const {
+  return {.shards = shard_metrics,
+          .controller = controller_metrics,
+          .history = history_,
+          .report = &snapshot_->report,
+          .quorum = snapshot_->quorum ? &*snapshot_->quorum : nullptr,
+          .events = {},
+          .version = facts_.version,
+          .session_ms = facts_.session_ms,
+          .shows_topics = facts_.topics == TopicAccess::all,
+          .now_ns = mono_ns(),
+          .now_wall_ms = ring::system_wall_ms()};
 }
 
 HttpResponse Monitor::get(std::string_view path) const {
-  const Status status{.shards = shard_metrics,
-                      .controller = controller_metrics,
-                      .history = history_,
-                      .report = &snapshot_->report,
-                      .quorum = snapshot_->quorum ? &*snapshot_->quorum : nullptr,
-                      .events = path == "/status.json" ? facts_.last_events() : std::vector<LogEvent>{},
-                      .version = facts_.version,
-                      .session_ms = facts_.session_ms,
-                      .shows_topics = facts_.topics == TopicAccess::all,
-                      .now_ns = mono_ns(),
-                      .now_wall_ms = ring::system_wall_ms()};
+  Status status = status_now();
+  if (path == "/status.json") status.events = facts_.last_events();
   if (path == "/metrics") return metrics_page(status, facts_, *disk_);
   if (path == "/livez") return livez(status);
   if (path == "/readyz") return readyz(status);

@@ -40,6 +40,7 @@ class Monitor {
     TopicAccess topics = TopicAccess::off;
     std::filesystem::path metadata_dir;
     std::function<std::vector<key_store::ListenerLifetimes>()> lifetimes;  // called on the HTTP thread
+    std::function<void(std::string)> show_in_jvm;  // gets the text of Kafka's metrics on that thread; may be empty
   };
   // How the monitor reads the controller, on shard 0.
   struct Source {
@@ -57,8 +58,9 @@ class Monitor {
 
   // --- Only shard 0 may call these functions.
   // Starts the HTTP server. `peers` says how to connect to the leader. The error message is a single line.
-  std::expected<void, std::string> start(const HttpSettings& settings, ring::Port& port, net::Resolver& resolver,
-                                         const net::PeersConfig& peers, Source source);
+  // Without `settings`, only its thread runs.
+  std::expected<void, std::string> start(const std::optional<HttpSettings>& settings, ring::Port& port,
+                                         net::Resolver& resolver, const net::PeersConfig& peers, Source source);
   // Call this after every loop iteration.
   void update();
   // Ends the HTTP server. Call this before the ring::Port is destroyed.
@@ -69,6 +71,7 @@ class Monitor {
 
   // --- Only the HTTP thread may call these functions.
   void tick();
+  Status status_now() const;
   HttpResponse get(std::string_view path) const;
   HttpAnswer query(const HttpQuery& query);
 

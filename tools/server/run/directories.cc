@@ -5,6 +5,7 @@
 
 #include "engine/base/prng.h"
 #include "engine/base/text.h"
+#include "engine/core/broker_alias.h"
 #include "log/formats/meta_properties.h"
 #include "log/io/files.h"
 #include "log/io/names.h"
@@ -110,6 +111,17 @@ std::expected<std::vector<Buffer>, std::string> read_bootstrap_records(const con
     rest = rest.subspan(header->size());
   }
   return records;
+}
+
+std::optional<std::string> find_alias_conflict(const core::NodeConfig& node, const core::Image& image) {
+  const NodeId alias = core::alias_of(node.node_id);
+  const bool is_taken = image.cluster().broker(alias) != nullptr || image.cluster().controller(alias) != nullptr ||
+                        std::ranges::count(node.static_voters, alias, &core::Voter::id) > 0;
+  if (alias != no_node && !is_taken) return std::nullopt;
+  return "node.id: the broker of a combined node fetches the metadata with its id plus " +
+         std::to_string(core::alias_offset) +
+         (is_taken ? ", but another node has that id" : ", but this id is too large for that") +
+         ". Keep this node on Kafka's own controller";
 }
 
 }  // namespace hayward::tools

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/core/image/image.h"
 #include "engine/host/ring/ring.h"
 #include "log/formats/meta_properties.h"
 #include "schemas/runtime/bytes.h"
@@ -33,5 +34,8 @@ log::Result<void> store_directory_ids(ring::Port& port, const Identity& identity
 
 // Returns the encoded records of bootstrap.checkpoint; an empty list if there is no such file. The error is one line.
 std::expected<std::vector<Buffer>, std::string> read_bootstrap_records(const config::LogSettings& log);
+
+// For a combined node: why its broker cannot fetch under its alias, as far as `image` knows the other nodes.
+std::optional<std::string> find_alias_conflict(const core::NodeConfig& node, const core::Image& image);
 
 }  // namespace hayward::tools

@@ -38,7 +38,9 @@ Log4jSetup read_log4j_setup() {
   return setup;
 }
 
-std::string what_falls_silent(const Log4jSetup& setup) {
+std::string what_falls_silent(const Log4jSetup& setup, bool has_jvm) {
+  if (has_jvm)
+    return "controller.log and the other files of log4j get the lines of the JVM, but none of the controller. ";
   return "server.log, controller.log, state-change.log, kafka-authorizer.log, kafka-request.log and the GC log" +
          (setup.folder.empty() ? "" : " in " + setup.folder) +
          " get no more lines, and the levels and appenders of log4j" +
@@ -55,10 +57,10 @@ void append_to_output_files() {
   }
 }
 
-std::optional<std::string> log_note_at_start() {
+std::optional<std::string> log_note_at_start(bool has_jvm) {
   const Log4jSetup setup = read_log4j_setup();
   if (setup.folder.empty() && setup.settings.empty()) return std::nullopt;
-  std::string note = "this is Hayward's only log: " + what_falls_silent(setup);
+  std::string note = "this is Hayward's only log: " + what_falls_silent(setup, has_jvm);
   if (is_open_file(STDOUT_FILENO)) {
     std::error_code error;
     const std::string file = std::filesystem::read_symlink("/proc/self/fd/1", error);
@@ -67,11 +69,11 @@ std::optional<std::string> log_note_at_start() {
   return note + advice_on_log;
 }
 
-std::string log_note_for_check() {
+std::string log_note_for_check(bool has_jvm) {
   const Log4jSetup setup = read_log4j_setup();
   return "Hayward writes one log, to standard output. With kafka-server-start.sh -daemon, that is " +
          (setup.folder.empty() ? "$LOG_DIR" : setup.folder) + "/kafkaServer.out, which nothing rotates. " +
-         what_falls_silent(setup) + advice_on_log;
+         what_falls_silent(setup, has_jvm) + advice_on_log;
 }
 
 }  // namespace hayward::tools

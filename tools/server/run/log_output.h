@@ -15,8 +15,8 @@ namespace hayward::tools {
 void append_to_output_files();
 
 // The line for the start. It is nullopt if nothing in the environment asks for Kafka's log files.
-std::optional<std::string> log_note_at_start();
+std::optional<std::string> log_note_at_start(bool has_jvm);
 // The note of `hayward check`, which cannot know how the controller will be started.
-std::string log_note_for_check();
+std::string log_note_for_check(bool has_jvm);
 
 }  // namespace hayward::tools

@@ -11,6 +11,7 @@
 #include "engine/host/ring/backend.h"
 #include "engine/host/shard/shard_thread.h"
 #include "log/io/file_system.h"
+#include "log/io/names.h"
 #include "log/log.h"
 #include "net/inbound/server.h"
 #include "net/outbound/broker_probes.h"
@@ -20,6 +21,7 @@
 #include "tools/server/monitor/monitor.h"
 #include "tools/server/process/build_name.h"
 #include "tools/server/process/exit_code.h"
+#include "tools/server/process/other_processes.h"
 #include "tools/server/process/random_seed.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/run/connection_limits.h"
@@ -37,6 +39,13 @@
 #include "tools/server/run/stop_signal.h"
 
 namespace hayward::tools {
+
+sigset_t ParentJvm::stop_signals() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, stop_signal);
+  return signals;
+}
 
 log::LogOptions log_options(const config::LogSettings& settings, bool accept_data_loss) {
   log::LogOptions options;
@@ -61,8 +70,9 @@ using Level = core::LogLevel;
 // the other shards and then the ring, because both still use the other parts.
 class Controller {
  public:
-  Controller(const config::ServerConfig& config, const std::optional<HttpSettings>& http, OperatorLog& out)
-      : config_(config), http_(http), out_(out) {}
+  Controller(const config::ServerConfig& config, const std::optional<HttpSettings>& http, OperatorLog& out,
+             ParentJvm* jvm)
+      : config_(config), http_(http), out_(out), jvm_(jvm) {}
   ~Controller() {
     threads_.reset();
     if (monitor_) monitor_->stop();
@@ -78,16 +88,21 @@ class Controller {
     if (const int code = prepare_net()) return code;
     if (const int code = open_ring()) return code;
     if (const int code = open_log(accept_data_loss)) return code;
-    if (const int code = open_listeners()) return code;
+    if (const int code = jvm_ == nullptr ? open_listeners() : exit_ok) return code;
     if (const int code = load_node()) return code;
+    if (jvm_ != nullptr) {
+      // A port that listens in vain for seconds would hold up the brokers that look for the leader.
+      jvm_->wait_until_allowed(log_->state(), node_->image());
+      if (const int code = open_listeners()) return code;
+    }
     return serve();
   }
 
   int run() {
     systemd_ = std::make_unique<ServiceManager>(*port_);
-    stop_ = std::make_unique<StopSignal>(*port_, [this] {
+    stop_ = std::make_unique<StopSignal>(*port_, jvm_ != nullptr ? ParentJvm::stop_signals() : stop_signals(), [this] {
       systemd_->stopping();
-      out_.line(Level::info, "received SIGTERM or SIGINT, stopping");
+      out_.line(Level::info, jvm_ != nullptr ? "the JVM is ending, stopping" : "received SIGTERM or SIGINT, stopping");
       driver_->stop();
     });
     prepared_.certificates->watch();
@@ -99,7 +114,9 @@ class Controller {
     events_ = std::make_unique<EventWriter>(*port_, *node_, out_);
     driver_->start();
     systemd_->ready();
+    announce_start();
     while (driver_->run_once(true)) {
+      announce_start();
       follow_settings();
       follow_log_level();
       events_->update();
@@ -133,7 +150,9 @@ class Controller {
   }
 
   void prepare_monitor() {
-    if (!http_) return;
+    if (!http_ && jvm_ == nullptr) return;
+    std::function<void(std::string)> show_in_jvm;
+    if (jvm_ != nullptr) show_in_jvm = [this](std::string text) { jvm_->show_metrics(std::move(text)); };
     monitor_ = std::make_unique<Monitor>(
         shards_, Monitor::Facts{.version = build_name(),
                                 .session_ms = config_.node.broker_session_timeout_ms,
@@ -141,7 +160,8 @@ class Controller {
                                 .limit_log = limit_log_,
                                 .topics = topic_access(config_.node.static_configs, config_.node.authorizer.enabled),
                                 .metadata_dir = config_.log.metadata_dir,
-                                .lifetimes = [this] { return prepared_.certificates->lifetimes(); }});
+                                .lifetimes = [this] { return prepared_.certificates->lifetimes(); },
+                                .show_in_jvm = std::move(show_in_jvm)});
   }
 
   int open_ring() {
@@ -159,7 +179,13 @@ class Controller {
   }
 
   int open_log(bool accept_data_loss) {
-    auto log = log::Log::open(*port_, log_options(config_.log, accept_data_loss));
+    // Kafka's lock is free while the broker of a combined node starts or stops.
+    const auto& directory = config_.log.metadata_dir;
+    if (has_lock_holder(directory / log::own_lock_name) || (config_.has_broker && find_other_writer(directory)))
+      return report_error(exit_refused, directory.string() + ": another process uses this directory. Stop it first");
+    log::LogOptions options = log_options(config_.log, accept_data_loss);
+    options.has_own_lock = jvm_ != nullptr;
+    auto log = log::Log::open(*port_, options);
     if (!log) return report_error(log.error());
     log_ = std::move(*log);
     for (const auto& note : log_->notes()) out_.line(Level::warn, note);
@@ -272,10 +298,11 @@ class Controller {
       node_->begin_survey(std::move(survey));
       driver_->request_tick();
     };
-    const auto started = monitor_->start(*http_, *port_, *resolver_, peers_config,
+    const auto started = monitor_->start(http_, *port_, *resolver_, peers_config,
                                          {[this] { return node_->report(now()); }, begin_survey});
     if (!started) return report_error(exit_unavailable, started.error());
-    out_.line(Level::info, "status page and metrics on http://" + http_->host + ":" + std::to_string(http_->port));
+    if (http_)
+      out_.line(Level::info, "status page and metrics on http://" + http_->host + ":" + std::to_string(http_->port));
     return exit_ok;
   }
 
@@ -287,6 +314,17 @@ class Controller {
     ReadLimits read = read_connection_limits(prepared_.file_settings, *settings, prepared_.most_clients);
     for (const std::string& fault : read.faults) out_.line(Level::error, "ignored a limit for connections: " + fault);
     net_->set_limits(std::move(read.limits));
+  }
+
+  // Scripts wait for this line of Kafka. A controller logs it as soon as it listens, also without a quorum, but a
+  // listener that is not in early.start.listeners first waits for the ACLs. If there is a JVM, that logs the line.
+  void announce_start() {
+    if (is_announced_ || jvm_ != nullptr) return;
+    if (config_.node.authorizer.enabled && config_.net.has_late_listeners && node_->view().applied_commit == no_offset)
+      return;
+    is_announced_ = true;
+    out_.line(Level::info,
+              "[KafkaRaftServer nodeId=" + std::to_string(node_config_.node_id.value) + "] Kafka Server started");
   }
 
   // Applies a new log level if a Kafka client has changed it.
@@ -311,12 +349,14 @@ class Controller {
   int core_ = -1;                            // the core to which this thread is bound; -1: none
   const std::optional<HttpSettings>& http_;  // nullopt: hayward.http.listener is not set
   OperatorLog& out_;
+  ParentJvm* const jvm_;  // null: this process runs alone
+  bool is_announced_ = false;
   const std::shared_ptr<net::LimitLog> limit_log_ = std::make_shared<net::LimitLog>(write_line());
   Identity identity_;
   core::NodeConfig node_config_;
   driver::Settings settings_;
   core::LogLevel log_level_ = core::LogLevel::info;
-  std::unique_ptr<Monitor> monitor_;  // null: hayward.http.listener is not set
+  std::unique_ptr<Monitor> monitor_;  // null: hayward.http.listener is not set, and there is no JVM
   std::unique_ptr<ring::Port> port_;
   ring::Backend shard_backend_ = ring::Backend::automatic;
   std::unique_ptr<ShardThreads> threads_;
@@ -341,7 +381,7 @@ class Controller {
 
 }  // namespace
 
-int run_server(const config::ServerConfig& config, bool accept_data_loss) {
+int run_server(const config::ServerConfig& config, bool accept_data_loss, ParentJvm* jvm) {
   prepare_signals();
   append_to_output_files();
   const auto http = read_http_settings(config.node.static_configs);
@@ -354,8 +394,8 @@ int run_server(const config::ServerConfig& config, bool accept_data_loss) {
                   config.node.authorizer.enabled && !show_all);
   out.line(Level::info, "Hayward " + std::string(build_name()) + ", node " + std::to_string(config.node.node_id.value));
   for (const auto& note : config.notes) out.line(Level::warn, note);
-  if (const auto note = log_note_at_start()) out.line(Level::warn, *note);
-  Controller controller(config, *http, out);
+  if (const auto note = log_note_at_start(config.needs_jvm)) out.line(Level::warn, *note);
+  Controller controller(config, *http, out, jvm);
   if (const int code = controller.open(accept_data_loss)) return code;
   for (const auto& listener : config.net.listeners)
     out.line(Level::info, "ready on " + listener.name + "://" + listener.host + ":" + std::to_string(listener.port));

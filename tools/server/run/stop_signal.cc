@@ -8,8 +8,6 @@
 
 namespace hayward::tools {
 
-namespace {
-
 sigset_t stop_signals() {
   sigset_t signals;
   sigemptyset(&signals);
@@ -17,8 +15,6 @@ sigset_t stop_signals() {
   sigaddset(&signals, SIGINT);
   return signals;
 }
-
-}  // namespace
 
 void prepare_signals() {
   const sigset_t signals = stop_signals();
@@ -31,8 +27,8 @@ void prepare_signals() {
   std::signal(SIGQUIT, SIG_IGN);
 }
 
-StopSignal::StopSignal(ring::Port& port, std::function<void()> on_stop) : on_stop_(std::move(on_stop)) {
-  const sigset_t signals = stop_signals();
+StopSignal::StopSignal(ring::Port& port, const sigset_t& signals, std::function<void()> on_stop)
+    : on_stop_(std::move(on_stop)) {
   fd_ = signalfd(-1, &signals, SFD_CLOEXEC);
   HAYWARD_ASSERT(fd_ >= 0, "signalfd");
   read_.owner = this;

@@ -2,6 +2,7 @@
 #include "tools/commands/history/explain/stop_broker.h"
 
 #include "engine/base/counted.h"
+#include "engine/core/node/own_incarnation.h"
 #include "tools/lib/log_copy/private_copy.h"
 #include "tools/server/monitor/topics/phrases.h"
 
@@ -16,7 +17,7 @@ std::optional<int> stored_min_insync(const core::Image& image, const core::Parti
 }
 
 // A broker that hangs stays in its ISRs until its lease ends, but the leader sees earlier that it does not fetch.
-std::set<NodeId> silent_nodes(const QuorumView& view) {
+std::set<NodeId> silent_nodes(const QuorumView& view, const core::Image& image) {
   std::set<NodeId> silent;
   for (const auto* group : {&view.voters, &view.observers}) {
     for (const ReplicaView& r : *group) silent.insert(r.id);
@@ -25,6 +26,16 @@ std::set<NodeId> silent_nodes(const QuorumView& view) {
     for (const ReplicaView& r : *group) {
       if (r.state != ReplicaState::silent && r.answers.value_or(true)) silent.erase(r.id);
     }
+  }
+  // Hayward's voter goes on while the JVM beside it hangs. An alias that is left from before a switch back to Java is
+  // silent too, but means nothing.
+  std::set<NodeId> fetching;
+  for (const ReplicaView& r : view.observers)
+    if (r.state != ReplicaState::silent) fetching.insert(r.alias_of);
+  for (const ReplicaView& r : view.observers) {
+    const core::ControllerRegistration* controller = image.cluster().controller(r.alias_of);
+    if (controller != nullptr && core::is_hayward(controller->incarnation_id) && !fetching.contains(r.alias_of))
+      silent.insert(r.alias_of);
   }
   return silent;
 }
@@ -56,7 +67,7 @@ struct Remedies {
 };
 
 Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeId id, int min_in_files) {
-  const std::set<NodeId> silent = silent_nodes(view);
+  const std::set<NodeId> silent = silent_nodes(view, image);
   const auto stays = [&](NodeId other) {
     return other != id && image.cluster().is_active(other) && !silent.contains(other);
   };

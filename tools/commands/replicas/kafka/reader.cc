@@ -9,6 +9,7 @@
 #include <span>
 #include <thread>
 
+#include "engine/core/broker_alias.h"
 #include "engine/core/marks.h"
 #include "schemas/messages/describe_cluster_request.h"
 #include "schemas/messages/describe_cluster_response.h"
@@ -125,7 +126,10 @@ Nodes ClusterReader::wait_until_current() {
   check(log.error_code, log.error_message, "Describe on the cluster");
   if (log.high_watermark.value < 0) throw Unavailable("the leader of the controllers is not ready yet");
   Nodes observers;
-  for (const auto& observer : log.observers) observers.push_back(observer.replica_id);
+  for (const auto& observer : log.observers) {
+    observers.push_back(observer.replica_id);
+    if (const NodeId owner = core::node_with_alias(observer.replica_id); owner != no_node) observers.push_back(owner);
+  }
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(request_ms);
   while (connection.applied_end() < log.high_watermark) {
     if (std::chrono::steady_clock::now() > deadline)

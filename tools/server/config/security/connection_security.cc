@@ -104,14 +104,16 @@ void check_inter_broker(const Properties& properties, const ProtocolMap& protoco
 }  // namespace
 
 SecuritySettings read_security_settings(const Properties& properties, const std::vector<std::string>& listeners,
-                                        Faults& faults) {
+                                        Faults& faults, Purpose purpose) {
   SecuritySettings security;
   const auto protocols = read_protocol_map(properties, listeners);
   if (!protocols) {
     faults.push_back(protocols.error());
     return security;
   }
-  check_inter_broker(properties, *protocols, faults);
+  // The broker of a combined node checks its own listeners.
+  if (purpose == Purpose::serve && read_roles(properties) != Roles::combined)
+    check_inter_broker(properties, *protocols, faults);
   check_failure_delay(properties, faults);
   for (const auto& listener : listeners) {
     const auto protocol = protocols->find(listener);
@@ -120,7 +122,7 @@ SecuritySettings read_security_settings(const Properties& properties, const std:
       continue;
     }
     ConnectionSecurity& added = security.listeners.emplace_back(listener, protocol->second);
-    read_listener(properties, added, faults);
+    if (purpose != Purpose::storage) read_listener(properties, added, faults);
   }
   if (!security.listeners.empty()) security.outgoing = read_outgoing(properties, security.listeners.front(), faults);
   for (const auto& listener : security.listeners) refuse_unsupported(listener, "listener " + listener.listener, faults);

@@ -11,6 +11,7 @@
 #include "tools/server/config/security/protocols.h"
 #include "tools/server/config/security/sasl_settings.h"
 #include "tools/server/config/security/tls_settings.h"
+#include "tools/server/config/used_settings.h"
 
 namespace hayward::config {
 
@@ -34,6 +35,6 @@ struct SecuritySettings {
 // Reads the settings of `listeners`, which are names in upper case. Outgoing connections use the settings of the first
 // listener. Ignores settings that a listener's protocol does not need. The error texts are the same as in Kafka.
 SecuritySettings read_security_settings(const Properties& properties, const std::vector<std::string>& listeners,
-                                        std::vector<std::string>& faults);
+                                        std::vector<std::string>& faults, Purpose purpose = Purpose::serve);
 
 }  // namespace hayward::config

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "engine/base/counted.h"
+#include "engine/core/broker_alias.h"
 #include "engine/core/raft/guards/disk_watch.h"
 
 namespace hayward::tools {
@@ -143,6 +144,12 @@ QuorumView make_view(const DescribeQuorumResponse& response, std::int64_t patien
   for (const auto& v : partition.current_voters) take(v, true);
   for (const auto& o : partition.observers) take(o, false);
   for (auto* group : {&view.voters, &view.observers}) std::ranges::sort(*group, {}, &ReplicaView::id);
+  // Both fetch with the id of the same directory, but a static quorum does not tell that of a voter.
+  for (ReplicaView& observer : view.observers) {
+    const ReplicaView* owner = view.find(core::node_with_alias(observer.id));
+    if (owner != nullptr && (owner->directory == DirectoryId{} ? owner->voter : owner->directory == observer.directory))
+      observer.alias_of = owner->id;
+  }
   const ReplicaView* leader = view.find(view.leader);
   if (leader != nullptr) view.log_end = leader->log_end;
   for (auto* group : {&view.voters, &view.observers}) {

@@ -36,7 +36,9 @@ struct ReplicaView {
   std::string program;          // "Hayward 0.1.0" or "other"; empty if not asked
   std::string implementation;   // "hayward", "java" or "other"; empty if it has not answered
   std::optional<bool> answers;  // whether it answers this tool; nullopt if not asked
+  NodeId alias_of = no_node;    // for the broker of a combined node: its true id
 
+  NodeId node() const { return alias_of == no_node ? id : alias_of; }
   // Whether this is a leader that has waited for its disk since `caught_up_ago_ms`. Only Hayward reports this.
   bool is_stalled_leader() const;
 };

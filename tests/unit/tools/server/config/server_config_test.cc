@@ -202,7 +202,7 @@ TEST(ServerConfig, ASecretKeyEnablesDelegationTokens) {
 }
 
 TEST(ServerConfig, ContradictionsAreRefused) {
-  EXPECT_NE(fault(with("process.roles", "broker,controller")).find("controller only"), std::string::npos);
+  EXPECT_NE(fault(with("process.roles", "broker")).find("controller only"), std::string::npos);
   EXPECT_NE(fault(with("broker.id", "1")).find("broker.id"), std::string::npos);
   EXPECT_NE(fault(with("listeners", "CONTROLLER://h:1,OTHER://h:2")).find("OTHER"), std::string::npos);
   EXPECT_NE(fault(with("listeners", "CONTROLLER:9093")).find("NAME://host:port"), std::string::npos);

@@ -1,15 +1,14 @@
 """Nodes with both roles become pure brokers of Hayward's controllers, by the steps of docs/operating/migrate.md, while a producer writes.
 The short form has one old node, and the long form three."""
-import os
 import re
 import shlex
-import subprocess
 
 from tests.harness import kafka_jars
+from tests.harness.combined import CombinedNodes
 from tests.harness.jvm import TOOLS
-from tests.harness.migration_guide import STEPS
-from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, ROOT, Broker, free_port, wait_until, write_properties
-from tests.harness.trio import BROKER, Load, Trio
+from tests.harness.migration_guide import follow
+from tests.harness.processes import LONG, ROOT, write_properties
+from tests.harness.trio import Load
 
 GUIDE = (ROOT / "docs/operating/migrate.md").read_text()
 
@@ -22,32 +21,6 @@ def changed_as_in_the_guide(settings, block, **values):
     return {**kept, **dict(line.split("=", 1) for line in text.split())}
 
 
-class CombinedNodes(Trio):
-    def __init__(self, cluster, ids):
-        self.jvm, self.brokers = cluster.jvm, {}
-        self.addresses = {node: f"127.0.0.1:{free_port()}" for node in ids}
-        for node in ids:
-            port = free_port()
-            self.brokers[node] = Broker(cluster.folder / f"old-{node}", "", node, port, {
-                **BROKER, "process.roles": "broker,controller", "listeners": f"PLAINTEXT://127.0.0.1:{port},CONTROLLER://{self.addresses[node]}",
-                "controller.quorum.voters": ",".join(f"{each}@{address}" for each, address in self.addresses.items())}).format(self.jvm)
-        self.controller = self.brokers[ids[0]]
-        cluster.started += self.brokers.values()
-        self.start(*ids)
-
-
-def follow(step, goal=lambda: False, **variables):
-    """Repeats a step that is refused, as an operator does. The quorum refuses changes during an election or another change."""
-    environment = {**os.environ, "PATH": f"{HAYWARD.parent}:{os.environ['PATH']}", "CLUSTER_ID": CLUSTER_ID,
-                   **{name: str(value) for name, value in variables.items()}}
-    tries = []
-
-    def succeeds():
-        tries.append(subprocess.run(["timeout", "120", "bash", "-ec", STEPS[step]], env=environment, capture_output=True, text=True))
-        return tries[-1].returncode == 0 or goal()
-    wait_until(lambda: f"{step}: {tries[-1]}", succeeds, 180, 1)
-
-
 def voters(jvm, controllers):
     told = jvm.tool("metadata-quorum", "--bootstrap-controller", controllers, "describe", "--replication").out
     return {int(node) for node in re.findall(r"^(\d+)\s.*(?:Leader|Follower)", told, re.M)}
@@ -55,16 +28,13 @@ def voters(jvm, controllers):
 
 def test_combined_nodes_become_brokers_of_hayward(cluster, jvm, tell):
     ids = (1, 2, 3) if LONG else (1,)
-    old = CombinedNodes(cluster, ids)
-    refused = subprocess.run([HAYWARD, "check", "-c", old.controller.config], capture_output=True, text=True, timeout=60)
-    assert refused.returncode == 2 and "docs/operating/migrate.md#out-of-combined-mode" in refused.stdout, refused
-
+    old = CombinedNodes(cluster, ["java"] * len(ids))
     script = cluster.folder / "bin/kafka-features.sh"
     script.parent.mkdir()
     script.write_text(f'#!/bin/sh\nexec {shlex.join(kafka_jars.java(TOOLS["features"]))} "$@"\n')
     script.chmod(0o755)
     new = [cluster.hayward(start=False, format=False, name=f"new-{node}", node_id=node) for node in (101, 102, 103)]
-    before, after = ",".join(old.addresses.values()), ",".join(controller.bootstrap for controller in new)
+    before, after = old.controllers, ",".join(controller.bootstrap for controller in new)
     topic = old.create([ids, ids[::-1]])
     with Load(old, topic, rate=50) as load:
         follow("make-dynamic", KAFKA=cluster.folder, CONTROLLERS=before)

@@ -1,0 +1,155 @@
+// See jvm_child.h.
+#include "tools/commands/jvm_child/jvm_child.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <csignal>
+#include <mutex>
+#include <thread>
+
+#include "engine/core/broker_alias.h"
+#include "log/io/names.h"
+#include "tools/commands/jvm_child/broker_copy.h"
+#include "tools/lib/base/disk.h"
+#include "tools/lib/base/stop.h"
+#include "tools/server/launcher/java_command.h"
+#include "tools/server/process/descriptor_limit.h"
+#include "tools/server/process/other_processes.h"
+#include "tools/server/process/report_error.h"
+#include "tools/server/run/directories.h"
+#include "tools/server/run/server.h"
+#include "tools/server/security/key_store/fips_mode.h"
+
+namespace hayward::tools {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Kafka's stop script does not wait, so the next start often comes while the old process is still ending.
+constexpr auto wait_for_old_process = 10s;
+constexpr int between_looks_ms = 100;
+
+// The thread of the pipes can be blocked until the process ends, so it shares this.
+struct Pipes {
+  std::FILE* to_jvm = nullptr;
+  std::mutex mutex;
+  std::string metrics;
+
+  void send(const std::string& text) const {
+    std::fputs(text.c_str(), to_jvm);
+    std::fflush(to_jvm);
+  }
+
+  void serve() {
+    for (pollfd input{STDIN_FILENO, POLLIN, 0}; ::poll(&input, 1, between_looks_ms) <= 0;) {
+      std::unique_lock lock(mutex);
+      const std::string text = std::exchange(metrics, {});
+      lock.unlock();
+      if (!text.empty()) send(text + "end\n");
+    }
+    ::kill(::getpid(), ParentJvm::stop_signal);
+  }
+};
+
+class Child final : public ParentJvm {
+ public:
+  Child(const config::ServerConfig& config, std::FILE* to_jvm) : config_(config) { pipes_->to_jvm = to_jvm; }
+
+  // Takes Kafka's lock, which keeps all others out until the log has its own.
+  void lock() {
+    const auto& directory = config_.log.metadata_dir;
+    const auto identity = read_identity(config_.log, config_.node.node_id);
+    if (!identity) recovery::refuse("{}", identity.error());
+    cluster_id_ = identity->cluster_id;
+    const auto is_in_use = [&] {
+      return has_lock_holder(directory / log::lock_name) || has_lock_holder(directory / log::own_lock_name) ||
+             find_other_writer(directory);
+    };
+    const auto deadline = std::chrono::steady_clock::now() + wait_for_old_process;
+    while (is_in_use() && std::chrono::steady_clock::now() < deadline) ::poll(nullptr, 0, between_looks_ms);
+    if (auto existing = recovery::lock_if_used(directory)) lock_.emplace(std::move(*existing));
+    recovery::lock_for_writing(directory, lock_);
+  }
+
+  void wait_until_allowed(const core::LogState& log, const core::Image& image) override {
+    const auto& directory = config_.log.metadata_dir;
+    if (config_.has_broker) {
+      if (const auto conflict = find_alias_conflict(config_.node, image)) recovery::refuse("{}", *conflict);
+      prepare_broker_copy(directory, log);
+    }
+    const core::Endpoint& own = config_.node.advertised.at(0);
+    const std::string host = own.host.contains(':') ? "[" + own.host + "]" : own.host;
+    pipes_->send(fmt::format("loaded {} {} {}:{} {}\n", config_.node.node_id.value,
+                             core::alias_of(config_.node.node_id).value, host, own.port, printable(cluster_id_)));
+    if (std::getchar() == EOF) throw recovery::Stop(exit_failed, "the JVM has given up the start");
+    recovery::refuse_other_writer(directory);
+    if (config_.log.metadata_dir_has_partitions) lock_.reset();
+    std::thread([pipes = pipes_] { pipes->serve(); }).detach();
+  }
+
+  void show_metrics(std::string text) override {
+    const std::scoped_lock lock(pipes_->mutex);
+    pipes_->metrics = std::move(text);
+  }
+
+ private:
+  const config::ServerConfig& config_;
+  std::string cluster_id_;
+  std::optional<recovery::File> lock_;
+  const std::shared_ptr<Pipes> pipes_ = std::make_shared<Pipes>();
+};
+
+// systemd and terminals signal both processes, but the broker needs its controller for a clean shutdown.
+void leave_signals_to_jvm() {
+  for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) std::signal(number, SIG_IGN);
+  const sigset_t stop = ParentJvm::stop_signals();
+  pthread_sigmask(SIG_BLOCK, &stop, nullptr);
+  ::unsetenv("NOTIFY_SOCKET");
+}
+
+std::expected<config::ServerConfig, config::Faults> read_settings_of(const std::string& parent) {
+  std::vector<std::string> words = words_in_proc("/proc/" + parent + "/cmdline");
+  if (!words.empty()) words.erase(words.begin());
+  const auto command = launcher::take_java_command(words);
+  if (!command) return std::unexpected(config::Faults{"the command line of the JVM names no file of a controller"});
+  key_store::fips_mode();
+  auto settings = config::read_server_config(command->settings);
+  // The broker checks its own disks, and can run without some of them.
+  if (settings && settings->has_broker) settings->log.log_dirs = {settings->log.metadata_dir};
+  return settings;
+}
+
+}  // namespace
+
+int run_as_jvm_child(const std::string& parent) {
+  // In this order, the end of the JVM cannot be missed.
+  if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || std::to_string(::getppid()) != parent)
+    return report_error(exit_usage, "this process is not the child of " + parent);
+  leave_signals_to_jvm();
+  const auto settings = read_settings_of(parent);
+  if (!settings) {
+    for (const std::string& fault : settings.error()) report_error(exit_usage, fault);
+    return exit_usage;
+  }
+  raise_descriptor_limit();
+  // From here on, no line of the log may wait for the JVM.
+  std::FILE* to_jvm = ::fdopen(::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0), "w");
+  if (to_jvm == nullptr || ::dup2(STDOUT_FILENO, STDERR_FILENO) < 0)
+    return report_error(exit_failed, "cannot use the pipe to the JVM");
+  Child child(*settings, to_jvm);
+  try {
+    child.lock();
+    return run_server(*settings, false, &child);
+  } catch (const recovery::Stop& stop) {
+    return report_error(stop.exit_code, stop.what());
+  } catch (const std::filesystem::filesystem_error& error) {
+    return report_error(exit_failed, error.what());
+  }
+}
+
+}  // namespace hayward::tools

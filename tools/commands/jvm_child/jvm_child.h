@@ -1,0 +1,27 @@
+// The controller as a child of Kafka's JVM: on a combined node, or with hayward.jmx.enable. tools/java is the other
+// side.
+//
+// Two writers would destroy the log, so the child writes only while these facts hold:
+// - No other process has the log open for writing. That includes the JVM, after its broker has begun to fetch.
+// - The child has a lock of its own, because the broker needs Kafka's.
+// - The JVM lives. The kernel kills the child before anybody can learn that the JVM has ended.
+//
+// The JVM writes to the child's standard input, and reads its standard error:
+//   child: "loaded ID ALIAS HOST:PORT CLUSTER_ID"   the log is intact, and the broker's copy is ready
+//   JVM:   one byte                                 the broker leaves the log alone, so serve
+//   child: metrics, then "end"                      once a second, unless the controller is stuck
+//   JVM:   the end of the input                     the broker has stopped, so stop too
+// Owner: tools/commands/jvm_child. Runs on the main thread, and has one thread for the pipes.
+#pragma once
+
+#include <string>
+
+namespace hayward::tools {
+
+// The JVM runs `hayward --child-of PID`. This is no command for users.
+inline constexpr const char* jvm_child_flag = "--child-of";
+
+// Returns an ExitCode.
+int run_as_jvm_child(const std::string& parent);
+
+}  // namespace hayward::tools

@@ -1,0 +1,117 @@
+// Kafka's server of a combined node, without its controller.
+//
+// Kafka builds the Raft client and the broker from two config objects. The broker's stays as the operator wrote it. The
+// other one makes the Raft client an observer, with an alias and its own copy of the log. This is no public API, so the
+// observer starts first, and Hayward may write only after the result has been checked.
+package hayward.kafka;
+
+import static hayward.kafka.KafkaClasses.call;
+import static hayward.kafka.KafkaClasses.field;
+
+import java.io.File;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Properties;
+import kafka.server.KafkaConfig;
+import scala.collection.immutable.Set;
+
+final class CombinedServer {
+  private static final String FOLDER_OF_COPY = "__cluster_metadata-1";
+
+  private final int alias;
+  private final String ownController;
+  private volatile Set<?> onlyBroker; // set after Kafka has validated the true settings
+  private volatile boolean isObserver; // set after Kafka has checked the directories against the true id
+  private Object server;
+  private Object shared;
+
+  private final class RaftConfig extends KafkaConfig {
+    RaftConfig(Properties settings) {
+      super(settings, false);
+    }
+
+    @Override
+    public Set<?> processRoles() {
+      return onlyBroker != null ? onlyBroker : super.processRoles();
+    }
+
+    @Override
+    public int nodeId() {
+      return isObserver ? alias : super.nodeId();
+    }
+
+    @Override
+    public String metadataLogDir() {
+      return isObserver ? new File(super.metadataLogDir(), FOLDER_OF_COPY).getPath() : super.metadataLogDir();
+    }
+
+    // An observer asks only the bootstrap servers for the leader. A voter hardly needs them, so they may all be gone.
+    @Override
+    public List<String> getList(String key) {
+      List<String> given = super.getList(key);
+      if (!key.equals("controller.quorum.bootstrap.servers") || given.isEmpty() || given.contains(ownController))
+        return given;
+      List<String> servers = new ArrayList<>(given);
+      servers.add(ownController);
+      return servers;
+    }
+  }
+
+  CombinedServer(int alias, String ownController) {
+    this.alias = alias;
+    this.ownController = ownController;
+  }
+
+  // A method with another name or result would silently override nothing.
+  static void checkOverrides() throws NoSuchMethodException, Unsupported {
+    for (Method own : RaftConfig.class.getDeclaredMethods()) {
+      if (own.isSynthetic()) continue;
+      Method original = KafkaConfig.class.getMethod(own.getName(), own.getParameterTypes());
+      expect(original.getReturnType() == own.getReturnType(), original + " has another result");
+    }
+  }
+
+  void startObserver(Properties settings) throws Exception {
+    RaftConfig config = new RaftConfig(settings);
+    int id = config.nodeId();
+    Object controllerRole = Class.forName("org.apache.kafka.server.ProcessRole").getField("ControllerRole").get(null);
+    onlyBroker = (Set<?>) call(config.processRoles(), "$minus", controllerRole);
+    Object time = Class.forName("org.apache.kafka.common.utils.Time").getField("SYSTEM").get(null);
+    server = KafkaClasses.make("kafka.server.KafkaRaftServer", config, time);
+    shared = field(server, "sharedServer");
+    isObserver = true;
+    expect((Boolean) call(field(server, "controller"), "isEmpty"), "the server has a controller of its own");
+    expect(call(call(shared, "brokerConfig"), "nodeId").equals(id), "the broker has lost its id");
+    expect(field(shared, "sharedServerConfig") == config, "the Raft client has other settings");
+    call(shared, "startForBroker");
+    Object raft = call(shared, "raftManager");
+    expect(call(call(raft, "client"), "nodeId").equals(OptionalInt.of(alias)), "the Raft client is no observer");
+    expect(((File) field(raft, "dataDir")).getParentFile().getName().equals(FOLDER_OF_COPY),
+        "the Raft client uses the voter's log");
+  }
+
+  Object metrics() throws Exception {
+    return call(shared, "metrics");
+  }
+
+  // Undoes startObserver(), however far it has come.
+  void abandon() throws Exception {
+    if (shared != null) call(shared, "stopForBroker");
+    if (shared != null && metrics() != null) call(metrics(), "close");
+  }
+
+  void runBroker() throws Exception {
+    call(server, "startup");
+    call(server, "awaitShutdown");
+  }
+
+  void stopBroker() throws Exception {
+    call(server, "shutdown");
+  }
+
+  private static void expect(boolean holds, String otherwise) throws Unsupported {
+    if (!holds) throw Unsupported.unexpected(otherwise);
+  }
+}

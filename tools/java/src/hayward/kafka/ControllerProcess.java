@@ -1,0 +1,114 @@
+// Hayward as a child of this JVM. tools/commands/jvm_child/jvm_child.h describes what the two tell each other.
+// If the child ends unasked, the JVM halts, as it does after a fatal fault of Java's controller.
+package hayward.kafka;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Paths;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+final class ControllerProcess {
+  private static final int LONGEST_STOP_S = 30;
+
+  private final CountDownLatch loaded = new CountDownLatch(1);
+  private final CountDownLatch serving = new CountDownLatch(1);
+  private volatile Process process;
+  private volatile String[] facts; // the words of the line "loaded"
+  private volatile Consumer<String> showMetrics;
+  private volatile boolean mayEnd;
+
+  // The kernel kills the child when the thread that has started it ends. So that thread stays until the child is gone.
+  ControllerProcess(String program) {
+    Thread parent = new Thread(() -> accompany(program), "hayward-controller");
+    parent.setDaemon(true);
+    parent.start();
+  }
+
+  void awaitLoaded() throws InterruptedException {
+    loaded.await();
+  }
+
+  int nodeId() {
+    return Integer.parseInt(facts[1]);
+  }
+
+  int alias() {
+    return Integer.parseInt(facts[2]);
+  }
+
+  String address() {
+    return facts[3];
+  }
+
+  String clusterId() {
+    return facts[4];
+  }
+
+  // Returns when the controller listens, and its first metrics are shown.
+  void serve(Consumer<String> show) throws IOException, InterruptedException {
+    showMetrics = show;
+    process.getOutputStream().write('\n');
+    process.getOutputStream().flush();
+    serving.await();
+  }
+
+  void stop() throws IOException, InterruptedException {
+    mayEnd = true;
+    process.getOutputStream().close();
+    if (!process.waitFor(LONGEST_STOP_S, TimeUnit.SECONDS)) kill();
+  }
+
+  void kill() throws InterruptedException {
+    awaitLoaded();
+    mayEnd = true;
+    process.destroyForcibly().waitFor();
+  }
+
+  private void accompany(String program) {
+    try {
+      String self = Files.readSymbolicLink(Paths.get("/proc/self")).toString();
+      process = new ProcessBuilder(program, "--child-of", self).redirectOutput(ProcessBuilder.Redirect.INHERIT).start();
+      listen(new BufferedReader(new InputStreamReader(process.getErrorStream(), StandardCharsets.UTF_8)));
+      int code = process.waitFor();
+      if (!mayEnd)
+        Kafka.LOG.error(
+            "Halting Kafka, because Hayward has ended with exit code " + code + ". Its log is on standard output");
+    } catch (Throwable fault) {
+      if (!mayEnd) Kafka.LOG.error("Halting Kafka, because it cannot run " + program, fault);
+    } finally {
+      if (!mayEnd) Runtime.getRuntime().halt(1);
+    }
+  }
+
+  private void listen(BufferedReader lines) throws IOException {
+    StringBuilder metrics = new StringBuilder();
+    for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+      if (facts == null && line.startsWith("loaded ")) {
+        facts = line.split(" ", 5);
+        loaded.countDown();
+      } else if (facts == null) {
+        System.err.println(line);
+      } else if (line.equals("end")) {
+        show(metrics.toString());
+        metrics.setLength(0);
+      } else {
+        metrics.append(line).append('\n');
+      }
+    }
+  }
+
+  // A new metric calls the operator's reporters, whose faults must not end the node.
+  private void show(String metrics) {
+    try {
+      showMetrics.accept(metrics);
+    } catch (RuntimeException | LinkageError fault) {
+      Kafka.LOG.error("Cannot show the metrics of the controller", fault);
+    }
+    serving.countDown();
+  }
+}

@@ -1,0 +1,84 @@
+// The main class that the launcher puts in the place of kafka.Kafka. It runs Hayward as a child process, beside Kafka's
+// broker or only for JMX. Its name lets `jps` and `jcmd` find the node as before.
+package hayward.kafka;
+
+import hayward.jmx.ControllerBeans;
+import java.util.Arrays;
+import java.util.Properties;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+public final class Kafka {
+  static final Logger LOG = LoggerFactory.getLogger("kafka.Kafka");
+
+  private ControllerProcess controller;
+  private CombinedServer server; // null for a pure controller
+
+  private Kafka() {}
+
+  // The first word is "kafka.Kafka", by which scripts find the process.
+  public static void main(String[] words) throws Exception {
+    String[] arguments = Arrays.copyOfRange(words, 1, words.length);
+    try {
+      new Kafka().run(arguments);
+    } catch (Unsupported reason) {
+      String line = "hayward: Java gets this node, because " + reason.getMessage();
+      System.err.println(line);
+      LOG.warn(line);
+      Class.forName("kafka.Kafka").getMethod("main", String[].class).invoke(null, (Object) arguments);
+    } catch (Throwable fault) {
+      LOG.error("Exiting Kafka due to fatal exception", fault);
+      System.exit(1);
+    }
+    System.exit(0);
+  }
+
+  // Throws Unsupported only while neither the controller nor the broker has served, and after both have ended.
+  private void run(String[] arguments) throws Exception {
+    KafkaClasses.checkRelease();
+    ControllerBeans beans;
+    try {
+      beans = prepare(arguments);
+    } catch (ReflectiveOperationException | LinkageError | Unsupported fault) {
+      if (controller != null) controller.kill();
+      if (server != null) server.abandon();
+      throw Unsupported.of(fault);
+    }
+    KafkaClasses.logSignals();
+    controller.serve(beans::update);
+    Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "kafka-shutdown-hook"));
+    if (server != null) {
+      LOG.info("Hayward is the controller of this node, and logs to standard output");
+      server.runBroker();
+    } else {
+      LOG.info("[KafkaRaftServer nodeId=" + controller.nodeId() + "] Kafka Server started");
+      Thread.currentThread().join(); // until a signal or the child ends the JVM
+    }
+  }
+
+  private ControllerBeans prepare(String[] arguments) throws Exception {
+    boolean hasBroker = Boolean.getBoolean("hayward.broker");
+    if (hasBroker) CombinedServer.checkOverrides();
+    controller = new ControllerProcess(System.getProperty("hayward.program"));
+    Properties settings =
+        (Properties) KafkaClasses.call(Class.forName("kafka.Kafka"), "getPropsFromArgs", (Object) arguments);
+    controller.awaitLoaded();
+    if (!hasBroker)
+      return ControllerBeans.alone(
+          KafkaClasses.make("kafka.server.KafkaConfig", settings, false), controller.clusterId());
+    server = new CombinedServer(controller.alias(), controller.address());
+    server.startObserver(settings);
+    return ControllerBeans.besideBroker(server.metrics());
+  }
+
+  // The broker needs a controller for its controlled shutdown, so it stops first.
+  private void stop() {
+    try {
+      if (server != null) server.stopBroker();
+      controller.stop();
+    } catch (Throwable fault) {
+      LOG.error("Halting Kafka.", fault);
+      Runtime.getRuntime().halt(1);
+    }
+  }
+}

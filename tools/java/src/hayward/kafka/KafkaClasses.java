@@ -1,0 +1,74 @@
+// Calls Kafka's internal classes. Their signatures differ between releases, so methods are found by their names.
+// A ReflectiveOperationException means that something is missing; what Kafka's code throws is passed on as it is.
+package hayward.kafka;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Executable;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.Properties;
+
+final class KafkaClasses {
+  private static final String TESTED_RELEASES = "(3\\.9|4\\.[0-4])\\.\\d+";
+
+  private KafkaClasses() {}
+
+  // Returns the release.
+  static String checkRelease() throws IOException, Unsupported {
+    Properties facts = new Properties();
+    try (InputStream file = KafkaClasses.class.getResourceAsStream("/kafka/kafka-version.properties")) {
+      if (file == null) throw new Unsupported("the class path has no Kafka");
+      facts.load(file);
+    }
+    String release = facts.getProperty("version", "").trim();
+    if (release.matches(TESTED_RELEASES)) return release;
+    throw new Unsupported("Hayward is tested in the JVM of Apache Kafka 3.9 to 4.4, but this is " + release);
+  }
+
+  // As in Kafka, the log then names the signal that ends the process.
+  static void logSignals() throws Exception {
+    for (String folder : new String[] {"utils.internals", "utils"}) {
+      try {
+        call(make("org.apache.kafka.common." + folder + ".LoggingSignalHandler"), "register");
+        return;
+      } catch (ReflectiveOperationException optional) {
+        // The class has moved between releases, and does not work on every JVM.
+      }
+    }
+  }
+
+  // `target` is a class if the method is static.
+  static Object call(Object target, String name, Object... arguments) throws Exception {
+    Class<?> type = target instanceof Class ? (Class<?>) target : target.getClass();
+    return invoke(type.getMethods(), name, target, arguments);
+  }
+
+  static Object make(String name, Object... arguments) throws Exception {
+    return invoke(Class.forName(name).getConstructors(), name, null, arguments);
+  }
+
+  static Object field(Object target, String name) throws ReflectiveOperationException {
+    Field field = target.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field.get(target);
+  }
+
+  private static Object invoke(Executable[] all, String name, Object target, Object[] arguments) throws Exception {
+    for (Executable each : all) {
+      if (!each.getName().equals(name) || each.getParameterCount() != arguments.length) continue;
+      try {
+        if (each instanceof Method) return ((Method) each).invoke(target, arguments);
+        return ((Constructor<?>) each).newInstance(arguments);
+      } catch (IllegalArgumentException otherTypes) {
+        // Another overload may fit.
+      } catch (InvocationTargetException thrown) {
+        if (thrown.getCause() instanceof Error) throw (Error) thrown.getCause();
+        throw (Exception) thrown.getCause();
+      }
+    }
+    throw new NoSuchMethodException(name);
+  }
+}
