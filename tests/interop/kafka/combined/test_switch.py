@@ -1,0 +1,135 @@
+"""Combined nodes switch to Hayward and back by the steps of docs/operating/migrate.md, and Hayward's commands work on them."""
+import json
+import re
+
+import pytest
+
+from tests.harness import certificates, commands, kafka_jars, security
+from tests.harness.combined import ALIAS, CombinedNodes
+from tests.harness.jvm import Jvm
+from tests.harness.migration_guide import follow
+from tests.harness.processes import free_port, wait_until
+from tests.harness.trio import BROKER, Load, consume
+
+SNAPSHOTS = {"metadata.log.max.snapshot.interval.ms": 3000}
+NEWEST = kafka_jars.DEFAULT_VERSION
+
+
+def snapshots(folder):
+    return {path.name for path in folder.glob("*.checkpoint")}
+
+
+def wait_for_snapshot(node):
+    old = snapshots(node.metadata_log)
+    wait_until("the voter has a new snapshot", lambda: snapshots(node.metadata_log) - old)
+
+
+def switch(nodes, node, kind):
+    nodes.stop(node)
+    assert list(nodes.nodes[node].folder.glob("*/.kafka_cleanshutdown"))
+    nodes.nodes[node].kind = kind
+    nodes.start(node)
+
+
+def start_java_nodes(cluster, count, version, **options):
+    """Kafka 3.9 cannot read the files of the newest storage tool."""
+    jvm = Jvm(version) if version == kafka_jars.OLDEST else None
+    try:
+        return CombinedNodes(cluster, ["java"] * count, version=version, settings=SNAPSHOTS, jvm=jvm, **options)
+    finally:
+        if jvm:
+            jvm.stop()
+
+
+@pytest.mark.parametrize("version", [kafka_jars.OLDEST, *kafka_jars.RELEASES])
+def test_one_node_switches_and_goes_back(cluster, version):
+    nodes = start_java_nodes(cluster, 1, version, dynamic=version in kafka_jars.RELEASES[::2])
+    node = nodes.nodes[1]
+    checked = commands.run("check", "-c", node.config)
+    assert checked.returncode == 0 and f"can run beside Kafka {version}" in checked.stdout and f"JAVA_HOME={node.archive}/combined " in checked.stdout, checked
+    topics = []
+    for kind in ("hayward", "java"):
+        topics.append(nodes.write((1,)))
+        wait_for_snapshot(node)
+        switch(nodes, 1, kind)
+        assert [consume(nodes, topic) for topic in topics] == [["kept"]] * len(topics)
+    assert node.log().count("Kafka Server started") == 3, "only the JVM logs it, when the broker serves"
+
+
+def with_mtls_and_disks(folder):
+    authority = certificates.Authority(folder)
+    settings = {**certificates.node(authority.sign("node"), authority.trust), **security.SETTINGS, "super.users": "User:ANONYMOUS;User:CN=node,O=lab"}
+    return lambda node: node.configure({**settings, "log.dirs": f"{node.folder}/first,{node.folder}/second", "metadata.log.dir": node.data})
+
+
+@pytest.mark.parametrize("version, quorum", [(NEWEST, "static"), (NEWEST, "dynamic-mtls"), (kafka_jars.OLDEST, "static-mtls"), (kafka_jars.OLDEST, "dynamic")])
+def test_three_nodes_switch_and_go_back_twice_under_a_producer(cluster, version, quorum, tell):
+    prepare = with_mtls_and_disks(cluster.folder / "keys") if "mtls" in quorum else lambda node: None
+    nodes = start_java_nodes(cluster, 3, version, dynamic="dynamic" in quorum, prepare=prepare)
+    topic, made = nodes.create([(1, 2, 3), (2, 3, 1), (3, 1, 2)], "min.insync.replicas=2"), []
+    with Load(nodes, topic, rate=50) as load:
+        for kind in ("hayward", "java") * 2:
+            for number, node in nodes.nodes.items():
+                variables = {"NODE": number, "CONFIG": node.config, "CONTROLLERS": nodes.controllers, "HAYWARD_COMMAND_CONFIG": node.config}
+                if not made:
+                    follow("check-node", **variables)
+                follow("check-combined", **variables)
+                switch(nodes, number, kind)
+                made.append(nodes.create([(number,)]))
+                wait_for_snapshot(node)
+                load.goes_on()
+        nodes.wait_in_sync(topic)
+    assert set(made) <= set(nodes.tool("topics", "--list").out.split())
+    tell(restarts=len(made), acknowledged_records=len(load.acknowledged()))
+
+
+def test_the_commands_and_crash_detection_know_the_broker_of_a_node(cluster, tmp_path):
+    """The lease outlasts the test, so only crash detection can remove a killed node from the ISR."""
+    nodes = CombinedNodes(cluster, ["hayward"] * 3, settings={"broker.session.timeout.ms": 600_000})
+    nodes.brokers[4] = cluster.broker(nodes.controller, 4, settings={**BROKER, **nodes.quorum_properties})
+    topic, at = nodes.create([(1, 2, 3), (2, 3, 4), (3, 4, 1)]), ("--bootstrap-controller", nodes.controllers)
+    nodes.create([(2,)], name="alone")
+    assert set(nodes.describe()["observers"]) == {ALIAS + 1, ALIAS + 2, ALIAS + 3, 4}
+    shown = commands.run_until(0, "3 (broker)", "quorum", "status", *at).stdout
+    assert "4 (obs.)" in shown and str(ALIAS + 1) not in shown
+    assert [each["node"] for each in json.loads(commands.run("quorum", "status", "--json", *at).stdout)["observers"]] == [4, 1, 2, 3]
+    commands.run_until(0, f"observer {ALIAS + 1} (broker 1)", "status", "--controller", nodes.nodes[nodes.describe()["leader"]].controller_address)
+    commands.run_until(0, "1 can be stopped", "quorum", "may-stop", 1, *at)
+    commands.run_until(1, "alone-0", "quorum", "may-stop", 2, *at)
+    commands.run_until(0, "2 can be stopped", "quorum", "may-stop", 2, "--quorum-only", *at)
+    commands.run_until(0, "alone", "history", "--command-config", nodes.nodes[1].config, *at)
+    commands.run_until(0, "can run beside Kafka", "check", "-c", nodes.nodes[1].config)
+    assert commands.run("backup", tmp_path / "backup", *at).returncode == 0
+    assert "alone" in commands.run("inspect", "--records", tmp_path / "backup").stdout
+    drained = commands.run("replicas", "drain", 2, "--yes", "--bootstrap-server", nodes.bootstrap)
+    assert drained.returncode == 0, drained
+    nodes.wait_for("alone", lambda parts: 2 not in parts[0]["replicas"])
+
+    leader = nodes.describe()["leader"]
+    for victim in (leader if leader != 2 else 1, 4):
+        nodes.kill(victim)
+        nodes.wait_for(topic, lambda parts: all(victim not in part["isr"] for part in parts.values()))
+
+
+def test_a_broker_finds_the_leader_although_its_bootstrap_servers_are_gone(cluster):
+    """Java's combined node does not need them, once it is a voter."""
+    nodes = CombinedNodes(cluster, ["hayward"], dynamic=True, settings={"controller.quorum.bootstrap.servers": f"127.0.0.1:{free_port()}"})
+    assert nodes.partitions(nodes.create([(1,)]))[0]["leader"] == 1
+
+
+def test_the_broker_starts_with_its_dynamic_key_store_and_without_a_failed_disk(cluster):
+    """The key store of the file is gone, so the broker needs the voter's snapshot before it opens its listeners."""
+    authority, port = certificates.Authority(cluster.folder / "keys"), free_port()
+    old, new = authority.sign("old", subject="/CN=node"), authority.sign("new", subject="/CN=node")
+    nodes = start_java_nodes(cluster, 1, NEWEST, prepare=lambda node: node.configure({
+        "listeners": f"{node.settings['listeners']},SSL://127.0.0.1:{port}", "log.dirs": f"{node.data},{node.folder}/second",
+        "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL", **certificates.tls(old, authority.trust)}))
+    node = nodes.nodes[1]
+    nodes.tool("configs", "--alter", "--broker", 1, "--add-config", f"listener.name.ssl.ssl.keystore.location={new}")
+    for _ in range(2):
+        wait_for_snapshot(node)
+    old.unlink()
+    (node.folder / "second/meta.properties").write_text("version=damaged")
+    switch(nodes, 1, "hayward")
+    assert certificates.served(port) == certificates.serial(new)
+    assert not re.search("unknown key|are for brokers|no such listener", node.log())

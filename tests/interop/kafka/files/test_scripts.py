@@ -1,0 +1,110 @@
+"""The habits of operators' scripts, as the table in "The launcher" in docs/operating/migrate.md lists them."""
+import contextlib
+import os
+import subprocess
+
+import pytest
+
+from tests.harness import commands, kafka_jars, security
+from tests.harness.combined import CombinedNode, command_of_step, write_start_script
+from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, write_properties
+from tests.harness.quorum import Quorum
+
+STARTED = "Kafka Server started"
+
+
+@pytest.fixture
+def archive(tmp_path):
+    (tmp_path / "archive/bin").mkdir(parents=True)
+    for name in ("java", "kafka-storage.sh", "kafka-server-start.sh", "kafka-server-stop.sh"):
+        (tmp_path / "archive/bin" / name).symlink_to(HAYWARD)
+    return tmp_path / "archive"
+
+
+def run(*command, **variables):
+    return subprocess.run(list(map(str, command)), env={**os.environ, **variables}, capture_output=True, text=True, timeout=120)
+
+
+def is_found_by_kafkas_stop_script(node):
+    """That script looks for these words in the output of `ps`, and takes the last word for the file."""
+    with open(f"/proc/{node.process.pid}/cmdline") as file:
+        line = file.read().replace("\0", " ")
+    return " kafka.Kafka " in line and "java" in line and line.split()[-1] == str(node.config)
+
+
+def test_the_commands_for_directories_need_no_secret(cluster, archive, tmp_path):
+    node = cluster.hayward()
+    commands.create_topic([node.port], "kept")
+    assert node.stop() == 0
+    secrets = ("ssl.keystore.password", "listener.name.controller.ssl.key.password", "delegation.token.secret.key", "super.users")
+    write_properties(node.config, {
+        **node.settings, "listener.security.protocol.map": "CONTROLLER:SASL_SSL", "sasl.enabled.mechanisms": "PLAIN",
+        "sasl.mechanism.controller.protocol": "PLAIN", "ssl.keystore.location": tmp_path / "missing", "config.providers": "file",
+        "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
+        **dict.fromkeys(secrets, f"${{file:{tmp_path}/missing:secret}}")})
+    formatting = ("format", "-t", CLUSTER_ID, "--standalone", "--ignore-formatted")
+    storage_tools = ([archive / "bin/kafka-storage.sh"], [archive / "bin/java", "kafka.tools.StorageTool"])
+    for words in (*([*tool, *verb] for tool in storage_tools for verb in (formatting, ["info"])), [HAYWARD, "recover", "--dry-run"]):
+        done = run(*words, "-c", node.config, KAFKA_OPTS=f"@{tmp_path}/missing")
+        assert done.returncode == 0, done
+    assert run(HAYWARD, "run", "-c", node.config).returncode == 2
+
+
+@pytest.mark.parametrize("way", ["launcher", "own script"])
+def test_both_stop_scripts_find_a_controller_however_it_was_started(cluster, jvm, archive, tmp_path, way):
+    node = cluster.hayward(start=False, node_id=free_port())  # the stop script must find no controller of another test
+    write_start_script(tmp_path, kafka_jars.java("kafka.Kafka")[1:])
+    node.command = lambda: (command_of_step("start-launcher", ARCHIVE=archive, KAFKA=tmp_path, CONFIG=node.config) if way == "launcher"
+                            else [archive / "bin/kafka-server-start.sh", node.config])
+    node.start().wait_for_log(f"[KafkaRaftServer nodeId={node.node_id}] {STARTED}")
+    commands.create_topic([node.port], "at-once")
+    assert is_found_by_kafkas_stop_script(node)
+    assert run(archive / "bin/kafka-server-stop.sh", f"--node-id={node.node_id}").returncode == 0
+    node.wait_for_exit(0)
+
+
+def test_scripts_find_the_jvm_of_a_combined_node_and_not_its_child(cluster, jvm, archive):
+    node = CombinedNode(cluster.folder / "node", node_id=free_port()).format(jvm)
+    cluster.started.append(node)
+    node.run()
+    with open(f"/proc/{node.child()}/cmdline") as file:
+        assert is_found_by_kafkas_stop_script(node) and "kafka.Kafka" not in file.read()
+    assert "java_command: hayward.kafka.Kafka kafka.Kafka" in run("jcmd", node.process.pid, "VM.command_line").stdout
+    stop = (archive / "bin/kafka-server-stop.sh", f"--node-id={node.node_id}")
+    assert run(*stop, "--process-role=controller").returncode == 1
+    assert run(*stop, "--process-role=broker,controller").returncode == 0
+    node.wait_for_exit(143)
+
+
+@pytest.mark.parametrize("kind", ["hayward", "java"])
+@pytest.mark.parametrize("early", ["CONTROLLER,SECOND", "CONTROLLER"])
+def test_the_start_is_logged_without_a_quorum_unless_a_listener_waits_for_the_acls(cluster, jvm, kind, early):
+    quorum = Quorum(cluster, jvm, [kind, "hayward", "hayward"], settings=security.SETTINGS, start=False)
+    first, second, _ = quorum.nodes.values()
+    write_properties(first.config, {
+        **first.settings, "listeners": f"{first.settings['listeners']},SECOND://127.0.0.1:{free_port()}", "early.start.listeners": early,
+        "controller.listener.names": "CONTROLLER,SECOND", "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,SECOND:PLAINTEXT"})
+    first.start().wait_ready()
+    if "SECOND" not in early:
+        with contextlib.suppress(AssertionError):
+            first.wait_for_log(STARTED, 1)
+        assert STARTED not in first.log()
+        second.start()
+    first.wait_for_log(STARTED)
+
+
+def test_the_launcher_says_why_java_gets_a_controller(archive, tmp_path):
+    real = tmp_path / "real/bin/java"
+    real.parent.mkdir(parents=True)
+    real.write_text('#!/bin/sh\necho "$@"\n')
+    real.chmod(0o755)
+    both, combined = CombinedNode(tmp_path / "node").config, HAYWARD.parent / "combined"
+    for home, words, reason in (
+            (archive, ["-cp", "libs", "kafka.Kafka", both], f"set JAVA_HOME to {combined}"),
+            (combined, ["kafka.Kafka", both], "class path is neither"),
+            (combined, ["kafka.Kafka", both, "--other"], "no other arguments"),
+            (combined, ["kafka.Kafka", tmp_path / "missing"], "roles are not known"),
+            (combined, ["kafka.tools.StorageTool", "info", "-c", both], "also its broker's"),
+            (combined, ["-cp", "libs", "kafka.Kafka", both, "--override", "process.roles=broker"], "")):
+        done = run(home / "bin/java", *words, HAYWARD_JAVA_HOME=str(real.parents[1]), CLASSPATH="")
+        assert done.stdout.split() == list(map(str, words)) and reason in done.stderr and bool(reason) == bool(done.stderr), done
