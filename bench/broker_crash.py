@@ -16,15 +16,13 @@ import math
 import pathlib
 import statistics
 import sys
-import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from bench import controllers, results, svg  # noqa: E402
-from bench.crash_trial import BEFORE_MS, Kill, Producer, Run, crash, measure, start_brokers  # noqa: E402
+from bench.crash_trial import BEFORE_MS, Kill, Producer, Run, crash, measure, measure_kinds, start_brokers  # noqa: E402
 from tests.harness.cluster import Cluster  # noqa: E402
-from tests.harness.jvm import Jvm  # noqa: E402
 from tests.harness.quorum import Quorum  # noqa: E402
 from tests.harness.trio import Trio  # noqa: E402
 
@@ -101,17 +99,8 @@ def main() -> int:
     options = parser.parse_args()
     if options.kills < 1 or not set(options.kinds.split(",")) <= {"hayward", "java"}:
         parser.error("expected at least one kill, and the kinds hayward or java")
-    runs, load_before, jvm = {}, controllers.load_average(), Jvm()
-    try:
-        for kind in options.kinds.split(","):
-            with tempfile.TemporaryDirectory() as folder:
-                cluster = Cluster(pathlib.Path(folder), jvm)
-                try:
-                    runs[kind] = measure_kind(kind, cluster, options)
-                finally:
-                    cluster.end()
-    finally:
-        jvm.stop()
+    load_before = controllers.load_average()
+    runs = measure_kinds(options.kinds.split(","), lambda kind, cluster: measure_kind(kind, cluster, options))
     changed = "".join(f" Brokers have `{key}={value}`." for key, value in options.broker_setting)
     conditions = results.conditions(load_before, note=f"Controllers: {options.controllers}.{changed} {options.note}".strip())
     result = {"conditions": conditions, "kinds": {kind: dataclasses.asdict(run) for kind, run in runs.items()}}

@@ -4,11 +4,14 @@ import itertools
 import pathlib
 import random
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable, Mapping
+from typing import TypeVar
 
 from tests.harness import kafka_jars
 from tests.harness.cluster import Cluster
+from tests.harness.jvm import Jvm
 from tests.harness.processes import ROOT, wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.trio import Trio, consume
@@ -22,6 +25,7 @@ BEFORE_MS = 1000  # the plot begins so long before the kill
 CALM_MS = 2000  # the producer has recovered when no record of this period was slow
 SLOW_MS = 500
 BUCKET_MS = 60  # one record for each partition
+Result = TypeVar("Result")
 
 
 @dataclasses.dataclass
@@ -128,3 +132,19 @@ def measure(trio: Trio, count: int, crash_one: Callable[[Trio, Producer, int], K
         producer.process.wait()
     acknowledged = {*range(len(producer.records)), *producer.ahead}
     return Run(kills, len(acknowledged), len(acknowledged - set(map(int, consume(trio, topic)))))
+
+
+def measure_kinds(kinds: list[str], measure_one: Callable[[str, Cluster], Result]) -> dict[str, Result]:
+    """Gives each kind of controller a new cluster."""
+    runs, jvm = {}, Jvm()
+    try:
+        for kind in kinds:
+            with tempfile.TemporaryDirectory() as folder:
+                cluster = Cluster(pathlib.Path(folder), jvm)
+                try:
+                    runs[kind] = measure_one(kind, cluster)
+                finally:
+                    cluster.end()
+    finally:
+        jvm.stop()
+    return runs
