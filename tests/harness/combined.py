@@ -62,8 +62,12 @@ class CombinedNode(Broker):
         return self.data / "__cluster_metadata-1/__cluster_metadata-0"
 
     def format(self, jvm, *flags):
-        release = ".".join(map(str, kafka_jars.release(self.version)))
-        jvm.tool("storage", "format", "-t", CLUSTER_ID, "-c", self.config, "--release-version", release, *flags)
+        """With the tool of the node's release, because older ones do not find all that a newer one writes."""
+        words = ["format", "-t", CLUSTER_ID, "-c", self.config, *flags]
+        if jvm.version == self.version:
+            jvm.tool("storage", *words)
+        else:
+            subprocess.run(kafka_jars.java(jvm.tools["storage"], *words, version=self.version), check=True, timeout=120)
         return self
 
     def command(self):
@@ -89,7 +93,7 @@ class CombinedNode(Broker):
 class CombinedNodes(Trio):
     """The ids begin with 1. `prepare` is called with each node before it is formatted."""
 
-    def __init__(self, cluster, kinds, dynamic=False, settings=None, version=kafka_jars.DEFAULT_VERSION, prepare=lambda node: None, jvm=None):
+    def __init__(self, cluster, kinds, dynamic=False, settings=None, version=kafka_jars.DEFAULT_VERSION, prepare=lambda node: None):
         self.jvm = cluster.jvm
         ports = {node: free_port() for node in range(1, len(kinds) + 1)}
         self.controllers = ",".join(f"127.0.0.1:{port}" for port in ports.values())
@@ -102,7 +106,7 @@ class CombinedNodes(Trio):
         self.brokers, self.controller = dict(self.nodes), self.nodes[1]
         for node in self.nodes.values():
             prepare(node)
-            cluster.started.append(node.format(jvm or self.jvm, *flags))
+            cluster.started.append(node.format(self.jvm, *flags))
         self.start(*self.nodes)
 
     def start(self, *nodes):

@@ -82,7 +82,9 @@ class Child final : public ParentJvm {
       if (const auto conflict = find_alias_conflict(config_.node, image)) recovery::refuse("{}", *conflict);
       prepare_broker_copy(directory, log);
     }
-    const core::Endpoint& own = config_.node.advertised.at(0);
+    const auto& voters = config_.node.static_voters;
+    const auto voter = std::ranges::find(voters, config_.node.node_id, &core::Voter::id);
+    const core::Endpoint& own = (voter != voters.end() ? voter->endpoints : config_.node.advertised).at(0);
     const std::string host = own.host.contains(':') ? "[" + own.host + "]" : own.host;
     pipes_->send(fmt::format("loaded {} {} {}:{} {}\n", config_.node.node_id.value,
                              core::alias_of(config_.node.node_id).value, host, own.port, printable(cluster_id_)));
@@ -118,10 +120,7 @@ std::expected<config::ServerConfig, config::Faults> read_settings_of(const std::
   const auto command = launcher::take_java_command(words);
   if (!command) return std::unexpected(config::Faults{"the command line of the JVM names no file of a controller"});
   key_store::fips_mode();
-  auto settings = config::read_server_config(command->settings);
-  // The broker checks its own disks, and can run without some of them.
-  if (settings && settings->has_broker) settings->log.log_dirs = {settings->log.metadata_dir};
-  return settings;
+  return config::read_server_config(command->settings);
 }
 
 }  // namespace

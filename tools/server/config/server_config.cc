@@ -198,6 +198,8 @@ std::expected<ServerConfig, Faults> read_server_config(const Properties& file, P
   read_controller(s, config.node);
   read_authorizer_and_tokens(properties, config.node, s.faults, config.notes);
   read_log(s, config.has_broker, config.log);
+  // The broker checks its own disks, and can run without some of them.
+  if (config.has_broker && purpose == Purpose::serve) config.log.log_dirs = {config.log.metadata_dir};
   read_sockets(s, config.net);
   s.integer("hayward.shards", config.shards.count);
   config.shards.pin = s.boolean("hayward.shards.pin");

@@ -1,5 +1,6 @@
 """The log of a combined node never has two writers, whichever process is killed, and however Kafka's classes behave."""
 import contextlib
+import fnmatch
 import os
 import pathlib
 import random
@@ -137,23 +138,24 @@ def name_in_class(name):
     return len(name).to_bytes(2, "big") + name
 
 
+OTHER_DIRECTORY = name_in_class(b"metadataLogDir"), name_in_class(b"saslMechanismInterBrokerProtocol")
+
+
 # Each change lets Kafka's code take a value from a method that Hayward does not override, or hides what Hayward looks for.
-@pytest.mark.parametrize("file, old, new, reason", [
+@pytest.mark.parametrize("files, old, new, reason", [
     ("kafka/kafka-version.properties", b"=4.4.0", b"=4.5.0", "but this is 4.5.0"),
     ("kafka/raft/KafkaRaftManager.class", name_in_class(b"nodeId"), name_in_class(b"brokerId"), "the Raft client is no observer"),
-    ("kafka/raft/KafkaRaftManager.class", name_in_class(b"metadataLogDir"), name_in_class(b"saslMechanismInterBrokerProtocol"), "uses the voter's log"),
+    ("kafka/raft/KafkaRaftManager*.class", *OTHER_DIRECTORY, "uses the voter's log"),
+    ("kafka/raft/KafkaRaftManager.class", *OTHER_DIRECTORY, "Raft client"),
     ("kafka/server/KafkaRaftServer.class", name_in_class(b"controller"), name_in_class(b"renamed"), "NoSuchFieldException: controller")],
-    ids=["release", "id", "directory", "field"])
-def test_a_kafka_that_behaves_otherwise_runs_plain_java(node, jvm, tmp_path, monkeypatch, file, old, new, reason):
+    ids=["release", "id", "directory", "locked-directory", "field"])
+def test_a_kafka_that_behaves_otherwise_runs_plain_java(node, jvm, tmp_path, monkeypatch, files, old, new, reason):
     monkeypatch.chdir(tmp_path)
-    jars = map(zipfile.ZipFile, kafka_jars.lib().glob("kafka*.jar"))
-    original = next(jar.read(file) for jar in jars if file in jar.namelist())
-    assert old in original
     node.overlay = tmp_path / "overlay"
-    (node.overlay / file).parent.mkdir(parents=True)
-    (node.overlay / file).write_bytes(original.replace(old, new))
-    node.configure({"sasl.mechanism.inter.broker.protocol": node.data, "log.dirs": node.folder / "partitions", "metadata.log.dir": node.data})
-    node.format(jvm, "--ignore-formatted")
+    for jar in map(zipfile.ZipFile, kafka_jars.lib().glob("kafka*.jar")):
+        for name in fnmatch.filter(jar.namelist(), files):
+            pathlib.Path(jar.extract(name, node.overlay)).write_bytes(jar.read(name).replace(old, new))
+    node.configure({"sasl.mechanism.inter.broker.protocol": node.data})
     log = node.run()
     assert "Java gets this node, because" in log and reason in log and "ready on CONTROLLER" not in log and not node.child()
     commands.create_topic([node.controller_port], "by-java")

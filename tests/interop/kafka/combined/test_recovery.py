@@ -59,16 +59,16 @@ def test_one_voter_is_repaired_and_refilled(cluster):
 @pytest.mark.parametrize("quorum", ["static", "dynamic"])
 def test_two_disks_are_lost_while_the_last_voter_is_behind_its_broker(cluster, jvm, tmp_path, quorum):
     nodes = CombinedNodes(cluster, ["hayward"] * 3, dynamic=quorum == "dynamic")
-    last, *lost = nodes.nodes.values()
+    leader = nodes.describe()["leader"]
+    last, *lost = sorted(nodes.nodes.values(), key=lambda node: node.node_id == leader)
     last.signal_child(signal.SIGSTOP)
-    commands.create_topic([node.controller_port for node in lost], "after-the-failover")
     topic = nodes.write((1, 2, 3))
     nodes.kill(1, 2, 3)
     assert topic not in str(last.records(jvm, "TopicRecord"))
     for node in lost:
         shutil.rmtree(node.data)
-    shutil.copytree(last.data, tmp_path / "copies/1", ignore=shutil.ignore_patterns("t-*"))
-    recover = ("recover", "--from", tmp_path / "copies", "--without-brokers", "2,3", "--yes", "-c")
+    shutil.copytree(last.data, tmp_path / "copies/last", ignore=shutil.ignore_patterns("t-*"))
+    recover = ("recover", "--from", tmp_path / "copies", "--without-brokers", ",".join(str(node.node_id) for node in lost), "--yes", "-c")
     if quorum == "static":
         for node in nodes.nodes.values():
             succeed(*recover, node.config)
@@ -76,10 +76,22 @@ def test_two_disks_are_lost_while_the_last_voter_is_behind_its_broker(cluster, j
     else:
         assert "would seem to have its old replicas" in commands.run(*recover, lost[0].config).stderr
         assert "Do not empty" in succeed(*recover, last.config, "--standalone")
-        nodes.start(1)
+        nodes.start(last.node_id)
         for node in lost:
             follow("format-hayward", CONFIG=node.config)
             nodes.start(node.node_id)
             follow("add", lambda: node.node_id in nodes.describe()["voters"], CONFIG=node.config, CONTROLLERS=nodes.controllers)
     nodes.wait_in_sync(topic)
     assert consume(nodes, topic) == ["kept"]
+
+
+def test_two_nodes_with_empty_disks_do_not_outvote_the_one_that_has_the_log(cluster, jvm):
+    """Start scripts often format an empty disk by themselves."""
+    nodes = CombinedNodes(cluster, ["hayward"] * 3)
+    topic = nodes.write((1,))
+    nodes.kill(2, 3)
+    for node in (nodes.nodes[2], nodes.nodes[3]):
+        shutil.rmtree(node.data)
+        node.format(jvm)
+    nodes.start(2, 3)
+    assert all(topic in str(node.records(jvm, "TopicRecord")) for node in nodes.nodes.values()) and consume(nodes, topic) == ["kept"]

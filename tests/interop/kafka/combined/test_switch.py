@@ -6,7 +6,6 @@ import pytest
 
 from tests.harness import certificates, commands, kafka_jars, security
 from tests.harness.combined import ALIAS, CombinedNodes
-from tests.harness.jvm import Jvm
 from tests.harness.migration_guide import follow
 from tests.harness.processes import free_port, wait_until
 from tests.harness.trio import BROKER, Load, consume
@@ -32,13 +31,7 @@ def switch(nodes, node, kind):
 
 
 def start_java_nodes(cluster, count, version, **options):
-    """Kafka 3.9 cannot read the files of the newest storage tool."""
-    jvm = Jvm(version) if version == kafka_jars.OLDEST else None
-    try:
-        return CombinedNodes(cluster, ["java"] * count, version=version, settings=SNAPSHOTS, jvm=jvm, **options)
-    finally:
-        if jvm:
-            jvm.stop()
+    return CombinedNodes(cluster, ["java"] * count, version=version, settings=SNAPSHOTS, **options)
 
 
 @pytest.mark.parametrize("version", [kafka_jars.OLDEST, *kafka_jars.RELEASES])
@@ -46,7 +39,7 @@ def test_one_node_switches_and_goes_back(cluster, version):
     nodes = start_java_nodes(cluster, 1, version, dynamic=version in kafka_jars.RELEASES[::2])
     node = nodes.nodes[1]
     checked = commands.run("check", "-c", node.config)
-    assert checked.returncode == 0 and f"can run beside Kafka {version}" in checked.stdout and f"JAVA_HOME={node.archive}/combined " in checked.stdout, checked
+    assert checked.returncode == 0 and f"can run beside Kafka {version}" in checked.stdout and f"JAVA_HOME={node.archive}/combined " in checked.stdout, checked.stdout
     topics = []
     for kind in ("hayward", "java"):
         topics.append(nodes.write((1,)))
@@ -117,19 +110,17 @@ def test_a_broker_finds_the_leader_although_its_bootstrap_servers_are_gone(clust
     assert nodes.partitions(nodes.create([(1,)]))[0]["leader"] == 1
 
 
-def test_the_broker_starts_with_its_dynamic_key_store_and_without_a_failed_disk(cluster):
-    """The key store of the file is gone, so the broker needs the voter's snapshot before it opens its listeners."""
-    authority, port = certificates.Authority(cluster.folder / "keys"), free_port()
-    old, new = authority.sign("old", subject="/CN=node"), authority.sign("new", subject="/CN=node")
-    nodes = start_java_nodes(cluster, 1, NEWEST, prepare=lambda node: node.configure({
-        "listeners": f"{node.settings['listeners']},SSL://127.0.0.1:{port}", "log.dirs": f"{node.data},{node.folder}/second",
-        "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL", **certificates.tls(old, authority.trust)}))
+def test_the_broker_starts_with_its_dynamic_configs_and_without_a_failed_disk(cluster):
+    """It takes them from a snapshot before it has fetched anything, so even its first copy must begin with the voter's."""
+    nodes = start_java_nodes(cluster, 1, NEWEST, prepare=lambda node: node.configure({"log.dirs": f"{node.data},{node.folder}/second"}))
     node = nodes.nodes[1]
-    nodes.tool("configs", "--alter", "--broker", 1, "--add-config", f"listener.name.ssl.ssl.keystore.location={new}")
+    nodes.tool("configs", "--alter", "--broker", 1, "--add-config", "num.io.threads=3")
     for _ in range(2):
         wait_for_snapshot(node)
-    old.unlink()
     (node.folder / "second/meta.properties").write_text("version=damaged")
-    switch(nodes, 1, "hayward")
-    assert certificates.served(port) == certificates.serial(new)
+    for kind in ("java", "hayward"):
+        nodes.stop(1)
+        log = node.run(kind)
+        assert log.index("num.io.threads = 3") < log.index("SocketServer listenerType=BROKER")
+    commands.run_until(0, "can switch", "check", "-c", node.config)
     assert not re.search("unknown key|are for brokers|no such listener", node.log())

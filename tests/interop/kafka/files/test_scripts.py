@@ -7,7 +7,7 @@ import pytest
 
 from tests.harness import commands, kafka_jars, security
 from tests.harness.combined import CombinedNode, command_of_step, write_start_script
-from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, write_properties
+from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, listening, write_properties
 from tests.harness.quorum import Quorum
 
 STARTED = "Kafka Server started"
@@ -34,7 +34,7 @@ def is_found_by_kafkas_stop_script(node):
 
 def test_the_commands_for_directories_need_no_secret(cluster, archive, tmp_path):
     node = cluster.hayward()
-    commands.create_topic([node.port], "kept")
+    commands.run_until(0, "leader", "quorum", "status", "--controller", node.bootstrap)
     assert node.stop() == 0
     secrets = ("ssl.keystore.password", "listener.name.controller.ssl.key.password", "delegation.token.secret.key", "super.users")
     write_properties(node.config, {
@@ -57,8 +57,7 @@ def test_both_stop_scripts_find_a_controller_however_it_was_started(cluster, jvm
     node.command = lambda: (command_of_step("start-launcher", ARCHIVE=archive, KAFKA=tmp_path, CONFIG=node.config) if way == "launcher"
                             else [archive / "bin/kafka-server-start.sh", node.config])
     node.start().wait_for_log(f"[KafkaRaftServer nodeId={node.node_id}] {STARTED}")
-    commands.create_topic([node.port], "at-once")
-    assert is_found_by_kafkas_stop_script(node)
+    assert listening(node.port) and is_found_by_kafkas_stop_script(node)
     assert run(archive / "bin/kafka-server-stop.sh", f"--node-id={node.node_id}").returncode == 0
     node.wait_for_exit(0)
 

@@ -10,7 +10,6 @@ import static hayward.kafka.KafkaClasses.field;
 
 import java.io.File;
 import java.lang.reflect.Method;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Properties;
@@ -21,7 +20,7 @@ final class CombinedServer {
   private static final String FOLDER_OF_COPY = "__cluster_metadata-1";
 
   private final int alias;
-  private final String ownController;
+  private final BootstrapServers bootstrapServers;
   private volatile Set<?> onlyBroker; // set after Kafka has validated the true settings
   private volatile boolean isObserver; // set after Kafka has checked the directories against the true id
   private Object server;
@@ -47,21 +46,16 @@ final class CombinedServer {
       return isObserver ? new File(super.metadataLogDir(), FOLDER_OF_COPY).getPath() : super.metadataLogDir();
     }
 
-    // An observer asks only the bootstrap servers for the leader. A voter hardly needs them, so they may all be gone.
     @Override
     public List<String> getList(String key) {
-      List<String> given = super.getList(key);
-      if (!key.equals("controller.quorum.bootstrap.servers") || given.isEmpty() || given.contains(ownController))
-        return given;
-      List<String> servers = new ArrayList<>(given);
-      servers.add(ownController);
-      return servers;
+      if (!key.equals("controller.quorum.bootstrap.servers")) return super.getList(key);
+      return bootstrapServers.choose(super.getList(key), super.getList("controller.quorum.voters"));
     }
   }
 
   CombinedServer(int alias, String ownController) {
     this.alias = alias;
-    this.ownController = ownController;
+    bootstrapServers = new BootstrapServers(ownController);
   }
 
   // A method with another name or result would silently override nothing.
@@ -85,7 +79,11 @@ final class CombinedServer {
     expect((Boolean) call(field(server, "controller"), "isEmpty"), "the server has a controller of its own");
     expect(call(call(shared, "brokerConfig"), "nodeId").equals(id), "the broker has lost its id");
     expect(field(shared, "sharedServerConfig") == config, "the Raft client has other settings");
-    call(shared, "startForBroker");
+    try {
+      call(shared, "startForBroker");
+    } catch (RuntimeException fault) {
+      throw new Unsupported("the broker cannot start a Raft client of its own: " + fault);
+    }
     Object raft = call(shared, "raftManager");
     expect(call(call(raft, "client"), "nodeId").equals(OptionalInt.of(alias)), "the Raft client is no observer");
     expect(((File) field(raft, "dataDir")).getParentFile().getName().equals(FOLDER_OF_COPY),
