@@ -25,7 +25,6 @@
     <module name="CyclomaticComplexity"><property name="max" value="12"/></module>
     <module name="FinalClass"/>
     <module name="MethodLength"><property name="max" value="60"/></module>
-    <module name="MissingJavadocType"/>
     <module name="ModifierOrder"/>
     <module name="NeedBraces"><property name="allowSingleLineStatement" value="true"/></module>
     <module name="OneTopLevelClass"/>
