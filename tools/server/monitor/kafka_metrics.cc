@@ -158,6 +158,7 @@ void add_raft(const Status& status, MetricsText& text) {
   const Distribution& commit = recent.series[static_cast<std::size_t>(Series::commit)];
   const Distribution& loop = recent.series[static_cast<std::size_t>(Series::controller_loop)];
   const bool leads = report.state == "leader";
+  const auto voted = leads || report.state == "candidate" ? report.node : report.voted;
   const double rate =
       recent.length_ns == 0 ? 0 : static_cast<double>(recent.appended) * 1e9 / static_cast<double>(recent.length_ns);
   const double idle =
@@ -173,7 +174,7 @@ void add_raft(const Status& status, MetricsText& text) {
       text.gauge(prefix + std::string(name), help, value);
     };
     gauge("current_leader", "Id of the leader; -1: not known", report.leader.value);
-    gauge("current_vote", "Id for which this node has voted; -1: none", report.voted.value);
+    gauge("current_vote", "Id for which this node has voted; -1: none", voted.value);
     gauge("current_epoch", "Epoch of the quorum", report.epoch.value);
     gauge("high_watermark", "All records below this offset are committed", report.high_watermark.value);
     gauge("log_end_offset", "End of the log", report.log_end.value);
