@@ -1,5 +1,6 @@
 package hayward.jmx;
 
+import java.lang.reflect.InvocationTargetException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.metrics.Metrics;
@@ -31,7 +32,12 @@ public final class ControllerBeans {
 
   /** For a pure controller. Also starts the reporters that the KafkaConfig names. */
   public static ControllerBeans alone(Object kafkaConfig, String clusterId) throws ReflectiveOperationException {
-    Metrics metrics = Reporters.start(kafkaConfig, clusterId);
+    Metrics metrics;
+    try {
+      metrics = Reporters.start(kafkaConfig, clusterId);
+    } catch (InvocationTargetException thrown) { // a faulty reporter also stops Kafka's own controller
+      throw new IllegalStateException("Cannot start the reporters of metrics", thrown.getCause());
+    }
     YammerBeans.addClusterId(clusterId);
     return new ControllerBeans(metrics, true).watchForSilence();
   }

@@ -1,5 +1,7 @@
 package hayward.jmx;
 
+import java.lang.reflect.Method;
+import java.util.Collections;
 import java.util.Map;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.server.metrics.KafkaYammerMetrics;
@@ -20,6 +22,7 @@ final class Reporters {
     Object metrics = Class.forName("kafka.server.Server")
                          .getMethod("initializeMetrics", configClass, time, String.class)
                          .invoke(null, config, time.getField("SYSTEM").get(null), clusterId);
+    initialize(configClass.getMethod("dynamicConfig").invoke(config));
     // This constructor starts the classes of metric.reporters.
     Class.forName("kafka.server.DynamicMetricsReporters")
         .getConstructor(int.class, configClass, Metrics.class, String.class)
@@ -42,6 +45,15 @@ final class Reporters {
         .getMethod("startReporters", properties)
         .invoke(null, properties.getMethod("apply", Map.class).invoke(null, settings));
     KafkaYammerMetrics.INSTANCE.configure(settings);
+  }
+
+  // All parameters are optional, and their number depends on the release.
+  private static void initialize(Object dynamicConfig) throws ReflectiveOperationException {
+    Object none = Class.forName("scala.Option").getMethod("empty").invoke(null);
+    for (Method method : dynamicConfig.getClass().getMethods()) {
+      if (!method.getName().equals("initialize")) continue;
+      method.invoke(dynamicConfig, Collections.nCopies(method.getParameterCount(), none).toArray());
+    }
   }
 
   private static Class<?> appInfoParser() throws ClassNotFoundException {
