@@ -8,6 +8,7 @@ from tests.harness import kafka_jars
 from tests.harness.processes import wait_until
 
 EXPORTER = "1.0.1"
+JOLOKIA = "2.2.9"
 # Names metrics as most dashboards expect: by the domain, the type and the name of the JMX bean, in lower case.
 RULES = """lowercaseOutputName: true
 rules:
@@ -56,13 +57,20 @@ def metrics(port):
 
 
 def exporter_jar():
-    jar = kafka_jars.cache_dir() / "jmx" / f"jmx_prometheus_javaagent-{EXPORTER}.jar"
+    return agent_jar(f"io.prometheus.jmx:jmx_prometheus_javaagent:{EXPORTER}", f"jmx_prometheus_javaagent-{EXPORTER}.jar")
+
+
+def jolokia_jar():
+    return agent_jar(f"org.jolokia:jolokia-agent-jvm:{JOLOKIA}:jar:javaagent", f"jolokia-agent-jvm-{JOLOKIA}-javaagent.jar")
+
+
+def agent_jar(artifact, name):
+    jar = kafka_jars.cache_dir() / "jmx" / name
     if not jar.exists():
-        fetched = subprocess.run(["mvn", "-q", "-B", "dependency:copy", f"-DoutputDirectory={jar.parent}",
-                                  f"-Dartifact=io.prometheus.jmx:jmx_prometheus_javaagent:{EXPORTER}"],
+        fetched = subprocess.run(["mvn", "-q", "-B", "dependency:copy", f"-DoutputDirectory={jar.parent}", f"-Dartifact={artifact}"],
                                  capture_output=True, text=True, timeout=300)
         if fetched.returncode:
-            raise kafka_jars.Unavailable(f"Maven could not fetch the JMX exporter: {fetched.stdout[-400:]}")
+            raise kafka_jars.Unavailable(f"Maven could not fetch {artifact}: {fetched.stdout[-400:]}")
     return jar
 
 
