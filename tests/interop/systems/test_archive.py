@@ -9,6 +9,7 @@ import sys
 import pytest
 
 from tests.harness import certificates, links, name_server
+from tests.harness.combined import CombinedNode
 from tests.harness.identity_provider import IdentityProvider, SigningKey
 from tests.harness.kerberos import Realm
 from tests.harness.other_systems import copy_of_debian, on_request, run
@@ -176,6 +177,17 @@ def test_kafkas_names_start_and_stop_a_controller(unpacked, cluster):
         until grep -q "active controller" logs/kafkaServer.out; do sleep 0.1; done
         launcher/bin/kafka-server-stop.sh --node-id=3000
         until grep -q " stopped$" logs/kafkaServer.out; do sleep 0.1; done""", node.config, cwd=unpacked, timeout=120)
+
+
+def test_a_combined_node_starts_from_the_archive(unpacked, cluster, jvm):
+    node = CombinedNode(cluster.folder / "node").format(jvm)
+    node.archive = unpacked
+    cluster.started.append(node)
+    log = node.run()
+    assert node.child(), log
+    node.create_topic(jvm, "orders")
+    assert f"{unpacked}/lib/libc.so" in pathlib.Path(f"/proc/{node.child()}/maps").read_text()
+    assert f"{unpacked}/lib/" not in pathlib.Path(f"/proc/{node.process.pid}/maps").read_text(), "Java keeps the host's libraries"
 
 
 def test_the_libraries_have_versions_and_licenses(unpacked):
