@@ -98,7 +98,8 @@ USES = {
     "security": ("Obeyed by listeners with TLS or SASL",
                  "They may have the prefix of a listener. A class that Hayward cannot replace stops the start ([more](../operating/security.md))."),
     "refused": ("Refused", "A value other than the default stops the start."),
-    "unused": ("Ignored", "These settings have no effect in Hayward. The log names them at start."),
+    "unused": ("Ignored", "These settings have no effect in Hayward. The log names them at start. "
+               "Those for metrics do apply to the JVM of a node [with JMX](../operating/monitoring.md#jmx)."),
     "broker": ("Ignored by every controller", "These settings are for brokers. The log names them at start."),
 }
 
