@@ -35,7 +35,7 @@ std::string emit_header(const Table& table, const Target& target) {
     code.line("static constexpr std::int16_t " + name + " = " + std::to_string(value) + ";");
   };
   if (table.key) constant("api_key", *table.key);
-  constant("min_version", table.versions.first);
+  constant("min_version", table.min_version);
   constant("max_version", table.versions.last);
   constant("first_flexible_version", table.flexible.empty() ? open_end : table.flexible.first);
   code.line();

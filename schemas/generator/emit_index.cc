@@ -39,7 +39,7 @@ void emit_find(Code& code, const std::string& info, const std::string& table, co
 
 std::string row(const Table& t, std::string_view suffix) {
   return "{" + std::to_string(*t.key) + ", \"" + without_suffix(t.name, suffix) + "\", " +
-         std::to_string(t.versions.first) + ", " + std::to_string(t.versions.last) + ", " +
+         std::to_string(t.min_version) + ", " + std::to_string(t.versions.last) + ", " +
          std::to_string(t.flexible.empty() ? open_end : t.flexible.first) + "},";
 }
 

@@ -55,6 +55,8 @@ class Loader {
     table_.name = text_of(json_, "name");
     table_.type = text_of(json_, "type");
     table_.versions = parse_range(text_of(json_, "versions"));
+    table_.min_version = table_.versions.first;
+    if (has(json_, "forwarded_from")) table_.versions.first = static_cast<int>(std::int64_t(json_["forwarded_from"]));
     table_.flexible = parse_range(text_of(json_, "flexible"));
     if (has(json_, "key")) table_.key = static_cast<int>(std::int64_t(json_["key"]));
     if (has(json_, "structs")) {

@@ -46,7 +46,8 @@ struct Table {
   std::string name;
   std::string type;  // request, response, header, data, metadata
   std::optional<int> key;
-  VersionRange versions;
+  VersionRange versions;  // all that the codec knows, also those of "forwarded_from", which only Kafka 3.x has
+  int min_version = 0;    // the lowest that the newest Kafka has
   VersionRange flexible;
   std::vector<Struct> structs;  // inner structs first; the last one is the message itself
 

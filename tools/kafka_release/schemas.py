@@ -3,6 +3,10 @@ import json
 import re
 import zipfile
 
+# Brokers of Kafka 3.9 forward these APIs from version 0 on, which Kafka 4.0 has removed. See lowest_forwarded_version().
+FORWARDED_FROM_0 = ("CreateTopics", "DeleteTopics", "CreateAcls", "DeleteAcls",
+                    "CreateDelegationToken", "RenewDelegationToken", "ExpireDelegationToken")
+
 
 def without_comments(text):
     out, at, quoted = [], 0, False
@@ -87,6 +91,8 @@ def to_table(schema):
     if "apiKey" in schema:
         ours["key"] = schema["apiKey"]
     ours["versions"] = schema["validVersions"]
+    if schema["name"].removesuffix("Request").removesuffix("Response") in FORWARDED_FROM_0:
+        ours["forwarded_from"] = 0
     ours["flexible"] = schema["flexibleVersions"]
     if schema.get("commonStructs"):
         ours["structs"] = [{"name": s["name"], "versions": s["versions"], "fields": [to_field(f) for f in s["fields"]]}

@@ -62,7 +62,13 @@ TEST(Malformed, AMessageWithChangedBytesIsRefusedOrCanBeWrittenAgain) {
 TEST(Malformed, VersionsOutsideTheRangeAreRefused) {
   for_each_codec([](const Codec& codec) {
     const Buffer zeros(64);
-    EXPECT_FALSE(codec.accepts(zeros, static_cast<std::int16_t>(codec.min_version - 1))) << codec.name;
+    // Brokers of Kafka 3.9 forward older versions of these.
+    constexpr std::string_view from_0[] = {"CreateTopics",         "DeleteTopics",          "CreateAcls",
+                                           "DeleteAcls",           "CreateDelegationToken", "RenewDelegationToken",
+                                           "ExpireDelegationToken"};
+    const bool has_0 = std::ranges::any_of(
+        from_0, [&](std::string_view api) { return std::string_view(codec.name).starts_with(api); });
+    EXPECT_FALSE(codec.accepts(zeros, static_cast<std::int16_t>(has_0 ? -1 : codec.min_version - 1))) << codec.name;
     EXPECT_FALSE(codec.accepts(zeros, static_cast<std::int16_t>(codec.max_version + 1))) << codec.name;
   });
 }

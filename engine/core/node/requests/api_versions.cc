@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <string_view>
 
+#include "engine/core/kafka_3.h"
 #include "engine/core/metadata_version.h"
 #include "engine/core/node/requests/served_apis.h"
+#include "schemas/messages/api_keys.h"
 #include "schemas/messages/hayward_broker_addresses_request.h"
 
 namespace hayward::core {
@@ -64,6 +66,20 @@ bool is_valid(std::int16_t version, const ApiVersionsRequest& request) {
 
 }  // namespace
 
+std::int16_t lowest_forwarded_version(const ServedApi& api, std::int16_t metadata_level) {
+  using messages::ApiKey;
+  // Their tables in schemas/messages have "forwarded_from".
+  constexpr ApiKey from_0[] = {ApiKey::create_topics,
+                               ApiKey::delete_topics,
+                               ApiKey::create_acls,
+                               ApiKey::delete_acls,
+                               ApiKey::create_delegation_token,
+                               ApiKey::renew_delegation_token,
+                               ApiKey::expire_delegation_token};
+  if (is_level_of_kafka_3(metadata_level) && std::ranges::count(from_0, static_cast<ApiKey>(api.key)) > 0) return 0;
+  return api.min_version;
+}
+
 ApiVersionsResponse api_versions(const FeatureView& features, std::int16_t version, const ApiVersionsRequest& request,
                                  Arena& arena) {
   ApiVersionsResponse response;
@@ -73,7 +89,11 @@ ApiVersionsResponse api_versions(const FeatureView& features, std::int16_t versi
   }
   // A standby must not send its request for the addresses of brokers to a leader that would close the connection.
   const bool is_hayward = request.client_software_name == "hayward";
-  for (const ServedApi& api : served_apis()) {
+  const auto metadata = features.finalized.levels().find(metadata_version_feature);
+  for (ServedApi api : served_apis()) {
+    // A broker offers its clients only the versions that the controller offers, too.
+    if (metadata != features.finalized.levels().end())
+      api.min_version = lowest_forwarded_version(api, metadata->second);
     if (api.advertised || (is_hayward && api.key == messages::HaywardBrokerAddressesRequest::api_key))
       add_api(api, arena, response);
   }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "engine/core/node/requests/served_apis.h"
 #include "engine/core/shards/published_features.h"
 #include "schemas/messages/api_versions_request.h"
 #include "schemas/messages/api_versions_response.h"
@@ -25,5 +26,9 @@ messages::ApiVersionsResponse api_versions(const FeatureView& features, std::int
 // The response to an unsupported version of the request: UNSUPPORTED_VERSION and the supported versions. This response
 // is encoded in version 0.
 messages::ApiVersionsResponse unsupported_api_versions(Arena& arena);
+
+// The lowest version of an API that a broker may forward at this metadata.version. Many clients of Kafka 3.x create and
+// delete topics with version 0, which Kafka 4.0 has removed.
+std::int16_t lowest_forwarded_version(const ServedApi& api, std::int16_t metadata_level);
 
 }  // namespace hayward::core

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "engine/core/control/request/access.h"
+#include "engine/core/node/requests/api_versions.h"
 #include "engine/core/node/requests/handlers.h"
 #include "engine/core/node/requests/served_apis.h"
 #include "schemas/messages/api_keys.h"
@@ -38,6 +39,14 @@ bool is_forwardable(std::int16_t key) {
 }
 // Whether `key` is outside the range of Kafka's API keys.
 bool is_unknown(std::int16_t key) { return key < 0 || key > highest_kafka_key; }
+
+bool is_served_in_envelope(const NodeState& node, const RequestHeader& header) {
+  if (is_served(header.request_api_key, header.request_api_version)) return true;
+  const ServedApi* api = find_served(header.request_api_key);
+  return api != nullptr && header.request_api_version <= api->max_version &&
+         header.request_api_version >=
+             lowest_forwarded_version(*api, node.image.features().level(metadata_version_feature));
+}
 
 std::optional<Principal> read_principal(const std::optional<Bytes>& bytes, Arena& arena) {
   if (!bytes) return std::nullopt;
@@ -94,7 +103,7 @@ Outcome forward(HandlerCall& call, Handle&& handle) {
   if (!read_header(reader, request.request_data, arena, header))
     return refuse_envelope(call, ErrorCode::unsupported_version);
   if (!is_forwardable(header.request_api_key)) return refuse_envelope(call, ErrorCode::invalid_request);
-  if (!is_served(header.request_api_key, header.request_api_version)) {
+  if (!is_served_in_envelope(call.node, header)) {
     return refuse_envelope(call, ErrorCode::unsupported_version);
   }
   RequestContext context = call.context;
