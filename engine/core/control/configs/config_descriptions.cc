@@ -8,6 +8,7 @@
 
 #include "engine/core/control/configs/client_metrics_configs.h"
 #include "engine/core/control/configs/group_configs.h"
+#include "engine/core/control/configs/old_topic_configs.h"
 #include "engine/core/control/configs/topic_configs.h"
 
 namespace hayward::core {
@@ -91,6 +92,10 @@ ConfigDescriptions describe_topic(const ConfigMap& topic, const BrokerLayers& la
     const auto synonym = broker_synonym_of_topic_config(key.name);
     all.push_back(describe(key, topic, ConfigSource::topic, effective_topic_config(key, &topic, layers).value,
                            synonym.empty() ? std::vector<ConfigSynonym>{} : broker_synonyms(layers, synonym, false)));
+  }
+  for (const ConfigKey& key : old_topic_config_keys()) {
+    if (const auto at = topic.find(key.name); at != topic.end())
+      all.push_back(describe(key, topic, ConfigSource::topic, at->second, {}));
   }
   return all;
 }

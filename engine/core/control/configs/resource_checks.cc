@@ -7,6 +7,7 @@
 #include "engine/core/control/configs/broker_configs.h"
 #include "engine/core/control/configs/client_metrics_configs.h"
 #include "engine/core/control/configs/group_configs.h"
+#include "engine/core/control/configs/old_topic_configs.h"
 #include "engine/core/control/configs/topic_configs.h"
 #include "engine/core/control/request/access.h"
 #include "engine/core/control/request/error_text.h"
@@ -40,7 +41,9 @@ std::optional<ApiError> check_topic(const HandlerContext& context, const ConfigR
                                     const ConfigMap& proposed, const ConfigMap& existing) {
   if (resource.name.empty()) return invalid_request("Default topic resources are not allowed.");
   if (auto error = check_topic_name(resource.name)) return ApiError{ErrorCode::invalid_topic_exception, *error};
-  if (auto error = validate_topic_configs(proposed, &existing, broker_layers(context))) return invalid_config(*error);
+  const auto current = without_old_configs(context.image, proposed, existing);
+  if (!current) return invalid_config(current.error());
+  if (auto error = validate_topic_configs(*current, &existing, broker_layers(context))) return invalid_config(*error);
   return std::nullopt;
 }
 

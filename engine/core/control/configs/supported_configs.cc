@@ -4,6 +4,7 @@
 #include "engine/core/control/configs/client_metrics_configs.h"
 #include "engine/core/control/configs/config_definition.h"
 #include "engine/core/control/configs/group_configs.h"
+#include "engine/core/control/configs/old_topic_configs.h"
 #include "engine/core/control/configs/topic_configs.h"
 #include "engine/core/image/configs.h"
 
@@ -11,7 +12,8 @@ namespace hayward::core {
 
 bool is_supported_config(std::int8_t type, std::string_view key) {
   switch (static_cast<ConfigResourceType>(type)) {
-    case ConfigResourceType::topic: return find_key(topic_config_keys(), key) != nullptr;
+    case ConfigResourceType::topic:
+      return find_key(topic_config_keys(), key) != nullptr || find_key(old_topic_config_keys(), key) != nullptr;
     case ConfigResourceType::broker: return true;
     case ConfigResourceType::client_metrics: return find_key(client_metrics_config_keys(), key) != nullptr;
     case ConfigResourceType::group: return find_key(group_config_keys(), key) != nullptr;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/core/control/configs/config_changes.h"
+#include "engine/core/control/configs/old_topic_configs.h"
 #include "engine/core/control/configs/resource_checks.h"
 #include "engine/core/control/configs/topic_configs.h"
 #include "engine/core/control/partitions/new_partition.h"
@@ -155,14 +156,19 @@ EffectiveConfigs effective_configs(const HandlerContext& context, const WantedTo
   const BrokerLayers layers = broker_layers(context);
   EffectiveConfigs configs;
   configs.reserve(arena, topic_config_keys().size());
-  for (const ConfigKey& key : topic_config_keys()) {
-    if (key.internal && !own.contains(key.name)) continue;
+  const auto add = [&](const ConfigKey& key) {
     const EffectiveConfig effective = effective_topic_config(key, &own, layers);
     auto& config = configs.push_back(arena);
     config.name = key.name;
     config.value = std::nullopt;
     if (effective.value) config.value = arena.copy(*effective.value);
     config.config_source = static_cast<std::int8_t>(effective.source);
+  };
+  for (const ConfigKey& key : topic_config_keys()) {
+    if (!key.internal || own.contains(key.name)) add(key);
+  }
+  for (const ConfigKey& key : old_topic_config_keys()) {
+    if (own.contains(key.name)) add(key);
   }
   return configs;
 }

@@ -20,7 +20,7 @@ TEST_F(SettingsReplay, ConfigsAreSetAndANullValueRemovesThem) {
 }
 
 TEST_F(SettingsReplay, UnknownConfigsAreSkipped) {
-  apply(records::ConfigRecord{2, "foo", "message.format.version", "2.8"});
+  apply(records::ConfigRecord{2, "foo", "unknown", "1"});
   apply(records::ConfigRecord{16, "m", "unknown", "1"});
   apply(records::ConfigRecord{32, "g", "unknown", "1"});
   apply(records::ConfigRecord{8, "1", "retention.ms", "1"});
