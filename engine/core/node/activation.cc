@@ -64,6 +64,7 @@ void begin_epoch(NodeState& node, const Time& now, Effects& out) {
 }
 
 void activate(NodeState& node, const Time& now, Effects& out) {
+  if (node.migration.is_unfinished()) return node.fail(unfinished_migration, out);
   const auto steps = {
       abort_open_transaction,
       write_bootstrap_records,

@@ -61,6 +61,7 @@ bool can_write_snapshot(const NodeState& node, const Time& now) {
   if (node.stopping || !(node.active || follows || repairs_from_committed_state(node))) return false;
   const Snapshotter& writer = node.snapshots.writer;
   if (writer.wants_slice()) return true;
+  if (node.migration.is_unfinished()) return false;  // the snapshot would hide this from the next start
   // Clients wait for new leaders, and a snapshot would have to save each partition that changes before its turn.
   if (node.brokers.work.is_removing_brokers() && !writer.must_replace()) return false;
   // The active controller waits for its next record, because a second file with the same id would cost an election.

@@ -103,6 +103,8 @@ Result load_snapshot_batch(NodeState& node, Bytes batch) {
       if (node.config.bootstrap_records.empty()) node.bootstrap_records.emplace_back(value.begin(), value.end());
       return {};
     }
+    node.migration.follow(value);
+    node.loaded_migration = node.migration;
     if (auto replayed = node.image.replay(value, last, ReplaySource::snapshot); !replayed) {
       return std::unexpected("snapshot, its own offset " + std::to_string(offset.value) + ": " +
                              replayed.error().to_string());
@@ -131,7 +133,9 @@ Result load_log_batch(NodeState& node, Bytes batch) {
   const bool committed = node.raft.uncommitted.batches().empty() && node.raft.quorum.is_only_voter();
   if (committed) node.image.set_committed(header->last_offset());
   const auto load_data = [&](Bytes value, Offset offset) -> Result {
+    node.loaded_migration.follow(value);
     if (!committed) return check_feature(node, value, offset);
+    node.migration = node.loaded_migration;
     if (auto replayed = node.image.replay(value, offset); !replayed)
       return std::unexpected(replayed.error().to_string());
     return {};
@@ -177,6 +181,7 @@ std::optional<std::string> why_not_startable(const NodeState& node) {
     const auto bootstrap = make_bootstrap(node.config, node.bootstrap_records);
     if (!bootstrap) return "the records for an empty log: " + bootstrap.error();
   }
+  if (node.loaded_migration.is_unfinished()) return unfinished_migration;
   return refuse_unversioned_log(node);
 }
 

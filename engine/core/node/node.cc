@@ -239,6 +239,9 @@ void follow_up(NodeState& node, const Time& now, Effects& out) {
   start_job(Job::free_memory, node, now, out);
   start_job(Job::snapshot, node, now, out);
   note_first_contacts(node);
+  // A node that has started with an empty directory learns of a migration only now.
+  if (node.migration.is_unfinished() && node.has_caught_up && node.image_end >= node.raft.committed)
+    return node.fail(unfinished_migration, out);
   const MonoTime brokers_at = watch_brokers(node, now, out);
   schedule_jobs(node, now);
   node.timers.arm(std::min({node.waiting.fetches.next_deadline(), node.raft.poll_at, brokers_at}), out);

@@ -41,6 +41,7 @@
 #include "engine/core/node/requests/waiting_requests.h"
 #include "engine/core/node/stop.h"
 #include "engine/core/node/survey.h"
+#include "engine/core/node/zk_migration.h"
 #include "engine/core/raft/state/context.h"
 #include "engine/core/raft/state/log_view.h"
 #include "engine/core/raft/state/peer_requests.h"
@@ -135,6 +136,8 @@ struct NodeState {
   ImageWork image_work;
   Offset followed_end = no_offset;  // `switches` are those of the image with this end
   Switches switches;
+  ZkMigration migration;         // at image_end
+  ZkMigration loaded_migration;  // at the end of the log that the start has loaded
 
   // The state of process_commits().
   Offset seen_commit{0};             // raft.committed at the last call

@@ -43,6 +43,7 @@ bool replay_batch(NodeState& node, BatchReplay& work, WalkBudget& budget, Effect
     const auto complete = node.image.replay_part(record.value.value_or(Bytes{}), record.offset, budget);
     if (!complete) node.fail("a record of the metadata log cannot be applied: " + complete.error().to_string(), out);
     if (!complete || !*complete) return false;
+    node.migration.follow(record.value.value_or(Bytes{}));
   }
   if (const auto error = work.records.error()) {
     node.fail("metadata log, batch at offset " + std::to_string(batch.base.value) + ": " + std::string(name(*error)),

@@ -95,12 +95,8 @@ void check_node(std::expected<Properties, config::Faults> properties, const Opti
                   "the launcher takes hayward.http.listener from the address of Strimzi's Metrics Reporter, and so "
                   "does this check. For `hayward run`, set it yourself");
   check_bitnami_variables(options.container, findings);
-  if (properties && config::Settings(*properties).boolean("zookeeper.metadata.migration.enable"))
-    findings.problem(exit_usage, "settings",
-                     fmt::format("zookeeper.metadata.migration.enable is true: {}", unfinished_migration));
   if (properties && properties->contains("zookeeper.connect") && !properties->contains("process.roles"))
-    return findings.problem(exit_usage, "settings",
-                            "this node uses ZooKeeper. Migrate to KRaft with Kafka 3.9, and upgrade to Kafka 4 first");
+    return findings.problem(exit_usage, "settings", "this node uses ZooKeeper. Migrate to KRaft with Kafka 3.9 first");
   auto settings = properties ? config::read_server_config(*properties) : std::unexpected(properties.error());
   const RunningController running =
       settings ? find_running_controller(settings->log.metadata_dir) : RunningController{};

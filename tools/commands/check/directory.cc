@@ -11,8 +11,6 @@
 #include "log/io/names.h"
 #include "log/log.h"
 #include "schemas/batch/batch_reader.h"
-#include "schemas/records/frame.h"
-#include "schemas/records/zk_migration_state_record.h"
 #include "tools/commands/check/dry_run_port.h"
 #include "tools/commands/check/ports.h"
 #include "tools/commands/check/running_controller.h"
@@ -32,20 +30,6 @@ using recovery::refuse;
 constexpr int read_attempts = 3;
 // How many ACLs, configs or quotas are named that Hayward does not obey for the same reason.
 constexpr std::size_t subjects_per_reason = 100;
-
-// The image does not keep the state of a migration, because Kafka 4 has none.
-void follow_migration(const BatchHeader& header, Bytes batch, bool& migrating) {
-  constexpr std::int8_t never_begun = 0, finished = 3;
-  if (header.is_control()) return;
-  RecordIterator iterator(header, batch);
-  while (const auto record = iterator.next()) {
-    const auto frame = records::parse_frame(record->value.value_or(Bytes{}));
-    if (!frame || frame->type != records::RecordType::zk_migration_state) continue;
-    Arena arena;
-    if (const auto body = records::decode_body<records::ZkMigrationStateRecord>(*frame, arena))
-      migrating = body->zk_migration_state != never_begun && body->zk_migration_state != finished;
-  }
-}
 
 // Ends the rehearsal after an error of the log.
 template <class T>
@@ -84,11 +68,9 @@ void replay_all_records(log::Log& log, const config::LogSettings& settings, reco
                         LogDoubts& doubts) {
   const fs::path folder = settings.metadata_dir / log::partition_directory_name;
   const Offset start = log.state().snapshots.empty() ? Offset{0} : log.state().snapshots.back().id.end;
-  bool migrating = false;
   const auto load_from = [&](core::ReplaySource source) {
     return [&, source](Bytes batch) -> std::expected<void, std::string> {
       const BatchHeader header = *parse_batch_header(batch);
-      follow_migration(header, batch, migrating);
       doubts.load_batch(batch);
       try {
         metadata.add(folder, start, source, header, batch);
@@ -101,7 +83,6 @@ void replay_all_records(log::Log& log, const config::LogSettings& settings, reco
   const auto loaded = log.replay_now(load_from(core::ReplaySource::snapshot), load_from(core::ReplaySource::log));
   if (!loaded && loaded.error().kind == log::LogError::Kind::record) refuse("{}", loaded.error().found);
   require(loaded, settings);
-  if (migrating) refuse("{}: {}", folder.string(), unfinished_migration);
 }
 
 // After its start, a controller replaces its small files at each election, writes snapshots, and deletes old files.

@@ -10,10 +10,6 @@
 
 namespace hayward::tools::check {
 
-inline constexpr const char* unfinished_migration =
-    "the migration from ZooKeeper is not finished, and Hayward does not write to ZooKeeper. Finish it with Kafka 3.9, "
-    "and upgrade to Kafka 4 first";
-
 // What the other checks need from the directory. A field is empty if the directory does not have it or is unreadable.
 struct Stored {
   bool is_replayed = false;

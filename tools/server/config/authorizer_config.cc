@@ -55,7 +55,10 @@ void read_authorizer(const Properties& properties, core::AuthorizerConfig& autho
 }
 
 void read_tokens(const Properties& properties, core::NodeConfig& node) {
-  const std::string secret_key = value_of(properties, "delegation.token.secret.key");
+  // Like Kafka 3.9, accept the old name of the key.
+  const bool has_new_name = properties.contains("delegation.token.secret.key");
+  const std::string secret_key =
+      value_of(properties, has_new_name ? "delegation.token.secret.key" : "delegation.token.master.key");
   if (!secret_key.empty()) node.delegation_token_secret_key = secret_key;
   const Settings settings(properties);
   settings.integer("delegation.token.max.lifetime.ms", node.delegation_token_max_lifetime_ms);

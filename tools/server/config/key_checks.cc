@@ -7,6 +7,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/patterns/topic_pattern.h"
 #include "engine/core/control/configs/own_configs.h"
+#include "engine/core/node/zk_migration.h"
 #include "engine/core/topic_rule_names.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/config/security/listener_values.h"
@@ -21,6 +22,30 @@ constexpr std::string_view any_listener = "listener.name.";
 // Only Kafka's authorizer reads these keys. Kafka's list of configuration keys does not contain them.
 bool is_authorizer_key(std::string_view name) {
   return name == "super.users" || name == "allow.everyone.if.no.acl.found";
+}
+
+// The keys that Kafka 3.9 has and Kafka 4 does not. They are no typing mistakes, so no other key is suggested for them.
+bool is_key_of_kafka_3(std::string_view name) {
+  constexpr std::string_view keys[] = {"alter.config.policy.kraft.compatibility.enable",
+                                       "auto.include.jmx.reporter",
+                                       "broker.id.generation.enable",
+                                       "control.plane.listener.name",
+                                       "controlled.shutdown.max.retries",
+                                       "controlled.shutdown.retry.backoff.ms",
+                                       "delegation.token.master.key",
+                                       "eligible.leader.replicas.enable",
+                                       "group.coordinator.new.enable",
+                                       "group.share.enable",
+                                       "group.share.max.groups",
+                                       "inter.broker.protocol.version",
+                                       "leader.imbalance.per.broker.percentage",
+                                       "log.message.downconversion.enable",
+                                       "log.message.format.version",
+                                       "log.message.timestamp.difference.max.ms",
+                                       "metadata.log.segment.min.bytes",
+                                       "offsets.commit.required.acks",
+                                       "reserved.broker.max.id"};
+  return name.starts_with("zookeeper.") || name.starts_with("password.encoder.") || std::ranges::count(keys, name) > 0;
 }
 
 // Finds the key of a setting. `name` is without the listener's prefix, but may begin with a SASL mechanism. Returns
@@ -90,6 +115,7 @@ class KeyChecks {
     if (const Key* key = find_key(name)) check_known(*key, name, value);
     else if (name.starts_with(any_listener)) check_prefixed(name, value);
     else if (name.starts_with("config.providers.") || is_authorizer_key(name)) return;
+    else if (is_key_of_kafka_3(name)) check_key_of_kafka_3(name, value);
     else if (may_be_rest_of_value(name, value)) ++stray_lines_;
     else note_unknown(name);
   }
@@ -140,6 +166,12 @@ class KeyChecks {
         break;
       case Use::honoured: break;
     }
+  }
+
+  void check_key_of_kafka_3(const std::string& name, const std::string& value) {
+    if (name == "zookeeper.metadata.migration.enable" && lower(trim(value)) == "true")
+      faults_.push_back(name + " is true: " + core::unfinished_migration + ", and remove this setting");
+    else if (name != "delegation.token.master.key") unused_.push_back(name);
   }
 
   // Checks a setting "listener.name.<listener>.<key>". Kafka ignores this setting if the node has no such listener.

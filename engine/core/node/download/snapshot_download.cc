@@ -104,6 +104,7 @@ void install(NodeState& node, Effects& out) {
   refresh_authorizer(node, out);
   node.brokers.watch.follow_all(node.brokers.watch.mode(), out);
   node.image_end = id.end;
+  node.migration = download.migration();
   node.note_timestamp(node.image.last_offset(), download.last_contained_wall_ms());
   node.raft.committed = std::max(node.raft.committed, id.end);
   node.snapshots.download.reset();
@@ -155,6 +156,7 @@ std::expected<void, std::string> SnapshotDownload::load(const BatchHeader& heade
     if (!header.is_control()) {
       const auto replayed = image_.replay(record->value.value_or(Bytes{}), last, ReplaySource::snapshot);
       if (!replayed) return std::unexpected(replayed.error().to_string());
+      migration_.follow(record->value.value_or(Bytes{}));
       continue;
     }
     const auto control = decode_control(*record, arena_);

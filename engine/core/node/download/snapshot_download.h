@@ -13,6 +13,7 @@
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
 #include "engine/core/image/image.h"
+#include "engine/core/node/zk_migration.h"
 #include "engine/core/raft/voters/voters.h"
 #include "engine/core/types.h"
 #include "schemas/batch/batch_reader.h"
@@ -42,6 +43,7 @@ class SnapshotDownload {
   // The metadata of the complete snapshot.
   Image& image() { return image_; }
   const raft::VoterSet* voters() const { return voters_ ? &*voters_ : nullptr; }
+  ZkMigration migration() const { return migration_; }
   std::int16_t kraft_version() const { return kraft_version_; }
   std::int64_t last_contained_wall_ms() const { return last_contained_wall_ms_; }
 
@@ -57,6 +59,7 @@ class SnapshotDownload {
   Offset next_{0};  // offset of the next batch
   Buffer rest_;     // the bytes that are not replayed yet
   Image image_;
+  ZkMigration migration_;
   Arena arena_;
   std::optional<raft::VoterSet> voters_;
   std::int16_t kraft_version_ = 0;
