@@ -35,8 +35,7 @@ Cluster Session::first_reading(bool waits_for_all) {
   while (true) {
     insist([&] { cluster = admin.read(Reading::full); });
     for (const Broker& broker : cluster.brokers) {
-      if ((!is_silent(broker) && broker.state != Broker::State::no_listener) || !named.insert(broker.id).second)
-        continue;
+      if ((!is_silent(broker) && !broker.has_unknown_rack()) || !named.insert(broker.id).second) continue;
       console.warn(is_silent(broker) ? fmt::format("broker {} does not answer: {}", broker.id.value, broker.error)
                                      : broker.error);
     }

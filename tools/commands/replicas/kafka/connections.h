@@ -38,7 +38,7 @@ class Connection {
   template <class Response, class Request>
   Response call(const Request& request, std::int16_t version, std::string_view client_id = usual_client_id) {
     if (!knows(Request::api_key, version))
-      throw Stop(exit_failed, address_ + ": expected a broker of Kafka 4.0 or later, found an older one");
+      throw Stop(exit_failed, address_ + ": expected a broker of Kafka 3.9 or later, found an older one");
     auto response = client_->call<Response>(request, version, client_id);
     if (!response) fail(response.error());
     return *response;

@@ -22,6 +22,7 @@ namespace {
 
 // A value has less than 32 KiB, so the two lists of this many topics fit into one response.
 constexpr std::size_t topics_in_one_request = 1000;
+constexpr std::int64_t longest_pause_of_fetches_ms = 3000;  // a running broker fetches the metadata twice a second
 constexpr int alter_operation = 7;
 constexpr std::string_view unclean_key = "unclean.leader.election.enable";
 
@@ -57,7 +58,7 @@ Cluster ClusterReader::read(Reading reading) {
   // The description of the partitions lies between two lists of moves, so a move cannot hide by beginning or ending.
   Moves moves;
   topics_.read_moves(moves);
-  const Nodes observers = wait_until_current();
+  const Observers observers = wait_until_current();
   Nodes listed;
   for (const Broker& broker : cluster.brokers) listed.push_back(broker.id);
   cluster.topics = topics_.read_topics(listed);
@@ -72,7 +73,8 @@ Cluster ClusterReader::read(Reading reading) {
   read_topic_configs(cluster);
   read_cluster_configs(cluster);
   add_unregistered_brokers_and_marks(cluster);
-  if (unlisted_.identify(cluster, observers, may_alter_, reading)) find_late_brokers(cluster);
+  if (unlisted_.identify(cluster, observers.all, may_alter_, reading)) find_late_brokers(cluster);
+  if (!lists_fenced_) unlisted_.find_fenced(cluster, observers.fetching);
   const std::set<std::string> unknown = disks_.read(cluster, reading);
   if (reading == Reading::full) topics_.check_for_hidden_topics(unknown);
   return cluster;
@@ -81,9 +83,9 @@ Cluster ClusterReader::read(Reading reading) {
 void ClusterReader::read_brokers(Cluster& cluster) {
   messages::DescribeClusterRequest request;
   request.include_cluster_authorized_operations = true;
-  request.include_fenced_brokers = true;
   Connection& connection = connections_.any();
-  const auto response = connection.ask<messages::DescribeClusterResponse>(request, 2);
+  request.include_fenced_brokers = lists_fenced_ = connection.knows(request.api_key, 2);
+  const auto response = connection.ask<messages::DescribeClusterResponse>(request, lists_fenced_ ? 2 : 1);
   check(response.error_code, response.error_message, "Describe on the cluster");
   if (cluster_id_.empty()) cluster_id_ = response.cluster_id;
   if (cluster_id_ != response.cluster_id) {
@@ -114,7 +116,7 @@ void ClusterReader::find_late_brokers(Cluster& cluster) {
   }
 }
 
-Nodes ClusterReader::wait_until_current() {
+ClusterReader::Observers ClusterReader::wait_until_current() {
   Arena arena;
   const auto request = describe_quorum_request(arena);
   Connection& connection = connections_.any();
@@ -125,10 +127,18 @@ Nodes ClusterReader::wait_until_current() {
   const auto log = response.topics[0].partitions[0];
   check(log.error_code, log.error_message, "Describe on the cluster");
   if (log.high_watermark.value < 0) throw Unavailable("the leader of the controllers is not ready yet");
-  Nodes observers;
+  Observers observers;
   for (const auto& observer : log.observers) {
-    observers.push_back(observer.replica_id);
-    if (const NodeId owner = core::node_with_alias(observer.replica_id); owner != no_node) observers.push_back(owner);
+    observers.all.push_back(observer.replica_id);
+    if (const NodeId owner = core::node_with_alias(observer.replica_id); owner != no_node)
+      observers.all.push_back(owner);
+  }
+  const QuorumView view = make_view(response, 0);
+  for (const auto* group : {&view.voters, &view.observers}) {  // a combined node fetches as a voter
+    for (const ReplicaView& node : *group) {
+      const bool is_recent = node.fetched_ago_ms && *node.fetched_ago_ms < longest_pause_of_fetches_ms;
+      if (is_recent || node.id == view.leader) observers.fetching.push_back(node.id);
+    }
   }
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(request_ms);
   while (connection.applied_end() < log.high_watermark) {

@@ -32,10 +32,14 @@ class ClusterReader {
   bool may_alter_cluster() const { return may_alter_; }
 
  private:
+  struct Observers {
+    Nodes all, fetching;
+  };
+
   void read_brokers(Cluster& cluster);
   void find_late_brokers(Cluster& cluster);
   // Returns the observers of the quorum.
-  Nodes wait_until_current();
+  Observers wait_until_current();
   void read_cluster_configs(Cluster& cluster);
   void read_topic_configs(Cluster& cluster);
 
@@ -45,6 +49,7 @@ class ClusterReader {
   DiskReader disks_;
   std::string cluster_id_;
   bool may_alter_ = false;
+  bool lists_fenced_ = true;  // false if the list of brokers comes from Kafka 3.9
   std::map<std::string, TopicConfigs> topic_configs_;
 };
 

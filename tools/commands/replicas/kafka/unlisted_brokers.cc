@@ -84,6 +84,21 @@ bool UnlistedBrokers::identify(Cluster& cluster, const Nodes& observers, bool ma
   return !std::ranges::includes(earlier, without_listener_);
 }
 
+void UnlistedBrokers::find_fenced(Cluster& cluster, const Nodes& fetching) const {
+  const std::set<NodeId> in_sync = those_in_sync(cluster, without_listener_);
+  for (Broker& broker : cluster.brokers) {
+    if (broker.state != Broker::State::no_listener || in_sync.contains(broker.id)) continue;
+    if (answers_.at(broker.id) != Registration::exists || contains(fetching, broker.id)) {
+      broker.error += ". It may also be fenced, because Kafka 3.9 does not list such brokers";
+      continue;
+    }
+    broker.state = Broker::State::fenced;
+    broker.is_hidden = true;
+    broker.error = fmt::format("the rack of broker {} is unknown, because Kafka 3.9 does not list fenced brokers",
+                               broker.id.value);
+  }
+}
+
 void UnlistedBrokers::ask_controller(const Topic& topic, const std::set<NodeId>& brokers) {
   Arena arena;
   messages::AlterPartitionReassignmentsRequest request;

@@ -26,6 +26,9 @@ class UnlistedBrokers {
   // Gives each unregistered broker the state no_listener, unless it is proved to be unregistered. A full reading also
   // adds the `observers` that are registered. Returns whether a broker has this state that did not have it last time.
   bool identify(Cluster& cluster, const Nodes& observers, bool may_alter, Reading reading);
+  // Kafka 3.9 also leaves out the fenced brokers. Call this after identify(): a registered broker counts as fenced if
+  // it is in sync nowhere, and is not `fetching` the metadata.
+  void find_fenced(Cluster& cluster, const Nodes& fetching) const;
 
  private:
   enum class Registration : std::uint8_t { unknown, exists, none };

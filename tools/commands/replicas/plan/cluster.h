@@ -40,7 +40,9 @@ struct Broker {
   std::vector<Directory> directories{};  // empty unless the broker is up
   Configs configs{};                     // its own rates and its own cordon
   std::string error{};                   // why it is silent
+  bool is_hidden = false;  // it is fenced, and Kafka 3.9 does not list such a broker, so its rack is unknown
 
+  bool has_unknown_rack() const { return is_hidden || state == State::no_listener; }
   bool is_up() const { return state == State::up; }
   bool is_cordoned() const;
   // The first directory that is on the same volume as `directory`.

@@ -86,9 +86,9 @@ Layout::Layout(const Cluster& cluster, const Goal& goal)
     host.rack = is_registered ? rack_numbers.try_emplace(broker.rack, number).first->second : number;
     host.stays = is_registered && !host.is_drained && !broker.is_cordoned();
     host.counts = host.stays && !is_left_over(broker, holders);
-    host.is_expected = host.counts && broker.state != Broker::State::no_listener;
+    host.is_expected = host.counts && !broker.has_unknown_rack();
     if (host.counts && brokers_in_rack_[host.rack]++ == 0) ++racks_in_use_;
-    if (host.stays && broker.state != Broker::State::no_listener && staying_in_rack_[host.rack]++ == 0) ++racks_;
+    if (host.stays && !broker.has_unknown_rack() && staying_in_rack_[host.rack]++ == 0) ++racks_;
     for (const Directory& directory : broker.directories) host.logs.push_back(directory.logs);
   }
   topics_.reserve(cluster.topics.size());

@@ -70,6 +70,7 @@ std::string check_racks(const Cluster& cluster) {
     if (!broker.rack.empty() || broker.state == Broker::State::unregistered || broker.draining ||
         is_left_over(broker, holders))
       continue;
+    if (broker.is_hidden) return broker.error;
     if (broker.state == Broker::State::no_listener)
       return fmt::format("the rack of broker {} is unknown, because it lacks the listener of --bootstrap-server",
                          broker.id.value);
