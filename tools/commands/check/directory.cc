@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "engine/base/counted.h"
+#include "engine/core/kafka_3.h"
 #include "engine/core/node/node.h"
 #include "log/io/files.h"
 #include "log/io/names.h"
@@ -15,6 +16,7 @@
 #include "tools/commands/check/ports.h"
 #include "tools/commands/check/running_controller.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/client/peer.h"
 #include "tools/lib/log_copy/copy.h"
 #include "tools/server/run/directories.h"
 #include "tools/server/run/log_doubts.h"
@@ -104,6 +106,21 @@ void rehearse_later_writes(DryRunPort& port, const core::LogState& state, const 
   }
 }
 
+// The other voters tell their releases themselves, and their registrations may be left over.
+void check_releases(NodeId self, const core::Cluster& cluster, Findings& findings) {
+  const auto check = [&](const char* role, const auto& node) {
+    const std::int16_t level = core::highest_level_of(node);
+    if (level == 0 || level >= core::kafka_3_9.level) return;
+    findings.problem(exit_refused, "metadata",
+                     fmt::format("{} {}: expected Kafka 3.9 or later, found {}; upgrade it first", role, node.id.value,
+                                 release_with_level(level)));
+  };
+  if (const auto* own = cluster.controller(self)) check("controller", *own);
+  for (const auto& [id, broker] : cluster.brokers()) {
+    if (!broker.fenced) check("broker", broker);
+  }
+}
+
 // Takes the steps of a start in their order. Returns the end of the log.
 Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& findings) {
   const auto identity = read_identity(settings.log, settings.node.node_id);
@@ -133,6 +150,7 @@ Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& fi
   stored.voters = metadata.voters;
   if (const auto conflict = settings.has_broker ? find_alias_conflict(config, metadata.image) : std::nullopt)
     findings.problem(exit_refused, "metadata", *conflict);
+  check_releases(config.node_id, metadata.image.cluster(), findings);
   name_ports_of_brokers(config, metadata.image, findings);
   const auto& own = metadata.image.configs().of(core::ConfigResourceType::broker, std::to_string(config.node_id.value));
   stored.node_settings = Properties(own.begin(), own.end());

@@ -36,7 +36,7 @@ std::expected<ErrorCode, std::string> log_in(const std::string& address, const C
   if (!client) return std::unexpected(client.error().line);
   Arena arena;
   const auto request = describe_quorum_request(arena);
-  const auto answer = client->call<messages::DescribeQuorumResponse>(request, 0);
+  const auto answer = client->call<messages::DescribeQuorumResponse>(request, 2);
   if (!answer) return std::unexpected(answer.error());
   return answer->error_code;
 }

@@ -35,7 +35,7 @@ The phase kill also has outage (with unit) and leaderless. Its other times count
 The whole run has false_fences: how often a living broker was fenced.
 With thresholds, only they decide between exit codes 0 and 1. Without, any error or missing response gives exit code 1.
 
-Works with any Kafka controller from 4.0 on. Without --clean-up, the brokers and topics that it has created stay in the
+Works with any Kafka controller from 3.9 on. Without --clean-up, the brokers and topics that it has created stay in the
 cluster. It warns if the cluster has real brokers, and refuses such a cluster if the address is from HAYWARD_CONTROLLER
 or from the file of --command-config.
 

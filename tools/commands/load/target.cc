@@ -23,6 +23,9 @@ constexpr std::int16_t oldest_fetch = 17, newest_fetch = 18;
 
 // Asks the controller behind `client` which controller is active.
 std::expected<FoundController, std::string> find_active(Client& client, const std::string& address) {
+  // The model brokers would fail later, without a reason that names the release.
+  if (const auto peer = client.peer(); peer && !peer->unsupported_release().empty())
+    return std::unexpected(address + ": expected Kafka 3.9 or later, found " + peer->unsupported_release());
   constexpr std::int8_t controllers = 2;
   messages::DescribeClusterRequest request;
   request.endpoint_type = controllers;

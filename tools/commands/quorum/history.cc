@@ -14,7 +14,7 @@
 namespace hayward::tools {
 namespace {
 
-constexpr std::int16_t fetch_version = 17;  // supported by every controller from Kafka 4.0 on
+constexpr std::int16_t fetch_version = 17;  // supported by every controller from Kafka 3.9 on
 // If a new leader wrote its first record within this time after the old leader's last record, the old leader probably
 // handed the leadership over. A healthy leader writes a record at least every 500 ms (NoOpRecord), and an orderly stop
 // hands the leadership over immediately. A leader that stops without notice is replaced after a fetch timeout (2 s by

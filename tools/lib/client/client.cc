@@ -129,8 +129,11 @@ std::expected<void, std::string> Client::check_known(std::int16_t api_key, std::
     if (const auto asked = peer(); !asked) return std::unexpected(asked.error());
   }
   if (peer_->knows(api_key, version)) return {};
+  if (const std::string release = peer_->unsupported_release(); !release.empty())
+    return std::unexpected(address_ + ": expected a controller of Kafka 3.9 or later, found " + release +
+                           "; upgrade it first");
   return std::unexpected(address_ +
-                         ": expected a controller of Kafka 4.0 or later, found a server that does not know version " +
+                         ": expected a controller of Kafka 3.9 or later, found a server that does not know version " +
                          std::to_string(version) + " of " + std::string(messages::find_api(api_key)->name));
 }
 

@@ -72,6 +72,11 @@ bool add_cluster(Client& client, QuorumView& view) {
   return true;
 }
 
+bool is_too_old(Client& client) {
+  const auto peer = client.peer();
+  return peer && !peer->unsupported_release().empty();
+}
+
 class Search {
  public:
   explicit Search(const LeaderSearchOptions& options) : options_(options), candidates_(options.addresses()) {}
@@ -96,6 +101,7 @@ class Search {
       for (const std::string& address : std::exchange(followers_, {})) read_addresses(address);
       if (is_refused() && (leader_refuses_ || (!has_answer && !gives_another_chance())))
         return std::unexpected(ClientError{error_text(), true});
+      if (too_old_.size() == candidates_.size()) return std::unexpected(ClientError{error_text(), true});
       if (std::ranges::none_of(candidates_, is_host_and_port)) break;
       std::this_thread::sleep_for(round_pause);
     } while (Clock::now() < deadline);
@@ -127,6 +133,7 @@ class Search {
     }
     if (view.error() == ErrorCode::network_exception) {
       problems_[address] = {fault, client->is_refused()};
+      if (is_too_old(*client)) too_old_.insert(address);
       return std::nullopt;
     }
     not_authorized_ = view.error() == ErrorCode::cluster_authorization_failed;
@@ -177,6 +184,7 @@ class Search {
           "passwords that --command-config names, and those of the controllers)";
     if (!not_authorized_ && !withholding_.empty())
       text = "expected the leader among these addresses, found none (give the addresses of all controllers)";
+    if (!not_authorized_ && !too_old_.empty()) text = "the quorum has a release of Kafka that Hayward does not support";
     // An error is one line, because report_error() escapes line breaks.
     for (const auto& [address, problem] : problems_) text += ". " + problem.line;
     return options_.with_sources(text);
@@ -188,6 +196,7 @@ class Search {
   std::map<std::string, ClientError> problems_;
   std::set<std::string> denied_;       // have denied DescribeCluster; they log each denial, so they are not asked again
   std::set<std::string> withholding_;  // those of them that have no other way to name the leader
+  std::set<std::string> too_old_;      // they cannot tell whether they lead
   bool not_authorized_ = false;
   bool leader_refuses_ = false;
   int chances_ = 2;
