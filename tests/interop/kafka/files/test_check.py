@@ -82,6 +82,9 @@ def test_the_last_state_of_a_migration_from_zookeeper_counts(stopped, jvm):
         append(stopped, jvm, bytes([1, 21, 0, state, 0]))
         assert stopped.records(jvm)[-1]["type"] == "ZkMigrationStateRecord"
         expect(check(stopped), code, "ZooKeeper" if code else "only voter")
+        if code:
+            stopped.start().wait_for_exit(code)
+            assert "ZooKeeper" in stopped.log().splitlines()[-1]
     expect(check(stopped, "--override", "zookeeper.metadata.migration.enable=true"), 2, "ZooKeeper")
 
 
