@@ -1,5 +1,5 @@
-// The controller as a child of Kafka's JVM: on a combined node, or with hayward.jmx.enable. tools/java is the other
-// side.
+// The controller as a child of Kafka's JVM (tools/java): on a combined node, or with hayward.jmx.enable.
+// Owner: tools/commands/jvm_child. Runs on the main thread, and has one thread for the pipes.
 //
 // Two writers would destroy the log, so the child writes only while these facts hold:
 // - No other process has the log open for writing. That includes the JVM, after its broker has begun to fetch.
@@ -11,7 +11,6 @@
 //   JVM:   one byte                                 the broker leaves the log alone, so serve
 //   child: metrics, then "end"                      once a second, unless the controller is stuck
 //   JVM:   the end of the input                     the broker has stopped, so stop too
-// Owner: tools/commands/jvm_child. Runs on the main thread, and has one thread for the pipes.
 #pragma once
 
 #include <string>

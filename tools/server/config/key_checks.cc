@@ -126,7 +126,10 @@ class KeyChecks {
                        " without a known key and without a value. If a value continues there, end the line before with "
                        "a backslash. The text is not shown, because it may be a secret");
     }
-    if (!unused_.empty()) notes_.push_back("these keys have no effect in Hayward: " + joined(unused_));
+    const bool has_broker = read_roles(raw_) == Roles::combined;
+    if (!unused_.empty())
+      notes_.push_back((has_broker ? "only the broker obeys these keys: " : "these keys have no effect in Hayward: ") +
+                       joined(unused_));
     if (!without_mechanism_.empty()) {
       notes_.push_back("these keys have no effect without the prefix listener.name.LISTENER.MECHANISM: " +
                        joined(without_mechanism_));

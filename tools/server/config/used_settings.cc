@@ -30,7 +30,6 @@ class BrokerSettings {
       return std::ranges::none_of(names_, [&](const auto& own) { return name.starts_with(listener_prefix(own)); });
     if (name.starts_with("ssl.")) return is_unused(name, uses_tls);
     if (name.starts_with("sasl.") && name != "sasl.mechanism.controller.protocol") return is_unused(name, uses_sasl);
-    if (name.ends_with(".reporters")) return true;  // they run in the JVM, and also get the controller's metrics there
     if (const Key* key = find_key(name)) return key->use == Use::broker;
     // The other unknown keys are those of plug-ins.
     constexpr std::string_view own[] = {"hayward.", "config.providers.", "zookeeper.", "super.users",
@@ -52,6 +51,12 @@ class BrokerSettings {
   std::vector<std::string> names_;
   ProtocolMap protocols_;
 };
+
+// Reporters run in the JVM, and get the controller's metrics there.
+bool is_for_reporters(const Properties::value_type& setting) {
+  constexpr std::string_view prefixes[] = {"metric.", "metrics.", "kafka.metrics.", "prometheus.metrics."};
+  return std::ranges::any_of(prefixes, [&](std::string_view prefix) { return setting.first.starts_with(prefix); });
+}
 
 bool needs_variables_of(const std::string& name, Purpose purpose) {
   if (purpose == Purpose::serve || name.starts_with("config.providers") || name == protocols_key) return true;
@@ -90,6 +95,7 @@ bool needs_jvm(const Properties& raw) {
 Properties used_settings(Properties raw, Purpose purpose) {
   // A client also takes the file of a server for that of a client, if it has security.protocol.
   if (purpose == Purpose::connect && (!raw.contains("process.roles") || raw.contains("security.protocol"))) return raw;
+  if (needs_jvm(raw)) std::erase_if(raw, is_for_reporters);
   if (read_roles(raw) == Roles::combined) {
     const BrokerSettings of_broker(raw);
     std::erase_if(raw, [&](const auto& each) { return of_broker.has(each.first); });

@@ -163,11 +163,11 @@ class JvmChecks {
     }
   }
 
-  void add_notes(std::vector<std::string>& notes) {
+  void add_notes(bool has_jvm, std::vector<std::string>& notes) {
     const auto exporters = find_jmx_exporters(jvm_.options);  // these have notes of their own
     for (const JvmOption& word : jvm_.options.others) {
       const std::string agent = word.value.substr(0, word.value.find('='));
-      if (matches_any_pattern("-javaagent:* -agentlib:* -agentpath:*", agent) &&
+      if (!has_jvm && matches_any_pattern("-javaagent:* -agentlib:* -agentpath:*", agent) &&
           std::ranges::count(exporters, agent, &JmxExporter::agent) == 0)
         without_effect_.push_back(agent);
     }
@@ -231,7 +231,7 @@ void check_jvm_options(const Properties& properties, const SecuritySettings& sec
   checks.add_connection(security.outgoing, false);
   checks.check_options();
   checks.check_logins();
-  checks.add_notes(notes);
+  checks.add_notes(needs_jvm(properties), notes);
 }
 
 }  // namespace hayward::config
