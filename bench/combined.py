@@ -32,6 +32,7 @@ LOST = "acknowledged records that were lost"
 
 
 def memory_mb(node: CombinedNode) -> float:
+    assert node.process
     texts = [pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text() for pid in (node.process.pid, node.child()) if pid]
     return sum(int(text.partition("\nPss:")[2].split()[0]) for text in texts) * 1024 / 1e6
 

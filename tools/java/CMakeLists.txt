@@ -18,7 +18,7 @@ file(CREATE_LINK ../../hayward "${PROJECT_BINARY_DIR}/combined/bin/java" SYMBOLI
 # The program looks for the jar in ../share/hayward.
 install(FILES "${jar}" DESTINATION share/hayward OPTIONAL)
 install(FILES combined-mode DESTINATION lib/hayward/combined)
-foreach(folder lib/hayward/bin lib/hayward/combined/bin)
+foreach(folder lib/hayward/launcher/bin lib/hayward/combined/bin)
   file(RELATIVE_PATH program "${CMAKE_INSTALL_PREFIX}/${folder}" "${CMAKE_INSTALL_FULL_BINDIR}/hayward")
   file(MAKE_DIRECTORY "${CMAKE_CURRENT_BINARY_DIR}/${folder}")
   file(CREATE_LINK "${program}" "${CMAKE_CURRENT_BINARY_DIR}/${folder}/java" SYMBOLIC)

@@ -10,7 +10,7 @@ def test_the_installed_program_runs(tmp_path):
     assert done.returncode == 0, done.stdout + done.stderr
     version = subprocess.run([str(tmp_path / "bin/hayward"), "--version"], capture_output=True, text=True)
     assert version.returncode == 0 and version.stdout.strip(), version
-    for java_home in ("lib/hayward", "lib/hayward/combined"):
+    for java_home in ("lib/hayward/launcher", "lib/hayward/combined"):
         assert (tmp_path / java_home / "bin/java").samefile(tmp_path / "bin/hayward")
     assert (tmp_path / "lib/hayward/combined/combined-mode").is_file() and (tmp_path / "share/hayward/hayward.jar").is_file()
     documentation = tmp_path / "share/doc/hayward"

@@ -131,7 +131,7 @@ def test_the_package_has_its_files_and_dependencies(package):
     for name in ("/usr/bin/hayward", "/usr/bin/kafka-storage.sh -> hayward", "/etc/hayward/server.properties",
                  "/usr/lib/systemd/system/hayward.service", "/usr/share/doc/hayward/copyright", "/usr/share/man/man1/hayward.1.gz",
                  "/usr/share/bash-completion/completions/hayward", "/usr/lib/hayward/libfmt.so", "/usr/share/doc/hayward/licenses/VERSIONS",
-                 "/usr/share/hayward/hayward.jar", "/usr/lib/hayward/bin/java -> ../../../bin/hayward",
+                 "/usr/share/hayward/hayward.jar", "/usr/lib/hayward/launcher/bin/java -> ../../../../bin/hayward",
                  "/usr/lib/hayward/combined/combined-mode", "/usr/lib/hayward/combined/bin/java -> ../../../../bin/hayward"):
         assert name in files, files
     assert "/usr/bin/kafka-storage -> " not in files, "Confluent's package has this file"

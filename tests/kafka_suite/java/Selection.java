@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class Selection implements ExecutionCondition {
     // The reasons that this class gives begin with one of these words. Other reasons are those of Kafka's tests.
     static final String EXCLUDED = "excluded: ", DONE = "done";
-    private static final String TWIN = "The same case runs with a separate controller, and Hayward has no combined mode.";
+    private static final String TWIN = "The same case runs with a separate controller, and these tests cannot use the launcher.";
 
     // The reasons of the excluded methods by their names, and the ids of the cases that have passed in an earlier run.
     static volatile Map<String, String> excluded = Map.of();

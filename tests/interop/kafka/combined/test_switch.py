@@ -39,7 +39,8 @@ def test_one_node_switches_and_goes_back(cluster, version):
     nodes = start_java_nodes(cluster, 1, version, dynamic=version in kafka_jars.RELEASES[::2])
     node = nodes.nodes[1]
     checked = commands.run("check", "-c", node.config)
-    assert checked.returncode == 0 and f"can run beside Kafka {version}" in checked.stdout and f"JAVA_HOME={node.archive}/combined " in checked.stdout, checked.stdout
+    assert checked.returncode == 0 and f"can run beside Kafka {version}" in checked.stdout, checked.stdout
+    assert f"JAVA_HOME={node.archive}/combined " in checked.stdout
     topics = []
     for kind in ("hayward", "java"):
         topics.append(nodes.write((1,)))
@@ -55,7 +56,8 @@ def with_mtls_and_disks(folder):
     return lambda node: node.configure({**settings, "log.dirs": f"{node.folder}/first,{node.folder}/second", "metadata.log.dir": node.data})
 
 
-@pytest.mark.parametrize("version, quorum", [(NEWEST, "static"), (NEWEST, "dynamic-mtls"), (kafka_jars.OLDEST, "static-mtls"), (kafka_jars.OLDEST, "dynamic")])
+@pytest.mark.parametrize("version, quorum", [
+    (NEWEST, "static"), (NEWEST, "dynamic-mtls"), (kafka_jars.OLDEST, "static-mtls"), (kafka_jars.OLDEST, "dynamic")])
 def test_three_nodes_switch_and_go_back_twice_under_a_producer(cluster, version, quorum, tell):
     prepare = with_mtls_and_disks(cluster.folder / "keys") if "mtls" in quorum else lambda node: None
     nodes = start_java_nodes(cluster, 3, version, dynamic="dynamic" in quorum, prepare=prepare)

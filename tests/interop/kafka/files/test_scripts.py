@@ -14,11 +14,11 @@ STARTED = "Kafka Server started"
 
 
 @pytest.fixture
-def archive(tmp_path):
-    (tmp_path / "archive/bin").mkdir(parents=True)
+def launcher(tmp_path):
+    (tmp_path / "launcher/bin").mkdir(parents=True)
     for name in ("java", "kafka-storage.sh", "kafka-server-start.sh", "kafka-server-stop.sh"):
-        (tmp_path / "archive/bin" / name).symlink_to(HAYWARD)
-    return tmp_path / "archive"
+        (tmp_path / "launcher/bin" / name).symlink_to(HAYWARD)
+    return tmp_path / "launcher"
 
 
 def run(*command, **variables):
@@ -32,7 +32,7 @@ def is_found_by_kafkas_stop_script(node):
     return " kafka.Kafka " in line and "java" in line and line.split()[-1] == str(node.config)
 
 
-def test_the_commands_for_directories_need_no_secret(cluster, archive, tmp_path):
+def test_the_commands_for_directories_need_no_secret(cluster, launcher, tmp_path):
     node = cluster.hayward()
     commands.run_until(0, "leader", "quorum", "status", "--controller", node.bootstrap)
     assert node.stop() == 0
@@ -43,7 +43,7 @@ def test_the_commands_for_directories_need_no_secret(cluster, archive, tmp_path)
         "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
         **dict.fromkeys(secrets, f"${{file:{tmp_path}/missing:secret}}")})
     formatting = ("format", "-t", CLUSTER_ID, "--standalone", "--ignore-formatted")
-    storage_tools = ([archive / "bin/kafka-storage.sh"], [archive / "bin/java", "kafka.tools.StorageTool"])
+    storage_tools = ([launcher / "bin/kafka-storage.sh"], [launcher / "bin/java", "kafka.tools.StorageTool"])
     for words in (*([*tool, *verb] for tool in storage_tools for verb in (formatting, ["info"])), [HAYWARD, "recover", "--dry-run"]):
         done = run(*words, "-c", node.config, KAFKA_OPTS=f"@{tmp_path}/missing")
         assert done.returncode == 0, done
@@ -51,25 +51,25 @@ def test_the_commands_for_directories_need_no_secret(cluster, archive, tmp_path)
 
 
 @pytest.mark.parametrize("way", ["launcher", "own script"])
-def test_both_stop_scripts_find_a_controller_however_it_was_started(cluster, jvm, archive, tmp_path, way):
+def test_both_stop_scripts_find_a_controller_however_it_was_started(cluster, jvm, launcher, tmp_path, way):
     node = cluster.hayward(start=False, node_id=free_port())  # the stop script must find no controller of another test
     write_start_script(tmp_path, kafka_jars.java("kafka.Kafka")[1:])
-    node.command = lambda: (command_of_step("start-launcher", ARCHIVE=archive, KAFKA=tmp_path, CONFIG=node.config) if way == "launcher"
-                            else [archive / "bin/kafka-server-start.sh", node.config])
+    node.command = lambda: (command_of_step("start-launcher", ARCHIVE=tmp_path, KAFKA=tmp_path, CONFIG=node.config) if way == "launcher"
+                            else [launcher / "bin/kafka-server-start.sh", node.config])
     node.start().wait_for_log(f"[KafkaRaftServer nodeId={node.node_id}] {STARTED}")
     assert listening(node.port) and is_found_by_kafkas_stop_script(node)
-    assert run(archive / "bin/kafka-server-stop.sh", f"--node-id={node.node_id}").returncode == 0
+    assert run(launcher / "bin/kafka-server-stop.sh", f"--node-id={node.node_id}").returncode == 0
     node.wait_for_exit(0)
 
 
-def test_scripts_find_the_jvm_of_a_combined_node_and_not_its_child(cluster, jvm, archive):
+def test_scripts_find_the_jvm_of_a_combined_node_and_not_its_child(cluster, jvm, launcher):
     node = CombinedNode(cluster.folder / "node", node_id=free_port()).format(jvm)
     cluster.started.append(node)
     node.run()
     with open(f"/proc/{node.child()}/cmdline") as file:
         assert is_found_by_kafkas_stop_script(node) and "kafka.Kafka" not in file.read()
     assert "java_command: hayward.kafka.Kafka kafka.Kafka" in run("jcmd", node.process.pid, "VM.command_line").stdout
-    stop = (archive / "bin/kafka-server-stop.sh", f"--node-id={node.node_id}")
+    stop = (launcher / "bin/kafka-server-stop.sh", f"--node-id={node.node_id}")
     assert run(*stop, "--process-role=controller").returncode == 1
     assert run(*stop, "--process-role=broker,controller").returncode == 0
     node.wait_for_exit(143)
@@ -92,14 +92,14 @@ def test_the_start_is_logged_without_a_quorum_unless_a_listener_waits_for_the_ac
     first.wait_for_log(STARTED)
 
 
-def test_the_launcher_says_why_java_gets_a_controller(archive, tmp_path):
+def test_the_launcher_says_why_java_gets_a_controller(launcher, tmp_path):
     real = tmp_path / "real/bin/java"
     real.parent.mkdir(parents=True)
     real.write_text('#!/bin/sh\necho "$@"\n')
     real.chmod(0o755)
     both, combined = CombinedNode(tmp_path / "node").config, HAYWARD.parent / "combined"
     for home, words, reason in (
-            (archive, ["-cp", "libs", "kafka.Kafka", both], f"set JAVA_HOME to {combined}"),
+            (launcher, ["-cp", "libs", "kafka.Kafka", both], f"set JAVA_HOME to {combined}"),
             (combined, ["kafka.Kafka", both], "class path is neither"),
             (combined, ["kafka.Kafka", both, "--other"], "no other arguments"),
             (combined, ["kafka.Kafka", tmp_path / "missing"], "roles are not known"),

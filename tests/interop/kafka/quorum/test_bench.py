@@ -5,6 +5,7 @@ import os
 import shutil
 import struct
 import subprocess
+import sys
 import time
 import xml.etree.ElementTree
 
@@ -261,3 +262,10 @@ def test_the_drain_report_has_a_row_for_each_method(tmp_path):
         copied = {method: found[0]["copied_bytes"] for method, found in json.loads((tmp_path / "drain.json").read_text())["methods"].items()}
         assert copied["none"] == 0 and copied["hayward"] == pytest.approx(6 * 500_000, rel=0.01)
         assert min(copied["kafka"], copied["kafka_throttled"]) > 0.99 * copied["hayward"]
+
+
+def test_the_bench_of_combined_nodes_measures_each_row(tmp_path):
+    command = [sys.executable, processes.ROOT / "bench/combined.py", "--rounds", "1", "--kinds", "hayward", "--out", tmp_path / "result"]
+    subprocess.run(command, check=True, timeout=900)
+    rows = json.loads((tmp_path / "result.json").read_text())["kinds"]["hayward"]
+    assert [min(samples) > 0 for samples in rows.values()] == [True] * 5 + [False], rows

@@ -75,9 +75,10 @@ final class ControllerProcess {
       process = new ProcessBuilder(program, "--child-of", self).redirectOutput(ProcessBuilder.Redirect.INHERIT).start();
       listen(new BufferedReader(new InputStreamReader(process.getErrorStream(), StandardCharsets.UTF_8)));
       int code = process.waitFor();
-      if (!mayEnd)
+      if (!mayEnd) {
         Kafka.LOG.error(
             "Halting Kafka, because Hayward has ended with exit code " + code + ". Its log is on standard output");
+      }
     } catch (Throwable fault) {
       if (!mayEnd) Kafka.LOG.error("Halting Kafka, because it cannot run " + program, fault);
     } finally {

@@ -63,9 +63,10 @@ public final class Kafka {
     Properties settings =
         (Properties) KafkaClasses.call(Class.forName("kafka.Kafka"), "getPropsFromArgs", (Object) arguments);
     controller.awaitLoaded();
-    if (!hasBroker)
+    if (!hasBroker) {
       return ControllerBeans.alone(
           KafkaClasses.make("kafka.server.KafkaConfig", settings, false), controller.clusterId());
+    }
     server = new CombinedServer(controller.alias(), controller.address());
     server.startObserver(settings);
     return ControllerBeans.besideBroker(server.metrics());

@@ -6,9 +6,9 @@ import java.util.Map;
 import scala.collection.immutable.Set;
 
 public class KafkaConfig {
-    public KafkaConfig(Map<?, ?> props, boolean doLog) {}
-    public native Set<?> processRoles();
-    public native int nodeId();
-    public native String metadataLogDir();
-    public native List<String> getList(String key);
+  public KafkaConfig(Map<?, ?> props, boolean doLog) {}
+  public native Set<?> processRoles();
+  public native int nodeId();
+  public native String metadataLogDir();
+  public native List<String> getList(String key);
 }

@@ -2,8 +2,8 @@
 package org.slf4j;
 
 public interface Logger {
-    void info(String message);
-    void warn(String message);
-    void error(String message);
-    void error(String message, Throwable cause);
+  void info(String message);
+  void warn(String message);
+  void error(String message);
+  void error(String message, Throwable cause);
 }

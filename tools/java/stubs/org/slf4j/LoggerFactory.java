@@ -2,5 +2,5 @@
 package org.slf4j;
 
 public final class LoggerFactory {
-    public static native Logger getLogger(String name);
+  public static native Logger getLogger(String name);
 }
