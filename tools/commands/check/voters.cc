@@ -65,7 +65,10 @@ void check_voters(const config::ServerConfig& settings, const Stored& stored, co
                   int timeout_ms, Findings& findings) {
   const auto& voters = stored.voters.empty() ? settings.node.static_voters : stored.voters;
   if (voters.size() == 1 && voters.front().id == settings.node.node_id)
-    return findings.note("quorum", "this is the only voter: during the switch, brokers go on, but nothing can change");
+    return findings.note("quorum",
+                         settings.has_broker
+                             ? "this is the only voter, and its broker is offline during the switch"
+                             : "this is the only voter: during the switch, brokers go on, but nothing can change");
   const std::vector<std::string> others = other_controllers(settings, voters, findings);
   if (others.empty() && voters.empty() && stored.is_replayed) {
     return findings.problem(exit_usage, "voters",
