@@ -114,8 +114,8 @@ class KeyChecks {
   void check(const std::string& name, const std::string& value) {
     if (const Key* key = find_key(name)) check_known(*key, name, value);
     else if (name.starts_with(any_listener)) check_prefixed(name, value);
-    else if (name.starts_with("config.providers.") || is_authorizer_key(name)) return;
     else if (is_key_of_kafka_3(name)) check_key_of_kafka_3(name, value);
+    else if (is_unlisted_key(name)) return;
     else if (may_be_rest_of_value(name, value)) ++stray_lines_;
     else note_unknown(name);
   }
@@ -215,6 +215,10 @@ void check_keys(const Properties& properties, const Properties& raw, Faults& fau
   KeyChecks checks(properties, raw, faults, notes);
   for (const auto& [name, value] : properties) checks.check(name, value);
   checks.note_keys_without_effect();
+}
+
+bool is_unlisted_key(std::string_view name) {
+  return name.starts_with("config.providers.") || is_authorizer_key(name) || is_key_of_kafka_3(name);
 }
 
 std::optional<Type> type_of_setting(std::string_view name) {

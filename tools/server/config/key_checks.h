@@ -18,6 +18,9 @@ namespace hayward::config {
 // unknown keys and about keys without effect.
 void check_keys(const Properties& properties, const Properties& raw, Faults& faults, std::vector<std::string>& notes);
 
+// Whether Hayward knows this key, although find_key() does not.
+bool is_unlisted_key(std::string_view name);
+
 // Returns the type of a setting, or nullopt if neither Kafka nor Hayward defines the setting. `name` may begin with the
 // prefix of any listener, or with the prefix of a listener and a SASL mechanism.
 std::optional<Type> type_of_setting(std::string_view name);

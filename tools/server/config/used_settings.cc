@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "tools/server/config/key_checks.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/security/listener_values.h"
@@ -31,10 +32,9 @@ class BrokerSettings {
     if (name.starts_with("ssl.")) return is_unused(name, uses_tls);
     if (name.starts_with("sasl.") && name != "sasl.mechanism.controller.protocol") return is_unused(name, uses_sasl);
     if (const Key* key = find_key(name)) return key->use == Use::broker;
-    // The other unknown keys are those of plug-ins.
-    constexpr std::string_view own[] = {"hayward.", "config.providers.", "zookeeper.", "super.users",
-                                        "allow.everyone."};
-    return std::ranges::none_of(own, [&](std::string_view prefix) { return name.starts_with(prefix); });
+    if (is_unlisted_key(name) || name.starts_with("hayward.")) return false;
+    // The other keys are those of plug-ins, but one that looks like a typing error gets its note.
+    return raw_.at(name).contains("${") || nearest_key(name).empty();
   }
 
  private:
@@ -99,22 +99,24 @@ Properties used_settings(Properties raw, Purpose purpose) {
   if (read_roles(raw) == Roles::combined) {
     const BrokerSettings of_broker(raw);
     std::erase_if(raw, [&](const auto& each) { return of_broker.has(each.first); });
+    remove_listeners_of_broker(raw);
   }
   std::erase_if(
       raw, [&](const auto& each) { return each.second.contains("${") && !needs_variables_of(each.first, purpose); });
   return raw;
 }
 
-void remove_listeners_of_broker(Properties& resolved) {
-  const auto names = split_list(upper(Settings(resolved).text("controller.listener.names")));
+void remove_listeners_of_broker(Properties& settings) {
+  const auto names = split_list(upper(resolve_setting(settings, "controller.listener.names").value_or("")));
   for (const char* key : {"listeners", "advertised.listeners", "early.start.listeners"}) {
-    const auto found = resolved.find(key);
-    if (found == resolved.end()) continue;
+    const auto found = settings.find(key);
+    if (found == settings.end()) continue;
     std::vector<std::string> items = split_list(found->second);
     std::erase_if(items, [&](const std::string& item) {
-      return std::ranges::count(names, upper(item.substr(0, item.find(':')))) == 0;
+      const std::string name = upper(item.substr(0, item.find(':')));
+      return !name.contains("${") && std::ranges::count(names, name) == 0;
     });
-    if (items.empty()) resolved.erase(found);
+    if (items.empty()) settings.erase(found);
     else found->second = joined(items);
   }
 }

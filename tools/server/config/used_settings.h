@@ -27,7 +27,7 @@ enum class Purpose : std::uint8_t {
 
 Properties used_settings(Properties raw, Purpose purpose);
 
-// For a combined node, after its variables are resolved.
-void remove_listeners_of_broker(Properties& resolved);
+// For a combined node. An entry whose name is a variable stays, so call this again when the variables are resolved.
+void remove_listeners_of_broker(Properties& settings);
 
 }  // namespace hayward::config
