@@ -75,7 +75,8 @@ class CombinedNode(Broker):
         if self.overlay:
             words[words.index("-cp") + 1] = f"{self.overlay}:{words[words.index('-cp') + 1]}"
         write_start_script(self.folder, words)
-        return command_of_step("start-combined" if self.kind == "hayward" else "start-java", ARCHIVE=self.archive, KAFKA=self.folder, CONFIG=self.config)
+        step = "start-combined" if self.kind == "hayward" else "start-java"
+        return command_of_step(step, ARCHIVE=self.archive, KAFKA=self.folder, CONFIG=self.config)
 
     def run(self, kind=None):
         """Starts the node, and returns its log until Kafka's line about the start."""

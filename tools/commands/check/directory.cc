@@ -17,6 +17,7 @@
 #include "tools/commands/check/running_controller.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/client/peer.h"
+#include "tools/lib/log_copy/broker_copy.h"
 #include "tools/lib/log_copy/copy.h"
 #include "tools/server/run/directories.h"
 #include "tools/server/run/log_doubts.h"
@@ -138,6 +139,9 @@ Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& fi
   log::Log& log = **opened;
   for (const std::string& note : log.notes())
     findings.note("directory", "nothing was changed, but a start would say: " + note);
+  // The copy of a running broker has grown since the voter's log was read.
+  if (settings.has_broker && !find_running_controller(settings.log.metadata_dir).exists)
+    recovery::check_only_voter(settings.log.metadata_dir, config, log.state());
   rehearse_start(config, log, port, settings.log);
   require(store_directory_ids(port, *identity), settings.log);
   recovery::Metadata metadata;

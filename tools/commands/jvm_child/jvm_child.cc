@@ -14,9 +14,9 @@
 
 #include "engine/core/broker_alias.h"
 #include "log/io/names.h"
-#include "tools/commands/jvm_child/broker_copy.h"
 #include "tools/lib/base/disk.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/log_copy/broker_copy.h"
 #include "tools/server/launcher/java_command.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/process/other_processes.h"
@@ -80,7 +80,9 @@ class Child final : public ParentJvm {
     const auto& directory = config_.log.metadata_dir;
     if (config_.has_broker) {
       if (const auto conflict = find_alias_conflict(config_.node, image)) recovery::refuse("{}", *conflict);
-      prepare_broker_copy(directory, log);
+      recovery::hide_progress();
+      recovery::check_only_voter(directory, config_.node, log);
+      recovery::prepare_broker_copy(directory, log);
     }
     const auto& voters = config_.node.static_voters;
     const auto voter = std::ranges::find(voters, config_.node.node_id, &core::Voter::id);

@@ -15,6 +15,7 @@
 #include "tools/commands/recovery/witnesses.h"
 #include "tools/lib/base/epoch_gap.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/log_copy/broker_copy.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/process/random_seed.h"
 
@@ -89,6 +90,8 @@ class Planner {
     plan_.brokers = ask(plan_, brokers);
     check_forks(metadata.image, comparison_, plan_);
     check_witnesses(metadata.image, listings, options_.without_brokers, plan_);
+    if (config_.has_broker && listings.empty())
+      check_own_broker(metadata.image, config_, options_.without_brokers, plan_);
     warn_of_other_voters();
     if (options_.standalone) become_only_voter();
     else keep_voters();

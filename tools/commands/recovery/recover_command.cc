@@ -28,6 +28,7 @@ __cluster_metadata-0 of one broker. The command asks the brokers whether it is c
 --standalone if the quorum is dynamic. Then start that controller, and the others with empty, formatted directories.
 In a dynamic quorum, format them with --no-initial-controllers, and set controller.quorum.auto.join.enable=true.
   hayward recover -c server.properties --from COPY
+Never empty the directory of a combined node, because it also holds partitions.
 docs/operating/recovery.md has the other cases, and says what this command cannot check.
 Exit codes: 0 done; 1 failed, and can be repeated; 2 wrong arguments or not confirmed; 3 refused, the log is unchanged.)";
 

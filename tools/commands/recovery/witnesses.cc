@@ -6,7 +6,9 @@
 #include <algorithm>
 
 #include "engine/base/counted.h"
+#include "log/io/names.h"
 #include "tools/lib/base/stop.h"
+#include "tools/server/process/read_file.h"
 
 namespace hayward::tools::recovery {
 namespace {
@@ -107,7 +109,44 @@ bool was_committed(const Fork& fork, const Plan& plan) {
   return shows_commit(fork) || (answer != nullptr && answer->end > fork.at);
 }
 
+// Returns an empty text if nothing shows that.
+std::string why_own_broker_knows_more(const core::Image& image, const config::LogSettings& settings,
+                                      const Copy& newest) {
+  std::error_code ignored;  // a disk may have failed
+  for (const fs::path& directory : settings.log_dirs) {
+    for (const auto& entry : fs::directory_iterator(directory, ignored)) {
+      const fs::path& folder = entry.path();
+      if (folder.native().ends_with("-delete") || folder.native().ends_with("-stray")) continue;
+      const auto id =
+          log::parse_partition_metadata(read_file(folder / log::partition_metadata_name).value_or(""), folder);
+      if (id && *id != metadata_topic_id && image.topics().find(*id) == nullptr)
+        return "it lacks the topic of " + folder.string() + ", which the broker would delete";
+    }
+  }
+  const bool is_its_copy =
+      fs::equivalent(newest.folder.parent_path(), settings.metadata_dir / log::combined_directory_name, ignored);
+  const fs::path of_voter = settings.metadata_dir / log::partition_directory_name;
+  const auto epochs =
+      log::parse_epoch_checkpoint(read_file(of_voter / log::epoch_checkpoint_name).value_or(""), of_voter);
+  if (is_its_copy && epochs && !epochs->empty() && epochs->back().epoch > newest.epoch)
+    return fmt::format("it ends in epoch {}, but the voter's log has reached epoch {}", newest.epoch.value,
+                       epochs->back().epoch.value);
+  return "";
+}
+
 }  // namespace
+
+void check_own_broker(const core::Image& image, const config::ServerConfig& config,
+                      const std::vector<std::string>& waived, Plan& plan) {
+  const std::string reason = why_own_broker_knows_more(image, config.log, plan.newest());
+  if (reason.empty()) return;
+  if (!is_waived(waived, config.node.node_id))
+    refuse(
+        "the newest copy seems outdated: {}. Use a newer copy, or see \"Only a backup is left\" in "
+        "docs/operating/backups.md. To go on anyway, add --without-brokers {}",
+        reason, config.node.node_id.value);
+  plan.warnings.push_back("The newest copy seems outdated: " + reason + ".");
+}
 
 void check_forks(const core::Image& image, const Comparison& comparison, Plan& plan) {
   const auto is_witness = [&](const Copy& copy) {

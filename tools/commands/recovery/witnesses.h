@@ -13,6 +13,11 @@ namespace hayward::tools::recovery {
 void check_witnesses(const core::Image& image, const std::vector<Listing>& listings,
                      const std::vector<std::string>& waived, Plan& plan);
 
+// The broker of a combined node is stopped, and its copy is outdated if plain Java has run since. So its disks must
+// show that it knows no more than the newest copy.
+void check_own_broker(const core::Image& image, const config::ServerConfig& config,
+                      const std::vector<std::string>& waived, Plan& plan);
+
 // Java's leaders send uncommitted records to brokers, and every leader has some in its own log. A copy that ends with
 // such records is accepted if nothing shows that they were committed, and a broker or a backup has followed a later
 // leader. Controllers are no witnesses for this, because those on old disks also elect one. Refuses any other fork.

@@ -282,15 +282,6 @@ Copy read_copy(const fs::path& path, AtBreak at_break) {
   return copy;
 }
 
-bool is_broker_copy_ahead(const fs::path& directory, Epoch epoch, Offset end) {
-  try {
-    const Copy copy = read_log(directory / log::combined_directory_name / log::partition_directory_name);
-    return std::pair(copy.epoch, copy.end) > std::pair(epoch, end);
-  } catch (const Stop&) {
-    return false;
-  }
-}
-
 Copy from_the_start(Copy copy) {
   if (copy.segments.empty()) return copy;
   const Offset start = copy.segments.front().base;

@@ -61,9 +61,6 @@ Copy read_log(const fs::path& folder);
 // If a leader has appended another history to a broker's log, the epoch falls. Such a break is normally damage.
 enum class AtBreak : std::uint8_t { refuse, end };
 Copy read_copy(const fs::path& path, AtBreak at_break = AtBreak::refuse);
-// Whether `directory` belongs to a combined node, whose broker has an intact copy of its own that ends after this
-// position. A broker does not sync its copy, so a power cut can damage it.
-bool is_broker_copy_ahead(const fs::path& directory, Epoch epoch, Offset end);
 // The same log, to be replayed from the earliest point that it still has.
 Copy from_the_start(Copy copy);
 

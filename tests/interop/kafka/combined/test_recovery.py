@@ -26,17 +26,53 @@ def damage(node):
         segment.write(b"damage")
 
 
-def test_the_only_voter_gets_its_log_back_from_its_broker(cluster):
-    nodes = CombinedNodes(cluster, ["hayward"], dynamic=True)
+def lose(node):
+    shutil.rmtree(node.metadata_log)
+
+
+def recover_from_own_broker(node):
+    return commands.run(*shlex.split(GUIDE["own-copy"].replace("DIRECTORY", str(node.data)))[1:], "--yes", cwd=node.folder)
+
+
+@pytest.mark.parametrize("quorum, fault", [("static", damage), ("static", lose), ("dynamic", lose)])
+def test_the_only_voter_gets_its_log_back_from_its_broker(cluster, quorum, fault):
+    nodes = CombinedNodes(cluster, ["hayward"], dynamic=quorum == "dynamic")
     node, topic = nodes.nodes[1], nodes.write((1,))
     nodes.stop(1)
-    damage(node)
-    node.start().wait_for_exit(1)
-    succeed(*shlex.split(GUIDE["own-copy"].replace("DIRECTORY", str(node.data)))[1:], "--yes", cwd=node.folder)
+    fault(node)
+    assert commands.run("check", "-c", node.config).returncode == 3
+    for _ in range(2):  # as a service manager would
+        node.start().wait_for_exit(1)
+    recovered = recover_from_own_broker(node)
+    assert "hayward recover" in node.log() and recovered.returncode == 0, recovered
     for node.kind in ("java", "hayward"):
         nodes.start(1)
         assert consume(nodes, topic) == ["kept"]
         nodes.stop(1)
+
+
+def test_a_copy_from_before_a_rollback_is_refused(cluster):
+    nodes = CombinedNodes(cluster, ["hayward"])
+    node = nodes.nodes[1]
+    nodes.stop(1)
+    node.run("java")
+    partition = node.data / f"{nodes.write((1,))}-0"
+    nodes.stop(1)
+    assert f"it lacks the topic of {partition}" in recover_from_own_broker(node).stderr
+    shutil.rmtree(partition)
+    assert "the voter's log has reached epoch" in recover_from_own_broker(node).stderr
+
+
+def test_two_voters_take_back_a_third_that_has_kept_only_its_partitions(cluster, tmp_path):
+    nodes = CombinedNodes(cluster, ["hayward"] * 3, dynamic=True)
+    node, topic = nodes.nodes[1], nodes.write((1,))
+    nodes.stop(1)
+    follow("remove", lambda: 1 not in nodes.describe()["voters"], NODE=1, CONTROLLERS=nodes.controllers)
+    for folder in list(node.data.glob("__cluster_metadata-*")):
+        folder.rename(tmp_path / folder.name)
+    nodes.start(1)
+    follow("add", lambda: 1 in nodes.describe()["voters"], CONFIG=node.config, CONTROLLERS=nodes.controllers)
+    assert consume(nodes, topic) == ["kept"]
 
 
 def test_one_voter_is_repaired_and_refilled(cluster):

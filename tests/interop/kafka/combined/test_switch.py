@@ -124,5 +124,7 @@ def test_the_broker_starts_with_its_dynamic_configs_and_without_a_failed_disk(cl
         nodes.stop(1)
         log = node.run(kind)
         assert log.index("num.io.threads = 3") < log.index("SocketServer listenerType=BROKER")
+    nodes.jvm.tool("configs", "--bootstrap-controller", nodes.controllers, "--alter", "--broker-logger", 1, "--add-config", "root=DEBUG")
+    node.wait_for_log("the level of the log is now")
     commands.run_until(0, "can switch", "check", "-c", node.config)
     assert not re.search("unknown key|are for brokers|no such listener", node.log())

@@ -9,6 +9,7 @@ import static hayward.kafka.KafkaClasses.call;
 import static hayward.kafka.KafkaClasses.field;
 
 import java.io.File;
+import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.OptionalInt;
@@ -82,6 +83,10 @@ final class CombinedServer {
     try {
       call(shared, "startForBroker");
     } catch (RuntimeException fault) {
+      // A fault of the disk says nothing about Kafka's classes, and must not undo the switch.
+      for (Throwable cause = fault; cause != null; cause = cause.getCause()) {
+        if (cause instanceof IOException) throw fault;
+      }
       throw new Unsupported("the broker cannot start a Raft client of its own: " + fault);
     }
     Object raft = call(shared, "raftManager");

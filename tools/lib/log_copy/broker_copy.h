@@ -1,0 +1,27 @@
+// The second copy of the metadata log on a combined node, which its broker fetches.
+//
+// Under Java, that broker starts from the voter's newest snapshot, and takes its dynamic configs from there before it
+// opens a listener. A copy that is missing, damaged or left from an earlier switch must not change that. So each start
+// replaces the copy by that snapshot. Only a copy with records that the voter lacks stays: it may be the last one.
+// Owner: tools. Runs on the main thread.
+#pragma once
+
+#include <filesystem>
+
+#include "engine/core/start.h"
+
+namespace hayward::tools::recovery {
+
+// Whether `directory` belongs to a combined node, whose broker has an intact copy of its own that ends after this
+// position. A broker does not sync its copy, so a power cut can damage it.
+bool is_broker_copy_ahead(const std::filesystem::path& directory, Epoch epoch, Offset end);
+
+// The broker of the only voter has all its records from that voter. If it has more, the voter has lost them, and would
+// make the broker drop them, and then its partitions. So this refuses such a start.
+void check_only_voter(const std::filesystem::path& directory, const core::NodeConfig& node,
+                      const core::LogState& voter);
+
+// `voter` is the intact log in `directory`, which the caller has locked. Throws; see tools/lib/base/stop.h.
+void prepare_broker_copy(const std::filesystem::path& directory, const core::LogState& voter);
+
+}  // namespace hayward::tools::recovery
