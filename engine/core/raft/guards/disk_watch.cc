@@ -73,7 +73,7 @@ void DiskWatch::state_written(Context& context) {
   if (auto* candidate = context.quorum.as<Candidate>()) {
     postpone(candidate->timeout_at, last_state_ns_, latest_election);
   } else if (auto* unattached = context.quorum.as<Unattached>()) {
-    const std::int64_t patience_ns = election_patience_ns(context);
+    const std::int64_t patience_ns = unattached->keeps_timeout ? 0 : election_patience_ns(context);
     postpone(unattached->election_at, last_state_ns_ + patience_ns, latest_election + patience_ns);
   } else if (auto* follower = context.quorum.as<Follower>()) {
     postpone(follower->fetch_deadline, last_state_ns_, context.fetch_timeout());

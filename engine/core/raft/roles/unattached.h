@@ -17,6 +17,7 @@ struct Unattached {
   std::optional<ReplicaKey> voted;  // the replica that this node voted for in this epoch
   NodeId leader = no_node;          // the leader of this epoch, whose endpoints are not known
   MonoTime election_at = mono_never;
+  bool keeps_timeout = false;  // election_at is from an earlier epoch, and is not extended again
 };
 
 // Looks for the leader, or starts an election. Returns the time for the next call of this function.

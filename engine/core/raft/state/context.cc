@@ -68,8 +68,14 @@ bool accept_leader(Context& context, Epoch epoch, NodeId leader, std::span<const
     quorum.follow(epoch, leader, {endpoints.begin(), endpoints.end()}, context.fetch_timeout(), context.out);
     context.peer_requests.end_pauses(leader, context.now.mono);
   } else if (higher) {
-    quorum.become_unattached(epoch, leader, may_start_election(context) ? context.election_timeout() : mono_never,
-                             context.out);
+    MonoTime election_at = may_start_election(context) ? context.election_timeout() : mono_never;
+    // Kafka 3.9 has no pre-vote, so a candidate that cannot win raises the epoch every second. If that restarted the
+    // timeout, the voter with the better log would never stand for election.
+    const auto* waiting = quorum.as<Unattached>();
+    const bool keeps = election_at != mono_never && leader == no_node && waiting != nullptr && !waiting->voted;
+    if (keeps) election_at = std::min(election_at, waiting->election_at);
+    quorum.become_unattached(epoch, leader, election_at, context.out);
+    quorum.as<Unattached>()->keeps_timeout = keeps;
   }
   return true;
 }

@@ -85,6 +85,19 @@ def test_java_takes_a_directory_that_hayward_has_formatted(cluster, old_jvm, kin
     assert "3.9-IV0" in hayward("status", "--controller", node.bootstrap)
 
 
+def test_a_candidate_that_cannot_win_does_not_keep_hayward_from_leading(cluster, old_jvm):
+    """Java has the shorter log, and raises the epoch more often than Hayward's election timeout would end."""
+    quorum = Quorum(cluster, old_jvm, ["hayward", "hayward", JAVA], format_flags=FORMAT, start=False)
+    quorum.start(3001, 3002).wait_caught_up()
+    node, lost, java = quorum.nodes.values()
+    node.kill()
+    lost.kill()
+    write_properties(node.config, {**node.settings, "controller.quorum.election.timeout.ms": 3000})
+    write_properties(java.config, {**java.settings, "controller.quorum.election.timeout.ms": 300, "controller.quorum.election.backoff.max.ms": 300})
+    java.start().wait_for_log("retries=4")
+    assert quorum.start(3001).leader() is node
+
+
 @pytest.mark.parametrize("protocol", ["SSL", "SASL_SSL"])
 def test_each_kind_leads_with_tls_and_the_authorizer(cluster, old_jvm, tmp_path, protocol):
     root = pki.Certificate(tmp_path, "root", critical=[pki.AUTHORITY])
