@@ -82,6 +82,9 @@ bool is_granted(Context& context, const PeerReply& reply, const std::string& ref
 void update_answered(Context& context, const PeerReply& reply) {
   auto* follower = context.quorum.as<Follower>();
   if (follower == nullptr || follower->leader != reply.peer) return;
+  // Kafka 3.9 stores no addresses in a static quorum, which does not need them.
+  const auto response = read_answer<UpdateRaftVoterResponse>(context, reply);
+  if (response && response->error_code == ErrorCode::unsupported_version && context.voters.kraft_version() == 0) return;
   follower->has_updated = is_granted<UpdateRaftVoterResponse>(
       context, reply, "does not store the addresses of this voter", /*warns=*/follower->update_was_refused);
   if (!follower->has_updated) follower->update_was_refused = true;

@@ -41,6 +41,7 @@ def test_the_migration_and_the_way_back(cluster, old_jvm, kind):
                 creator.create()
                 load.goes_on()
             wait_for_own_snapshots(quorum.nodes.values(), creator)
+            assert not any("UNSUPPORTED_VERSION" in node.log() for node in quorum.nodes.values() if node.is_hayward)
             check_commands(quorum, topic, cluster.folder / f"backup-after-{controller}")
             assert own_configs(old_jvm, quorum.leader(), topic) == set(OLD_CONFIGS)
         creator.receive_remaining_responses()
