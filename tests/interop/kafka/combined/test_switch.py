@@ -70,7 +70,7 @@ def test_three_nodes_switch_and_go_back_twice_under_a_producer(cluster, version,
                     follow("check-node", **variables)
                 follow("check-combined", **variables)
                 switch(nodes, number, kind)
-                made.append(nodes.create([(number,)]))
+                made.append(nodes.create([(1, 2, 3)]))
                 wait_for_snapshot(node)
                 load.goes_on()
         nodes.wait_in_sync(topic)
