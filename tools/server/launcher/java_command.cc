@@ -104,13 +104,13 @@ std::optional<ControllerCommand> take_java_command(const Words& words) {
 }
 
 int become_jvm_of_node(const std::string& called, const ControllerCommand& command, const Words& words) {
-  const fs::path home =
-      called.contains('/') ? fs::path(called).parent_path() / ".." : fs::path(variable_or_empty("JAVA_HOME"));
-  auto changed = with_own_class(words, command.has_broker);
   if (!command.is_server) {
     report_error(exit_ok, "Java runs this command, because the directories of a combined node are also its broker's");
     return become_real_java(words);
   }
+  const fs::path home =
+      called.contains('/') ? fs::path(called).parent_path() / ".." : fs::path(variable_or_empty("JAVA_HOME"));
+  auto changed = with_own_class(words, command.has_broker);
   if (command.has_broker && !is_combined_home(home))
     changed = std::unexpected("it also has a broker. To switch it, set JAVA_HOME to " + combined_home() +
                               "; see docs/operating/migrate.md#combined-nodes");
