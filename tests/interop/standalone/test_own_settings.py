@@ -20,7 +20,7 @@ AT_RUN_TIME = {"hayward.broker.crash.detection": "off", "hayward.quorum.fast.fai
 IN_FILE_ONLY = {"hayward.http.events": "all", "hayward.http.listener": "127.0.0.1:9404", "hayward.http.topics": "all",
                 "hayward.io.backend": "epoll", "hayward.jvm.options.ignore": "jdk.tls.namedGroups", "hayward.leader.election.spread": "true",
                 "hayward.log.format": "json", "hayward.set.aside.bytes": "1000", "hayward.set.aside.ms": "1000", "hayward.shards": "1",
-                "hayward.shards.pin": "false", "hayward.ssl.crl.location": "/etc/hayward/revoked.pem"}
+                "hayward.shards.pin": "false", "hayward.ssl.crl.location": "/etc/hayward/revoked.pem", "hayward.jmx.enable": "false"}
 MARKS = dict.fromkeys(("hayward.drain.3", "hayward.demote.3", "hayward.moving", "hayward.moving.foreign.rate"), "true")
 VALID = {**AT_RUN_TIME, **IN_FILE_ONLY, **MARKS}
 MISSPELT_MARKS = ("hayward.drain", "hayward.drain.", "hayward.drain.03", "hayward.drain.-3", "hayward.drain.3,4", "hayward.drain.broker3",
@@ -50,7 +50,7 @@ def check(node, settings, variables=None):
     write_properties(node.config, {**node.settings, **settings})
     done = subprocess.run([HAYWARD, "check", "-c", node.config, "--skip-voters"], capture_output=True, text=True, timeout=120,
                           env={**os.environ, **(variables or {})})
-    return "\n".join(line for line in done.stdout.splitlines() if re.match(r"(note|PROBLEM)", line, re.I) and "has no JMX" not in line)
+    return "\n".join(line for line in done.stdout.splitlines() if re.match(r"(note|PROBLEM)", line, re.I) and "for JMX" not in line)
 
 
 def test_the_tables_have_every_setting():

@@ -43,7 +43,7 @@ def test_a_running_java_controller_with_tls_and_logins_is_checked_and_switched(c
     java.wait_for_log("Kafka Server started", 180)
     trace = tmp_path / "calls"
     done = passes_soon(java, before=["strace", "-f", "-o", trace, "-e", "trace=%file,listen,fcntl,flock"])
-    expect(done, 0, CLUSTER_ID, "num.io.threads", "no JMX", f"hayward run -c {java.config}\n",
+    expect(done, 0, CLUSTER_ID, "num.io.threads", "for JMX", f"hayward run -c {java.config}\n",
            *(f"{node.bootstrap}: connected with TLS, and logged in with PLAIN" for node in (second, third)))
     assert "cannot see" not in done.stdout  # it has found the ports among those of Java's process
     assert "meta.properties" in trace.read_text()
