@@ -263,6 +263,7 @@ std::int32_t SimNetwork::send(SimSocket& socket, Bytes bytes) {
 
 void SimNetwork::deliver(SimSocket& to, Buffer bytes) {
   std::int64_t at_ns = is_cut(to.peer_name.host, to.name.host) ? SimSocket::never : clock_.now_ns() + latency_ns();
+  if (to.reset_ns <= clock_.now_ns()) return;  // or a process that has paused would read a FIN instead of the reset
   if (!to.inbound.empty()) at_ns = std::max(at_ns, to.inbound.back().arrives_ns);
   to.unread_bytes += bytes.size();
   to.inbound.push_back({at_ns, std::move(bytes), 0});
