@@ -150,7 +150,8 @@ class Job:
 
     def skip(self, name, listed_as, reason):
         is_listed = skips.is_allowed(listed_as, reason)
-        if os.environ.get("CI") and not is_listed:
+        # CI would make the same skip if it depends on the form, and not on the machine.
+        if not is_listed and (os.environ.get("CI") or "in the long form only" in reason or "HAYWARD_OTHER_SYSTEMS" in reason):
             self.fail(name, f"was skipped, but tests/skips.py does not allow it: {reason}")
         else:
             self.skipped.append(name)

@@ -194,6 +194,14 @@ def test_the_report_of_pytest_gives_names_that_select_its_tests(tmp_path, monkey
         *(["tools/test.sh --only interop tests/test_values.py::test_left_out"] if in_ci else [])]
 
 
+@pytest.mark.parametrize("reason, fails", [("in the long form only", True), ("only with HAYWARD_OTHER_SYSTEMS=1", True), ("no IPv6 here", False)])
+def test_an_unlisted_skip_that_ci_would_repeat_fails_everywhere(monkeypatch, reason, fails):
+    monkeypatch.setenv("CI", "")
+    job = Job("interop", "pytest", None)
+    job.skip("test_new", "tests.test_new", f"LEFT OUT: {reason}")
+    assert (len(job.failures), len(job.skipped)) == (fails, not fails)
+
+
 def commands_after(folder, form, passed=(), failures=(), whole=("test_example:",)):
     """The commands that --failed stands for after a run with one job."""
     job = Job("unit", "test_example", None, whole={"unit": list(whole)})
