@@ -81,8 +81,11 @@ class Child final : public ParentJvm {
     if (config_.has_broker) {
       if (const auto conflict = find_alias_conflict(config_.node, image)) recovery::refuse("{}", *conflict);
       recovery::hide_progress();
-      recovery::check_only_voter(directory, config_.node, log);
-      recovery::prepare_broker_copy(directory, log);
+      if (const auto aside = recovery::prepare_broker_copy(directory, config_.node, log))
+        report_error(
+            exit_ok,
+            "warning: the broker's copy of the log is damaged, and has records that this voter lacks. It is kept in " +
+                aside->string() + ", which you can delete when the node has caught up");
     }
     const auto& voters = config_.node.static_voters;
     const auto voter = std::ranges::find(voters, config_.node.node_id, &core::Voter::id);

@@ -19,39 +19,70 @@ Epoch last_epoch_of(const core::LogState& voter) {
   return epoch;
 }
 
+struct CopyAhead {
+  Offset end;
+  std::optional<Copy> intact;
+};
+
+std::optional<CopyAhead> find_copy_ahead(const fs::path& directory, Epoch epoch, Offset end) {
+  std::optional<Copy> intact;
+  std::pair<Epoch, Offset> reach;
+  try {
+    intact = read_log(broker_copy_in(directory));
+    reach = {intact->epoch, intact->end};
+  } catch (const Stop&) {
+    reach = reach_of_damaged_log(broker_copy_in(directory));
+  }
+  if (reach <= std::pair(epoch, end)) return std::nullopt;
+  return CopyAhead{reach.second, std::move(intact)};
+}
+
+void refuse_if_only_voter(const fs::path& directory, const core::NodeConfig& node, Offset end, const CopyAhead& ahead) {
+  if (node.static_voters.size() > 1) return;
+  std::vector<core::Voter> voters =
+      Metadata(ahead.intact ? *ahead.intact : read_log(directory / log::partition_directory_name)).voters;
+  if (voters.empty()) voters = node.static_voters;
+  if (voters.size() != 1 || voters.front().id != node.node_id) return;
+  const std::string place = directory / log::combined_directory_name;
+  refuse(
+      "lost metadata: the log of the only voter ends at offset {}, but its broker has records up to {}{}. Do not start "
+      "Java, which would delete the partitions that it does not know. To get the log back, run: hayward recover -c "
+      "CONFIG --from {} --ignore-own-log. If the broker's copy is outdated, move {} out of the directory",
+      end.value, ahead.end.value, ahead.intact ? "" : ", in a copy that is damaged", ahead.intact ? place : "BACKUP",
+      place);
+}
+
 }  // namespace
 
 bool is_broker_copy_ahead(const fs::path& directory, Epoch epoch, Offset end) {
-  try {
-    const Copy copy = read_log(broker_copy_in(directory));
-    return std::pair(copy.epoch, copy.end) > std::pair(epoch, end);
-  } catch (const Stop&) {
-    return false;
-  }
+  const auto ahead = find_copy_ahead(directory, epoch, end);
+  return ahead && ahead->intact;
 }
 
 void check_only_voter(const fs::path& directory, const core::NodeConfig& node, const core::LogState& voter) {
-  if (node.static_voters.size() > 1 || !is_broker_copy_ahead(directory, last_epoch_of(voter), voter.end)) return;
-  const Copy copy = read_log(broker_copy_in(directory));
-  std::vector<core::Voter> voters = Metadata(copy).voters;
-  if (voters.empty()) voters = node.static_voters;
-  if (voters.size() != 1 || voters.front().id != node.node_id) return;
-  refuse(
-      "lost metadata: the log of the only voter ends at offset {0}, but its broker has records up to {1}. Do not start "
-      "Java, which would delete the partitions that it does not know. To get the log back, run: hayward recover -c "
-      "CONFIG --from {2} --ignore-own-log. If that copy is outdated, move {2} out of the directory",
-      voter.end.value, copy.end.value, copy.folder.parent_path().string());
+  if (const auto ahead = find_copy_ahead(directory, last_epoch_of(voter), voter.end))
+    refuse_if_only_voter(directory, node, voter.end, *ahead);
 }
 
-void prepare_broker_copy(const fs::path& directory, const core::LogState& voter) {
+std::optional<fs::path> prepare_broker_copy(const fs::path& directory, const core::NodeConfig& node,
+                                            const core::LogState& voter) {
   const fs::path folder = broker_copy_in(directory);
-  if (is_broker_copy_ahead(directory, last_epoch_of(voter), voter.end)) return;
+  std::optional<fs::path> aside;
+  if (const auto ahead = find_copy_ahead(directory, last_epoch_of(voter), voter.end)) {
+    refuse_if_only_voter(directory, node, voter.end, *ahead);
+    if (ahead->intact) return std::nullopt;
+    aside = place_for_old_log(folder.parent_path());
+    make_directories(*aside);
+    rename_durably(folder, *aside / folder.filename());
+  }
   // If this is interrupted, the next start does it again.
   fs::remove_all(folder);
   fs::create_directories(folder);
-  if (voter.snapshots.empty() || voter.snapshots.back().id.end == Offset{0}) return;
-  const std::string name = log::snapshot_file_name(voter.snapshots.back().id);
-  fs::copy_file(directory / log::partition_directory_name / name, folder / name);
+  if (!voter.snapshots.empty() && voter.snapshots.back().id.end > Offset{0}) {
+    const std::string name = log::snapshot_file_name(voter.snapshots.back().id);
+    fs::copy_file(directory / log::partition_directory_name / name, folder / name);
+  }
+  return aside;
 }
 
 }  // namespace hayward::tools::recovery

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 
 #include "engine/core/start.h"
 
@@ -21,7 +22,9 @@ bool is_broker_copy_ahead(const std::filesystem::path& directory, Epoch epoch, O
 void check_only_voter(const std::filesystem::path& directory, const core::NodeConfig& node,
                       const core::LogState& voter);
 
-// `voter` is the intact log in `directory`, which the caller has locked. Throws; see tools/lib/base/stop.h.
-void prepare_broker_copy(const std::filesystem::path& directory, const core::LogState& voter);
+// Makes that check first. `voter` is the intact log in `directory`, which the caller has locked. A copy that must stay,
+// but on which the broker cannot start, is set aside; the result is then its place. Throws; see tools/lib/base/stop.h.
+std::optional<std::filesystem::path> prepare_broker_copy(const std::filesystem::path& directory,
+                                                         const core::NodeConfig& node, const core::LogState& voter);
 
 }  // namespace hayward::tools::recovery

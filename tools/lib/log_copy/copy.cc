@@ -260,6 +260,26 @@ Copy read_log(const fs::path& folder) {
   return copy;
 }
 
+std::pair<Epoch, Offset> reach_of_damaged_log(const fs::path& folder) {
+  std::pair reach(Epoch{0}, Offset{0});
+  for (const auto& entry : fs::directory_iterator(folder))
+    if (const auto id = log::parse_snapshot_file_name(entry.path().filename().string()))
+      reach = std::max(reach, std::pair(id->epoch, id->end));
+  for (const Segment& segment : list_segments(folder)) {
+    auto file = FileBytes::open(segment.path);
+    std::optional<BatchHeader> previous;
+    for (std::int64_t position = 0; file && file->error() == 0 && position < file->size();) {
+      const auto header = intact_batch_at(*file, position);
+      // No checksum covers the offset and the epoch of a batch, so the one before it must agree.
+      if (header && previous && previous->epoch == header->epoch && log::end_of(*previous) == header->base_offset)
+        reach = std::max(reach, std::pair(header->epoch, log::end_of(*header)));
+      position += header ? static_cast<std::int64_t>(header->size()) : 1;
+      previous = header;
+    }
+  }
+  return reach;
+}
+
 Copy read_copy(const fs::path& path, AtBreak at_break) {
   fs::path directory = fs::weakly_canonical(path);
   const auto aside =

@@ -56,6 +56,8 @@ std::vector<Segment> list_segments(const fs::path& folder);
 std::int64_t check_snapshot_file(const fs::path& path);
 // Checks every batch of the newest snapshot and of all segments. Does not set the ids.
 Copy read_log(const fs::path& folder);
+// The epoch and the end of the newest records that a damaged log still shows.
+std::pair<Epoch, Offset> reach_of_damaged_log(const fs::path& folder);
 // `path` is a log directory, a backup, or the partition folder in one of them. A file that was set aside stands for
 // the whole log as it was before that cut.
 // If a leader has appended another history to a broker's log, the epoch falls. Such a break is normally damage.

@@ -20,9 +20,9 @@ def succeed(*arguments, **options):
     return done.stdout
 
 
-def damage(node):
-    with node.segments()[-1].open("r+b") as segment:
-        segment.seek(500)
+def damage(node, folder=None, position=500):
+    with max((folder or node.metadata_log).glob("*.log")).open("r+b") as segment:
+        segment.seek(position)
         segment.write(b"damage")
 
 
@@ -49,6 +49,39 @@ def test_the_only_voter_gets_its_log_back_from_its_broker(cluster, quorum, fault
         nodes.start(1)
         assert consume(nodes, topic) == ["kept"]
         nodes.stop(1)
+
+
+def test_a_damaged_copy_stops_the_only_voter_just_if_that_has_lost_records(cluster, tmp_path):
+    nodes = CombinedNodes(cluster, ["hayward"])
+    node, topic = nodes.nodes[1], nodes.write((1,))
+    nodes.kill(1)
+    for position in (2, 500):  # the offset of the first batch seems far ahead, and then records are damaged
+        damage(node, node.broker_copy, position)
+        succeed("check", "-c", node.config)
+    nodes.start(1)
+    assert not list(node.data.rglob("replaced.*"))
+    nodes.stop(1)
+    shutil.copytree(node.data, tmp_path / "backup")
+    damage(node, node.broker_copy)
+    lose(node)
+    node.start().wait_for_exit(1)
+    assert "in a copy that is damaged" in node.log() and commands.run("check", "-c", node.config).returncode == 3
+    succeed("recover", "-c", node.config, "--from", tmp_path / "backup", "--ignore-own-log", "--yes")
+    nodes.start(1)
+    assert consume(nodes, topic) == ["kept"]
+
+
+def test_two_voters_refill_a_third_that_sets_its_damaged_copy_aside(cluster):
+    nodes = CombinedNodes(cluster, ["hayward"] * 3)
+    node, topic = nodes.nodes[1], nodes.write((1,))
+    nodes.stop(1)
+    damage(node, node.broker_copy)
+    lose(node)
+    segment = max(node.broker_copy.glob("*.log"))
+    damaged, aside = segment.read_bytes(), node.broker_copy.parent / "replaced.1"
+    nodes.start(1)
+    assert f"It is kept in {aside}" in node.log() and next(aside.rglob(segment.name)).read_bytes() == damaged
+    assert consume(nodes, topic) == ["kept"]
 
 
 def test_a_copy_from_before_a_rollback_is_refused(cluster):
