@@ -130,6 +130,19 @@ TEST(SimNetwork, AResetClosesBothEnds) {
   EXPECT_EQ(pair.send("x"), -ECONNRESET);
 }
 
+TEST(SimNetwork, ALateReaderFindsTheResetAlthoughItsPeerHasClosedSince) {
+  Pair pair(1);
+  ASSERT_EQ(pair.connect(), 0);
+  pair.network.reset(2, 1);
+  pair.clock.advance_to(pair.clock.now_ns() + second);
+  pair.client_port.crash_now();
+  pair.clock.advance_to(pair.clock.now_ns() + second);
+  Call receive(pair.server_port);
+  pair.server_port.recv_multishot(receive.operation, pair.server);
+  EXPECT_TRUE(pair.run_until([&] { return receive.done(); }));
+  EXPECT_EQ(receive.last(), -ECONNRESET);
+}
+
 TEST(SimNetwork, ACrashClosesAllConnectionsOfTheProcess) {
   Pair pair(1);
   ASSERT_EQ(pair.connect(), 0);
