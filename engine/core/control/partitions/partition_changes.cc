@@ -69,11 +69,11 @@ const Partition& PartitionChanges::add_and_get(const Partition& partition, Parti
 const Partition* PartitionChanges::add(const Partition& partition, PartitionChangeBuilder& builder, bool merges) {
   const records::PartitionChangeRecord* record = builder.build();
   if (record == nullptr) return nullptr;
-  const Partition& before = now(partition);
   if (!merges) {
     records_.add(*record);
     return &partition;
   }
+  const Partition& before = now(partition);
   auto after = merge(before, *record);
   if (!after) return nullptr;  // an epoch of the partition has reached its maximum: no change is possible any more
   records_.add(*record);
