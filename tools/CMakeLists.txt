@@ -52,7 +52,6 @@ hayward_command(hayward_format RUNS_RARELY DIRS commands/format LINKS hayward_co
 hayward_command(hayward_history DIRS commands/history commands/history/undo LINKS hayward_log_copy)
 hayward_command(hayward_explain RUNS_RARELY DIRS commands/history/explain LINKS hayward_history)
 hayward_command(hayward_inspect RUNS_RARELY DIRS commands/inspect LINKS hayward_tools_base hayward_config hayward_control hayward_record_json)
-hayward_command(hayward_jvm_child RUNS_RARELY DIRS commands/jvm_child LINKS hayward_launcher hayward_log_copy hayward_server)
 hayward_command(hayward_load DIRS commands/load
                 LINKS hayward_web hayward_client hayward_net hayward_ring hayward_batch hayward_messages hayward_records fmt::fmt)
 hayward_command(hayward_quorum RUNS_RARELY DIRS commands/quorum LINKS hayward_tools_base hayward_client hayward_config hayward_batch)
@@ -67,7 +66,7 @@ add_executable(hayward main.cc ${commands})
 hayward_group_sources(hayward ${commands})
 target_link_libraries(hayward PRIVATE
   hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect hayward_recovery fmt::fmt CLI11::CLI11
-  hayward_process hayward_explain hayward_check hayward_jvm_child hayward_launcher hayward_status hayward_replicas hayward_kafka_admin
+  hayward_process hayward_explain hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin
   $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
 hayward_compile_as(hayward rare)
 set_target_properties(hayward PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")

@@ -3,14 +3,13 @@
 
 #include <fmt/format.h>
 
+#include "tools/lib/client/addresses.h"
 #include "tools/lib/client/find_leader.h"
 #include "tools/server/config/settings.h"
 #include "tools/server/monitor/quorum/view.h"
 
 namespace hayward::tools::check {
 namespace {
-
-std::string address_of(const core::Endpoint& endpoint) { return fmt::format("{}:{}", endpoint.host, endpoint.port); }
 
 // A node that knows no voters yet begins with its bootstrap servers.
 std::vector<std::string> other_controllers(const config::ServerConfig& settings, const std::vector<core::Voter>& voters,

@@ -7,6 +7,7 @@
 #include <mutex>
 #include <thread>
 
+#include "tools/lib/client/addresses.h"
 #include "tools/lib/client/client.h"
 #include "tools/server/config/listeners.h"
 
@@ -93,11 +94,6 @@ class Asker {
 };
 
 }  // namespace
-
-std::string address_of(const core::Endpoint& endpoint) {
-  return (endpoint.host.contains(':') ? "[" + endpoint.host + "]" : endpoint.host) + ":" +
-         std::to_string(endpoint.port);
-}
 
 std::vector<BrokerAnswer> ask_brokers(const std::vector<const core::BrokerRegistration*>& brokers,
                                       const std::string& cluster_id, const std::string& security_file) {

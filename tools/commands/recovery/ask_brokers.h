@@ -22,6 +22,4 @@ struct BrokerAnswer {
 std::vector<BrokerAnswer> ask_brokers(const std::vector<const core::BrokerRegistration*>& brokers,
                                       const std::string& cluster_id, const std::string& security_file);
 
-std::string address_of(const core::Endpoint& endpoint);
-
 }  // namespace hayward::tools::recovery

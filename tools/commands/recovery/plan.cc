@@ -15,6 +15,7 @@
 #include "tools/commands/recovery/witnesses.h"
 #include "tools/lib/base/epoch_gap.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/client/addresses.h"
 #include "tools/lib/log_copy/broker_copy.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/process/random_seed.h"

@@ -14,6 +14,7 @@
 #include "tools/commands/recovery/confirm_leader.h"
 #include "tools/commands/recovery/install.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/client/addresses.h"
 #include "tools/lib/client/lost_metadata.h"
 #include "tools/lib/client/metadata_fetch.h"
 #include "tools/lib/client/node_role.h"

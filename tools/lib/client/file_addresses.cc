@@ -1,8 +1,6 @@
 // See file_addresses.h.
 #include "tools/lib/client/file_addresses.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <vector>
 
@@ -21,8 +19,7 @@ std::string own_address(const config::Settings& settings) {
   for (const char* key : {"advertised.listeners", "listeners"}) {
     const auto endpoints = config::parse_listeners(key, settings.text(key)).value_or(std::vector<core::Endpoint>{});
     const auto own = std::ranges::find(endpoints, names.front(), &core::Endpoint::listener);
-    if (own != endpoints.end() && !config::is_wildcard(own->host) && own->port != 0)
-      return fmt::format(fmt::runtime(own->host.contains(':') ? "[{}]:{}" : "{}:{}"), own->host, own->port);
+    if (own != endpoints.end() && !config::is_wildcard(own->host) && own->port != 0) return address_of(*own);
   }
   return "";
 }

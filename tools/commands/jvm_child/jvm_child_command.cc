@@ -1,6 +1,4 @@
 // See jvm_child.h.
-#include "tools/commands/jvm_child/jvm_child.h"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
@@ -14,8 +12,11 @@
 
 #include "engine/core/broker_alias.h"
 #include "log/io/names.h"
+#include "tools/commands/jvm_child/jvm_child.h"
+#include "tools/commands/steps.h"
 #include "tools/lib/base/disk.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/client/addresses.h"
 #include "tools/lib/log_copy/broker_copy.h"
 #include "tools/server/launcher/java_command.h"
 #include "tools/server/process/descriptor_limit.h"
@@ -90,9 +91,8 @@ class Child final : public ParentJvm {
     const auto& voters = config_.node.static_voters;
     const auto voter = std::ranges::find(voters, config_.node.node_id, &core::Voter::id);
     const core::Endpoint& own = (voter != voters.end() ? voter->endpoints : config_.node.advertised).at(0);
-    const std::string host = own.host.contains(':') ? "[" + own.host + "]" : own.host;
-    pipes_->send(fmt::format("loaded {} {} {}:{} {}\n", config_.node.node_id.value,
-                             core::alias_of(config_.node.node_id).value, host, own.port, printable(cluster_id_)));
+    pipes_->send(fmt::format("loaded {} {} {} {}\n", config_.node.node_id.value,
+                             core::alias_of(config_.node.node_id).value, address_of(own), printable(cluster_id_)));
     if (std::getchar() == EOF) throw recovery::Stop(exit_failed, "the JVM has given up the start");
     recovery::refuse_other_writer(directory);
     if (config_.log.metadata_dir_has_partitions) lock_.reset();
@@ -119,13 +119,13 @@ void leave_signals_to_jvm() {
   ::unsetenv("NOTIFY_SOCKET");
 }
 
-std::expected<config::ServerConfig, config::Faults> read_settings_of(const std::string& parent) {
+std::expected<Properties, config::Faults> read_settings_of(const std::string& parent) {
   std::vector<std::string> words = words_in_proc("/proc/" + parent + "/cmdline");
   if (!words.empty()) words.erase(words.begin());
   const auto command = launcher::take_java_command(words);
   if (!command) return std::unexpected(config::Faults{"the command line of the JVM names no file of a controller"});
   key_store::fips_mode();
-  return config::read_server_config(command->settings);
+  return command->settings;
 }
 
 }  // namespace
@@ -135,25 +135,20 @@ int run_as_jvm_child(const std::string& parent) {
   if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || std::to_string(::getppid()) != parent)
     return report_error(exit_usage, "this process is not the child of " + parent);
   leave_signals_to_jvm();
-  const auto settings = read_settings_of(parent);
-  if (!settings) {
-    for (const std::string& fault : settings.error()) report_error(exit_usage, fault);
-    return exit_usage;
-  }
+  const auto settings = check_settings(read_settings_of(parent), config::Purpose::serve);
+  if (!settings) return exit_usage;
   raise_descriptor_limit();
   // From here on, no line of the log may wait for the JVM.
   std::FILE* to_jvm = ::fdopen(::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0), "w");
   if (to_jvm == nullptr || ::dup2(STDOUT_FILENO, STDERR_FILENO) < 0)
     return report_error(exit_failed, "cannot use the pipe to the JVM");
   Child child(*settings, to_jvm);
-  try {
+  int served = exit_ok;
+  const int stopped = run_until_stop(false, [&] {
     child.lock();
-    return run_server(*settings, false, &child);
-  } catch (const recovery::Stop& stop) {
-    return report_error(stop.exit_code, stop.what());
-  } catch (const std::filesystem::filesystem_error& error) {
-    return report_error(exit_failed, error.what());
-  }
+    served = run_server(*settings, false, &child);
+  });
+  return stopped != exit_ok ? stopped : served;
 }
 
 }  // namespace hayward::tools
