@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Measures three combined nodes, with Hayward and with Java as their controllers: a killed node, a rolling restart, and the memory.
+"""Measures three combined nodes, with Hayward and with Java as their controllers: a killed or frozen node, a rolling restart, and the memory.
 
     bench/combined.py [--rounds 5] [--kinds hayward,java]
 
 The nodes have a static quorum and default timeouts, and the producer is that of broker_crash.py. In each round, the JVM of a follower
 and then that of the leader gets SIGKILL, and then all nodes are restarted in turn. A restart lasts until the node's replicas are in sync.
+After all rounds, the leading node freezes three times for each round, with ten calm seconds before each freeze.
 The memory is the proportional set size of a node's processes, with the whole heap in use, as on a broker that has run for a while.
 
 Writes combined.{json,md} (see --out). Needs a release build, and the packages of `tools/install_dependencies.sh demo`.
@@ -68,6 +69,9 @@ def measure_kind(kind: str, cluster: Cluster, rounds: int) -> Samples:
         for number in range(1, rounds + 1):
             measure_round(nodes, producer, chance, samples)
             print(f"{kind}, round {number} of {rounds}:", *(f"{values[-1]:.2f}" for values in samples.values()), file=sys.stderr, flush=True)
+        for number in range(3 * rounds):
+            time.sleep(10)
+            samples["from a freeze of the leader until the other brokers know a new topic, s"].append(nodes.freeze_leader(f"frozen-{number}"))
     finally:
         producer.process.kill()
         producer.process.wait()

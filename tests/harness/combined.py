@@ -4,13 +4,15 @@ import contextlib
 import os
 import pathlib
 import shlex
+import signal
 import subprocess
+import time
 
-from tests.harness import kafka_jars, wire
+from tests.harness import commands, kafka_jars, wire
 from tests.harness.migration_guide import STEPS
 from tests.harness.processes import CLUSTER_ID, HAYWARD, Broker, free_port, wait_until, write_properties
 from tests.harness.quorum import directory_id
-from tests.harness.trio import BROKER, Trio
+from tests.harness.trio import BROKER, Trio, knows
 
 ALIAS = 1_000_000_000
 
@@ -121,6 +123,21 @@ class CombinedNodes(Trio):
         topic = self.create([replicas])
         subprocess.run(["kcat", "-P", "-b", self.bootstrap, "-t", topic], input=b"kept\n", check=True, timeout=120)
         return topic
+
+    def freeze_leader(self, topic):
+        """Freezes the leading node until the other brokers know this new topic, and returns how many seconds that took."""
+        leader = self.nodes[self.describe()["leader"]]
+        others, pids = [node for node in self.nodes.values() if node is not leader], {leader.process.pid, leader.child()} - {None}
+        begun = time.monotonic()
+        try:
+            for pid in pids:
+                os.kill(pid, signal.SIGSTOP)
+            commands.create_topic([node.controller_port for node in others], topic)
+            wait_until(f"the other brokers know {topic}", lambda: all(knows(node, topic) for node in others), 60, 0.05)
+            return time.monotonic() - begun
+        finally:
+            for pid in pids:
+                os.kill(pid, signal.SIGCONT)
 
     def describe(self):
         """The leader's description of the quorum; see wire.described. The controllers' listener must be a plain one."""

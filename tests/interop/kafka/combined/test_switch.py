@@ -1,6 +1,7 @@
 """Combined nodes switch to Hayward and back by the steps of docs/operating/migrate.md, and Hayward's commands work on them."""
 import json
 import re
+import time
 
 import pytest
 
@@ -110,6 +111,18 @@ def test_a_broker_finds_the_leader_although_its_bootstrap_servers_are_gone(clust
     """Java's combined node does not need them, once it is a voter."""
     nodes = CombinedNodes(cluster, ["hayward"], dynamic=True, settings={"controller.quorum.bootstrap.servers": f"127.0.0.1:{free_port()}"})
     assert nodes.partitions(nodes.create([(1,)]))[0]["leader"] == 1
+
+
+def test_a_broker_does_not_ask_a_frozen_leader_for_its_successor(cluster):
+    """By chance alone, one of nine freezes would lead to that. Kafka gives its bootstrap servers negative ids."""
+    nodes = CombinedNodes(cluster, ["hayward"] * 3)
+    before = {node: len(node.log()) for node in nodes.nodes.values()}
+    for number in range(20):
+        time.sleep(6)  # after this pause, a new search begins
+        nodes.freeze_leader(f"frozen-{number}")
+    logs = "".join(node.log()[since:] for node, since in before.items())
+    silent = re.findall(r"RaftManager id=\d+] Disconnecting from node (-?\d+) due to request timeout", logs)
+    assert silent and min(map(int, silent)) > 0
 
 
 def test_the_broker_starts_with_its_dynamic_configs_and_without_a_failed_disk(cluster):

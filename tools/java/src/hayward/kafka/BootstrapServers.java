@@ -5,18 +5,42 @@
 // mostly asks its own voter. The others stay, because a voter with an empty disk must learn that a broker has a log.
 package hayward.kafka;
 
+import static hayward.kafka.KafkaClasses.field;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
 
 final class BootstrapServers {
   private static final int WEIGHT_OF_OWN = 16;
 
   private final String own;
   private final boolean isLocal;
+
+  // The own voter usually knows the new leader, so it gets the first question of each search. That choice must not be
+  // left to chance: after a question to the dead machine, the broker would also try it once more as its old leader.
+  private static final class OwnFirst extends Random {
+    private static final long serialVersionUID = 1;
+
+    private final long pauseNs; // longer than any pause within a search, so that a hanging own voter is not asked forever
+    private long askedNs = System.nanoTime();
+
+    OwnFirst(int requestTimeoutMs) {
+      pauseNs = TimeUnit.MILLISECONDS.toNanos(3L * requestTimeoutMs);
+    }
+
+    @Override
+    public int nextInt(int servers) {
+      long before = askedNs;
+      askedNs = System.nanoTime();
+      return askedNs - before > pauseNs ? servers - 1 : super.nextInt(servers);
+    }
+  }
 
   // `own` is the host and port at which the other nodes reach this voter.
   BootstrapServers(String own) {
@@ -30,6 +54,15 @@ final class BootstrapServers {
     servers.remove(own);
     servers.addAll(Collections.nCopies(isLocal && !servers.isEmpty() ? WEIGHT_OF_OWN : 1, own));
     return servers;
+  }
+
+  // The client has the result of choose(), and may already run. It then repeats the request that is under way.
+  void askOwnFirst(Object raftClient) throws Exception {
+    if (!isLocal) return;
+    Object old = field(raftClient, "requestManager");
+    int timeoutMs = (Integer) field(old, "requestTimeoutMs");
+    Object manager = KafkaClasses.make(old.getClass().getName(), field(old, "bootstrapServers"), field(old, "retryBackoffMs"), timeoutMs, new OwnFirst(timeoutMs));
+    KafkaClasses.opened(raftClient, "requestManager").set(raftClient, manager);
   }
 
   // After the restart of a pod, its name can still have the old address, which is silent.

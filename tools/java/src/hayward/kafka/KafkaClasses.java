@@ -51,9 +51,13 @@ final class KafkaClasses {
   }
 
   static Object field(Object target, String name) throws ReflectiveOperationException {
+    return opened(target, name).get(target);
+  }
+
+  static Field opened(Object target, String name) throws NoSuchFieldException {
     Field field = target.getClass().getDeclaredField(name);
     field.setAccessible(true);
-    return field.get(target);
+    return field;
   }
 
   private static Object invoke(Executable[] all, String name, Object target, Object[] arguments) throws Exception {
