@@ -85,15 +85,7 @@ class BrokerSlices : public ::testing::Test {
     }
     ASSERT_EQ(machine.asked<CreateTopicsResponse>(request).topics[0].error_code, ErrorCode::none);
   }
-  // After a restart, the controller waits longer for a broker's first heartbeat. So these brokers have sent one long
-  // ago.
   void expire(const std::vector<std::int32_t>& ids) {
-    BrokerContacts heard{machine.node().view().epoch, {}};
-    for (const std::int32_t id : ids) heard.brokers.push_back({{NodeId{id}, broker(id).epoch}, MonoTime{}, no_offset});
-    machine.step(heard);
-    report_expired(ids);
-  }
-  void report_expired(const std::vector<std::int32_t>& ids) {
     LeasesExpired expired{machine.node().view().epoch, {}};
     for (const std::int32_t id : ids) expired.brokers.push_back({NodeId{id}, broker(id).epoch});
     machine.step(expired);

@@ -44,7 +44,7 @@ class AfterFailover : public WatchedBrokers {
     pass(ms);
     std::vector<std::int32_t> ids{1, 2, 3};
     std::erase_if(ids, [&](std::int32_t id) { return id == but || broker(id).fenced; });
-    report_expired(ids);
+    expire(ids);
     finish();
     ids = {1, 2, 3};
     std::erase_if(ids, [&](std::int32_t id) { return !broker(id).fenced; });
@@ -154,7 +154,7 @@ TEST_F(AfterFailover, ASecondProcessEndsTheWaitOnlyForItsOwnId) {
   fetching = {2};
   ASSERT_EQ(fenced_after(9001), Ids{});
   EXPECT_EQ(register_broker(2, 50).error_code, ErrorCode::duplicate_broker_registration);
-  report_expired({2, 3});
+  expire({2, 3});
   finish();
   EXPECT_FALSE(broker(3).fenced);
   EXPECT_EQ(register_broker(2, 50).error_code, ErrorCode::none);
@@ -263,7 +263,7 @@ TEST_F(AfterFailover, ALateBrokerHoldsUpAControlledShutdownNoLongerThanUnderJava
   EXPECT_FALSE(request_controlled_shutdown(1).should_shut_down);
   hear(2, Offset{0});
   pass(9001);
-  report_expired({3});
+  expire({3});
   finish();
   ASSERT_FALSE(broker(3).fenced);
   EXPECT_FALSE(request_controlled_shutdown(1).should_shut_down) << "broker 2 has arrived, so it must catch up";
