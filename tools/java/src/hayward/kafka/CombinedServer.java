@@ -93,6 +93,7 @@ final class CombinedServer {
     expect(call(call(raft, "client"), "nodeId").equals(OptionalInt.of(alias)), "the Raft client is no observer");
     expect(((File) field(raft, "dataDir")).getParentFile().getName().equals(FOLDER_OF_COPY),
         "the Raft client uses the voter's log");
+    ObserverCertificates.follow(call(shared, "brokerConfig"), raft);
     bootstrapServers.askOwnFirst(call(raft, "client"));
   }
 

@@ -55,9 +55,14 @@ final class KafkaClasses {
   }
 
   static Field opened(Object target, String name) throws NoSuchFieldException {
-    Field field = target.getClass().getDeclaredField(name);
-    field.setAccessible(true);
-    return field;
+    for (Class<?> type = target.getClass(); type != null; type = type.getSuperclass()) {
+      for (Field field : type.getDeclaredFields()) {
+        if (!field.getName().equals(name)) continue;
+        field.setAccessible(true);
+        return field;
+      }
+    }
+    throw new NoSuchFieldException(name);
   }
 
   private static Object invoke(Executable[] all, String name, Object target, Object[] arguments) throws Exception {
