@@ -64,7 +64,8 @@ def test_listings_keep_the_topics_that_are_newer_than_the_backup(cluster, tmp_pa
         for folder in list(node.data.glob("__cluster_metadata-*")):
             folder.rename(node.folder / folder.name)
         follow_guide(tmp_path, ONLY_A_BACKUP, node=node)
-    follow_guide(tmp_path, ONLY_A_BACKUP, 1, node=first)
+    advice = follow_guide(tmp_path, ONLY_A_BACKUP, 1, node=first)
+    assert "an empty directory" not in advice, advice
     shutil.copytree(first.data, tmp_path / "first", ignore=shutil.ignore_patterns("t-*", "__cluster_metadata-1"))
     for node in others:
         follow_guide(tmp_path, ONLY_A_BACKUP, 2, node=node)
