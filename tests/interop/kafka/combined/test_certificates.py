@@ -1,4 +1,8 @@
 """A running combined node takes a new certificate for the controller's listener. The cases with Java show what operators can expect."""
+import os
+import signal
+import time
+
 import pytest
 
 from tests.harness import certificates, kafka_jars, pki
@@ -44,3 +48,19 @@ def test_a_config_change_renews_the_certificate(cluster, kind, version):
     nodes.stop(1)
     nodes.start(1)
     nodes.wait_served(store)
+
+
+@pytest.mark.alone
+@pytest.mark.parametrize("kind", ["java", "hayward"])
+def test_the_broker_gets_metadata_after_the_replaced_certificate_has_expired(cluster, kind):
+    lifetime_s = 40
+    expiry = time.monotonic() + lifetime_s
+    nodes = SecureNode(cluster, kind, days=(-1, lifetime_s / 86400))
+    nodes.renew(nodes.sign().replace(nodes.store), nodes.at_broker)
+    time.sleep(max(0, expiry + 2 - time.monotonic()))
+    assert consume(nodes, nodes.write((1,))) == ["kept"]
+    controller = nodes.controller.child() or nodes.controller.process.pid
+    os.kill(controller, signal.SIGSTOP)
+    time.sleep(4)  # a fetch times out after 2 s, and the next one needs a new connection
+    os.kill(controller, signal.SIGCONT)
+    assert consume(nodes, nodes.write((1,))) == ["kept"]
