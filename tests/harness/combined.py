@@ -10,7 +10,7 @@ import time
 
 from tests.harness import commands, kafka_jars, wire
 from tests.harness.migration_guide import STEPS
-from tests.harness.processes import CLUSTER_ID, HAYWARD, Broker, free_port, wait_until, write_properties
+from tests.harness.processes import CLUSTER_ID, HAYWARD, Broker, Process, free_port, wait_until, write_properties
 from tests.harness.quorum import directory_id
 from tests.harness.trio import BROKER, Trio, knows
 
@@ -84,6 +84,12 @@ class CombinedNode(Broker):
         """Starts the node, and returns its log until Kafka's line about the start."""
         self.kind, since = kind or self.kind, len(self.log())
         return self.start().wait_running(since=since).log()[since:]
+
+    def controller_alone(self):
+        """A process for the repairs of docs/operating/recovery.md. It is not started yet."""
+        alone = Process("alone", self.folder)
+        alone.command = lambda: [HAYWARD, "run", "-c", self.config, "--accept-data-loss"]
+        return alone
 
     def child(self):
         """The pid of Hayward, or None."""

@@ -9,6 +9,23 @@
 #include "tools/server/process/terminal.h"
 
 namespace hayward::tools::recovery {
+namespace {
+
+std::string next_step_beside_brokers(const Plan& plan) {
+  std::string text;
+  if (plan.copy_to_others)
+    text =
+        "Recover every other voter --from a copy of this meta.properties and __cluster_metadata-0, with "
+        "--without-brokers all. ";
+  else if (plan.voters.size() > 1) text = "Run this command with the same copies on every other voter. ";
+  if (plan.has_listings) text += "Before any broker starts, run the controllers alone, and repair the settings. ";
+  else text += plan.voters.size() > 1 ? "Then start them all. " : "Start this node. ";
+  return text +
+         "Do not empty the directories of other nodes, because they hold partitions; follow "
+         "docs/operating/recovery.md#combined-nodes.";
+}
+
+}  // namespace
 
 void print_plan(const Plan& plan, const config::ServerConfig& config) {
   terminal::print("Copies of cluster {}:\n", shown_cluster_id(plan.cluster_id));
@@ -61,12 +78,7 @@ std::string plan_json(const Plan& plan, bool done) {
 }
 
 std::string next_step(const Plan& plan) {
-  if (plan.has_broker && !plan.copy_to_others) {
-    if (plan.voters.size() > 1)
-      return "Run this command with the same copies on every other voter. Then start them all.";
-    return "Start this node. Do not empty the directories of other nodes, because they hold partitions; follow "
-           "docs/operating/recovery.md#combined-nodes.";
-  }
+  if (plan.has_broker) return next_step_beside_brokers(plan);
   if (plan.in_container && plan.voters.size() > 1 && !plan.copy_to_others)
     return "Recover every other voter from the same copies. Start no controller before that, because empty containers "
            "can elect a leader of their own.";

@@ -74,9 +74,13 @@ class Planner {
     choose_newest();
     Metadata metadata(plan_.newest());
     plan_.topics = metadata.image.topics().all().size();
-    plan_.has_broker = config_.has_broker;
     plan_.dynamic = !metadata.voters.empty();
     plan_.voters = plan_.dynamic ? metadata.voters : node_.static_voters;
+    const auto is_broker = [&](const core::Voter& voter) {
+      return metadata.image.cluster().broker(voter.id) != nullptr;
+    };
+    plan_.has_broker = config_.has_broker || std::ranges::any_of(plan_.voters, is_broker);
+    plan_.has_listings = !options_.listings.empty();
     collect_addresses(metadata.image);
     std::vector<Listing> listings;
     for (const std::string& named : options_.listings) {

@@ -36,7 +36,8 @@ struct Plan {
   bool dynamic = false;
   bool copy_to_others = false;  // the other voters need the result of this node
   bool in_container = false;
-  bool has_broker = false;  // the node is a combined one
+  bool has_broker = false;  // this node or one of the old voters is a combined node
+  bool has_listings = false;
   std::vector<core::Voter> voters;
   DirectoryId directory_id;
   Epoch epoch{0};                      // above all epochs that a copy knows

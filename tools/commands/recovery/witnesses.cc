@@ -143,7 +143,8 @@ void check_own_broker(const core::Image& image, const config::ServerConfig& conf
   if (!is_waived(waived, config.node.node_id))
     refuse(
         "the newest copy seems outdated: {}. Use a newer copy, or see \"Only a backup is left\" in "
-        "docs/operating/backups.md. To go on anyway, add --without-brokers {}",
+        "docs/operating/backups.md. To go on anyway, for example because a topic was deleted while this broker was "
+        "down, add --without-brokers {}",
         reason, config.node.node_id.value);
   plan.warnings.push_back("The newest copy seems outdated: " + reason + ".");
 }

@@ -9,7 +9,7 @@ import pytest
 from tests.harness.combined import CombinedNodes
 from tests.harness.commands import run_until
 from tests.harness.kafka_3 import hayward
-from tests.harness.processes import HAYWARD, Process, wait_until
+from tests.harness.processes import HAYWARD, wait_until
 from tests.harness.recovery_guide import follow_guide
 from tests.harness.trio import consume
 
@@ -39,12 +39,8 @@ def test_an_archive_has_the_records_that_only_the_broker_of_a_node_has_fetched(c
 @contextlib.contextmanager
 def controllers_alone(cluster, nodes):
     """The settings of an old backup must be repaired before a broker acts on them."""
-    controllers = []
-    for node in nodes.nodes.values():
-        alone = Process("alone", node.folder)
-        alone.command = lambda config=node.config: [HAYWARD, "run", "-c", config, "--accept-data-loss"]
-        cluster.started.append(alone.start())
-        controllers.append(alone)
+    controllers = [node.controller_alone().start() for node in nodes.nodes.values()]
+    cluster.started.extend(controllers)
     run_until(0, "leader", "quorum", "status", "--controller", nodes.controllers)
     yield
     for alone in controllers:
@@ -65,7 +61,7 @@ def test_listings_keep_the_topics_that_are_newer_than_the_backup(cluster, tmp_pa
             folder.rename(node.folder / folder.name)
         follow_guide(tmp_path, ONLY_A_BACKUP, node=node)
     advice = follow_guide(tmp_path, ONLY_A_BACKUP, 1, node=first)
-    assert "an empty directory" not in advice, advice
+    assert "an empty directory" not in advice and "run the controllers alone" in advice, advice
     shutil.copytree(first.data, tmp_path / "first", ignore=shutil.ignore_patterns("t-*", "__cluster_metadata-1"))
     for node in others:
         follow_guide(tmp_path, ONLY_A_BACKUP, 2, node=node)
@@ -97,3 +93,12 @@ def test_the_advice_works_if_a_copy_seems_outdated_because_of_a_deleted_topic(cl
     nodes.wait_in_sync(kept)
     assert consume(nodes, kept) == ["kept"] and nodes.tool("topics", "--list").out.split() == [kept]
     assert not (absent.data / f"{deleted}-0").exists()
+
+
+def test_a_pure_controller_does_not_advise_emptying_its_combined_peers(cluster):
+    nodes = CombinedNodes(cluster, ["hayward"] * 3)
+    nodes.write((1, 2, 3))
+    nodes.kill(1, 2, 3)
+    pure = nodes.nodes[1]
+    pure.configure({"process.roles": "controller", "listeners": f"CONTROLLER://{pure.controller_address}", "log.dirs": pure.folder / "new"})
+    assert "Do not empty" in hayward("recover", "-c", pure.config, "--from", nodes.nodes[2].data, "--without-brokers", "all", "--yes")

@@ -8,7 +8,7 @@ import pytest
 from tests.harness import commands
 from tests.harness.combined import CombinedNodes
 from tests.harness.migration_guide import STEP, follow
-from tests.harness.processes import HAYWARD, ROOT, Process
+from tests.harness.processes import ROOT
 from tests.harness.trio import consume
 
 GUIDE = dict(STEP.findall((ROOT / "docs/operating/recovery.md").read_text()))
@@ -113,8 +113,7 @@ def test_one_voter_is_repaired_and_refilled(cluster):
     node, topic = nodes.nodes[1], nodes.write((1,))
     nodes.stop(1)
     damage(node)
-    alone = Process("alone", node.folder)
-    alone.command = lambda: [HAYWARD, "run", "-c", node.config, "--accept-data-loss"]
+    alone = node.controller_alone()
     cluster.started.append(alone.start())
     follow("wait", CONTROLLERS=nodes.controllers)
     assert alone.stop() == 0
