@@ -31,6 +31,12 @@ class SecureNode(CombinedNodes):
         self.jvm.tool("configs", *at, "--alter", "--broker", 1, "--add-config", f"{PREFIX}.keystore.location={store}")
         self.wait_served(store)
 
+    def force_new_connections(self):
+        controller = self.controller.child() or self.controller.process.pid
+        os.kill(controller, signal.SIGSTOP)
+        time.sleep(4)  # a fetch times out after 2 s, and the next one needs a new connection
+        os.kill(controller, signal.SIGCONT)
+
     def wait_served(self, store):
         port = self.controller.controller_port
         wait_until(f"{store} is served", lambda: certificates.served(port, self.admin) == certificates.serial(store), 30, 0.2)
@@ -52,15 +58,29 @@ def test_a_config_change_renews_the_certificate(cluster, kind, version):
 
 @pytest.mark.alone
 @pytest.mark.parametrize("kind", ["java", "hayward"])
-def test_the_broker_gets_metadata_after_the_replaced_certificate_has_expired(cluster, kind):
+@pytest.mark.parametrize("version, new_path", [(kafka_jars.OLDEST, True), (kafka_jars.DEFAULT_VERSION, False)])
+def test_the_broker_gets_metadata_after_the_replaced_certificate_has_expired(cluster, kind, version, new_path):
     lifetime_s = 40
     expiry = time.monotonic() + lifetime_s
-    nodes = SecureNode(cluster, kind, days=(-1, lifetime_s / 86400))
-    nodes.renew(nodes.sign().replace(nodes.store), nodes.at_broker)
+    nodes = SecureNode(cluster, kind, version, days=(-1, lifetime_s / 86400))
+    nodes.renew(nodes.sign() if new_path else nodes.sign().replace(nodes.store), nodes.at_broker)
     time.sleep(max(0, expiry + 2 - time.monotonic()))
     assert consume(nodes, nodes.write((1,))) == ["kept"]
-    controller = nodes.controller.child() or nodes.controller.process.pid
-    os.kill(controller, signal.SIGSTOP)
-    time.sleep(4)  # a fetch times out after 2 s, and the next one needs a new connection
-    os.kill(controller, signal.SIGCONT)
+    nodes.force_new_connections()
+    assert consume(nodes, nodes.write((1,))) == ["kept"]
+
+
+@pytest.mark.parametrize("kind", ["java", "hayward"])
+def test_a_wrong_certificate_can_be_taken_back_without_a_restart(cluster, kind):
+    nodes = SecureNode(cluster, kind)
+    stranger = pki.Certificate(cluster.folder, "stranger", critical=[pki.AUTHORITY])
+    nodes.renew(stranger.sign("node", pki.hosts("127.0.0.1", "localhost")).store, nodes.at_broker)
+    nodes.force_new_connections()
+    nodes.controller.wait_for_log("SSL handshake failed")
+    time.sleep(3)  # the broker tries the wrong store, too
+    both = cluster.folder / "both.crt"
+    both.write_bytes(nodes.root.chain + stranger.chain)
+    certificates.client_file(nodes.at_controller[-1], nodes.admin, both)
+    nodes.renew(nodes.store, nodes.at_controller)
+    wait_until("the broker can forward requests again", lambda: nodes.tool("topics", "--create", "--topic", "healed", check=False).exit == 0)
     assert consume(nodes, nodes.write((1,))) == ["kept"]

@@ -27,7 +27,8 @@ final class BootstrapServers {
   private static final class OwnFirst extends Random {
     private static final long serialVersionUID = 1;
 
-    private final long pauseNs; // longer than any pause within a search, so that a hanging own voter is not asked forever
+    private final long
+        pauseNs; // longer than any pause within a search, so that a hanging own voter is not asked forever
     private long askedNs = System.nanoTime();
 
     OwnFirst(int requestTimeoutMs) {
@@ -61,7 +62,8 @@ final class BootstrapServers {
     if (!isLocal) return;
     Object old = field(raftClient, "requestManager");
     int timeoutMs = (Integer) field(old, "requestTimeoutMs");
-    Object manager = KafkaClasses.make(old.getClass().getName(), field(old, "bootstrapServers"), field(old, "retryBackoffMs"), timeoutMs, new OwnFirst(timeoutMs));
+    Object manager = KafkaClasses.make(old.getClass().getName(), field(old, "bootstrapServers"),
+        field(old, "retryBackoffMs"), timeoutMs, new OwnFirst(timeoutMs));
     KafkaClasses.opened(raftClient, "requestManager").set(raftClient, manager);
   }
 

@@ -26,6 +26,7 @@ final class CombinedServer {
   private volatile boolean isObserver; // set after Kafka has checked the directories against the true id
   private Object server;
   private Object shared;
+  private ObserverCertificates certificates;
 
   private final class RaftConfig extends KafkaConfig {
     RaftConfig(Properties settings) {
@@ -93,7 +94,7 @@ final class CombinedServer {
     expect(call(call(raft, "client"), "nodeId").equals(OptionalInt.of(alias)), "the Raft client is no observer");
     expect(((File) field(raft, "dataDir")).getParentFile().getName().equals(FOLDER_OF_COPY),
         "the Raft client uses the voter's log");
-    ObserverCertificates.follow(call(shared, "brokerConfig"), raft);
+    certificates = new ObserverCertificates(shared);
     bootstrapServers.askOwnFirst(call(raft, "client"));
   }
 
@@ -108,6 +109,7 @@ final class CombinedServer {
   }
 
   void runBroker() throws Exception {
+    certificates.watch();
     call(server, "startup");
     call(server, "awaitShutdown");
   }
