@@ -1,6 +1,8 @@
 """Combined nodes switch to Hayward and back by the steps of docs/operating/migrate.md, and Hayward's commands work on them."""
+import functools
 import json
 import re
+import signal
 import time
 
 import pytest
@@ -9,7 +11,7 @@ from tests.harness import certificates, commands, kafka_jars, security
 from tests.harness.combined import ALIAS, CombinedNodes
 from tests.harness.migration_guide import follow
 from tests.harness.processes import free_port, wait_until
-from tests.harness.trio import BROKER, Load, consume
+from tests.harness.trio import BROKER, Load, consume, knows
 
 SNAPSHOTS = {"metadata.log.max.snapshot.interval.ms": 3000}
 NEWEST = kafka_jars.DEFAULT_VERSION
@@ -113,16 +115,36 @@ def test_a_broker_finds_the_leader_although_its_bootstrap_servers_are_gone(clust
     assert nodes.partitions(nodes.create([(1,)]))[0]["leader"] == 1
 
 
+def silent_servers(log):
+    """The ids at which the broker's fetches have timed out. Kafka gives its bootstrap servers negative ones."""
+    return list(map(int, re.findall(r"RaftManager id=\d+] Disconnecting from node (-?\d+) due to request timeout", log)))
+
+
+@pytest.mark.alone
+@pytest.mark.parametrize("version", [kafka_jars.OLDEST, NEWEST])
+def test_a_broker_does_not_go_on_asking_its_hanging_voter(cluster, version):
+    nodes = CombinedNodes(cluster, ["hayward"] * 3, version=version)
+    for topic in ("first", "second", "third"):
+        time.sleep(6)
+        leader = nodes.nodes[nodes.describe()["leader"]]
+        since = len(leader.log())
+        leader.signal_child(signal.SIGSTOP)
+        commands.create_topic([node.controller_port for node in nodes.nodes.values() if node is not leader], topic)
+        wait_until("its broker finds the new leader", functools.partial(knows, leader, topic))
+        leader.signal_child(signal.SIGCONT)
+        assert 1 <= sum(server < 0 for server in silent_servers(leader.log()[since:])) <= 2
+
+
+@pytest.mark.alone
 def test_a_broker_does_not_ask_a_frozen_leader_for_its_successor(cluster):
-    """By chance alone, one of nine freezes would lead to that. Kafka gives its bootstrap servers negative ids."""
+    """By chance alone, one of nine freezes would lead to that."""
     nodes = CombinedNodes(cluster, ["hayward"] * 3)
     before = {node: len(node.log()) for node in nodes.nodes.values()}
     for number in range(20):
         time.sleep(6)  # after this pause, a new search begins
         nodes.freeze_leader(f"frozen-{number}")
     logs = "".join(node.log()[since:] for node, since in before.items())
-    silent = re.findall(r"RaftManager id=\d+] Disconnecting from node (-?\d+) due to request timeout", logs)
-    assert silent and min(map(int, silent)) > 0
+    assert min(silent_servers(logs)) > 0
 
 
 def test_the_broker_starts_with_its_dynamic_configs_and_without_a_failed_disk(cluster):

@@ -22,24 +22,34 @@ final class BootstrapServers {
   private final String own;
   private final boolean isLocal;
 
-  // The own voter usually knows the new leader, so it gets the first question of each search. That choice must not be
-  // left to chance: after a question to the dead machine, the broker would also try it once more as its old leader.
+  // Chooses in Kafka's place where chance would cost seconds. The own voter usually knows the new leader, or will in a
+  // moment, so each search begins there. But it can hang, so after one of three timeouts, another voter is asked.
   private static final class OwnFirst extends Random {
     private static final long serialVersionUID = 1;
 
-    private final long
-        pauseNs; // longer than any pause within a search, so that a hanging own voter is not asked forever
+    private final long timeoutNs;
     private long askedNs = System.nanoTime();
+    private long begunNs = askedNs;
+    private int timeouts; // in this search
 
     OwnFirst(int requestTimeoutMs) {
-      pauseNs = TimeUnit.MILLISECONDS.toNanos(3L * requestTimeoutMs);
+      timeoutNs = TimeUnit.MILLISECONDS.toNanos(requestTimeoutMs);
     }
 
     @Override
     public int nextInt(int servers) {
-      long before = askedNs;
-      askedNs = System.nanoTime();
-      return askedNs - before > pauseNs ? servers - 1 : super.nextInt(servers);
+      long pauseNs = System.nanoTime() - askedNs;
+      askedNs += pauseNs;
+      int others = Math.max(0, servers - WEIGHT_OF_OWN);
+      int own = others; // its entries follow theirs
+      // Within a search, at most the last server and then the old leader can be silent.
+      if (pauseNs > 3 * timeoutNs) {
+        begunNs = askedNs;
+        timeouts = 0;
+      }
+      if (others == 0 || askedNs - begunNs < timeoutNs / 2) return own;
+      if (pauseNs < timeoutNs / 2) return super.nextInt(servers);
+      return ++timeouts % 3 == 2 ? super.nextInt(others) : own;
     }
   }
 
