@@ -169,8 +169,14 @@ class Planner {
   // The broker of a combined node fetches from the leader, so it can know more than the voter beside it.
   void add_copy_of_its_broker(const Copy& voter) {
     const fs::path directory = voter.folder.parent_path();
-    if (is_broker_copy_ahead(directory, voter.epoch, voter.end))
-      plan_.copies.push_back(read_copy(directory / log::combined_directory_name));
+    const auto ahead = find_copy_ahead(directory, voter.epoch, voter.end);
+    if (!ahead) return;
+    const fs::path place = directory / log::combined_directory_name;
+    if (ahead->intact) return plan_.copies.push_back(read_copy(place));
+    plan_.warnings.push_back(
+        fmt::format("{} is damaged, so it is not used. It has records up to offset {}. If the newest copy ends "
+                    "earlier, see \"Only a backup is left\" in docs/operating/backups.md.",
+                    place.string(), ahead->end.value));
   }
 
   void accept_break(const Copy& copy) {
@@ -181,7 +187,7 @@ class Planner {
              text);
     plan_.warnings.push_back(text +
                              ". They are not used. Before you start a controller, stop each broker that has them, and "
-                             "move its __cluster_metadata-0 away.");
+                             "move its __cluster_metadata-0 away (on a combined node, __cluster_metadata-1 instead).");
   }
 
   void choose_newest() {

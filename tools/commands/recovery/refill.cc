@@ -165,7 +165,7 @@ class Refill {
     refuse(
         "expected a leader that is not behind the log of this node, found that it lacks records up to offset {} of "
         "epoch {}. If the others have started on empty or old disks, use `hayward recover` "
-        "(docs/operating/recovery.md). If this log is the wrong one, move it away",
+        "(docs/operating/recovery.md). If this log is the wrong one, move its folder __cluster_metadata-0 away",
         old_.end.value, old_.epoch.value);
   }
 

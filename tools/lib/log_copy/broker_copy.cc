@@ -3,7 +3,7 @@
 
 #include "log/io/names.h"
 #include "tools/lib/base/stop.h"
-#include "tools/lib/log_copy/copy.h"
+#include "tools/lib/client/addresses.h"
 
 namespace hayward::tools::recovery {
 namespace {
@@ -19,10 +19,31 @@ Epoch last_epoch_of(const core::LogState& voter) {
   return epoch;
 }
 
-struct CopyAhead {
-  Offset end;
-  std::optional<Copy> intact;
-};
+void refuse_if_only_voter(const fs::path& directory, const core::NodeConfig& node, Offset end, const CopyAhead& ahead) {
+  if (node.static_voters.size() > 1) return;
+  std::vector<core::Voter> voters =
+      Metadata(ahead.intact ? *ahead.intact : read_log(directory / log::partition_directory_name)).voters;
+  if (voters.empty()) voters = node.static_voters;
+  const auto is_own = [&](const core::Endpoint& server) {
+    return address_of(server) == address_of(node.advertised.at(0));
+  };
+  // The voters of a dynamic quorum are lost with the log.
+  const bool is_alone = voters.empty() ? std::ranges::all_of(node.bootstrap_servers, is_own)
+                                       : voters.size() == 1 && voters.front().id == node.node_id;
+  if (!is_alone) return;
+  const std::string place = directory / log::combined_directory_name;
+  const std::string advice =
+      ahead.intact ? "To get the log back, run: hayward recover -c CONFIG --from " + place + " --ignore-own-log"
+                   : "The broker's copy is damaged. To keep the partitions, follow \"Only a backup is left\" in "
+                     "docs/operating/recovery.md#combined-nodes";
+  refuse(
+      "lost metadata: the log of the only voter ends at offset {}, but its broker has records up to {}. Do not start "
+      "Java, which would delete the partitions that it does not know. {}. To give up those records and their topics, "
+      "move {} out of the directory",
+      end.value, ahead.end.value, advice, place);
+}
+
+}  // namespace
 
 std::optional<CopyAhead> find_copy_ahead(const fs::path& directory, Epoch epoch, Offset end) {
   std::optional<Copy> intact;
@@ -35,28 +56,6 @@ std::optional<CopyAhead> find_copy_ahead(const fs::path& directory, Epoch epoch,
   }
   if (reach <= std::pair(epoch, end)) return std::nullopt;
   return CopyAhead{reach.second, std::move(intact)};
-}
-
-void refuse_if_only_voter(const fs::path& directory, const core::NodeConfig& node, Offset end, const CopyAhead& ahead) {
-  if (node.static_voters.size() > 1) return;
-  std::vector<core::Voter> voters =
-      Metadata(ahead.intact ? *ahead.intact : read_log(directory / log::partition_directory_name)).voters;
-  if (voters.empty()) voters = node.static_voters;
-  if (voters.size() != 1 || voters.front().id != node.node_id) return;
-  const std::string place = directory / log::combined_directory_name;
-  refuse(
-      "lost metadata: the log of the only voter ends at offset {}, but its broker has records up to {}{}. Do not start "
-      "Java, which would delete the partitions that it does not know. To get the log back, run: hayward recover -c "
-      "CONFIG --from {} --ignore-own-log. If the broker's copy is outdated, move {} out of the directory",
-      end.value, ahead.end.value, ahead.intact ? "" : ", in a copy that is damaged", ahead.intact ? place : "BACKUP",
-      place);
-}
-
-}  // namespace
-
-bool is_broker_copy_ahead(const fs::path& directory, Epoch epoch, Offset end) {
-  const auto ahead = find_copy_ahead(directory, epoch, end);
-  return ahead && ahead->intact;
 }
 
 void check_only_voter(const fs::path& directory, const core::NodeConfig& node, const core::LogState& voter) {

@@ -10,12 +10,16 @@
 #include <optional>
 
 #include "engine/core/start.h"
+#include "tools/lib/log_copy/copy.h"
 
 namespace hayward::tools::recovery {
 
-// Whether `directory` belongs to a combined node, whose broker has an intact copy of its own that ends after this
-// position. A broker does not sync its copy, so a power cut can damage it.
-bool is_broker_copy_ahead(const std::filesystem::path& directory, Epoch epoch, Offset end);
+struct CopyAhead {
+  Offset end;
+  std::optional<Copy> intact;  // a broker does not sync its copy, so a power cut can damage it
+};
+// Finds the copy if `directory` belongs to a combined node whose broker has records after this position.
+std::optional<CopyAhead> find_copy_ahead(const std::filesystem::path& directory, Epoch epoch, Offset end);
 
 // The broker of the only voter has all its records from that voter. If it has more, the voter has lost them, and would
 // make the broker drop them, and then its partitions. So this refuses such a start.

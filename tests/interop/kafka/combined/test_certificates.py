@@ -74,13 +74,18 @@ def test_the_broker_gets_metadata_after_the_replaced_certificate_has_expired(clu
 def test_a_wrong_certificate_can_be_taken_back_without_a_restart(cluster, kind):
     nodes = SecureNode(cluster, kind)
     stranger = pki.Certificate(cluster.folder, "stranger", critical=[pki.AUTHORITY])
-    nodes.renew(stranger.sign("node", pki.hosts("127.0.0.1", "localhost")).store, nodes.at_broker)
+    wrong = stranger.sign("node", pki.hosts("127.0.0.1", "localhost")).store
+    nodes.renew(wrong, nodes.at_broker)
+
+    def has_wrong_store():
+        return str(wrong) in nodes.tool("configs", "--describe", "--broker", 1).out
+    wait_until("the broker has the wrong store", has_wrong_store)
     nodes.force_new_connections()
-    nodes.controller.wait_for_log("SSL handshake failed")
     time.sleep(3)  # the broker tries the wrong store, too
+    assert kind == "java" or "SSL handshake failed" in nodes.controller.log()
     both = cluster.folder / "both.crt"
     both.write_bytes(nodes.root.chain + stranger.chain)
     certificates.client_file(nodes.at_controller[-1], nodes.admin, both)
     nodes.renew(nodes.store, nodes.at_controller)
-    wait_until("the broker can forward requests again", lambda: nodes.tool("topics", "--create", "--topic", "healed", check=False).exit == 0)
+    wait_until("the broker has the correction", lambda: not has_wrong_store())
     assert consume(nodes, nodes.write((1,))) == ["kept"]

@@ -9,6 +9,7 @@ from tests.harness import commands
 from tests.harness.combined import CombinedNodes
 from tests.harness.migration_guide import STEP, follow
 from tests.harness.processes import ROOT
+from tests.harness.recovery_guide import follow_guide
 from tests.harness.trio import consume
 
 GUIDE = dict(STEP.findall((ROOT / "docs/operating/recovery.md").read_text()))
@@ -51,22 +52,33 @@ def test_the_only_voter_gets_its_log_back_from_its_broker(cluster, quorum, fault
         nodes.stop(1)
 
 
-def test_a_damaged_copy_stops_the_only_voter_just_if_that_has_lost_records(cluster, tmp_path):
-    nodes = CombinedNodes(cluster, ["hayward"])
+@pytest.mark.parametrize("quorum, voter", [("dynamic", "empty"), ("static", "empty"), ("static", "old")])
+def test_a_damaged_copy_stops_the_only_voter_just_if_that_has_lost_records(cluster, tmp_path, quorum, voter):
+    nodes = CombinedNodes(cluster, ["hayward"], dynamic=quorum == "dynamic")
+    follow_guide(tmp_path, "Make a backup", controllers=nodes.controllers)
     node, topic = nodes.nodes[1], nodes.write((1,))
     nodes.kill(1)
+    shutil.copytree(node.metadata_log, tmp_path / "old")
     for position in (2, 500):  # the offset of the first batch seems far ahead, and then records are damaged
         damage(node, node.broker_copy, position)
         succeed("check", "-c", node.config)
     nodes.start(1)
     assert not list(node.data.rglob("replaced.*"))
     nodes.stop(1)
-    shutil.copytree(node.data, tmp_path / "backup")
     damage(node, node.broker_copy)
     lose(node)
+    if voter == "old":
+        (tmp_path / "old").rename(node.metadata_log)
     node.start().wait_for_exit(1)
-    assert "in a copy that is damaged" in node.log() and commands.run("check", "-c", node.config).returncode == 3
-    succeed("recover", "-c", node.config, "--from", tmp_path / "backup", "--ignore-own-log", "--yes")
+    assert 'follow "Only a backup is left"' in node.log() and commands.run("check", "-c", node.config).returncode == 3
+    assert "damaged, so it is not used" in succeed("recover", "-c", node.config, "--from", tmp_path / "backup", "--without-brokers=1", "--dry-run")
+    for name in ("listings", "moved"):
+        (tmp_path / name).mkdir()
+    for folder in list(node.data.glob("__cluster_metadata-*")):
+        shutil.move(folder, tmp_path / "moved")
+    shutil.copy(node.data / "meta.properties", tmp_path / "moved")
+    for block in (0, 1):
+        follow_guide(tmp_path, "Only a backup is left", block, node=node, backup="moved" if voter == "old" else "backup")
     nodes.start(1)
     assert consume(nodes, topic) == ["kept"]
 
