@@ -21,7 +21,7 @@ def test_an_archive_has_the_records_that_only_the_broker_of_a_node_has_fetched(c
     leader = nodes.describe()["leader"]
     last, *lost = sorted(nodes.nodes.values(), key=lambda node: node.node_id == leader)
     last.signal_child(signal.SIGSTOP)
-    topic = nodes.write((1, 2, 3))
+    topic = nodes.write([node.node_id for node in (last, *lost)])
     nodes.kill(1, 2, 3)
     assert topic not in str(last.records(jvm, "TopicRecord"))
     for node in lost:

@@ -137,12 +137,13 @@ def test_one_voter_is_repaired_and_refilled(cluster):
 
 
 @pytest.mark.parametrize("quorum", ["static", "dynamic"])
-def test_two_disks_are_lost_while_the_last_voter_is_behind_its_broker(cluster, jvm, tmp_path, quorum):
+@pytest.mark.parametrize("partition_leader", ["kept", "lost"])
+def test_two_disks_are_lost_while_the_last_voter_is_behind_its_broker(cluster, jvm, tmp_path, quorum, partition_leader):
     nodes = CombinedNodes(cluster, ["hayward"] * 3, dynamic=quorum == "dynamic")
     leader = nodes.describe()["leader"]
     last, *lost = sorted(nodes.nodes.values(), key=lambda node: node.node_id == leader)
     last.signal_child(signal.SIGSTOP)
-    topic = nodes.write((1, 2, 3))
+    topic = nodes.write([node.node_id for node in ([last, *lost] if partition_leader == "kept" else [*lost, last])])
     nodes.kill(1, 2, 3)
     assert topic not in str(last.records(jvm, "TopicRecord"))
     for node in lost:
@@ -161,6 +162,10 @@ def test_two_disks_are_lost_while_the_last_voter_is_behind_its_broker(cluster, j
             follow("format-hayward", CONFIG=node.config)
             nodes.start(node.node_id)
             follow("add", lambda: node.node_id in nodes.describe()["voters"], CONFIG=node.config, CONTROLLERS=nodes.controllers)
+    if partition_leader == "lost":
+        # The last node takes over by itself if the others report their new disks before their old leases end.
+        assert nodes.partitions(topic)[0]["leader"] in (None, last.node_id), "an empty disk must not lead"
+        succeed("replicas", "elect", "--bootstrap-server", nodes.bootstrap, "--yes")
     nodes.wait_in_sync(topic)
     assert consume(nodes, topic) == ["kept"]
 
