@@ -19,7 +19,9 @@ std::string next_step_beside_brokers(const Plan& plan) {
         "--without-brokers all. ";
   else if (plan.voters.size() > 1) text = "Run this command with the same copies on every other voter. ";
   if (plan.has_listings) text += "Before any broker starts, run the controllers alone, and repair the settings. ";
-  else text += plan.voters.size() > 1 ? "Then start them all. " : "Start this node. ";
+  else
+    text += plan.voters.size() > 1 ? "Then start them all; after a recovery from a backup, repair the settings first. "
+                                   : "Start this node. ";
   return text +
          "Do not empty the directories of other nodes, because they hold partitions; follow "
          "docs/operating/recovery.md#combined-nodes.";
