@@ -15,6 +15,7 @@
 #include "tools/lib/base/file_bytes.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/client/find_leader.h"
+#include "tools/lib/log_copy/broker_copy.h"
 #include "tools/server/process/random_seed.h"
 
 namespace hayward::tools::recovery {
@@ -50,17 +51,6 @@ void write_log(const Plan& plan, const fs::path& folder) {
   File last(folder / log::segment_file_name(base, log::log_suffix), O_WRONLY | O_CREAT | O_APPEND);
   for (const Buffer& batch : plan.batches) last.write(batch);
   last.sync();
-}
-
-// The broker of a combined node must start from the new log, also if its own copy is longer.
-void keep_broker_copy_aside(const config::ServerConfig& config) {
-  const fs::path copy = work_directory(config) / log::partition_directory_name;
-  if (!fs::exists(copy)) return;
-  const fs::path kept = place_for_old_log(work_directory(config));
-  make_directories(kept);
-  write_whole(kept / log::meta_properties_name,
-              as_bytes(read_whole(config.log.metadata_dir / log::meta_properties_name).value_or("")));
-  rename_durably(copy, kept / log::partition_directory_name);
 }
 
 }  // namespace
@@ -144,7 +134,8 @@ void install(const Plan& plan, const config::ServerConfig& config) {
     make_directories(directory);
     write_whole(directory / log::meta_properties_name, as_bytes(log::render_meta_properties(meta)));
   }
-  if (config.has_broker) keep_broker_copy_aside(config);
+  // The broker of a combined node must start from the new log, also if its own copy is longer.
+  if (config.has_broker) keep_broker_copy_aside(config.log.metadata_dir);
 }
 
 }  // namespace hayward::tools::recovery

@@ -171,8 +171,13 @@ class Planner {
     const fs::path directory = voter.folder.parent_path();
     const auto ahead = find_copy_ahead(directory, voter.epoch, voter.end);
     if (!ahead) return;
+    if (ahead->intact) {
+      Copy& copy = plan_.copies.emplace_back(*ahead->intact);
+      copy.cluster_id = voter.cluster_id;
+      copy.node = voter.node;
+      return;
+    }
     const fs::path place = directory / log::combined_directory_name;
-    if (ahead->intact) return plan_.copies.push_back(read_copy(place));
     plan_.warnings.push_back(
         fmt::format("{} is damaged, so it is not used. It has records up to offset {}. If the newest copy ends "
                     "earlier, see \"Only a backup is left\" in docs/operating/backups.md.",

@@ -58,6 +58,17 @@ std::optional<CopyAhead> find_copy_ahead(const fs::path& directory, Epoch epoch,
   return CopyAhead{reach.second, std::move(intact)};
 }
 
+std::optional<fs::path> keep_broker_copy_aside(const fs::path& directory) {
+  const fs::path copy = broker_copy_in(directory);
+  if (!fs::exists(copy)) return std::nullopt;
+  fs::path kept = place_for_old_log(copy.parent_path());
+  make_directories(kept);
+  write_whole(kept / log::meta_properties_name,
+              as_bytes(read_whole(directory / log::meta_properties_name).value_or("")));
+  rename_durably(copy, kept / log::partition_directory_name);
+  return kept;
+}
+
 void check_only_voter(const fs::path& directory, const core::NodeConfig& node, const core::LogState& voter) {
   if (const auto ahead = find_copy_ahead(directory, last_epoch_of(voter), voter.end))
     refuse_if_only_voter(directory, node, voter.end, *ahead);
@@ -70,9 +81,7 @@ std::optional<fs::path> prepare_broker_copy(const fs::path& directory, const cor
   if (const auto ahead = find_copy_ahead(directory, last_epoch_of(voter), voter.end)) {
     refuse_if_only_voter(directory, node, voter.end, *ahead);
     if (ahead->intact) return std::nullopt;
-    aside = place_for_old_log(folder.parent_path());
-    make_directories(*aside);
-    rename_durably(folder, *aside / folder.filename());
+    aside = keep_broker_copy_aside(directory);
   }
   // If this is interrupted, the next start does it again.
   fs::remove_all(folder);

@@ -21,6 +21,9 @@ struct CopyAhead {
 // Finds the copy if `directory` belongs to a combined node whose broker has records after this position.
 std::optional<CopyAhead> find_copy_ahead(const std::filesystem::path& directory, Epoch epoch, Offset end);
 
+// Returns the new place of the copy, if there is one.
+std::optional<std::filesystem::path> keep_broker_copy_aside(const std::filesystem::path& directory);
+
 // The broker of the only voter has all its records from that voter. If it has more, the voter has lost them, and would
 // make the broker drop them, and then its partitions. So this refuses such a start.
 void check_only_voter(const std::filesystem::path& directory, const core::NodeConfig& node,
