@@ -106,7 +106,7 @@ std::size_t usual_batch_size(std::span<const Bytes> frames) {
 
 void append_replayed(NodeState& node, std::span<const Bytes> frames, bool atomic, const Time& now, Effects& out) {
   if (frames.empty()) return;
-  node.events.appended();
+  node.events.appended(now.wall_ms);
   BatchBuilder batch(node.raft.log.end(), node.raft.quorum.epoch(), now.wall_ms);
   batch.reserve(std::min(usual_batch_size(frames), largest_batch(node)));
   for (const Bytes frame : frames) {

@@ -101,9 +101,9 @@ class QueueSink : public spdlog::sinks::base_sink<std::mutex> {
   std::shared_ptr<spdlog::logger> queue_;
 };
 
-LogEvent shown_event(spdlog::level::level_enum level, std::string text) {
+LogEvent shown_event(spdlog::level::level_enum level, std::string text, std::int64_t wall_ms = ring::system_wall_ms()) {
   const auto level_name = spdlog::level::to_string_view(level);
-  return {ring::system_wall_ms(), std::string(level_name.data(), level_name.size()), std::move(text)};
+  return {wall_ms, std::string(level_name.data(), level_name.size()), std::move(text)};
 }
 
 // Keeps lines for the status page.
@@ -158,13 +158,15 @@ void OperatorLog::event(const core::events::Line& event) {
   const auto level = same_level(event.level);
   const bool is_logged = spdlog::should_log(level);
   if (!is_logged && !only_public_) return;
+  const std::int64_t wall_ms = event.wall_ms.value_or(ring::system_wall_ms());
   if (auto text = only_public_ ? core::events::public_text(event.text) : event.text) {
-    LogEvent shown = shown_event(level, std::move(*text));
+    LogEvent shown = shown_event(level, std::move(*text), wall_ms);
     shown.subject = event.subject;
     shown.kind = event.kind;
     outputs_->page->add(std::move(shown));
   }
-  if (is_logged) outputs_->queue->log(level, event.text);
+  if (is_logged)
+    outputs_->queue->log(spdlog::log_clock::time_point(std::chrono::milliseconds(wall_ms)), {}, level, event.text);
 }
 
 void OperatorLog::set_level(core::LogLevel level) { spdlog::set_level(same_level(level)); }

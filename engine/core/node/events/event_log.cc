@@ -58,9 +58,9 @@ static_assert(std::ranges::is_sorted(kind_rows, {}, &KindRow::kind));
 
 const KindRow& row_of(Kind kind) { return kind_rows[static_cast<std::size_t>(kind)]; }
 
-Line line_of(Kind kind, std::string text) {
+Line line_of(Kind kind, std::string text, std::optional<std::int64_t> wall_ms) {
   const auto named = [&](std::string_view subject, std::string_view kind_name) {
-    return Line{{row_of(kind).level, std::move(text)}, subject, kind_name};
+    return Line{{row_of(kind).level, std::move(text)}, subject, kind_name, wall_ms};
   };
   switch (kind) {
     case Kind::registered: return named("brokers", "registered");
@@ -202,9 +202,9 @@ void EventLog::keep(Entry entry) {
   else staged_.push_back(std::move(entry));
 }
 
-void EventLog::appended() {
-  for (Entry& entry : staged_) uncommitted_.push_back(std::move(entry));
-  for (const Count& count : staged_counts_) uncommitted_counts_.push_back(count);
+void EventLog::appended(std::int64_t wall_ms) {
+  for (Entry& entry : staged_) uncommitted_.emplace_back(std::move(entry)).wall_ms = wall_ms;
+  for (const Count& count : staged_counts_) uncommitted_counts_.emplace_back(count).wall_ms = wall_ms;
   staged_.clear();
   staged_counts_.clear();
 }
@@ -213,6 +213,7 @@ void EventLog::add_to_summary(const Count& count) {
   Period& period = periods_[static_cast<std::size_t>(count.kind)];
   Count& sum = period.left_out;
   if (sum.first == no_offset) sum.first = count.first;
+  if (!sum.wall_ms) sum.wall_ms = count.wall_ms;
   sum.offset = std::max(sum.offset, count.offset);
   sum.events += count.events;
   period.summary_at = std::min(period.summary_at, period.end);
@@ -251,7 +252,7 @@ std::vector<Line> EventLog::take(MonoTime now, std::size_t most) {
     if (entry.offset != no_offset) text += "; offset " + std::to_string(entry.offset.value);
     // This comes last, so that the other fields keep the places at which scripts look for them.
     if (!entry.old_value.empty()) text += "; before: " + entry.old_value;
-    lines.push_back(line_of(entry.kind, std::move(text)));
+    lines.push_back(line_of(entry.kind, std::move(text), entry.wall_ms));
   }
   if (!ready_.empty()) return lines;
   next_summary_ = mono_never;
@@ -264,7 +265,7 @@ std::vector<Line> EventLog::take(MonoTime now, std::size_t most) {
                          (sum.events == 1 ? row.summary_of_one : row.summary);
       if (sum.first != no_offset)
         text += "; offsets " + std::to_string(sum.first.value) + " to " + std::to_string(sum.offset.value);
-      lines.push_back(line_of(row.kind, std::move(text)));
+      lines.push_back(line_of(row.kind, std::move(text), sum.wall_ms));
       period.summary_at = mono_never;
     }
     next_summary_ = std::min(next_summary_, period.summary_at);

@@ -104,7 +104,8 @@ class EventLog {
   void count_partition() {
     if (open_topic_ < staged_.size()) ++staged_[open_topic_].partitions;
   }
-  void appended();
+  // `wall_ms` is the time that the records have in the log.
+  void appended(std::int64_t wall_ms);
   // Releases the events below `committed` whose records are in `log`, and drops those whose records were replaced.
   void settle(Offset committed, const raft::LogView& log);
 
@@ -131,6 +132,7 @@ class EventLog {
     Caller by;
     Text text;
     std::string old_value{};  // empty: the line has none
+    std::optional<std::int64_t> wall_ms{};
   };
   struct Count {
     Kind kind{};
@@ -138,6 +140,7 @@ class EventLog {
     Offset first = no_offset;
     Offset offset = no_offset;  // of the last event
     std::size_t events = 0;
+    std::optional<std::int64_t> wall_ms{};  // of the first event
   };
   struct Period {
     MonoTime end{INT64_MIN};

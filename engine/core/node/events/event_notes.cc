@@ -186,7 +186,7 @@ void note_request(NodeState& node, const RequestContext& request, Kind kind, Off
   log.add(
       kind, offset, by, [&]() -> Text { return [text = describe()](std::size_t) { return text; }; },
       [&] { return std::string(old_value); });
-  if (offset != no_offset) log.appended();
+  if (offset != no_offset) log.appended(request.now.wall_ms);
 }
 
 void note_refusal(NodeState& node, const RequestContext& context, const messages::BrokerRegistrationRequest& request,

@@ -14,6 +14,8 @@ namespace hayward::core::events {
 struct Line : LogLine {
   std::string_view subject;  // for example "brokers"
   std::string_view kind;     // for example "fenced"
+  // A line has the time of its first record, so that `hayward history --since` finds the change by it.
+  std::optional<std::int64_t> wall_ms{};
 };
 
 // Returns a line of the event log without its caller, or nullopt if its kind is not public.

@@ -31,7 +31,9 @@ function put(id, content) {
 }
 
 const clock = ms => new Date(ms).toLocaleTimeString('en', {hourCycle: 'h23'});
-const when = ms => Date.now() - ms > 43200000 ? `${new Date(ms).toLocaleDateString()}, ${clock(ms)}` : clock(ms);
+// `hayward history --since` reads this form, and takes a time without a date for today's.
+const calendarDay = ms => new Date(ms - new Date(ms).getTimezoneOffset() * 60000).toJSON()?.slice(0, 10);
+const when = ms => calendarDay(ms) === calendarDay(Date.now()) ? clock(ms) : `${calendarDay(ms)} ${clock(ms)}`;
 function duration(ms) {
   if (ms < 1000) return Math.max(0, Math.round(ms)) + ' ms';
   const s = ms / 1000;

@@ -126,7 +126,7 @@ TEST(EventLog, LinesAndSummariesAddUpToWhatIsInTheLog) {
       for (std::size_t i = 0; i < count; ++i)
         event_log.add(Kind::online, log.end(), {}, []() -> Text { return [](std::size_t) { return "1"; }; });
       if (fate == 0) continue;
-      event_log.appended();
+      event_log.appended(0);
       append(count);
       if (fate == 1) commit(now);
       if (fate != 2) continue;
