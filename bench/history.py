@@ -10,7 +10,6 @@ import argparse
 import itertools
 import pathlib
 import statistics
-import struct
 import subprocess
 import sys
 import tempfile
@@ -23,36 +22,31 @@ sys.path.insert(0, str(ROOT))
 
 from bench import watch  # noqa: E402
 from tests.harness import processes, wire  # noqa: E402
+from tests.harness.incidents import create_topics, set_config  # noqa: E402
 from tests.harness.large_cluster import ALLOW, CREATE_ACLS, LITERAL, READ, TIMEOUT, TOPIC, array, request  # noqa: E402
 from tests.harness.model_brokers import ModelBrokers  # noqa: E402
 
 SETTINGS = {"metadata.log.max.record.bytes.between.snapshots": 1 << 30, "broker.session.timeout.ms": 3_600_000,
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 VIEWS: dict[str, list[str]] = {"list": [], "--json": ["--json"], "--net": ["--net"], "--undo": ["--undo"]}
-ALTER_CONFIGS, DELETE_TOPICS, PER_REQUEST = (44, 1), (20, 4), 2000
-
-
-def create(names: range, partitions: int) -> bytes:
-    rest = struct.pack(">ih", partitions, 3) + array([]) + array([wire.text("retention.ms") + wire.text("-1")])
-    return request(wire.CREATE_TOPICS, array(wire.text(f"topic-of-team-{i}") + rest for i in names), TIMEOUT, b"\0")
+DELETE_TOPICS, PER_REQUEST = (20, 4), 2000
 
 
 def large_topics() -> Iterator[bytes]:
     for first in itertools.count(0, 50):
-        yield create(range(first, first + 50), 100)
+        yield create_topics(range(first, first + 50), 100, 3)
 
 
 def small_topics() -> Iterator[bytes]:
     for first in itertools.count(0, PER_REQUEST):
-        yield create(range(first, first + PER_REQUEST), 1)
+        yield create_topics(range(first, first + PER_REQUEST), 1, 3)
 
 
 def configs() -> Iterator[bytes]:
     """Every record is a change."""
-    yield create(range(PER_REQUEST), 3)
+    yield create_topics(range(PER_REQUEST), 3, 3)
     for value in itertools.count(1000):
-        change = array([wire.text("retention.ms") + b"\0" + wire.text(str(value))])
-        yield request(ALTER_CONFIGS, array(bytes([TOPIC]) + wire.text(f"topic-of-team-{i}") + change for i in range(PER_REQUEST)), b"\0")
+        yield set_config(range(PER_REQUEST), str(value))
 
 
 def acls() -> Iterator[bytes]:
@@ -67,7 +61,7 @@ def short_lived_topics() -> Iterator[bytes]:
     """The log is long, but the metadata stays small."""
     for first in itertools.count(0, 500):
         names = range(first, first + 500)
-        yield create(names, 10)
+        yield create_topics(names, 10, 3)
         yield request(DELETE_TOPICS, wire.varint(len(names) + 1), *(wire.text(f"topic-of-team-{i}") for i in names), TIMEOUT)
 
 

@@ -121,6 +121,10 @@ void Log::read_snapshot(core::SnapshotId id, std::int64_t position, std::int32_t
   parts_->snapshots.read(id, position, length, std::move(done));
 }
 
+void Log::read_history(const std::string& name, std::int64_t position, std::int32_t length, ReadDone done) {
+  parts_->snapshots.read_history(name, position, length, std::move(done));
+}
+
 void Log::close(std::function<void()> done) { parts_->finish(std::move(done)); }
 
 BackgroundTask Log::Parts::finish(std::function<void()> done) {

@@ -52,6 +52,7 @@ class Log final : public driver::LogPort {
   void read(Offset from, Offset to, std::int32_t max_bytes, ReadDone done) override;
   bool has_in_memory(Offset offset) const override;
   void read_snapshot(core::SnapshotId id, std::int64_t position, std::int32_t length, ReadDone done) override;
+  void read_history(const std::string& name, std::int64_t position, std::int32_t length, ReadDone done) override;
   void close(std::function<void()> done) override;
 
  private:

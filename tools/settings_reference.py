@@ -40,6 +40,10 @@ MEANINGS = {
         "Whether the voters replace a [killed, frozen or unreachable leader](../internals/raft.md#a-silent-leader) before "
         "`controller.quorum.fetch.timeout.ms` has passed. A fetch timeout above its default also turns this off. A cluster-wide config "
         "overrides it at run time.",
+    "hayward.history.bytes":
+        "The disk space for [the history](../operating/history.md#how-far-back-it-reaches) that has left the log. The default is limited to a "
+        "tenth of the volume. 0 keeps none.",
+    "hayward.history.ms": "How far back that history reaches, if it fits.",
     "hayward.set.aside.bytes":
         "The disk space for [records that were truncated from the log](formats.md#set-aside-files). The default is "
         "limited to a tenth of the volume. 0 deletes such records, including those that were kept earlier.",

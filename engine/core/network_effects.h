@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,7 @@ struct ReplyWithSnapshotBytes {
   std::int64_t position = 0;
   std::int32_t length = 0;
   bool for_voter = false;
+  std::optional<std::string> history_file{};  // read this file instead of the snapshot `id`
 };
 
 // Close the connection after all earlier responses have been sent. Like Kafka, the controller does this if it cannot

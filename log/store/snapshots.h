@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "engine/core/start.h"
+#include "log/store/archive.h"
 #include "log/store/context.h"
 #include "log/store/retention_hold.h"
 #include "log/store/segments.h"
@@ -23,12 +24,21 @@ struct Snapshot {
   core::SnapshotId id;
   std::int64_t size = 0;
   std::int64_t last_contained_wall_ms = 0;  // from the snapshot header; used for retention by age
+
+  HistoryFile as_history() const {
+    return {id.end, id.end, size, id, std::max<std::int64_t>(last_contained_wall_ms, 0)};
+  }
 };
 
 class Snapshots {
  public:
   Snapshots(Context& context, Segments& segments, StateFiles& state, Trash& trash, std::vector<Snapshot> found)
-      : context_(context), segments_(segments), state_(state), trash_(trash), all_(std::move(found)) {}
+      : context_(context),
+        segments_(segments),
+        state_(state),
+        trash_(trash),
+        archive_(context, segments, trash),
+        all_(std::move(found)) {}
 
   TaskScope& tasks() { return context_.tasks(); }
   // Writes a part of a snapshot, then calls events.snapshot_batches_written, or events.snapshot_written after the last
@@ -38,10 +48,15 @@ class Snapshots {
   // running.
   void close() { part_.reset(); }
   void read(core::SnapshotId id, std::int64_t position, std::int32_t length, driver::LogPort::ReadDone done);
+  void read_history(const std::string& name, std::int64_t position, std::int32_t length,
+                    driver::LogPort::ReadDone done);
   // Adds a snapshot that replaced the log. The log now begins at the end of this snapshot.
   void loaded(const Snapshot& snapshot);
   // Applies the retention limits every clean_interval_ms, until the log closes.
-  void start_retention() { apply_retention_regularly(); }
+  void start_retention() {
+    archive_.find_files();
+    apply_retention_regularly();
+  }
   // A replica reads from the disk, and needs the log from `offset` on.
   void note_read(Offset offset) { hold_.note_read(offset, context_.port.now_ns()); }
 
@@ -75,6 +90,7 @@ class Snapshots {
   StateFiles& state_;
   RetentionHold hold_;
   Trash& trash_;
+  Archive archive_;
   SharedPieces pieces_;
   std::uint64_t written_ = 0;               // snapshots
   std::vector<Snapshot> all_;               // ascending

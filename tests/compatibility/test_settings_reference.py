@@ -10,6 +10,7 @@ ASSUMED_DEFAULTS = {
     "hayward.http.events": "auto",
     "hayward.log.format": "text",
     "hayward.quorum.fast.failover": "true",  # only a note depends on whether it is given
+    "hayward.history.bytes": "1073741824",  # its meaning has the limit that applies only to the default
     "hayward.set.aside.bytes": "2147483648",  # its meaning has the limit that applies only to the default
     "listeners": "PLAINTEXT://:9092",
     "metadata.log.max.record.bytes.between.snapshots": "20971520",  # it is in OTHER_LIMITS

@@ -24,7 +24,17 @@ recovery::Copy LogSource::read() {
     throw recovery::Stop(exit_usage, "expected either --controller or --from DIRECTORY, found both");
   if (has_from && options.directory.empty() && !access.controller)
     throw recovery::Stop(exit_usage, "--from: expected a directory, found an empty name");
-  if (!options.directory.empty()) return recovery::read_copy(options.directory);
+  if (options.directory.empty()) return read_quorum();
+  return read_directory();
+}
+
+recovery::Copy LogSource::read_directory() const {
+  recovery::Copy copy = recovery::read_copy(options.directory);
+  recovery::add_archive(copy, options.older_records);
+  return copy;
+}
+
+recovery::Copy LogSource::read_quorum() {
   if (const auto resolved = resolve_access(access, options.search); !resolved)
     throw recovery::Stop(exit_usage, resolved.error());
   temporary = std::make_unique<recovery::PrivateCopy>();

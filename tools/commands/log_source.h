@@ -19,6 +19,9 @@ struct LogSource {
   void add_flags(CLI::App& command);
   // Throws recovery::Stop.
   recovery::Copy read();
+  // For a command that needs both.
+  recovery::Copy read_directory() const;
+  recovery::Copy read_quorum();
 };
 
 }  // namespace hayward::tools

@@ -114,6 +114,8 @@ void ReplicaReads::start(Read read, std::size_t reserved) {
     LogPort::ReadDone done =
         reply_when_read(piece->connection, std::move(piece->head), std::move(piece->tail), true, reserved);
     if (piece->length <= 0) done(true, {});
+    else if (piece->history_file)
+      log_->read_history(*piece->history_file, piece->position, std::min(piece->length, most), std::move(done));
     else log_->read_snapshot(piece->id, piece->position, std::min(piece->length, most), std::move(done));
   }
 }

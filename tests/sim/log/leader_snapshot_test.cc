@@ -11,7 +11,8 @@ namespace {
 
 void configure_small(LogWorld& world, std::uint64_t seed) {
   world.options.segment_bytes = 6000;
-  world.options.retention_bytes = 8000;
+  world.options.retention_bytes = world.options.history_bytes = 8000;
+  world.options.history_ms = 100'000;
   world.options.clean_interval_ms = 20;
   world.options.mark_sync_delay_ms = 3;
   world.options.cache_bytes = 1000;

@@ -59,7 +59,8 @@ void run_script(LogWorld& world) {
 
 void configure(LogWorld& world, std::uint64_t seed) {
   world.options.segment_bytes = 2500;
-  world.options.retention_bytes = 4000;
+  world.options.retention_bytes = world.options.history_bytes = 4000;
+  world.options.history_ms = 100'000;
   world.disk.changes_in_order = seed % 2 == 0;
 }
 

@@ -16,6 +16,8 @@ void configure(LogWorld& world, Prng& prng) {
   world.options.segment_bytes = 1500 + static_cast<std::int64_t>(prng.below(6000));
   world.options.separate_sync = world.options.segment_bytes % 3 == 0;
   world.options.retention_bytes = 3000 + static_cast<std::int64_t>(prng.below(20'000));
+  world.options.history_bytes = world.options.retention_bytes % 3 * 8000;
+  world.options.history_ms = 300'000;
   world.options.cache_bytes = prng.below(4000);
   world.disk.changes_in_order = prng.chance(1, 2);
 }

@@ -35,7 +35,7 @@ std::string window_text(const Window& window) {
 }
 
 std::string reach_text(const Question& question, const Reach& reach) {
-  const bool may_have_more = question.is_live && reach.covers(question.window.since);
+  const bool may_have_more = reach.covers(question.window.since);
   const char* how = reach.has_whole_log ? "to its start," : may_have_more ? "at least to" : "to";
   return fmt::format("The log reaches back {} {}, and ends {}", how,
                      place_text({std::min(reach.start.offset, reach.end.offset), reach.start.time_ms}),

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "log/formats/aside_name.h"
+#include "log/formats/history_file.h"
 #include "log/io/error.h"
 #include "log/io/names.h"
 #include "tools/lib/base/backup_properties.h"
@@ -62,6 +63,7 @@ std::expected<void, std::string> Inspector::directory(const std::string& given) 
 std::expected<void, std::string> Inspector::file(const std::string& path) {
   std::string name = fs::path(path).filename();
   if (const auto aside = log::parse_aside_name(name)) name = aside->original;
+  if (const auto kept = log::parse_history_name(name)) name = kept->original_name();
   LogPosition log;
   if (name == log::meta_properties_name) inspect_meta_properties(printer_, path);
   else if (name == log::quorum_state_name || name == log::quorum_state_copy_name) inspect_quorum_state(printer_, path);

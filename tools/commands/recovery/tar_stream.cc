@@ -10,6 +10,7 @@
 #include <set>
 #include <vector>
 
+#include "log/formats/history_file.h"
 #include "log/io/names.h"
 #include "schemas/runtime/assert.h"
 #include "tools/lib/base/backup_properties.h"
@@ -246,7 +247,8 @@ void add_log(TarWriter& archive, const fs::path& directory, const fs::path& fold
     const fs::path name = entry.path().filename();
     const bool is_needed = name != log::flush_mark_name && name.extension() != log::index_suffix &&
                            name.extension() != log::time_index_suffix && name.extension() != log::temporary_suffix &&
-                           name.extension() != log::part_suffix && name.extension() != log::deleted_suffix;
+                           name.extension() != log::part_suffix && name.extension() != log::deleted_suffix &&
+                           name.extension() != log::history_suffix;
     if (is_needed && entry.is_regular_file()) names.insert(folder / name);
   }
   for (const fs::path& name : names) archive.add_file(name);

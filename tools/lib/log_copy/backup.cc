@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "engine/base/json.h"
+#include "engine/core/raft/requests/fetch_snapshot.h"
 #include "log/io/batch_check.h"
 #include "log/io/names.h"
 #include "schemas/batch/batch_reader.h"
@@ -158,7 +159,7 @@ class Backup {
     if (!std::exchange(checked_, true)) {
       const Metadata replayed(read_log(copy_.folder));  // refuses a backup on which no controller could start
     }
-    if (needs_older_records()) try_older_records(*client);
+    if (options_.older_records.are_missing_in(copy_)) try_older_records(*client);
     report(true, copy_.end.value);
     current_ = true;
     while (options_.follow && !stop_requested) step(*client);
@@ -331,18 +332,26 @@ class Backup {
     files_.drop_before(*id);
   }
 
-  bool needs_older_records() const {
-    const auto& [most_bytes, since_ms, since_offset] = options_.older_records;
-    if (most_bytes == 0 || !copy_.snapshot || since_offset >= copy_.snapshot_end().value) return false;
-    if (!since_ms) return true;
-    const std::int64_t snapshot_ms = check_snapshot_file(copy_.path_of(*copy_.snapshot));
-    return snapshot_ms <= 0 || snapshot_ms >= *since_ms;
+  Bytes read_leaders_file(Client& client, const std::string& file, std::int64_t position) const {
+    Arena arena;
+    const std::string topic = std::string(core::raft::history_file_prefix) + file;
+    auto request = snapshot_fetch(leader_epoch_, Offset{0}, Epoch{0}, position, arena);
+    request.topics[0].name = topic;
+    const auto answer = client.call<messages::FetchSnapshotResponse>(request, fetch_snapshot_version);
+    if (!answer) unavailable(answer.error());
+    check_code(answer->error_code);
+    const auto part = only_partition(answer->topics);
+    if (part && part->error_code == ErrorCode::unknown_topic_or_partition) return {};  // Hayward 0.2.0 or earlier
+    return checked_partition(part).unaligned_records.value_or(Bytes{});
   }
 
   // The copy is complete without the older records, so a failure only makes its history shorter.
   void try_older_records(Client& client) {
     try {
-      add_older_records(client);
+      const auto peer = client.peer();
+      const auto read = [&](const std::string& file, std::int64_t at) { return read_leaders_file(client, file, at); };
+      const bool is_hayward = peer && peer->implementation() == Implementation::hayward;
+      if (!is_hayward || !download_older_files(copy_, options_.older_records, read)) add_older_records(client);
     } catch (const Stop& stop) {
       report_error(0, std::string("the records before the newest snapshot are left out: ") + stop.what());
     }
@@ -353,7 +362,7 @@ class Backup {
   // which is nearly always the epoch of the next record. Offset 0 is left out; it is a change of the leader.
   void add_older_records(Client& client) {
     const Offset start = fetch(client, Offset{0}, Epoch{0}).log_start_offset;
-    const Offset until = copy_.segments.empty() ? copy_.end : copy_.segments.front().base;
+    const Offset until = copy_.first_offset();
     if (start < Offset{0} || start.value >= until.value - 1) return;
     const auto batches_at = [&](Offset offset, Epoch epoch) {
       const Bytes bytes = fetch(client, offset, epoch).records.value_or(Bytes{});

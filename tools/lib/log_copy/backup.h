@@ -8,16 +8,10 @@
 #include <optional>
 
 #include "tools/lib/client/find_leader.h"
+#include "tools/lib/log_copy/older_records.h"
 #include "tools/server/monitor/http_settings.h"
 
 namespace hayward::tools::recovery {
-
-// What to fetch of the records that the leader has before its newest snapshot. They are left out if the reader needs
-// only records from a time or an offset on, and the copy has those already.
-struct OlderRecords {
-  std::int64_t most_bytes = 0;
-  std::optional<std::int64_t> since_ms{}, since_offset{};
-};
 
 struct BackupOptions {
   std::string directory;

@@ -232,6 +232,16 @@ std::int64_t check_snapshot_file(const fs::path& path) {
   return *time_ms;
 }
 
+void check_segment_file(const fs::path& path, Offset base, Offset end) {
+  Copy copy;
+  copy.folder = path.parent_path();
+  copy.snapshot = core::SnapshotId{base, Epoch{0}};
+  copy.segments = {{path, base}};
+  read_segments(copy, std::nullopt);
+  if (copy.end != end)
+    refuse("{} is damaged: expected the end at offset {}, found {}", path.string(), end.value, copy.end.value);
+}
+
 Copy read_log(const fs::path& folder) {
   Copy copy;
   copy.folder = folder;
@@ -310,6 +320,8 @@ Copy from_the_start(Copy copy) {
     const auto id = log::parse_snapshot_file_name(entry.path().filename().string());
     if (id && id->end >= start && id < copy.snapshot) copy.snapshot = id;
   }
+  for (const auto& [id, path] : copy.renamed_snapshots)
+    if (id.end >= start && id < copy.snapshot) copy.snapshot = id;
   return copy;
 }
 

@@ -46,6 +46,7 @@ struct Copy {
   fs::path path_of(core::SnapshotId id) const;
   bool is_backup() const { return node == no_node; }
   Offset snapshot_end() const { return snapshot ? snapshot->end : Offset{0}; }
+  Offset first_offset() const { return segments.empty() ? end : segments.front().base; }
 };
 
 using BatchVisitor = std::function<void(const BatchHeader&, Bytes)>;
@@ -54,6 +55,8 @@ using BatchVisitor = std::function<void(const BatchHeader&, Bytes)>;
 std::vector<Segment> list_segments(const fs::path& folder);
 // Returns the time of the last record that the snapshot contains.
 std::int64_t check_snapshot_file(const fs::path& path);
+// Refuses a file that does not have exactly the batches from `base` to `end`.
+void check_segment_file(const fs::path& path, Offset base, Offset end);
 // Checks every batch of the newest snapshot and of all segments. Does not set the ids.
 Copy read_log(const fs::path& folder);
 // The epoch and the end of the newest records that a damaged log still shows.

@@ -33,6 +33,8 @@ constexpr Key keys[] = {
 constexpr Key own_keys[] = {
     {"hayward.broker.crash.detection", Type::text, "refused", "[off, refused, disconnected, silent, observe]",
      Use::honoured},
+    {"hayward.history.bytes", Type::int64, "1073741824", "[0,...]", Use::honoured},
+    {"hayward.history.ms", Type::int64, "172800000", "[0,...]", Use::honoured},
     {"hayward.http.events", Type::text, "auto", "[auto, all]", Use::honoured},
     {"hayward.http.listener", Type::text, "", "", Use::honoured},
     {"hayward.http.topics", Type::text, "auto", "[auto, all, off]", Use::honoured},

@@ -119,6 +119,17 @@ std::int64_t tenth_of_volume(std::filesystem::path path) {
   return error || capacity == 0 ? INT64_MAX : static_cast<std::int64_t>(capacity / 10);
 }
 
+// An operator who has set a retention expects that the records are then gone.
+void read_history(Settings& s, LogSettings& log) {
+  s.integer("hayward.history.ms", log.history_ms);
+  s.integer("hayward.history.bytes", log.history_bytes);
+  if (s.given("hayward.history.bytes")) return;
+  log.history_bytes = std::min(log.history_bytes, tenth_of_volume(log.metadata_dir / "__cluster_metadata-0"));
+  const bool is_limited =
+      s.given("metadata.max.retention.bytes") || (log.retention_ms >= 0 && log.retention_ms / 2 < log.history_ms);
+  if (is_limited && !s.given("hayward.history.ms")) log.history_bytes = 0;
+}
+
 void read_log(Settings& s, bool has_broker, LogSettings& log) {
   const std::string dirs = s.given("log.dirs") ? s.text("log.dirs") : s.text("log.dir");
   for (const auto& dir : split_list(dirs)) add_directory(log.log_dirs, dir);
@@ -138,6 +149,7 @@ void read_log(Settings& s, bool has_broker, LogSettings& log) {
   s.integer("metadata.log.segment.ms", log.segment_ms);
   s.integer("metadata.max.retention.bytes", log.retention_bytes);
   s.integer("metadata.max.retention.ms", log.retention_ms);
+  read_history(s, log);
   s.integer("hayward.set.aside.ms", log.set_aside_ms);
   s.integer("hayward.set.aside.bytes", log.set_aside_bytes);
   if (!s.given("hayward.set.aside.bytes"))

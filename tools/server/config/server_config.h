@@ -33,6 +33,8 @@ struct LogSettings {
   std::int64_t delete_delay_ms = 60000;         // internal.metadata.delete.delay.millis
   std::int64_t set_aside_bytes = 2147483648;    // hayward.set.aside.bytes
   std::int64_t set_aside_ms = 604800000;        // hayward.set.aside.ms
+  std::int64_t history_bytes = 0;               // hayward.history.bytes
+  std::int64_t history_ms = 0;                  // hayward.history.ms
   bool metadata_dir_has_partitions = false;     // the node has a broker, and metadata_dir is one of its log.dirs
 };
 

@@ -25,6 +25,11 @@ DiskSpace::DiskSpace(std::filesystem::path directory) {
   }).detach();
 }
 
+std::int64_t DiskSpace::free_bytes() const {
+  const std::uint64_t free = measured_->size_bytes > 0 ? measured_->free_bytes.load() : UINT64_MAX;
+  return static_cast<std::int64_t>(std::min<std::uint64_t>(free, INT64_MAX));
+}
+
 void DiskSpace::add_metrics(MetricsText& text) const {
   const std::uint64_t size_bytes = measured_->size_bytes;
   text.family("hayward_disk_free_bytes", "gauge",

@@ -1,6 +1,6 @@
 // Measures the room on the file system of a directory once a second. A disk can hang, so a thread of its own does that,
 // and nobody ever waits for it. The metrics then keep their last values.
-// Owner: the HTTP server. Any thread may read the metrics.
+// Owner: the HTTP server, or the log. Any thread may read the metrics.
 #pragma once
 
 #include <atomic>
@@ -18,6 +18,8 @@ class DiskSpace {
 
   // There are no samples while the size is unknown, so that an alert cannot take that for a full disk.
   void add_metrics(MetricsText& text) const;
+  // Returns INT64_MAX while it is unknown.
+  std::int64_t free_bytes() const;
 
  private:
   struct Measured {

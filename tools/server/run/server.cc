@@ -57,6 +57,8 @@ log::LogOptions log_options(const config::LogSettings& settings, bool accept_dat
   options.delete_delay_ms = settings.delete_delay_ms;
   options.set_aside_bytes = settings.set_aside_bytes;
   options.set_aside_ms = settings.set_aside_ms;
+  options.history_bytes = settings.history_bytes;
+  options.history_ms = settings.history_ms;
   options.accept_data_loss = accept_data_loss;
   options.separate_sync = log::needs_separate_sync(options.directory);
   return options;
@@ -185,6 +187,7 @@ class Controller {
       return report_error(exit_refused, directory.string() + ": another process uses this directory. Stop it first");
     log::LogOptions options = log_options(config_.log, accept_data_loss);
     options.has_own_lock = jvm_ != nullptr;
+    options.free_bytes = [disk = DiskSpace(directory / log::partition_directory_name)] { return disk.free_bytes(); };
     auto log = log::Log::open(*port_, options);
     if (!log) return report_error(log.error());
     log_ = std::move(*log);

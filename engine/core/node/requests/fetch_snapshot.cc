@@ -52,7 +52,8 @@ void handle_fetch_snapshot(NodeState& node, const Request& request, Decision acc
   SplitAnswer split = split_answer(request.correlation_id, request.api_version, piece.response, bytes);
   const raft::ReplicaKey replica{body.replica_id, body.topics[0].partitions[0].replica_directory_id};
   out.push_back(ReplyWithSnapshotBytes{request.connection, std::move(split.head), std::move(split.tail), piece.id,
-                                       piece.position, piece.length, node.raft.voters.last().has(replica)});
+                                       piece.position, piece.length, node.raft.voters.last().has(replica),
+                                       std::move(piece.history_file)});
 }
 
 }  // namespace hayward::core

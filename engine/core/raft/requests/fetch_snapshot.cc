@@ -25,6 +25,20 @@ ErrorCode check(const StateView& view, const FetchSnapshotRequest::PartitionSnap
   return p.position < 0 || p.position >= snapshot->size ? ErrorCode::position_out_of_range : ErrorCode::none;
 }
 
+SnapshotPiece piece_of_history(const StateView& view, const RequestInfo& call, const FetchSnapshotRequest& request) {
+  const FetchSnapshotRequest::PartitionSnapshot& p = request.topics[0].partitions[0];
+  const ErrorCode error = check_leader_request(view, p.current_leader_epoch);
+  SnapshotPiece piece;
+  auto& topic = piece.response.topics.push_back(call.arena);
+  topic.name = request.topics[0].name;
+  topic.partitions.push_back(call.arena, partition_answer(p.partition, error));
+  if (error != ErrorCode::none) return piece;
+  piece.history_file = topic.name.substr(history_file_prefix.size());
+  piece.position = topic.partitions[0].position = p.position;
+  piece.length = std::min(request.max_bytes, view.config.max_batch_bytes);
+  return piece;
+}
+
 }  // namespace
 
 SnapshotPiece fetch_snapshot(const StateView& view, const RequestInfo& call, const FetchSnapshotRequest& request) {
@@ -34,6 +48,7 @@ SnapshotPiece fetch_snapshot(const StateView& view, const RequestInfo& call, con
     piece.response.error_code = ours ? ErrorCode::invalid_request : ErrorCode::inconsistent_cluster_id;
     return piece;
   }
+  if (request.topics[0].name.starts_with(history_file_prefix)) return piece_of_history(view, call, request);
   const FetchSnapshotRequest::PartitionSnapshot& p = request.topics[0].partitions[0];
   const SnapshotId id{p.snapshot_id.end_offset, p.snapshot_id.epoch};
   const bool known = request.topics[0].name == metadata_topic && p.partition == metadata_partition;

@@ -11,11 +11,16 @@
 
 namespace hayward::core::raft {
 
+// `hayward history` reads the leader's old files by naming this prefix and a file instead of the topic; see
+// LogPort::read_history(). No topic can have such a name, so Java and earlier releases answer that they do not know it.
+inline constexpr std::string_view history_file_prefix = "hayward.history:";
+
 struct SnapshotPiece {
   messages::FetchSnapshotResponse response;  // without the bytes of the snapshot
   SnapshotId id{};
   std::int64_t position = 0;
   std::int32_t length = 0;  // 0: nothing to read, because of an error or because the request asks for no bytes
+  std::optional<std::string> history_file{};
 };
 
 // If the snapshot cannot be sent, the response has the error code that Kafka's protocol defines for the reason, such as

@@ -59,6 +59,7 @@ struct FakeLog final : LogPort {
                     std::to_string(max_bytes));
     reads.push_back(std::move(done));
   }
+  void read_history(const std::string&, std::int64_t, std::int32_t, ReadDone done) override { done(true, {}); }
   void read_snapshot(core::SnapshotId, std::int64_t position, std::int32_t length, ReadDone done) override {
     calls.push_back("read snapshot " + std::to_string(position) + " " + std::to_string(length));
     reads.push_back(std::move(done));

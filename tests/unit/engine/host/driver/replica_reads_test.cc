@@ -45,6 +45,7 @@ class ReplicaReadsTest : public ::testing::Test, public LogPort, public NetPort 
     if (has_in_memory(from)) done(true, piece(100));
     else disk_.emplace_back(mebibyte, std::move(done));
   }
+  void read_history(const std::string&, std::int64_t, std::int32_t, ReadDone done) override { done(true, {}); }
   void read_snapshot(core::SnapshotId, std::int64_t, std::int32_t length, ReadDone done) override {
     disk_.emplace_back(length, std::move(done));
   }

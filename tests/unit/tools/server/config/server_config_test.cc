@@ -46,6 +46,18 @@ TEST(ServerConfig, OnlyTheDefaultForSetAsideBytesDependsOnTheVolume) {
   EXPECT_EQ(read_server_config(p)->log.set_aside_bytes, most);
 }
 
+TEST(ServerConfig, TheHistoryFitsTheVolumeAndYieldsToARetentionThatIsSet) {
+  const auto bytes_with = [](const char* key, const char* value) {
+    return read_server_config(with(key, value))->log.history_bytes;
+  };
+  const auto tenth = static_cast<std::int64_t>(std::filesystem::space("/dev").capacity / 10);
+  EXPECT_EQ(bytes_with("metadata.log.dir", "/dev/not-formatted-yet"),
+            tenth == 0 ? 1 << 30 : std::min<std::int64_t>(tenth, 1 << 30));
+  EXPECT_EQ(bytes_with("metadata.max.retention.bytes", "104857600"), 0);
+  EXPECT_EQ(bytes_with("metadata.max.retention.ms", "3600000"), 0);
+  EXPECT_GT(bytes_with("metadata.max.retention.ms", "2592000000"), 0);
+}
+
 TEST(ServerConfig, SegmentsAreSmallerThanKafkasUnlessTheirSizeIsSet) {
   EXPECT_EQ(read_server_config(minimal())->log.segment_bytes, 128 << 20);
   EXPECT_EQ(read_server_config(with("metadata.log.segment.bytes", "1073741824"))->log.segment_bytes, 1 << 30);
