@@ -8,11 +8,11 @@ import subprocess
 
 import pytest
 
-from tests.harness import certificates, commands, model_brokers, wire
+from tests.harness import certificates, commands, incidents, model_brokers, wire
 from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import contents, flip_bit, follow_guide, hayward, interruptions, kill, log_bytes, lose, set_epoch
-from tests.harness.single_voter import SNAPSHOTS, refuse, register_broker, restore, snapshots, succeed
+from tests.harness.single_voter import SNAPSHOTS, end_of, grow_until_next_snapshot, refuse, register_broker, restore, snapshots, succeed
 from tests.harness.topic_writer import TopicWriter
 
 # A leader stays although no follower fetches, and a broker that has registered stays unfenced.
@@ -210,6 +210,25 @@ def test_a_log_of_another_history_is_not_replaced(cluster):
     assert quorum.start(*(voter.node_id for voter in others)).wait_caught_up()["epoch"] > epoch
     for options in ((), ("--dry-run",)):
         refuse(node.data, "expected a leader that is not behind the log of this node", *refill(node, *options))
+
+
+def test_records_that_nobody_has_fetched_are_no_reason_to_recover(cluster):
+    """The snapshot of the others ends within the offsets of those records, so the two logs have no batch in common."""
+    quorum = Quorum(cluster, None, ["hayward"] * 3, settings={**PATIENT, **SNAPSHOTS})
+    register_broker(*quorum.addresses)
+    node, *others = in_roles(quorum)
+    kill(*others)
+    wait_until(node.log, lambda: wire.ask(node.port, incidents.create_topics(range(700)), 0.5) or b"topic-of-team-699" in log_bytes(node.data))
+    kill(node)
+    for voter in others:
+        write_properties(voter.config, {**voter.settings, "controller.quorum.fetch.timeout.ms": 2000})
+    quorum.start(*(voter.node_id for voter in others)).wait_caught_up()
+    for prefix in "ab":
+        grow_until_next_snapshot(quorum.leader(), prefix)
+    assert end_of(snapshots(quorum.leader())[-1]) < 2000
+    old = log_bytes(node.data)
+    assert succeed(*refill(node))["done"] and log_bytes(node.data / "replaced.1") == old
+    quorum.start(node.node_id).wait_caught_up()
 
 
 def test_other_quorums_get_their_own_advice(cluster):

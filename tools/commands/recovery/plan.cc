@@ -201,6 +201,9 @@ class Planner {
                    }));
     plan_.end = plan_.newest().end;
     comparison_ = compare_histories(plan_.newest(), plan_.copies);
+    // Only with the exact place can the brokers tell whether they have applied a record after it.
+    for (const Fork& fork : comparison_.forks)
+      if (!fork.is_exact) refuse_histories(plan_.newest(), *fork.copy, fork.at, "");
     const auto& too_old = comparison_.too_old;
     if (plan_.newest().folder == own_folder_ && !own_cluster_ && too_old.size() + 1 == plan_.copies.size())
       refuse(

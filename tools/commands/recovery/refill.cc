@@ -155,7 +155,9 @@ class Refill {
     if (old_.end == Offset{0}) return true;
     const std::vector<Copy> logs{old_};
     try {
-      return std::ranges::none_of(compare_histories(copy_, logs).forks, shows_commit);
+      return std::ranges::none_of(compare_histories(copy_, logs).forks, [this](const Fork& fork) {
+        return shows_commit(fork, config_.node.fetch_timeout_ms);
+      });
     } catch (const Stop&) {
       return false;  // they have different histories
     }

@@ -345,8 +345,8 @@ void refuse_histories(const Copy& newest, const Copy& other, Offset at, std::str
 }
 
 // Backups and snapshots have only committed records. And a leader that cannot commit resigns, by default after 3 s.
-bool shows_commit(const Fork& fork) {
-  constexpr std::uint64_t longest_uncommitted_ms = 10'000;
+bool shows_commit(const Fork& fork, std::int64_t fetch_timeout_ms) {
+  const auto longest_uncommitted_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(10'000, 2 * fetch_timeout_ms));
   if (fork.copy->is_backup() || fork.copy->snapshot_end() > fork.at) return true;
   std::map<Epoch, std::int64_t> first_time_ms;
   bool has_led_on = false;
@@ -377,9 +377,10 @@ Comparison compare_histories(const Copy& newest, const std::vector<Copy>& copies
         common_end = mark.end;
         continue;
       }
-      if (!common_end || share_an_epoch_after(*common_end, known, marks))
+      const Offset at = common_end.value_or(Offset{std::min(mark.end, known.front().end).value - 1});
+      if ((!common_end && newest.first_offset() == Offset{0}) || share_an_epoch_after(at, known, marks))
         refuse_histories(newest, copy, Offset{mark.end.value - 1}, "");
-      result.forks.push_back({&copy, *common_end});
+      result.forks.push_back({&copy, at, common_end.has_value()});
       break;
     }
   }

@@ -79,9 +79,10 @@ Offset flushed_end(const fs::path& folder);
 struct Fork {
   const Copy* copy;
   Offset at;
+  bool is_exact = true;  // otherwise they part at or before `at`, where a snapshot has replaced the newest log
 };
 // Whether the copy itself shows that its records after the fork were committed.
-bool shows_commit(const Fork& fork);
+bool shows_commit(const Fork& fork, std::int64_t fetch_timeout_ms = 0);
 struct Comparison {
   std::vector<const Copy*> too_old;  // they end too early to be compared
   std::vector<Fork> forks;
