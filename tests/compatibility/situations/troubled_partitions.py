@@ -56,6 +56,9 @@ def observe(folder):
         yield from reports(controller.start().wait_ready(), http_port)
         yield from run("run: the port is in use", "-c", rival.config)
         yield from following_backup(controller)
+        undo = ("--undo", "--apply", "--since-offset", 1, "--topic", "first-kept", "--kind", "config", "--controller", controller.bootstrap, "--json")
+        yield from run("history: an undo that is not confirmed", *undo)
+        yield from run("history: a dry run of an undo", *undo, "--dry-run")
         yield from watch_until_killed(controller)
     finally:
         controller.kill()

@@ -5,8 +5,10 @@
 #include "tools/commands/commands.h"
 #include "tools/commands/history/report.h"
 #include "tools/commands/history/times.h"
+#include "tools/commands/history/undo/running_quorum.h"
 #include "tools/commands/log_source.h"
 #include "tools/commands/steps.h"
+#include "tools/lib/base/confirm.h"
 #include "tools/lib/base/time_text.h"
 #include "tools/server/process/printable.h"
 #include "tools/server/process/report_error.h"
@@ -15,17 +17,19 @@ namespace hayward::tools {
 namespace {
 
 constexpr const char* history_footer =
-    R"(It reads the metadata log of Hayward or of Java's controllers, and changes nothing. Secrets stay hidden.
+    R"(It reads the metadata log of Hayward or of Java's controllers. Only --apply changes something. Secrets stay hidden.
 A TIME is an age (90m, 2h, "3 days ago"), a date ("2026-03-01 14:30", "yesterday 14:00", 14:30), or ms since 1970. It is
 local unless it ends with UTC, Z or an offset like +01:00.
 A change must pass each filter. To choose several values of one filter, repeat its flag.
-Exit codes: 0 the log was read; 2 wrong arguments; 3 the directory cannot be used; 4 no controller answers.)";
+Exit codes: 0 the log was read, or the undo is done; 1 --apply could not restore some items; 2 wrong arguments, or not
+confirmed; 3 the directory cannot be used; 4 no controller answers.)";
 
 struct HistoryArguments {
   history::Question question;
   LogSource source;
   std::optional<std::string> since, until;
-  bool net = false, undo = false;
+  bool net = false, undo = false, apply = false, yes = false, dry_run = false;
+  std::optional<std::string> allow_everyone;
 };
 
 template <class... T>
@@ -50,6 +54,12 @@ void read_window(HistoryArguments& arguments) {
   const std::int64_t now_ms = duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
   since.time_ms = time_of("--since", arguments.since, now_ms);
   until.time_ms = time_of("--until", arguments.until, now_ms);
+  // The list shows whole seconds, so one of its times at both ends means that second.
+  if (since.time_ms && arguments.since == arguments.until) until.time_ms = *since.time_ms + 1000;
+  if (history::may_lack_its_zone(arguments.since.value_or(""), now_ms) ||
+      history::may_lack_its_zone(arguments.until.value_or(""), now_ms))
+    arguments.question.warnings.emplace_back(
+        "A time without a zone was read as local time. If it is from a list or a log in UTC, add UTC to it");
   // "Nothing has changed" would be a misleading answer to a slip in the time zone.
   if (since.time_ms > now_ms)
     wrong("--since: expected a time in the past, found {}. It is now {}. Add \"yesterday\", a date or a zone",
@@ -69,18 +79,42 @@ void check_names(const history::Question& question) {
     if (printable(text) != text) wrong("expected an address or a file without control characters, found \"{}\"", text);
 }
 
+// With --apply, the old values can come from a directory, but the present ones always come from the quorum.
+recovery::Copy read_logs(HistoryArguments& arguments) {
+  LogSource& source = arguments.source;
+  arguments.question.is_live = source.options.directory.empty();
+  if (!arguments.apply || arguments.question.is_live) return source.read();
+  recovery::Copy copy = source.read_directory();
+  source.options.cluster_id = copy.cluster_id;
+  source.options.older_records = {};
+  source.read_quorum();
+  return copy;
+}
+
 int run_history(HistoryArguments& arguments) {
   constexpr std::int64_t most_older_bytes = std::int64_t{2} << 30;  // two segments of the default size
   history::Question& question = arguments.question;
   recovery::Copy copy;
+  std::optional<history::RunningQuorum> quorum;
+  std::optional<history::Applying> applying;
   const int code = run_until_stop(question.json, [&] {
     read_window(arguments);
     check_names(question);
     question.view = arguments.undo ? history::View::undo : arguments.net ? history::View::net : history::View::changes;
     const history::Bound& since = question.window.since;
     arguments.source.options.older_records = {most_older_bytes, since.time_ms, since.offset};
-    copy = arguments.source.read();
-    question.is_live = arguments.source.temporary != nullptr;
+    copy = read_logs(arguments);
+    question.may_allow_everyone = arguments.allow_everyone != "false";
+    if (!arguments.undo || arguments.source.temporary == nullptr) return;
+    auto& target = quorum.emplace(arguments.source.options, *arguments.source.temporary, copy.cluster_id);
+    question.relies_on_controller = !arguments.allow_everyone && !target.may_allow_everyone();
+    if (question.relies_on_controller) question.may_allow_everyone = false;
+    if (!arguments.apply) return;
+    target.announce();
+    const std::function<void()> confirm = [&] {
+      if (!arguments.yes) recovery::confirm_plan(question.json);
+    };
+    question.applying = &applying.emplace(history::Applying{target, arguments.dry_run ? nullptr : confirm});
   });
   static std::shared_ptr<void> memory;  // end_process() destroys no static object
   // The report puts an error into its own object of JSON.
@@ -144,6 +178,20 @@ void add_history(CLI::App& app, Command& chosen) {
                    "--bootstrap-server of those commands; default: $BOOTSTRAP, when they run")
       ->needs("--undo");
   command->add_option("--undo-config", question.tools.command_config, "--command-config of those commands")
+      ->needs("--undo");
+  command
+      ->add_flag("--apply", arguments->apply,
+                 "print no commands, but show the plan, ask, and send it to the controller")
+      ->needs("--undo")
+      ->excludes("--undo-server")
+      ->excludes("--undo-config");
+  command->add_flag("--yes", arguments->yes, "do not ask")->needs("--apply");
+  command->add_flag("--dry-run", arguments->dry_run, "show and validate the plan, but change nothing")
+      ->needs("--apply");
+  add_optional(*command, "--allow-everyone", arguments->allow_everyone,
+               "the value of allow.everyone.if.no.acl.found on the nodes;\ndefault: true, unless the controller shows "
+               "that it is not set")
+      ->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case))
       ->needs("--undo");
   arguments->source.add_flags(*command);
   command->add_flag("--json", question.json, "print one JSON object instead of text");

@@ -44,7 +44,7 @@ std::string reach_text(const Question& question, const Reach& reach) {
 
 Lines warnings_of(const Question& question, const Reach& reach) {
   const Window& window = question.window;
-  Lines lines;
+  Lines lines = question.warnings;
   if ((window.since.is_set() || (window.until.is_set() && !reach.first)) && !reach.covers(window.since))
     lines.push_back("The log does not reach back far enough. Changes before " + place_text(reach.start) +
                     " are missing" +
@@ -60,7 +60,7 @@ Lines warnings_of(const Question& question, const Reach& reach) {
   if (reach.unknown_configs > 0)
     lines.push_back(counted(reach.unknown_configs, "change of a config is", "changes of configs are") +
                     " left out, because this release does not know the key");
-  if (!question.is_live && question.view == View::undo)
+  if (!question.is_live && question.view == View::undo && question.applying == nullptr)
     lines.emplace_back("The commands assume that nothing has changed since the end of this copy of the log");
   return lines;
 }
@@ -82,7 +82,8 @@ class Report {
     in_changes_ = false;
     if (question_.json) {
       json_.end_array();
-      return end_json(reach, warnings(reach));
+      add_reach(reach, warnings(reach));
+      return end_json();
     }
     const char* noun = question_.view == View::net ? "net change" : "change";
     text_ += fmt::format("{}{} {}{}.\n", count_ > 0 ? "\n" : "", counted(count_, noun), window_text(question_.window),
@@ -95,8 +96,8 @@ class Report {
   void fail(const std::string& error) {
     if (!question_.json) return;
     if (in_changes_) json_.end_array();
-    json_.key("done").value(false).key("error").value(error).end_object();
-    text_ += '\n';
+    json_.key("done").value(false).key("error").value(error);
+    end_json();
   }
 
   void flush() {
@@ -162,13 +163,16 @@ class Report {
     else json_.begin_object().key("offset").value(at->offset.value).key("time_ms").value(at->time_ms).end_object();
   }
 
-  void end_json(const Reach& reach, const Lines& lines) {
+  void add_reach(const Reach& reach, const Lines& lines) {
     add_stamp("log_start", reach.start);
     add_stamp("log_end", reach.end);
     add_stamp("first", reach.first);
     add_stamp("last", reach.last);
     json_.key("complete").value(reach.covers(question_.window.since));
     add_lines("warnings", lines);
+  }
+
+  void end_json() {
     json_.end_object();
     text_ += '\n';
   }
@@ -178,32 +182,118 @@ class Report {
     write_if_full();
   }
 
+  void say(std::string_view label, const Lines& lines) {
+    if (question_.json) return;
+    for (const std::string& line : lines) {
+      text_.append(label).append(line).append(".\n");
+      write_if_full();
+    }
+  }
+
+  std::string scope_text() const {
+    return fmt::format("the changes of configs, ACLs and quotas in cluster {} {}{}", as_word(copy_.cluster_id),
+                       window_text(question_.window), question_.filter.is_set() ? ", with this filter" : "");
+  }
+
+  Lines warnings(const Reach& reach, UndoPlan& plan) const {
+    Lines lines = warnings(reach);
+    if (question_.relies_on_controller && plan.depends_on_allow_everyone(metadata_->image))
+      lines.emplace_back(
+          "The controller does not set allow.everyone.if.no.acl.found, and the order relies on that. If a broker sets "
+          "it, add --allow-everyone true");
+    std::ranges::move(plan.warnings(metadata_->image), std::back_inserter(lines));
+    return lines;
+  }
+
   void run_undo() {
     listener_ = std::make_unique<Undo>(question_.filter);
     Undo& undo = static_cast<Undo&>(*listener_);
     const Reach reach = walk(undo);
-    const UndoPlan plan = undo.plan(*metadata_, question_.tools);
-    Lines all_warnings = warnings(reach);
-    all_warnings.insert(all_warnings.end(), plan.warnings.begin(), plan.warnings.end());
+    if (question_.applying != nullptr && !question_.is_live) metadata_ = question_.applying->target.read();
+    UndoPlan plan = undo.plan(*metadata_);
+    if (question_.applying != nullptr) apply(reach, plan);
+    else print_script(reach, plan);
+  }
+
+  void print_script(const Reach& reach, UndoPlan& plan) {
+    const Lines commands = commands_for(metadata_->image, plan.items, question_.may_allow_everyone, question_.tools);
     if (question_.json) {
-      add_lines("commands", plan.commands);
-      add_lines("not_undone", plan.not_undone);
-      return end_json(reach, all_warnings);
+      add_lines("commands", commands);
+      add_lines("not_undone", plan.not_undone());
+      add_reach(reach, warnings(reach, plan));
+      return end_json();
     }
-    comment(fmt::format("{} the changes of configs, ACLs and quotas in cluster {} {}{}.",
-                        counted(plan.commands.size(), "command undoes", "commands undo"), as_word(copy_.cluster_id),
-                        window_text(question_.window), question_.filter.is_set() ? ", with this filter" : ""));
+    comment(fmt::format("{} {}.", counted(commands.size(), "command undoes", "commands undo"), scope_text()));
     comment(reach_text(question_, reach) + ".");
-    if (!plan.commands.empty()) {
+    if (!commands.empty()) {
       comment(fmt::format("Nothing was run. Read the commands, {}and run them with sh -e, which stops at an error.",
                           question_.tools.servers.empty() ? "export BOOTSTRAP=host:port of a broker, " : ""));
+      comment("Each command starts a JVM. With --apply, hayward sends the changes itself, which is much faster.");
     }
-    for (const std::string& line : all_warnings) comment("WARNING: " + line + ".");
-    for (const std::string& line : plan.commands) {
+    for (const std::string& line : warnings(reach, plan)) comment("WARNING: " + line + ".");
+    for (const std::string& line : commands) {
       text_.append(line).append("\n");
       write_if_full();
     }
-    for (const std::string& line : plan.not_undone) comment("NOT UNDONE: " + line + ".");
+    for (const std::string& line : plan.not_undone()) comment("NOT UNDONE: " + line + ".");
+  }
+
+  void print_plan(const Reach& reach, UndoPlan& plan, const Group& ordered) {
+    if (question_.json) json_.key("plan").begin_array();
+    for (const Restoration* each : ordered) {
+      const Change change{{}, each->item, read(*metadata_, each->item), each->value};
+      if (question_.json) add_change(json_, change);
+      else if (!std::holds_alternative<core::Acl>(each->item)) text_ += change_text(change) + "\n";
+      else text_ += (exists(each->value) ? "add the " : "remove the ") + item_text(each->item) + "\n";
+      write_if_full();
+    }
+    if (question_.json) {
+      json_.end_array();
+      return add_reach(reach, warnings(reach, plan));
+    }
+    say("NOT UNDONE: ", plan.not_undone());
+    say("\n", {fmt::format("This plan restores {}, to undo {}", counted(ordered.size(), "item"), scope_text())});
+    say("", {reach_text(question_, reach)});
+    say("WARNING: ", warnings(reach, plan));
+  }
+
+  void print_result(const UndoPlan& plan, const std::vector<bool>& was_planned) {
+    const std::int64_t restored = std::ranges::count(plan.items, Restoration::State::done, &Restoration::state);
+    if (question_.json) {
+      json_.key("restored").value(restored);
+      return add_lines("not_undone", plan.not_undone());
+    }
+    for (std::size_t i = 0; i < was_planned.size(); ++i)
+      if (was_planned[i] && plan.items[i].stays()) say("NOT UNDONE: ", {refusal_text(plan.items[i])});
+    say("", {question_.applying->confirm ? counted(restored, "item was", "items were") + " restored"
+                                         : "This was a dry run. Nothing was changed"});
+  }
+
+  void apply(const Reach& reach, UndoPlan& plan) {
+    const auto& [target, confirm] = *question_.applying;
+    Apply steps(plan, *metadata_, question_.may_allow_everyone, target);
+    print_plan(reach, plan, steps.validate());
+    flush();
+    std::vector<bool> was_planned(plan.items.size());
+    for (std::size_t i = 0; i < was_planned.size(); ++i) was_planned[i] = plan.items[i].is_wanted();
+    const bool has_work = confirm && std::ranges::any_of(plan.items, &Restoration::is_wanted);
+    // An age such as 1h would mean another range by then, and an open end would include the repairs of others.
+    const std::string advice =
+        fmt::format("repeat the command with --since-offset {} --until-offset {} as its range",
+                    reach.first.value_or(reach.end).offset.value, reach.last.value_or(reach.end).offset.value + 1);
+    if (has_work) confirm();
+    try {
+      if (has_work) steps.carry_out();
+    } catch (const recovery::Stop& stop) {
+      print_result(plan, was_planned);
+      throw recovery::Stop(stop.exit_code, fmt::format("{}. To finish the undo, {}", stop.what(), advice));
+    }
+    print_result(plan, was_planned);
+    if (!steps.is_complete())
+      throw recovery::Stop(exit_failed, "some items are not undone. Remove the causes that are named, and " + advice);
+    if (!question_.json) return;
+    json_.key("done").value(confirm != nullptr);
+    end_json();
   }
 
   recovery::Copy copy_;

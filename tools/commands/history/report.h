@@ -4,6 +4,7 @@
 #pragma once
 
 #include "tools/commands/history/filter.h"
+#include "tools/commands/history/undo/apply.h"
 #include "tools/commands/history/undo/kafka_tools.h"
 #include "tools/commands/history/walk.h"
 
@@ -11,13 +12,23 @@ namespace hayward::tools::history {
 
 enum class View : std::uint8_t { changes, net, undo };
 
+// For --apply.
+struct Applying {
+  UndoTarget& target;
+  std::function<void()> confirm;  // throws unless the user agrees; empty: a dry run
+};
+
 struct Question {
   Window window{};
   Filter filter{};
   View view = View::changes;
   bool json = false;
   ToolAccess tools{};
-  bool is_live = false;  // the copy was just fetched from a leader, which may have older records
+  bool is_live = false;               // the copy was just fetched from a leader, which may have older records
+  bool may_allow_everyone = true;     // see OrderRules
+  bool relies_on_controller = false;  // only the controller's settings have said that this is false
+  const Applying* applying = nullptr;
+  std::vector<std::string> warnings{};  // about the arguments
 };
 
 // Throws recovery::Stop if the log cannot be replayed. It then prints an object of JSON to its end, with the key

@@ -192,4 +192,9 @@ std::optional<std::int64_t> parse_time(std::string_view given, std::int64_t now_
   return parse_date_ms(std::move(text), now_ms);
 }
 
+bool may_lack_its_zone(std::string_view text, std::int64_t now_ms) {
+  const auto in_utc = parse_time(std::string(text) + " UTC", now_ms);
+  return std::ranges::count(text, ':') > 1 && in_utc && in_utc != parse_time(text, now_ms);
+}
+
 }  // namespace hayward::tools::history

@@ -12,5 +12,7 @@ namespace hayward::tools::history {
 
 // Times are in ms since 1970-01-01 UTC.
 std::optional<std::int64_t> parse_time(std::string_view text, std::int64_t now_ms);
+// A time with seconds was probably copied. Returns true if it has no zone, and would be another time in UTC.
+bool may_lack_its_zone(std::string_view text, std::int64_t now_ms);
 
 }  // namespace hayward::tools::history

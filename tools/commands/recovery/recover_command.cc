@@ -2,8 +2,6 @@
 // Owner: tools. Runs on the main thread.
 #include <unistd.h>
 
-#include <iostream>
-
 #include "engine/base/json.h"
 #include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
@@ -12,6 +10,7 @@
 #include "tools/commands/recovery/listing.h"
 #include "tools/commands/recovery/tar_stream.h"
 #include "tools/commands/steps.h"
+#include "tools/lib/base/confirm.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/log_copy/backup.h"
 #include "tools/lib/log_copy/private_copy.h"
@@ -38,16 +37,6 @@ struct RecoverArguments {
   std::vector<std::string> assumed_down;
   bool container = false, yes = false, dry_run = false, json = false;
 };
-
-void confirm_recovery(bool json) {
-  std::string answer;
-  if (!json && ::isatty(STDIN_FILENO) == 1) {
-    std::fputs("Type yes to carry out this plan: ", stderr);
-    std::getline(std::cin, answer);
-  }
-  if (answer != "yes")
-    throw recovery::Stop(exit_usage, "the plan was not confirmed, and nothing was changed. --yes confirms it");
-}
 
 // Unpacks the archive of `--from -`, and puts its folder in the place of the "-". The result owns that folder.
 std::unique_ptr<recovery::PrivateCopy> receive_copies(RecoverArguments& arguments) {
@@ -87,7 +76,7 @@ void recover(RecoverArguments& arguments) {
   std::fflush(stdout);
   if (!arguments.dry_run) {
     if (!arguments.yes) {
-      confirm_recovery(arguments.json);
+      recovery::confirm_plan(arguments.json);
       recovery::check_controllers_stopped(plan, arguments.assumed_down, security);  // the answer may have taken long
     }
     recovery::lock_for_writing(directory, lock);

@@ -9,13 +9,13 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <iostream>
 #include <thread>
 #include <utility>
 
 #include "engine/base/counted.h"
 #include "tools/commands/replicas/admin.h"
 #include "tools/commands/replicas/describe.h"
+#include "tools/lib/base/confirm.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
 
@@ -81,13 +81,7 @@ void TerminalConsole::show(const Progress& progress) {
 }
 
 void TerminalConsole::confirm() {
-  std::string answer;
-  if (!yes_ && !json_ && ::isatty(STDIN_FILENO) == 1) {
-    std::fputs("Type yes to carry out this plan: ", stderr);
-    std::getline(std::cin, answer);
-  }
-  if (!yes_ && answer != "yes")
-    throw Stop(exit_usage, "the plan was not confirmed, and nothing was changed. --yes confirms it");
+  if (!yes_) recovery::confirm_plan(json_);
   catch_first_signal();
 }
 

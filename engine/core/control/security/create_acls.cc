@@ -40,23 +40,6 @@ bool has_filter_code(const Acl& acl) {
          acl.permission_type == static_cast<std::int8_t>(AclPermission::any);
 }
 
-std::optional<ApiError> check(const Acl& acl, MetadataVersion version) {
-  const bool is_cluster = acl.resource_type == static_cast<std::int8_t>(ResourceType::cluster);
-  if (is_cluster && acl.resource_name != cluster_resource_name) {
-    return invalid_request("The only valid name for the CLUSTER resource is " + std::string(cluster_resource_name));
-  }
-  if (acl.resource_name.empty()) return invalid_request("Invalid empty resource name");
-  if (!is_known(static_cast<ResourceType>(acl.resource_type))) return invalid_request("Invalid resourceType UNKNOWN");
-  if (!is_known(static_cast<PatternType>(acl.pattern_type))) return invalid_request("Invalid patternType UNKNOWN");
-  if (!is_known(static_cast<AclOperation>(acl.operation))) return invalid_request("Invalid operation UNKNOWN");
-  if (!is_known(static_cast<AclPermission>(acl.permission_type))) {
-    return invalid_request("Invalid permissionType UNKNOWN");
-  }
-  if (acl.principal.find(':') != std::string::npos) return check_acl_host(acl.host, version);
-  return invalid_request("Could not parse principal from `" + acl.principal +
-                         "` (no colon is present separating the principal type from the principal name)");
-}
-
 void add_record(const HandlerContext& context, const Acl& acl, RecordList& records) {
   records::AccessControlEntryRecord record;
   do record.id = context.prng.uuid();
@@ -99,6 +82,23 @@ std::optional<ApiError> check_acl_host(const std::string& host, MetadataVersion 
   return std::nullopt;
 }
 
+std::optional<ApiError> check_new_acl(const Acl& acl, MetadataVersion version) {
+  const bool is_cluster = acl.resource_type == static_cast<std::int8_t>(ResourceType::cluster);
+  if (is_cluster && acl.resource_name != cluster_resource_name) {
+    return invalid_request("The only valid name for the CLUSTER resource is " + std::string(cluster_resource_name));
+  }
+  if (acl.resource_name.empty()) return invalid_request("Invalid empty resource name");
+  if (!is_known(static_cast<ResourceType>(acl.resource_type))) return invalid_request("Invalid resourceType UNKNOWN");
+  if (!is_known(static_cast<PatternType>(acl.pattern_type))) return invalid_request("Invalid patternType UNKNOWN");
+  if (!is_known(static_cast<AclOperation>(acl.operation))) return invalid_request("Invalid operation UNKNOWN");
+  if (!is_known(static_cast<AclPermission>(acl.permission_type))) {
+    return invalid_request("Invalid permissionType UNKNOWN");
+  }
+  if (acl.principal.find(':') != std::string::npos) return check_acl_host(acl.host, version);
+  return invalid_request("Could not parse principal from `" + acl.principal +
+                         "` (no colon is present separating the principal type from the principal name)");
+}
+
 bool is_readable(const CreateAclsRequest& request) {
   return std::ranges::none_of(request.creations, [](const Creation& c) { return has_zero_code(acl_of(c)); });
 }
@@ -113,7 +113,7 @@ CreateAclsResponse create_acls(const HandlerContext& context, const CreateAclsRe
   }
   std::set<Acl> created;
   for (const Acl& acl : acls) {
-    std::optional<ApiError> fault = check(acl, records.metadata_version());
+    std::optional<ApiError> fault = check_new_acl(acl, records.metadata_version());
     if (!fault && !context.image.acls().contains(acl) && created.insert(acl).second) add_record(context, acl, records);
     results.push_back(fault.value_or(ApiError{}));
   }

@@ -5,6 +5,7 @@
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/context.h"
 #include "engine/core/image/record_list.h"
+#include "engine/core/image/security.h"
 #include "schemas/messages/create_acls_request.h"
 #include "schemas/messages/create_acls_response.h"
 
@@ -20,6 +21,9 @@ bool is_readable(const messages::CreateAclsRequest& request);
 // - policy_violation, for all valid ACLs: there are more than 10,000 of them
 messages::CreateAclsResponse create_acls(const HandlerContext& context, const messages::CreateAclsRequest& request,
                                          RecordList& records);
+
+// Returns Kafka's error if this ACL cannot be created.
+std::optional<ApiError> check_new_acl(const Acl& acl, MetadataVersion version);
 
 // Returns Kafka's error if a new ACL must not have this host.
 std::optional<ApiError> check_acl_host(const std::string& host, MetadataVersion version);

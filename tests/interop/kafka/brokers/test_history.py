@@ -10,8 +10,9 @@ import pytest
 
 from tests.harness import kafka_jars
 from tests.harness.jvm import TOOLS
+from tests.harness.login import MODULES, login_settings
 from tests.harness.processes import HAYWARD, wait_until
-from tests.harness.recovery_guide import ROOT, hayward
+from tests.harness.recovery_guide import ROOT, at_terminal, hayward, script_of
 from tests.harness.single_voter import succeed
 
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
@@ -79,7 +80,23 @@ class Admin:
         return {json.dumps(fact) for fact in facts}
 
     def wait_for_state(self, condition):
-        return wait_until(lambda: f"the broker has the state, but has {self.state()}", lambda: condition(state := self.state()) and state, 60, 0.1)
+        return wait_until(lambda: f"the broker has the state, but has {self.state()}", lambda: condition(state := self.state()) and [state],
+                          60, 0.1)[0]
+
+
+def now():
+    time.sleep(0.02)  # no record has the same millisecond
+    since = str(time.time_ns() // 1_000_000)
+    time.sleep(0.02)
+    return since
+
+
+def wipe(admin, earlier):
+    admin.replace_configs({**dict.fromkeys(CONFIGS, {}), (TOPIC, "orders"): {"retention.ms": "1000", "segment.ms": "600000"}})
+    admin.delete_acls(*{each["principal"] for each in ACLS})
+    admin.ask(30, 3, creations=[ADDED])
+    admin.set_quotas([*((entity, key, None) for entity, key, _ in QUOTAS), ({"user": "new"}, "producer_byte_rate", 1.0)])
+    admin.wait_for_state(lambda state: len(state) == 5 and len(state & earlier) == 1)
 
 
 def follow_the_guide(folder, controller, broker, since):
@@ -118,16 +135,10 @@ def test_the_printed_commands_restore_what_was_wiped(cluster, jvm, tmp_path, kin
     admin.set_quotas(QUOTAS)
     earlier = admin.wait_for_state(lambda state: len(state) == sum(map(len, CONFIGS.values())) + len(ACLS) + 1 + len(QUOTAS))
 
-    time.sleep(0.02)  # no record has the same millisecond
-    since = str(time.time_ns() // 1_000_000)
-    time.sleep(0.02)
-    admin.replace_configs({**dict.fromkeys(CONFIGS, {}), (TOPIC, "orders"): {"retention.ms": "1000", "segment.ms": "600000"}})
-    admin.delete_acls(*{each["principal"] for each in ACLS})
-    admin.ask(30, 3, creations=[ADDED])
+    since = now()
     jvm.tool("topics", "--bootstrap-server", broker.bootstrap, "--delete", "--topic", "audit")
     jvm.tool("configs", "--bootstrap-server", broker.bootstrap, "--alter", "--user", "alice", "--add-config", "SCRAM-SHA-256=[password=SECRET]")
-    admin.set_quotas([*((entity, key, None) for entity, key, _ in QUOTAS), ({"user": "new"}, "producer_byte_rate", 1.0)])
-    admin.wait_for_state(lambda state: len(state) == 5 and len(state & earlier) == 1)
+    wipe(admin, earlier)
 
     told = hayward("history", "--since", since, *address)
     for line in ("topic orders, retention.ms: -1 -> 1000", "removed the ACL that allows User:alice from * to READ TOPIC orders",
@@ -156,3 +167,39 @@ def test_the_printed_commands_restore_what_was_wiped(cluster, jvm, tmp_path, kin
     admin.wait_for_state(lambda state: state == earlier)
     assert {change["kind"] for change in succeed("history", "--since", since, "--net", *address)["changes"]} == {"topic", "user"}
     assert succeed("history", "--since", since, "--undo", *address)["commands"] == []
+
+    since = now()
+    wipe(admin, earlier)
+    done = at_terminal(tmp_path, f"export SINCE={since} HAYWARD_CONTROLLER={controller.bootstrap}\n" + script_of("Undo", 0, "history.md"), "yes")
+    assert done.returncode == 0 and "\x1b" not in done.stdout, done
+    admin.wait_for_state(lambda state: state == earlier)
+
+
+@pytest.mark.parametrize("kind", ["hayward", "java"])
+def test_an_undo_does_not_lock_out_a_broker_that_is_no_super_user(cluster, jvm, tmp_path, kind):
+    rules = {"allow.everyone.if.no.acl.found": "true", "super.users": "User:node;User:ANONYMOUS"}
+    controller = getattr(cluster, kind)(settings={**login_settings("node"), **rules, "broker.session.timeout.ms": 600000})
+    broker = cluster.broker(controller, settings={**login_settings("broker"), **rules})
+    admin = Admin(jvm, broker)
+    (tmp_path / "node.properties").write_text("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
+                                              f'sasl.jaas.config={MODULES}plain.PlainLoginModule required username="node" password="node-pw";\n')
+    history = ("history", "--controller", controller.bootstrap, "--command-config", tmp_path / "node.properties")
+    every_operation, describe = 2, 8
+    for of_akhq in (describe, every_operation):  # one command can restore only the second pair
+        admin.ask(30, 3, creations=[acl(4, "kafka-cluster", "User:broker", every_operation), acl(4, "kafka-cluster", "User:akhq", of_akhq)])
+        earlier = admin.wait_for_state(lambda state: len(state) == 2)
+        since = ("--since-offset", succeed(*history)["log_end"]["offset"] + 1)
+        admin.delete_acls(None)
+        admin.wait_for_state(lambda state: not state)
+        script = succeed(*history, *since, "--undo", "--undo-server", broker.bootstrap)
+        if of_akhq == describe:
+            assert script["commands"] == [] and ["so use --apply" in line for line in script["not_undone"]] == [True, True]
+            assert succeed(*history, *since, "--undo", "--apply", "--yes")["restored"] == 2
+        else:
+            command, = script["commands"]
+            jvm.tool("acls", *shlex.split(command)[1:])
+        admin.wait_for_state(earlier.__eq__)
+        assert len({change["time_ms"] for change in succeed(*history, *since, "--kind", "acl")["changes"][2:]}) == 1
+        broker.create_topic(jvm, f"works-{of_akhq}")
+        admin.delete_acls(None)
+        admin.wait_for_state(lambda state: not state)

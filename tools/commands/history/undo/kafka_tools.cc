@@ -9,8 +9,6 @@
 #include "engine/base/properties.h"
 #include "engine/base/text.h"
 #include "engine/core/authorizer/acl_codes.h"
-#include "engine/core/control/configs/broker_configs.h"
-#include "engine/core/control/configs/topic_configs.h"
 #include "tools/commands/history/undo/shell.h"
 
 namespace hayward::tools::history {
@@ -26,13 +24,8 @@ bool is_key_character(char c) { return is_letter(c) || (c >= '0' && c <= '9') ||
 // kafka-configs.sh takes an empty name for the default entity.
 bool is_name(std::string_view name) { return !name.empty() && can_be_argument(name); }
 
-Reason why_not_for_broker(const ConfigItem& item, const Value& value, const core::Image& present) {
+Reason why_not_for_broker(const ConfigItem& item, const core::Image& present) {
   const std::string& name = item.resource.name;
-  if (item.key == "min.insync.replicas" && present.features().elr_enabled() && (!name.empty() || !exists(value)))
-    return "Kafka refuses this while eligible leader replicas are enabled";
-  const core::BrokerKey* key = core::find_broker_key(item.key);
-  if (exists(value) && key != nullptr && key->kind != core::BrokerKey::Kind::dynamic)
-    return "brokers refuse this config, because it has an effect only in their files";
   if (name.empty()) return std::nullopt;
   const NodeId id{parse_number<std::int32_t>(name).value_or(no_node.value)};
   if (std::to_string(id.value) != name) return "kafka-configs.sh cannot name it";
@@ -42,10 +35,9 @@ Reason why_not_for_broker(const ConfigItem& item, const Value& value, const core
   return "kafka-configs.sh sends the change through this broker, which is not running";
 }
 
-Reason why_not(const ConfigItem& item, const Value& value, const core::Image& present) {
-  if (std::holds_alternative<Words>(value)) return "the old value is a secret, so set it yourself";
+Reason why_not(const ConfigItem& item, const core::Image& present) {
   if (item.key.empty() || !std::ranges::all_of(item.key, is_key_character)) return "kafka-configs.sh refuses this key";
-  if (item.resource.type == ConfigResourceType::broker) return why_not_for_broker(item, value, present);
+  if (item.resource.type == ConfigResourceType::broker) return why_not_for_broker(item, present);
   return is_name(item.resource.name) ? Reason() : "kafka-configs.sh cannot name it";
 }
 
@@ -113,10 +105,10 @@ JavaCommand start_of(std::string_view tool, const ToolAccess& access) {
 }
 
 // For example "DescribeConfigs".
-std::string operation_argument(const core::Acl& acl) {
+std::string operation_argument(std::int8_t operation) {
   std::string word;
   bool is_first = true;
-  for (const char c : core::name_of(static_cast<AclOperation>(acl.operation))) {
+  for (const char c : core::name_of(static_cast<AclOperation>(operation))) {
     if (c != '_') word += is_first ? c : static_cast<char>(c - 'A' + 'a');
     is_first = c == '_';
   }
@@ -127,47 +119,59 @@ void append(Strings& to, std::initializer_list<std::string_view> more) {
   for (const std::string_view word : more) to.emplace_back(word);
 }
 
-template <class T>
-void for_each_run(std::span<T> all, const auto& belong_together, const auto& visit) {
-  for (std::size_t first = 0, end = 0; first < all.size(); first = end) {
-    for (++end; end < all.size() && belong_together(all[first], all[end]);) ++end;
-    visit(all.subspan(first, end - first));
+// kafka-acls.sh sends one request for each resource, in which each principal gets each operation.
+struct AclProduct {
+  explicit AclProduct(std::span<Restoration* const> acls) {
+    for (const Restoration* each : acls) {
+      const auto& acl = std::get<core::Acl>(each->item);
+      principals.insert(acl.principal);
+      operations.insert(acl.operation);
+      std::tie(host, prefixed, allowing) = std::tuple(std::string_view(acl.host), is_prefixed(acl), allows(acl));
+    }
   }
+  friend auto operator<=>(const AclProduct&, const AclProduct&) = default;
+
+  std::set<std::string_view> principals;
+  std::string_view host;
+  bool prefixed = false, allowing = false;
+  std::set<std::int8_t> operations;
+};
+
+auto request_of(const Restoration* each) {
+  const auto& acl = std::get<core::Acl>(each->item);
+  return std::tie(acl.resource_type, acl.resource_name, acl.pattern_type, acl.host, acl.permission_type);
 }
 
-// What all ACLs of one command have in common.
-auto principal_of(const core::Acl* acl) { return std::tie(acl->principal, acl->host, acl->pattern_type); }
-bool same_principal(const core::Acl* a, const core::Acl* b) { return principal_of(a) == principal_of(b); }
-bool same_resource(const core::Acl* a, const core::Acl* b) {
-  return a->resource_type == b->resource_type && a->resource_name == b->resource_name;
-}
-
-JavaCommand start_of_acls(const core::Acl& acl, bool adds, const ToolAccess& access) {
+JavaCommand start_of_acls(const AclProduct& acls, bool adds, const ToolAccess& access) {
   JavaCommand command = start_of("kafka-acls.sh", access);
   Strings& words = command.arguments;
   if (adds) append(words, {"--add"});
   else append(words, {"--remove", "--force"});
-  append(words, {allows(acl) ? "--allow-principal" : "--deny-principal", acl.principal});
-  if (acl.host != core::acl_wildcard) append(words, {allows(acl) ? "--allow-host" : "--deny-host", acl.host});
-  if (is_prefixed(acl)) append(words, {"--resource-pattern-type", "prefixed"});
+  for (const std::string_view principal : acls.principals)
+    append(words, {acls.allowing ? "--allow-principal" : "--deny-principal", principal});
+  if (acls.host != core::acl_wildcard) append(words, {acls.allowing ? "--allow-host" : "--deny-host", acls.host});
+  if (acls.prefixed) append(words, {"--resource-pattern-type", "prefixed"});
+  for (const std::int8_t operation : acls.operations) append(words, {"--operation", operation_argument(operation)});
   return command;
 }
 
 // Each command starts a JVM, and applies all its operations to all its resources. So the resources on which a principal
 // has the same operations share a command.
-void add_commands_of_principal(std::span<const core::Acl* const> acls, bool adds, const ToolAccess& access,
-                               Strings& lines) {
+void add_acl_commands(const Round& round, const ToolAccess& access, Strings& lines) {
   constexpr std::size_t most_resources = 20;
-  std::map<Strings, std::vector<const core::Acl*>> resources;  // by their operations
-  for_each_run(acls, same_resource, [&](std::span<const core::Acl* const> of_resource) {
-    Strings operations;
-    for (const core::Acl* acl : of_resource) operations.push_back(operation_argument(*acl));
-    resources[std::move(operations)].push_back(of_resource.front());
-  });
-  for (const auto& [operations, each] : resources) {
+  const auto acl_of = [](const Group& group) { return &std::get<core::Acl>(group.front()->item); };
+  std::map<AclProduct, std::vector<const core::Acl*>> resources;
+  for (auto next = round.groups.begin(); next != round.groups.end();) {
+    Group joined = *next++;
+    for (; next != round.groups.end() && request_of(next->front()) == request_of(joined.front()) &&
+           acl_of(*next)->principal == acl_of(joined)->principal;
+         ++next)
+      joined.insert(joined.end(), next->begin(), next->end());
+    resources[AclProduct(joined)].push_back(acl_of(joined));
+  }
+  for (const auto& [product, each] : resources) {
     for (std::size_t first = 0; first < each.size(); first += most_resources) {
-      JavaCommand command = start_of_acls(*acls.front(), adds, access);
-      for (const std::string& operation : operations) append(command.arguments, {"--operation", operation});
+      JavaCommand command = start_of_acls(product, exists(round.groups.front().front()->value), access);
       for (std::size_t i = first; i < std::min(each.size(), first + most_resources); ++i) {
         command.arguments.emplace_back(flag_of(*each[i])->flag);
         if (flag_of(*each[i])->type != ResourceType::cluster) command.arguments.push_back(each[i]->resource_name);
@@ -177,22 +181,17 @@ void add_commands_of_principal(std::span<const core::Acl* const> acls, bool adds
   }
 }
 
-void add_acl_commands(std::span<const Restoration> all, bool adds, bool allowing, const ToolAccess& access,
-                      Strings& lines) {
-  std::vector<const core::Acl*> acls;
-  for (const auto& [item, value] : all) {
-    const auto* acl = std::get_if<core::Acl>(&item);
-    if (acl != nullptr && exists(value) == adds && allows(*acl) == allowing) acls.push_back(acl);
+// The order asks about configs only if they belong to several resources.
+Reason why_no_single_command(const Group& group) {
+  constexpr std::size_t most_principals = 500;  // a command line has a limit
+  if (std::holds_alternative<core::Acl>(group.front()->item)) {
+    const AclProduct product(group);
+    const auto fits = [&](const Restoration* each) { return request_of(each) == request_of(group.front()); };
+    if (std::ranges::all_of(group, fits) && product.principals.size() <= most_principals &&
+        product.principals.size() * product.operations.size() == group.size())
+      return std::nullopt;
   }
-  std::ranges::sort(acls, {}, [](const core::Acl* acl) { return std::tuple_cat(principal_of(acl), std::tie(*acl)); });
-  for_each_run(std::span<const core::Acl* const>(acls), same_principal,
-               [&](auto of_principal) { add_commands_of_principal(of_principal, adds, access, lines); });
-}
-
-bool same_entity(const Restoration& a, const Restoration& b) {
-  if (a.item.index() != b.item.index()) return false;
-  if (const auto* quota = std::get_if<QuotaItem>(&a.item)) return quota->entity == std::get<QuotaItem>(b.item).entity;
-  return std::get<ConfigItem>(a.item).resource == std::get<ConfigItem>(b.item).resource;
+  return "it must change in one request with others, which single commands cannot do, so use --apply";
 }
 
 void append_entity(Strings& arguments, const Item& item) {
@@ -221,14 +220,16 @@ bool fits_into_argument(std::string_view value) {
 }
 
 // Kafka checks the configs of an entity against each other, so they change in one request.
-std::string alter_command(std::span<const Restoration> of_entity, const ToolAccess& access) {
+std::string alter_command(const Group& of_entity, const ToolAccess& access) {
   JavaCommand command = start_of("kafka-configs.sh", access);
   command.arguments = {"--alter"};
-  append_entity(command.arguments, of_entity.front().item);
+  append_entity(command.arguments, of_entity.front()->item);
   std::string added, deleted;
   Strings properties;
   bool needs_file = false;
-  for (const auto& [item, value] : of_entity) {
+  for (const Restoration* each : of_entity) {
+    const Item& item = each->item;
+    const Value& value = each->value;
     const auto* config = std::get_if<ConfigItem>(&item);
     const std::string& key = config != nullptr ? config->key : std::get<QuotaItem>(item).key;
     if (!exists(value)) {
@@ -252,53 +253,25 @@ std::string alter_command(std::span<const Restoration> of_entity, const ToolAcce
   return command_line(command);
 }
 
-// A topic inherits from its broker, and a broker from the cluster. If an override were removed before the default is
-// restored, the topic would for a while have a value of neither state, and a short retention could delete its records.
-// So overrides are set before the defaults change, and removed after that.
-std::array<std::vector<Restoration>, 5> in_phases(std::span<const Restoration> all) {
-  enum Phase : std::uint8_t { others, broker, cluster, broker_removals, topic_removals };
-  std::set<std::string_view> of_any_broker, of_cluster;
-  for (const Restoration& each : all) {
-    const auto* config = std::get_if<ConfigItem>(&each.item);
-    if (config == nullptr || config->resource.type != ConfigResourceType::broker) continue;
-    of_any_broker.insert(config->key);
-    if (config->resource.name.empty()) of_cluster.insert(config->key);
-  }
-  const auto phase_of = [&](const ConfigItem& config, bool removes) {
-    if (config.resource.type == ConfigResourceType::topic)
-      return removes && of_any_broker.contains(core::broker_synonym_of_topic_config(config.key)) ? topic_removals
-                                                                                                 : others;
-    if (config.resource.type != ConfigResourceType::broker) return others;
-    if (config.resource.name.empty()) return cluster;
-    return removes && of_cluster.contains(config.key) ? broker_removals : broker;
-  };
-  std::array<std::vector<Restoration>, 5> phases;
-  for (const Restoration& each : all) {
-    if (const auto* config = std::get_if<ConfigItem>(&each.item))
-      phases[phase_of(*config, !exists(each.value))].push_back(each);
-    else if (std::holds_alternative<QuotaItem>(each.item)) phases[others].push_back(each);
-  }
-  return phases;
+Reason why_tools_cannot(const Restoration& each, const core::Image& present) {
+  if (const auto* config = std::get_if<ConfigItem>(&each.item)) return why_not(*config, present);
+  if (const auto* quota = std::get_if<QuotaItem>(&each.item)) return why_not(*quota, each.value);
+  return why_not(std::get<core::Acl>(each.item));
 }
 
 }  // namespace
 
-std::optional<std::string> why_tools_cannot(const Restoration& restoration, const core::Image& present) {
-  const auto& [item, value] = restoration;
-  if (const auto* config = std::get_if<ConfigItem>(&item)) return why_not(*config, value, present);
-  if (const auto* quota = std::get_if<QuotaItem>(&item)) return why_not(*quota, value);
-  return why_not(std::get<core::Acl>(item));
-}
-
-// The ACLs come first, because a broker can refuse a config, and an unwanted right must not outlast that. In their
-// order, no step permits what neither the present nor the restored ACLs permit.
-std::vector<std::string> commands_for(std::span<const Restoration> all, const ToolAccess& access) {
+// The ACLs come first, because a broker can refuse a config, and an unwanted right must not outlast that.
+std::vector<std::string> commands_for(const core::Image& present, std::span<Restoration> all, bool may_allow_everyone,
+                                      const ToolAccess& access) {
+  for (Restoration& each : all)
+    if (const Reason reason = why_tools_cannot(each, present)) each.give_up(Restoration::State::left_out, *reason);
+  const OrderRules rules{may_allow_everyone, why_no_single_command};
   Strings lines;
-  for (const bool allowing : {false, true}) add_acl_commands(all, true, allowing, access, lines);
-  for (const bool allowing : {true, false}) add_acl_commands(all, false, allowing, access, lines);
-  for (const std::vector<Restoration>& phase : in_phases(all)) {
-    for_each_run(std::span(phase), same_entity,
-                 [&](std::span<const Restoration> of_entity) { lines.push_back(alter_command(of_entity, access)); });
+  for (const Round& round : order_acls(present, all, rules)) add_acl_commands(round, access, lines);
+  for (const std::vector<Round>& rounds : {order_configs(present, all, rules), order_quotas(all)}) {
+    for (const Round& round : rounds)
+      for (const Group& group : round.groups) lines.push_back(alter_command(group, access));
   }
   return lines;
 }

@@ -8,7 +8,7 @@
 #include <optional>
 #include <span>
 
-#include "tools/commands/history/change.h"
+#include "tools/commands/history/undo/order.h"
 
 namespace hayward::tools::history {
 
@@ -17,15 +17,8 @@ struct ToolAccess {
   std::string servers{}, command_config{};
 };
 
-// A config, an ACL or a quota, and the value that it shall get.
-struct Restoration {
-  const Item& item;
-  const Value& value;
-};
-
-std::optional<std::string> why_tools_cannot(const Restoration& restoration, const core::Image& present);
-
-// `all` is in ascending order of item, and has nothing that why_tools_cannot() refuses.
-std::vector<std::string> commands_for(std::span<const Restoration> all, const ToolAccess& access);
+// Leaves out what the tools cannot do, or not safely, and returns the lines for the rest.
+std::vector<std::string> commands_for(const core::Image& present, std::span<Restoration> all, bool may_allow_everyone,
+                                      const ToolAccess& access);
 
 }  // namespace hayward::tools::history

@@ -6,6 +6,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/parse_number.h"
 #include "engine/base/text.h"
+#include "engine/core/control/configs/broker_configs.h"
 #include "engine/core/control/configs/own_configs.h"
 #include "tools/commands/history/words.h"
 
@@ -27,35 +28,16 @@ constexpr std::array<std::string_view, kind_names.size()> why_it_lasts{
     "brokers report this themselves",
     "change voters with hayward quorum"};
 
-TopicId id_of_topic(const core::Image& image, const Item& item) {
-  const std::string* name = topic_of(item);
-  const core::Topic* topic = name == nullptr ? nullptr : image.topics().find(*name);
-  return topic == nullptr ? TopicId{} : topic->id;
-}
-
 // These lines become comments, so they have no arrow: see comment_line().
 std::string lasting_text(const Change& change) {
   if (std::holds_alternative<TopicItem>(change.item)) return change_text(change);
   return item_text(change.item) + ", was " + value_text(change.item, change.before);
 }
 
-std::string refusal_text(const Item& item, const Value& old_value, const std::string& reason) {
-  if (!std::holds_alternative<core::Acl>(item))
-    return fmt::format("{}, was {}: {}", item_text(item), value_text(item, old_value), reason);
-  return fmt::format("{} the {}: {}", exists(old_value) ? "removed" : "added", item_text(item), reason);
-}
-
 bool belongs_to_a_move(const Restoration& restoration) {
   const auto* config = std::get_if<ConfigItem>(&restoration.item);
-  return config != nullptr && (config->key.contains(".replication.throttled.") || core::resembles_mark(config->key));
-}
-
-// Such a config lets Kafka delete records as soon as it applies.
-bool can_delete_records(const Restoration& restoration) {
-  const auto* config = std::get_if<ConfigItem>(&restoration.item);
-  if (config == nullptr || restoration.value == Value(std::string("-1"))) return false;
-  const std::string& key = config->key;
-  return key.ends_with("retention.ms") || key.ends_with("retention.bytes") || key.ends_with("cleanup.policy");
+  return restoration.is_wanted() && config != nullptr &&
+         (config->key.contains(".replication.throttled.") || core::resembles_mark(config->key));
 }
 
 bool counts_threads(std::string_view key) { return key.contains("thread") || key.ends_with(".fetchers"); }
@@ -72,13 +54,52 @@ bool within_factor_of_two(const Value& first, const Value& last) {
 
 }  // namespace
 
+TopicId id_of_topic(const core::Image& image, const Item& item) {
+  const std::string* name = topic_of(item);
+  const core::Topic* topic = name == nullptr ? nullptr : image.topics().find(*name);
+  return topic == nullptr ? TopicId{} : topic->id;
+}
+
+std::string refusal_text(const Restoration& restoration) {
+  const auto& [item, old_value, state, reason] = restoration;
+  if (!std::holds_alternative<core::Acl>(item))
+    return fmt::format("{}, was {}: {}", item_text(item), value_text(item, old_value), reason);
+  return fmt::format("{} the {}: {}", exists(old_value) ? "removed" : "added", item_text(item), reason);
+}
+
+std::vector<std::string> UndoPlan::not_undone() const {
+  std::vector<std::string> lines;
+  for (const Restoration& each : items)
+    if (!each.reason.empty()) lines.push_back(refusal_text(each));
+  lines.insert(lines.end(), lasting.begin(), lasting.end());
+  return lines;
+}
+
+std::vector<std::string> UndoPlan::warnings(const core::Image& present) {
+  std::vector<std::string> lines = losses_at_the_end(present, items);
+  if (std::ranges::any_of(items, belongs_to_a_move))
+    lines.emplace_back(
+        "The undo changes the throttles or marks of a move of replicas. Compare them with hayward replicas status");
+  if (const auto held = std::ranges::count(items, Restoration::State::held_back, &Restoration::state); held > 0)
+    lines.push_back(counted(held, "item is", "items are") + " held back, because no safe order exists. See NOT UNDONE");
+  return lines;
+}
+
+bool UndoPlan::depends_on_allow_everyone(const core::Image& present) const {
+  std::vector<Restoration> tried = items;
+  order_acls(present, tried, {true, [](const Group&) { return ""; }});
+  return !std::ranges::equal(tried, items, {}, &Restoration::state, &Restoration::state);
+}
+
 void Undo::add(const Change& change) {
   if (const auto* topic = std::get_if<TopicItem>(&change.item)) forget_configs(topic->topic);
-  if (!filter_.passes(change)) return;
+  const bool is_chosen = filter_.passes(change);
+  if (!is_chosen && !std::holds_alternative<core::Acl>(change.item)) return;
   if (why_it_lasts[change.item.index()].empty()) {
     const auto [at, is_new] = spans_.try_emplace(change.item);
     if (is_new) at->second.first = change.before;
     at->second.last = change.after;
+    at->second.is_chosen = is_chosen;
     ++at->second.changes;
     return;
   }
@@ -99,10 +120,19 @@ void Undo::end_window(const recovery::Metadata& metadata) {
   for (auto& [item, span] : spans_) span.topic = id_of_topic(metadata.image, item);
 }
 
-// These rules of Kafka concern several changes together.
-std::optional<std::string> Undo::why_brokers_refuse(const Item& item, const Span& span) const {
+std::optional<std::string> Undo::why_brokers_refuse(const Item& item, const Span& span,
+                                                    const core::Image& present) const {
   const auto* config = std::get_if<ConfigItem>(&item);
+  if (config != nullptr && std::holds_alternative<Words>(span.first))
+    return "the old value is a secret, so set it yourself";
   if (config == nullptr || config->resource.type != core::ConfigResourceType::broker) return std::nullopt;
+  if (config->key == "min.insync.replicas" && present.features().elr_enabled() &&
+      (!config->resource.name.empty() || !exists(span.first)))
+    return "Kafka refuses this while eligible leader replicas are enabled";
+  const core::BrokerKey* key = core::find_broker_key(config->key);
+  if (exists(span.first) && key != nullptr && key->kind != core::BrokerKey::Kind::dynamic)
+    return "brokers refuse this config, because it has an effect only in their files";
+  // These rules of Kafka concern several changes together.
   if (counts_threads(config->key) && span.changes > 1 && !within_factor_of_two(span.first, span.last))
     return "Kafka can at most halve or double a number of threads at once, so go back in steps";
   const std::size_t at = config->key.find("ssl.");
@@ -117,38 +147,31 @@ std::optional<std::string> Undo::why_brokers_refuse(const Item& item, const Span
   return std::nullopt;
 }
 
-UndoPlan Undo::plan(const recovery::Metadata& present, const ToolAccess& access) {
+UndoPlan Undo::plan(const recovery::Metadata& present) {
   UndoPlan plan;
-  std::vector<Restoration> restorations;
   for (const auto& [item, span] : spans_) {
     if (span.first == span.last) continue;
     const Value now = read(present, item);
     if (span.first == now) continue;
-    const Restoration restoration{item, span.first};
+    Restoration restoration{item, span.first,
+                            span.is_chosen ? Restoration::State::wanted : Restoration::State::unchosen};
+    const bool is_gone = span.topic != id_of_topic(present.image, item);
     std::optional<std::string> reason;
-    if (span.topic != id_of_topic(present.image, item)) reason = "the topic was deleted later";
+    if (is_gone) reason = "the topic was deleted later";
     else if (now != span.last) reason = "it was changed again later, to " + value_text(item, now);
-    else reason = why_tools_cannot(restoration, present.image);
-    if (!reason) reason = why_brokers_refuse(item, span);
-    if (reason) plan.not_undone.push_back(refusal_text(item, span.first, *reason));
-    else restorations.push_back(restoration);
+    else reason = why_brokers_refuse(item, span, present.image);
+    if (reason) restoration.give_up(Restoration::State::left_out, *reason);
+    if (is_gone) plan.lasting.push_back(refusal_text(restoration));
+    else plan.items.push_back(std::move(restoration));
   }
   for (std::size_t kind = 0; kind < lasting_.size(); ++kind) {
     auto& [examples, count] = lasting_[kind];
     for (std::string& example : examples)
-      plan.not_undone.push_back(fmt::format("{}: {}", std::exchange(example, {}), why_it_lasts[kind]));
+      plan.lasting.push_back(fmt::format("{}: {}", std::exchange(example, {}), why_it_lasts[kind]));
     if (count > examples.size())
-      plan.not_undone.push_back(
+      plan.lasting.push_back(
           fmt::format("{} of the kind {}", counted(count - examples.size(), "more change"), kind_names[kind]));
   }
-  if (std::ranges::any_of(restorations, belongs_to_a_move))
-    plan.warnings.emplace_back(
-        "Some commands change the throttles or marks of a move of replicas. Compare them with hayward replicas status");
-  if (std::ranges::any_of(restorations, can_delete_records))
-    plan.warnings.emplace_back(
-        "Some commands change a retention or a cleanup policy. If the result keeps less, Kafka deletes records. "
-        "Without a value of its own, a topic gets that of the brokers");
-  plan.commands = commands_for(restorations, access);
   return plan;
 }
 

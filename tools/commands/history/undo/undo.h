@@ -10,15 +10,26 @@
 
 #include "tools/commands/history/filter.h"
 #include "tools/commands/history/listing.h"
-#include "tools/commands/history/undo/kafka_tools.h"
+#include "tools/commands/history/undo/order.h"
 
 namespace hayward::tools::history {
 
+// It refers to the Undo that has made it.
 struct UndoPlan {
-  std::vector<std::string> commands;    // lines for a shell, in the order in which they must run
-  std::vector<std::string> not_undone;  // each line has its reason
-  std::vector<std::string> warnings;
+  std::vector<Restoration> items;    // in ascending order
+  std::vector<std::string> lasting;  // the changes that nothing can undo
+
+  // Each line has its reason.
+  std::vector<std::string> not_undone() const;
+  std::vector<std::string> warnings(const core::Image& present);
+  // Whether the order would be another one with allow.everyone.if.no.acl.found.
+  bool depends_on_allow_everyone(const core::Image& present) const;
 };
+
+// Says what is not restored, and why.
+std::string refusal_text(const Restoration& restoration);
+// The id of the topic to which the item belongs, or zero.
+TopicId id_of_topic(const core::Image& image, const Item& item);
 
 class Undo final : public Listener {
  public:
@@ -28,13 +39,14 @@ class Undo final : public Listener {
   void end_window(const recovery::Metadata& metadata) override;
 
   // It is called once. `present` has the whole log.
-  UndoPlan plan(const recovery::Metadata& present, const ToolAccess& access);
+  UndoPlan plan(const recovery::Metadata& present);
 
  private:
   struct Span {
     Value first, last;
     std::size_t changes = 0;
     TopicId topic{};  // at the end of the window
+    bool is_chosen = true;
   };
   // Changes of one kind that no command undoes.
   struct Lasting {
@@ -44,7 +56,7 @@ class Undo final : public Listener {
 
   void add(const Change& change);
   void forget_configs(const std::string& topic);
-  std::optional<std::string> why_brokers_refuse(const Item& item, const Span& span) const;
+  std::optional<std::string> why_brokers_refuse(const Item& item, const Span& span, const core::Image& present) const;
 
   Filter filter_;
   Listing listing_;

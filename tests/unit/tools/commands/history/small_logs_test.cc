@@ -290,9 +290,25 @@ TEST_F(HistoryStory, UndoNeverLetsATopicInheritADefaultOfTheIncident) {
   const std::string topics = "kafka-configs.sh --alter --entity-type topics --entity-name ";
   EXPECT_EQ(undo(),
             (Lines{"kafka-acls.sh --remove --force --allow-principal User:a --operation Read --topic '*'",
-                   topics + "ledger --delete-config segment.ms", topics + "orders --add-config retention.ms=-1",
+                   topics + "orders --add-config retention.ms=-1",
                    "kafka-configs.sh --alter --entity-type brokers --entity-default --add-config log.retention.ms=-1",
-                   topics + "ledger --delete-config retention.ms"}));
+                   topics + "ledger --delete-config retention.ms,segment.ms"}));
+}
+
+TEST_F(HistoryStory, UndoNeverLetsAnAddressInheritAQuotaOfTheIncident) {
+  const auto rate = [&](std::optional<std::string_view> address, std::optional<double> value) {
+    ClientQuotaRecord record = quota(address, value);
+    record.entity[0].entity_type = "ip";
+    record.key = "connection_creation_rate";
+    return record;
+  };
+  log.add(rate("127.0.0.2", 50), rate(std::nullopt, 1));
+  begin_incident();
+  log.add(rate("127.0.0.1", 50), rate("127.0.0.2", std::nullopt), rate(std::nullopt, 0));
+  const std::string ips = "kafka-configs.sh --alter --entity-type ips --entity-";
+  EXPECT_EQ(undo(), (Lines{ips + "name 127.0.0.2 --add-config connection_creation_rate=50",
+                           ips + "default --add-config connection_creation_rate=1",
+                           ips + "name 127.0.0.1 --delete-config connection_creation_rate"}));
 }
 
 TEST_F(HistoryStory, UndoLeavesOutWhatBrokersWouldRefuse) {
@@ -335,6 +351,7 @@ TEST_F(HistoryStory, UndoNamesEachDeletedTopicAmongManyNewOnes) {
 }
 
 TEST_F(HistoryStory, UndoOfAclsNeverPermitsMoreOnTheWay) {
+  question.may_allow_everyone = false;
   log.add(acl(1, "a", "User:a"), acl(2, "a", "User:a", AclOperation::describe_configs), acl(3, "b", "User:a"),
           acl(4, "b", "User:a", AclOperation::describe_configs), acl(5, "a", "User:b", AclOperation::all, false));
   begin_incident();

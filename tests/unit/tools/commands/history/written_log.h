@@ -3,6 +3,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -37,15 +38,19 @@ class WrittenLog {
     return base.value;
   }
 
-  std::string say(const Question& question) const {
-    recovery::write_whole(folder_.path_of(log::segment_file_name(Offset{0}, log::log_suffix)), as_bytes(bytes_));
+  recovery::Copy copy() const {
+    std::ofstream(folder_.path_of(log::segment_file_name(Offset{0}, log::log_suffix))) << bytes_;
     recovery::Copy copy = recovery::read_log(folder_.path());
     copy.cluster_id = "model";
+    return copy;
+  }
+
+  std::string say(const Question& question) const {
     char* text = nullptr;
     std::size_t size = 0;
     std::FILE* out = ::open_memstream(&text, &size);
     try {
-      report(copy, question, out);
+      report(copy(), question, out);
     } catch (const std::runtime_error& error) {
       std::fprintf(out, "STOP: %s", error.what());
     }

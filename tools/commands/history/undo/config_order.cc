@@ -1,0 +1,286 @@
+// The order of configs; see order.h.
+//
+// A topic inherits from its broker, and a broker from the cluster, and several keys decide together what is deleted. No
+// fixed order is safe for all of that. So this file tries a move in a model, and takes it if each topic on each broker
+// is then safe. It prefers all configs of a resource, then single families of keys, and at last all that remains at
+// once.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <map>
+#include <set>
+
+#include "engine/core/control/configs/topic_configs.h"
+#include "schemas/runtime/assert.h"
+#include "tools/commands/history/undo/order.h"
+#include "tools/commands/history/undo/retention.h"
+#include "tools/commands/history/words.h"
+
+namespace hayward::tools::history {
+namespace {
+
+using core::ConfigResourceType;
+
+const ConfigItem& config_of(const Restoration* each) { return std::get<ConfigItem>(each->item); }
+
+// A default of topics has the name of their config.
+std::string_view common_key(ConfigResourceType type, std::string_view key) {
+  if (type != ConfigResourceType::broker) return key;
+  for (const core::ConfigKey& own : core::topic_config_keys())
+    if (!key.empty() && core::broker_synonym_of_topic_config(own.name) == key) return own.name;
+  return core::find_key(core::topic_config_keys(), key) == nullptr ? key : "";  // it has no effect on a broker
+}
+
+Inherited as_inherited(const Value& value) {
+  if (const auto* words = std::get_if<Words>(&value)) return words->secret;
+  return exists(value) ? Inherited(std::get<std::string>(value)) : std::nullopt;
+}
+
+class ConfigModel {
+ public:
+  ConfigModel(const core::Image& start, std::span<Restoration> all) : start_(start) {
+    std::map<core::ConfigResource, Group> changed;
+    for (Restoration& each : all)
+      if (const auto* config = std::get_if<ConfigItem>(&each.item)) changed[config->resource].push_back(&each);
+    for (const auto& [resource, group] : changed)
+      if (resource.type == ConfigResourceType::broker) add_keys(group);
+    for (const auto& [id, broker] : start.cluster().brokers())
+      changed[{ConfigResourceType::broker, std::to_string(id.value)}];
+    changed[{ConfigResourceType::broker, ""}];
+    if (changes_defaults_)
+      for (const auto& [ordinal, topic] : start.topics().all()) changed[{ConfigResourceType::topic, topic.name}];
+    for (auto& [resource, group] : changed) add(resource, std::move(group));
+    // A topic or a broker without configs of its own can appear at any time.
+    for (const Level level : {topics, brokers}) layer_with(level, Cells(keys_.size()), {});
+  }
+
+  std::vector<Round> order(const OrderRules& rules) {
+    while (move_what_is_safe(false) || move_what_is_safe(true)) {
+    }
+    Group rest;
+    for (const auto& level : layers_) {
+      for (const auto& [shape, layer] : level)
+        for (const Group& group : groups_of(layer, layer.pending)) rest.insert(rest.end(), group.begin(), group.end());
+    }
+    if (rest.empty()) return std::move(rounds_);
+    move_everything();
+    std::optional<std::string> reason = rules.why_not_at_once(rest);
+    if (!is_safe_around(cluster, layers_[cluster].begin()->second))
+      reason = "without a config that is not undone, it could delete records or apply a value that nobody has chosen";
+    if (!reason) add_round({rest});
+    else
+      for (Restoration* each : rest) each->give_up(Restoration::State::held_back, *reason);
+    return std::move(rounds_);
+  }
+
+  // The names of the topics, by the changes that endanger their records.
+  std::map<std::string, std::set<std::string>> losses() {
+    move_everything();
+    std::map<std::string, std::set<std::string>> found;
+    for (const auto& [topics_shape, topic] : layers_[topics]) {
+      for (const auto& [brokers_shape, broker] : layers_[brokers]) {
+        if (topic.names.empty() || (broker.names.empty() && !start_.cluster().brokers().empty())) continue;
+        if (const std::string text = loss_text(topic, broker); !text.empty())
+          found[text].insert(topic.names.begin(), topic.names.end());
+      }
+    }
+    return found;
+  }
+
+ private:
+  enum Level : std::uint8_t { topics, brokers, cluster };
+  static constexpr std::size_t unclean = retention_keys.size(), remote = unclean + 1;  // places in keys_
+  struct Cell {
+    Inherited start{}, now{}, end{};
+    std::optional<std::string_view> moves_with{};  // the family, if the config is wanted
+    friend auto operator<=>(const Cell&, const Cell&) = default;
+  };
+  using Cells = std::vector<Cell>;  // one for each of keys_
+  using Families = std::set<std::string_view>;
+  // Resources that are alike in all that matters. Thousands of topics mostly have a few such layers.
+  struct Layer {
+    Cells cells;
+    Families pending;
+    std::vector<std::string> names{};
+    std::vector<Group> wanted{};
+  };
+
+  std::size_t place_of(std::string_view key) const {
+    return static_cast<std::size_t>(std::ranges::find(keys_, key) - keys_.begin());
+  }
+
+  void add_keys(const Group& of_broker) {
+    changes_defaults_ = true;
+    for (const Restoration* each : of_broker) {
+      const std::string_view key = common_key(ConfigResourceType::broker, config_of(each).key);
+      if (!key.empty() && place_of(key) == keys_.size()) keys_.push_back(key);
+    }
+  }
+
+  Layer& layer_with(Level level, const Cells& cells, const Families& pending) {
+    return layers_[level].try_emplace({cells, pending}, Layer{cells, pending}).first->second;
+  }
+
+  void add(const core::ConfigResource& resource, Group changed) {
+    const bool is_broker = resource.type == ConfigResourceType::broker;
+    Cells cells(keys_.size() + 1);  // the last one takes the keys that do not matter
+    const auto cell_of = [&](std::string_view key) -> Cell& { return cells[place_of(common_key(resource.type, key))]; };
+    for (const auto& [key, value] : start_.configs().of(resource.type, resource.name))
+      cell_of(key) = {value, value, value};
+    Families pending;
+    for (const Restoration* each : changed) {
+      Cell& cell = cell_of(config_of(each).key);
+      cell.end = as_inherited(each->value);
+      if (each->state == Restoration::State::done) cell.now = cell.end;
+      if (each->is_wanted()) pending.insert(cell.moves_with.emplace(family_of(config_of(each))));
+    }
+    cells.pop_back();
+    std::erase_if(changed, [](const Restoration* each) { return !each->is_wanted(); });
+    // Groups and the metrics of clients are like topics, but none of their keys matters.
+    Layer& layer = layer_with(!is_broker ? topics : resource.name.empty() ? cluster : brokers, cells, pending);
+    if (is_broker || resource.type == ConfigResourceType::topic) layer.names.push_back(resource.name);
+    layer.wanted.push_back(std::move(changed));
+  }
+
+  Inherited effective(const Layer& topic, const Layer& broker, std::size_t key, Inherited Cell::* when) const {
+    for (const Layer* layer : {&topic, &broker, &layers_[cluster].begin()->second})
+      if (const Inherited value = layer->cells[key].*when) return value;
+    return std::nullopt;
+  }
+
+  Retention retention(const Layer& topic, const Layer& broker, Inherited Cell::* when) const {
+    Retention values;
+    for (std::size_t key = 0; key < values.size(); ++key) values[key] = effective(topic, broker, key, when);
+    return values;
+  }
+
+  // Other keys can stop producers or allow unclean elections, so each key must also have the value of one end.
+  bool is_safe(const Layer& topic, const Layer& broker) const {
+    for (std::size_t key = 0; key < keys_.size(); ++key) {
+      const Inherited now = effective(topic, broker, key, &Cell::now);
+      if (now != effective(topic, broker, key, &Cell::start) && now != effective(topic, broker, key, &Cell::end))
+        return false;
+    }
+    const std::array ends{retention(topic, broker, &Cell::start), retention(topic, broker, &Cell::end)};
+    return !may_delete_more(retention(topic, broker, &Cell::now), ends);
+  }
+
+  bool is_safe_around(Level level, const Layer& moved) const {
+    const auto for_each = [&](Level of, const auto& holds) {
+      return of == level ? holds(moved) : std::ranges::all_of(layers_[of] | std::views::values, holds);
+    };
+    return for_each(topics, [&](const Layer& topic) {
+      return for_each(brokers, [&](const Layer& broker) { return is_safe(topic, broker); });
+    });
+  }
+
+  static void move(Layer& layer, const Families& families) {
+    for (Cell& cell : layer.cells)
+      if (cell.moves_with && families.contains(*cell.moves_with)) cell.now = cell.end;
+  }
+
+  void move_everything() {
+    for (auto& level : layers_)
+      for (auto& [shape, layer] : level) move(layer, layer.pending);
+  }
+
+  bool try_move(Level level, Layer& layer, const Families& families) {
+    const Cells before = layer.cells;
+    move(layer, families);
+    if (layer.cells == before || is_safe_around(level, layer)) return true;
+    layer.cells = before;
+    return false;
+  }
+
+  static std::vector<Group> groups_of(const Layer& layer, const Families& families) {
+    std::vector<Group> groups = families.empty() ? std::vector<Group>() : layer.wanted;
+    for (Group& group : groups) {
+      std::erase_if(group, [&](const Restoration* each) { return !families.contains(family_of(config_of(each))); });
+      HAYWARD_ASSERT(!group.empty(), "all resources of a layer have the same families");
+    }
+    return groups;
+  }
+
+  // The resources of one level do not affect each other, so their moves make one round.
+  bool move_what_is_safe(bool in_families) {
+    const std::size_t rounds = rounds_.size();
+    for (const Level level : {topics, brokers, cluster}) {
+      std::vector<Group> groups;
+      for (auto& [shape, layer] : layers_[level]) {
+        Families moved;
+        if (try_move(level, layer, layer.pending)) moved = layer.pending;
+        for (const std::string_view family : in_families ? layer.pending : Families())
+          if (try_move(level, layer, {family})) moved.insert(family);
+        std::ranges::move(groups_of(layer, moved), std::back_inserter(groups));
+        for (const std::string_view family : moved) layer.pending.erase(family);
+      }
+      if (!groups.empty()) add_round(std::move(groups));
+    }
+    return rounds_.size() > rounds;
+  }
+
+  void add_round(std::vector<Group> groups) {
+    std::ranges::sort(groups);  // by their places among all items
+    rounds_.push_back({std::move(groups), changes_defaults_});
+  }
+
+  std::string loss_text(const Layer& topic, const Layer& broker) const {
+    const std::array<Retention, 1> present{retention(topic, broker, &Cell::start)};
+    const bool deletes = may_delete_more(retention(topic, broker, &Cell::now), present);
+    const auto is_true = [](Inherited value) {
+      return value && core::canonical_value({"", core::ConfigType::boolean, {}}, *value) == "true";
+    };
+    const auto text_of = [](Inherited value) { return value ? as_word(*value) : "the default of the brokers"; };
+    std::vector<std::string> parts;
+    for (std::size_t key = 0; key <= remote; ++key) {
+      const Inherited from = effective(topic, broker, key, &Cell::start),
+                      to = effective(topic, broker, key, &Cell::now);
+      const bool harms = key == unclean ? is_true(to) : key == remote ? is_true(from) : deletes;
+      if (harms && from != to)
+        parts.push_back(fmt::format("{} goes from {} to {}", keys_[key], text_of(from), text_of(to)));
+    }
+    return fmt::format("{}", fmt::join(parts, ", and "));
+  }
+
+  const core::Image& start_;
+  // After the keys that can cost records come the defaults that change.
+  std::vector<std::string_view> keys_ = [] {
+    std::vector<std::string_view> keys(retention_keys.begin(), retention_keys.end());
+    for (const char* key : {"unclean.leader.election.enable", "remote.storage.enable"}) keys.emplace_back(key);
+    return keys;
+  }();
+  bool changes_defaults_ = false;
+  std::array<std::map<std::pair<Cells, Families>, Layer>, 3> layers_;  // by Level, and by what they were at first
+  std::vector<Round> rounds_;
+};
+
+}  // namespace
+
+std::string_view family_of(const ConfigItem& item) {
+  const std::string_view key = common_key(item.resource.type, item.key);
+  if (core::find_key(core::topic_config_keys(), key) == nullptr) return "";
+  if (key == "local.retention.ms" || key == "remote.copy.lag.ms") return "retention.ms";
+  if (key == "local.retention.bytes" || key == "remote.copy.lag.bytes") return "retention.bytes";
+  if (key == "max.compaction.lag.ms") return "min.compaction.lag.ms";
+  return key.starts_with("remote.") ? "cleanup.policy" : key;
+}
+
+std::vector<Round> order_configs(const core::Image& start, std::span<Restoration> all, const OrderRules& rules) {
+  return ConfigModel(start, all).order(rules);
+}
+
+std::vector<std::string> losses_at_the_end(const core::Image& start, std::span<Restoration> all) {
+  constexpr std::size_t names_in_a_line = 20;
+  std::vector<std::string> lines;
+  for (const auto& [changes, topics] : ConfigModel(start, all).losses()) {
+    std::size_t count = 0;
+    for (const std::string& topic : topics) {
+      if (count++ % names_in_a_line == 0) lines.push_back("Brokers may DELETE RECORDS, because " + changes + ", in: ");
+      else lines.back() += ", ";
+      lines.back() += as_word(topic);
+    }
+  }
+  return lines;
+}
+
+}  // namespace hayward::tools::history
