@@ -5,6 +5,7 @@
 #include <set>
 
 #include "engine/core/authorizer/access_rules.h"
+#include "engine/core/image/min_isr_effects.h"
 #include "engine/core/node/node_state.h"
 
 namespace hayward::core {
@@ -187,10 +188,24 @@ void add_missing_brokers(const Cluster& cluster, const Topics& topics, Report& r
   report.brokers_without_disk.assign(without_disk.begin(), without_disk.end());
 }
 
+bool is_below_min_isr(const Topics& topics, const Topic* topic) {
+  if (topic == nullptr || !topic->short_isrs) return false;
+  return std::ranges::any_of(*topic->short_isrs, [&](const ShortIsrs& each) {
+    return each.shape.in_sync < topics.min_isr().stored(*topic, each.shape.leader).value_or(1);
+  });
+}
+
 std::vector<std::string> some_topics(const Topics& topics, IsrLevel level) {
   std::vector<std::string> names;
-  for (const TopicOrdinal topic : topics.min_isr().some_topics(level, max_listed))
-    names.push_back(topics.all().at(topic).name);
+  // An internal topic also stops the clients of other topics, so it always gets a place in the list.
+  for (const InternalTopic& topic : internal_topics) {
+    if (level == IsrLevel::below_minimum && is_below_min_isr(topics, topics.find(topic.name)))
+      names.emplace_back(topic.name);
+  }
+  for (const TopicOrdinal topic : topics.min_isr().some_topics(level, max_listed)) {
+    const std::string& name = topics.all().at(topic).name;
+    if (names.size() < max_listed && std::ranges::count(names, name) == 0) names.push_back(name);
+  }
   std::ranges::sort(names);
   return names;
 }

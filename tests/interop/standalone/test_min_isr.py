@@ -1,11 +1,12 @@
 """Who cannot write: partitions at and below their minimum ISR, in the same words on the page and in `hayward status`."""
 import json
+import re
 
 from tests.harness import scrape
 from tests.harness.commands import run, run_until, unregister_broker
 from tests.harness.min_isr import BROKER, TOPIC, agreed_problems, create, fence, move, set_minimum
 from tests.harness.model_brokers import ModelBrokers
-from tests.harness.processes import CLUSTER_ID, free_port, wait_until
+from tests.harness.processes import CLUSTER_ID, ROOT, free_port, wait_until
 from tests.harness.reports import PATIENT, logged, page
 
 
@@ -34,12 +35,13 @@ def test_two_of_three_brokers_fail(cluster):
 
     fence(node, brokers, 3)
     *_, not_in_sync = agreed_problems(node, http, "fenced", "not_in_sync")
-    assert not_in_sync.endswith("With one replica less, writes to 2 partitions at the minimum ISR would fail")
+    assert not_in_sync.endswith("With one replica less, 2 partitions at the minimum ISR would stop producers with acks=all and all consumers")
     assert "at its minimum ISR (2 in sync, 2 needed)" in explained(node, "orders")
 
     fence(node, brokers, 2)
     outage, *_ = agreed_problems(node, http, "below_min_isr", "fenced", "not_in_sync")
-    assert outage == "producers with acks=all cannot write to 2 partitions below the minimum ISR, for example in orders"
+    assert outage == ("producers with acks=all cannot write to 2 partitions below the minimum ISR, for example in orders. "
+                      "Consumers get no new records there, even those written with acks=1")
     assert page(http)["problems"][0]["severe"]
     told = run_until(0, "min ISR:   2 of 4 partitions below it", "status", "--fail-if-offline", "--controller", node.bootstrap).stdout
     assert "`hayward explain orders" in told and "topics: orders\n" in told
@@ -49,7 +51,7 @@ def test_two_of_three_brokers_fail(cluster):
     for subject in (["orders"], ["--broker", 2]):
         assert explained(node, *subject).count("Producers with acks=all fail") == 2
     assert "Start broker 2 or 3 with its disks." in explained(node, "orders")
-    logged(node, "partition orders-1 fell below its minimum ISR (1 in sync, 2 needed), so producers with acks=all fail")
+    logged(node, "partition orders-1 fell below its minimum ISR (1 in sync, 2 needed), so producers with acks=all fail, and consumers get no")
 
     set_minimum(node, TOPIC, "orders", 1)
     agreed_problems(node, http, "fenced", "not_in_sync")
@@ -112,3 +114,34 @@ def test_without_a_stored_value_the_minimum_is_only_assumed(cluster):
     set_minimum(node, BROKER, 4, 2)
     outage, _, not_in_sync = agreed_problems(node, http, "below_min_isr", "fenced", "not_in_sync")
     assert "1 partition below" in outage and "For 1 partition, min.insync.replicas=1 is only assumed" in not_in_sync
+
+
+def test_internal_topics_are_named_among_many_others(cluster):
+    node, http, brokers = controller_with_four_brokers(cluster)
+    set_minimum(node, BROKER, "", 2)
+    for index in range(25):
+        create(node, f"A{index}", [1, 2])
+    create(node, "__consumer_offsets", [1, 2])
+    create(node, "__transaction_state", [1, 2, 3])
+    groups, transactions = "In __consumer_offsets, this stops offset commits", "In __transaction_state, this stops transactions"
+    run_until(1, groups, "quorum", "may-stop", "2", "--controller", node.bootstrap)
+    fence(node, brokers, 2)
+    outage, *_ = agreed_problems(node, http, "below_min_isr", "fenced", "not_in_sync")
+    assert groups in outage and transactions not in outage
+    assert groups in explained(node, "__consumer_offsets") and "this stops" not in explained(node, "A0")
+    fence(node, brokers, 3)
+    run_until(0, transactions, "status", "--controller", node.bootstrap)
+
+
+def test_no_text_names_only_the_producers():
+    """Finds each message or sentence of the manual that says that writes stop, without a word about consumers near it."""
+    stop = re.compile(r"acks=all`? (fail|cannot|wait if)|(refuses?|too small for) (producers|writes|`?acks)|stops (the|their|its) writes"
+                      r"|\bwrites (would |may )?(fail|resume)|minimum ISR would fail", re.I)
+    found = []
+    for path in (path for folder in ("docs", "engine", "tools") for path in (ROOT / folder).rglob("*")):
+        # commands.md is generated from the messages, and upgrading.md describes old releases.
+        if path.suffix in (".md", ".yml", ".cc", ".h", ".js", ".html") and not str(path).endswith(("reference/commands.md", "upgrading.md")):
+            text = re.sub(r'"\s+"|\s// .*|^// .*', "", path.read_text())
+            found += [f"{path}: {match[0]}" for match in stop.finditer(text)
+                      if "consumer" not in text[max(0, match.start() - 100):match.end() + 250].lower()]
+    assert found == []

@@ -283,7 +283,7 @@ def test_a_move_is_green_and_an_outage_of_writes_is_red(cluster, browser):
     assert "clicks" not in browser.wait_for("#list", "3 below min ISR", "2 topics")
     take_pictures(browser, "outage-topics")
     browser.follow("#rows", "orders")
-    browser.wait_for("#rows", "Producers with acks=all fail", "Start broker 2 or 3")
+    browser.wait_for("#rows", "Producers with acks=all fail", "Consumers get no new records", "Start broker 2 or 3")
     take_pictures(browser, "outage-topic")
 
 

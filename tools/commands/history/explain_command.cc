@@ -102,7 +102,7 @@ void run_explain(ExplainArguments& arguments) {
 
 void add_explain(CLI::App& app, Command& chosen) {
   auto* command = app.add_subcommand(
-      "explain", "Say why a partition is offline or refuses writes, and show the history of a topic or broker");
+      "explain", "Say why a partition is offline or stops clients, and show the history of a topic or broker");
   auto arguments = std::make_shared<ExplainArguments>();
   command->add_option("topic", arguments->question.topic, "TOPIC or TOPIC-PARTITION");
   command->add_option("--broker", arguments->question.broker.value, "the id of a broker")

@@ -68,7 +68,8 @@ void add_table_of_brokers(const Cluster& cluster, const Plan& plan, std::vector<
 constexpr const char* pause_text =
     "a partition with fewer replicas than min.insync.replicas refuses acks=all while it is copied, and its consumers "
     "wait";
-constexpr const char* no_spare_text = "with so few replicas, the loss of one broker or rack stops the writes";
+constexpr const char* no_spare_text =
+    "with so few replicas, the loss of one broker or rack stops the producers and consumers";
 
 std::string risks_text(const Risks& risks) {
   return fmt::format("{}{}", risks.is_weaker || risks.has_no_spare ? "  weaker" : "",
@@ -95,7 +96,7 @@ void add_warnings(const Plan& plan, std::vector<std::string>& lines) {
        "no broker in the rack of the fenced one can take its replicas, so the loss of a rack will do more harm than it "
        "did while that broker ran to");
   warn(paused, fmt::format("{}. To avoid that, first lower min.insync.replicas for", pause_text));
-  warn(no_spare, fmt::format("{} to", no_spare_text));
+  warn(no_spare, fmt::format("{} of", no_spare_text));
   warn(lowered, "with fewer replicas, it takes fewer failed brokers to lose the records of");
   warn(unclean,
        "if the replicas in sync fail during a move, an unclean election can choose the incomplete copy, and the other "
@@ -146,7 +147,7 @@ std::string explain(Obstacle::Kind kind, const std::string& what, const Goal& go
       return fmt::format("{}. First lower min.insync.replicas for {}{} {}", pause_text,
                          goal.kind == Goal::Kind::fill ? "such topics, which have the rest of the share of " : "", what,
                          consent);
-    case Obstacle::Kind::no_spare_replica: return fmt::format("{} to {} {}", no_spare_text, what, consent);
+    case Obstacle::Kind::no_spare_replica: return fmt::format("{} of {} {}", no_spare_text, what, consent);
     case Obstacle::Kind::broker_down: break;
   }
   return "only a broker that is up and neither cordoned nor being drained can take replicas, unlike " + what;

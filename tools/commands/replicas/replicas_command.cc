@@ -161,7 +161,7 @@ class ReplicasCommands {
                     "go on if the brokers that would keep a partition in its racks are down or full");
     }
     sub->add_flag("--force", arguments->options.force,
-                  "accept a plan that makes partitions weaker or stops their writes; also start beside the moves and "
+                  "accept a plan that makes partitions weaker or stops their clients; also start beside the moves and "
                   "throttles of other tools, and leave those as they are");
     return sub;
   }

@@ -75,8 +75,8 @@ int run_status(StatusOptions& options) {
 }  // namespace
 
 void add_status(CLI::App& app, Command& chosen) {
-  auto* command = app.add_subcommand(
-      "status", "Show the quorum, the brokers, and the partitions that are offline or refuse writes");
+  auto* command =
+      app.add_subcommand("status", "Show the quorum, the brokers, and the partitions that are offline or stop clients");
   command->footer(status_footer);
   auto options = std::make_shared<StatusOptions>();
   options->search.timeout_ms = 5000;

@@ -125,8 +125,10 @@ void add_quorum(const Status& status, MetricsText& text) {
   text.gauge("hayward_missing_replicas", "Replicas that are not in sync", report.missing_replicas);
   text.gauge("hayward_metadata_stale", "1 if no leader confirms this node's figures of brokers and partitions",
              is_stale(report) || !report.knows_metadata() ? 1 : 0);
-  text.gauge("hayward_below_min_isr_partitions",
-             "Partitions with a leader whose ISR is too small for producers with acks=all", report.min_isr.below);
+  text.gauge(
+      "hayward_below_min_isr_partitions",
+      "Partitions with a leader whose ISR is too small: producers with acks=all fail, and consumers get no new records",
+      report.min_isr.below);
   text.gauge("hayward_at_min_isr_partitions", "Partitions that lack a replica, and have exactly their minimum ISR",
              report.min_isr.at);
   text.gauge("hayward_assumed_min_isr_partitions",

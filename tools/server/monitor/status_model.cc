@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "engine/core/image/min_isr_effects.h"
 #include "engine/core/raft/guards/disk_watch.h"
 #include "tools/server/monitor/moves_and_rules.h"
 #include "tools/server/monitor/topics/phrases.h"
@@ -68,8 +69,11 @@ class ProblemList {
       severe("offline",
              readable_count(report_.offline, "partition") + " without a leader" + troubled_examples(report_, true));
     if (report_.min_isr.below > 0) {
-      severe("below_min_isr", "producers with acks=all cannot write to " + partitions_text(report_.min_isr.below) +
-                                  " below the minimum ISR" + examples(report_.topics_below_min_isr, most_topics));
+      std::string text = "producers with acks=all cannot write to " + partitions_text(report_.min_isr.below) +
+                         " below the minimum ISR" + examples(report_.topics_below_min_isr, most_topics) +
+                         ". Consumers get no new records there, even those written with acks=1";
+      for (const std::string& topic : report_.topics_below_min_isr) text += core::stopped_work_text(topic);
+      severe("below_min_isr", std::move(text));
     }
   }
 
@@ -77,11 +81,12 @@ class ProblemList {
   std::string margin_text() const {
     std::string text;
     if (report_.min_isr.at > 0)
-      text += ". With one replica less, writes to " + partitions_text(report_.min_isr.at) +
-              " at the minimum ISR would fail";
+      text += ". With one replica less, " + partitions_text(report_.min_isr.at) + " at the minimum ISR would stop " +
+              std::string(core::stopped_clients);
     if (report_.min_isr.assumed > 0) {
       text += ". For " + partitions_text(report_.min_isr.assumed) +
-              ", min.insync.replicas=1 is only assumed: if the brokers' files set more, writes may fail already";
+              ", min.insync.replicas=1 is only assumed: if the brokers' files set more, " +
+              std::string(core::stopped_clients) + " may be stopped already";
     }
     return text;
   }

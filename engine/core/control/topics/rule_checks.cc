@@ -6,16 +6,15 @@
 
 #include "engine/base/counted.h"
 #include "engine/core/image/image.h"
+#include "engine/core/image/min_isr_effects.h"
 
 namespace hayward::core {
 namespace {
 
 constexpr std::string_view rule_refusal_prefix = "Refused by ";
 
-// Brokers create the last one for tiered storage.
 bool is_internal_topic(std::string_view topic) {
-  return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state" ||
-         topic == "__remote_log_metadata";
+  return std::ranges::count(internal_topics, topic, &InternalTopic::name) > 0;
 }
 
 ApiError refused_by(std::string_view name, const TopicRule& rule, std::string_view topic, std::string_view reason) {

@@ -6,6 +6,7 @@
 #include "engine/core/control/brokers/registration_checks.h"
 #include "engine/core/control/configs/config_definition.h"
 #include "engine/core/control/configs/secret_configs.h"
+#include "engine/core/image/min_isr_effects.h"
 #include "engine/core/metadata_version_text.h"
 #include "engine/core/node/events/unsupported_levels.h"
 #include "schemas/records/access_control_entry_record.h"
@@ -236,7 +237,8 @@ Text partition_text(Kind kind, const Image& image, const Frame& frame) {
 }
 
 Text min_isr_text(const Image& image, const Frame& frame, std::int64_t more_below) {
-  const std::string_view effect = more_below > 0 ? ", so producers with acks=all fail" : "";
+  const std::string_view effect =
+      more_below > 0 ? ", so producers with acks=all fail, and consumers get no new records" : "";
   if (frame.type != RecordType::partition && frame.type != RecordType::partition_change) {
     return [more_below, effect](std::size_t) {
       return "after a change of min.insync.replicas, " +
@@ -251,7 +253,8 @@ Text min_isr_text(const Image& image, const Frame& frame, std::int64_t more_belo
           needed = image.topics().min_isr_of(p).needed](std::size_t) {
     return "partition " + topic + "-" + to_string(index.value) +
            (more_below > 0 ? " fell below its minimum ISR" : " has its minimum ISR again") + " (" + to_string(in_sync) +
-           " in sync, " + to_string(needed) + " needed)" + std::string(effect);
+           " in sync, " + to_string(needed) + " needed)" + std::string(effect) +
+           (more_below > 0 ? stopped_work_text(topic) : "");
   };
 }
 

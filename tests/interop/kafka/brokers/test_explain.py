@@ -89,7 +89,7 @@ def test_who_cannot_write_under_javas_controller(cluster):
     min_isr.create(node, "orders", [1, 2, 3], [1, 3, 2])
     min_isr.set_minimum(node, min_isr.TOPIC, "orders", 2)
     min_isr.fence(node, brokers, 2, 3)
-    outage = "PROBLEM:   producers with acks=all cannot write to 2 partitions below the minimum ISR, for example in orders\n"
+    outage = "PROBLEM:   producers with acks=all cannot write to 2 partitions below the minimum ISR, for example in orders. Consumers get no"
     told = run_until(0, outage, "status", "--controller", node.bootstrap).stdout
     assert "WARNING:   brokers 2 and 3 are fenced" in told and "min ISR:   2 of 2 partitions below it" in told
     run_until(0, "Start broker 2 or 3 with its disks.", "explain", "orders", "--controller", node.bootstrap)

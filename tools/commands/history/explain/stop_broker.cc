@@ -2,6 +2,7 @@
 #include "tools/commands/history/explain/stop_broker.h"
 
 #include "engine/base/counted.h"
+#include "engine/core/image/min_isr_effects.h"
 #include "engine/core/node/own_incarnation.h"
 #include "tools/lib/log_copy/private_copy.h"
 #include "tools/server/monitor/topics/phrases.h"
@@ -75,6 +76,7 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
   bool assumed = false;
   Remedies remedies;
   std::string examples;
+  std::set<std::string> stopped_work;
   for (const core::Partition& p : image.topics().in_isr_of(id)) {
     if (!p.has_leader()) continue;
     ++served;
@@ -85,6 +87,7 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
     const auto left = std::ranges::count_if(p.isr(), stays);
     if (left >= needed) continue;
     if (left == 0) ++offline;
+    stopped_work.insert(core::stopped_work_text(image.topics().topic_of(p).name));
     std::ptrdiff_t others = 0;
     for (const NodeId other : p.replicas()) {
       if (other == id || image.cluster().broker(other) == nullptr) continue;  // an unregistered one is gone for good
@@ -99,9 +102,14 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
                             image.topics().topic_of(p).name, p.index.value, left, needed);
   }
   if (harmed > 0) {
+    std::string effect =
+        fmt::format("That would stop {}", offline == harmed ? "all their clients" : core::stopped_clients);
+    if (offline > 0 && offline < harmed) effect += ", and all clients of an offline partition";
+    for (const std::string& work : stopped_work) effect += work;
     return {false,
-            fmt::format("{} of its {} would fall below min.insync.replicas, and {} would go offline: {}{}", harmed,
-                        counted(served, "partition"), offline, examples, harmed > most_examples ? ", and others" : ""),
+            fmt::format("{} of its {} would fall below min.insync.replicas, and {} would go offline: {}{}. {}", harmed,
+                        counted(served, "partition"), offline, examples, harmed > most_examples ? ", and others" : "",
+                        effect),
             remedies.advice()};
   }
   if (served == 0) return {true, "no partition that is online has it in its ISR", {}};

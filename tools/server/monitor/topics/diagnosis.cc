@@ -10,6 +10,7 @@
 #include "engine/core/control/configs/topic_configs.h"
 #include "engine/core/control/partitions/marked_brokers.h"
 #include "engine/core/image/emptied_replicas.h"
+#include "engine/core/image/min_isr_effects.h"
 #include "tools/server/monitor/topics/phrases.h"
 
 namespace hayward::tools {
@@ -230,7 +231,7 @@ std::string isr_advice(const IsrRemedy& remedy) {
       remedy.how_many == 1 ? any_of_brokers(remedy.start) : broker_names(remedy.start, remedy.start.size());
   if (remedy.how_many > 1 && remedy.how_many < remedy.start.size())
     whom = fmt::format("{} of the {}", remedy.how_many, whom);
-  return fmt::format("{} {} with {} {}disks. Writes resume when enough replicas have caught up.{}",
+  return fmt::format("{} {} with {} {}disks. Clients resume when enough replicas have caught up.{}",
                      remedy.needs_restart ? "Restart" : "Start", whom, remedy.how_many == 1 ? "its" : "their",
                      remedy.needs_restart ? "missing " : "", about_move);
 }
@@ -241,17 +242,17 @@ void add_min_isr_advice(const Diagnosis& diagnosis, std::vector<std::string>& ad
   if (minimum.level == core::IsrLevel::below_minimum) {
     advice.push_back(
         fmt::format("Producers with acks=all fail, because the partition is below its minimum ISR ({}).", numbers));
+    advice.push_back("Consumers get no new records, even those written with acks=1" + diagnosis.stopped_work + ".");
     advice.push_back(isr_advice(diagnosis.isr_remedy));
     return;
   }
   if (minimum.level == core::IsrLevel::at_minimum)
-    advice.push_back(
-        fmt::format("The partition is at its minimum ISR ({}): with one replica less, writes would fail.", numbers));
+    advice.push_back(fmt::format("The partition is at its minimum ISR ({}): with one replica less, it would stop {}.",
+                                 numbers, core::stopped_clients));
   if (minimum.is_assumed && diagnosis.lacks_replica) {
-    advice.push_back(
-        fmt::format("Its min.insync.replicas=1 is only assumed: if the leader's file sets more than {}, producers with "
-                    "acks=all fail.",
-                    diagnosis.in_sync));
+    advice.push_back(fmt::format(
+        "Its min.insync.replicas=1 is only assumed: if the leader's file sets more than {}, {} are stopped.",
+        diagnosis.in_sync, core::stopped_clients));
   }
 }
 
@@ -266,6 +267,8 @@ Diagnosis diagnose(const core::Image& image, const core::Partition& partition) {
       diagnosis.obstacles.push_back({node, obstacle.value_or(Obstacle::not_in_sync)});
   }
   diagnosis.min_isr = image.topics().min_isr_of(partition);
+  if (diagnosis.min_isr.level == core::IsrLevel::below_minimum)
+    diagnosis.stopped_work = core::stopped_work_text(image.topics().topic_of(partition).name);
   diagnosis.in_sync = partition.isr().size();
   diagnosis.lacks_replica = partition.isr().size() < partition.replicas().size();
   if (diagnosis.min_isr.level == core::IsrLevel::below_minimum)

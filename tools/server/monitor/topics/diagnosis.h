@@ -63,6 +63,7 @@ struct Diagnosis {
   std::size_t in_sync = 0;
   bool lacks_replica = false;
   IsrRemedy isr_remedy;
+  std::string stopped_work;  // see core::stopped_work_text
 };
 
 Diagnosis diagnose(const core::Image& image, const core::Partition& partition);
