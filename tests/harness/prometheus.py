@@ -14,23 +14,25 @@ STRIMZI = """groups:
 
 
 class Prometheus(Process):
-    """Scrapes a controller and evaluates the rules twice a second. Alerts fire immediately, without their `for`
+    """Scrapes one controller, or a list of them, and evaluates the rules twice a second. Alerts fire immediately, without their `for`
     time."""
 
     is_hayward = False
 
-    def __init__(self, folder, controller, backup=None):
+    def __init__(self, folder, controller, backup=None, labels=None):
         super().__init__("prometheus", folder)
         self.port = free_port()
+        ports = controller if isinstance(controller, list) else [controller]
+        labels = labels or {"namespace": "kafka", "strimzi_io_name": "controllers", "pod": "controller-0"}
         rules = (ROOT / "docs" / "alerts.yml").read_text()
         (folder / "alerts.yml").write_text(re.sub(r"for: \w+", "for: 0s", rules))
         (folder / "strimzi.yml").write_text(STRIMZI)
         (folder / "prometheus.yml").write_text(json.dumps({
             "global": {"scrape_interval": "500ms", "scrape_timeout": "500ms", "evaluation_interval": "500ms"},
             "rule_files": ["alerts.yml", "strimzi.yml"],
-            "scrape_configs": [{"job_name": "kafka-controller", "static_configs": [{"targets": [f"127.0.0.1:{controller}"], "labels": {
-                "namespace": "kafka", "strimzi_io_name": "controllers", "pod": "controller-0"}}]},
-                {"job_name": "hayward-backup", "static_configs": [{"targets": [f"127.0.0.1:{backup}"]}] if backup else []}]}))
+            "scrape_configs": [
+                {"job_name": "kafka-controller", "static_configs": [{"targets": [f"127.0.0.1:{port}" for port in ports], "labels": labels}]},
+                {"job_name": "hayward-backup", "static_configs": [{"targets": [f"127.0.0.1:{backup}"], "labels": labels}] if backup else []}]}))
 
     def command(self):
         return ["prometheus", f"--config.file={self.folder}/prometheus.yml", f"--storage.tsdb.path={self.folder}/data",

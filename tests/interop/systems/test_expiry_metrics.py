@@ -79,7 +79,8 @@ def test_the_alerts_wait_for_the_end_of_the_lifetime(
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(ROOT / "docs/alerts.yml")], "evaluation_interval": "1m", "tests": [{
         "interval": "1m",
         "input_series": [{"series": f'hayward_{kind}_{end}_timestamp_seconds{{role="{role}"}}', "values": f"{round(at * DAY)}+0x10"}
-                         for end, at in zip(("start", "expiry"), days)],
+                         for end, at in zip(("start", "expiry"), days)]
+        + [{"series": "kafka_controller_kafkacontroller_activecontrollercount", "values": "1x10"}],
         "promql_expr_test": [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "10m",
                               "exp_samples": [{"labels": f'{{alertname="{expected}"}}', "value": 1}] if expected else []}]}]}))
     done = subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], capture_output=True, text=True)

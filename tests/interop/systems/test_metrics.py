@@ -240,8 +240,8 @@ def test_alerts_fire_when_they_should(cluster):
     wait_until(lambda: f"{expected}, found {prometheus.firing()}", lambda: prometheus.firing() == expected, 60, 0.2)
     assert 0 < scrape.metrics(http)["hayward_disk_free_bytes"] <= 8 << 20
     controller.kill()
-    wait_until(lambda: f"ControllerDown and NoActiveController, found {prometheus.firing()}",
-               lambda: prometheus.firing() == {"ControllerDown", "NoActiveController", "BackupDown"}, 60, 0.2)
+    expected = {"ControllerDown", "NoActiveController", "BackupDown", "OfflinePartitions", "BrokersFenced"}
+    wait_until(lambda: f"{expected}, found {prometheus.firing()}", lambda: prometheus.firing() == expected, 60, 0.2)
 
 
 @pytest.mark.parametrize("series, expected", [
@@ -299,10 +299,11 @@ def test_the_alerts_of_the_minimum_isr_over_an_hour(tmp_path, level, partitions,
 
 @pytest.mark.parametrize("level", ["below", "at"])
 def test_a_controller_without_a_leader_raises_no_alert_about_the_minimum_isr(tmp_path, level):
-    expect_within_an_hour(tmp_path, {f"hayward_{level}_min_isr_partitions": "6x60", "hayward_metadata_stale": "1x60"}, None)
+    expect_within_an_hour(tmp_path, {f"hayward_{level}_min_isr_partitions": "6x60", "hayward_metadata_stale": "1x60"}, "NoActiveController")
 
 
 def expect_within_an_hour(tmp_path, series, alert):
+    series = {"kafka_controller_kafkacontroller_activecontrollercount": "1x60", **series}
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(ROOT / "docs/alerts.yml")], "evaluation_interval": "1m", "tests": [{
         "interval": "1m",
         "input_series": [{"series": f'{name}{{job="controllers"}}', "values": values} for name, values in series.items()],

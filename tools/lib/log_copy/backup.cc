@@ -78,7 +78,7 @@ class Backup {
 
   void run() {
     if (!options_.cluster_id.empty()) check_cluster(options_.cluster_id);
-    if (options_.http) metrics_.emplace(*options_.http, directory_, copy_);
+    if (options_.http) metrics_.emplace(*options_.http, directory_, copy_, cluster_id_.value_or(""));
     progress_at_ = Clock::now();
     std::string last_problem;
     while (!stop_requested) {
@@ -120,6 +120,7 @@ class Backup {
     if (leader->told_cluster_id) check_cluster(view.cluster_id);
     if (!cluster_id_ && options_.has_cluster_id) cluster_id_ = options_.cluster_id;
     if (!cluster_id_) unavailable("the leader did not tell its cluster id. Add --cluster-id");
+    if (metrics_) metrics_->set_cluster_id(*cluster_id_);
     if (view.high_watermark <= 0) unavailable("the leader has not committed anything yet");
     search_.servers = options_.search.servers;
     for (const auto& voter : view.voters)

@@ -11,8 +11,13 @@
 
 namespace hayward::tools::recovery {
 
-BackupMetrics::BackupMetrics(const HttpSettings& settings, const fs::path& directory, const Copy& stored)
-    : disk_(directory), end_(stored.end), committed_(stored.end), current_at_(std::chrono::steady_clock::now()) {
+BackupMetrics::BackupMetrics(const HttpSettings& settings, const fs::path& directory, const Copy& stored,
+                             std::string cluster_id)
+    : disk_(directory),
+      cluster_id_(std::move(cluster_id)),
+      end_(stored.end),
+      committed_(stored.end),
+      current_at_(std::chrono::steady_clock::now()) {
   // A restart must not make an old backup look current. It was current when its last record was written.
   if (stored.time_ms > 0)
     current_at_ -= std::chrono::milliseconds(std::max<std::int64_t>(ring::system_wall_ms() - stored.time_ms, 0));
@@ -32,6 +37,11 @@ void BackupMetrics::update(Offset end, Offset committed) {
   if (end == committed) current_at_ = std::chrono::steady_clock::now();
 }
 
+void BackupMetrics::set_cluster_id(std::string id) {
+  const std::scoped_lock lock(mutex_);
+  cluster_id_ = std::move(id);
+}
+
 HttpResponse BackupMetrics::get(std::string_view path) {
   if (path != "/metrics") return {.status = 404, .body = "not found; there is: /metrics\n"};
   const std::scoped_lock lock(mutex_);
@@ -42,6 +52,7 @@ HttpResponse BackupMetrics::get(std::string_view path) {
   text.gauge("hayward_backup_lag_seconds", "Time since the backup was last known to have all committed records",
              std::chrono::duration<double>(std::chrono::steady_clock::now() - current_at_).count());
   add_build_info(text);
+  add_cluster_id(cluster_id_, text);
   disk_.add_metrics(text);
   return {200, metrics_content_type, text.take()};
 }

@@ -20,6 +20,11 @@ void add_build_info(MetricsText& text) {
                      label("openssl", OpenSSL_version(OPENSSL_VERSION_STRING)) + "," + label("commit", build_commit()));
 }
 
+void add_cluster_id(std::string_view id, MetricsText& text) {
+  text.family("kafka_server_controllerserver_clusterid_info", "gauge", "Always 1; the label has the id of the cluster");
+  if (!id.empty()) text.sample(1, label("ClusterId", id));
+}
+
 void add_lifetimes(std::span<const key_store::ListenerLifetimes> listeners, MetricsText& text) {
   using key_store::Lifetime;
   using key_store::ListenerLifetimes;

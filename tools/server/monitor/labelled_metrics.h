@@ -11,6 +11,8 @@
 namespace hayward::tools {
 
 void add_build_info(MetricsText& text);
+// The alert rules tell clusters apart by this metric. Strimzi's metrics reporter gives it the same name for Java.
+void add_cluster_id(std::string_view id, MetricsText& text);
 void add_lifetimes(std::span<const key_store::ListenerLifetimes> listeners, MetricsText& text);
 void add_errors(const core::ErrorCounts& errors, MetricsText& text);
 

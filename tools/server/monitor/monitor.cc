@@ -35,6 +35,7 @@ HttpResponse metrics_page(const Status& status, const Monitor::Facts& facts, con
   add_kafka_metrics(status, text);
   add_own_metrics(status, text);
   add_build_info(text);
+  add_cluster_id(status.report->cluster_id, text);
   add_lifetimes(facts.lifetimes(), text);
   add_errors(status.report->sent_errors, text);
   add_limits(*facts.limit_log, text);
