@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Times `hayward history --undo --apply` after one request has wiped the retention of many topics, with three voters of each program.
 
 The floor is that request itself. The first runs only warm the controllers up."""

@@ -7,8 +7,11 @@ import re
 import shutil
 import subprocess
 
+import pytest
+
 from tests.harness import wire
 from tests.harness.incidents import create_topics, set_config
+from tests.harness.large_cluster import ALLOW, CREATE_ACLS, LITERAL, READ, TOPIC, array, request
 from tests.harness.processes import HAYWARD, wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import hayward, kill, log_bytes
@@ -86,6 +89,18 @@ def test_the_old_values_can_come_from_a_directory_of_the_same_cluster(cluster):
     (copy / "meta.properties").write_text(identity)
     told = succeed(*undo)
     assert told["restored"] == 1 and told["not_undone"] == ["topic topic-of-team-1, retention.ms, was -1: it was changed again later, to 777"]
+
+
+@pytest.mark.parametrize("value, commands", [("false", 2), ("true", 0)])
+def test_the_script_asks_the_controller_whether_everyone_is_allowed(cluster, value, commands):
+    node = single_voter(cluster, {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                                  "super.users": "User:ANONYMOUS", "allow.everyone.if.no.acl.found": value})
+    acls = (bytes([TOPIC]) + wire.text("orders") + bytes([LITERAL]) + wire.text(f"User:{operation}") + wire.text("*") + bytes([operation, ALLOW])
+            for operation in (READ, READ + 1))
+    wire.ask(node.port, request(CREATE_ACLS, array(acls)), 60)
+    undo = ("history", "--since", "1h", "--kind", "acl", "--undo", "--controller", node.bootstrap)
+    assert len(succeed(*undo)["commands"]) == commands
+    assert len(succeed(*undo, "--allow-everyone", "false")["commands"]) == 2
 
 
 def test_a_time_from_any_output_finds_its_change(cluster):

@@ -21,7 +21,7 @@ constexpr const char* history_footer =
 A TIME is an age (90m, 2h, "3 days ago"), a date ("2026-03-01 14:30", "yesterday 14:00", 14:30), or ms since 1970. It is
 local unless it ends with UTC, Z or an offset like +01:00.
 A change must pass each filter. To choose several values of one filter, repeat its flag.
-Exit codes: 0 the log was read, or the undo is done; 1 --apply could not restore some items; 2 wrong arguments, or not
+Exit codes: 0 the log was read, or the undo is done; 1 --apply could not undo everything; 2 wrong arguments, or not
 confirmed; 3 the directory cannot be used; 4 no controller answers.)";
 
 struct HistoryArguments {
@@ -189,8 +189,8 @@ void add_history(CLI::App& app, Command& chosen) {
   command->add_flag("--dry-run", arguments->dry_run, "show and validate the plan, but change nothing")
       ->needs("--apply");
   add_optional(*command, "--allow-everyone", arguments->allow_everyone,
-               "the value of allow.everyone.if.no.acl.found on the nodes;\ndefault: true, unless the controller shows "
-               "that it is not set")
+               "the value of allow.everyone.if.no.acl.found on the nodes;\n"
+               "default: true, unless the controller shows that it is false")
       ->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case))
       ->needs("--undo");
   arguments->source.add_flags(*command);

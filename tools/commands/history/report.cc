@@ -65,6 +65,16 @@ Lines warnings_of(const Question& question, const Reach& reach) {
   return lines;
 }
 
+// An age such as 1h means another range later, and an open end would include the repairs of others.
+std::string same_range(const Window& window, const Reach& reach) {
+  const Bound& since = window.since;
+  const std::string start = since.time_ms ? fmt::format("--since {:013}", std::max<std::int64_t>(*since.time_ms, 0))
+                                          : fmt::format("--since-offset {}", since.offset.value_or(0));
+  const std::int64_t end = reach.last ? reach.last->offset.value + 1 : reach.start.offset.value;
+  return reach.last || !window.until.is_set() ? fmt::format("{} --until-offset {}", start, end)
+                                              : start + " and the same end";
+}
+
 class Report {
  public:
   Report(recovery::Copy copy, const Question& question, std::FILE* out)
@@ -199,17 +209,18 @@ class Report {
     Lines lines = warnings(reach);
     if (question_.relies_on_controller && plan.depends_on_allow_everyone(metadata_->image))
       lines.emplace_back(
-          "The controller does not set allow.everyone.if.no.acl.found, and the order relies on that. If a broker sets "
+          "On the controller, allow.everyone.if.no.acl.found is false, and the order relies on that. If a broker sets "
           "it, add --allow-everyone true");
     std::ranges::move(plan.warnings(metadata_->image), std::back_inserter(lines));
     return lines;
   }
 
   void run_undo() {
-    listener_ = std::make_unique<Undo>(question_.filter);
+    const bool reads_the_present = question_.applying != nullptr && !question_.is_live;
+    listener_ = std::make_unique<Undo>(question_.filter, reads_the_present || question_.window.until.is_set());
     Undo& undo = static_cast<Undo&>(*listener_);
     const Reach reach = walk(undo);
-    if (question_.applying != nullptr && !question_.is_live) metadata_ = question_.applying->target.read();
+    if (reads_the_present) metadata_ = question_.applying->target.read();
     UndoPlan plan = undo.plan(*metadata_);
     if (question_.applying != nullptr) apply(reach, plan);
     else print_script(reach, plan);
@@ -236,6 +247,8 @@ class Report {
       write_if_full();
     }
     for (const std::string& line : plan.not_undone()) comment("NOT UNDONE: " + line + ".");
+    if (plan.count(Restoration::State::held_back) > 0)
+      text_ += "echo 'The undo is not complete. Read the comments at the end of this script.' >&2; false\n";
   }
 
   void print_plan(const Reach& reach, UndoPlan& plan, const Group& ordered) {
@@ -258,7 +271,7 @@ class Report {
   }
 
   void print_result(const UndoPlan& plan, const std::vector<bool>& was_planned) {
-    const std::int64_t restored = std::ranges::count(plan.items, Restoration::State::done, &Restoration::state);
+    const std::int64_t restored = plan.count(Restoration::State::done);
     if (question_.json) {
       json_.key("restored").value(restored);
       return add_lines("not_undone", plan.not_undone());
@@ -276,21 +289,25 @@ class Report {
     flush();
     std::vector<bool> was_planned(plan.items.size());
     for (std::size_t i = 0; i < was_planned.size(); ++i) was_planned[i] = plan.items[i].is_wanted();
-    const bool has_work = confirm && std::ranges::any_of(plan.items, &Restoration::is_wanted);
-    // An age such as 1h would mean another range by then, and an open end would include the repairs of others.
-    const std::string advice =
-        fmt::format("repeat the command with --since-offset {} --until-offset {} as its range",
-                    reach.first.value_or(reach.end).offset.value, reach.last.value_or(reach.end).offset.value + 1);
+    const bool has_work = confirm && plan.count(Restoration::State::wanted) > 0;
+    const std::string advice = "repeat the command with " + same_range(question_.window, reach) + " as its range";
     if (has_work) confirm();
     try {
       if (has_work) steps.carry_out();
     } catch (const recovery::Stop& stop) {
       print_result(plan, was_planned);
-      throw recovery::Stop(stop.exit_code, fmt::format("{}. To finish the undo, {}", stop.what(), advice));
+      throw recovery::Stop(stop.exit_code,
+                           fmt::format("{}. A request without an answer may still take effect. To finish the undo, {}",
+                                       stop.what(), advice));
     }
     print_result(plan, was_planned);
     if (!steps.is_complete())
       throw recovery::Stop(exit_failed, "some items are not undone. Remove the causes that are named, and " + advice);
+    if (!reach.covers(question_.window.since))
+      throw recovery::Stop(exit_failed,
+                           "the log lacks the start of the range. If the directory of another controller or a broker "
+                           "has it, add --from, and " +
+                               advice);
     if (!question_.json) return;
     json_.key("done").value(confirm != nullptr);
     end_json();

@@ -356,6 +356,7 @@ class Backup {
     } catch (const Stop& stop) {
       report_error(0, std::string("the records before the newest snapshot are left out: ") + stop.what());
     }
+    for (const char* unfinished : {"snapshot.part", "older.part"}) fs::remove(copy_.folder / unfinished);
   }
 
   // A fetch at offset 0 names the newest snapshot, although the leader may still have older records. A fetch with the

@@ -3,6 +3,8 @@
 
 #include <fcntl.h>
 
+#include <cerrno>
+#include <cstring>
 #include <thread>
 
 #include "log/formats/history_file.h"
@@ -47,8 +49,11 @@ HistoryFiles use_intact_files(HistoryFiles all, const auto& choose, const auto& 
       for (; file != chosen.end(); ++file) use(*file, chosen.front().base, file == chosen.begin());
       return chosen;
     } catch (const Stop& stop) {
-      if (stop.exit_code != exit_refused) throw;
-      report_error(0, std::string("warning: a file of the history is left out: ") + stop.what());
+      const bool is_full = std::string_view(stop.what()).contains(std::strerror(ENOSPC));
+      if (!is_full && stop.exit_code != exit_refused) throw;
+      if (is_full) file = chosen.begin();  // a shorter history may fit
+      report_error(0, std::string("warning: a file of the history is left out: ") + stop.what() +
+                          (is_full ? ". Set TMPDIR to a directory with more room" : ""));
       std::erase_if(all, [&](const HistoryFile& each) { return each.name() == file->name(); });
     }
   }

@@ -49,7 +49,12 @@ std::optional<ApiError> check_own_node(const HandlerContext& context, std::strin
 Described describe_node(const HandlerContext& context, std::string_view name) {
   if (name.empty()) return describe_cluster_default(broker_layers(context));
   if (auto fault = check_own_node(context, name, " or empty string,")) return std::unexpected(std::move(*fault));
-  return describe_own_node(broker_layers(context));
+  ConfigDescriptions all = describe_own_node(broker_layers(context));
+  // Kafka hides this value only because it does not know its type. `hayward history` needs it to order ACLs.
+  const auto open = std::ranges::find(all, "allow.everyone.if.no.acl.found", &ConfigDescription::name);
+  if (open != all.end() && context.request.client_id == "hayward" && context.config.authorizer.enabled)
+    open->value = context.config.authorizer.allow_everyone_if_no_acl_found ? "true" : "false";
+  return all;
 }
 
 Described describe_loggers(const HandlerContext& context, std::string_view name, const Loggers* loggers) {

@@ -20,7 +20,7 @@ TOPIC, BROKER, CLIENT_METRICS, GROUP = 2, 4, 16, 32
 ODD = "-it's \"odd\" $(touch ran) `touch ran` $HOME \\ !x\nnext é\x1b[0m"
 CONFIGS = {
     (TOPIC, "orders"): {"retention.ms": "-1", "cleanup.policy": "compact,delete", "min.insync.replicas": "1"},
-    (BROKER, "1"): {"num.io.threads": "9", "listener.name.plaintext.max.connections": "1000"},
+    (BROKER, "1"): {"log.retention.bytes": "9000000", "listener.name.plaintext.max.connections": "1000"},
     (GROUP, ODD + "\n"): {"consumer.session.timeout.ms": "50000"},
     (CLIENT_METRICS, "metrics"): {"match": "client_id=[a-z]+\\d'$x", "interval.ms": "7000"},
 }
@@ -89,6 +89,21 @@ def now():
     since = str(time.time_ns() // 1_000_000)
     time.sleep(0.02)
     return since
+
+
+def check_that_a_default_which_brokers_reject_is_not_sent(admin, address):
+    """Kafka can go from three threads to one, but not back. The broker would then ignore the restored retention too."""
+    def retention():
+        resource = {"resourceType": BROKER, "resourceName": "1", "configurationKeys": ["log.retention.ms"]}
+        return admin.ask(32, 4, includeSynonyms=False, includeDocumentation=False, resources=[resource])["results"][0]["configs"][0]["value"]
+    for threads, ms in (("2", "5000"), ("3", "-1"), ("1", "1000")):
+        since = now()
+        admin.ask(44, 1, validateOnly=False, resources=[{"resourceType": BROKER, "resourceName": "", "configs": [
+            {"name": key, "configOperation": 0, "value": value} for key, value in (("num.replica.fetchers", threads), ("log.retention.ms", ms))]}])
+        wait_until(admin.broker.log, lambda wanted=ms: retention() == wanted)
+    done = hayward("history", "--since", since, "--undo", "--apply", "--yes", *address)
+    assert done.returncode == 1 and "num.replica.fetchers, was 3: only a broker can check" in done.stdout, done
+    wait_until(admin.broker.log, lambda: retention() == "-1")
 
 
 def wipe(admin, earlier):
@@ -173,6 +188,7 @@ def test_the_printed_commands_restore_what_was_wiped(cluster, jvm, tmp_path, kin
     done = at_terminal(tmp_path, f"export SINCE={since} HAYWARD_CONTROLLER={controller.bootstrap}\n" + script_of("Undo", 0, "history.md"), "yes")
     assert done.returncode == 0 and "\x1b" not in done.stdout, done
     admin.wait_for_state(lambda state: state == earlier)
+    check_that_a_default_which_brokers_reject_is_not_sent(admin, address)
 
 
 @pytest.mark.parametrize("kind", ["hayward", "java"])

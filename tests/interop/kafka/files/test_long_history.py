@@ -36,4 +36,4 @@ def test_a_change_can_be_undone_after_retention_has_removed_it(cluster):
     for source in (live, ("--from", node.data)):
         told = hayward(*history, "--since", "1d", *source)
         assert told.returncode == 0 and "damaged" in told.stderr and "does not reach back far enough" in told.stdout, told
-    assert node.alive()
+    assert "lacks the start of the range" in hayward(*history, "--since", "1d", "--undo", "--apply", "--dry-run", *live).stderr

@@ -130,12 +130,13 @@ class AclRounds {
     if (std::ranges::any_of(group, [&](const Restoration* each) { return unfinished_.overlap(Pattern(acl_in(each))); }))
       return "it is safe only after another ACL of the same resources, which is not undone";
     if (group.size() == 1) return std::nullopt;
-    const auto reason = std::ranges::any_of(group, &Restoration::stays)
-                            ? "it must change together with another ACL, which is filtered out or not undone"
-                            : rules_.why_not_at_once(group);
+    const auto reason =
+        std::ranges::any_of(group, &Restoration::stays)
+            ? "it must change together with another ACL, which is filtered out, after the range, or not undone"
+            : rules_.why_not_at_once(group);
     if (!reason) return reason;
     return *reason +
-           ". Otherwise it can lock others out. If allow.everyone.if.no.acl.found is false on all nodes, add "
+           ". Otherwise it can lock somebody out. If allow.everyone.if.no.acl.found is false on all nodes, add "
            "--allow-everyone false";
   }
 

@@ -1,6 +1,7 @@
 // See apply.h.
 #include "tools/commands/history/undo/apply.h"
 
+#include "engine/core/control/configs/own_configs.h"
 #include "engine/core/control/security/create_acls.h"
 #include "engine/core/limits.h"
 #include "schemas/runtime/assert.h"
@@ -32,12 +33,24 @@ std::size_t usual_weight(const Restoration& first, const core::Image& image) {
   return std::clamp<std::size_t>(most_comparisons / (image.acls().all().size() + 1), 1, most);
 }
 
-// A controller stores any config of a broker. With a missing file or class, the broker would not start again.
-bool only_brokers_can_check(const ConfigItem& item) {
-  if (item.resource.type != core::ConfigResourceType::broker) return false;
-  return std::ranges::any_of(
-      std::array{"ssl.", "sasl.", "listeners", "protocol.map", "reporters", ".class", "providers"},
-      [&](const char* part) { return item.key.contains(part); });
+bool limits_local_retention(const core::Image& image) {
+  return std::ranges::any_of(image.configs().all(), [](const auto& entry) {
+    return entry.first.type == core::ConfigResourceType::broker &&
+           std::ranges::any_of(entry.second, [](const auto& config) { return config.first.starts_with("log.local."); });
+  });
+}
+
+// A controller stores any config of a broker. If a broker rejects one, it ignores all others of that level too, and
+// with a missing file it may not start again. So only those pass that depend on no file, class or other value.
+bool only_brokers_can_check(const Restoration& each, const recovery::Metadata& present) {
+  const auto& item = std::get<ConfigItem>(each.item);
+  if (item.resource.type != core::ConfigResourceType::broker || core::is_own_config(item.key)) return false;
+  if (counts_threads(item.key)) return !within_factor_of_two(each.value, read(present, each.item));
+  if (item.key.starts_with("log.retention."))
+    return each.value != Value(std::string("-1")) && limits_local_retention(present.image);
+  if (!family_of(item).empty()) return item.key.starts_with("log.local.") || item.key.starts_with("log.remote.");
+  return std::ranges::none_of(std::array{".rate", ".per.second", "max.connections"},
+                              [&](const char* end) { return item.key.ends_with(end); });
 }
 
 template <class Key>
@@ -113,7 +126,7 @@ Group Apply::validate() {
     if (const auto* quota = std::get_if<QuotaItem>(&each.item)) {
       quotas[quota->entity].push_back(&each);
     } else if (const auto* config = std::get_if<ConfigItem>(&each.item)) {
-      if (!only_brokers_can_check(*config)) configs[config->resource].push_back(&each);
+      if (!only_brokers_can_check(each, planned_)) configs[config->resource].push_back(&each);
       else fail(each, "only a broker can check this config, so use the script that --undo prints without --apply");
     } else if (const auto fault = core::check_new_acl(std::get<core::Acl>(each.item), version);
                fault && exists(each.value)) {

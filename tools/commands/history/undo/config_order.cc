@@ -154,9 +154,11 @@ class ConfigModel {
     return values;
   }
 
-  // Other keys can stop producers or allow unclean elections, so each key must also have the value of one end.
+  // Other keys can stop producers or allow unclean elections, so each key but the limits must also have the value of
+  // one end.
   bool is_safe(const Layer& topic, const Layer& broker) const {
     for (std::size_t key = 0; key < keys_.size(); ++key) {
+      if (key > 0 && key < retention_keys.size()) continue;
       const Inherited now = effective(topic, broker, key, &Cell::now);
       if (now != effective(topic, broker, key, &Cell::start) && now != effective(topic, broker, key, &Cell::end))
         return false;
@@ -235,7 +237,9 @@ class ConfigModel {
     for (std::size_t key = 0; key <= remote; ++key) {
       const Inherited from = effective(topic, broker, key, &Cell::start),
                       to = effective(topic, broker, key, &Cell::now);
-      const bool harms = key == unclean ? is_true(to) : key == remote ? is_true(from) : deletes;
+      const bool harms = key == unclean  ? !is_true(from) && is_true(to.value_or("true"))
+                         : key == remote ? is_true(from)
+                                         : deletes;
       if (harms && from != to)
         parts.push_back(fmt::format("{} goes from {} to {}", keys_[key], text_of(from), text_of(to)));
     }

@@ -21,7 +21,7 @@ struct Restoration {
     done,
     left_out,   // it cannot be restored
     held_back,  // it could be, but not safely
-    unchosen,   // an ACL that the filter excludes
+    unchosen,   // an ACL that the filter or the range excludes
   };
   const Item& item;
   const Value& value;

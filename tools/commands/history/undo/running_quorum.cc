@@ -172,7 +172,8 @@ bool RunningQuorum::may_allow_everyone() {
   const auto response = leader().client.call<messages::DescribeConfigsResponse>(request, 4);
   if (!response || response->results.size() != 1) return true;
   const auto& configs = response->results[0].configs;
-  return configs.size() != 1 || configs[0].name != any_key;
+  return configs.empty() ||
+         std::ranges::any_of(configs, [&](const auto& each) { return each.name == keys[0] && each.value != "false"; });
 }
 
 std::unique_ptr<recovery::Metadata> RunningQuorum::read() {

@@ -15,8 +15,8 @@ class RunningQuorum final : public UndoTarget {
 
   // See announce_cluster().
   void announce();
-  // Controllers hide the value of allow.everyone.if.no.acl.found, but show whether it is set. Returns false only if the
-  // leader shows that it is not.
+  // Returns false only if the leader shows that allow.everyone.if.no.acl.found is false or not set. Java hides the
+  // value.
   bool may_allow_everyone();
 
   std::unique_ptr<recovery::Metadata> read() override;

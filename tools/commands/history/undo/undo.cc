@@ -40,6 +40,8 @@ bool belongs_to_a_move(const Restoration& restoration) {
          (config->key.contains(".replication.throttled.") || core::resembles_mark(config->key));
 }
 
+}  // namespace
+
 bool counts_threads(std::string_view key) { return key.contains("thread") || key.ends_with(".fetchers"); }
 
 // A config that is not set has the value of the broker's file, which the log does not know.
@@ -51,8 +53,6 @@ bool within_factor_of_two(const Value& first, const Value& last) {
   const auto [low, high] = std::minmax({number(first), number(last)});
   return low > 0 && high <= 2 * low;
 }
-
-}  // namespace
 
 TopicId id_of_topic(const core::Image& image, const Item& item) {
   const std::string* name = topic_of(item);
@@ -80,7 +80,7 @@ std::vector<std::string> UndoPlan::warnings(const core::Image& present) {
   if (std::ranges::any_of(items, belongs_to_a_move))
     lines.emplace_back(
         "The undo changes the throttles or marks of a move of replicas. Compare them with hayward replicas status");
-  if (const auto held = std::ranges::count(items, Restoration::State::held_back, &Restoration::state); held > 0)
+  if (const auto held = count(Restoration::State::held_back); held > 0)
     lines.push_back(counted(held, "item is", "items are") + " held back, because no safe order exists. See NOT UNDONE");
   return lines;
 }
@@ -118,6 +118,23 @@ void Undo::forget_configs(const std::string& topic) {
 void Undo::end_window(const recovery::Metadata& metadata) {
   listing_.end_window(metadata);
   for (auto& [item, span] : spans_) span.topic = id_of_topic(metadata.image, item);
+  const auto is_acl = [](const auto& entry) { return std::holds_alternative<core::Acl>(entry.first); };
+  if (!ends_early_ || std::ranges::none_of(spans_, is_acl)) return;
+  auto& acls = acls_at_the_end_.emplace();
+  for (const auto& [id, acl] : metadata.image.acls().by_value()) acls.push_back(acl);
+}
+
+// The end of a window can divide ACLs that belong together, just as a filter can.
+void Undo::add_later_acls(const recovery::Metadata& present) {
+  if (!acls_at_the_end_) return;
+  const auto add = [this](const core::Acl& acl, const Value& value) {
+    Span& span = spans_.try_emplace(acl, Span{value, value}).first->second;
+    if (span.first == span.last) span.is_chosen = false;
+  };
+  for (const core::Acl& acl : *acls_at_the_end_)
+    if (!present.image.acls().contains(acl)) add(acl, Words{"present"});
+  for (const auto& [id, acl] : present.image.acls().by_value())
+    if (!std::ranges::binary_search(*acls_at_the_end_, acl)) add(acl, {});
 }
 
 std::optional<std::string> Undo::why_brokers_refuse(const Item& item, const Span& span,
@@ -149,8 +166,9 @@ std::optional<std::string> Undo::why_brokers_refuse(const Item& item, const Span
 
 UndoPlan Undo::plan(const recovery::Metadata& present) {
   UndoPlan plan;
+  add_later_acls(present);
   for (const auto& [item, span] : spans_) {
-    if (span.first == span.last) continue;
+    if (span.first == span.last && span.is_chosen) continue;
     const Value now = read(present, item);
     if (span.first == now) continue;
     Restoration restoration{item, span.first,

@@ -19,6 +19,7 @@ struct UndoPlan {
   std::vector<Restoration> items;    // in ascending order
   std::vector<std::string> lasting;  // the changes that nothing can undo
 
+  std::int64_t count(Restoration::State state) const { return std::ranges::count(items, state, &Restoration::state); }
   // Each line has its reason.
   std::vector<std::string> not_undone() const;
   std::vector<std::string> warnings(const core::Image& present);
@@ -31,9 +32,15 @@ std::string refusal_text(const Restoration& restoration);
 // The id of the topic to which the item belongs, or zero.
 TopicId id_of_topic(const core::Image& image, const Item& item);
 
+// Kafka can at most halve or double a number of threads at once.
+bool counts_threads(std::string_view key);
+bool within_factor_of_two(const Value& first, const Value& last);
+
 class Undo final : public Listener {
  public:
-  explicit Undo(Filter filter) : filter_(std::move(filter)), listing_([this](const Change& each) { add(each); }) {}
+  // `ends_early`: the present can have changes from after the window.
+  Undo(Filter filter, bool ends_early)
+      : filter_(std::move(filter)), ends_early_(ends_early), listing_([this](const Change& each) { add(each); }) {}
 
   void before(const recovery::Metadata& metadata, const Step& step) override { listing_.before(metadata, step); }
   void end_window(const recovery::Metadata& metadata) override;
@@ -55,10 +62,13 @@ class Undo final : public Listener {
   };
 
   void add(const Change& change);
+  void add_later_acls(const recovery::Metadata& present);
   void forget_configs(const std::string& topic);
   std::optional<std::string> why_brokers_refuse(const Item& item, const Span& span, const core::Image& present) const;
 
   Filter filter_;
+  bool ends_early_;
+  std::optional<std::vector<core::Acl>> acls_at_the_end_;  // of the window, in ascending order
   Listing listing_;
   std::map<Item, Span> spans_;
   std::array<Lasting, kind_names.size()> lasting_;

@@ -28,7 +28,7 @@ class Incident final : public Cluster, public UndoTarget {
     note_the_ends();
     std::istringstream lines(script);
     for (std::string line; std::getline(lines, line);)
-      if (!line.starts_with('#')) run(line, [this] { check(); });
+      if (line.starts_with("kafka-")) run(line, [this] { check(); });
     return script;
   }
 
@@ -89,7 +89,8 @@ TEST(UndoSafety, AScriptIsSafeAndNamesWhatItLeavesToApply) {
     incident.happen_at_random();
     const std::string script = incident.run_script();
     ASSERT_EQ(incident.broken, Facts{}) << script;
-    ASSERT_EQ(incident.state != incident.old_state, script.contains("so use --apply")) << script;
+    ASSERT_EQ(incident.state != incident.old_state, script.contains("so use --apply") && script.ends_with("; false\n"))
+        << script;
   }
 }
 
@@ -191,6 +192,29 @@ TEST(UndoSafety, AFilterDoesNotLockOutThoseWhomItLeavesOut) {
     EXPECT_EQ(incident.apply().contains("filtered out"), is_open);
     EXPECT_EQ(incident.state.size(), is_open ? 0U : 1U);
   }
+}
+
+TEST(UndoSafety, ARangeThatEndsBetweenTwoAclsLocksNobodyOut) {
+  Incident incident(1);
+  incident.allows_everyone = true;
+  for (const char* user : {"User:akhq", "User:broker"}) incident.set(on_cluster(user, "All"), "");
+  incident.begin();
+  incident.set(on_cluster("User:akhq", "All"), std::nullopt);
+  incident.question.window.until.offset = incident.log.end.value;
+  incident.set(on_cluster("User:broker", "All"), std::nullopt);
+  EXPECT_TRUE(incident.apply().contains("after the range") && incident.run_script().contains("after the range"));
+  EXPECT_TRUE(incident.state.empty());
+}
+
+TEST(UndoSafety, ALongerRetentionIsNotHeldBack) {
+  Incident incident(1);
+  const ConfigItem own = of_topic("a", "retention.ms"), of_all = of_broker("", "log.retention.ms");
+  incident.set(own, "-1");
+  incident.set(of_all, "20");
+  incident.begin();
+  for (const ConfigItem& item : {own, of_all}) incident.set(item, "10");
+  incident.apply([&] { incident.set(own, std::nullopt); });
+  EXPECT_EQ(incident.state.at(of_all), "20");
 }
 
 TEST(UndoSafety, NoRequestIsLargerThanKafkaAccepts) {
