@@ -1,11 +1,12 @@
 #include "net/sasl/oauth/key_file.h"
 
+#include "engine/base/secret_parts.h"
 #include "net/system/http_client/http_client.h"
 
 namespace hayward::net::sasl {
 
 std::expected<std::shared_ptr<const JsonWebKeys>, std::string> KeyFile::keys() {
-  const std::string where = "the keys at " + url_;
+  const std::string where = "the keys at " + shown_url(url_);
   HttpRequest reading;
   reading.url = url_;
   auto file = send_http_request(reading);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/base/secret_parts.h"
 #include "net/wire/limits.h"
 
 namespace hayward::net::sasl {
@@ -60,7 +61,8 @@ void KeySource::report_unknown_key(const std::string& id) {
 
 std::expected<JsonWebKeys, HttpError> KeySource::read() {
   const auto refuse = [this](const std::string& reason, bool is_temporary) {
-    return std::unexpected(HttpError{"the keys at " + settings_.url + " cannot be read: " + reason, is_temporary});
+    return std::unexpected(
+        HttpError{"the keys at " + shown_url(settings_.url) + " cannot be read: " + reason, is_temporary});
   };
   HttpRequest request;
   request.url = settings_.url;
@@ -76,7 +78,7 @@ std::expected<JsonWebKeys, HttpError> KeySource::read() {
   auto keys = JsonWebKeys::parse(response->body);
   if (!keys) return refuse(keys.error(), false);
   if (std::exchange(ignored_, keys->ignored()) != keys->ignored()) {
-    for (const std::string& line : ignored_) settings_.warn("the keys at " + settings_.url + ": " + line);
+    for (const std::string& line : ignored_) settings_.warn("the keys at " + shown_url(settings_.url) + ": " + line);
   }
   return std::move(*keys);
 }

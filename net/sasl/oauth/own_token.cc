@@ -15,6 +15,7 @@
 #include "engine/base/base64.h"
 #include "engine/base/json.h"
 #include "engine/base/parse_number.h"
+#include "engine/base/secret_parts.h"
 #include "engine/base/text.h"
 #include "net/sasl/oauth/json_web_token.h"
 #include "net/system/http_client/http_client.h"
@@ -91,7 +92,7 @@ std::expected<std::string, std::string> request(const TokenEndpoint& endpoint) {
     if (response && (response->status == 200 || response->status == 201)) return read_response(response->body);
     if (!(response ? is_temporary(response->status) : response.error().is_temporary) ||
         std::chrono::steady_clock::now() + pause >= deadline) {
-      return std::unexpected("no token from " + endpoint.url + ": " +
+      return std::unexpected("no token from " + shown_url(endpoint.url) + ": " +
                              (response ? "the server has answered with status " + std::to_string(response->status)
                                        : response.error().text));
     }
@@ -173,7 +174,8 @@ void EndpointTokens::renew(State& state, std::int64_t now_ms) {
     state.renew_ms = now_ms + static_cast<std::int64_t>(0.8 * life_ms);
     state.expires_ms = now_ms + static_cast<std::int64_t>(life_ms);
   }
-  state.error = !text ? text.error() : "the token from " + state.endpoint.url + " is not a JWT with a later exp claim";
+  state.error =
+      !text ? text.error() : "the token from " + shown_url(state.endpoint.url) + " is not a JWT with a later exp claim";
   state.is_renewing = false;
   state.renewed.notify_all();
 }

@@ -210,7 +210,10 @@ std::expected<HttpResponse, HttpError> send_once(const Curl& curl, const HttpReq
 
   const CURLcode result = curl.easy_perform(handle.get());
   if (receiver.too_long) return failure("the response is longer than " + counted(request.max_response_bytes, "byte"));
-  if (result != CURLE_OK) return failure(*reason != '\0' ? reason : curl.easy_strerror(result), !is_permanent(result));
+  // libcurl quotes a malformed proxy with its password, and can take a part of an unescaped password for the host.
+  const bool may_quote_secret = std::string_view(reason).contains('@') || std::ranges::count(request.url, '@') > 1;
+  if (result != CURLE_OK)
+    return failure(*reason != '\0' && !may_quote_secret ? reason : curl.easy_strerror(result), !is_permanent(result));
   HttpResponse response;
   const char* redirect = nullptr;
   if (curl.easy_getinfo(handle.get(), CURLINFO_RESPONSE_CODE, &response.status) != CURLE_OK ||

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/secret_parts.h"
 #include "tools/server/config/security/https_rules.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/security/tls_settings.h"
@@ -111,8 +112,8 @@ std::expected<net::HttpAccessSource, std::string> read_provider_access(const std
   const auto jvm = config::JvmOptions::of_process();
   const std::string list = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
   if (const auto allowed = jvm.find(list); allowed && std::ranges::count(config::split_list(*allowed), url) == 0)
-    return std::unexpected("The URL cannot be accessed due to restrictions. Add " + url + " to the JVM option -D" +
-                           list);
+    return std::unexpected("The URL cannot be accessed due to restrictions. Add " + shown_url(url) +
+                           " to the JVM option -D" + list);
   net::HttpAccess access;
   access.proxies = read_proxies(jvm);
   if (const auto agent = jvm.find("http.agent")) access.user_agent = *agent + " " + access.user_agent;
