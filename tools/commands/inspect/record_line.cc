@@ -29,7 +29,8 @@ using RecordText = std::expected<std::string, records::FrameError>;
 RecordText config_json(const records::Frame& frame, Arena& arena) {
   auto record = records::decode_body<records::ConfigRecord>(frame, arena);
   if (!record) return std::unexpected(record.error());
-  if (record->value && core::is_secret_config(record->resource_type, record->name)) record->value = core::hidden_value;
+  if (record->value && core::is_secret_config(record->resource_type, record->name, *record->value))
+    record->value = core::hidden_value;
   Json json;
   write_json(json, *record, frame.version);
   return json.take();

@@ -5,12 +5,15 @@
 #include <cstdint>
 #include <string_view>
 
+#include "engine/base/secret_parts.h"
+
 namespace hayward::core {
 
-inline constexpr std::string_view hidden_value = "[hidden]";
+inline constexpr std::string_view hidden_value = hidden_text;
 
 // True for passwords, for URLs, which can contain one, and for every key that Kafka does not define, because it can be
 // the password of a plug-in. `resource_type` is Kafka's id of the type.
-bool is_secret_config(std::int8_t resource_type, std::string_view key);
+// It is also true if `value` looks like a secret that stands in the wrong config of a broker.
+bool is_secret_config(std::int8_t resource_type, std::string_view key, std::string_view value = {});
 
 }  // namespace hayward::core
