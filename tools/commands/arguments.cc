@@ -1,7 +1,14 @@
 // See arguments.h.
 #include "tools/commands/arguments.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+
+#include "engine/base/secret_parts.h"
+#include "engine/base/text.h"
+#include "tools/server/config/misplaced_secrets.h"
+#include "tools/server/process/hidden_texts.h"
 
 namespace hayward::tools {
 namespace {
@@ -37,6 +44,44 @@ std::string complete_name(const CLI::App& command, const std::string& argument) 
   return candidates.size() == 1 ? "--" + candidates.front() + argument.substr(2 + name.size()) : argument;
 }
 
+// --override and --add-scram are right places for secrets, and the code that reads them takes care of its messages.
+void hide_secrets_in_arguments(const std::vector<std::string>& arguments) {
+  std::string_view flag;
+  for (std::string_view argument : arguments) {
+    if (argument.starts_with('-') && !argument.starts_with("---")) {
+      flag = argument.substr(0, argument.starts_with("--") ? argument.find('=') : 2);
+      argument.remove_prefix(flag.size());
+      if (argument.starts_with('=')) argument.remove_prefix(1);
+    }
+    if (flag != "--override" && flag != "--add-scram" && flag != "-S") config::hide_misplaced_secret("", argument);
+  }
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view variable = *entry;
+    if (variable.starts_with("HAYWARD_")) config::hide_misplaced_secret("", variable.substr(variable.find('=') + 1));
+  }
+}
+
+// The parser quotes what it has not expected. An unknown flag may be meant for a password, so only its name is shown.
+void hide_refused_arguments(const CLI::App& command, const std::vector<std::string>& arguments) {
+  auto& texts = HiddenTexts::of_process();
+  bool may_be_secret = false;
+  for (const std::string& argument : arguments) {
+    if (argument.size() > 1 && argument[0] == '-' && !argument.starts_with("---")) {
+      const std::size_t end = argument.find_first_not_of("-abcdefghijklmnopqrstuvwxyz._", 2);
+      const std::string flag = argument.substr(0, end);
+      may_be_secret = command.get_option_no_throw(flag) == nullptr;
+      if (may_be_secret && end != std::string::npos && (argument[1] == '-' || is_letter(argument[1])))
+        texts.add(argument, flag + (argument[end] == '=' ? "=" : "") + std::string(hidden_text));
+    } else if (may_be_secret) {
+      texts.add(argument, hidden_text);
+    } else {
+      may_be_secret = is_name_of_secret(argument) && !argument.contains('/');
+      if (may_be_secret) texts.add(argument, shown_name(argument, ""));
+    }
+    config::hide_misplaced_secret("", argument);
+  }
+}
+
 }  // namespace
 
 const CLI::App* find_command(const CLI::App& app, const std::string& name) {
@@ -44,7 +89,7 @@ const CLI::App* find_command(const CLI::App& app, const std::string& name) {
   return commands.empty() ? nullptr : commands.front();
 }
 
-std::vector<std::string> read_arguments(const CLI::App& app, const std::vector<std::string>& given) {
+std::vector<std::string> read_arguments(CLI::App& app, const std::vector<std::string>& given) {
   std::vector<std::string> out;
   const CLI::App* command = &app;
   for (auto at = given.begin(); at != given.end(); ++at) {
@@ -62,6 +107,11 @@ std::vector<std::string> read_arguments(const CLI::App& app, const std::vector<s
       out.push_back(argument);
     }
   }
+  hide_secrets_in_arguments(out);
+  app.failure_message([command, out](const CLI::App* failed, const CLI::Error& error) {
+    hide_refused_arguments(*command, out);
+    return without_secrets(CLI::FailureMessage::simple(failed, error));
+  });
   return out;
 }
 

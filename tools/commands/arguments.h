@@ -15,6 +15,7 @@ const CLI::App* find_command(const CLI::App& app, const std::string& name);
 
 // `app` must already have all commands and options. The result is in the order of the command line, in the form that
 // CLI11 expects.
-std::vector<std::string> read_arguments(const CLI::App& app, const std::vector<std::string>& given);
+// It also keeps the secrets among them out of later messages, including those of `app`.
+std::vector<std::string> read_arguments(CLI::App& app, const std::vector<std::string>& given);
 
 }  // namespace hayward::tools

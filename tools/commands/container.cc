@@ -14,6 +14,7 @@
 #include "tools/commands/format/format_command.h"
 #include "tools/commands/steps.h"
 #include "tools/server/config/environment.h"
+#include "tools/server/config/misplaced_secrets.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/read_error.h"
@@ -63,6 +64,7 @@ std::expected<Properties, config::Faults> read_settings() {
     return std::unexpected(config::Faults{"the settings of the container, line " + std::to_string(parsed.error().line) +
                                           ": " + parsed.error().what});
   }
+  config::hide_misplaced_secrets(*parsed);
   parsed->insert(http_listener);
   return std::move(*parsed);
 }

@@ -18,6 +18,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "engine/base/secret_parts.h"
 #include "tools/server/config/server_config.h"
 #include "tools/server/launcher/archive.h"
 #include "tools/server/launcher/java_words.h"
@@ -43,7 +44,7 @@ int storage(const Arguments& arguments, const RunHayward& run) {
   constexpr std::string_view verbs[] = {"format", "info", "random-uuid", "-h", "--help"};
   if (arguments.empty()) return fail("kafka-storage: error: too few arguments");
   if (std::ranges::find(verbs, arguments[0]) == std::end(verbs)) {
-    return fail("kafka-storage: error: argument command: invalid choice: '" + arguments[0] +
+    return fail("kafka-storage: error: argument command: invalid choice: '" + shown_value("", arguments[0]) +
                 "' (choose from 'info', 'format', 'random-uuid')");
   }
   return run(arguments) == 0 ? 0 : 1;

@@ -8,6 +8,7 @@
 #include "tools/commands/container_directory.h"
 #include "tools/lib/base/stop.h"
 #include "tools/server/process/exit_code.h"
+#include "tools/server/process/hidden_texts.h"
 #include "tools/server/process/report_error.h"
 
 namespace hayward::tools {
@@ -45,7 +46,15 @@ std::expected<Properties, config::Faults> read_node_settings(const std::string& 
 int run_until_stop(bool json, const std::function<void()>& steps) {
   const auto stopped = [&](int exit_code, const char* line) {
     if (json)
-      std::puts(Json().begin_object().key("done").value(false).key("error").value(line).end_object().text().c_str());
+      std::puts(Json()
+                    .begin_object()
+                    .key("done")
+                    .value(false)
+                    .key("error")
+                    .value(without_secrets(line))
+                    .end_object()
+                    .text()
+                    .c_str());
     std::fflush(stdout);
     return report_error(exit_code, line);
   };

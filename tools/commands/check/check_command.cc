@@ -6,6 +6,8 @@
 #include "tools/commands/container_directory.h"
 #include "tools/commands/steps.h"
 #include "tools/lib/client/controller_access.h"
+#include "tools/server/config/misplaced_secrets.h"
+#include "tools/server/process/hidden_texts.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
 
@@ -33,7 +35,7 @@ std::string command_after_check(const CheckArguments& arguments, const check::Fi
                                   "/bin/kafka-server-start.sh ";
   command += as_shell_word(arguments.options.config);
   for (const std::string& setting : arguments.overrides)
-    command += " --override " + as_shell_word(setting.substr(0, setting.find('=')) + "=...");
+    command += " --override " + as_shell_word(config::shown_key(setting.substr(0, setting.find('=')), "...") + "=...");
   return command;
 }
 
@@ -75,6 +77,7 @@ int run_check(const CheckArguments& arguments) {
     for (const std::string& note : notes) findings.note("directory", note);
   }
   check::check_node(std::move(properties), arguments.options, findings);
+  for (check::Finding& finding : findings.all) finding.text = without_secrets(finding.text);
   if (arguments.json) print_findings_as_json(findings, command_after_check(arguments, findings));
   else print_findings(findings, command_after_check(arguments, findings));
   return findings.exit_code;

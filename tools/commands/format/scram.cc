@@ -5,6 +5,7 @@
 
 #include "engine/base/base64.h"
 #include "engine/base/hmac.h"
+#include "engine/base/secret_parts.h"
 #include "net/sasl/scram_messages.h"
 #include "schemas/runtime/utf8.h"
 #include "tools/server/config/text.h"
@@ -18,6 +19,7 @@ constexpr std::size_t salt_bytes = 32;
 
 using Components = std::map<std::string, std::string>;
 
+// A password with a comma falls into several items, so `found` must not quote any item.
 std::unexpected<std::string> fault(std::string_view expected, std::string_view found) {
   return std::unexpected("--add-scram: expected " + std::string(expected) + ", found \"" + std::string(found) + "\"");
 }
@@ -26,7 +28,7 @@ std::expected<Components, std::string> parse_components(std::string_view list) {
   Components components;
   for (const auto& item : config::split_list(list)) {
     const auto equals = item.find('=');
-    if (equals == std::string::npos) return fault("name=value in the brackets", item);
+    if (equals == std::string::npos) return fault("name=value in the brackets", hidden_text);
     std::string value = item.substr(equals + 1);
     if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"')) value = value.substr(1, value.size() - 2);
     components[item.substr(0, equals)] = value;
@@ -41,7 +43,7 @@ std::optional<std::string> take(Components& components, const std::string& key) 
 
 std::expected<Buffer, std::string> decode_base64(const std::string& key, const std::string& text) {
   auto bytes = from_base64(text);
-  if (text.empty() || !bytes) return fault("base64 after " + key + "=", text);
+  if (text.empty() || !bytes) return fault("base64 after " + key + "=", text.empty() ? "" : hidden_text);
   return std::move(*bytes);
 }
 
@@ -58,7 +60,7 @@ std::expected<void, std::string> read_components(Components& components, ScramCr
   if (const auto iterations = take(components, "iterations")) {
     const auto parsed = config::parse_integer(*iterations);
     if (!parsed || *parsed < min_iterations || *parsed > max_iterations)
-      return fault("iterations from 4096 to 16384", *iterations);
+      return fault("iterations from 4096 to 16384", parsed ? std::string_view(*iterations) : hidden_text);
     c.iterations = static_cast<std::int32_t>(*parsed);
   }
   if (const auto salt = take(components, "salt")) {
@@ -75,7 +77,7 @@ std::expected<ScramCredential, std::string> make_credential(Hash hash, Component
   if (auto read = read_components(components, c); !read) return std::unexpected(read.error());
   const auto password = take(components, "password");
   const auto salted = take(components, "saltedpassword");
-  if (!components.empty()) return fault("name, password, saltedpassword, salt, iterations", components.begin()->first);
+  if (!components.empty()) return fault("name, password, saltedpassword, salt, iterations", hidden_text);
   if (!password && !salted) return fault("password=... or saltedpassword=...", "neither");
   if (!password && c.salt.empty()) return fault("salt=... together with saltedpassword", "none");
   if (c.salt.empty()) c.salt = net::sasl::random_bytes(salt_bytes);
@@ -100,7 +102,10 @@ std::expected<ScramCredential, std::string> parse_scram(std::string_view argumen
   const std::string_view mechanism = argument.substr(0, equals);
   std::string_view list = equals == std::string_view::npos ? "" : argument.substr(equals + 1);
   if ((mechanism != "SCRAM-SHA-256" && mechanism != "SCRAM-SHA-512") || !list.starts_with('[') || !list.ends_with(']'))
-    return fault(form, argument);
+    return fault(
+        form, std::string(
+                  mechanism.substr(0, mechanism.starts_with("SCRAM") ? mechanism.find_first_not_of("SCRAMH-_1256") : 0))
+                  .append(hidden_text));
   auto components = parse_components(list.substr(1, list.size() - 2));
   if (!components) return std::unexpected(components.error());
   return make_credential(mechanism == "SCRAM-SHA-256" ? Hash::sha256 : Hash::sha512, std::move(*components));

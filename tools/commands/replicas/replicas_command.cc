@@ -16,6 +16,7 @@
 #include "tools/lib/client/addresses.h"
 #include "tools/lib/client/controller_access.h"
 #include "tools/server/config/text.h"
+#include "tools/server/process/hidden_texts.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
 
@@ -86,7 +87,7 @@ int run_replicas(ReplicasArguments& arguments, const ReplicasWork& work) {
     work(session, arguments);
   } catch (const replicas::Stop& stop) {
     exit_code = stop.exit_code;
-    error = stop.what();
+    error = without_secrets(stop.what());
     if (exit_code == exit_unavailable && !arguments.bootstrap)
       *error += fmt::format(". Name the brokers with --bootstrap-server or {}", bootstrap_variable);
   }

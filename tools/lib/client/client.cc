@@ -14,6 +14,7 @@
 #include "tools/lib/client/addresses.h"
 #include "tools/lib/client/login_gate.h"
 #include "tools/lib/client/probe.h"
+#include "tools/server/process/hidden_texts.h"
 
 namespace hayward::tools {
 namespace {
@@ -27,7 +28,7 @@ constexpr const char* needs_login = "one that needs a login; name a file with th
 constexpr int login_verdict_ms = 2000;
 
 std::string fault(const std::string& address, const std::string& found) {
-  return address + ": expected a controller's listener, found " + found;
+  return without_secrets(address + ": expected a controller's listener, found " + found);
 }
 
 }  // namespace
@@ -35,7 +36,7 @@ std::string fault(const std::string& address, const std::string& found) {
 std::expected<Client, ClientError> Client::connect(const std::string& address, int timeout_ms,
                                                    const ClientSecurity& security) {
   const auto host = host_in(address);
-  if (!host) return std::unexpected(ClientError{"expected host:port, found \"" + address + "\""});
+  if (!host) return std::unexpected(ClientError{"expected host:port, found \"" + without_secrets(address) + "\""});
   const ClientSecurity current = security.current();
   if (current.login != nullptr) {
     if (const auto objection = current.gate->objection(address, std::chrono::steady_clock::now()))

@@ -8,6 +8,7 @@
 
 #include "schemas/runtime/assert.h"
 #include "tools/lib/client/addresses.h"
+#include "tools/server/process/hidden_texts.h"
 #include "tools/server/process/report_error.h"
 
 namespace hayward::tools {
@@ -34,7 +35,7 @@ std::string ControllerAccess::with_sources(std::string line) const {
 
 std::string ControllerAccess::advise(std::string_view command, const std::string& operand) const {
   std::string flags;
-  if (!servers.empty()) flags += " --controller " + as_shell_word(servers);
+  if (!servers.empty()) flags += " --controller " + as_shell_word(without_secrets(servers));
   if (!command_config.empty()) flags += " --command-config " + as_shell_word(command_config);
   if (operand.empty()) return fmt::format("`hayward {}{}`", command, flags);
   // The name of a topic can look like a flag.

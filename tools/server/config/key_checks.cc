@@ -10,6 +10,7 @@
 #include "engine/core/node/zk_migration.h"
 #include "engine/core/topic_rule_names.h"
 #include "tools/server/config/listeners.h"
+#include "tools/server/config/misplaced_secrets.h"
 #include "tools/server/config/security/listener_values.h"
 #include "tools/server/config/settings.h"
 #include "tools/server/config/text.h"
@@ -117,7 +118,7 @@ class KeyChecks {
     else if (is_key_of_kafka_3(name)) check_key_of_kafka_3(name, value);
     else if (is_unlisted_key(name)) return;
     else if (may_be_rest_of_value(name, value)) ++stray_lines_;
-    else note_unknown(name);
+    else note_unknown(name, value);
   }
 
   void note_keys_without_effect() {
@@ -174,7 +175,7 @@ class KeyChecks {
   void check_key_of_kafka_3(const std::string& name, const std::string& value) {
     if (name == "zookeeper.metadata.migration.enable" && lower(trim(value)) == "true")
       faults_.push_back(name + " is true: " + core::unfinished_migration + ", and remove this setting");
-    else if (name != "delegation.token.master.key") unused_.push_back(name);
+    else if (name != "delegation.token.master.key") unused_.push_back(shown_key(name, value));
   }
 
   // Checks a setting "listener.name.<listener>.<key>". Kafka ignores this setting if the node has no such listener.
@@ -182,18 +183,18 @@ class KeyChecks {
     for (const auto& prefix : prefixes_) {
       if (!name.starts_with(prefix)) continue;
       const Key* key = find_listener_key(std::string_view(name).substr(prefix.size()));
-      if (key == nullptr) return note_unknown(name);
+      if (key == nullptr) return note_unknown(name, value);
       if (!check_type(*key, name, value)) return;
       const bool with_mechanism = prefix.size() + key->name.size() < name.size();
       if (!with_mechanism && needs_mechanism(*key)) without_mechanism_.push_back(name);
       else if (!may_have_prefix(*key, with_mechanism)) unused_.push_back(name);
       return;
     }
-    other_listeners_.push_back(name);
+    other_listeners_.push_back(shown_key(name, value));
   }
 
-  void note_unknown(const std::string& name) {
-    std::string note = "unknown key " + name + " in the configuration: it has no effect";
+  void note_unknown(const std::string& name, const std::string& value) {
+    std::string note = "unknown key " + shown_key(name, value) + " in the configuration: it has no effect";
     if (core::resembles_mark(name))
       note += "; a mark works only as a cluster-wide config, which `hayward replicas` sets";
     else if (const auto nearest = nearest_key(name); !nearest.empty())

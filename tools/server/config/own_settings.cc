@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "engine/base/patterns/topic_pattern.h"
+#include "engine/base/secret_parts.h"
 #include "engine/core/control/configs/own_configs.h"
 #include "engine/core/topic_rule_names.h"
 #include "tools/server/config/environment.h"
@@ -20,6 +21,11 @@ void note_mistakes_in_patterns(const Settings& s, const Properties& raw, std::ve
     if (value.empty()) continue;
     const auto read = TopicPattern::read(value);
     if (!read || read->mistake.empty()) continue;
+    if (!secret_parts(key, value).empty()) {
+      notes.push_back(std::string(key) +
+                      " is probably a mistake: expected a pattern of topics, found what looks like a secret");
+      continue;
+    }
     // The reason quotes the value, and the value of a config provider stays out of the log.
     const bool from_provider = Settings(raw).text(key) != value;
     notes.push_back(std::string(key) +

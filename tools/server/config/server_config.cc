@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <set>
 
+#include "engine/base/secret_parts.h"
 #include "engine/core/control/configs/switches.h"
 #include "tools/server/config/authorizer_config.h"
 #include "tools/server/config/jmx_exporter.h"
 #include "tools/server/config/key_checks.h"
 #include "tools/server/config/listener_config.h"
 #include "tools/server/config/listeners.h"
+#include "tools/server/config/misplaced_secrets.h"
 #include "tools/server/config/own_settings.h"
 #include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/security/jvm_checks.h"
@@ -173,6 +175,11 @@ void read_sockets(Settings& s, NetSettings& net) {
   if (net.idle_ms < 0 || net.idle_ms > century_ms) net.idle_ms = century_ms;  // in practice, this is no limit
 }
 
+// A word without a dot is no key. It may be the rest of a password with a space.
+std::string shown_override(const std::string& item) {
+  return item.contains('.') && !item.starts_with('=') ? shown_key(item, "") : std::string(hidden_text);
+}
+
 }  // namespace
 
 std::expected<ServerConfig, Faults> read_server_config(const Properties& file, Purpose purpose) {
@@ -242,9 +249,10 @@ std::expected<Properties, Faults> load_properties(const std::string& path, const
   for (const auto& item : overrides) {
     const auto equals = item.find('=');
     if (equals == std::string::npos || equals == 0)
-      return std::unexpected(Faults{"--override: expected key=value, found \"" + item + "\""});
+      return std::unexpected(Faults{"--override: expected key=value, found \"" + shown_override(item) + "\""});
     (*properties)[item.substr(0, equals)] = item.substr(equals + 1);
   }
+  hide_misplaced_secrets(*properties);
   return *properties;
 }
 

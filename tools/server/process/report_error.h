@@ -7,6 +7,7 @@
 
 #include "log/io/error.h"
 #include "tools/server/process/exit_code.h"
+#include "tools/server/process/hidden_texts.h"
 #include "tools/server/process/journal.h"
 #include "tools/server/process/printable.h"
 
@@ -14,7 +15,8 @@ namespace hayward::tools {
 
 // Prints one line on standard error and returns `exit_code`, so that a caller can write `return report_error(...)`.
 inline int report_error(int exit_code, const std::string& line) {
-  std::fprintf(stderr, "%shayward: %s\n", goes_to_journal(fileno(stderr)) ? "<3>" : "", printable(line).c_str());
+  std::fprintf(stderr, "%shayward: %s\n", goes_to_journal(fileno(stderr)) ? "<3>" : "",
+               printable(without_secrets(line)).c_str());
   return exit_code;
 }
 

@@ -11,6 +11,7 @@
 #include "engine/core/node/events/public_events.h"
 #include "engine/host/ring/wall_clock.h"
 #include "tools/server/monitor/recent_events.h"
+#include "tools/server/process/hidden_texts.h"
 #include "tools/server/process/journal.h"
 #include "tools/server/process/printable.h"
 
@@ -94,7 +95,7 @@ class QueueSink : public spdlog::sinks::base_sink<std::mutex> {
 
  private:
   void sink_it_(const spdlog::details::log_msg& message) override {
-    queue_->log(message.time, {}, message.level, message.payload);
+    queue_->log(message.time, {}, message.level, without_secrets({message.payload.data(), message.payload.size()}));
   }
   void flush_() override {}
 
@@ -120,7 +121,7 @@ class PageSink : public spdlog::sinks::base_sink<std::mutex> {
 
  private:
   void sink_it_(const spdlog::details::log_msg& message) override {
-    recent_.add(shown_event(message.level, std::string(message.payload.data(), message.payload.size())));
+    recent_.add(shown_event(message.level, without_secrets({message.payload.data(), message.payload.size()})));
   }
   void flush_() override {}
 

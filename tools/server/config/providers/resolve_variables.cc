@@ -7,6 +7,9 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/base/secret_parts.h"
+#include "tools/server/config/misplaced_secrets.h"
+
 namespace hayward::config {
 namespace {
 
@@ -118,7 +121,11 @@ std::expected<Answers, std::string> ask_providers(const Properties& properties, 
 std::string unresolved(const std::string& name, std::string_view variable, bool provider_is_known) {
   if (!provider_is_known)
     return name + ": the value refers to a provider that config.providers does not define; ${...} stays as it is";
-  return name + ": " + std::string(variable) + " has no value, so this text stays as it is";
+  // People write a default as in a shell, ${env:NAME:-password}, although no provider supports that.
+  const std::size_t fallback = variable.find(":-");
+  const std::string rest = fallback == std::string_view::npos ? "" : ":-" + std::string(hidden_text) + "}";
+  return name + ": " + shown_value("", variable.substr(0, fallback)) + rest +
+         " has no value, so this text stays as it is";
 }
 
 std::string replace_variables(const std::string& name, const std::string& value, const Answers& answers,
@@ -144,6 +151,7 @@ std::string replace_variables(const std::string& name, const std::string& value,
 
 std::expected<ResolvedProperties, std::string> resolve_variables(const Properties& properties,
                                                                  const ConfigProviderFactory& make_provider) {
+  hide_misplaced_secrets(properties);
   ResolvedProperties resolved;
   const auto providers = make_providers(properties, make_provider, resolved.notes);
   if (!providers) return std::unexpected(providers.error());
@@ -155,6 +163,7 @@ std::expected<ResolvedProperties, std::string> resolve_variables(const Propertie
   if (!answers) return std::unexpected(answers.error());
   for (const auto& [name, value] : properties)
     resolved.values[name] = replace_variables(name, value, *answers, resolved.notes);
+  hide_misplaced_secrets(resolved.values);
   return resolved;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/base/patterns/unicode.h"
+#include "tools/server/config/misplaced_secrets.h"
 #include "tools/server/config/security/java_tokens.h"
 #include "tools/server/config/text.h"
 
@@ -21,12 +22,12 @@ constexpr std::array<std::string_view, 2> refused_modules = {"com.sun.security.a
 
 // Returns the name of an option for an error message. Hides unknown names: if a password has no quotes, a part of it
 // can look like the name of an option.
-std::string shown_option(const std::optional<std::string>& name) {
+std::string shown_option(const std::optional<std::string>& name, bool has_equals) {
   constexpr std::array<std::string_view, 11> known = {"username",    "password",       "tokenauth", "useKeyTab",
                                                       "storeKey",    "keyTab",         "principal", "serviceName",
                                                       "isInitiator", "useTicketCache", "debug"};
   if (!name) return "null";
-  const bool shown = std::ranges::find(known, *name) != known.end() || name->starts_with("user_");
+  const bool shown = std::ranges::find(known, *name) != known.end() || (has_equals && name->starts_with("user_"));
   return shown ? *name : "[hidden]";
 }
 
@@ -48,13 +49,16 @@ std::expected<JaasLogin, std::string> read_module(JavaTokens& tokens, const Java
   };
   JaasLogin login;
   login.module = noted(first).text.value_or("");
+  hide_misplaced_secret("", login.module);
   if (const auto flag = check_flag(noted(tokens.next())); !flag) return std::unexpected(flag.error());
   JavaToken token = tokens.next();
   for (; token.kind != Kind::end && !token.is(U';'); token = tokens.next()) {
     const auto name = noted(token).text;
     const bool has_equals = tokens.next().is(U'=');
     auto value = has_equals ? noted(tokens.next()).text : std::nullopt;
-    if (!value) return std::unexpected("Value not specified for key '" + shown_option(name) + "' in JAAS config");
+    if (!value)
+      return std::unexpected("Value not specified for key '" + shown_option(name, has_equals) + "' in JAAS config");
+    if (name && !name->starts_with("user_")) hide_misplaced_secret(*name, *value);
     if (name) login.options[*name] = Secret(std::move(*value));
   }
   if (token.kind == Kind::end) return std::unexpected("JAAS config entry not terminated by semi-colon");

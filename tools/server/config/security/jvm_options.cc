@@ -5,6 +5,9 @@
 #include <sstream>
 #include <utility>
 
+#include "engine/base/secret_parts.h"
+#include "tools/server/config/misplaced_secrets.h"
+#include "tools/server/process/hidden_texts.h"
 #include "tools/server/process/read_file.h"
 
 namespace hayward::config {
@@ -109,7 +112,11 @@ class OptionReader {
   void add_option(const std::string& word) {
     if (word.starts_with("-D")) {
       const std::size_t end = std::min(word.find('='), word.size());
-      options_.properties[word.substr(2, end - 2)] = {word.substr(std::min(end + 1, word.size())), source_};
+      const std::string name = word.substr(2, end - 2), value = word.substr(std::min(end + 1, word.size()));
+      if (const std::string shown = shown_name(name, value); shown != name)
+        tools::HiddenTexts::of_process().add(name, shown);
+      hide_misplaced_secret(name, value);
+      options_.properties[name] = {value, source_};
     } else if (!word.empty()) {
       options_.others.push_back({word, source_});
     }

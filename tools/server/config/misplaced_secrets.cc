@@ -1,0 +1,65 @@
+// See misplaced_secrets.h.
+#include "tools/server/config/misplaced_secrets.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "engine/base/secret_parts.h"
+#include "tools/server/config/kafka_keys.h"
+#include "tools/server/config/key_checks.h"
+#include "tools/server/config/text.h"
+#include "tools/server/process/hidden_texts.h"
+
+namespace hayward::config {
+namespace {
+
+// A message may quote only one item of a list, or one part of an address. Very short pieces would match other words.
+void hide_pieces(std::string_view secret) {
+  auto& texts = tools::HiddenTexts::of_process();
+  if (secret.size() >= 4) texts.add(secret, hidden_text);
+  while (!secret.empty()) {
+    const std::string_view piece = secret.substr(0, secret.find_first_of(" \t\r\n,;:=@'\"\\[]"));
+    if (piece.size() >= 4 && !type_of_setting(piece)) texts.add(piece, hidden_text);
+    secret.remove_prefix(std::min(piece.size() + 1, secret.size()));
+  }
+}
+
+// Whether a message can quote the value. The other keys belong to plug-ins, which may well take secrets.
+bool may_be_quoted(const std::string& key) {
+  if (const auto type = type_of_setting(key)) return *type != Type::password;
+  if (key.starts_with("config.providers.")) return key.ends_with(".class") || key.contains(".param.allow");
+  return is_unlisted_key(key) || key == "security.protocol" || key == "sasl.mechanism" ||
+         key.starts_with("bootstrap.") || key.starts_with("prometheus.");
+}
+
+}  // namespace
+
+void hide_misplaced_secret(std::string_view key, std::string_view value) {
+  // A secret in its right place is never printed, and URLs go through shown_url(). To hide a password such as "kafka"
+  // in every message would even give it away.
+  if (is_name_of_secret(key.substr(key.rfind('.') + 1)) || key.ends_with(".url") || key.ends_with(".urls")) return;
+  value = trim(value);
+  const auto parts = secret_parts(key, value);
+  if (std::error_code ignored; parts.empty() || std::filesystem::exists(value, ignored)) return;
+  tools::HiddenTexts::of_process().add(value, shown_value(key, value));
+  for (const std::string_view part : parts) hide_pieces(part);
+}
+
+void hide_misplaced_secrets(const Properties& settings) {
+  for (const auto& [key, value] : settings)
+    if (may_be_quoted(key)) hide_misplaced_secret(key, value);
+}
+
+std::string shown_key(std::string_view name, std::string_view value) {
+  if (type_of_setting(name)) return std::string(name);
+  if (std::string shown = shown_name(name, value); shown != name) return shown;
+  const bool has_one_case = name == lower(name) || name == upper(name);
+  const bool has_only_words = std::ranges::all_of(name, [](char c) { return is_letter(c) || c == '_' || c == '-'; });
+  const bool begins_like_key =
+      name.contains('.') && name.find('.') == name.find_first_not_of("abcdefghijklmnopqrstuvwxyz");
+  const bool is_plausible =
+      begins_like_key || std::ranges::count(name, '.') >= 2 || (has_one_case && (has_only_words || name.contains('.')));
+  return std::string(is_plausible || !nearest_key(lower(name)).empty() ? name : hidden_text);
+}
+
+}  // namespace hayward::config
