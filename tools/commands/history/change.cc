@@ -116,7 +116,7 @@ const std::string* topic_of(const Item& item) {
 Value config_value(const ConfigItem& item, std::string_view text) {
   const auto type = item.resource.type;
   const bool is_public = type == core::ConfigResourceType::topic || core::resembles_mark(item.key) ||
-                         !core::is_secret_config(static_cast<std::int8_t>(type), item.key);
+                         !core::is_secret_config(static_cast<std::int8_t>(type), item.key, text);
   if (is_public) return std::string(text);
   return Words{std::string(core::hidden_value), std::string(text)};
 }
