@@ -1,10 +1,11 @@
 """Runs commands of `hayward`, and checks the wording of what they print."""
+import contextlib
 import os
 import pathlib
 import re
 import struct
 import subprocess
-from typing import Any, Sequence
+from typing import Any, Iterator, Sequence
 
 from tests.harness import wire
 from tests.harness.processes import HAYWARD, wait_until
@@ -17,6 +18,21 @@ UNCLEAR = re.compile(r"(?<!node )(?<!broker )(?<!leader )(?<!epoch )(?<![\w.,-])
 
 def assert_plain_words(text: str) -> None:
     assert [line for line in text.splitlines() if UNCLEAR.search(line)] == []
+
+
+def warnings_in(log: str) -> list[str]:
+    """The warnings and errors of a controller, except those about the pauses that a busy machine causes."""
+    return [line for line in log.splitlines() if re.match(r"\S+ [WEC] |hayward: ", line) and "was paused for" not in line]
+
+
+@contextlib.contextmanager
+def network_namespace() -> Iterator[list[str]]:
+    """The words that run a command in a network namespace, where the default address belongs to the test."""
+    keeper = subprocess.Popen(["unshare", "--map-root-user", "--net", "sh", "-c", "ip link set lo up && echo ready && exec cat"],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    with keeper:
+        assert keeper.stdout and keeper.stdout.readline() == "ready\n"
+        yield ["nsenter", f"--target={keeper.pid}", "--user", "--net", "--preserve-credentials"]
 
 
 def container_variables(settings: dict[str, Any]) -> dict[str, str]:

@@ -12,6 +12,11 @@ from tests.harness.quorum import directory_id
 SETTINGS = pathlib.Path(__file__).parent / "platform_settings"
 PASSWORD_IN_FILE = "in-a-file"
 SECURITY = ("controller.listener.names", "controller.quorum.", "listener.security.protocol.map", "listener.name.", "ssl.", "sasl.")
+# What Kafka's start script gives to Java, and what Strimzi adds.
+JVM_OPTIONS = ["-Xms128M", "-server", "-XX:+UseG1GC", "-Djava.awt.headless=true", "-Xlog:gc*:stdout:time", "-Dcom.sun.management.jmxremote=true",
+               "-Dcom.sun.management.jmxremote.ssl=false", "-Dkafka.logs.dir=/opt/kafka", "-Dlog4j2.configurationFile=/opt/kafka/log4j2.properties",
+               "-cp", "/opt/kafka/libs/a.jar:/opt/kafka/libs/b.jar", "--add-opens", "java.base/java.nio=ALL-UNNAMED", "-Dcom.redhat.fips=false",
+               "-javaagent:/opt/kafka/libs/kafka-agent.jar=/tmp/kafka-agent.properties"]
 
 
 class Platform(typing.NamedTuple):
@@ -56,10 +61,10 @@ class Certificates:
         self.folder, self.jvm = folder, jvm
         folder.mkdir()
         new_key = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
-        self.openssl("req", "-x509", *new_key, "-keyout", "ca.key", "-out", "ca.crt", "-subj", "/CN=ca", "-days", "2")
+        self.openssl("req", "-x509", *new_key, "-keyout", "ca.key", "-out", "ca.crt", "-subj", "/CN=ca", "-days", "365")
         self.openssl("req", *new_key, "-keyout", "node.key", "-out", "request", "-subj", "/O=io.strimzi/CN=my-cluster-kafka")
         (folder / "names").write_text("subjectAltName=IP:127.0.0.1\n")
-        self.openssl("x509", "-req", "-in", "request", "-CA", "ca.crt", "-CAkey", "ca.key", "-CAcreateserial", "-days", "2",
+        self.openssl("x509", "-req", "-in", "request", "-CA", "ca.crt", "-CAkey", "ca.key", "-CAcreateserial", "-days", "365",
                      "-extfile", "names", "-out", "node.crt")
 
     def openssl(self, *arguments):
@@ -98,6 +103,8 @@ class PlatformController(Process):
         self.config = folder / "server.properties"
         self.environment = {**os.environ, **environment}
         write_properties(self.config, settings)
+        self.address = settings["listeners"].partition("://")[2]
+        (folder / "java").symlink_to(HAYWARD.absolute())
 
     def format(self, arguments, voters):
         arguments = arguments.format(cluster=CLUSTER_ID, config=self.config, voters=voters)
@@ -106,7 +113,7 @@ class PlatformController(Process):
 
     def command(self):
         added = (f"{key}={value}" for key, value in self.environment.items() if os.environ.get(key) != value)
-        return ["env", *added, str(HAYWARD), "run", "-c", str(self.config)]
+        return ["env", *added, f"LOG_DIR={self.folder}", str(self.folder / "java"), *JVM_OPTIONS, "kafka.Kafka", str(self.config)]
 
 
 class Machine:

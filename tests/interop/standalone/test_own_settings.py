@@ -7,6 +7,7 @@ import struct
 import subprocess
 
 from tests.harness import admin, scrape, wire
+from tests.harness.commands import warnings_in
 from tests.harness.login import Connection
 from tests.harness.processes import HAYWARD, ROOT, free_port, wait_until, write_properties
 from tests.harness.reports import PATIENT, eventually, hayward, logged, page
@@ -146,3 +147,17 @@ def test_status_counts_in_slices_and_only_what_the_caller_may_describe(cluster):
         only_for_alice = bytes([TOPIC]) + wire.text("t-10") + bytes([admin.LITERAL]) + wire.text("User:alice") + wire.text("*")
         admin.change(connection, (30, 3), admin.array(only_for_alice + bytes([admin.ALTER, admin.ALLOW])))
     eventually(node, ("status",), 0, f"matches {count // 10 - 1} of {count - 1} topics (the others were not checked)")
+
+
+def test_a_setting_without_effect_is_a_warning_only_if_it_may_be_a_mistake(cluster):
+    harmless = ["num.io.threads", "log.cleaner.threads", "confluent.license.topic", "listener.name.plaintext.max.connections"]
+    mistakes = ["broker.sesion.timeout.ms", "listener.name.controler.max.connections", "listener.name.controller.num.partitions", "super.users"]
+    node = cluster.hayward(settings=dict.fromkeys(harmless + mistakes, 3))
+    node.wait_for_log("active controller")
+    with Connection(node.port) as connection:
+        for stored in ("plugin.key", "min.insync.replica"):
+            assert alter(connection, BROKER, "", stored, "2") is None
+    assert node.stop() == 0
+    keys, warnings = [*harmless, "plugin.key", *mistakes, "min.insync.replica"], "\n".join(warnings_in(node.log()))
+    assert [key for key in keys if key not in node.log()] == []
+    assert [key for key in keys if key in warnings] == [*mistakes, "min.insync.replica"]

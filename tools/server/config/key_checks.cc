@@ -49,6 +49,24 @@ bool is_key_of_kafka_3(std::string_view name) {
   return name.starts_with("zookeeper.") || name.starts_with("password.encoder.") || std::ranges::count(keys, name) > 0;
 }
 
+// Platforms write these keys for their plug-ins and scripts, so they are no typing mistakes.
+bool is_key_of_platform(std::string_view name, const Properties& all) {
+  constexpr std::string_view prefixes[] = {
+      "client.quota.callback.static.",         "confluent.",   "cruise.control.", "kafka.rest.",
+      "prometheus.metrics.reporter.allowlist", "rlmm.config.", "rsm.config."};
+  if (name == "logs.dir") return all.contains("log.dir") || all.contains("log.dirs");  // Bitnami's
+  return std::ranges::any_of(prefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
+}
+
+// Platforms give a controller the keys of the brokers' listeners. Any other name of a listener may be mistyped.
+bool is_for_listener_of_brokers(std::string_view name, const Properties& all) {
+  const auto map = all.find("listener.security.protocol.map");
+  const std::string of_bitnami = "CLIENT,INTERNAL,EXTERNAL,";  // its controllers do not have them in the map
+  return std::ranges::any_of(
+      split_list(of_bitnami + (map == all.end() ? "" : map->second)),
+      [&](const std::string& entry) { return name.starts_with(listener_prefix(entry.substr(0, entry.find(':')))); });
+}
+
 // Finds the key of a setting. `name` is without the listener's prefix, but may begin with a SASL mechanism. Returns
 // nullptr when Kafka has no such key.
 const Key* find_listener_key(std::string_view name) {
@@ -117,6 +135,7 @@ class KeyChecks {
     else if (name.starts_with(any_listener)) check_prefixed(name, value);
     else if (is_key_of_kafka_3(name)) check_key_of_kafka_3(name, value);
     else if (is_unlisted_key(name)) return;
+    else if (is_key_of_platform(name, raw_)) unused_.push_back(name);
     else if (may_be_rest_of_value(name, value)) ++stray_lines_;
     else note_unknown(name, value);
   }
@@ -131,6 +150,8 @@ class KeyChecks {
     if (!unused_.empty())
       notes_.push_back((has_broker ? "only the broker obeys these keys: " : "these keys have no effect in Hayward: ") +
                        joined(unused_));
+    if (!wrong_prefix_.empty())
+      notes_.push_back("these keys have no effect with this prefix: " + joined(wrong_prefix_));
     if (!without_mechanism_.empty()) {
       notes_.push_back("these keys have no effect without the prefix listener.name.LISTENER.MECHANISM: " +
                        joined(without_mechanism_));
@@ -187,10 +208,11 @@ class KeyChecks {
       if (!check_type(*key, name, value)) return;
       const bool with_mechanism = prefix.size() + key->name.size() < name.size();
       if (!with_mechanism && needs_mechanism(*key)) without_mechanism_.push_back(name);
-      else if (!may_have_prefix(*key, with_mechanism)) unused_.push_back(name);
+      else if (key->use == Use::unused) unused_.push_back(name);
+      else if (!may_have_prefix(*key, with_mechanism)) wrong_prefix_.push_back(name);
       return;
     }
-    other_listeners_.push_back(shown_key(name, value));
+    (is_for_listener_of_brokers(name, raw_) ? broker_ : other_listeners_).push_back(shown_key(name, value));
   }
 
   void note_unknown(const std::string& name, const std::string& value) {
@@ -206,7 +228,7 @@ class KeyChecks {
   Faults& faults_;
   std::vector<std::string>& notes_;
   std::vector<std::string> prefixes_;  // the key prefixes of this node's listeners
-  std::vector<std::string> unused_, without_mechanism_, broker_, other_listeners_;
+  std::vector<std::string> unused_, wrong_prefix_, without_mechanism_, broker_, other_listeners_;
   std::size_t stray_lines_ = 0;
 };
 

@@ -116,7 +116,11 @@ std::string reason_for_broker_config(const records::ConfigRecord& record, const 
   const bool prefixed = record.name.starts_with("listener.name.");
   const auto is_prefix = [&](const std::string& prefix) { return record.name.starts_with(prefix); };
   if (prefixed && std::ranges::none_of(scope.listener_prefixes, is_prefix)) return "";
-  if (core::broker_config_type(record.name) == core::ConfigType::unknown) return unknown_key;
+  if (core::broker_config_type(record.name) == core::ConfigType::unknown) {
+    const std::string_view nearest = config::nearest_key(record.name);
+    if (nearest.empty() || nearest == record.name) return unknown_key;
+    return fmt::format("{}; did you mean {}?", unknown_key, nearest);
+  }
   const std::string_view name = prefixed ? core::broker_config_synonyms(record.name).back() : record.name;
   const config::Key* key = config::find_key(name);
   // Java's controller ignores the keys of brokers too, and those that cannot change at run time.

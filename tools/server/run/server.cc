@@ -31,6 +31,7 @@
 #include "tools/server/run/log_output.h"
 #include "tools/server/run/login_tracker.h"
 #include "tools/server/run/node_settings.h"
+#include "tools/server/run/note_level.h"
 #include "tools/server/run/operator_log.h"
 #include "tools/server/run/prepared_net.h"
 #include "tools/server/run/service_manager.h"
@@ -191,7 +192,7 @@ class Controller {
     auto log = log::Log::open(*port_, options);
     if (!log) return report_error(log.error());
     log_ = std::move(*log);
-    for (const auto& note : log_->notes()) out_.line(Level::warn, note);
+    for (const auto& note : log_->notes()) out_.line(level_of_note(note), note);
     return exit_ok;
   }
 
@@ -365,8 +366,9 @@ class Controller {
   std::unique_ptr<ShardThreads> threads_;
   std::unique_ptr<log::Log> log_;
   LoginTracker logins_;
-  LogDoubts doubts_{
-      config_, [this](bool severe, const std::string& text) { out_.line(severe ? Level::error : Level::warn, text); }};
+  LogDoubts doubts_{config_, [this](bool severe, const std::string& text) {
+                      out_.line(severe ? Level::error : level_of_note(text), text);
+                    }};
   PreparedNet prepared_;
   CommittedSettings node_settings_;
   std::vector<net::OpenListener> listeners_;
@@ -396,8 +398,8 @@ int run_server(const config::ServerConfig& config, bool accept_data_loss, Parent
   OperatorLog out(json ? LogFormat::json : LogFormat::text, config.node.node_id,
                   config.node.authorizer.enabled && !show_all);
   out.line(Level::info, "Hayward " + std::string(build_name()) + ", node " + std::to_string(config.node.node_id.value));
-  for (const auto& note : config.notes) out.line(Level::warn, note);
-  if (const auto note = log_note_at_start(config.needs_jvm)) out.line(Level::warn, *note);
+  for (const auto& note : config.notes) out.line(level_of_note(note), note);
+  if (const auto note = log_note_at_start(config.needs_jvm)) out.line(Level::info, *note);
   Controller controller(config, *http, out, jvm);
   if (const int code = controller.open(accept_data_loss)) return code;
   for (const auto& listener : config.net.listeners)

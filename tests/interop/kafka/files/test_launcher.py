@@ -9,13 +9,10 @@ import tarfile
 import pytest
 
 from tests.harness import kafka_jars, scrape
-from tests.harness.platforms import Machine, read_settings
+from tests.harness.commands import warnings_in
+from tests.harness.platforms import JVM_OPTIONS as OPTIONS, Machine, read_settings
 from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT, Hayward, free_port, wait_until, write_properties
 
-OPTIONS = ["-Xms128M", "-server", "-XX:+UseG1GC", "-Djava.awt.headless=true", "-Xlog:gc*:stdout:time", "-Dcom.sun.management.jmxremote=true",
-           "-Dcom.sun.management.jmxremote.ssl=false", "-Dkafka.logs.dir=/opt/kafka", "-Dlog4j2.configurationFile=/opt/kafka/log4j2.properties",
-           "-cp", "/opt/kafka/libs/a.jar:/opt/kafka/libs/b.jar", "--add-opens", "java.base/java.nio=ALL-UNNAMED", "-Dcom.redhat.fips=false",
-           "-javaagent:/opt/kafka/libs/kafka-agent.jar=/tmp/kafka-agent.properties"]
 SERVER, STORAGE = "kafka.Kafka", "kafka.tools.StorageTool"
 REPORTER = {"metric.reporters": "io.strimzi.kafka.metrics.prometheus.ServerKafkaMetricsReporter"}
 LISTENER = "prometheus.metrics.reporter.listener"
@@ -85,6 +82,7 @@ def test_a_pool_with_strimzis_settings_starts_and_rolls(java, cluster, jvm):
                      "--entity-name", node.node_id, "--add-config", "prometheus.metrics.reporter.allowlist=.*")
         node.wait_for_log("does not know this key", since=since)
         assert node.stop() == 0 and node.log()[since:].count("does not know this key") == 1
+        assert [line for line in warnings_in(node.log()) if "allowlist" in line] == []
     finally:
         machine.stop()
 

@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 
+from tests.harness.commands import run_until, warnings_in
 from tests.harness.platforms import PLATFORMS, Machine, read_settings
 from tests.harness.processes import HAYWARD, wait_until, write_properties
 
@@ -29,6 +30,25 @@ def test_a_broker_joins_and_works(machine, name):
     assert f"works: {file}" in machine.brokers.log(), logs()
     if name == "strimzi":
         assert "/api/v1/namespaces/myproject/secrets/my-cluster-controller-5" in machine.kubernetes.requests
+
+
+@pytest.mark.parametrize("name", PLATFORMS)
+def test_the_first_start_and_a_rolling_restart_log_no_warning(machine, name):
+    machine.brokers.wait_for_log(f"works: {machine.folder}/{name}-broker/", 300)
+    nodes = [node for node in machine.started if node.folder.name.rpartition("-")[0] == name and node is not machine.brokers]
+    for node in nodes:
+        assert node.stop() == 0
+        for votes in list(node.folder.rglob("quorum-state")) if name == "strimzi" else ():  # Strimzi deletes it at each start
+            votes.unlink()
+        since = len(node.log())
+        node.start().wait_for_log("ready on", since=since)
+        access = ("--controller", node.address, "--command-config", node.config)
+        run_until(0, "metadata:  version", "status", *access, **machine.kubernetes.environment)
+        run_until(0, f"{len(nodes)} of {len(nodes)} up to date", "quorum", "status", *access, **machine.kubernetes.environment)
+        assert "kafka-agent.jar" in node.log()[since:], "what has no effect is still named"
+    # All brokers start at once in one JVM, so their first TLS handshakes can take longer than they wait.
+    warnings = [line for node in nodes for line in warnings_in(node.log()) if "the client closed the connection during the handshake" not in line]
+    assert len(nodes) == len(PLATFORMS[name].nodes) and not warnings, "\n".join(warnings)
 
 
 def test_one_error_line_names_all_unsupported_confluent_classes(tmp_path):
