@@ -16,6 +16,7 @@ from tests.harness.commands import assert_plain_words, create_topic, run, run_un
 from tests.harness.model_brokers import registration
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 from tests.harness.quorum import Quorum
+from tests.harness.registered_hosts import NO_PROBES
 from tests.harness.reports import PATIENT
 from tests.harness.single_voter import register_broker
 
@@ -42,7 +43,7 @@ def test_offline_partitions_are_an_exit_code_only_if_the_active_controller_tells
     create_topic(list(quorum.ports.values()), "orders")
     for node in quorum.nodes.values():
         shown = run_until(0, "metadata:  version 4.4-IV2, 1 topic, 1 partition\n", "status", "--controller", node.bootstrap)
-        assert "leads 1 of 1 replica," in shown.stdout
+        assert " 1 of 1 replica " in shown.stdout
         run_until(0, "active controller", "status", "--fail-if-offline", "--controller", node.bootstrap)
     standby = next(node for node in quorum.nodes.values() if node is not quorum.leader())
     run_until(0, "active controller", "status", "--controller", f"{standby.bootstrap},{quorum.bootstrap}")
@@ -73,12 +74,46 @@ def test_a_dead_voter_and_a_fenced_broker_come_first(cluster):
     dead.kill()
     assert wire.ask(leader.port, registration(5, CLUSTER_ID), 60)
     lines = run_until(0, f"WARNING:   voter {dead.node_id} does not fetch", *status).stdout.splitlines()
-    assert "WARNING:   broker 5 is fenced: stopped or unreachable" in lines[:5]
+    assert "WARNING:   broker 5 is fenced: stopped or unreachable" in lines[:5] and lines[0].startswith("needs attention: ")
     voters = json.loads(run(*status, "--json").stdout)["quorum"]["voters"]
     assert next(voter for voter in voters if voter["id"] == dead.node_id)["last_fetch_age_ms"] > 3000
     leader.stop()
     leader.start()
     run_until(0, f"WARNING:   voter {dead.node_id} does not fetch", *status)
+
+
+def test_the_verdict_says_healthy_only_about_what_the_node_sees(cluster):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, settings={**PATIENT, "controller.quorum.fetch.timeout.ms": 4000})
+    register_broker(*quorum.addresses)
+    create_topic(list(quorum.ports.values()), "orders")
+
+    def begins_with(text, node):
+        assert run_until(0, text, "status", "--controller", node.bootstrap).stdout.startswith(text)
+    begins_with("healthy: 3 voters up to date, 1 broker active, 1 partition online and in sync\n", quorum)
+    leader = quorum.leader()
+    standbys = [node for node in quorum.nodes.values() if node is not leader]
+    begins_with(f"not sure: no problem is visible, but a standby does not see the other voters; ask the leader, node {leader.node_id}", standbys[0])
+    for node in standbys:
+        node.pause()
+
+    def is_unhealthy():
+        told = json.loads(run("status", "--controller", leader.bootstrap, "--json").stdout)
+        ages = [voter["last_fetch_age_ms"] for voter in told["quorum"]["voters"] if voter["id"] != leader.node_id]
+        assert told["verdict"] != "healthy" or 0 <= min(ages) < 1500, told
+        return told["verdict"] == "unhealthy"
+    wait_until("the leader notices that it is cut off", is_unhealthy, 60, 0.2)
+    begins_with("unhealthy: 1 problem", leader)
+
+
+def test_long_names_fit_120_columns(cluster):
+    """The only voter never looks up its own name, and the commands use the address that they are given."""
+    host = "my-cluster-controller-3.my-cluster-kafka-brokers.myproject.svc.cluster.localhost"
+    node = cluster.hayward(node_id=2110489703, settings={**PATIENT, **NO_PROBES, "advertised.listeners": f"CONTROLLER://{host}:9090"})
+    run_until(0, "active controller", "status", "--controller", node.bootstrap)
+    assert wire.ask(node.port, registration(1243966388, CLUSTER_ID, host), 60)
+    for command, names in ((["status"], 2), (["quorum", "status", "--no-probe"], 1), (["quorum", "replication"], 1)):
+        text = run(*command, "--controller", node.bootstrap).stdout
+        assert text.count(host) == names and max(map(len, text.splitlines())) <= 120, text
 
 
 def test_a_watch_goes_on_while_the_controller_restarts(cluster):

@@ -4,13 +4,21 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "engine/base/json.h"
+#include "tools/lib/base/columns.h"
 #include "tools/lib/base/time_text.h"
 #include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
 namespace {
+
+constexpr std::size_t label_width = 11;
+
+std::string labelled(std::string_view label, const std::string& text, std::string_view separator = " ") {
+  return terminal::wrap(fmt::format("{:<{}}{}", label, label_width, printable(text)), label_width, separator) + "\n";
+}
 
 std::string time_text(std::int64_t ms) {
   return fmt::format("{:%Y-%m-%d %H:%M:%S}.{:03} UTC", fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000);
@@ -58,18 +66,61 @@ std::string summary(const QuorumView& view) {
 std::string leader_lines(const QuorumView& view, const std::vector<LeaderChange>& history) {
   const ReplicaView* leader = view.find(view.leader);
   const std::string program = leader != nullptr ? kind_text(*leader) : "";
-  std::string text = terminal::format("leader     {}{} in epoch {}", view.leader.value,
+  std::string text = terminal::format("{}{} in epoch {}", view.leader.value,
                                       program.empty() ? "" : " (" + program + ")", view.epoch.value);
-  if (history.empty()) return text + "\n";
+  if (history.empty()) return labelled("leader", text);
   const LeaderChange& now = history[0];
   text += fmt::format(", for {}, since {}", duration_text(std::max<std::int64_t>(0, view.now_ms - now.time_ms)),
                       time_text(now.time_ms));
-  text += now.elected_by.empty() ? "\n" : fmt::format("; elected by {}\n", list(now.elected_by));
-  if (const std::string why = why_changed(view, history); !why.empty()) text += "           " + printable(why) + "\n";
+  text = labelled("leader", now.elected_by.empty() ? text : text + "; elected by " + list(now.elected_by), "; ");
+  if (const std::string why = why_changed(view, history); !why.empty()) text += labelled("", why);
   for (std::size_t i = 1; i < history.size(); ++i)
     text += fmt::format("           before: {} in epoch {} from {}\n", history[i].leader.value, history[i].epoch.value,
                         time_text(history[i].time_ms));
   return text;
+}
+
+// The partitions decide whether a broker can be stopped, and this view does not have them.
+bool is_known_controller(const ReplicaView& r) { return r.voter || !r.address.empty(); }
+
+std::string node_table(const QuorumView& view) {
+  terminal::TableRows rows = {{"node", "state", "behind", "fetched", "can be stopped", "program", "address"}};
+  for (const auto* group : {&view.voters, &view.observers}) {
+    for (const auto& r : *group) {
+      const char* answer = !is_known_controller(r) ? "ask" : may_stop(view, r).allowed ? "yes" : "NO";
+      rows.push_back({node_text(r), std::string(name(r.state)), std::to_string(r.lag), ago_text(r.fetched_ago_ms),
+                      answer, answer_text(r), or_dash(r.address)});
+    }
+  }
+  return terminal::table(std::move(rows), "><><<<", 2);
+}
+
+// A long command continues after a backslash, so that it can still be pasted. A list of addresses cannot do that.
+std::string broker_advice(NodeId example, const ControllerAccess& access) {
+  const std::string indent(label_width, ' ');
+  std::string command = printable(access.advise("quorum may-stop", std::to_string(example.value)));
+  if (label_width + command.size() <= terminal::line_width)
+    return labelled("", "ask for each broker, as in " + command);
+  if (fmt::formatted_size("{} --controller {} \\", indent, as_shell_word(access.servers)) > terminal::line_width)
+    return labelled("", "ask for each broker: repeat this command with `may-stop ID` in place of `status`");
+  for (const char* flag : {" --controller ", " --command-config "}) {
+    if (const std::size_t at = command.find(flag); at != std::string::npos) command.insert(at, " \\\n" + indent);
+  }
+  return indent + "ask for each broker, as in " + command + "\n";
+}
+
+// The reasons for the column "can be stopped". Nodes with the same reason share a line.
+std::string stopping_lines(const QuorumView& view, const ControllerAccess& access) {
+  std::map<std::string, std::vector<NodeId>> by_reason;
+  for (const auto* group : {&view.voters, &view.observers})
+    for (const auto& r : *group)
+      if (is_known_controller(r)) by_reason[verdict_text(may_stop(view, r))].push_back(r.node());
+  std::string text;
+  for (const auto& [reason, nodes] : by_reason)
+    text += labelled(text.empty() ? "stopping" : "", list(nodes) + ": " + reason);
+  const auto broker = std::ranges::find_if_not(view.observers, is_known_controller);
+  if (broker == view.observers.end()) return text;
+  return text + broker_advice(broker->node(), access);
 }
 
 void add_replica(Json& json, const QuorumView& view, const ReplicaView& r) {
@@ -125,19 +176,7 @@ std::string status_text(const QuorumView& view, const std::vector<LeaderChange>&
               ? fmt::format("committed  nothing in this epoch yet; the leader's log ends at {}\n", view.log_end)
               : fmt::format("committed  up to {}; the leader's log ends at {}\n", view.high_watermark, view.log_end);
   text += fmt::format("voters     {}\n", summary(view));
-  std::size_t width = 13;
-  for (const auto* group : {&view.voters, &view.observers})
-    for (const auto& r : *group) width = std::max(width, answer_text(r).size());
-  text += fmt::format("{:>11}  {:<{}} {:<22} {:<8} {:>7}  {:<13} {}\n", "node", "program", width, "address", "state",
-                      "behind", "fetched", "can be stopped");
-  for (const auto* group : {&view.voters, &view.observers})
-    for (const auto& r : *group)
-      text += terminal::format(
-          "{:>11}  {} {:<22} {:<8} {:>7}  {:<13} {}\n", node_text(r), fmt::format("{:<{}}", answer_text(r), width),
-          or_dash(r.address), name(r.state), r.lag, ago_text(r.fetched_ago_ms),
-          r.voter || !r.address.empty() ? verdict_text(may_stop(view, r))
-                                        : "ask " + access.advise("quorum may-stop", std::to_string(r.node().value)));
-  return text;
+  return text + node_table(view) + stopping_lines(view, access);
 }
 
 std::string status_json(const QuorumView& view, const std::vector<LeaderChange>& history,
@@ -162,17 +201,17 @@ std::string status_json(const QuorumView& view, const std::vector<LeaderChange>&
 }
 
 std::string replication_text(const QuorumView& view) {
-  std::string text = fmt::format("{:>8} {:<9} {:<8} {:<22} {:>12} {:>8}  {:<14} {:<14} {}\n", "node", "role", "state",
-                                 "directory", "log end", "behind", "fetched", "caught up", "address");
-  for (const auto* group : {&view.voters, &view.observers})
-    for (const auto& r : *group)
-      text += terminal::format("{:>8} {:<9} {:<8} {:<22} {:>12} {:>8}  {:<14} {:<14} {}\n", r.node().value,
-                               r.voter                 ? "voter"
-                               : r.alias_of != no_node ? "broker"
-                                                       : "observer",
-                               name(r.state), r.directory.to_string(), terminal::or_unknown(r.log_end), r.lag,
-                               ago_text(r.fetched_ago_ms), ago_text(r.caught_up_ago_ms), or_dash(r.address));
-  return text;
+  terminal::TableRows rows = {
+      {"node", "role", "state", "directory", "log end", "behind", "fetched", "caught up", "address"}};
+  for (const auto* group : {&view.voters, &view.observers}) {
+    for (const auto& r : *group) {
+      const char* role = r.voter ? "voter" : r.alias_of != no_node ? "broker" : "observer";
+      rows.push_back({std::to_string(r.node().value), role, std::string(name(r.state)), r.directory.to_string(),
+                      terminal::or_unknown(r.log_end), std::to_string(r.lag), ago_text(r.fetched_ago_ms),
+                      ago_text(r.caught_up_ago_ms), or_dash(r.address)});
+    }
+  }
+  return terminal::table(std::move(rows), "><<<>><<", 0);
 }
 
 std::string replication_json(const QuorumView& view) {

@@ -1,8 +1,12 @@
 // See model.h.
 #include "tools/commands/status/model.h"
 
-#include <algorithm>
+#include <fmt/format.h>
 
+#include <algorithm>
+#include <tuple>
+
+#include "engine/base/counted.h"
 #include "tools/server/monitor/quorum_watch.h"
 
 namespace hayward::tools::status {
@@ -43,6 +47,47 @@ std::vector<ReplicaView> voters_of(const Report& answer) {
   return voters;
 }
 
+// A leader that is cut off notices this only after some seconds. Followers fetch twice per second.
+bool hears_majority(const Values& values) {
+  constexpr std::int64_t recently_ms = 1500;
+  return 2 * std::ranges::count_if(values.voters,
+                                   [&](const auto& voter) { return voter.last_fetch_age_ms < recently_ms; }) >
+         std::ssize(values.voters);
+}
+
+// Why this answer could hide a problem; empty if it could not.
+std::string blind_spot(const Report& answer, const core::Report& report) {
+  const Values& values = answer.values;
+  if (is_stale(report)) return "this node has no leader that confirms its figures";
+  if (!report.knows_metadata()) return "the brokers and partitions are not known";
+  if (values.offline_count < 0 || report.min_isr.below < 0)
+    return "this release of Hayward does not tell all about the partitions";
+  if (voters_of(answer).empty())
+    return fmt::format("a standby does not see the other voters; ask the leader, node {}", values.leader_id.value);
+  if (values.high_watermark == no_offset || !(values.is_active || answer.is_java()))
+    return "the new leader has not committed anything yet";
+  if (!hears_majority(values)) return "most voters are late, so the leader may be cut off";
+  for (const core::Report::Broker& broker : report.brokers) {
+    if (state_text(broker, values.session_ms) != state_text(broker, -1))
+      return fmt::format("the heartbeat of broker {} is late", broker.id.value);
+  }
+  return {};
+}
+
+std::pair<std::string_view, std::string> verdict_of(const Report& answer, const Model& model) {
+  if (const auto severe = std::ranges::count(model.problems, true, &Problem::severe); severe > 0)
+    return {"unhealthy", counted(severe, "problem") + ", see below"};
+  if (!model.problems.empty()) return {"needs attention", counted(model.problems.size(), "warning") + ", see below"};
+  if (answer.ignores_marks_or_rules())
+    return {"needs attention", "Java's controller obeys no marks and no rules for topics"};
+  if (const std::string unseen = blind_spot(answer, model.report); !unseen.empty())
+    return {"not sure", "no problem is visible, but " + unseen};
+  const Values& values = answer.values;
+  return {"healthy",
+          fmt::format("{} up to date, {} active, {} online and in sync", counted(values.voters.size(), "voter"),
+                      counted(values.brokers.size(), "broker"), counted(values.partition_count, "partition"))};
+}
+
 }  // namespace
 
 Model model_of(const Report& answer) {
@@ -73,6 +118,7 @@ Model model_of(const Report& answer) {
   for (const auto& rule : values.topic_rules) report.topic_rules.emplace_back().problem = rule.problem;
   const std::vector<std::string> of_quorum(values.problems.begin(), values.problems.end());
   model.problems = find_problems(report, of_quorum, voters_of(answer));
+  std::tie(model.verdict, model.reason) = verdict_of(answer, model);
   return model;
 }
 

@@ -15,6 +15,8 @@ struct Model {
   // if the controller does not tell them.
   core::Report report;
   std::vector<Problem> problems;
+  std::string_view verdict;  // "healthy", "needs attention", "unhealthy" or "not sure"
+  std::string reason;        // for the verdict
 };
 
 Model model_of(const Report& answer);

@@ -11,6 +11,7 @@
 #include "engine/core/metadata_version_text.h"
 #include "tools/commands/status/model.h"
 #include "tools/commands/status/print_moves.h"
+#include "tools/lib/base/columns.h"
 #include "tools/lib/base/time_text.h"
 #include "tools/server/monitor/topics/phrases.h"
 #include "tools/server/process/terminal.h"
@@ -30,13 +31,17 @@ const char* broker_state(const Values::Broker& broker) {
 
 std::string ago(std::int64_t ms) { return ms < 0 ? "unknown" : duration_text(ms) + " ago"; }
 
+constexpr std::size_t value_column = 11;
+
+std::string list_lines(const std::string& line) { return terminal::wrap(line, value_column + 2, ", ") + "\n"; }
+
 std::string node_lines(const Report& report, const Model& model) {
   const Values& s = report.values;
   const std::string program =
       report.is_java() ? "Java's controller" : fmt::format("Hayward {}, up {}", s.version, duration_text(s.uptime_ms));
   std::string text = terminal::format("node {} of cluster {}, {}\n", or_unknown(s.node_id.value),
                                       s.cluster_id.empty() ? std::string_view("unknown") : s.cluster_id, program);
-  return text + terminal::format("role:      {}, at {}\n", role_text(model.report), report.address);
+  return text + list_lines(terminal::format("role:      {}, at {}", role_text(model.report), report.address));
 }
 
 // These lines come early, because a watch cuts off what does not fit into the window.
@@ -54,9 +59,9 @@ std::string quorum_lines(const Report& report) {
   const std::string leader = s.leader_id == no_node ? nobody : fmt::format("leader {}", s.leader_id.value);
   std::string text = fmt::format("quorum:    {}, epoch {}\n", leader, or_unknown(s.epoch.value));
   for (const auto& v : s.voters) {
-    text += terminal::format("           voter {} at {}:{}, log end {}, directory {}{}\n", v.id.value, v.host, v.port,
-                             or_unknown(v.log_end_offset.value), v.directory_id.to_string(),
-                             v.last_fetch_age_ms < 0 ? "" : ", fetched " + ago(v.last_fetch_age_ms));
+    text += list_lines(terminal::format("           voter {} at {}:{}, log end {}, directory {}{}", v.id.value, v.host,
+                                        v.port, or_unknown(v.log_end_offset.value), v.directory_id.to_string(),
+                                        v.last_fetch_age_ms < 0 ? "" : ", fetched " + ago(v.last_fetch_age_ms)));
   }
   for (const auto& o : s.observers) {
     const NodeId owner = core::node_with_alias(o.id);
@@ -89,7 +94,7 @@ std::string feature_line(const Report& report) {
     text += terminal::format("{}{}={}", text.empty() ? "" : ", ", feature,
                              has_name ? core::metadata_version_text(level) : std::to_string(level));
   }
-  return text.empty() ? "" : "features:  " + text + "\n";
+  return text.empty() ? "" : list_lines("features:  " + text);
 }
 
 std::string offline_remedy(const Values& s) {
@@ -117,7 +122,7 @@ std::string offline_lines(const Report& report, const ControllerAccess& access) 
 }
 
 std::string topic_names(const std::vector<std::string>& topics) {
-  return topics.empty() ? "" : terminal::format("           topics: {}\n", fmt::join(topics, ", "));
+  return topics.empty() ? "" : list_lines(terminal::format("           topics: {}", fmt::join(topics, ", ")));
 }
 
 std::string min_isr_lines(const Values& s, const core::Report& report, const ControllerAccess& access) {
@@ -142,17 +147,22 @@ std::string min_isr_lines(const Values& s, const core::Report& report, const Con
   return text;
 }
 
-std::string broker_line(const Report& report, const Values::Broker& b, std::string_view state) {
-  const std::string address = b.port == 0 ? "no listener" : fmt::format("{}:{}", b.host, b.port);
-  std::string text =
-      terminal::format("           {:>6} {:<14} {}  epoch {}", b.id.value, state, address, b.epoch.value);
-  if (!report.is_java()) text += ", last heartbeat " + ago(b.lease_age_ms);
-  text += fmt::format(", leads {} of {}", b.leader_count, counted(b.replica_count, "replica"));
-  if (!report.is_java()) text += ", metadata offset " + or_unknown(b.metadata_offset.value);
-  if (b.cordoned_count > 0)
-    text +=
-        fmt::format(", {} of {} cordoned", b.cordoned_count, counted(b.directory_count, "directory", "directories"));
-  return text + "\n";
+std::string broker_lines(const Values& s, const Model& model) {
+  if (s.brokers.empty()) return {};
+  terminal::TableRows rows = {{"id", "state", "epoch", "last heartbeat", "leads", "metadata offset", "address"}};
+  std::string cordons;
+  for (std::size_t i = 0; i < s.brokers.size(); ++i) {
+    const Values::Broker& b = s.brokers[i];
+    rows.push_back({std::to_string(b.id.value), std::string(state_text(model.report.brokers[i], s.session_ms)),
+                    std::to_string(b.epoch.value), ago(b.lease_age_ms),
+                    fmt::format("{} of {}", b.leader_count, counted(b.replica_count, "replica")),
+                    or_unknown(b.metadata_offset.value),
+                    b.port == 0 ? "no listener" : fmt::format("{}:{}", b.host, b.port)});
+    if (b.cordoned_count > 0)
+      cordons += fmt::format("           broker {} has {} of {} cordoned\n", b.id.value, b.cordoned_count,
+                             counted(b.directory_count, "directory", "directories"));
+  }
+  return terminal::table(std::move(rows), "><><<>", value_column) + cordons;
 }
 
 std::string crash_lines(const core::Report& report) {
@@ -175,9 +185,7 @@ std::string metadata_lines(const Report& report, const Model& model, const Contr
                                  counted(s.topic_count, "topic"), counted(s.partition_count, "partition"), stale);
   text += offline_lines(report, access) + min_isr_lines(s, model.report, access) + moves_and_rules_text(report) +
           fmt::format("brokers:   {}{}\n", s.brokers.size(), stale);
-  for (std::size_t i = 0; i < s.brokers.size(); ++i)
-    text += broker_line(report, s.brokers[i], state_text(model.report.brokers[i], s.session_ms));
-  return text + crash_lines(model.report);
+  return text + broker_lines(s, model) + crash_lines(model.report);
 }
 
 void add_brokers(Json& json, const Values& s, const Model& model) {
@@ -242,8 +250,9 @@ std::string offline_advice(const Report& report, const ControllerAccess& access)
 
 std::string as_text(const Report& report, const ControllerAccess& access) {
   const Model model = model_of(report);
-  std::string text = node_lines(report, model) + problem_lines(model) + quorum_lines(report) + log_lines(report) +
-                     feature_line(report) + metadata_lines(report, model, access);
+  std::string text = fmt::format("{}: {}\n", model.verdict, model.reason) + problem_lines(model) +
+                     node_lines(report, model) + quorum_lines(report) + log_lines(report) + feature_line(report) +
+                     metadata_lines(report, model, access);
   for (const auto& certificate : report.certificates) {
     text += terminal::format("certificate: {}, {}\n", certificate.subject,
                              key_store::expiry_text(certificate.expires_s, std::time(nullptr)));
@@ -266,6 +275,7 @@ void add_keys(Json& json, const Report& report) {
   for (const auto& problem : s.problems) json.value(problem);
   json.end_array();
   const Model model = model_of(report);
+  json.key("verdict").value(model.verdict);
   add_problems(json, "all_problems", model.problems);
   json.key("role").value(role_text(model.report)).key("stale").value(is_stale(model.report));
   add_min_isr(json, model.report);

@@ -34,6 +34,9 @@ struct Report {
   std::unique_ptr<Arena> arena = std::make_unique<Arena>();
 
   bool is_java() const { return implementation == Implementation::java; }
+  bool ignores_marks_or_rules() const {
+    return is_java() && (!values.marked_brokers.empty() || !values.topic_rules.empty());
+  }
 };
 
 }  // namespace hayward::tools::status

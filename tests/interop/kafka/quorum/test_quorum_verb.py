@@ -56,7 +56,10 @@ def check_status_of_java(quorum, leader, standby, temporary):
     for part in (f"node {standby.node_id} of cluster {CLUSTER_ID}, Java's controller", "role:      standby", f"leader {leader.node_id}, epoch",
                  f"voter {leader.node_id} at {leader.bootstrap}", "metadata.version=4.4-IV2", "brokers:   1"):
         assert part in text
-    commands.run_until(0, " 1 fenced ", "status", "--controller", leader.bootstrap, TMPDIR=temporary)  # its lease has ended
+    fenced = commands.run_until(0, " 1  fenced ", "status", "--controller", leader.bootstrap, TMPDIR=temporary)  # its lease has ended
+    assert fenced.stdout.startswith("unhealthy: 1 problem")
+    commands.run_until(0, "not sure: no problem is visible, but the brokers and partitions are not known", "status", "--controller", leader.bootstrap,
+                       TMPDIR=temporary / "missing")
     check = ("status", "--fail-if-offline", "--json", "--controller", standby.bootstrap)
     told = json.loads(commands.run_until(1, "1 partition is offline", *check, TMPDIR=temporary).stdout)
     assert (told["implementation"], told["node"], told["active"], told["features"]["metadata.version"]) == ("java", leader.node_id, True, 33)

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <sstream>
+
 #include "tools/commands/quorum/history.h"
 #include "tools/commands/quorum/print.h"
 #include "tools/commands/recovery/confirm_leader.h"
@@ -219,6 +221,25 @@ TEST(QuorumTool, PrintsTextAndJson) {
   EXPECT_NE(json.find("\"healthy\":false"), std::string::npos) << json;
   EXPECT_NE(json.find("\"fetched_ago_ms\":12000"), std::string::npos) << json;
   EXPECT_NE(replication_text(view).find("silent"), std::string::npos);
+}
+
+TEST(QuorumTool, LongNamesAndLargeNumbersFit120Columns) {
+  QuorumView view =
+      QuorumDescription().voter(1).voter(2).voter(2110489703, 50, 659'000, 659'000).observer(1243966388).view();
+  const std::string address = "my-cluster-controller-3.my-cluster-kafka-brokers.myproject.svc.cluster.local:9090";
+  for (ReplicaView& voter : view.voters) {
+    voter.address = address;
+    voter.program = "Hayward 0.10.0+0123456789ab.modified";
+    voter.log_end = voter.lag = 99'000'000'000;
+  }
+  ControllerAccess access;
+  access.servers = address + "," + address;
+  for (const std::string& text :
+       {status_text(view, {change(7, 1, 2600), change(4, 2, 0)}, access), replication_text(view)}) {
+    EXPECT_TRUE(text.contains(address)) << text;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 120u) << text;
+  }
 }
 
 TEST(QuorumTool, FormatsDurations) {
