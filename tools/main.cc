@@ -13,6 +13,7 @@
 #include "tools/commands/commands.h"
 #include "tools/commands/jvm_child/jvm_child.h"
 #include "tools/commands/kafka_names.h"
+#include "tools/commands/plain_help.h"
 #include "tools/commands/steps.h"
 #include "tools/server/launcher/archive.h"
 #include "tools/server/launcher/java_command.h"
@@ -49,6 +50,7 @@ using namespace hayward::tools;
 
 int run_hayward(const std::vector<std::string>& given) {
   CLI::App app(description, "hayward");
+  use_plain_help(app);
   app.footer(footer);
   app.set_version_flag("--version", HAYWARD_VERSION);
   app.require_subcommand(1);

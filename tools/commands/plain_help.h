@@ -1,0 +1,16 @@
+// Says in plain words which values a flag takes, in the help and in usage errors. CLI11 would print its own types.
+// Owner: tools. Runs on the main thread.
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <string>
+
+namespace hayward::tools {
+
+// Replaces CLI::FailureMessage::simple().
+std::string usage_error_text(const CLI::App* command, const CLI::Error& error);
+
+// A command inherits this when it is added, so call it before the first one.
+void use_plain_help(CLI::App& app);
+
+}  // namespace hayward::tools
