@@ -5,16 +5,21 @@
 // Owner: tools. The main thread is shard 0.
 #include <unistd.h>
 
+#include <cerrno>
+#include <chrono>
 #include <cstdlib>
 #include <memory>
+#include <thread>
 #include <utility>
 
+#include "net/inbound/listener.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/container_directory.h"
 #include "tools/commands/format/format_command.h"
 #include "tools/commands/steps.h"
 #include "tools/server/config/environment.h"
 #include "tools/server/config/misplaced_secrets.h"
+#include "tools/server/monitor/http_settings.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/read_error.h"
@@ -69,6 +74,22 @@ std::expected<Properties, config::Faults> read_settings() {
   return std::move(*parsed);
 }
 
+// Beside a running controller, the start must fail before it formats a directory. Returns "" if all ports are free.
+std::string find_listener_in_use(const config::ServerConfig& settings) {
+  std::vector<net::ListenerSpec> wanted;
+  for (const auto& listener : settings.net.listeners) wanted.push_back({listener.name, listener.host, listener.port});
+  if (const auto http = read_http_settings(settings.node.static_configs).value_or(std::nullopt))
+    wanted.push_back({http_listener.first, http->host, http->port});
+  // The kernel needs some time to close the listener of a killed process.
+  for (int tries_left = 20;; --tries_left) {
+    const auto tried = net::try_listeners(wanted);
+    const auto taken = std::ranges::find(tried, EADDRINUSE, &net::TriedListener::error);
+    if (taken == tried.end()) return {};
+    if (tries_left == 0) return taken->description;
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
+}
+
 int run_container(FormatOptions first_start, bool accept_data_loss) {
   auto properties = read_settings();
   std::vector<std::string> notes;
@@ -84,6 +105,10 @@ int run_container(FormatOptions first_start, bool accept_data_loss) {
   const auto must_format = container_must_format(*settings, cluster_id);
   if (!must_format) return report_error(exit_refused, must_format.error());
   if (*must_format) {
+    if (const std::string taken = find_listener_in_use(*settings); !taken.empty())
+      return report_error(
+          exit_unavailable,
+          taken + ": the port is already in use, so nothing was formatted. `ss -ltnp` names the program that has it");
     first_start.arguments.cluster_id = cluster_id;
     first_start.ignore_formatted = true;
     if (const int code = format(first_start, properties); code != exit_ok) return code;

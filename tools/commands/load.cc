@@ -12,14 +12,15 @@
 #include <expected>
 #include <optional>
 #include <thread>
+#include <tuple>
 
 #include "engine/base/counted.h"
 #include "engine/base/text.h"
 #include "tools/commands/commands.h"
-#include "tools/commands/load/brokers.h"
 #include "tools/commands/load/clean_up.h"
 #include "tools/commands/load/comparison.h"
 #include "tools/commands/load/false_fences.h"
+#include "tools/commands/load/leftovers.h"
 #include "tools/commands/load/load_command.h"
 #include "tools/commands/load/report.h"
 #include "tools/commands/load/runner.h"
@@ -116,20 +117,20 @@ using FoundBrokers = std::expected<RegisteredBrokers, std::string>;
 RegisteredBrokers brokers_in(const status::Report& report) {
   RegisteredBrokers brokers;
   for (const auto& broker : report.values.brokers) {
-    // Only model brokers have no listener.
-    const bool is_real =
-        broker.port != 0 && broker.host != model_broker_host && broker.host != former_model_broker_host;
-    (is_real ? brokers.real : brokers.models).push_back(broker.id.value);
+    (is_real_listener(broker.host, broker.port) ? brokers.real : brokers.models).push_back(broker.id.value);
   }
   return brokers;
 }
 
 // HAYWARD_CONTROLLER may have been set for another command, and name a production cluster. Model brokers would get
-// replicas of its new topics. Returns an ExitCode.
+// replicas of its new topics. Somebody who gives no argument at all may only be trying the command. Returns an
+// ExitCode.
 int protect_inherited_cluster(const LoadCommandOptions& options) {
   const ValueSource source = options.search.servers_source;
-  if (source == ValueSource::given || source == ValueSource::built_in) return exit_ok;
-  const std::string place = source == ValueSource::variable ? controller_variable : options.search.command_config;
+  if (source == ValueSource::given || (source == ValueSource::built_in && options.has_arguments)) return exit_ok;
+  const std::string place = source == ValueSource::variable   ? controller_variable
+                            : source == ValueSource::built_in ? "the default address"
+                                                              : options.search.command_config;
   const std::string way_out = "add --controller " + as_shell_word(options.search.servers);
   const auto report = status::StatusReader(options.search).read_active();
   if (!report || !report->why_no_metadata.empty()) {
@@ -141,9 +142,9 @@ int protect_inherited_cluster(const LoadCommandOptions& options) {
   if (real.empty()) return exit_ok;
   return report_error(
       exit_usage,
-      fmt::format("expected a test cluster in {}, found one with broker {}. Model brokers and their topics would "
+      fmt::format("expected a test cluster {} {}, found one with broker {}. Model brokers and their topics would "
                   "stay in it. If you want that, {}",
-                  place, real.front(), way_out));
+                  source == ValueSource::built_in ? "at" : "in", place, real.front(), way_out));
 }
 
 // Every running broker fetches the log, so the leader lists it as an observer.
@@ -170,10 +171,6 @@ FoundBrokers find_brokers(const LoadCommandOptions& options, const FoundControll
   if (!report) return std::unexpected(report.error());
   if (!report->why_no_metadata.empty()) return std::unexpected(report->why_no_metadata);
   return brokers_in(*report);
-}
-
-bool is_model_id(const LoadOptions& load, std::int32_t id) {
-  return id >= load.first_id && static_cast<std::size_t>(id - load.first_id) < load.brokers;
 }
 
 // A model broker would replace the registration of a stopped broker with the same id, and the clean-up would then
@@ -216,6 +213,21 @@ void catch_first_interruption() {
   action.sa_handler = [](int) { load_interrupted = true; };
   action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
   for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &action, nullptr);
+}
+
+// SIGKILL leaves no time for last words, so the advice is printed now, and again if a signal ends the run.
+void advise_now_and_at_interruption(const std::string& advice) {
+  static std::string last_words;
+  last_words = "\n" + advice + "\n";
+  std::fprintf(stderr, "%s\n", advice.c_str());
+  const auto say_and_end = [](int number) {
+    std::ignore = ::write(STDERR_FILENO, last_words.data(), last_words.size());
+    std::signal(number, SIG_DFL);
+    std::raise(number);
+  };
+  for (const int number : {SIGINT, SIGTERM}) {
+    if (std::signal(number, say_and_end) == SIG_IGN) std::signal(number, SIG_IGN);
+  }
 }
 
 // This run has taken over the ids of an earlier run, but the topics of that run still have replicas on them.
@@ -269,6 +281,9 @@ int run_load_command(LoadCommandOptions options) {
   }
   if (const std::string wrong = conflict(load, options.run.threads); !wrong.empty())
     return report_error(exit_usage, wrong);
+  if (!options.remove_topics.empty() && !is_topic_prefix_of_run(options.remove_topics))
+    return report_error(exit_usage, "--remove-topics: expected the prefix of one run, such as load-0123abcd-, found " +
+                                        options.remove_topics);
   if (const auto resolved = resolve_access(options.access, options.search); !resolved)
     return report_error(exit_usage, resolved.error());
   std::string earlier;
@@ -284,6 +299,8 @@ int run_load_command(LoadCommandOptions options) {
   const auto found = find_controller(options.search);
   if (!found) return report_error(exit_unavailable, found.error());
   announce_cluster(options.search, found->cluster_id, found->address);
+  if (load.cluster_id.empty()) load.cluster_id = found->cluster_id;
+  if (options.remove_brokers) return remove_leftovers(options.search, load, options.remove_topics);
   if (const int code = protect_inherited_cluster(options); code != exit_ok) return code;
   const FoundBrokers brokers = find_brokers(options, *found);
   if (const int code = options.clean_up ? protect_real_ids(load, brokers) : exit_ok; code != exit_ok) return code;
@@ -295,17 +312,19 @@ int run_load_command(LoadCommandOptions options) {
                     "its crash is not noticed early; choose another --first-id",
                     id));
   }
+  options.run.seed = random_seed();
+  load.topic_prefix = topic_prefix_of_run(static_cast<std::uint32_t>(options.run.seed));
+  const std::string advice = advice_on_removal(options.search, load);
+  const bool may_be_real = !brokers || !brokers->real.empty();
+  if (may_be_real) advise_now_and_at_interruption(advice);
   if (options.clean_up) {
     catch_first_interruption();
     load.interrupted = &load_interrupted;
   }
   raise_descriptor_limit();
-  if (load.cluster_id.empty()) load.cluster_id = found->cluster_id;
   load.fetch_version = found->fetch_version;
   load.controller_ids = found->controller_ids;
   options.run.target = found->target;
-  options.run.seed = random_seed();
-  load.topic_prefix = fmt::format("load-{:08x}-", static_cast<std::uint32_t>(options.run.seed));
   std::optional<ProgressLine> progress;
   if (!options.quiet) {
     progress.emplace(::isatty(STDERR_FILENO) == 1);
@@ -319,11 +338,18 @@ int run_load_command(LoadCommandOptions options) {
   if (options.clean_up) {
     spare_earlier_brokers(*outcome, brokers->models);
     clean_up_after(*outcome, options, *found);
+    if (std::string warning = may_be_real ? find_stranded_topics(options.search, load) : ""; !warning.empty())
+      outcome->cautions.push_back(std::move(warning));
   }
   outcome->controller = found->identity;
   if (!options.name.empty()) outcome->controller.name = options.name;
   outcome->missed = describe_missed_thresholds(thresholds, outcome->phases, outcome->false_fences);
-  return report(*outcome, options, found->address, earlier);
+  const int code = report(*outcome, options, found->address, earlier);
+  std::fflush(stdout);
+  const bool needs_advice = outcome->removed ? !outcome->removed->problem.empty()
+                                             : may_be_real || (!options.quiet && !outcome->footprint.brokers.empty());
+  if (needs_advice) std::fprintf(stderr, "%s\n", advice.c_str());
+  return code;
 }
 
 }  // namespace hayward::tools

@@ -53,6 +53,7 @@ Exit codes: 0 healthy, yes, or done; 1 a voter is not up to date, no, or refused
 struct QuorumOptions {
   AccessFlags access;
   ChangeOptions change;
+  bool has_arguments = true;
   bool json = false;
   std::size_t history = 3;
   std::int32_t node = -1;
@@ -206,8 +207,19 @@ int remove(const QuorumOptions& options) {
 
 int transfer(const QuorumOptions& options) {
   const auto wanted = options.node < 0 ? std::nullopt : std::optional(NodeId{options.node});
-  const auto done = transfer_leadership(options.change, wanted);
+  // Somebody who gives no argument at all may only be trying the command.
+  ChangeOptions change = options.change;
+  if (!options.has_arguments) change.dry_run = true;
+  const auto done = transfer_leadership(change, wanted);
   if (!done) return report_error(done.error().exit_code, done.error().line);
+  if (!options.has_arguments) {
+    return report_error(
+        exit_usage,
+        fmt::format("expected the new leader or --controller, found no argument; nothing was changed. To let {} lead "
+                    "instead of {}, run {}",
+                    done->leader.value, done->view.leader.value,
+                    change.search.advise("quorum transfer", std::to_string(done->leader.value))));
+  }
   return finish(options, done->view, fmt::format("{} is the leader", done->leader.value));
 }
 
@@ -233,7 +245,10 @@ CLI::App* add_sub(CLI::App& quorum, Command& chosen, const char* name, const cha
   sub->add_flag("!--no-probe", search.probe,
                 "do not check whether every voter answers; rely on what the leader reports");
   sub->footer("`hayward help quorum` has examples, states and exit codes.");
-  sub->callback([&chosen, options, run] { chosen = [options, run] { return run_with_access(*options, run); }; });
+  sub->callback([&chosen, sub, options, run] {
+    options->has_arguments = !sub->parse_order().empty();
+    chosen = [options, run] { return run_with_access(*options, run); };
+  });
   return sub;
 }
 
@@ -297,7 +312,10 @@ void add_quorum(CLI::App& app, Command& chosen) {
                                    "move the leadership from a Hayward controller to another voter; if a different one "
                                    "wins, repeat, for five elections at most",
                                    options, transfer);
-  transfer_command->add_option("node", options->node, "id of the new leader; default: the voter with the longest log")
+  transfer_command
+      ->add_option("node", options->node,
+                   "id of the new leader (default: the voter with the longest log, but without any argument, nothing "
+                   "is changed)")
       ->check(CLI::Range(0, INT32_MAX));
   add_change_options(transfer_command, options);
   add_refill(*quorum, chosen);

@@ -1,17 +1,19 @@
 """All commands find the controllers in the same ways, and the commands that their messages advise work."""
 import os
 import re
+import signal
 import socket
 import subprocess
 
 import pytest
 
 from tests.harness import wire
-from tests.harness.commands import assert_plain_words, run, run_until, unregister_broker
+from tests.harness.commands import assert_plain_words, network_namespace, run, run_until, unregister_broker, warnings_in
+from tests.harness.model_brokers import registration
 from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT, free_port, wait_until, write_properties
 from tests.harness.reports import PATIENT
 from tests.harness.security import LOGIN, login
-from tests.harness.single_voter import create, register_broker
+from tests.harness.single_voter import create, register_broker, succeed
 from tools import reference
 
 OTHER_ID = "anotherClusterAAAAAAAA"
@@ -57,24 +59,40 @@ def with_login(cluster, settings):
 
 @pytest.fixture
 def own_network():
-    """The words that run a command in a network namespace, where the default address belongs to the test."""
-    keeper = subprocess.Popen(["unshare", "--map-root-user", "--net", "sh", "-c", "ip link set lo up && echo ready && exec cat"],
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-    with keeper:
-        assert keeper.stdout.readline() == "ready\n"
-        yield ["nsenter", f"--target={keeper.pid}", "--user", "--net", "--preserve-credentials"]
+    with network_namespace() as words:
+        yield words
 
 
 def test_the_help_of_all_commands_has_the_same_flags_for_the_address():
     helps = dict(reference.help_texts())
     shared = re.search(r"  --controller,--bootstrap-controller .*?\$HAYWARD_COMMAND_CONFIG\n", helps["hayward status"], re.S)[0]
-    assert "$HAYWARD_CONTROLLER, or else 127.0.0.1:9093" in shared
+    assert "$HAYWARD_CONTROLLER, or else 127.0.0.1:9093" in " ".join(shared.split())
     connecting = {name: text for name, text in helps.items() if re.search(r"^  \S*(--command-config|--controller\b|--bootstrap)", text, re.M)}
     del connecting["hayward recover"]  # takes the addresses from the copies of the log
     del connecting["hayward quorum refill"]  # takes them from the node's settings
     connecting = {name: text for name, text in connecting.items() if not name.startswith("hayward replicas")}  # a client of the brokers
     assert set(connecting) == {f"hayward {command}" for command in COMMANDS}
     assert [name for name, text in connecting.items() if shared not in text or "\n  --timeout-ms " not in text] == []
+
+
+def test_no_help_and_no_usage_error_shows_the_types_of_the_parser():
+    types = re.compile(r"\b(U?INT|FLOAT|TEXT|ENUM|BOOLEAN|NONNEGATIVE|POSITIVE|REQUIRED)\b|Needs:|Excludes:|\{\w+[,}]|\d{19}|\.0{6}|not convert")
+    for name, text in reference.help_texts():
+        assert not types.search(text), text
+        for flag, value in re.findall(r"^  \S*(--[a-z-]+) ([A-Z]+)", text, re.M):
+            for wrong in ((), ("x",)) if value == "NUMBER" else ((),):
+                done = run(*name.split()[1:], flag, *wrong)
+                assert done.returncode == 2 and ": expected " in done.stderr and not types.search(done.stderr), done
+
+
+@pytest.mark.parametrize("arguments, text", [
+    ("help quorum status", "from 1 to 600000; default: 10000"), ("help history", "one of topic, partitions,"), ("help run", "; required"),
+    ("help status", "needs --watch"), ("help status", "not with --watch"), ("help load", "default: register,unfence,steady"),
+    ("status --interval-ms 5 --watch", '--interval-ms: expected a whole number from 100 to 86400000, found "5"'),
+    ("quorum may-stop x", 'node: expected a whole number from 0 on, found "x" `hayward help quorum may-stop`')])
+def test_limits_and_defaults_are_in_plain_words(arguments, text):
+    done = run(*arguments.split())
+    assert text in " ".join((done.stdout + done.stderr).split()), done
 
 
 def test_help_and_version_are_also_commands():
@@ -159,7 +177,7 @@ def test_load_refuses_a_real_cluster_whose_address_is_from_a_file(cluster, own_n
     (("--since", "03/01/2026"), "--since: expected a time like 2h"), (("--until", 812), "Offsets have --until-offset"),
     (("--since", "2999-01-01"), "expected a time in the past"), (("--since", "1h", "--until", "2h"), "found an empty one"),
     (("--since-offset", 5, "--until-offset", 5), "found an empty one"), (("--undo",), "--undo: expected --since"),
-    (("--principal", ""), "found an empty one"), (("--kind", "configs"), "partitions,assignment,config")])
+    (("--principal", ""), "found an empty one"), (("--kind", "configs"), "partitions, assignment, config")])
 def test_history_refuses_a_question_that_would_mislead(arguments, text):
     done = run("history", *arguments, "--controller", f"127.0.0.1:{free_port()}")
     assert done.returncode == 2 and text in done.stderr and not done.stdout, done
@@ -182,10 +200,50 @@ def test_an_inherited_address_does_no_harm(cluster):
     assert "warning: the cluster has 1 real broker" in reach("load", "--controller", node.bootstrap, **inherited).stderr
 
 
+@pytest.mark.parametrize("end", ["passed", "failed", signal.SIGINT, signal.SIGKILL])
+def test_load_prints_a_command_that_removes_what_it_has_left(cluster, end):
+    node, address, config = with_login(cluster, PATIENT)
+    small = ("--brokers", 3, "--topics", 4, "--rate", 10, "--phases", "register,unfence,create,steady")
+    register_broker((node.host, node.port))
+    is_signal = isinstance(end, signal.Signals)
+    command = [HAYWARD, "load", "--controller", address, *small, "--duration", 600 * is_signal, "--fail-if", f"create.ok<{4 + (end == 'failed')}"]
+    with subprocess.Popen(list(map(str, command)), env={**os.environ, "HAYWARD_COMMAND_CONFIG": config.name}, cwd=config.parent,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as load:
+        try:
+            run_until(0, " 4 topics,", "status", "--controller", node.bootstrap)
+        finally:
+            if is_signal:
+                load.send_signal(end)
+        told = load.communicate(timeout=120)[0]
+    assert load.returncode == (-end if is_signal else end == "failed"), told
+    advice, = re.findall("`(hayward load .*)`", told.splitlines()[1 if end == signal.SIGKILL else -1])
+    # The topics of another run have replicas on all brokers, and a real broker has taken one of the ids.
+    assert run("load", "--controller", node.bootstrap, *small, "--duration", 0, "--first-id", 2000, "--replication-factor", 7).returncode == 0
+    unregister_broker([node.port], 1002)
+    assert wire.ask(node.port, registration(1002, CLUSTER_ID), 60)
+
+    def follow(line):
+        return subprocess.run(["sh", "-c", line], env={"PATH": f"{HAYWARD.parent}:{os.defpath}"}, capture_output=True, text=True)
+    assert follow(advice.replace(CLUSTER_ID, OTHER_ID)).returncode == 1
+    assert follow(re.sub(r"load-\w+-", "load-", advice)).returncode == 2
+    for removed in ("2 model brokers and 4 topics", "0 model brokers and 0 topics"):
+        done = follow(advice)
+        assert done.returncode == 0 and f"Removed {removed}." in done.stdout and "replicas of 4 other topics" in done.stdout, done
+    left = succeed("status", "--controller", node.bootstrap)
+    assert ([broker["id"] for broker in left["brokers"]], left["metadata"]["topics"]) == ([1, 1002, 2000, 2001, 2002], 4)
+
+
+def test_the_clean_up_of_load_causes_no_warning(cluster):
+    node = cluster.hayward(settings=PATIENT)
+    done = run("load", "--controller", node.bootstrap, "--phases", "register,unfence,create", "--topics", 3, "--clean-up")
+    assert "Removed 20 model brokers and 3 topics" in done.stdout and "--remove-brokers" not in done.stderr, done
+    assert node.stop() == 0 and warnings_in(node.log()) == []
+
+
 def fetch_as_broker(node, broker):
     told = wait_until("the node leads", lambda: wire.described(wire.ask(node.port, wire.describe_quorum(), 60)))
     assert wire.ask(node.port, wire.fetch(broker, told["epoch"], told["high_watermark"], 0), 60)
-    run_until(0, f" {broker} observer ", "quorum", "replication", "--controller", node.bootstrap)
+    run_until(0, f" {broker}  observer ", "quorum", "replication", "--controller", node.bootstrap)
 
 
 @pytest.mark.parametrize("topic", ["orders", "--json"])
@@ -203,7 +261,7 @@ def test_the_commands_that_messages_advise_work_in_another_shell(cluster, topic)
                   (("quorum", "transfer", 99), 1, "leader     3000")]
     for command, exit_code, result in situations:
         done = run_until(exit_code, "`hayward ", *command, HAYWARD_CONTROLLER=address, HAYWARD_COMMAND_CONFIG=config)
-        for advice in re.findall("`(hayward .*?)`", done.stdout + done.stderr):
+        for advice in re.findall("`(hayward .*?)`", done.stdout + done.stderr, re.S):
             if advice == "hayward replicas elect --bootstrap-server BROKER":  # only the user knows a listener that admits them
                 continue
             assert f"--controller {address} " in advice

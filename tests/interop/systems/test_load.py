@@ -110,6 +110,8 @@ def test_brokers_are_unfenced_and_every_request_is_answered(cluster, jvm, kind):
     assert contents(controller) == (ids | {7}, 10)
     warning = "warning: the cluster has 1 real broker (id 7)"
     assert warning in done.stderr.splitlines()[0] and warning in done.stdout
+    assert f"Removed {BROKERS} model brokers and 0 topics." in run_load(controller, "--remove-brokers", "--first-id", 0, "--brokers", 5000).stdout
+    assert contents(controller) == ({7}, 10)
 
 
 @pytest.mark.parametrize("kind", ["hayward", "java"])
@@ -370,7 +372,7 @@ def test_progress_in_a_terminal_is_one_line(cluster):
         assert done.returncode != 0 or shown.count("steady:") >= 2, shown
         return done, shown
     done, shown = repeat_after_stall(reports_progress)
-    assert done.returncode == 0 and "\n" not in shown, shown
+    assert done.returncode == 0 and "\n" not in shown.partition("To remove what")[0], shown
 
 
 def test_load_fails_if_its_broker_ids_are_in_use(cluster, jvm):

@@ -8,8 +8,8 @@
 #include <thread>
 #include <vector>
 
-#include "schemas/messages/broker_heartbeat_request.h"
-#include "schemas/messages/broker_heartbeat_response.h"
+#include "schemas/messages/alter_partition_request.h"
+#include "schemas/messages/alter_partition_response.h"
 #include "schemas/messages/delete_topics_request.h"
 #include "schemas/messages/delete_topics_response.h"
 #include "schemas/messages/unregister_broker_request.h"
@@ -47,13 +47,15 @@ void delete_topics(Client& client, const Footprint::Topics& series, Removed& rem
 }
 
 // After a model broker's session has ended, another broker can register with its id. UnregisterBroker has no epoch, so
-// a heartbeat first shows whether the registration is still ours. It also renews the session, which keeps the id taken.
+// an AlterPartition without partitions first shows whether the registration is still ours. Unlike a heartbeat, it
+// changes nothing.
 void unregister_own_broker(Client& client, const Footprint::Broker& broker, Removed& removed) {
-  messages::BrokerHeartbeatRequest heartbeat;
-  heartbeat.broker_id = broker.id;
-  heartbeat.broker_epoch = broker.epoch;
-  heartbeat.current_metadata_offset = no_offset;  // so that a fenced broker stays fenced
-  const auto own = client.call<messages::BrokerHeartbeatResponse>(heartbeat, 1);
+  Arena arena;
+  messages::AlterPartitionRequest question;
+  question.broker_id = broker.id;
+  question.broker_epoch = broker.epoch;
+  question.topics.push_back(arena);  // Java checks the epoch only if there is a topic
+  const auto own = client.call<messages::AlterPartitionResponse>(question, 2);
   if (!own) return note_problem(removed, own.error());
   ErrorCode error = own->error_code;
   if (error == ErrorCode::none) {

@@ -36,8 +36,8 @@ The whole run has false_fences: how often a living broker was fenced.
 With thresholds, only they decide between exit codes 0 and 1. Without, any error or missing response gives exit code 1.
 
 Works with any Kafka controller from 3.9 on. Without --clean-up, the brokers and topics that it has created stay in the
-cluster. It warns if the cluster has real brokers, and refuses such a cluster if the address is from HAYWARD_CONTROLLER
-or from the file of --command-config.
+cluster, and it prints the command that removes them. It warns if the cluster has real brokers. It refuses such a cluster
+if it has no arguments, or if the address is from HAYWARD_CONTROLLER or from the file of --command-config.
 
 Examples:
   300 brokers send 10,000 heartbeats per second for 30 s; fails if more than 1 of 1,000 takes longer than 5 ms:
@@ -154,9 +154,20 @@ void add_load(CLI::App& app, Command& chosen) {
                       "the name of the earlier run; default: the name in its file");
   command->add_flag("--clean-up", options->clean_up,
                     "at the end, remove the brokers and topics of this run, also after a failure or Ctrl+C");
+  auto* remove = command->add_flag(
+      "--remove-brokers", options->remove_brokers,
+      "run no test, but unregister the model brokers that an earlier run with this --first-id and --brokers has left");
+  command
+      ->add_option("--remove-topics", options->remove_topics,
+                   "also delete the topics of that run, whose names begin like load-0123abcd-")
+      ->type_name("PREFIX")
+      ->needs(remove);
   command->add_flag("--quiet", options->quiet, "do not print the progress every second");
   command->footer(load_footer);
-  command->callback([&chosen, options] { chosen = [options] { return run_load_command(*options); }; });
+  command->callback([&chosen, command, options] {
+    options->has_arguments = !command->parse_order().empty();
+    chosen = [options] { return run_load_command(*options); };
+  });
 }
 
 }  // namespace hayward::tools

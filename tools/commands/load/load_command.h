@@ -21,6 +21,9 @@ struct LoadCommandOptions {
   std::string name;     // of the controller in the report; empty: what the controller says about itself
   std::string compare_name;
   bool clean_up = false;
+  bool remove_brokers = false;  // instead of a run
+  std::string remove_topics;    // their prefix
+  bool has_arguments = true;
   bool quiet = false;
   std::vector<std::string> fail_if;
   RunOptions run;

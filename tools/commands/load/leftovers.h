@@ -1,0 +1,33 @@
+// Removes what an earlier run has left. That run may have been killed, so the metadata log says what it has added.
+// Owner: `hayward load`. Runs on the main thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "tools/commands/load/options.h"
+#include "tools/lib/client/find_leader.h"
+
+namespace hayward::tools {
+
+// The prefix has a random part, so that it matches only the topics of one run.
+std::string topic_prefix_of_run(std::uint32_t random);
+bool is_topic_prefix_of_run(std::string_view text);
+
+bool is_model_id(const LoadOptions& load, std::int32_t id);
+// The port is 0 for a broker without a listener.
+bool is_real_listener(std::string_view host, int port);
+
+// A sentence with the command that removes the brokers and topics of this run.
+std::string advice_on_removal(ControllerAccess access, const LoadOptions& load);
+
+// Removes the model brokers among the ids of `load`, and the topics with the prefix unless that is empty. Returns an
+// ExitCode.
+int remove_leftovers(const LeaderSearchOptions& search, const LoadOptions& load, const std::string& topic_prefix);
+
+// Other people's topics keep their replicas on model brokers that were removed. Returns a warning that names them, or
+// "".
+std::string find_stranded_topics(const LeaderSearchOptions& search, const LoadOptions& load);
+
+}  // namespace hayward::tools
