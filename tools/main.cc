@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/secret_parts.h"
 #include "engine/host/shard/signal_stack.h"
 #include "tools/commands/arguments.h"
 #include "tools/commands/commands.h"
@@ -81,7 +82,8 @@ int run_hayward(const std::vector<std::string>& given) {
     return exit_usage;
   }
   if (!given[0].starts_with('-') && find_command(app, given[0]) == nullptr) {
-    return report_error(exit_usage, "expected a command (`hayward help` lists them), found \"" + given[0] + "\"");
+    return report_error(exit_usage, "expected a command (`hayward help` lists them), found \"" +
+                                        hayward::shown_value("", given[0]) + "\"");
   }
   try {
     std::vector<std::string> arguments = read_arguments(app, given);

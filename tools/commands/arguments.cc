@@ -7,6 +7,7 @@
 
 #include "engine/base/secret_parts.h"
 #include "engine/base/text.h"
+#include "tools/commands/plain_help.h"
 #include "tools/server/config/misplaced_secrets.h"
 #include "tools/server/process/hidden_texts.h"
 
@@ -110,7 +111,7 @@ std::vector<std::string> read_arguments(CLI::App& app, const std::vector<std::st
   hide_secrets_in_arguments(out);
   app.failure_message([command, out](const CLI::App* failed, const CLI::Error& error) {
     hide_refused_arguments(*command, out);
-    return without_secrets(CLI::FailureMessage::simple(failed, error));
+    return without_secrets(usage_error_text(failed, error));
   });
   return out;
 }

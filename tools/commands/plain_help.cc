@@ -126,9 +126,6 @@ std::string usage_error_text(const CLI::App* command, const CLI::Error& error) {
   return fmt::format("{}\n`{}` explains the arguments.\n", plain_usage_error(*command, error.what()), help);
 }
 
-void use_plain_help(CLI::App& app) {
-  app.formatter(std::make_shared<PlainFormatter>());
-  app.failure_message(usage_error_text);
-}
+void use_plain_help(CLI::App& app) { app.formatter(std::make_shared<PlainFormatter>()); }
 
 }  // namespace hayward::tools

@@ -12,6 +12,7 @@
 #include "tools/commands/history/words.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/base/time_text.h"
+#include "tools/server/process/hidden_texts.h"
 
 namespace hayward::tools::history {
 namespace {
@@ -106,7 +107,7 @@ class Report {
   void fail(const std::string& error) {
     if (!question_.json) return;
     if (in_changes_) json_.end_array();
-    json_.key("done").value(false).key("error").value(error);
+    json_.key("done").value(false).key("error").value(without_secrets(error));
     end_json();
   }
 

@@ -108,8 +108,7 @@ std::string find_stranded_topics(const LeaderSearchOptions& search, const LoadOp
   named.resize(std::min(named.size(), most_named));
   return fmt::format(
       "the removed brokers still have replicas of {}: {}. Reassign these replicas to real brokers. A partition that "
-      "was created "
-      "only on model brokers has no records, and stays offline until its topic is created again",
+      "was created only on model brokers has no records, and stays offline until its topic is created again",
       counted(topics.size(), "other topic"), enumeration(named, topics.size()));
 }
 
