@@ -12,6 +12,9 @@ ASSUMED_DEFAULTS = {
     "hayward.quorum.fast.failover": "true",  # only a note depends on whether it is given
     "hayward.history.bytes": "1073741824",  # its meaning has the limit that applies only to the default
     "hayward.set.aside.bytes": "2147483648",  # its meaning has the limit that applies only to the default
+    "hayward.history.ms": "172800000",  # if it is given, it wins over the next one
+    "metadata.max.retention.bytes": "104857600",  # if it is given, no history is kept beside the log
+    "log.dir": "/tmp/kafka-logs",  # only a note depends on whether it is given
     "listeners": "PLAINTEXT://:9092",
     "metadata.log.max.record.bytes.between.snapshots": "20971520",  # it is in OTHER_LIMITS
     "sasl.mechanism.controller.protocol": "GSSAPI",

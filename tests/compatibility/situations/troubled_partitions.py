@@ -3,7 +3,7 @@ import shutil
 
 from tests.compatibility.directories import STORED
 from tests.compatibility.lines import json_page, metrics, page_with, run, run_until, running
-from tests.harness import commands
+from tests.harness import commands, incidents, wire
 from tests.harness.processes import Hayward, free_port
 
 # A page ignores an argument that it does not know, so only the refusal of a value shows that it knows the argument.
@@ -46,6 +46,17 @@ def watch_until_killed(controller):
         yield from watch.keys_of_line('"error"', "json status --watch ")
 
 
+def undo(controller):
+    since = ("--since-offset", wire.described(wire.ask(controller.port, wire.describe_quorum(), 60))["high_watermark"])
+    flags = ("--undo", "--apply", *since, "--controller", controller.bootstrap, "--json")
+    wire.ask(controller.port, incidents.set_default("log.retention.ms", "-1"), 60)
+    yield from run("history: an undo that is not confirmed", *flags)
+    yield from run("history: a dry run of an undo", *flags, "--dry-run")
+    yield from run("history: an undo", *flags, "--yes")
+    wire.ask(controller.port, incidents.set_default("metric.reporters", "Unknown"), 60)
+    yield from run("history: an undo that leaves an item out", *flags, "--yes")
+
+
 def observe(folder):
     http_port = free_port()
     settings = {"broker.session.timeout.ms": 3_600_000, "hayward.http.listener": f"127.0.0.1:{http_port}"}  # no broker sends heartbeats
@@ -56,9 +67,7 @@ def observe(folder):
         yield from reports(controller.start().wait_ready(), http_port)
         yield from run("run: the port is in use", "-c", rival.config)
         yield from following_backup(controller)
-        undo = ("--undo", "--apply", "--since-offset", 1, "--topic", "first-kept", "--kind", "config", "--controller", controller.bootstrap, "--json")
-        yield from run("history: an undo that is not confirmed", *undo)
-        yield from run("history: a dry run of an undo", *undo, "--dry-run")
+        yield from undo(controller)
         yield from watch_until_killed(controller)
     finally:
         controller.kill()

@@ -135,7 +135,7 @@ class KeyChecks {
     else if (name.starts_with(any_listener)) check_prefixed(name, value);
     else if (is_key_of_kafka_3(name)) check_key_of_kafka_3(name, value);
     else if (is_unlisted_key(name)) return;
-    else if (is_key_of_platform(name, raw_)) unused_.push_back(name);
+    else if (is_key_of_platform(name, raw_)) unused_.push_back(shown_key(name, value));
     else if (may_be_rest_of_value(name, value)) ++stray_lines_;
     else note_unknown(name, value);
   }
