@@ -19,35 +19,36 @@ groups:
                 or label_replace(hayward_backup_lag_seconds, "hayward_role", "backup", "", "")
               ),
             "hayward_node", "$1", "instance", "(.+)"), "hayward_node", "$1", "pod", "(.+)")
-            or on (job, namespace, env, hayward_node) (
+            or on (job, cluster, namespace, env, kafka_cluster, hayward_node) (
               (hayward:target:known and ignoring (ClusterId, hayward_role, hayward_node) up == 0)
-              or (hayward:target:known{pod!=""} and on (job, namespace, env, pod) up == 0)
+              or (hayward:target:known{pod!=""} and on (job, cluster, namespace, env, kafka_cluster, pod) up == 0)
             )
           )
       # The nodes of the last day. Only the newest labels of a node count, so an upgrade or a move leaves nothing behind.
       - record: hayward:target:known
         expr: |
           topk without (ClusterId, hayward_role) (1,
-            last_over_time(hayward:target:seen[1d]) == on (namespace, hayward_role, hayward_node) group_left ()
-            max by (namespace, hayward_role, hayward_node) (last_over_time(hayward:target:seen[1d])))
+            last_over_time(hayward:target:seen[1d]) == on (cluster, namespace, env, hayward_role, hayward_node) group_left ()
+            max by (cluster, namespace, env, hayward_role, hayward_node) (last_over_time(hayward:target:seen[1d])))
       - record: hayward:job:cluster_ids
-        expr: group by (job, namespace, env, ClusterId) (hayward:target:known{ClusterId!=""})
+        expr: group by (job, cluster, namespace, env, ClusterId) (hayward:target:known{ClusterId!=""})
       # What stands for the cluster id of a node that tells none: the only id in its job, "unknown" if there are several,
       # and the name of the job if there is none.
       - record: hayward:job:default_cluster
         expr: |
           (hayward:job:cluster_ids and ignoring (ClusterId) count without (ClusterId) (hayward:job:cluster_ids) == 1)
           or ignoring (ClusterId) label_replace(group without (ClusterId) (hayward:job:cluster_ids), "ClusterId", "unknown", "", "")
-          or ignoring (ClusterId) label_replace(group by (job, namespace, env) (hayward:target:known), "ClusterId", "$1", "job", "(.*)")
-      # Adds hayward_cluster: NAMESPACE/ENV/NAME, without the empty parts. NAME is the first that a target has of
+          or ignoring (ClusterId) label_replace(group by (job, cluster, namespace, env) (hayward:target:known), "ClusterId", "$1", "job", "(.*)")
+      # Adds hayward_cluster: CLUSTER/NAMESPACE/ENV/NAME, without the empty parts. NAME is the first that a target has of
       # kafka_cluster, strimzi_io_cluster and the cluster id.
       - record: hayward:target:named
         expr: |
           group without (ClusterId) (label_replace(label_join(label_replace(label_replace(
             1 * hayward:target:known{ClusterId!=""}
-            or hayward:target:known{ClusterId=""} * on (job, namespace, env) group_left (ClusterId) hayward:job:default_cluster,
+            or hayward:target:known{ClusterId=""} * on (job, cluster, namespace, env) group_left (ClusterId) hayward:job:default_cluster,
           "ClusterId", "$1", "strimzi_io_cluster", "(.+)"), "ClusterId", "$1", "kafka_cluster", "(.+)"),
-          "hayward_cluster", "/", "namespace", "env", "ClusterId"), "hayward_cluster", "$1$2", "hayward_cluster", "/*([^/]+/)?/*(.*)"))
+          "hayward_cluster", "/", "cluster", "namespace", "env", "ClusterId"),
+          "hayward_cluster", "$1$2$3", "hayward_cluster", "/*([^/]+/)?/*([^/]+/)?/*(.*)"))
       # These two are 1, and have only the labels of the target and hayward_cluster. A product with them adds that label.
       - record: hayward:controller:info
         expr: group without (hayward_role, hayward_node) (hayward:target:named{hayward_role="controller"})

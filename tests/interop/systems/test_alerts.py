@@ -58,6 +58,7 @@ LAYOUTS = {
     "a_job_for_each_node": lambda name, node: ({"job": f"zone-{node}"}, name, name),
     "copied_id_and_an_old_node": lambda name, node: ({"env": name}, None if node == 0 else "id", f"{name}/id"),
     "equal_names_in_namespaces": lambda name, node: ({"namespace": name, "instance": f"c-{node}", "kafka_cluster": "k"}, name, f"{name}/k"),
+    "one_chart_twice": lambda name, node: ({"cluster": name, "namespace": "ns", "strimzi_io_cluster": "k", "pod": f"c-{node}"}, name, f"{name}/ns/k"),
 }
 
 
@@ -179,6 +180,15 @@ def test_clusters_in_one_job(tmp_path, situation):
 @pytest.mark.parametrize("layout", list(LAYOUTS)[1:])
 def test_other_layouts(tmp_path, situation, layout):
     check_situation(tmp_path, situation, layout)
+
+
+def test_a_new_job_and_port_raise_nothing_if_the_targets_have_a_name(tmp_path):
+    new = [Target({**node.labels, "kafka_cluster": "k"}, node.at(0), 3 + index) for index, node in enumerate(Model("a").nodes)]
+    old = [Target({**node.labels, "job": "jmx", "instance": f"a-{index}:7071"}, node.metrics) for index, node in enumerate(new)]
+    for index, node in enumerate(old):
+        as_java(node)
+        node.phases[3 + index] = GONE
+    check(tmp_path, old + new, 10, [firing(10, (), ever=True)])
 
 
 def test_each_symptom_raises_only_its_own_alert(tmp_path):
