@@ -106,6 +106,9 @@ class SecretFinder {
     std::size_t at = text_.rfind('@');
     while (at != none && !is_url && follows_voter_id(at)) at = text_.substr(0, at).rfind('@');
     if (at == none || text_.starts_with("file:") || text_.starts_with('/') || text_.starts_with("RULE:")) return;
+    // A list of voters can lack a comma.
+    if (has_at(text_.find_first_not_of(digits), "@") && has_at(text_.substr(0, at).find_last_not_of(digits), ":"))
+      return;
     // Without a port or a path, this is a name such as User:alice@EXAMPLE.COM.
     if (!is_url && !text_.contains("://") && !has_at(end_of_word(at + 1, ".-_["), ":/")) return;
     std::size_t colon = text_.find(':');
@@ -119,24 +122,29 @@ class SecretFinder {
 
   // A sign within the credentials begins a query only if a parameter follows, as in "?mail=a@b&key=c".
   void mark_query() {
-    for (std::size_t at = text_.find_first_of("?#&"); at != none; at = text_.find_first_of("?#&", at + 1))
+    for (std::size_t at = text_.find_first_of("?#&"); at != none; at = text_.find_first_of("?#&", at + 1)) {
+      if (text_[at] == '#' && has_at(at - 1, " \t")) return;  // it was meant as a comment
       if (!is_secret_[at] || has_at(end_of_word(at + 1, "._-"), "=")) return mark(at + 1, none);
+    }
   }
 
   bool resembles_path() const {
     const std::size_t dot = text_.rfind('.');
     const bool has_extension =
-        dot != none && (text_.size() - dot <= 5 || end_of_any(text_.substr(dot), {"store", "keytab", "pkcs"}) > 0);
-    return has_extension || has_at(text_.find_first_not_of("\"'"), "/.~") ||
+        dot != none && text_.size() - dot <= 6 && dot + 1 < text_.size() && is_letter(text_[dot + 1]);
+    return has_extension || end_of_any(text_, {"store", "keytab", "pkcs"}) > 0 ||
+           has_at(text_.find_first_not_of("\"'"), "/.~") ||
            (text_.contains('/') && std::ranges::none_of(text_, is_upper));
   }
 
   // A misspelt name must be shown, so a part of a usual name is enough.
   bool resembles_name() const {
-    return std::ranges::none_of(text_, is_lower) || std::ranges::count(text_, '.') >= 2 ||
-           end_of_any(text_, {"jks",  "pkcs",  "pem",   "x509",    "pkix",    "tls",    "ssl",
-                              "sasl", "plain", "scram", "sha-",    "oauth",   "gss",    "kerberos",
-                              "http", "requ",  "none",  "default", "handler", "builder"}) > 0;
+    const bool is_constant = std::ranges::none_of(text_, is_lower) &&
+                             (text_.find_first_of("_-") != none || text_.find_first_of(digits) == none);
+    return is_constant || std::ranges::count(text_, '.') >= 2 ||
+           end_of_any(text_, {"jks",   "pkcs",    "pem",     "x509",    "pkix",   "tls",      "ssl",  "sasl",
+                              "plain", "scram",   "sha-",    "oauth",   "gss",    "kerberos", "http", "requ",
+                              "none",  "default", "handler", "builder", "option", "abled",    "ks12", "prng"}) > 0;
   }
 
   bool fits(std::string_view key) const {

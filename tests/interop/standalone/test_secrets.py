@@ -104,6 +104,8 @@ def test_every_setting(sweep):
             sweep.check({name: form})
     for name in filter(NEIGHBOUR.search, names):
         sweep.check({name: PASSWORD})
+    sweep.check({"ssl.keystore.location": f"{PASSWORD}.24"})
+    sweep.check({"ssl.keystore.type": PASSWORD.upper()})
     sweep.assert_no_leaks()
 
 
@@ -270,8 +272,15 @@ def test_harmless_values_are_shown(sweep):
     for key, value in (("ssl.keystore.location", "/etc/kafka/secrets/Node@Site1"), ("ssl.keystore.location", "kafka.keystore.jks"),
                        ("ssl.truststore.type", "pkcs-12"), ("ssl.protocol", "TLSv1.4"), ("sasl.enabled.mechanisms", "scram-sha256"),
                        ("controller.quorum.voters", f"1@{sweep.closed},2@{sweep.closed}"), (KEYS_URL, "file:/run/kafka@1/keys.json"),
-                       ("num.partitions", "several")):
+                       ("ssl.keystore.location", "keystore"), ("ssl.keystore.location", "node.bcfks"), ("ssl.client.auth", "optional"),
+                       ("controller.quorum.voters", f"1@{sweep.closed}2@{sweep.closed}"), ("num.partitions", "several")):
         told = sweep.check({key: value, TOKEN_URL: f"http://me:kafka@{sweep.closed}"}, "--override", "delegation.token.secret.key=kafka")
         assert value in told and "[hidden]" not in told
-    for key in ("KAFKA_NODE_ID", "listners", "plugin.s3.secret.access.key", "Node.Id"):
+    for key in ("KAFKA_NODE_ID", "listners", "plugin.s3.secret.access.key", "Node.Id", "log4j.rootLogger"):
         assert f"unknown key {key} " in sweep.check({key: 1})
+
+
+def test_a_common_word_in_a_secret_does_not_change_the_lines_that_scripts_wait_for(cluster):
+    node = cluster.hayward(settings={"broker.rack": "password=kafka,controller"})
+    node.wait_for_log("Kafka Server started")
+    node.wait_for_log("active controller")

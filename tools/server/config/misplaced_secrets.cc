@@ -39,6 +39,7 @@ void hide_misplaced_secret(std::string_view key, std::string_view value) {
   // in every message would even give it away.
   if (is_name_of_secret(key.substr(key.rfind('.') + 1)) || key.ends_with(".url") || key.ends_with(".urls")) return;
   value = trim(value);
+  if (value.starts_with("User:")) return;  // a principal can look like an address with credentials
   const auto parts = secret_parts(key, value);
   if (std::error_code ignored; parts.empty() || std::filesystem::exists(value, ignored)) return;
   tools::HiddenTexts::of_process().add(value, shown_value(key, value));
@@ -56,7 +57,7 @@ std::string shown_key(std::string_view name, std::string_view value) {
   const bool has_one_case = name == lower(name) || name == upper(name);
   const bool has_only_words = std::ranges::all_of(name, [](char c) { return is_letter(c) || c == '_' || c == '-'; });
   const bool begins_like_key =
-      name.contains('.') && name.find('.') == name.find_first_not_of("abcdefghijklmnopqrstuvwxyz");
+      name.contains('.') && name.find('.') == name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789");
   const bool is_plausible =
       begins_like_key || std::ranges::count(name, '.') >= 2 || (has_one_case && (has_only_words || name.contains('.')));
   return std::string(is_plausible || !nearest_key(lower(name)).empty() ? name : hidden_text);

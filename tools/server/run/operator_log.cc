@@ -88,6 +88,13 @@ class OutputSink : public spdlog::sinks::base_sink<std::mutex> {
   std::size_t reported_ = 0;
 };
 
+// Only complaints quote wrong values. Scripts wait for the other lines, so a password such as "kafka" must not change
+// them.
+std::string shown_text(const spdlog::details::log_msg& message) {
+  const std::string_view text(message.payload.data(), message.payload.size());
+  return message.level == spdlog::level::info ? std::string(text) : without_secrets(text);
+}
+
 // Passes each line to another logger.
 class QueueSink : public spdlog::sinks::base_sink<std::mutex> {
  public:
@@ -95,7 +102,7 @@ class QueueSink : public spdlog::sinks::base_sink<std::mutex> {
 
  private:
   void sink_it_(const spdlog::details::log_msg& message) override {
-    queue_->log(message.time, {}, message.level, without_secrets({message.payload.data(), message.payload.size()}));
+    queue_->log(message.time, {}, message.level, shown_text(message));
   }
   void flush_() override {}
 
@@ -121,7 +128,7 @@ class PageSink : public spdlog::sinks::base_sink<std::mutex> {
 
  private:
   void sink_it_(const spdlog::details::log_msg& message) override {
-    recent_.add(shown_event(message.level, without_secrets({message.payload.data(), message.payload.size()})));
+    recent_.add(shown_event(message.level, shown_text(message)));
   }
   void flush_() override {}
 

@@ -21,6 +21,7 @@
 #include "tools/server/monitor/monitor.h"
 #include "tools/server/process/build_name.h"
 #include "tools/server/process/exit_code.h"
+#include "tools/server/process/hidden_texts.h"
 #include "tools/server/process/other_processes.h"
 #include "tools/server/process/random_seed.h"
 #include "tools/server/process/report_error.h"
@@ -398,7 +399,7 @@ int run_server(const config::ServerConfig& config, bool accept_data_loss, Parent
   OperatorLog out(json ? LogFormat::json : LogFormat::text, config.node.node_id,
                   config.node.authorizer.enabled && !show_all);
   out.line(Level::info, "Hayward " + std::string(build_name()) + ", node " + std::to_string(config.node.node_id.value));
-  for (const auto& note : config.notes) out.line(level_of_note(note), note);
+  for (const auto& note : config.notes) out.line(level_of_note(note), without_secrets(note));
   if (const auto note = log_note_at_start(config.needs_jvm)) out.line(Level::info, *note);
   Controller controller(config, *http, out, jvm);
   if (const int code = controller.open(accept_data_loss)) return code;

@@ -122,7 +122,8 @@ std::string unresolved(const std::string& name, std::string_view variable, bool 
   if (!provider_is_known)
     return name + ": the value refers to a provider that config.providers does not define; ${...} stays as it is";
   // People write a default as in a shell, ${env:NAME:-password}, although no provider supports that.
-  const std::size_t fallback = variable.find(":-");
+  const std::size_t fallback =
+      std::min(variable.find(":-"), variable.starts_with("${env:") ? variable.find('-') : variable.npos);
   const std::string rest = fallback == std::string_view::npos ? "" : ":-" + std::string(hidden_text) + "}";
   return name + ": " + shown_value("", variable.substr(0, fallback)) + rest +
          " has no value, so this text stays as it is";

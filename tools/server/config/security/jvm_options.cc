@@ -115,7 +115,10 @@ class OptionReader {
       const std::string name = word.substr(2, end - 2), value = word.substr(std::min(end + 1, word.size()));
       if (const std::string shown = shown_name(name, value); shown != name)
         tools::HiddenTexts::of_process().add(name, shown);
-      hide_misplaced_secret(name, value);
+      // The options of agents can rightly have secrets, and no message quotes their values.
+      constexpr std::array of_java{"java", "http", "socks", "jdk.", "sun.", "com.sun.", "org.apache.kafka."};
+      if (std::ranges::any_of(of_java, [&](const char* start) { return name.starts_with(start); }))
+        hide_misplaced_secret(name, value);
       options_.properties[name] = {value, source_};
     } else if (!word.empty()) {
       options_.others.push_back({word, source_});
