@@ -231,6 +231,8 @@ def test_load_prints_a_command_that_removes_what_it_has_left(cluster, end):
         assert done.returncode == 0 and f"Removed {removed}." in done.stdout and "replicas of 4 other topics" in done.stdout, done
     left = succeed("status", "--controller", node.bootstrap)
     assert ([broker["id"] for broker in left["brokers"]], left["metadata"]["topics"]) == ([1, 1002, 2000, 2001, 2002], 4)
+    flags = re.search("use (--remove-brokers .*)", done.stdout)[1].split()
+    assert "and 4 topics." in run("load", *flags, "--controller", node.bootstrap).stdout
 
 
 def test_the_clean_up_of_load_causes_no_warning(cluster):

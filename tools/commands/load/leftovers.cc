@@ -104,12 +104,17 @@ std::string find_stranded_topics(const LeaderSearchOptions& search, const LoadOp
   });
   if (!read) return "other topics may have replicas on the model brokers; " + read.error();
   if (topics.empty()) return {};
+  std::string of_a_run;
+  for (const std::string& topic : topics) {
+    if (const std::string prefix = topic.substr(0, topic_prefix_of_run(0).size()); is_topic_prefix_of_run(prefix))
+      of_a_run = ". To delete the topics of a load test instead, use --remove-brokers --remove-topics " + prefix;
+  }
   std::vector<std::string> named(topics.begin(), topics.end());
   named.resize(std::min(named.size(), most_named));
   return fmt::format(
       "the removed brokers still have replicas of {}: {}. Reassign these replicas to real brokers. A partition that "
-      "was created only on model brokers has no records, and stays offline until its topic is created again",
-      counted(topics.size(), "other topic"), enumeration(named, topics.size()));
+      "was created only on model brokers has no records, and stays offline until its topic is created again{}",
+      counted(topics.size(), "other topic"), enumeration(named, topics.size()), of_a_run);
 }
 
 }  // namespace hayward::tools
