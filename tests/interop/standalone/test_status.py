@@ -92,9 +92,10 @@ def test_the_verdict_says_healthy_only_about_what_the_node_sees(cluster):
     begins_with("healthy: 3 voters up to date, 1 broker active, 1 partition online and in sync\n", quorum)
     leader = quorum.leader()
     standbys = [node for node in quorum.nodes.values() if node is not leader]
-    begins_with(f"not sure: no problem is visible, but a standby does not see the other voters; ask the leader, node {leader.node_id}", standbys[0])
-    for node in standbys:
-        node.pause()
+    begins_with("healthy: 3 voters up to date", standbys[0])
+    standbys[1].pause()
+    begins_with(f"needs attention: ask the leader, node {leader.node_id}", standbys[0])
+    standbys[0].pause()
 
     def is_unhealthy():
         told = json.loads(run("status", "--controller", leader.bootstrap, "--json").stdout)

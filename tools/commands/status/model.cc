@@ -80,6 +80,11 @@ std::pair<std::string_view, std::string> verdict_of(const Report& answer, const 
   if (!model.problems.empty()) return {"needs attention", counted(model.problems.size(), "warning") + ", see below"};
   if (answer.ignores_marks_or_rules())
     return {"needs attention", "Java's controller obeys no marks and no rules for topics"};
+  if (answer.of_leader != nullptr && !is_stale(model.report)) {
+    const Model leaders = model_of(*answer.of_leader);
+    if (leaders.problems.empty()) return {leaders.verdict, leaders.reason};
+    return {leaders.verdict, fmt::format("ask the leader, node {}, which sees more", answer.values.leader_id.value)};
+  }
   if (const std::string unseen = blind_spot(answer, model.report); !unseen.empty())
     return {"not sure", "no problem is visible, but " + unseen};
   const Values& values = answer.values;

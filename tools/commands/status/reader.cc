@@ -9,6 +9,7 @@
 
 #include "engine/base/counted.h"
 #include "schemas/messages/hayward_status_request.h"
+#include "tools/lib/client/addresses.h"
 #include "tools/lib/client/lost_metadata.h"
 
 namespace hayward::tools::status {
@@ -91,7 +92,16 @@ std::expected<Report, std::string> StatusReader::choose() {
 }
 
 void StatusReader::complete(Report& report) {
-  if (report.is_java()) java_.complete(report, options_);
+  if (report.is_java()) return java_.complete(report, options_);
+  constexpr int leader_ms = 500;  // the report is useful without its answer
+  const Values& values = report.values;
+  const auto leader =
+      std::ranges::find_if(values.voters, [&](const auto& voter) { return voter.id == values.leader_id; });
+  if (leader == values.voters.end() || leader->id == values.node_id) return;
+  const std::string address = address_of({"", std::string(leader->host), static_cast<std::uint16_t>(leader->port)});
+  auto its = ask_controller(address, std::min(leader_ms, options_.timeout_ms), options_.security);
+  if (its && !its->is_java() && its->values.cluster_id == values.cluster_id)
+    report.of_leader = std::make_unique<Report>(std::move(*its));
 }
 
 std::expected<Report, std::string> StatusReader::read() {

@@ -30,6 +30,7 @@ struct Report {
   std::vector<key_store::CertificateInfo> certificates;
   std::map<std::string, RuleCount, std::less<>> rule_counts;  // by the name of the setting
   std::string why_no_metadata;                                // empty if the topics and brokers are known
+  std::unique_ptr<Report> of_leader;  // for the verdict of a standby, which does not see the other voters
   std::unique_ptr<Client> client;
   std::unique_ptr<Arena> arena = std::make_unique<Arena>();
 
