@@ -11,7 +11,7 @@
 namespace hayward::tools {
 
 DiskSpace::DiskSpace(std::filesystem::path directory) {
-  std::thread([directory = std::move(directory), wanted = std::weak_ptr(measured_)] {
+  auto measure = [directory = std::move(directory), wanted = std::weak_ptr(measured_)] {
     pthread_setname_np(pthread_self(), "disk-space");
     for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
       std::error_code error;
@@ -22,7 +22,12 @@ DiskSpace::DiskSpace(std::filesystem::path directory) {
       if (known) measured->free_bytes = space.available;
       measured->size_bytes = known ? space.capacity : 0;
     }
-  }).detach();
+  };
+  try {
+    std::thread(std::move(measure)).detach();
+  } catch (const std::system_error&) {  // too many threads
+    measured_->size_bytes = 0;
+  }
 }
 
 std::int64_t DiskSpace::free_bytes() const {
