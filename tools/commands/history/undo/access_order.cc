@@ -87,12 +87,13 @@ std::array<std::vector<Group>, 3> acl_phases(const Group& changed, const std::op
     if (guarded && !guarded->cover(pattern_of(each))) open.push_back(each);
     else add_single(each);
   }
-  std::ranges::stable_sort(open, {}, pattern_of);
+  std::ranges::sort(open, {}, pattern_of);
   for (auto first = open.begin(), end = first; first != open.end(); first = end) {
     while (end != open.end() && pattern_of(*first).covers(pattern_of(*end))) ++end;
     const bool is_chosen =
         std::any_of(first, end, [](const auto* each) { return each->state != Restoration::State::unchosen; });
-    if (std::stable_partition(first, end, denies) == end) std::for_each(first, end, add_single);
+    std::ranges::sort(first, end, {}, [&](const Restoration* each) { return std::pair(!denies(each), each); });
+    if (std::all_of(first, end, denies)) std::for_each(first, end, add_single);
     else if (is_chosen) phases[1].emplace_back(first, end);
   }
   return phases;
@@ -134,7 +135,7 @@ class AclRounds {
         std::ranges::any_of(group, &Restoration::stays)
             ? "it must change together with another ACL, which is filtered out, after the range, or not undone"
             : rules_.why_not_at_once(group);
-    if (!reason) return reason;
+    if (!reason) return std::nullopt;
     return *reason +
            ". Otherwise it can lock somebody out. If allow.everyone.if.no.acl.found is false on all nodes, add "
            "--allow-everyone false";
