@@ -67,7 +67,7 @@ def test_the_history_begins_with_the_oldest_snapshot(cluster, tmp_path):
 
 
 def test_damage_before_the_snapshot_only_shortens_the_history(cluster):
-    """A node stops when it reads a damaged batch. Its next start continues from the snapshot."""
+    """Only the command checks these bytes, so the node goes on. Its next start continues from the snapshot."""
     node = single_voter(cluster, SNAPSHOTS)
     create(node, "early")
     for turn in ("first", "second"):  # the first snapshot may have begun before the topic
@@ -76,8 +76,8 @@ def test_damage_before_the_snapshot_only_shortens_the_history(cluster):
     create(node.start().wait_ready(), "late")
     flip_bit(node.segments()[0], log_bytes(node.data).index(b"early"))
     done = hayward("explain", "early", "--bootstrap-controller", node.bootstrap)
-    assert done.returncode == 0 and "from the snapshot" in done.stdout and "are left out" in done.stderr, done
-    node.wait_for_exit(1)
+    assert done.returncode == 0 and "from the snapshot" in done.stdout and "is left out" in done.stderr, done
+    assert create(node, "late")
     kill(node)
     assert create(node.start().wait_ready(), "early") and create(node, "late")
 

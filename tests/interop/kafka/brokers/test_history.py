@@ -20,7 +20,7 @@ TOPIC, BROKER, CLIENT_METRICS, GROUP = 2, 4, 16, 32
 ODD = "-it's \"odd\" $(touch ran) `touch ran` $HOME \\ !x\nnext é\x1b[0m"
 CONFIGS = {
     (TOPIC, "orders"): {"retention.ms": "-1", "cleanup.policy": "compact,delete", "min.insync.replicas": "1"},
-    (BROKER, "1"): {"log.retention.bytes": "9000000", "listener.name.plaintext.max.connections": "1000"},
+    (BROKER, "1"): {"max.connections": "9000", "listener.name.plaintext.max.connections": "1000"},
     (GROUP, ODD + "\n"): {"consumer.session.timeout.ms": "50000"},
     (CLIENT_METRICS, "metrics"): {"match": "client_id=[a-z]+\\d'$x", "interval.ms": "7000"},
 }
