@@ -2,6 +2,8 @@
 // tries records and requests one by one, and shares no code with the plan of an undo.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <map>
 #include <set>
 #include <sstream>
