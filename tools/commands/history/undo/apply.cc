@@ -64,13 +64,13 @@ std::vector<Group> values_of(std::map<Key, Group> groups) {
 }  // namespace
 
 Apply::Apply(UndoPlan& plan, const recovery::Metadata& planned, bool may_allow_everyone, UndoTarget& target)
-    : items_(plan.items), planned_(planned), rules_{may_allow_everyone, why_no_single_request}, target_(target) {}
+    : plan_(plan), planned_(planned), rules_{may_allow_everyone, why_no_single_request}, target_(target) {}
 
 // The configs come first, because brokers may be deleting records, and because an ACL can lock the caller out.
 std::vector<Round> Apply::order(const core::Image& start) {
-  std::vector<Round> rounds = order_configs(start, items_, rules_);
-  std::ranges::move(order_quotas(items_), std::back_inserter(rounds));
-  std::ranges::move(order_acls(start, items_, rules_), std::back_inserter(rounds));
+  std::vector<Round> rounds = order_configs(start, plan_.items, rules_);
+  std::ranges::move(order_quotas(plan_.items), std::back_inserter(rounds));
+  std::ranges::move(order_acls(start, plan_.items, rules_), std::back_inserter(rounds));
   return rounds;
 }
 
@@ -113,7 +113,7 @@ void Apply::validate_each_entity(const std::vector<Group>& entities) {
   }
   UndoTarget::Refusals refusals;
   for (auto& [family, groups] : families) refusals.merge(send_in_batches(values_of(std::move(groups)), true));
-  for (Restoration& each : items_)
+  for (Restoration& each : plan_.items)
     if (const auto refusal = refusals.find(&each); refusal != refusals.end()) fail(each, refusal->second);
 }
 
@@ -121,7 +121,7 @@ Group Apply::validate() {
   std::map<core::ConfigResource, Group> configs;
   std::map<core::QuotaEntity, Group> quotas;
   const auto version = planned_.image.features().metadata_version().value_or(core::minimum_metadata_version);
-  for (Restoration& each : items_) {
+  for (Restoration& each : plan_.items) {
     if (!each.is_wanted()) continue;
     if (const auto* quota = std::get_if<QuotaItem>(&each.item)) {
       quotas[quota->entity].push_back(&each);
@@ -142,7 +142,7 @@ Group Apply::validate() {
 }
 
 void Apply::skip_what_has_changed(const recovery::Metadata& fresh) {
-  for (Restoration& each : items_) {
+  for (Restoration& each : plan_.items) {
     if (!each.is_wanted()) continue;
     const Value now = read(fresh, each.item);
     if (id_of_topic(fresh.image, each.item) != id_of_topic(planned_.image, each.item))
@@ -169,8 +169,9 @@ void Apply::add_other_changes(const recovery::Metadata& fresh) {
     for (const auto& [id, acl] : one->acls().all())
       if (other->acls().find(id) == nullptr) compare(acl);
   }
-  for (const Restoration& each : items_) changed_by_others_.erase(each.item);
-  for (const auto& [item, value] : changed_by_others_) items_.push_back({item, value, Restoration::State::left_out});
+  for (const Restoration& each : plan_.items) changed_by_others_.erase(each.item);
+  for (const auto& [item, value] : changed_by_others_)
+    plan_.items.push_back({item, value, Restoration::State::left_out});
 }
 
 void Apply::carry_out() {
@@ -179,7 +180,7 @@ void Apply::carry_out() {
   add_other_changes(*fresh);
   bool has_sent = false;
   // After a refusal, the later rounds may be unsafe, so they are planned again.
-  while (std::ranges::any_of(items_, &Restoration::is_wanted)) {
+  while (std::ranges::any_of(plan_.items, &Restoration::is_wanted)) {
     for (const Round& round : order(fresh->image)) {
       if (std::exchange(has_sent, true) && round.needs_pause) target_.pause();
       if (!send_in_batches(round.groups, false).empty()) break;
@@ -187,8 +188,6 @@ void Apply::carry_out() {
   }
 }
 
-bool Apply::is_complete() const {
-  return !has_failed_ && std::ranges::count(items_, Restoration::State::held_back, &Restoration::state) == 0;
-}
+bool Apply::is_complete() const { return !has_failed_ && plan_.count(Restoration::State::held_back) == 0; }
 
 }  // namespace hayward::tools::history

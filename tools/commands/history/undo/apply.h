@@ -44,7 +44,7 @@ class Apply {
   void add_other_changes(const recovery::Metadata& fresh);
   void fail(Restoration& item, std::string reason);
 
-  std::vector<Restoration>& items_;
+  UndoPlan& plan_;
   const recovery::Metadata& planned_;
   OrderRules rules_;
   UndoTarget& target_;

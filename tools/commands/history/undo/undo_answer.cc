@@ -1,0 +1,162 @@
+// See undo_answer.h.
+#include "tools/commands/history/undo/undo_answer.h"
+
+#include "engine/base/counted.h"
+#include "tools/commands/history/undo/shell.h"
+#include "tools/commands/history/undo/undo.h"
+#include "tools/commands/history/words.h"
+#include "tools/lib/base/stop.h"
+
+namespace hayward::tools::history {
+namespace {
+
+// An age such as 1h means another range later, and an open end would include the repairs of others.
+std::string same_range(const Window& window, const Reach& reach) {
+  const Bound& since = window.since;
+  const std::string start = since.time_ms ? fmt::format("--since {:013}", std::max<std::int64_t>(*since.time_ms, 0))
+                                          : fmt::format("--since-offset {}", since.offset.value_or(0));
+  const std::int64_t end = reach.last ? reach.last->offset.value + 1 : reach.start.offset.value;
+  return reach.last || !window.until.is_set() ? fmt::format("{} --until-offset {}", start, end)
+                                              : start + " and the same end";
+}
+
+class UndoAnswer final : public Answer {
+ public:
+  using Answer::Answer;
+
+  void run() override {
+    const bool reads_the_present = question_.applying != nullptr && !question_.is_live;
+    Undo& undo = undo_.emplace(question_.filter, reads_the_present || question_.window.until.is_set());
+    const Reach reach = walk(undo);
+    if (reads_the_present) metadata_ = question_.applying->target.read();
+    UndoPlan plan = undo.plan(*metadata_);
+    if (question_.applying != nullptr) apply(reach, plan);
+    else print_script(reach, plan);
+  }
+
+ private:
+  void comment(const std::string& line) {
+    text_ += comment_line(line) + "\n";
+    write_if_full();
+  }
+
+  void say(std::string_view label, const Lines& lines) {
+    if (question_.json) return;
+    for (const std::string& line : lines) {
+      text_.append(label).append(line).append(".\n");
+      write_if_full();
+    }
+  }
+
+  std::string scope_text() const {
+    return fmt::format("the changes of configs, ACLs and quotas in cluster {} {}{}", as_word(copy_.cluster_id),
+                       window_text(question_.window), question_.filter.is_set() ? ", with this filter" : "");
+  }
+
+  Lines warnings(const Reach& reach, UndoPlan& plan) const {
+    Lines lines = Answer::warnings(reach);
+    if (question_.relies_on_controller && plan.depends_on_allow_everyone(metadata_->image))
+      lines.emplace_back(
+          "On the controller, allow.everyone.if.no.acl.found is false, and the order relies on that. If a broker sets "
+          "it, add --allow-everyone true");
+    std::ranges::move(plan.warnings(metadata_->image), std::back_inserter(lines));
+    return lines;
+  }
+
+  void print_script(const Reach& reach, UndoPlan& plan) {
+    const Lines commands = commands_for(metadata_->image, plan.items, question_.may_allow_everyone, question_.tools);
+    if (question_.json) {
+      add_lines("commands", commands);
+      add_lines("not_undone", plan.not_undone());
+      add_reach(reach, warnings(reach, plan));
+      return end_json();
+    }
+    comment(fmt::format("{} {}.", counted(commands.size(), "command undoes", "commands undo"), scope_text()));
+    comment(reach_text(question_, reach) + ".");
+    if (!commands.empty()) {
+      comment(fmt::format("Nothing was run. Read the commands, {}and run them with sh -e, which stops at an error.",
+                          question_.tools.servers.empty() ? "export BOOTSTRAP=host:port of a broker, " : ""));
+      comment("Each command starts a JVM. With --apply, hayward sends the changes itself, which is much faster.");
+    }
+    for (const std::string& line : warnings(reach, plan)) comment("WARNING: " + line + ".");
+    for (const std::string& line : commands) {
+      text_.append(line).append("\n");
+      write_if_full();
+    }
+    for (const std::string& line : plan.not_undone()) comment("NOT UNDONE: " + line + ".");
+    if (plan.count(Restoration::State::held_back) > 0)
+      text_ += "echo 'The undo is not complete. Read the comments at the end of this script.' >&2; false\n";
+  }
+
+  void print_plan(const Reach& reach, UndoPlan& plan, const Group& ordered) {
+    if (question_.json) json_.key("plan").begin_array();
+    for (const Restoration* each : ordered) {
+      const Change change{{}, each->item, read(*metadata_, each->item), each->value};
+      if (question_.json) add_change(json_, change);
+      else if (!std::holds_alternative<core::Acl>(each->item)) text_ += change_text(change) + "\n";
+      else text_ += (exists(each->value) ? "add the " : "remove the ") + item_text(each->item) + "\n";
+      write_if_full();
+    }
+    if (question_.json) {
+      json_.end_array();
+      return add_reach(reach, warnings(reach, plan));
+    }
+    say("NOT UNDONE: ", plan.not_undone());
+    say("\n", {fmt::format("This plan restores {}, to undo {}", counted(ordered.size(), "item"), scope_text())});
+    say("", {reach_text(question_, reach)});
+    say("WARNING: ", warnings(reach, plan));
+  }
+
+  void print_result(const UndoPlan& plan, const std::vector<bool>& was_planned) {
+    const std::int64_t restored = plan.count(Restoration::State::done);
+    if (question_.json) {
+      json_.key("restored").value(restored);
+      return add_lines("not_undone", plan.not_undone());
+    }
+    for (std::size_t i = 0; i < was_planned.size(); ++i)
+      if (was_planned[i] && plan.items[i].stays()) say("NOT UNDONE: ", {refusal_text(plan.items[i])});
+    say("", {question_.applying->confirm ? counted(restored, "item was", "items were") + " restored"
+                                         : "This was a dry run. Nothing was changed"});
+  }
+
+  void apply(const Reach& reach, UndoPlan& plan) {
+    const auto& [target, confirm] = *question_.applying;
+    Apply steps(plan, *metadata_, question_.may_allow_everyone, target);
+    print_plan(reach, plan, steps.validate());
+    flush();
+    std::vector<bool> was_planned(plan.items.size());
+    for (std::size_t i = 0; i < was_planned.size(); ++i) was_planned[i] = plan.items[i].is_wanted();
+    const bool has_work = confirm && plan.count(Restoration::State::wanted) > 0;
+    const std::string advice = "repeat the command with " + same_range(question_.window, reach) + " as its range";
+    if (has_work) confirm();
+    try {
+      if (has_work) steps.carry_out();
+    } catch (const recovery::Stop& stop) {
+      print_result(plan, was_planned);
+      throw recovery::Stop(stop.exit_code,
+                           fmt::format("{}. A request without an answer may still take effect. To finish the undo, {}",
+                                       stop.what(), advice));
+    }
+    print_result(plan, was_planned);
+    if (!steps.is_complete())
+      throw recovery::Stop(exit_failed, "some items are not undone. Remove the causes that are named, and " + advice);
+    if (!reach.covers(question_.window.since))
+      throw recovery::Stop(exit_failed,
+                           "the log lacks the start of the range. If the directory of another controller or a broker "
+                           "has it, add --from, and " +
+                               advice);
+    if (!question_.json) return;
+    json_.key("done").value(confirm != nullptr);
+    end_json();
+  }
+
+  std::optional<Undo> undo_;
+};
+
+}  // namespace
+
+std::shared_ptr<Answer> undo_answer(recovery::Copy copy, const Question& question, std::FILE* out) {
+  return std::make_shared<UndoAnswer>(std::move(copy), question, out);
+}
+
+}  // namespace hayward::tools::history
