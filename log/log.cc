@@ -93,8 +93,11 @@ Result<void> Log::replay_now(Load snapshot, Load log) {
 
 void Log::start(driver::LogEvents events) {
   parts_->context->events = std::move(events);
-  parts_->snapshots.start_retention();
-  parts_->aside_expiry.run();
+  // This is the only listing of the folder, because a listing blocks the shard.
+  int error = 0;
+  std::vector<std::string> files = parts_->context->port.list_directory(parts_->context->directory.c_str(), error);
+  parts_->snapshots.start_retention(files);
+  parts_->aside_expiry.run(std::move(files));
 }
 
 void Log::append(BatchPtr batch) { parts_->appender.append(std::move(batch)); }

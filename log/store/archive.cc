@@ -23,9 +23,8 @@ driver::LogBytes as_log_bytes(Buffer buffer) {
 
 }  // namespace
 
-void Archive::find_files() {
-  int error = 0;
-  for (const std::string& name : context_.port.list_directory(context_.directory.c_str(), error)) {
+void Archive::adopt_files(const std::vector<std::string>& files_in_folder) {
+  for (const std::string& name : files_in_folder) {
     if (!name.ends_with(history_suffix)) continue;
     if (const auto file = parse_history_name(name, context_.port.file_size(context_.path(name).c_str())))
       files_.push_back(*file);

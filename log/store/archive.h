@@ -25,8 +25,8 @@ class Archive {
       : context_(context), segments_(segments), trash_(trash) {}
 
   TaskScope& tasks() { return context_.tasks(); }
-  // Call this once, when the log starts, because a listing blocks the shard.
-  void find_files();
+  // Call this once, when the log starts.
+  void adopt_files(const std::vector<std::string>& files_in_folder);
   // Renames a file that leaves the log, if the history needs it. The caller removes what remains, and syncs the folder.
   Task<bool> offer(HistoryFile file);
   // Deletes what is too old, too large or useless. `next` is the oldest snapshot that the log itself has.

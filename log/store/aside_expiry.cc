@@ -22,10 +22,10 @@ constexpr std::int64_t grace_after_start_ms = 3'600'000;
 
 }  // namespace
 
-BackgroundTask AsideExpiry::run() {
+BackgroundTask AsideExpiry::run(std::vector<std::string> files_in_folder) {
   const std::int64_t limit = context_.options.set_aside_ms;
   if (limit < 0) co_return;
-  co_await load_ages();
+  co_await load_ages(std::move(files_in_folder));
   const std::int64_t step = std::clamp(limit / 100, shortest_age_step_ms, longest_age_step_ms);
   while (true) {
     const Offset end = segments_.flushed_end();
@@ -46,10 +46,7 @@ BackgroundTask AsideExpiry::run() {
   }
 }
 
-// This is the only listing of the folder, because a listing blocks the shard.
-Task<bool> AsideExpiry::load_ages() {
-  int error = 0;
-  std::vector<std::string> unlisted = context_.port.list_directory(context_.directory.c_str(), error);
+Task<bool> AsideExpiry::load_ages(std::vector<std::string> unlisted) {
   std::erase_if(unlisted, [](const std::string& name) { return !is_set_aside(name); });
   if (unlisted.empty()) co_return true;
   const auto file = co_await read_file(context_.port, context_.path(aside_ages_name));

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "log/store/context.h"
 #include "log/store/segments.h"
@@ -25,10 +26,10 @@ class AsideExpiry {
 
   TaskScope& tasks() { return context_.tasks(); }
   // Call this once, when the log starts. It returns at once, and goes on until the log closes.
-  BackgroundTask run();
+  BackgroundTask run(std::vector<std::string> files_in_folder);
 
  private:
-  Task<bool> load_ages();
+  Task<bool> load_ages(std::vector<std::string> unlisted);
   void adopt_new_files();
   Task<bool> erase(std::string name);
   Task<bool> store_ages();

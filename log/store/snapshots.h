@@ -53,8 +53,8 @@ class Snapshots {
   // Adds a snapshot that replaced the log. The log now begins at the end of this snapshot.
   void loaded(const Snapshot& snapshot);
   // Applies the retention limits every clean_interval_ms, until the log closes.
-  void start_retention() {
-    archive_.find_files();
+  void start_retention(const std::vector<std::string>& files_in_folder) {
+    archive_.adopt_files(files_in_folder);
     apply_retention_regularly();
   }
   // A replica reads from the disk, and needs the log from `offset` on.

@@ -1,6 +1,6 @@
 // Measures the room on the file system of a directory once a second. A disk can hang, so a thread of its own does that,
 // and nobody ever waits for it. The metrics then keep their last values.
-// Owner: the HTTP server, or the log. Any thread may read the metrics.
+// Owner: the controller, or a following backup. Any thread may read the metrics.
 #pragma once
 
 #include <atomic>

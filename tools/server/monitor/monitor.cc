@@ -30,7 +30,7 @@ void add_limits(const net::LimitLog& limits, MetricsText& text) {
   }
 }
 
-HttpResponse metrics_page(const Status& status, const Monitor::Facts& facts, const DiskSpace& disk) {
+HttpResponse metrics_page(const Status& status, const Monitor::Facts& facts) {
   MetricsText text;
   add_kafka_metrics(status, text);
   add_own_metrics(status, text);
@@ -39,7 +39,7 @@ HttpResponse metrics_page(const Status& status, const Monitor::Facts& facts, con
   add_lifetimes(facts.lifetimes(), text);
   add_errors(status.report->sent_errors, text);
   add_limits(*facts.limit_log, text);
-  disk.add_metrics(text);
+  facts.add_disk_metrics(text);
   return {200, metrics_content_type, text.take()};
 }
 
@@ -58,7 +58,6 @@ std::expected<void, std::string> Monitor::start(const std::optional<HttpSettings
   source_ = std::move(source);
   wake_ = [&port] { port.wake(); };
   snapshot_ = make_snapshot();
-  disk_.emplace(facts_.metadata_dir);
   auto server = HttpServer::start(listener, {.get = [this](std::string_view path) { return get(path); },
                                              .tick = [this] { tick(); },
                                              .reached =
@@ -111,7 +110,7 @@ Status Monitor::status_now() const {
 HttpResponse Monitor::get(std::string_view path) const {
   Status status = status_now();
   if (path == "/status.json") status.events = facts_.last_events();
-  if (path == "/metrics") return metrics_page(status, facts_, *disk_);
+  if (path == "/metrics") return metrics_page(status, facts_);
   if (path == "/livez") return livez(status);
   if (path == "/readyz") return readyz(status);
   if (path == "/may-stop") return may_stop_page(status);

@@ -7,7 +7,6 @@
 #include <atomic>
 #include <cstdint>
 #include <expected>
-#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -18,10 +17,10 @@
 #include "engine/host/metrics/metrics.h"
 #include "engine/host/shard/mailbox.h"
 #include "net/inbound/limit_log.h"
-#include "tools/server/monitor/disk_space.h"
 #include "tools/server/monitor/history.h"
 #include "tools/server/monitor/http_server.h"
 #include "tools/server/monitor/http_settings.h"
+#include "tools/server/monitor/metrics_text.h"
 #include "tools/server/monitor/quorum_watch.h"
 #include "tools/server/monitor/status.h"
 #include "tools/server/monitor/survey_queue.h"
@@ -38,7 +37,7 @@ class Monitor {
     std::function<std::vector<LogEvent>()> last_events;  // called on the HTTP thread
     std::shared_ptr<net::LimitLog> limit_log;
     TopicAccess topics = TopicAccess::off;
-    std::filesystem::path metadata_dir;
+    std::function<void(MetricsText&)> add_disk_metrics;                    // called on the HTTP thread
     std::function<std::vector<key_store::ListenerLifetimes>()> lifetimes;  // called on the HTTP thread
     std::function<void(std::string)> show_in_jvm;  // gets the text of Kafka's metrics on that thread; may be empty
   };
@@ -84,7 +83,6 @@ class Monitor {
   std::function<void()> wake_;                // wakes the main loop, which then calls update()
   std::shared_ptr<const Snapshot> snapshot_;  // never null
   History history_{{shard_metrics, controller_metrics}};
-  std::optional<DiskSpace> disk_;
   std::unique_ptr<HttpServer> server_;  // destroyed first, because its thread uses the other members
 };
 

@@ -17,6 +17,7 @@
 #include "net/outbound/broker_probes.h"
 #include "net/outbound/peers.h"
 #include "net/system/resolver.h"
+#include "tools/server/monitor/disk_space.h"
 #include "tools/server/monitor/http_settings.h"
 #include "tools/server/monitor/monitor.h"
 #include "tools/server/process/build_name.h"
@@ -163,7 +164,7 @@ class Controller {
                                 .last_events = [this] { return out_.last(); },
                                 .limit_log = limit_log_,
                                 .topics = topic_access(config_.node.static_configs, config_.node.authorizer.enabled),
-                                .metadata_dir = config_.log.metadata_dir,
+                                .add_disk_metrics = [this](MetricsText& text) { disk_->add_metrics(text); },
                                 .lifetimes = [this] { return prepared_.certificates->lifetimes(); },
                                 .show_in_jvm = std::move(show_in_jvm)});
   }
@@ -189,10 +190,11 @@ class Controller {
       return report_error(exit_refused, directory.string() + ": another process uses this directory. Stop it first");
     log::LogOptions options = log_options(config_.log, accept_data_loss);
     options.has_own_lock = jvm_ != nullptr;
-    options.free_bytes = [disk = DiskSpace(directory / log::partition_directory_name)] { return disk.free_bytes(); };
+    options.free_bytes = [this] { return disk_ ? disk_->free_bytes() : INT64_MAX; };
     auto log = log::Log::open(*port_, options);
     if (!log) return report_error(log.error());
     log_ = std::move(*log);
+    disk_.emplace(directory / log::partition_directory_name);
     for (const auto& note : log_->notes()) out_.line(level_of_note(note), note);
     return exit_ok;
   }
@@ -361,6 +363,7 @@ class Controller {
   core::NodeConfig node_config_;
   driver::Settings settings_;
   core::LogLevel log_level_ = core::LogLevel::info;
+  std::optional<DiskSpace> disk_;     // exists once the log is open
   std::unique_ptr<Monitor> monitor_;  // null: hayward.http.listener is not set, and there is no JVM
   std::unique_ptr<ring::Port> port_;
   ring::Backend shard_backend_ = ring::Backend::automatic;
