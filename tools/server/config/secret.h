@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "engine/base/secret_parts.h"
+
 namespace hayward::config {
 
 class Secret {
@@ -17,7 +19,7 @@ class Secret {
   // The text itself. Never pass it to a log line or an error text.
   const std::string& reveal() const { return text_; }
 
-  friend std::ostream& operator<<(std::ostream& out, const Secret&) { return out << "[hidden]"; }
+  friend std::ostream& operator<<(std::ostream& out, const Secret&) { return out << hidden_text; }
 
  private:
   std::string text_;

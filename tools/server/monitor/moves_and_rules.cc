@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "engine/base/parse_number.h"
+#include "engine/base/secret_parts.h"
 
 namespace hayward::tools {
 namespace {
@@ -44,7 +45,7 @@ void add_moves_and_rules(const Status& status, Json& json) {
   for (const core::ShownTopicRule& rule : status.report->topic_rules) {
     // The reason why a pattern is invalid can quote a part of it.
     const std::string problem = status.shows_topics ? rule.problem : rule.problem.substr(0, rule.problem.find(':'));
-    json.begin_object().key("name").value(rule.name).key("value").value(status.shows_topics ? rule.value : "[hidden]");
+    json.begin_object().key("name").value(rule.name).key("value").value(status.shows_topics ? rule.value : hidden_text);
     json.key("source").value(rule.source).key("problem").value(problem);
     if (rule.matches)
       json.key("matched_topics").value(rule.matches->matched).key("checked_topics").value(rule.matches->checked);

@@ -6,6 +6,7 @@
 
 #include "engine/base/parse_number.h"
 #include "engine/base/patterns/topic_pattern.h"
+#include "engine/base/secret_parts.h"
 #include "engine/base/text.h"
 #include "engine/core/control/configs/own_configs.h"
 #include "engine/core/control/configs/switches.h"
@@ -34,7 +35,8 @@ void show_if_faulty(std::string_view broker, std::string_view name, std::string_
   const auto fault = find_own_config_fault(broker, name, value);
   if (!fault) return;
   // The value of an unknown config could be a secret.
-  shown.push_back({shortened_rule(name), is_topic_rule(name) || is_switch(name) ? shortened_rule(value) : "[hidden]",
+  shown.push_back({shortened_rule(name),
+                   is_topic_rule(name) || is_switch(name) ? shortened_rule(value) : std::string(hidden_text),
                    broker.empty() ? "cluster" : "broker " + shortened_rule(broker), fault->problem()});
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/base/patterns/unicode.h"
+#include "engine/base/secret_parts.h"
 #include "tools/server/config/misplaced_secrets.h"
 #include "tools/server/config/security/java_tokens.h"
 #include "tools/server/config/text.h"
@@ -28,7 +29,7 @@ std::string shown_option(const std::optional<std::string>& name, bool has_equals
                                                       "isInitiator", "useTicketCache", "debug"};
   if (!name) return "null";
   const bool shown = std::ranges::find(known, *name) != known.end() || (has_equals && name->starts_with("user_"));
-  return shown ? *name : "[hidden]";
+  return shown ? *name : std::string(hidden_text);
 }
 
 std::expected<void, std::string> check_flag(const JavaToken& flag) {
