@@ -35,6 +35,12 @@ def network_namespace() -> Iterator[list[str]]:
         yield ["nsenter", f"--target={keeper.pid}", "--user", "--net", "--preserve-credentials"]
 
 
+def on_small_disk(folder: pathlib.Path) -> list[str]:
+    """The words before a command that gets a copy of `folder` on a file system of 64 MiB, in a mount namespace of its own."""
+    folder.mkdir(parents=True, exist_ok=True)
+    return ["unshare", "-rm", "sh", "-ec", 'cd "$0"; mount -t tmpfs -o size=64m none "$0"; cp -r . "$0"; cd /; exec "$@"', str(folder)]
+
+
 def container_variables(settings: dict[str, Any]) -> dict[str, str]:
     """The environment from which `hayward container` reads these settings."""
     return {"KAFKA_" + key.upper().replace(".", "_"): str(value) for key, value in settings.items()}

@@ -12,6 +12,7 @@ import pytest
 
 from tests.conftest import Cluster
 from tests.harness import quorum, scrape, wire
+from tests.harness.commands import on_small_disk
 from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT, free_port, wait_until
 from tests.harness.prometheus import Prometheus
@@ -202,12 +203,6 @@ def test_a_scrape_of_a_large_cluster_is_fast(cluster):
         print(times)
         assert times[1] < 0.005, times
     repeat_after_stall(is_fast)
-
-
-def on_small_disk(folder):
-    """The words before a command that gets a copy of `folder` on a file system of 64 MiB, in a mount namespace of its own."""
-    folder.mkdir(parents=True, exist_ok=True)
-    return ["unshare", "-rm", "sh", "-ec", 'cd "$0"; mount -t tmpfs -o size=64m none "$0"; cp -r . "$0"; cd /; exec "$@"', str(folder)]
 
 
 def test_alerts_fire_when_they_should(cluster):

@@ -390,8 +390,7 @@ class Backup {
       }
       if (used == 0) unavailable(fmt::format("the leader did not send offset {}", next.value));
       size += static_cast<std::int64_t>(used);
-      if (const std::int64_t most = options_.older_records.most_bytes; size > most)
-        unavailable(fmt::format("they have more than {} MiB. Use --from with a controller's directory", most >> 20));
+      if (size > options_.older_records.most_bytes) options_.older_records.refuse_as_too_large();
       file.write(bytes.first(used));
       if (next >= until) break;
       show_progress("fetching the older offsets of", directory_, next.value, until.value);

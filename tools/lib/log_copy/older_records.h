@@ -20,10 +20,11 @@ struct OlderRecords {
     return since_offset >= end.value || (time_ms > 0 && time_ms < since_ms);
   }
   bool are_missing_in(const Copy& copy) const;
+  [[noreturn]] void refuse_as_too_large() const;
 };
 
 // Adds files of the archive in the copy's own folder. A damaged one gives a warning, and a shorter history.
-void add_archive(Copy& copy, const OlderRecords& wanted);
+void add_archive(Copy& copy, OlderRecords wanted);
 
 // Returns bytes of a file of the leader, as LogPort::read_history() does. They are valid until the next call.
 using ReadLeadersFile = std::function<Bytes(const std::string& name, std::int64_t position)>;
