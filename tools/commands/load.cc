@@ -187,16 +187,22 @@ int protect_real_ids(const LoadOptions& load, const FoundBrokers& brokers) {
   return exit_ok;
 }
 
+std::string words_on_shared_id(const LoadOptions& load, const BrokerIds& real) {
+  const auto id = std::ranges::find_if(real, [&](std::int32_t each) { return is_model_id(load, each); });
+  if (id == real.end()) return {};
+  return fmt::format(". If broker {} is stopped, a model broker replaces it, so choose another --first-id", *id);
+}
+
 // Prints the warnings, and returns them for the report. A person at a terminal gets time to stop the run.
-std::vector<std::string> warn_about_real_brokers(const FoundBrokers& brokers) {
+std::vector<std::string> warn_about_real_brokers(const LoadOptions& load, const FoundBrokers& brokers) {
   if (brokers && brokers->real.empty()) return {};
   const std::string warning =
       !brokers ? "cannot tell whether the cluster has real brokers: " + brokers.error()
                : fmt::format(
                      "the cluster has {} (id {}{}). Real topics can get replicas on model brokers, which store "
-                     "nothing, and the topics of this test can get replicas on real brokers",
+                     "nothing, and the topics of this test can get replicas on real brokers{}",
                      counted(brokers->real.size(), "real broker"), brokers->real.front(),
-                     brokers->real.size() > 1 ? " and others" : "");
+                     brokers->real.size() > 1 ? " and others" : "", words_on_shared_id(load, brokers->real));
   std::fprintf(stderr, "hayward: warning: %s\n", printable(warning).c_str());
   if (::isatty(STDERR_FILENO) == 1) {
     std::fputs("The test starts in 5 s. Press Ctrl+C to leave the cluster as it is.\n", stderr);
@@ -304,7 +310,7 @@ int run_load_command(LoadCommandOptions options) {
   if (const int code = protect_inherited_cluster(options); code != exit_ok) return code;
   const FoundBrokers brokers = find_brokers(options, *found);
   if (const int code = options.clean_up ? protect_real_ids(load, brokers) : exit_ok; code != exit_ok) return code;
-  std::vector<std::string> cautions = warn_about_real_brokers(brokers);
+  std::vector<std::string> cautions = warn_about_real_brokers(load, brokers);
   for (const std::int32_t id : found->controller_ids) {
     if (!load.crash || !is_model_id(load, id)) continue;
     cautions.push_back(

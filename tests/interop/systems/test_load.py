@@ -112,6 +112,8 @@ def test_brokers_are_unfenced_and_every_request_is_answered(cluster, jvm, kind):
     assert warning in done.stderr.splitlines()[0] and warning in done.stdout
     assert f"Removed {BROKERS} model brokers and 0 topics." in run_load(controller, "--remove-brokers", "--first-id", 0, "--brokers", 5000).stdout
     assert contents(controller) == ({7}, 10)
+    if kind == "hayward":  # under Java, only running brokers are looked for
+        assert "If broker 7 is stopped, a model broker" in run_load(controller, "--first-id", 7, "--brokers", 1, "--phases", "register").stderr
 
 
 @pytest.mark.parametrize("kind", ["hayward", "java"])
