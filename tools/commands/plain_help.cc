@@ -72,6 +72,12 @@ class PlainFormatter : public CLI::Formatter {
     return names.substr(0, names.find('{'));
   }
 
+  std::string make_subcommand(const CLI::App* command) const override {
+    const std::size_t indent = get_column_width();
+    const std::string line = fmt::format("{:{}}{}", "  " + command->get_name(), indent, command->get_description());
+    return terminal::wrap(line, indent) + "\n";
+  }
+
   std::string make_option_opts(const CLI::Option* option) const override {
     if (option->get_items_expected_max() == 0) return {};
     return (option->nonpositional() ? " " + value_name(*option) : "") + (option->get_expected_max() > 1 ? " ..." : "");

@@ -27,8 +27,8 @@ namespace {
 constexpr const char* quorum_description =
     "Show and change the voters and the leader, and say which nodes can be stopped";
 constexpr const char* quorum_footer =
-    R"(--controller can name any controllers of the quorum, Hayward or Java; the tool finds the leader, also after a change of leader.
-Without this flag, may-stop, add, remove and transfer say on standard error which cluster they use.
+    R"(--controller can name any controllers of the quorum, Hayward or Java; the tool finds the leader, also after a change of
+leader. Without this flag, may-stop, add, remove and transfer say on standard error which cluster they use.
 Examples:
   Is the quorum healthy, who leads, since when and why, and which nodes can be stopped now?
     hayward quorum status --controller 10.0.0.1:9093,10.0.0.2:9093
@@ -44,11 +44,13 @@ Examples:
     hayward quorum transfer 3002 --controller 10.0.0.1:9093
   Replace the disk of a voter of a static quorum. Stop it, and run on its machine (its own help has the exit codes):
     hayward quorum refill --config server.properties
-States of a voter: "current" has fetched the whole log within the last --patience-ms; "behind" fetches, but does not have the
-whole log; "silent" does not fetch. All times are by the leader's clock. A voter that does not answer this tool ("no answer")
-counts as not up to date, even if the leader has not noticed yet. The leader needs a majority of the voters to commit anything.
-Exit codes: 0 healthy, yes, or done; 1 a voter is not up to date, no, or refused (nothing was changed); 2 wrong arguments;
-4 no controller answers, or there is no leader. `status` also exits with 1 if it finds a broker ahead or two histories.)";
+States of a voter: "current" has fetched the whole log within the last --patience-ms; "behind" fetches, but does not
+have the whole log; "silent" does not fetch. All times are by the leader's clock. A voter that does not answer this tool
+("no answer") counts as not up to date, even if the leader has not noticed yet. The leader needs a majority of the
+voters to commit anything.
+Exit codes: 0 healthy, yes, or done; 1 a voter is not up to date, no, or refused (nothing was changed); 2 wrong
+arguments; 4 no controller answers, or there is no leader. `status` also exits with 1 if it finds a broker ahead or two
+histories.)";
 
 struct QuorumOptions {
   AccessFlags access;
@@ -310,7 +312,7 @@ void add_quorum(CLI::App& app, Command& chosen) {
   add_change_options(remove_command, options);
   auto* transfer_command = add_sub(*quorum, chosen, "transfer",
                                    "move the leadership from a Hayward controller to another voter; if a different one "
-                                   "wins, repeat, for five elections at most",
+                                   "wins, repeat, up to five elections",
                                    options, transfer);
   transfer_command
       ->add_option("node", options->node,

@@ -95,6 +95,10 @@ def test_limits_and_defaults_are_in_plain_words(arguments, text):
     assert text in " ".join((done.stdout + done.stderr).split()), done
 
 
+def test_every_help_fits_120_columns():
+    assert [line for _, text in reference.help_texts() for line in text.splitlines() if len(line) > 120] == []
+
+
 def test_help_and_version_are_also_commands():
     for name, text in reference.help_texts():
         assert subprocess.check_output([HAYWARD, "help", *name.split()[1:]], text=True) == text

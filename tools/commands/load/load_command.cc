@@ -19,7 +19,7 @@ Phases, in the order given by --phases:
   steady             heartbeats for --duration seconds: at --rate per second, or in a closed loop
   create             --clients connections create --topics topics
   alter-partition    --alter-partitions changes of in-sync replicas, as partition leaders send them
-  kill               the last --kill brokers fall silent, or crash with --crash. Measures the outage in the metadata log:
+  kill               the last --kill brokers fall silent, or crash with --crash. Measures the outage in the log:
                      the time from the kill until they are fenced, and their partitions have a new leader (or none)
   return             the killed brokers register again and are unfenced
 During create, alter-partition, kill and return, the other brokers send a heartbeat every --heartbeat-interval seconds.
@@ -36,8 +36,8 @@ The whole run has false_fences: how often a living broker was fenced.
 With thresholds, only they decide between exit codes 0 and 1. Without, any error or missing response gives exit code 1.
 
 Works with any Kafka controller from 3.9 on. Without --clean-up, the brokers and topics that it has created stay in the
-cluster, and it prints the command that removes them. It warns if the cluster has real brokers. It refuses such a cluster
-if it has no arguments, or if the address is from HAYWARD_CONTROLLER or from the file of --command-config.
+cluster, and it prints the command that removes them. It warns if the cluster has real brokers. It refuses such a
+cluster if it has no arguments, or if the address is from HAYWARD_CONTROLLER or from the file of --command-config.
 
 Examples:
   300 brokers send 10,000 heartbeats per second for 30 s; fails if more than 1 of 1,000 takes longer than 5 ms:

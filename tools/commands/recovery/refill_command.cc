@@ -20,7 +20,8 @@ constexpr const char* refill_footer =
 or Java. The directory needs no formatting, and an old log stays in the folder replaced.N. The addresses of the other
 voters, and the settings for TLS and SASL, come from the node's own settings.
   hayward quorum refill -c server.properties
-Exit codes: 0 done; 1 failed, and can be repeated; 2 wrong arguments; 3 refused, the log is unchanged; 4 there is no leader.)";
+Exit codes: 0 done; 1 failed, and can be repeated; 2 wrong arguments; 3 refused, the log is unchanged; 4 there is no
+leader.)";
 
 struct RefillArguments {
   recovery::RefillOptions options;

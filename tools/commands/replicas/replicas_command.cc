@@ -27,9 +27,10 @@ constexpr const char* bootstrap_variable = "HAYWARD_BOOTSTRAP_SERVER";
 constexpr const char* default_bootstrap = "127.0.0.1:9092";
 constexpr std::int64_t lowest_rate = 10'000;  // a lower one is most likely a number without its unit
 constexpr const char* replicas_footer =
-    R"(This command is a client of the brokers, so the controllers may be Hayward or Java. It shows its plan and asks before it changes
-anything. It stores nothing: after any interruption, running it again continues the work. After the first Ctrl-C, it starts no
-further move, waits for those under way, and removes its throttles. A second Ctrl-C ends it at once.
+    R"(This command is a client of the brokers, so the controllers may be Hayward or Java. It shows its plan and asks before it
+changes anything. It stores nothing: after any interruption, running it again continues the work. After the first
+Ctrl-C, it starts no further move, waits for those under way, and removes its throttles. A second Ctrl-C ends it at
+once.
 Examples:
   Retire broker 7, whether it is running or dead:
     hayward replicas drain 7 --bootstrap-server 10.0.0.1:9092
@@ -40,8 +41,8 @@ Examples:
     hayward replicas restore 7 --bootstrap-server 10.0.0.1:9092
   See what the replicas of offline partitions have, if the broker that they wait for will never return:
     hayward replicas elect --dry-run --bootstrap-server 10.0.0.1:9092
-Exit codes: 0 the goal is reached, or the dry run found no obstacle; 1 refused, or the goal is not reached; 2 wrong arguments,
-or the plan was not confirmed; 4 no broker answers, or the brokers reach no controller.)";
+Exit codes: 0 the goal is reached, or the dry run found no obstacle; 1 refused, or the goal is not reached; 2 wrong
+arguments, or the plan was not confirmed; 4 no broker answers, or the brokers reach no controller.)";
 
 struct ReplicasArguments {
   std::optional<std::string> bootstrap, command_config;
