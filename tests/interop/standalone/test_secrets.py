@@ -61,9 +61,9 @@ class Sweep:
         self.leaks += [f"{source}: {line}" for line in text.splitlines() if MARK.lower() in line.lower()]
         return text
 
-    def run(self, *words, **variables):
+    def run(self, *words, program=HAYWARD, **variables):
         environment = {**os.environ, "HAYWARD_CONTROLLER": self.closed, "HAYWARD_BOOTSTRAP_SERVER": self.closed, **variables}
-        done = subprocess.run([HAYWARD, *map(str, words)], env=environment, cwd=self.folder, stdin=subprocess.DEVNULL,
+        done = subprocess.run([program, *map(str, words)], env=environment, cwd=self.folder, stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=120)
         assert 0 <= done.returncode <= 4, done
         return self.search(words[0], done.stdout + done.stderr)
@@ -183,6 +183,40 @@ def test_broken_logins(sweep):
     items = (f"password={MARK},{MARK}", f"password=a,{MARK}=b", f"password:{MARK}", f"salt=AAAA,saltedpassword={MARK}!", f"iterations={MARK}")
     for scram in (*map(form.format, items), f"SCRAM-SHA-1=[password={MARK}]", f"SCRAM-SHA-256[password={MARK}", PASSWORD):
         assert "--add-scram: expected" in sweep.run("format", "-t", CLUSTER_ID, "-c", sweep.node.config, "-s", "--add-scram", scram)
+    sweep.assert_no_leaks()
+
+
+def test_broken_jaas_files(sweep):
+    path, whole = sweep.folder / "jaas.conf", f"KafkaServer {{ {JAAS} }};"
+    plain = {"sasl.enabled.mechanisms": "PLAIN", "sasl.mechanism.controller.protocol": "PLAIN"}
+    for text in (*(whole[:at] + whole[at + 1:] for at, sign in enumerate(whole) if sign in '"=; {}'), whole.replace('"', ""), *sweep.forms, PASSWORD):
+        path.write_text(text)
+        told = sweep.check(plain, KAFKA_OPTS=f"-Djava.security.auth.login.config={path}")
+    assert path.name in told
+    sweep.assert_no_leaks()
+
+
+def test_the_options_of_a_kerberos_login(sweep):
+    (sweep.folder / "krb5.conf").write_text("[libdefaults]\ndefault_realm = TEST\ndns_lookup_kdc = false\ndns_lookup_realm = false\n")
+    kerberos = {"sasl.enabled.mechanisms": "GSSAPI", "sasl.mechanism.controller.protocol": "GSSAPI", "sasl.kerberos.service.name": "kafka"}
+    usual = {"useKeyTab": "true", "storeKey": "true", "keyTab": "absent.keytab", "principal": "kafka/localhost@TEST"}
+    for name in (*usual, "serviceName", "ticketCache", "password"):
+        for form in [BASE64, PEM.replace("\n", " ")] + [PASSWORD] * (name in ("keyTab", "ticketCache", "password")):
+            options = " ".join(f'{key}="{value}"' for key, value in {**usual, name: form}.items())
+            told = sweep.check({**kerberos, f"{PREFIX}gssapi.sasl.jaas.config": f"com.sun.security.auth.module.Krb5LoginModule required {options};"},
+                               KAFKA_OPTS=f"-Djava.security.krb5.conf={sweep.folder}/krb5.conf")
+    assert "absent.keytab" in told
+    sweep.assert_no_leaks()
+
+
+def test_kafkas_scripts(sweep):
+    for form in sweep.forms:
+        wrong = sweep.file({**sweep.node.settings, "node.id": form, "ssl.keystore.location": form})
+        for script, *words in (["kafka-server-start.sh", wrong], ["kafka-server-start.sh", sweep.node.config, "--override", f"node.id={form}"],
+                               ["kafka-server-start.sh", sweep.node.config, "--overide", f"ssl.key.password={PASSWORD}"],
+                               ["kafka-server-start.sh", form], ["kafka-storage.sh", "info", "-c", wrong],
+                               ["kafka-storage.sh", "format", "-t", CLUSTER_ID, "-c", sweep.node.config, "-s", "-S", form]):
+            assert sweep.run(*words, program=HAYWARD.with_name(script))
     sweep.assert_no_leaks()
 
 
