@@ -216,7 +216,7 @@ def test_kafkas_scripts(sweep):
                                ["kafka-server-start.sh", sweep.node.config, "--overide", f"ssl.key.password={PASSWORD}"],
                                ["kafka-server-start.sh", form], ["kafka-storage.sh", "info", "-c", wrong],
                                ["kafka-storage.sh", "format", "-t", CLUSTER_ID, "-c", sweep.node.config, "-s", "-S", form]):
-            assert sweep.run(*words, program=HAYWARD.with_name(script))
+            assert "[hidden]" in sweep.run(*words, program=HAYWARD.with_name(script)), words
     sweep.assert_no_leaks()
 
 
@@ -310,6 +310,7 @@ def test_harmless_values_are_shown(sweep):
                        ("controller.quorum.voters", f"1@{sweep.closed}2@{sweep.closed}"), ("num.partitions", "several")):
         told = sweep.check({key: value, TOKEN_URL: f"http://me:kafka@{sweep.closed}"}, "--override", "delegation.token.secret.key=kafka")
         assert value in told and "[hidden]" not in told
+    assert "in capitals, such as PLAIN, found plain" in sweep.ask({"sasl.mechanism": "plain"}, "status")
     for key in ("KAFKA_NODE_ID", "listners", "plugin.s3.secret.access.key", "Node.Id", "log4j.rootLogger"):
         assert f"unknown key {key} " in sweep.check({key: 1})
 

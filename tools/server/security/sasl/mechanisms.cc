@@ -39,6 +39,8 @@ std::optional<Hash> scram_hash(std::string_view mechanism) {
 }
 
 std::string not_supported(const std::string& mechanism) {
+  if (mechanism != config::upper(mechanism))
+    return "expected a SASL mechanism in capitals, such as PLAIN, found " + mechanism;
   return "Hayward does not support the SASL mechanism " + mechanism + " yet";
 }
 
