@@ -390,7 +390,7 @@ class Backup {
       }
       if (used == 0) unavailable(fmt::format("the leader did not send offset {}", next.value));
       size += static_cast<std::int64_t>(used);
-      if (size > options_.older_records.most_bytes) options_.older_records.refuse_as_too_large();
+      options_.older_records.check_size(size);
       file.write(bytes.first(used));
       if (next >= until) break;
       show_progress("fetching the older offsets of", directory_, next.value, until.value);

@@ -19,32 +19,24 @@ namespace {
 using log::HistoryFile;
 using HistoryFiles = std::vector<HistoryFile>;
 
-// A segment can have 1 GiB, of which only a few records may be needed. Its offsets give an estimate of their size.
-std::int64_t bytes_between(Offset from, Offset until, const HistoryFiles& segments) {
-  std::int64_t bytes = 0;
-  for (const HistoryFile& each : segments) {
-    const std::int64_t records = std::min(until, each.end).value - std::max(from, each.base).value;
-    bytes += each.size / (each.end.value - each.base.value) * std::max<std::int64_t>(records, 0);
-  }
-  return bytes;
-}
-
 // A snapshot before `start`, or else the first segment of the log, and the segments that lead from there to `until`.
+// The nearest snapshot is chosen even beyond the limit, because it may need only the end of a large segment.
 HistoryFiles choose_files(HistoryFiles files, Offset start, Offset until, const OlderRecords& wanted) {
   log::sort_history(files);
   HistoryFiles segments, chosen;
-  const auto fits = [&](Offset from) { return bytes_between(from, start, segments) <= wanted.most_bytes; };
+  std::int64_t left = wanted.most_bytes;
   for (const HistoryFile& file : files | std::views::reverse) {
     if (file.snapshot && file.end >= until && file.end < start && file.end > Offset{0}) {
-      if (!fits(file.end)) break;
+      if (left < 0 && !chosen.empty()) break;
       chosen = segments;
       chosen.push_back(file);
       if (wanted.all_follow(file.end, file.time_ms)) break;
     } else if (file.base < until && until <= file.end) {
+      left -= file.size;
       segments.push_back(file);
       until = file.base;
     }
-    if (until == Offset{0} && &file == &files.front() && fits(until)) chosen = segments;
+    if (until == Offset{0} && &file == &files.front() && (left >= 0 || chosen.empty())) chosen = segments;
   }
   std::ranges::reverse(chosen);
   return chosen;
@@ -87,7 +79,8 @@ void download_snapshot(const ReadLeadersFile& read, const HistoryFile& snapshot,
   check_snapshot_file(path);
 }
 
-void download_batches(const ReadLeadersFile& read, const HistoryFile& segment, Offset from, Offset until, File& out) {
+void download_batches(const ReadLeadersFile& read, const HistoryFile& segment, Offset from, Offset until,
+                      const auto& write) {
   until = std::min(until, segment.end);
   Buffer unread;
   std::int64_t position = 0;
@@ -104,7 +97,7 @@ void download_batches(const ReadLeadersFile& read, const HistoryFile& segment, O
       used += header->size();
       if (next <= from) skipped = used;
     }
-    out.write(Bytes(unread).subspan(skipped, used - skipped));
+    write(Bytes(unread).subspan(skipped, used - skipped));
     unread.erase(unread.begin(), unread.begin() + static_cast<std::ptrdiff_t>(used));
   }
 }
@@ -116,12 +109,12 @@ bool OlderRecords::are_missing_in(const Copy& copy) const {
   return !all_follow(copy.snapshot_end(), since_ms ? check_snapshot_file(copy.path_of(*copy.snapshot)) : 0);
 }
 
-void OlderRecords::refuse_as_too_large() const {
+void OlderRecords::check_size(std::int64_t copied_bytes) const {
+  if (copied_bytes <= most_bytes) return;
   unavailable(fmt::format("they have more than {} MiB. Use --from with a controller's directory", most_bytes >> 20));
 }
 
 void add_archive(Copy& copy, OlderRecords wanted) {
-  if (wanted.since_ms || wanted.since_offset) wanted.most_bytes = INT64_MAX;  // nothing is copied
   HistoryFiles all;
   for (const auto& entry : fs::directory_iterator(copy.folder)) {
     std::error_code is_gone;  // the size is then -1
@@ -131,6 +124,7 @@ void add_archive(Copy& copy, OlderRecords wanted) {
   if (all.empty()) return;
   const Copy present = from_the_start(copy);
   if (!wanted.are_missing_in(present)) return;
+  wanted.most_bytes = INT64_MAX;  // nothing is copied
   const auto choose = [&](const HistoryFiles& files) {
     return choose_files(files, present.snapshot_end(), copy.first_offset(), wanted);
   };
@@ -152,11 +146,13 @@ bool download_older_files(const Copy& copy, const OlderRecords& wanted, const Re
   const fs::path snapshot = copy.folder / "snapshot.part", segment = copy.folder / "older.part";
   const Offset until = copy.first_offset();
   const auto choose = [&](const HistoryFiles& files) { return choose_files(files, until, until, wanted); };
-  if (choose(all).empty() && !choose_files(all, until, until, {INT64_MAX}).empty()) wanted.refuse_as_too_large();
   const auto download = [&](const HistoryFile& file, Offset from, bool is_first) {
     File out(segment, O_WRONLY | O_CREAT | (is_first ? O_TRUNC : O_APPEND));
-    if (file.snapshot) download_snapshot(read, file, snapshot);
-    else download_batches(read, file, from, until, out);
+    if (file.snapshot) return download_snapshot(read, file, snapshot);
+    download_batches(read, file, from, until, [&](Bytes batches) {
+      out.write(batches);
+      wanted.check_size(static_cast<std::int64_t>(fs::file_size(segment)));
+    });
   };
   const HistoryFiles chosen = use_intact_files(std::move(all), choose, download);
   if (chosen.empty()) return true;

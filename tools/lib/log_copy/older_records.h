@@ -20,7 +20,8 @@ struct OlderRecords {
     return since_offset >= end.value || (time_ms > 0 && time_ms < since_ms);
   }
   bool are_missing_in(const Copy& copy) const;
-  [[noreturn]] void refuse_as_too_large() const;
+  // Throws Stop if the copy of them has grown too large.
+  void check_size(std::int64_t copied_bytes) const;
 };
 
 // Adds files of the archive in the copy's own folder. A damaged one gives a warning, and a shorter history.

@@ -62,13 +62,13 @@ def test_explain_reads_the_end_of_a_segment_that_is_too_large_to_copy(cluster):
     node = single_voter(cluster, {"metadata.log.segment.bytes": 1 << 30, "metadata.max.retention.bytes": -1})
     for request in (create_topics(range(101)), *map(three_megabytes, range(90))):
         wire.ask(node.port, request, 60)
-    *old, _ = snapshots(node)
+    before_the_wipe = snapshots(node)[-1]
     for request in (set_config([100], None), *map(three_megabytes, range(10))):
         wire.ask(node.port, request, 60)
     wiped_at = succeed(*HISTORY, "--from", node.data)["changes"][-1]["offset"]
     wait_until(node.log, lambda: end_of(snapshots(node)[-1]) > wiped_at)
     node.stop()
-    for snapshot in (*old, *node.metadata_log.glob(f"{0:020}-*.checkpoint")):
+    for snapshot in set(node.metadata_log.glob("*.checkpoint")) - {before_the_wipe, snapshots(node)[-1]}:
         snapshot.unlink()
     node.start().wait_ready()
     assert node.segments()[0].stat().st_size > 256 << 20
@@ -80,4 +80,5 @@ def test_explain_reads_the_end_of_a_segment_that_is_too_large_to_copy(cluster):
         snapshot.unlink()
     node.start().wait_ready()
     told = hayward(*explain)
-    assert told.returncode == 0 and "they have more than 256 MiB" in told.stderr, told
+    assert told.returncode == 0 and "they have more than 256 MiB. Use --from" in told.stderr, told
+    assert "retention.ms: -1 -> (none)" in hayward(*explain[:2], "--from", node.data).stdout
