@@ -23,9 +23,9 @@ class SecureCluster:
             **self.quorum.quorum_properties, **tls, "listeners": f"SSL://127.0.0.1:{port}", "inter.broker.listener.name": "SSL",
             "listener.security.protocol.map": "CONTROLLER:SSL,SSL:SSL"})
 
-    def add_topic(self, topic):
+    def add_topic(self, topic, partitions=1):
         def created():
-            answers = (wire.ask(port, wire.create_topics(topic), 30) for _, port in self.quorum.addresses)
+            answers = (wire.ask(port, wire.create_topics(topic, partitions), 30) for _, port in self.quorum.addresses)
             return any(answer and wire.created(answer) in (0, 36) for answer in answers)
         wait_until(self.quorum.logs, created, 60, 0.2)
         wait_until(self.broker.log, (self.broker.data / f"{topic}-0").exists, 60)
@@ -55,7 +55,9 @@ def go_back_before_the_last_election(site):
     for node in quorum.nodes.values():
         shutil.copytree(node.data, node.folder / "image")
     quorum.start()
-    site.add_topic("newer")
+    # After a split vote, the second leader below can reuse the broker's epoch. If its log also reaches the broker's offset, nothing
+    # proves the loss (docs/internals/guards.md). So the broker gets more records than a few elections write.
+    site.add_topic("newer", 50)
     leader = quorum.leader()
     copy = site.stop_voters()
     for node in quorum.nodes.values():
