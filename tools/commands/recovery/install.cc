@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "engine/base/prng.h"
+#include "engine/core/snapshots/snapshot_writer.h"
 #include "log/formats/quorum_state.h"
 #include "log/io/names.h"
 #include "schemas/runtime/assert.h"
@@ -51,6 +52,16 @@ void write_log(const Plan& plan, const fs::path& folder) {
   File last(folder / log::segment_file_name(base, log::log_suffix), O_WRONLY | O_CREAT | O_APPEND);
   for (const Buffer& batch : plan.batches) last.write(batch);
   last.sync();
+}
+
+// A broker without a metadata log can take the first snapshot or fetch that it gets for the present state, and sets
+// aside every replica that this state lacks. It gets the newest snapshot first, so that one must have the listings.
+void write_last_snapshot(const Copy& written, Metadata& replayed) {
+  const core::SnapshotMeta meta{written.epoch, written.time_ms, written.time_ms, replayed.kraft_version,
+                                replayed.voters};
+  File file(written.path_of({written.end, written.epoch}), O_WRONLY | O_CREAT | O_EXCL);
+  for (const Buffer& batch : core::write_snapshot(replayed.image, meta)) file.write(batch);
+  file.sync();
 }
 
 }  // namespace
@@ -111,7 +122,8 @@ void install(const Plan& plan, const config::ServerConfig& config) {
   const Copy written = read_log(folder);
   if (written.end != plan.end || written.torn)
     throw Stop(exit_failed, plan.newest().folder.string() + " has changed since the plan was made. Repeat the command");
-  const Metadata replayed(written);  // refuses a log on which no controller could start
+  Metadata replayed(written);  // refuses a log on which no controller could start
+  if (plan.has_listings) write_last_snapshot(written, replayed);
   core::QuorumState state;
   state.epoch = plan.epoch;
   if (!replayed.voters.empty()) state.kraft_version = 1;

@@ -222,8 +222,12 @@ def go_back_to_the_backup(site, voter):
     assert "Adopt the topic after-damage" in told and "Adopt the topic missed" in told
     site.quorum.format(site.quorum.nodes[3002], "--no-initial-controllers")
     check_that_java_starts(site.cluster, voter)
+    # A broker that already waits for the quorum acts on the first snapshot that it gets.
+    since = len(stale.log())
+    stale.start().wait_for_log("Waiting for the controller to acknowledge", 180, since)
     site.quorum.start(voter.node_id, 3002)
-    site.start(stale)
+    stale.wait_running(since=since)
+    assert not list(stale.data.glob("*-stray"))
     offline, = explain("first-0", "--bootstrap-controller", voter.bootstrap)["findings"]
     assert offline["offline"] and offline["start"] == [2] and "Broker 2 is fenced." in offline["advice"]
     assert "would choose broker 1" in offline["advice"][-1]
