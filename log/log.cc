@@ -93,7 +93,7 @@ Result<void> Log::replay_now(Load snapshot, Load log) {
 
 void Log::start(driver::LogEvents events) {
   parts_->context->events = std::move(events);
-  // This is the only listing of the folder, because a listing blocks the shard.
+  // The folder is not listed again after the start, because a listing blocks the shard.
   int error = 0;
   std::vector<std::string> files = parts_->context->port.list_directory(parts_->context->directory.c_str(), error);
   parts_->snapshots.start_retention(files);

@@ -173,23 +173,25 @@ FoundBrokers find_brokers(const LoadCommandOptions& options, const FoundControll
   return brokers_in(*report);
 }
 
+std::optional<std::int32_t> first_shared_id(const LoadOptions& load, const BrokerIds& real) {
+  const auto id = std::ranges::find_if(real, [&](std::int32_t each) { return is_model_id(load, each); });
+  return id == real.end() ? std::nullopt : std::optional(*id);
+}
+
 // A model broker would replace the registration of a stopped broker with the same id, and the clean-up would then
 // remove it. Returns an ExitCode.
 int protect_real_ids(const LoadOptions& load, const FoundBrokers& brokers) {
   if (!brokers)
     return report_error(exit_unavailable, "--clean-up: cannot tell which brokers are real: " + brokers.error());
-  for (const std::int32_t id : brokers->real) {
-    if (!is_model_id(load, id)) continue;
-    return report_error(
-        exit_usage,
-        fmt::format("--clean-up: expected unused ids, found the real broker {}; choose another --first-id", id));
-  }
-  return exit_ok;
+  const auto id = first_shared_id(load, brokers->real);
+  if (!id) return exit_ok;
+  return report_error(
+      exit_usage, fmt::format("--clean-up: expected unused ids, found the real broker {}; choose another --first-id", *id));
 }
 
 std::string words_on_shared_id(const LoadOptions& load, const BrokerIds& real) {
-  const auto id = std::ranges::find_if(real, [&](std::int32_t each) { return is_model_id(load, each); });
-  if (id == real.end()) return {};
+  const auto id = first_shared_id(load, real);
+  if (!id) return {};
   return fmt::format(". If broker {} is stopped, a model broker replaces it, so choose another --first-id", *id);
 }
 

@@ -151,8 +151,8 @@ bool download_older_files(const Copy& copy, const OlderRecords& wanted, const Re
     File out(segment, O_WRONLY | O_CREAT | (is_first ? O_TRUNC : O_APPEND));
     if (file.snapshot) return download_snapshot(read, file, snapshot);
     download_batches(read, file, from, until, [&](Bytes batches) {
+      wanted.check_size(static_cast<std::int64_t>(fs::file_size(segment) + batches.size()));
       out.write(batches);
-      wanted.check_size(static_cast<std::int64_t>(fs::file_size(segment)));
     });
   };
   const HistoryFiles chosen = use_intact_files(std::move(all), choose, download);

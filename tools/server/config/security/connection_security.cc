@@ -20,8 +20,7 @@ void refuse_unsupported(const ConnectionSecurity& security, const std::string& w
   if (!security.sasl) return;
   for (const SaslMechanism& mechanism : security.sasl->mechanisms) {
     if (std::ranges::find(supported_mechanisms, mechanism.name) != supported_mechanisms.end()) continue;
-    faults.push_back(where + ": Hayward does not support the SASL mechanism " + mechanism.name +
-                     " yet; keep this node on Kafka's own controller");
+    faults.push_back(where + ": " + why_unsupported(mechanism.name, "; keep this node on Kafka's own controller"));
   }
 }
 
@@ -128,6 +127,11 @@ SecuritySettings read_security_settings(const Properties& properties, const std:
   for (const auto& listener : security.listeners) refuse_unsupported(listener, "listener " + listener.listener, faults);
   refuse_unsupported(security.outgoing, "connections to other controllers", faults);
   return security;
+}
+
+std::string why_unsupported(const std::string& mechanism, const std::string& advice) {
+  if (mechanism != upper(mechanism)) return "expected a SASL mechanism in capitals, such as PLAIN, found " + mechanism;
+  return "Hayward does not support the SASL mechanism " + mechanism + " yet" + advice;
 }
 
 }  // namespace hayward::config

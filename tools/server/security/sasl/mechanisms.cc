@@ -38,12 +38,6 @@ std::optional<Hash> scram_hash(std::string_view mechanism) {
   return std::nullopt;
 }
 
-std::string not_supported(const std::string& mechanism) {
-  if (mechanism != config::upper(mechanism))
-    return "expected a SASL mechanism in capitals, such as PLAIN, found " + mechanism;
-  return "Hayward does not support the SASL mechanism " + mechanism + " yet";
-}
-
 std::expected<std::shared_ptr<const net::sasl::LoginRules>, std::string> make_login_rules(const SaslSettings& settings,
                                                                                           const LoginData& data) {
   auto mechanisms = make_server_mechanisms(settings, data);
@@ -73,7 +67,7 @@ std::expected<ServerMechanisms, std::string> make_server_mechanisms(const SaslSe
       if (!made) return std::unexpected(made.error());
       mechanisms.push_back(std::move(*made));
     } else {
-      return std::unexpected(not_supported(mechanism.name));
+      return std::unexpected(config::why_unsupported(mechanism.name));
     }
   }
   return mechanisms;
@@ -91,7 +85,7 @@ std::expected<std::shared_ptr<const net::sasl::ClientMechanism>, std::string> ma
   }
   if (mechanism.name == "OAUTHBEARER") return make_oauth_client(mechanism, settings.oauth);
   if (mechanism.name == "GSSAPI") return make_kerberos_client(mechanism, settings.kerberos);
-  return std::unexpected(not_supported(mechanism.name));
+  return std::unexpected(config::why_unsupported(mechanism.name));
 }
 
 std::expected<ListenerSecurities, std::string> secure_listeners(const config::SecuritySettings& settings,
