@@ -186,7 +186,8 @@ int protect_real_ids(const LoadOptions& load, const FoundBrokers& brokers) {
   const auto id = first_shared_id(load, brokers->real);
   if (!id) return exit_ok;
   return report_error(
-      exit_usage, fmt::format("--clean-up: expected unused ids, found the real broker {}; choose another --first-id", *id));
+      exit_usage,
+      fmt::format("--clean-up: expected unused ids, found the real broker {}; choose another --first-id", *id));
 }
 
 std::string words_on_shared_id(const LoadOptions& load, const BrokerIds& real) {
