@@ -52,7 +52,7 @@ def plot(runs: dict[str, Run]) -> str:
 
     out = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {svg.WIDTH} {svg.HEIGHT}" font-family="sans-serif" font-size="12">',
            f'<rect width="{svg.WIDTH}" height="{svg.HEIGHT}" fill="#fff"/>',
-           f'<text x="{svg.LEFT}" y="22" font-size="15">How long a record waits when one of three brokers is killed (acks=all)</text>',
+           f'<text x="{svg.LEFT}" y="22" font-size="15">How long a record waits when one of three brokers is killed (6 partitions, acks=all)</text>',
            f'<text x="{(svg.LEFT + right) // 2}" y="{svg.HEIGHT - 12}" text-anchor="middle">when the record was sent; '
            'one line for each kill, the median is thick</text>']
     for s in range(0, top_s + 1, 1 + top_s // 8):

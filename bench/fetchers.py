@@ -16,12 +16,18 @@ from tests.harness import wire
 MAX_WAIT_MS = 500  # as in Kafka's brokers
 
 
+def partition_of(answer: bytes) -> Any:
+    """Reads a response to wire.fetch() up to the high watermark."""
+    reader = messages.succeeded(messages.body(answer))
+    reader.take("i"), reader.varint(), reader.take("16s"), reader.varint(), reader.take("i")  # the session, the topic and the partition
+    return messages.succeeded(reader)
+
+
 @functools.lru_cache(maxsize=8)  # most brokers get the same response
 def fetched(answer: bytes) -> tuple[bytes, int]:
     """The complete batches in a response to wire.fetch(), and the offset behind them (0 if there are none)."""
-    reader = messages.succeeded(messages.body(answer))
-    reader.take("i"), reader.varint(), reader.take("16s"), reader.varint(), reader.take("i")  # the session, the topic and the partition
-    messages.succeeded(reader).take("24s"), reader.varint(), reader.take("i")  # three offsets, no transactions, and a replica
+    reader = partition_of(answer)
+    reader.take("24s"), reader.varint(), reader.take("i")  # three offsets, no transactions, and a replica
     records, position, end = reader.take(f"{max(0, reader.varint() - 1)}s"), 0, 0
     while (behind := position + 12 + int.from_bytes(records[position + 8:position + 12], "big")) <= len(records):
         end = int.from_bytes(records[position:position + 8], "big") + int.from_bytes(records[position + 23:position + 27], "big") + 1

@@ -78,7 +78,7 @@ def results(runs: dict[str, Run], took_s: float) -> None:
         return [kill.longest_wait_ms / 1000 for kill in run.kills]
 
     kills = len(runs["hayward"].kills)
-    heading(f"Results of this run, which took {took_s:.0f} s")
+    heading(f"Results of this run with six partitions, which took {took_s:.0f} s")
     print(f"  {'controllers':<27}" + "".join(f"{kind.capitalize():>14}" for kind in runs))
     if kills == 1:
         row("the producer waited", lambda run: f"{waits_s(run)[0]:.2f} s")

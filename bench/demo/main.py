@@ -35,7 +35,7 @@ def measure(kind: str, cluster: Cluster, kills: int) -> tuple[Trio, crash_trial.
         print(f"You can watch on the status page: {playground.page(leader)}")
     print(f"Starting three brokers of Apache Kafka {kafka_jars.DEFAULT_VERSION} ...")
     trio = crash_trial.start_brokers(cluster, quorum, REPLICAS_EVERYWHERE)
-    print(f"Starting a producer that writes {1000 // crash_trial.INTERVAL_MS} records per second with acks=all ...")
+    print(f"Starting a producer that writes {1000 // crash_trial.INTERVAL_MS} records per second to six partitions, acks=all ...")
     return trio, crash_trial.measure(trio, kills, display.crash_live)
 
 
