@@ -34,6 +34,9 @@ MEANINGS = {
     "hayward.leader.election.spread":
         "With `true`, a partition whose leader fails goes to the in-sync replica with the fewest leaderships, instead of the next one. "
         "This [spreads the load](../internals/leases.md#who-leads-afterwards) of partitions that Java's controller has placed.",
+    "hayward.leader.moves.per.step":
+        "How many leaderships a broker gets in one step of a [planned move](../internals/leases.md#planned-moves): a controlled shutdown, a "
+        "preferred election or a demotion. With 0, they all move at once, as in Kafka.",
     "hayward.log.format":
         "With `json`, each line that the controller logs is a JSON object.",
     "hayward.quorum.fast.failover":

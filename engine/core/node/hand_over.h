@@ -18,7 +18,6 @@ namespace hayward::core {
 struct HandOver {
   static constexpr std::int64_t pause_ms = 1000;
 
-  std::uint32_t next_slot = 0;    // where the scan continues
   MonoTime pause_end{INT64_MIN};  // no scan begins before this time
   Offset known_end = no_offset;   // the records below it need no scan that is not planned yet
 

@@ -26,8 +26,7 @@ enum class Job : std::uint8_t {
   requests,         // all other queued requests
   snapshot,
   unclean_elections,
-  hand_over,  // takes leaderships away from demoted brokers
-  preferred_elections,
+  planned_moves,  // moves leaderships away from brokers that still serve them
   expired_tokens,
   survey,  // reads the image for the status page
   free_memory,

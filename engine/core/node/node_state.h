@@ -17,7 +17,6 @@
 #include "engine/core/control/configs/loggers.h"
 #include "engine/core/control/configs/switches.h"
 #include "engine/core/control/configs/topic_rules.h"
-#include "engine/core/control/partitions/leader_return.h"
 #include "engine/core/control/request/mutation_quota.h"
 #include "engine/core/control/security/delegation_tokens.h"
 #include "engine/core/control/topics/topic_defaults.h"
@@ -37,6 +36,7 @@
 #include "engine/core/node/job_queue.h"
 #include "engine/core/node/leader_history.h"
 #include "engine/core/node/node_timers.h"
+#include "engine/core/node/planned_moves.h"
 #include "engine/core/node/requests/voter_probe.h"
 #include "engine/core/node/requests/waiting_requests.h"
 #include "engine/core/node/stop.h"
@@ -166,7 +166,7 @@ struct NodeState {
   JobQueue jobs;
   Timers timers;
   std::uint32_t unclean_election_slot = 0;  // where the periodic scan for unclean elections continues
-  LeaderReturn leader_return;
+  PlannedMoves planned_moves;
   HandOver hand_over;
   std::string denied;                           // the first denied permission of the present request; empty: none
   MonoTime next_denial_log{INT64_MIN};          // no denial of a client is logged before this time

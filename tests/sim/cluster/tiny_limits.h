@@ -19,6 +19,7 @@ inline void choose_limits(std::uint64_t seed, std::uint64_t one_in, core::WorkLi
                              &limits.max_uncommitted_records, &limits.max_queued_bytes}) {
     if (prng.chance(3, 4)) *limit = 1 + prng.below(std::uint64_t{2} << prng.below(4));
   }
+  if (seed % 7 != 0) limits.records_per_whole_fence = 0;
   limits.brokers_per_slice = 1 + seed % 3;
   limits.steps_per_iteration = 1 + prng.below(2);
   if (prng.chance(1, 3)) limits.request_ns_per_iteration = 0;  // every request is queued

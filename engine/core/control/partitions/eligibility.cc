@@ -16,6 +16,11 @@ bool Eligibility::is_active(NodeId broker) const {
   return registration != nullptr && !registration->in_controlled_shutdown;
 }
 
+bool Eligibility::is_stopping(NodeId broker) const {
+  const BrokerRegistration* registration = context_->image.cluster().broker(broker);
+  return registration != nullptr && registration->in_controlled_shutdown && !registration->fenced;
+}
+
 bool Eligibility::may_lead(const Partition& partition, NodeId broker) const {
   const DirectoryId* directory = partition.directory_of(broker);
   return directory != nullptr && may_lead_in_directory(*directory, broker);

@@ -24,11 +24,14 @@ std::vector<PartitionRange> affected_partitions(const ChangedBrokers& brokers, c
 
 // Returns the member that stays in the ISR when one operation would remove all members. Without ELR an ISR is never
 // empty (invariant C3). The leader stays, because it may have records that the other members lack.
-NodeId remaining_member(const Partition& partition) {
-  return partition.in_isr(partition.leader) ? partition.leader : partition.isr().front();
+// But Kafka would have removed a stopping broker earlier, so the partition must not depend on its return.
+NodeId remaining_member(const Partition& partition, const Eligibility& eligibility) {
+  return std::ranges::min(partition.isr(), {}, [&](NodeId node) {
+    return std::pair(eligibility.is_stopping(node), node != partition.leader);
+  });
 }
 
-void elect(const Partition& partition, Election election, PartitionChanges& changes) {
+bool elect(const Partition& partition, Election election, PartitionChanges& changes) {
   const Topic& topic = changes.topics().topic_of(partition);
   const Eligibility eligibility(changes.context());
   PartitionChangeBuilder builder(changes.now(partition), topic.id, eligibility, changes.rules_of(topic));
@@ -36,7 +39,7 @@ void elect(const Partition& partition, Election election, PartitionChanges& chan
   if (election == Election::hand_over && changes.context().config.spread_leaders) {
     builder.spread_leaders([&changes](NodeId node) { return changes.leaderships(node); });
   }
-  changes.add(partition, builder);
+  return changes.add(partition, builder);
 }
 
 // Calls `visit` for at most `max_partitions` of the partitions in `ranges`, beginning at slot `from` of the image.
@@ -112,8 +115,10 @@ std::optional<std::uint32_t> finish_reassignments(std::uint32_t from, std::size_
   const PartitionChangeBuilder::Rules rules = changes.rules_of(topic);
   const bool keeps_last = !rules.elr_enabled;
   PartitionChangeBuilder builder(now, topic.id, eligibility, rules);
-  builder.remove_from_isr([&](NodeId node) { return brokers.removes(node); }).election(changes.election_of(topic));
-  if (builder.isr_is_empty() && !now.isr().empty() && keeps_last) builder.target_isr(std::array{remaining_member(now)});
+  builder.remove_from_isr([&](NodeId node) { return brokers.removes(node) || eligibility.is_stopping(node); })
+      .election(changes.election_of(topic));
+  if (builder.isr_is_empty() && !now.isr().empty() && keeps_last)
+    builder.target_isr(std::array{remaining_member(now, eligibility)});
   if (changes.context().config.spread_leaders) {
     builder.spread_leaders([&changes](NodeId node) { return changes.leaderships(node); });
   }
@@ -128,25 +133,20 @@ std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size
   });
 }
 
-std::optional<std::uint32_t> elect_preferred_leaders(std::uint32_t from, std::size_t max_partitions,
-                                                     PartitionChanges& changes) {
-  return visit_slice({changes.topics().imbalanced()}, from, max_partitions, changes,
-                     [&](const Partition& partition) { elect(partition, Election::preferred, changes); });
+bool elect_preferred_leader(const Partition& partition, PartitionChanges& changes) {
+  if (changes.now(partition).has_preferred_leader()) return true;
+  // Any election replaces a stopping leader, also if the preferred replica cannot lead.
+  const bool was_stopping = Eligibility(changes.context()).is_stopping(changes.now(partition).leader);
+  return elect(partition, Election::preferred, changes) &&
+         (!was_stopping || changes.now(partition).has_preferred_leader());
 }
 
-std::optional<std::uint32_t> replace_demoted_leaders(std::uint32_t from, std::size_t max_partitions,
-                                                     PartitionChanges& changes) {
-  const std::vector<NodeId> demoted = changes.demoted().all();
-  std::vector<PartitionRange> led;
-  led.reserve(demoted.size());
-  for (NodeId broker : demoted) led.push_back(changes.topics().led_by(broker));
+void replace_demoted_leader(const Partition& partition, PartitionChanges& changes) {
   const Eligibility eligibility(changes.context());
-  return visit_slice(led, from, max_partitions, changes, [&](const Partition& partition) {
-    const bool has_successor = std::ranges::any_of(changes.now(partition).isr(), [&](NodeId node) {
-      return !contains_sorted<NodeId>(demoted, node) && eligibility.may_lead(partition, node);
-    });
-    if (has_successor) elect(partition, Election::hand_over, changes);
+  const bool has_successor = std::ranges::any_of(changes.now(partition).isr(), [&](NodeId node) {
+    return !changes.demoted().has(node) && eligibility.may_lead(partition, node);
   });
+  if (has_successor) elect(partition, Election::hand_over, changes);
 }
 
 }  // namespace hayward::core

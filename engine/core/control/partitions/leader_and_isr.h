@@ -50,12 +50,10 @@ void update_leader_and_isr(const Partition& partition, const ChangedBrokers& bro
 // like generate_leader_and_isr_updates.
 std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size_t max_partitions,
                                                    PartitionChanges& changes);
-// Periodic work for auto.leader.rebalance.enable: elects the preferred leader where another replica leads. Works in
-// slices like generate_leader_and_isr_updates.
-std::optional<std::uint32_t> elect_preferred_leaders(std::uint32_t from, std::size_t max_partitions,
-                                                     PartitionChanges& changes);
-// Gives the partitions that demoted brokers lead to active replicas in the ISR that are not demoted. Works in slices
-// like generate_leader_and_isr_updates.
-std::optional<std::uint32_t> replace_demoted_leaders(std::uint32_t from, std::size_t max_partitions,
-                                                     PartitionChanges& changes);
+
+// Returns false if the preferred replica is not available.
+bool elect_preferred_leader(const Partition& partition, PartitionChanges& changes);
+// Gives a partition that a demoted broker leads to an active replica in the ISR that is not demoted, if there is one.
+void replace_demoted_leader(const Partition& partition, PartitionChanges& changes);
+
 }  // namespace hayward::core

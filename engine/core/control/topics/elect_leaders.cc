@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "engine/core/control/partitions/leader_and_isr.h"
 #include "engine/core/control/partitions/partition_changes.h"
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/error_responses.h"
@@ -32,13 +33,13 @@ bool is_needed(const Partition& partition, Election election) {
 
 ErrorCode elect(const Topic& topic, const Partition& partition, Election election, PartitionChanges& changes) {
   if (!is_needed(changes.now(partition), election)) return ErrorCode::election_not_needed;
+  if (election == Election::preferred)
+    return elect_preferred_leader(partition, changes) ? ErrorCode::none : ErrorCode::preferred_leader_not_available;
   const Eligibility eligibility(changes.context());
   PartitionChangeBuilder builder(changes.now(partition), topic.id, eligibility, changes.rules_of(topic));
-  const bool is_chosen = election == Election::unclean && changes.context().request.client_id == choosing_client_id;
+  const bool is_chosen = changes.context().request.client_id == choosing_client_id;
   builder.election(is_chosen ? Election::chosen : election);
-  if (changes.add(partition, builder)) return ErrorCode::none;
-  return election == Election::preferred ? ErrorCode::preferred_leader_not_available
-                                         : ErrorCode::eligible_leaders_not_available;
+  return changes.add(partition, builder) ? ErrorCode::none : ErrorCode::eligible_leaders_not_available;
 }
 
 std::optional<std::string_view> text_of(ErrorCode error) {
@@ -103,6 +104,10 @@ ElectLeadersResponse elect_leaders(const HandlerContext& context, const ElectLea
   WalkBudget unlimited(SIZE_MAX);
   elections.step(context, unlimited, records);
   return elections.response;
+}
+
+bool elects_preferred_leaders(const ElectLeadersRequest& request) {
+  return election_of_type(request.election_type) == Election::preferred;
 }
 
 bool ListedElections::has_known_type(const Request& request) {

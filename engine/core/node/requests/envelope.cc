@@ -129,6 +129,7 @@ Outcome forward(HandlerCall& call, Handle&& handle) {
   wrapped.errors = std::move(outcome.errors);
   wrapped.refusal_errors = std::move(outcome.refusal_errors);
   wrapped.leaving_broker = outcome.leaving_broker;
+  wrapped.move = outcome.move;
   if (outcome.wait == WaitFor::replay)
     wrapped.refusal = wrap(call, ErrorCode::none, outcome.refusal, outcome.wait).response;
   return wrapped;

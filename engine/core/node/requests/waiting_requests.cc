@@ -38,8 +38,8 @@ void WaitingRequests::send_committed(Offset high_watermark, ErrorCounts& sent_er
 
 void WaitingRequests::connection_closed(ConnectionId connection) {
   fetches.connection_closed(connection);
-  for (const WaitFor reason : {WaitFor::commit, WaitFor::broker_removal, WaitFor::leader, WaitFor::next_part,
-                               WaitFor::replay, WaitFor::broker_turn, WaitFor::turn}) {
+  for (const WaitFor reason : {WaitFor::commit, WaitFor::broker_removal, WaitFor::planned_move, WaitFor::leader,
+                               WaitFor::next_part, WaitFor::replay, WaitFor::broker_turn, WaitFor::turn}) {
     std::erase_if(list(reason), [&](const WaitingRequest& waiting) { return waiting.connection == connection; });
   }
 }

@@ -32,14 +32,26 @@ def wait_for_leaders(trio, topics, expected):
     wait_until(lambda: f"{expected}, not {leaders(trio, topics)}", lambda: leaders(trio, topics) == expected, 120, 0.3)
 
 
+def check_steps(trio, since):
+    """A pause of the machine can only stretch the steps."""
+    times = [r["timestamp"] for r in trio.records("PartitionChangeRecord", since=since) if r["data"].get("leader", -2) >= 0]
+    assert times[-1] - times[0] >= 900
+
+
 def leave_and_return_without_rebalancing(trio, crowded):
+    since = trio.end_offset()
     trio.stop(1)
+    check_steps(trio, since)
     wait_for_leaders(trio, PLACED, {2: 18, 3: 18})
     wait_for_leaders(trio, [crowded], {2: STEP})
     trio.start(1)
     trio.wait_all_in_sync()
     time.sleep(3 * CHECK_S)
     assert 1 not in leaders(trio, [*PLACED, crowded])
+    since = trio.end_offset()
+    told = trio.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions")
+    assert "Successfully completed" in told.out and told.out.count(crowded) == STEP
+    check_steps(trio, since)
 
 
 def leave_and_return_in_steps(trio, crowded):
@@ -59,9 +71,7 @@ def leave_and_return_in_steps(trio, crowded):
     trio.start(1)
     wait_for_leaders(trio, topics, balanced)
     trio.wait_all_in_sync()
-    changes = trio.records("PartitionChangeRecord", since=since)
-    returned = [r for r in changes if r["data"].get("leader") == 1]
-    assert returned[STEP]["timestamp"] - returned[0]["timestamp"] >= 900
+    check_steps(trio, since)
 
 
 def retire_broker_3(trio, folder):

@@ -48,7 +48,7 @@ DiskWorld::DiskWorld(const Options& options)
   for (const Id id : ids_up_to(3)) {
     core::NodeConfig config = controller_config(id, ids_up_to(3), /*dynamic=*/false);
     config.snapshot_bytes = 1000;
-    if (has_slices) config.partitions_per_slice = 2;
+    if (has_slices) config.partitions_per_slice = config.records_per_whole_fence = 2;
     if (has_elr) bootstrap_feature(config, core::elr_feature, 1);
     add_controller(config, judge_);
   }

@@ -36,9 +36,9 @@ std::uint64_t emitted_bytes(const core::Effects& effects) {
 }  // namespace
 
 void scale_limits(core::NodeConfig& config) {
-  for (std::size_t* limit : {&config.records_per_step, &config.partitions_per_slice, &config.partitions_per_scan,
-                             &config.snapshot_slice_entries, &config.resources_per_step, &config.tokens_per_step,
-                             &config.freed_per_step, &config.max_uncommitted_records})
+  for (std::size_t* limit : {&config.records_per_step, &config.partitions_per_slice, &config.records_per_whole_fence,
+                             &config.partitions_per_scan, &config.snapshot_slice_entries, &config.resources_per_step,
+                             &config.tokens_per_step, &config.freed_per_step, &config.max_uncommitted_records})
     *limit = std::max<std::size_t>(*limit / work_scale, 1);
   config.snapshot_bytes /= static_cast<std::int64_t>(work_scale);
   config.fetch_max_bytes /= static_cast<std::int32_t>(work_scale);

@@ -1,6 +1,7 @@
 // See admin.h. This file makes the requests about topics, partitions, configs and brokers.
 #include <algorithm>
 #include <iterator>
+#include <map>
 
 #include "schemas/messages/alter_configs_request.h"
 #include "schemas/messages/alter_configs_response.h"
@@ -32,6 +33,7 @@ constexpr std::string_view data_topics[] = {"data-1", "data-2", "data-3", "risky
 constexpr std::string_view min_isr_values[] = {"1", "2", "2", "3"};
 constexpr std::string_view min_isr_key = "min.insync.replicas";
 constexpr std::size_t max_partitions = 8;
+constexpr std::int32_t election_timeout_ms = 900;  // enough for a few steps
 constexpr std::int8_t topic_resource = 2, broker_resource = 4;
 constexpr std::int8_t set_config = 0, delete_config = 1;
 
@@ -120,7 +122,21 @@ void Admin::elect_leaders() {
   for (std::size_t index = 0; index < max_partitions; ++index)
     topic.partitions.push_back(arena_, PartitionIndex{static_cast<std::int32_t>(index)});
   if (request.election_type == 0 && prng_.chance(1, 2)) request.topic_partitions = request.topic_partitions.null();
-  call<messages::ElectLeadersResponse>(request);
+  request.timeout_ms = election_timeout_ms;
+  std::map<PartitionKey, PartitionEpoch> before;
+  for (const auto& [key, partition] : judge_.committed().partitions()) before[key] = partition.partition_epoch;
+  call<messages::ElectLeadersResponse>(request, [this, before](const messages::ElectLeadersResponse& response) {
+    for (const auto& of_topic : response.replica_election_results) {
+      const core::Topic* known = fresh_.image().topics().find(of_topic.topic);
+      for (const auto& result : of_topic.partition_result) {
+        const auto old = known == nullptr ? before.end() : before.find({known->id, result.partition_id});
+        if (result.error_code != ErrorCode::none || old == before.end()) continue;
+        story_.count("C30");
+        if (fresh_.image().topics().partition(*known, result.partition_id)->partition_epoch == old->second)
+          judge_.report("C30: an election in " + known->name + " was acknowledged, but is not committed");
+      }
+    }
+  });
 }
 
 void Admin::change_topic_configs() {

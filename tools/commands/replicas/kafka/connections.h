@@ -26,6 +26,7 @@ class Connection {
       : address_(std::move(address)), security_(std::move(security)), timeout_ms_(timeout_ms) {}
 
   const std::string& address() const { return address_; }
+  int timeout_ms() const { return timeout_ms_; }
   bool knows(std::int16_t api_key, std::int16_t version) { return peer().knows(api_key, version); }
   // As it was when the connection was made.
   const Peer& peer() { return peer(timeout_ms_); }

@@ -79,7 +79,7 @@ std::vector<Refusal> elect_leaders(Connection& broker, std::int8_t type, std::st
   Arena arena;
   messages::ElectLeadersRequest request;
   request.election_type = type;
-  request.timeout_ms = request_ms;
+  request.timeout_ms = std::min(request_ms, broker.timeout_ms());  // a large election takes most of this time
   for (const auto& [name, of_topic] : by_topic(std::span(partitions))) {
     auto& topic = request.topic_partitions.push_back(arena);
     topic.topic = name;

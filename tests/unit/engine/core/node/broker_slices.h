@@ -27,7 +27,7 @@ inline constexpr std::size_t slice = 4;
 class BrokerSlices : public ::testing::Test {
  protected:
   explicit BrokerSlices(const MachineOptions& options = {}) : machine(options) {
-    machine.config.partitions_per_slice = slice;
+    machine.config.partitions_per_slice = machine.config.records_per_whole_fence = slice;
     machine.boot_and_start();
   }
   ~BrokerSlices() override { EXPECT_EQ(machine.failure(), ""); }

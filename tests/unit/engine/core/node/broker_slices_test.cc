@@ -29,6 +29,18 @@ TEST_F(BrokerSlices, TheFenceRecordComesAfterAllPartitionChanges) {
   EXPECT_EQ(run_slice(), "");
 }
 
+TEST_F(BrokerSlices, AFenceThatFitsIntoOneBatchIsNotDivided) {
+  machine.config.records_per_whole_fence = WorkLimits{}.records_per_whole_fence;
+  machine.restart_and_start();
+  start_brokers(3);
+  create_topic("t", 9999, {1, 2, 3});
+  finish();
+  expire({1});
+  const std::string batch = run_slice();
+  EXPECT_EQ(changes_in(batch), 9999U);
+  EXPECT_NE(batch.find("BrokerRegistrationChange"), std::string::npos);
+}
+
 TEST_F(BrokerSlices, AFewPartitionsAreChangedImmediately) {
   start_brokers(3);
   create_topic("t", static_cast<std::int32_t>(slice), {1, 2, 3});

@@ -20,6 +20,7 @@ class EventsOfANode : public testing::TestWithParam<std::size_t> {
  protected:
   EventsOfANode() {
     machine.config.records_per_step = machine.config.partitions_per_slice = GetParam();
+    machine.config.records_per_whole_fence = GetParam();
     machine.boot_and_start();
     broker = {NodeId{100}, start_broker(machine)};
     finish();

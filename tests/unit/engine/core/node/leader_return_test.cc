@@ -50,9 +50,9 @@ class ReturnOfLeaders : public BrokerSlices {
 TEST_F(ReturnOfLeaders, GoesInSteps) {
   lose_and_return(500);
   catch_up(0, 500);
-  EXPECT_EQ(led_after_s(period_s), 100u);
-  EXPECT_EQ(led_after_s(1), 200u);
-  EXPECT_EQ(led_after_s(1), 250u);
+  EXPECT_EQ(led_after_s(period_s), 8u);
+  EXPECT_EQ(led_after_s(1), 56u);
+  EXPECT_EQ(led_after_s(4), 250u);
 }
 
 TEST_F(ReturnOfLeaders, AReplicaThatStaysBehindDelaysOnlyItsOwnPartition) {
@@ -67,7 +67,7 @@ TEST_F(ReturnOfLeaders, AReplicaThatStaysBehindDelaysOnlyItsOwnPartition) {
 TEST_F(ReturnOfLeaders, ReplicasThatAreBehindDoNotUseUpAStep) {
   lose_and_return(500);
   catch_up(400, 500);
-  EXPECT_EQ(led_after_s(period_s), 50u);
+  EXPECT_EQ(led_after_s(period_s), 8u);
 }
 
 TEST_F(ReturnOfLeaders, CanBeSwitchedOff) {

@@ -128,7 +128,7 @@ TEST_F(MarksOfBrokers, AnIdleClusterIsNotScannedEvenIfAllBrokersAreDemoted) {
   EXPECT_EQ(image().topics().imbalanced().size(), 0u);
 
   configure("hayward.demote.2", std::nullopt);
-  pass_s(3);
+  pass_s(5);
   EXPECT_EQ(led_by(1), 0u);
 }
 

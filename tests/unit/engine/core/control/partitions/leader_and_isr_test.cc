@@ -289,8 +289,9 @@ TEST(PeriodicElections, PreferredLeadersAreElectedWhenTheyAreInSync) {
   TestCluster cluster;
   cluster.add_topic("a", {.replicas = {1, 2}, .isr = {2, 1}});
   cluster.add_topic("b", {.replicas = {1, 2}, .isr = {2}});
-  change(cluster,
-         [](PartitionChanges& changes) { EXPECT_EQ(elect_preferred_leaders(0, 1000, changes), std::nullopt); });
+  change(cluster, [](PartitionChanges& changes) {
+    for (const Partition& partition : changes.topics().imbalanced()) elect_preferred_leader(partition, changes);
+  });
   EXPECT_EQ(cluster.lines, (Lines{"Change a-0 leader 1"}));
 }
 
