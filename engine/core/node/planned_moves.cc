@@ -73,13 +73,32 @@ PlannedMove::Progress PlannedMoves::advance(Entry& entry, NodeState& node, WalkB
   request.now = now;
   const HandlerContext context = handler_context(node, request);
   RecordList records = new_records(node);
+  if (!entry.move.is_planned()) {
+    PartitionChanges trial(context, records);
+    entry.move.plan(budget, trial);
+    if (!entry.move.is_planned()) return PlannedMove::Progress::out_of_budget;
+    records.truncate(0);
+  }
   PartitionChanges changes(context, records);
-  const PlannedMove::Progress progress = entry.move.advance(now.mono, gains_, budget, changes);
+  const PlannedMove::Progress progress = entry.move.advance(now.mono, budget, changes);
   if (entry.move.kind() != PlannedMove::Kind::requested_election) append_own_records(node, records, now, out);
   else if (append_records(node, records, now, out, Pace::at_once, &request) != ErrorCode::none)
     entry.was_refused = true;
-  node.arena.reset();
+  if (!node.failed && !entry.was_refused && progress != PlannedMove::Progress::out_of_budget)
+    give_head_start(entry.move, node, now, out);
   return progress;
+}
+
+void PlannedMoves::give_head_start(const PlannedMove& move, NodeState& node, const Time& now, Effects& out) {
+  const Offset begin = node.raft.log.end();
+  NodeId broker = no_node;
+  append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
+    PartitionChanges changes(context, records);
+    broker = move.raise_epochs_again(changes);
+  });
+  if (node.raft.log.end() == begin) return;
+  head_start_ = {broker, begin, node.raft.log.end()};
+  plan_no_op(node, now);  // an earlier one would end the head start
 }
 
 void PlannedMoves::take_turn(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
@@ -91,6 +110,7 @@ void PlannedMoves::take_turn(NodeState& node, WalkBudget& budget, const Time& no
   if (!node.timers.is_set(Timer::planned_moves))
     node.timers.set(Timer::planned_moves, now.mono + pause_between_steps_ns());
   const PlannedMove::Progress progress = advance(*entry, node, budget, now, out);
+  node.arena.reset();
   if (progress == PlannedMove::Progress::end_of_step) ++turn_;
   if (progress != PlannedMove::Progress::done || node.failed) return;
   switch (entry->move.kind()) {
@@ -109,7 +129,6 @@ void PlannedMoves::take_turn(NodeState& node, WalkBudget& budget, const Time& no
 // The moves that still wait for their turn go first, so that none starves when the controller is slower than the steps.
 void PlannedMoves::begin_step() {
   std::ranges::rotate(moves_, moves_.begin() + static_cast<std::ptrdiff_t>(std::exchange(turn_, 0)));
-  gains_.clear();
 }
 
 void PlannedMoves::cancel(NodeState& node) {

@@ -31,17 +31,6 @@ NodeId remaining_member(const Partition& partition, const Eligibility& eligibili
   });
 }
 
-bool elect(const Partition& partition, Election election, PartitionChanges& changes) {
-  const Topic& topic = changes.topics().topic_of(partition);
-  const Eligibility eligibility(changes.context());
-  PartitionChangeBuilder builder(changes.now(partition), topic.id, eligibility, changes.rules_of(topic));
-  builder.election(election);
-  if (election == Election::hand_over && changes.context().config.spread_leaders) {
-    builder.spread_leaders([&changes](NodeId node) { return changes.leaderships(node); });
-  }
-  return changes.add(partition, builder);
-}
-
 // Calls `visit` for at most `max_partitions` of the partitions in `ranges`, beginning at slot `from` of the image.
 // Returns the slot of the next partition, or nullopt after the last one.
 template <class Visit>
@@ -125,11 +114,22 @@ std::optional<std::uint32_t> finish_reassignments(std::uint32_t from, std::size_
   changes.add(partition, builder);
 }
 
+bool elect_leader(const Partition& partition, Election election, PartitionChanges& changes) {
+  const Topic& topic = changes.topics().topic_of(partition);
+  const Eligibility eligibility(changes.context());
+  PartitionChangeBuilder builder(changes.now(partition), topic.id, eligibility, changes.rules_of(topic));
+  builder.election(election);
+  if (election == Election::hand_over && changes.context().config.spread_leaders) {
+    builder.spread_leaders([&changes](NodeId node) { return changes.leaderships(node); });
+  }
+  return changes.add(partition, builder);
+}
+
 std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size_t max_partitions,
                                                    PartitionChanges& changes) {
   return visit_slice({changes.topics().leaderless()}, from, max_partitions, changes, [&](const Partition& partition) {
     if (changes.election_of(changes.topics().topic_of(partition)) != Election::unclean) return;
-    elect(partition, Election::unclean, changes);
+    elect_leader(partition, Election::unclean, changes);
   });
 }
 
@@ -137,7 +137,7 @@ bool elect_preferred_leader(const Partition& partition, PartitionChanges& change
   if (changes.now(partition).has_preferred_leader()) return true;
   // Any election replaces a stopping leader, also if the preferred replica cannot lead.
   const bool was_stopping = Eligibility(changes.context()).is_stopping(changes.now(partition).leader);
-  return elect(partition, Election::preferred, changes) &&
+  return elect_leader(partition, Election::preferred, changes) &&
          (!was_stopping || changes.now(partition).has_preferred_leader());
 }
 
@@ -146,7 +146,7 @@ void replace_demoted_leader(const Partition& partition, PartitionChanges& change
   const bool has_successor = std::ranges::any_of(changes.now(partition).isr(), [&](NodeId node) {
     return !changes.demoted().has(node) && eligibility.may_lead(partition, node);
   });
-  if (has_successor) elect(partition, Election::hand_over, changes);
+  if (has_successor) elect_leader(partition, Election::hand_over, changes);
 }
 
 }  // namespace hayward::core

@@ -51,6 +51,8 @@ void update_leader_and_isr(const Partition& partition, const ChangedBrokers& bro
 std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size_t max_partitions,
                                                    PartitionChanges& changes);
 
+// Returns false if nothing changes.
+bool elect_leader(const Partition& partition, Election election, PartitionChanges& changes);
 // Returns false if the preferred replica is not available.
 bool elect_preferred_leader(const Partition& partition, PartitionChanges& changes);
 // Gives a partition that a demoted broker leads to an active replica in the ISR that is not demoted, if there is one.

@@ -2,8 +2,10 @@
 #include "engine/core/control/partitions/planned_move.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "engine/core/control/partitions/leader_and_isr.h"
+#include "engine/core/image/replay.h"
 #include "engine/core/image/slot_union.h"
 #include "schemas/records/partition_change_record.h"
 
@@ -11,12 +13,18 @@ namespace hayward::core {
 namespace {
 
 // Each step costs every broker a new image of the changed topics, so more frequent steps make the waits longer.
-constexpr std::int64_t step_pause_ms = 150;
+constexpr std::int64_t step_pause_ms = 300;
+// A broker could not apply more within its head start.
+constexpr std::size_t largest_step_with_head_start = 100;
 // A stopping broker asks every 2 s whether it may go. The others must have reported the last step before that.
-constexpr std::int64_t longest_shutdown_ms = 3750;
+constexpr std::int64_t longest_shutdown_ms = 1850;
 // An operator waits for a request or a demotion, and a broker forwards only one request at a time.
 constexpr std::int64_t longest_awaited_move_ms = 10'000;
 constexpr std::int64_t longest_automatic_move_ms = 60'000;
+
+bool has_new_leader(const Partition& before, const Partition& after) {
+  return after.has_leader() && after.leader != before.leader;
+}
 
 }  // namespace
 
@@ -34,11 +42,13 @@ PlannedMove PlannedMove::shutdown(BrokerIncarnation broker, MonoTime now) {
 
 PlannedMove PlannedMove::requested_election(const RecordList& decided, MonoTime deadline) {
   PlannedMove move(Kind::requested_election, deadline);
+  move.next_slot_.reset();
+  move.leaderships_ = decided.size();
   Arena arena;
   for (std::size_t i = 0; i < decided.size(); ++i) {
     const auto record = records::decode_body<records::PartitionChangeRecord>(*records::parse_frame(decided[i]), arena);
     HAYWARD_ASSERT(record.has_value(), "an election only changes partitions");
-    move.listed_.push_back({record->topic_id, record->partition_id});
+    move.left_[record->leader].push_back({record->topic_id, record->partition_id});
   }
   return move;
 }
@@ -68,58 +78,102 @@ std::vector<PartitionRange> PlannedMove::ranges(const PartitionChanges& changes)
   return found;
 }
 
-void PlannedMove::count_partitions(const PartitionChanges& changes) {
-  total_ = listed_.size();
-  for (const PartitionRange& range : ranges(changes)) *total_ += range.size();
-}
-
-// Returns null after the last one.
-const Partition* PlannedMove::next_partition(SlotUnion& slots, const PartitionChanges& changes) {
-  while (next_ < listed_.size()) {
-    const Listed& listed = listed_[next_++];
-    if (const Partition* partition = changes.topics().partition(listed.topic, listed.index)) return partition;
-    has_missed_ = true;
-  }
-  const std::optional<std::uint32_t> slot = slots.next();
-  if (!slot) return nullptr;
-  next_ = *slot + 1;
-  return &changes.topics().at_slot(*slot);
-}
-
-void PlannedMove::change(const Partition& partition, PartitionChanges& changes) {
+// Returns false if an election is impossible.
+bool PlannedMove::change(const Partition& partition, PartitionChanges& changes) const {
   switch (kind_) {
-    case Kind::shutdown: return update_leader_and_isr(partition, {.to_remove = {&broker_.id, 1}}, changes);
-    case Kind::demotion: return replace_demoted_leader(partition, changes);
+    case Kind::shutdown: update_leader_and_isr(partition, {.to_remove = {&broker_.id, 1}}, changes); break;
+    case Kind::demotion: replace_demoted_leader(partition, changes); break;
     case Kind::automatic_election:
-    case Kind::requested_election:
-      if (!elect_preferred_leader(partition, changes)) has_missed_ = true;
+    case Kind::requested_election: return elect_preferred_leader(partition, changes);
+  }
+  return true;
+}
+
+void PlannedMove::plan(WalkBudget& budget, PartitionChanges& trial) {
+  SlotUnion slots;
+  for (const PartitionRange& range : ranges(trial)) slots.add(range.slots(), *next_slot_);
+  for (next_slot_ = slots.next(); next_slot_ && !budget.spent(); next_slot_ = slots.next()) {
+    budget.charge(1);
+    const Partition& before = trial.topics().at_slot(*next_slot_);
+    change(before, trial);
+    const Partition& after = trial.now(before);
+    if (after.partition_epoch == before.partition_epoch) continue;
+    // A shutdown has no time for turns, so its successors work side by side. Steps then only help one that gets many.
+    const bool takes_turns = kind_ != Kind::shutdown;
+    left_[takes_turns ? after.leader : no_node].push_back({trial.topics().topic_of(before).id, before.index});
+    if (!has_new_leader(before, after)) continue;
+    leaderships_ = takes_turns ? leaderships_ + 1 : std::max(leaderships_, ++inherited_[after.leader]);
   }
 }
 
-PlannedMove::Progress PlannedMove::advance(MonoTime now, Gains& gains, WalkBudget& budget, PartitionChanges& changes) {
+// The broker with the longest list goes first, so they take turns. Each of the others needs a step for its remainder.
+// If a turn would be too large for a head start, all brokers share the step.
+PlannedMove::Step PlannedMove::next_step(MonoTime now, const NodeConfig& config) const {
+  const std::int64_t later_steps = (deadline_ - now) / pause_between_steps_ns();
+  if (later_steps <= 0 || !needs_steps(config, leaderships_)) return {.due = SIZE_MAX};
+  const auto length = [](const auto& list) { return list.second.size(); };
+  std::size_t partitions = 0;
+  for (const auto& list : left_) partitions += length(list);
+  const auto& [broker, longest] = *std::ranges::max_element(left_, {}, length);
+  const bool is_first = partitions >= leaderships_;
+  if (is_first && longest.size() <= config.leaderships_per_step) return {.due = SIZE_MAX};
+  const auto share = [partitions](std::int64_t steps) {
+    return (partitions - 1) / static_cast<std::size_t>(steps) + 1;
+  };
+  const std::size_t turn =
+      std::min(longest.size(), share(std::max<std::int64_t>(1, later_steps + 2 - std::ssize(left_))));
+  if (turn > largest_step_with_head_start) return {.due = share(later_steps + 1)};
+  return {.broker = broker, .due = turn};
+}
+
+void PlannedMove::carry_out(Listed listed, PartitionChanges& changes) {
+  const Partition* partition = changes.topics().partition(listed.topic, listed.index);
+  if (partition == nullptr || !change(*partition, changes)) {
+    has_missed_ = true;
+  } else if (has_new_leader(*partition, changes.now(*partition))) {
+    if (++step_->moved <= largest_step_with_head_start) last_moved_.push_back(listed);
+    else last_moved_.clear();
+  }
+  if (step_->due > 0) --step_->due;
+}
+
+PlannedMove::Progress PlannedMove::advance(MonoTime now, WalkBudget& budget, PartitionChanges& changes) {
   const NodeConfig& config = changes.context().config;
-  if (!total_) count_partitions(changes);
-  if (!due_) {
-    const std::int64_t later_steps = needs_steps(config, *total_) ? (deadline_ - now) / pause_between_steps_ns() : 0;
-    const std::size_t left = *total_ - std::min(*total_, visited_);
-    due_ = later_steps <= 0 ? SIZE_MAX : visited_ + left / static_cast<std::size_t>(later_steps + 1);
-  }
-  SlotUnion slots;
-  for (const PartitionRange& range : ranges(changes)) slots.add(range.slots(), next_);
-  while (!budget.spent()) {
+  last_moved_.clear();
+  while (!left_.empty()) {
+    if (budget.spent()) return Progress::out_of_budget;
     budget.charge(1);
-    const Partition* partition = next_partition(slots, changes);
-    if (partition == nullptr) return Progress::done;
-    change(*partition, changes);
-    ++visited_;
-    const NodeId leader = changes.now(*partition).leader;
-    if (leader == partition->leader || leader == no_node) continue;
-    if (++gains[leader] >= config.leaderships_per_step && visited_ >= *due_) {
-      due_.reset();
-      return Progress::end_of_step;
-    }
+    if (!step_) step_ = next_step(now, config);
+    const auto list = step_->broker
+                          ? left_.find(*step_->broker)
+                          : std::next(left_.begin(), static_cast<std::ptrdiff_t>(step_->moved % left_.size()));
+    carry_out(list->second.front(), changes);
+    list->second.pop_front();
+    const bool is_full =
+        (step_->broker && list->second.empty()) || (step_->due == 0 && step_->moved >= config.leaderships_per_step);
+    if (list->second.empty()) left_.erase(list);
+    if (!is_full || left_.empty()) continue;
+    if (std::exchange(step_, std::nullopt)->moved > 0) return Progress::end_of_step;
   }
-  return Progress::out_of_budget;
+  return Progress::done;
+}
+
+NodeId PlannedMove::raise_epochs_again(PartitionChanges& changes) const {
+  // A stopping broker would have to wait until the others have read the second batch.
+  if (last_moved_.empty() || kind_ == Kind::shutdown || !needs_steps(changes.context().config, leaderships_))
+    return no_node;
+  const auto find = [&](Listed listed) { return changes.topics().partition(listed.topic, listed.index); };
+  records::PartitionChangeRecord record;
+  record.leader = find(last_moved_.front())->leader;
+  if (!Eligibility(changes.context()).is_active(record.leader)) return no_node;
+  if (std::ranges::any_of(last_moved_, [&](Listed listed) { return find(listed)->leader != record.leader; }))
+    return no_node;
+  for (const Listed listed : last_moved_) {
+    record.topic_id = listed.topic;
+    record.partition_id = listed.index;
+    if (merge(*find(listed), record)) changes.records().add(record);  // an epoch may be at its maximum
+  }
+  return record.leader;
 }
 
 }  // namespace hayward::core

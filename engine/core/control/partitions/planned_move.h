@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <vector>
@@ -24,14 +25,10 @@ class Partition;
 class PartitionChanges;
 class PartitionRange;
 class RecordList;
-class SlotUnion;
 
 // Whether a move of so many leaderships is large.
 bool needs_steps(const NodeConfig& config, std::size_t leaderships);
 std::int64_t pause_between_steps_ns();
-
-// How many leaderships each broker has got in the present step. All moves share it.
-using Gains = std::map<NodeId, std::size_t>;
 
 class PlannedMove {
  public:
@@ -45,9 +42,14 @@ class PlannedMove {
   static PlannedMove automatic_election(MonoTime now);
   static PlannedMove demotion(MonoTime now);
 
-  // Continues this move's part of a step. Each partition is decided by its state at that time. The caller must replay
-  // the new records before the next call.
-  Progress advance(MonoTime now, Gains& gains, WalkBudget& budget, PartitionChanges& changes);
+  // A move begins with a trial, which finds the partitions and their next leaders. Its records are never appended.
+  bool is_planned() const { return !next_slot_; }
+  void plan(WalkBudget& budget, PartitionChanges& trial);
+  // Continues the present step. Each partition is decided by its state at that time. The caller must replay the new
+  // records before the next call.
+  Progress advance(MonoTime now, WalkBudget& budget, PartitionChanges& changes);
+  // Adds the records of a head start (head_start.h) for the last advance(), if one helps. Returns the broker for it.
+  NodeId raise_epochs_again(PartitionChanges& changes) const;
 
   Kind kind() const { return kind_; }
   BrokerIncarnation stopping_broker() const { return broker_; }
@@ -59,21 +61,27 @@ class PlannedMove {
     TopicId topic;
     PartitionIndex index;
   };
+  struct Step {
+    std::optional<NodeId> broker{};  // the key of its list; without one, it takes all that are left
+    std::size_t due = 0;             // how many more partitions the deadline needs
+    std::size_t moved = 0;
+  };
 
   PlannedMove(Kind kind, MonoTime deadline) : kind_(kind), deadline_(deadline) {}
   std::vector<PartitionRange> ranges(const PartitionChanges& changes) const;
-  void count_partitions(const PartitionChanges& changes);
-  const Partition* next_partition(SlotUnion& slots, const PartitionChanges& changes);
-  void change(const Partition& partition, PartitionChanges& changes);
+  Step next_step(MonoTime now, const NodeConfig& config) const;
+  bool change(const Partition& partition, PartitionChanges& changes) const;
+  void carry_out(Listed listed, PartitionChanges& changes);
 
   Kind kind_;
   MonoTime deadline_;  // no step comes later
   BrokerIncarnation broker_{};
-  std::vector<Listed> listed_;
-  std::uint32_t next_ = 0;  // an index of listed_, or else a slot of the image
-  std::optional<std::size_t> total_;
-  std::size_t visited_ = 0;
-  std::optional<std::size_t> due_;  // what visited_ must reach in this step to meet the deadline
+  std::optional<std::uint32_t> next_slot_ = 0;  // of the image, during the trial
+  std::map<NodeId, std::deque<Listed>> left_;   // by the leader after the trial; no list is empty
+  std::size_t leaderships_ = 0;                 // that decide whether the move is large
+  std::map<NodeId, std::size_t> inherited_;     // in the trial of a shutdown
+  std::optional<Step> step_;
+  std::vector<Listed> last_moved_;
   bool has_missed_ = false;
 };
 

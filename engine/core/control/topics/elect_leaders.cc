@@ -31,15 +31,12 @@ bool is_needed(const Partition& partition, Election election) {
   return election == Election::preferred ? !partition.has_preferred_leader() : !partition.has_leader();
 }
 
-ErrorCode elect(const Topic& topic, const Partition& partition, Election election, PartitionChanges& changes) {
+ErrorCode elect(const Partition& partition, Election election, PartitionChanges& changes) {
   if (!is_needed(changes.now(partition), election)) return ErrorCode::election_not_needed;
   if (election == Election::preferred)
     return elect_preferred_leader(partition, changes) ? ErrorCode::none : ErrorCode::preferred_leader_not_available;
-  const Eligibility eligibility(changes.context());
-  PartitionChangeBuilder builder(changes.now(partition), topic.id, eligibility, changes.rules_of(topic));
-  const bool is_chosen = changes.context().request.client_id == choosing_client_id;
-  builder.election(is_chosen ? Election::chosen : election);
-  return changes.add(partition, builder) ? ErrorCode::none : ErrorCode::eligible_leaders_not_available;
+  if (changes.context().request.client_id == choosing_client_id) election = Election::chosen;
+  return elect_leader(partition, election, changes) ? ErrorCode::none : ErrorCode::eligible_leaders_not_available;
 }
 
 std::optional<std::string_view> text_of(ErrorCode error) {
@@ -147,7 +144,7 @@ void ListedElections::elect_partition(PartitionIndex index) {
     const std::string text = "No such partition as " + topic_->name + "-" + std::to_string(index.value);
     return add_result(arena, index, missing, arena.copy(text), result);
   }
-  const ErrorCode error = elect(*topic_, *partition, *election_of_type(request_.election_type), *changes_);
+  const ErrorCode error = elect(*partition, *election_of_type(request_.election_type), *changes_);
   add_result(arena, index, error, text_of(error, *partition, changes_->demoted()), result);
 }
 
@@ -187,7 +184,7 @@ bool ElectionsEverywhere::step(const HandlerContext& context, WalkBudget& budget
     budget.charge(1);
     next_slot_ = *slot + 1;
     const Partition& partition = topics.at_slot(*slot);
-    const ErrorCode error = elect(topics.topic_of(partition), partition, election, changes);
+    const ErrorCode error = elect(partition, election, changes);
     if (error == ErrorCode::election_not_needed) continue;
     const auto position =
         static_cast<std::size_t>(std::ranges::lower_bound(listed_, partition.topic) - listed_.begin());

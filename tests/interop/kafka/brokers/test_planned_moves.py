@@ -10,7 +10,7 @@ from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import hayward
 from tests.harness.trio import PATIENT_CONTROLLER, Load, Trio
 
-PARTITIONS, HAYWARD, JAVA = 150, 3001, 3003
+PARTITIONS, HAYWARD, JAVA = 210, 3001, 3003
 
 
 def lead_with(quorum, node):
@@ -36,9 +36,11 @@ def take_back(quorum):
 
 def batches_by_epoch(trio, since):
     """How many new leaders each batch has."""
-    found = collections.defaultdict(collections.Counter)
+    found, moved = collections.defaultdict(collections.Counter), set()
     for record in trio.records("PartitionChangeRecord", since=since):
-        if record["data"].get("leader", -2) >= 0:
+        move = record["data"]["partitionId"], record["data"].get("leader", -2)
+        if move[1] >= 0 and move not in moved:  # a head start names the leader again
+            moved.add(move)
             found[record["epoch"]][record["timestamp"]] += 1
     assert sum(sum(batches.values()) for batches in found.values()) == PARTITIONS
     return list(found.values())

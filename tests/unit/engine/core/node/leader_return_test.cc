@@ -51,8 +51,8 @@ TEST_F(ReturnOfLeaders, GoesInSteps) {
   lose_and_return(500);
   catch_up(0, 500);
   EXPECT_EQ(led_after_s(period_s), 8u);
-  EXPECT_EQ(led_after_s(1), 56u);
-  EXPECT_EQ(led_after_s(4), 250u);
+  EXPECT_EQ(led_after_s(1), 32u);
+  EXPECT_EQ(led_after_s(9), 250u);
 }
 
 TEST_F(ReturnOfLeaders, AReplicaThatStaysBehindDelaysOnlyItsOwnPartition) {
@@ -66,7 +66,7 @@ TEST_F(ReturnOfLeaders, AReplicaThatStaysBehindDelaysOnlyItsOwnPartition) {
 
 TEST_F(ReturnOfLeaders, ReplicasThatAreBehindDoNotUseUpAStep) {
   lose_and_return(500);
-  catch_up(400, 500);
+  catch_up(200, 500);
   EXPECT_EQ(led_after_s(period_s), 8u);
 }
 

@@ -71,6 +71,7 @@ TEST_F(MarksOfBrokers, TheHandOverGoesInSlicesAndContinuesAfterAFailover) {
   finish();
   configure("hayward.demote.1");
   const std::size_t before = led_by(1);
+  for (std::size_t tried = 0; tried < before; tried += slice) ASSERT_EQ(run_slice(), "");
   EXPECT_EQ(changes_in(run_slice()), slice);
   machine.flush();
   ASSERT_EQ(led_by(1), before - slice);
@@ -128,7 +129,7 @@ TEST_F(MarksOfBrokers, AnIdleClusterIsNotScannedEvenIfAllBrokersAreDemoted) {
   EXPECT_EQ(image().topics().imbalanced().size(), 0u);
 
   configure("hayward.demote.2", std::nullopt);
-  pass_s(5);
+  pass_s(10);
   EXPECT_EQ(led_by(1), 0u);
 }
 

@@ -1,11 +1,14 @@
 // Shutdowns, preferred elections and demotions move many leaderships in steps, and keep their deadlines.
 #include "engine/base/prng.h"
+#include "engine/core/head_start.h"
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/alter_partition_response.h"
 #include "schemas/messages/delete_topics_request.h"
 #include "schemas/messages/delete_topics_response.h"
 #include "schemas/messages/elect_leaders_request.h"
 #include "schemas/messages/elect_leaders_response.h"
+#include "schemas/messages/fetch_request.h"
+#include "schemas/messages/fetch_response.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
 #include "tests/unit/engine/core/node/broker_slices.h"
@@ -16,7 +19,7 @@ namespace {
 class MovesInSteps : public BrokerSlices {
  protected:
   static constexpr std::size_t step = 8;
-  static constexpr std::int64_t pause_ms = 150, shutdown_ms = 3750, awaited_ms = 10'000;
+  static constexpr std::int64_t pause_ms = 300, shutdown_ms = 1850, awaited_ms = 10'000;
   static constexpr std::uint32_t client = 7;
 
   explicit MovesInSteps(bool has_elr = false) : BrokerSlices({.bootstrap_features = has_elr}) {}
@@ -73,13 +76,13 @@ class MovesInSteps : public BrokerSlices {
 };
 
 TEST_F(MovesInSteps, ABrokerStopsOnlyWhenTheOthersKnowTheLastStep) {
-  start(120);
-  for (std::size_t left = 120; left > 0; left -= step) {
+  start(140);
+  for (std::size_t left = 140; left > 20; left -= 20) {
     beat(2);
     beat(3);
     ASSERT_FALSE(may_stop());
     ASSERT_TRUE(broker(1).in_controlled_shutdown);
-    ASSERT_EQ(led_by(1), left - step);
+    ASSERT_EQ(led_by(1), left - 20);
     pass_ms(pause_ms);
   }
   EXPECT_EQ(in_isr_of(1), 0U);
@@ -93,7 +96,7 @@ TEST_F(MovesInSteps, ALargeShutdownHasEvenStepsAndKeepsItsDeadlineWithoutAnyHear
   start(3000);
   may_stop();
   pass_ms(shutdown_ms / 2);
-  EXPECT_NEAR(static_cast<double>(led_by(1)), 1500, 150);
+  EXPECT_NEAR(static_cast<double>(led_by(1)), 3000.0 * 3 / 7, 10);
   pass_ms(shutdown_ms / 2);
   EXPECT_EQ(in_isr_of(1), 0U);
 }
@@ -259,11 +262,11 @@ TEST_F(MovesInSteps, ATopicCanBeDeletedMeanwhile) {
   EXPECT_EQ(results_with(ErrorCode::none), 0U);
 }
 
-TEST_F(MovesInSteps, RequestsShareTheStepsUntilThereAreTooMany) {
+TEST_F(MovesInSteps, RequestsGoInStepsUntilThereAreTooMany) {
   start(200);
   take_leaderships_away();
   for (const std::uint32_t connection : {1U, 2U, 3U, 4U}) elect(15'000, connection);
-  EXPECT_LT(led_by(1), 2 * step);
+  EXPECT_EQ(led_by(1), 4 * step);
   elect();
   EXPECT_EQ(led_by(1), 200U);
   pass_ms(pause_ms);
@@ -291,6 +294,116 @@ TEST_F(MovesInSteps, AControllerThatStopsSendsTheClientOn) {
   finish();
   EXPECT_EQ(machine.answer<ElectLeadersResponse>(client).value().error_code, ErrorCode::not_controller);
   EXPECT_TRUE(machine.stopped());
+}
+
+TEST_F(MovesInSteps, AShutdownHasNoneIfEachSuccessorGetsFew) {
+  start(90);
+  create_topic("u", 270, {1, 3, 2});
+  finish();
+  ASSERT_EQ(led_by(1), 180U);
+  may_stop();
+  EXPECT_EQ(in_isr_of(1), 0U);
+}
+
+TEST_F(MovesInSteps, TheNewLeadersTakeTurns) {
+  start(90);
+  create_topic("u", 270, {1, 3, 2});
+  finish();
+  demote(true);
+  EXPECT_EQ(std::pair(led_by(2), led_by(3)), std::pair(180 + step, std::size_t{180}));
+  pass_ms(pause_ms);
+  EXPECT_EQ(std::pair(led_by(2), led_by(3)), std::pair(180 + step, 180 + step));
+}
+
+TEST_F(MovesInSteps, TheNewLeadersShareAStepThatIsTooLargeForOne) {
+  start(2040);
+  create_topic("u", 3 * 2040, {1, 3, 2});
+  finish();
+  demote(true);
+  EXPECT_EQ(led_by(2), 4080U + 60);
+  EXPECT_EQ(led_by(3), led_by(2));
+  pass_ms(awaited_ms);
+  EXPECT_EQ(led_by(1), 0U);
+}
+
+// The first step has given broker 2 some of broker 1's leaderships.
+class HeadStartOfAStep : public MovesInSteps {
+ protected:
+  HeadStartOfAStep() {
+    start(200);
+    demote(true);
+    moves = machine.disk.end().value - static_cast<std::int64_t>(2 * step);
+    epochs = moves + static_cast<std::int64_t>(step);
+  }
+  void fetch(std::int32_t replica, std::int64_t offset) {
+    messages::FetchRequest request;
+    request.replica_state.replica_id = NodeId{replica};
+    request.max_wait_ms = 500;
+    request.max_bytes = 1 << 20;
+    auto& topic = request.topics.push_back(arena);
+    topic.topic_id = metadata_topic_id;
+    auto& asked = topic.partitions.push_back(arena);
+    asked.fetch_offset = asked.high_watermark = Offset{offset};
+    asked.current_leader_epoch = asked.last_fetched_epoch = machine.node().view().epoch;
+    machine.ask(fetcher, request);
+  }
+  // Where the records of the response end.
+  std::int64_t end_of_response(std::int64_t offset) {
+    std::size_t bytes =
+        machine.answer<messages::FetchResponse>(fetcher).value().responses[0].partitions[0].records->size();
+    for (const BatchPtr& batch : machine.disk.batches) {
+      if (batch->base.value != offset || bytes == 0) continue;
+      bytes -= batch->bytes.size();
+      offset = batch->last.value + 1;
+    }
+    return offset;
+  }
+
+  static constexpr std::uint32_t fetcher = 8;
+  std::int64_t moves = 0, epochs = 0;  // the offsets of its two batches
+};
+
+TEST_F(HeadStartOfAStep, AFollowerLearnsOfTheMoveAtOnceAndOfTheSecondEpochWithTheNextStep) {
+  EXPECT_EQ(partition("t", 0).leader_epoch.value, partition("t", 597).leader_epoch.value + 2);
+  for (int round = 0; round < 4; ++round) {  // a no-op record would be due in one of them
+    const std::int64_t from = round == 0 ? moves : epochs;
+    fetch(3, from);
+    if (round > 0) {
+      pass_ms(pause_ms - 10);
+      ASSERT_FALSE(machine.answered(fetcher));
+      pass_ms(10);
+      epochs += static_cast<std::int64_t>(2 * step);
+    }
+    ASSERT_EQ(end_of_response(from), epochs);
+  }
+}
+
+TEST_F(HeadStartOfAStep, TheNewLeaderAndReadersThatAreNoBrokersDoNotWait) {
+  for (const std::int32_t replica : {2, 99, -1}) {
+    fetch(replica, moves);
+    EXPECT_EQ(end_of_response(moves), machine.disk.end().value) << replica;
+  }
+  EXPECT_FALSE((HeadStart{NodeId{1}, Offset{5}, Offset{9}}.delays(alias_of(NodeId{1}), Offset{9})));
+}
+
+TEST_F(HeadStartOfAStep, AFenceEndsIt) {
+  fetch(3, epochs);
+  expire({1});
+  finish();
+  EXPECT_GT(end_of_response(epochs), epochs + static_cast<std::int64_t>(step));
+}
+
+TEST_F(HeadStartOfAStep, ItEndsAlsoIfNothingMoreIsCommitted) {
+  const std::int64_t end = machine.disk.end().value;
+  fetch(3, epochs);
+  machine.advance_time_ms(HeadStart::longest_wait_ms);
+  EXPECT_EQ(end_of_response(epochs), end);
+}
+
+TEST_F(HeadStartOfAStep, AStopEndsIt) {
+  fetch(3, epochs);
+  machine.step(Stop{});
+  EXPECT_EQ(end_of_response(epochs), machine.disk.end().value);
 }
 
 }  // namespace

@@ -131,10 +131,11 @@ class DemoteMark : public ::testing::Test {
   }
   void run_scan(PlannedMove move) {
     cluster.run([&](const HandlerContext& context, RecordList& records) {
-      PartitionChanges changes(context, records);
-      Gains gains;
+      PartitionChanges trial(context, records), changes(context, records);
       WalkBudget unlimited(SIZE_MAX);
-      return move.advance({}, gains, unlimited, changes);
+      move.plan(unlimited, trial);
+      records.truncate(0);
+      return move.advance({}, unlimited, changes);
     });
   }
   auto request_election(std::int8_t type) {
