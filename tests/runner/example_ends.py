@@ -1,5 +1,6 @@
 """Examples for test_children.py; pytest does not collect them. None of their own assertions fails. An example with a docstring must
 fail nevertheless, because of the end that the docstring names."""
+import ctypes
 import os
 import signal
 import subprocess
@@ -86,7 +87,8 @@ def test_a_crash_at_shutdown(controller):
     controller.pause()
     controller.wait_paused()
     controller.signal(signal.SIGTERM)
-    os.kill(controller.process.pid, signal.SIGABRT)
+    # If another thread took this signal, the main thread could exit with 0 before it takes effect.
+    assert ctypes.CDLL(None).tgkill(controller.process.pid, controller.process.pid, signal.SIGABRT) == 0
     controller.resume()
     controller.stop()
 
