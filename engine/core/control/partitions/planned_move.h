@@ -62,7 +62,7 @@ class PlannedMove {
     PartitionIndex index;
   };
   struct Step {
-    std::optional<NodeId> broker{};  // the key of its list; without one, it takes all that are left
+    std::optional<NodeId> broker{};  // the key of its list; without one, all lists share the step
     std::size_t due = 0;             // how many more partitions the deadline needs
     std::size_t moved = 0;
   };
