@@ -64,8 +64,9 @@ def main() -> None:
     rows, load_before, meter = collections.defaultdict(list), controllers.load_average(), busy.Meter()
     with tempfile.TemporaryDirectory() as folder:
         bench = controllers.Bench(pathlib.Path(folder), None, baseline=options.baseline and options.baseline.resolve())
-        for _, tls, shards, kind in itertools.product(range(options.repeats), (False, True), map(int, options.shards.split(",")), kinds):
-            rows[f"{controllers.NAMES[kind]} | {'mTLS' if tls else 'none'} | {shards}"].append(measure(bench, kind, shards, tls, options))
+        for repeat, tls, shards in itertools.product(range(options.repeats), (False, True), map(int, options.shards.split(","))):
+            for kind in kinds[::-1] if repeat % 2 else kinds:  # so that the order favours neither
+                rows[f"{controllers.NAMES[kind]} | {'mTLS' if tls else 'none'} | {shards}"].append(measure(bench, kind, shards, tls, options))
     conditions = results.conditions(load_before, note=options.note)
     head = (f"CPU time per heartbeat: median (range) of {options.repeats}. The busiest thread gives a bound, and no measured rate. "
             f"{results.conditions_text('bench/shards.py', conditions)} {busy.notice([meter.read('shards')])}")
