@@ -24,8 +24,9 @@ struct HeadStart {
   Offset begin = no_offset;  // of the records that the other brokers read later
   Offset end = no_offset;
 
+  bool is_in_force(Offset high_watermark) const { return high_watermark == end; }
   bool delays(NodeId replica, Offset high_watermark) const {
-    return high_watermark == end && replica != broker && replica != alias_of(broker);
+    return is_in_force(high_watermark) && replica != broker && replica != alias_of(broker);
   }
   // Whether a fetch waits although there are records for it. It gets them when its time is over.
   bool holds(NodeId replica, Offset fetch_offset, Offset high_watermark) const {

@@ -63,7 +63,7 @@ void ObserverFetches::publish(const PublishLog& published, Offset begin, std::sp
   // Drop old batches only after the waiting fetches have been answered. These fetches need all new batches, even if the
   // new batches alone exceed window_bytes.
   Offset needed = queue_.empty() ? high_watermark_ : queued_offsets_.begin()->first;
-  if (head_start_.end == high_watermark_) needed = std::min(needed, head_start_.begin);
+  if (head_start_.is_in_force(high_watermark_)) needed = std::min(needed, head_start_.begin);
   while (window_.count() > 1 && window_.base_of(1) <= needed &&
          (window_.bytes() > limits_.window_bytes || window_.base_of(1) <= log_start_)) {
     drop_oldest();

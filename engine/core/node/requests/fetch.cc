@@ -73,7 +73,7 @@ FetchResponse::PartitionData partition_response(const RaftState& raft, const Fet
 // Only brokers wait. Voters never do, because their fetches commit the records.
 HeadStart head_start_over(const NodeState& node, const FetchParameters& call) {
   const HeadStart& head_start = node.planned_moves.head_start();
-  const bool applies = head_start.end == node.raft.committed &&
+  const bool applies = head_start.is_in_force(node.raft.committed) &&
                        node.raft.voters.last().find(call.replica.id) == nullptr &&
                        node.image.cluster().broker(broker_of_replica(node, call.replica.id)) != nullptr;
   return applies ? head_start : HeadStart{};
