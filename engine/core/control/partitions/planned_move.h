@@ -52,6 +52,7 @@ class PlannedMove {
   NodeId raise_epochs_again(PartitionChanges& changes) const;
 
   Kind kind() const { return kind_; }
+  MonoTime deadline() const { return deadline_; }
   BrokerIncarnation stopping_broker() const { return broker_; }
   // Whether a requested election had become impossible when its turn came.
   bool has_missed() const { return has_missed_; }

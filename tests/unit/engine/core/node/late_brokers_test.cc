@@ -238,21 +238,60 @@ TEST_F(AfterFailover, ASnapshotHidesNoRecentChange) {
   EXPECT_EQ(fenced_after(9001), (Ids{1, 2, 3}));
 }
 
-TEST_F(AfterFailover, APreferredElectionWaitsUntilTheBrokerHasArrived) {
-  watch_all();
-  AlterPartitionReassignmentsRequest reorder;
-  auto& topic = reorder.topics.push_back(arena);
-  topic.name = "t";
-  const NodeId order[] = {NodeId{2}, NodeId{1}, NodeId{3}};
-  topic.partitions.push_back(arena).replicas = std::span<const NodeId>(order);
-  ASSERT_EQ(machine.asked<AlterPartitionReassignmentsResponse>(reorder).error_code, ErrorCode::none);
-  ElectLeadersRequest everywhere;
-  everywhere.topic_partitions = decltype(everywhere.topic_partitions)::null();
-  machine.asked<ElectLeadersResponse>(everywhere);
+// Broker 1 leads a partition that prefers broker 2.
+class ElectionAfterFailover : public AfterFailover {
+ protected:
+  ElectionAfterFailover() {
+    watch_all();
+    AlterPartitionReassignmentsRequest reorder;
+    auto& topic = reorder.topics.push_back(arena);
+    topic.name = "t";
+    const NodeId order[] = {NodeId{2}, NodeId{1}, NodeId{3}};
+    topic.partitions.push_back(arena).replicas = std::span<const NodeId>(order);
+    EXPECT_EQ(machine.asked<AlterPartitionReassignmentsResponse>(reorder).error_code, ErrorCode::none);
+  }
+  void elect(std::int32_t timeout_ms = 30'000) {
+    ElectLeadersRequest everywhere;
+    everywhere.topic_partitions = decltype(everywhere.topic_partitions)::null();
+    everywhere.timeout_ms = timeout_ms;
+    machine.ask(client, everywhere);
+    finish();
+  }
+  std::optional<ErrorCode> result_after(std::int64_t ms) {
+    pass(ms);
+    finish();
+    if (!machine.answered(client)) return std::nullopt;
+    return machine.answer<ElectLeadersResponse>(client)->replica_election_results[0].partition_result[0].error_code;
+  }
+
+  static constexpr std::uint32_t client = 77;
+};
+
+TEST_F(ElectionAfterFailover, ItWaitsUntilThePreferredLeaderHasArrived) {
+  elect();
+  hear(1);
+  EXPECT_EQ(result_after(2000), std::nullopt);
   EXPECT_EQ(partition("t", 0).leader, NodeId{1});
   hear(2);
-  machine.asked<ElectLeadersResponse>(everywhere);
+  EXPECT_EQ(result_after(300), ErrorCode::none);
   EXPECT_EQ(partition("t", 0).leader, NodeId{2});
+}
+
+TEST_F(ElectionAfterFailover, ItDoesNotWaitForOtherBrokers) {
+  hear(2);
+  elect();
+  EXPECT_EQ(result_after(0), ErrorCode::none);
+}
+
+TEST_F(ElectionAfterFailover, ItWaitsOnlyWithinItsTimeoutAndTheFirstSession) {
+  elect(1500);
+  EXPECT_EQ(result_after(1000), ErrorCode::preferred_leader_not_available);
+  elect();
+  EXPECT_EQ(result_after(6000), std::nullopt);
+  EXPECT_EQ(result_after(2000), ErrorCode::preferred_leader_not_available);
+  elect();
+  EXPECT_EQ(result_after(0), ErrorCode::preferred_leader_not_available);
+  EXPECT_EQ(partition("t", 0).leader, NodeId{1});
 }
 
 TEST_F(AfterFailover, ALateBrokerHoldsUpAControlledShutdownNoLongerThanUnderJava) {

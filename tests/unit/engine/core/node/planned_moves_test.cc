@@ -305,6 +305,15 @@ TEST_F(MovesInSteps, AShutdownHasNoneIfEachSuccessorGetsFew) {
   EXPECT_EQ(in_isr_of(1), 0U);
 }
 
+TEST_F(MovesInSteps, OneStepIsEnoughIfNoBrokerGetsMoreThanAStep) {
+  machine.config.leaderships_per_step = 90;
+  start(90);
+  create_topic("u", 270, {1, 3, 2});
+  finish();
+  demote(true);
+  EXPECT_EQ(led_by(1), 0U);
+}
+
 TEST_F(MovesInSteps, TheNewLeadersTakeTurns) {
   start(90);
   create_topic("u", 270, {1, 3, 2});
