@@ -24,15 +24,6 @@ bool has_lost_its_broker(const PlannedMove& move, const NodeState& node) {
          std::ranges::binary_search(node.brokers.work.ineligible(), stopping.id);
 }
 
-// Elections avoid these brokers (invariant L15), and a request that a failover has interrupted is usually back before
-// their heartbeats. It waits only in the first session, after which Java's controller would have fenced them.
-std::size_t brokers_worth_waiting_for(const NodeState& node, MonoTime deadline, MonoTime now) {
-  const AwaitedBrokers* awaited = awaited_brokers_for_elections(node);
-  const MonoTime end_of_session = node.brokers.states.activated_at() + ms_to_ns(node.config.broker_session_timeout_ms);
-  return awaited != nullptr && now + pause_between_steps_ns() <= std::min(deadline, end_of_session) ? awaited->size()
-                                                                                                    : 0;
-}
-
 // The response was made when the move began. If it is no longer true, handling the request again finds the errors.
 void release_election(NodeState& node, std::uint64_t move, bool response_holds, Effects& out) {
   std::erase_if(node.waiting.list(WaitFor::planned_move), [&](WaitingRequest& waiting) {
@@ -48,25 +39,25 @@ void release_election(NodeState& node, std::uint64_t move, bool response_holds, 
 
 void PlannedMoves::add(PlannedMove move) { moves_.push_back({std::move(move), ++added_}); }
 
-std::optional<std::uint64_t> PlannedMoves::add_request(const NodeState& node, const RequestContext& context,
+std::optional<std::uint64_t> PlannedMoves::add_request(const HandlerContext& context,
                                                        const messages::ElectLeadersRequest& request,
-                                                       const RecordList& decided, const ErrorCounts& errors) {
-  const MonoTime now = context.now.mono,
-                 deadline = PlannedMove::deadline_of_request(context.arrival, request.timeout_ms);
-  if (!elects_preferred_leaders(request) || deadline <= now ||
-      count(PlannedMove::Kind::requested_election) == max_requested_moves) {
-    return std::nullopt;
-  }
-  const std::size_t awaited =
-      errors.has(ErrorCode::preferred_leader_not_available) ? brokers_worth_waiting_for(node, deadline, now) : 0;
-  if (awaited == 0 && !needs_steps(node.config, decided.size())) return std::nullopt;
-  add(PlannedMove::requested_election(decided, deadline));
+                                                       const RecordList& decided) {
+  if (!elects_preferred_leaders(request) || !has_room_for_request()) return std::nullopt;
+  const MonoTime deadline = PlannedMove::deadline_of_request(context.request.arrival, request.timeout_ms);
+  const bool has_steps = needs_steps(context.config, decided.size()) && context.request.now.mono < deadline;
+  if (!has_steps && context.awaited_brokers == nullptr) return std::nullopt;
+  PlannedMove move = PlannedMove::requested_election(decided, deadline);
+  if (!has_steps && !move.has_awaited_leader(Eligibility(context))) return std::nullopt;
+  add(std::move(move));
   Entry& entry = moves_.back();
-  entry.awaited = awaited;
-  entry.request = context;
+  entry.request = context.request;
   entry.request.listener = {};
   entry.client_id = std::exchange(entry.request.client_id, std::nullopt).value_or("");
   return entry.number;
+}
+
+bool PlannedMoves::has_room_for_request() const {
+  return count(PlannedMove::Kind::requested_election) < max_requested_moves;
 }
 
 std::size_t PlannedMoves::count(PlannedMove::Kind kind) const {
@@ -82,10 +73,6 @@ bool PlannedMoves::is_stopping(BrokerIncarnation broker) const {
 
 PlannedMove::Progress PlannedMoves::advance(Entry& entry, NodeState& node, WalkBudget& budget, const Time& now,
                                             Effects& out) {
-  if (entry.awaited > 0) {
-    const bool has_news = brokers_worth_waiting_for(node, entry.move.deadline(), now.mono) != entry.awaited;
-    return has_news ? PlannedMove::Progress::done : PlannedMove::Progress::end_of_step;
-  }
   RequestContext request = entry.request;
   request.client_id = entry.client_id;
   request.now = now;
@@ -136,8 +123,7 @@ void PlannedMoves::take_turn(NodeState& node, WalkBudget& budget, const Time& no
       node.brokers.work.add(BrokerChangeKind::controlled_shutdown, entry->move.stopping_broker());
       break;
     case PlannedMove::Kind::requested_election:
-      release_election(node, entry->number, entry->awaited == 0 && !entry->move.has_missed() && !entry->was_refused,
-                       out);
+      release_election(node, entry->number, !entry->move.has_missed() && !entry->was_refused, out);
       break;
     case PlannedMove::Kind::automatic_election: plan_preferred_elections(node, now); break;
     case PlannedMove::Kind::demotion: node.hand_over.pause_end = now.mono + ms_to_ns(HandOver::pause_ms); break;

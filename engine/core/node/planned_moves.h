@@ -20,20 +20,18 @@
 
 namespace hayward::core {
 
-class ErrorCounts;
 struct NodeState;
 
 class PlannedMoves {
  public:
   // The first step of a new move needs no pause.
   void add(PlannedMove move);
-  // Takes over the preferred elections of a request if they need steps, and returns the number of the move. The
-  // response must then wait in WaitFor::planned_move. As in Kafka, the elections also happen if the client leaves.
-  // Also takes a request that may only have `errors` because brokers have not found this controller yet. That one
-  // elects nobody, and is handled again when a broker has arrived.
-  std::optional<std::uint64_t> add_request(const NodeState& node, const RequestContext& context,
-                                           const messages::ElectLeadersRequest& request, const RecordList& decided,
-                                           const ErrorCounts& errors);
+  // Takes over the preferred elections of a request if they need steps, or a broker that has not found this controller
+  // yet. Returns the number of the move, and the response must then wait in WaitFor::planned_move. As in Kafka, the
+  // elections also happen if the client leaves.
+  std::optional<std::uint64_t> add_request(const HandlerContext& context, const messages::ElectLeadersRequest& request,
+                                           const RecordList& decided);
+  bool has_room_for_request() const;
   std::size_t count(PlannedMove::Kind kind) const;
   bool is_stopping(BrokerIncarnation broker) const;
   const HeadStart& head_start() const { return head_start_; }
@@ -52,7 +50,6 @@ class PlannedMoves {
     RequestContext request{};  // for the event log; it has no views, so its client id is kept beside it
     std::string client_id{};
     bool was_refused = false;  // the records of a step could not be appended
-    std::size_t awaited = 0;   // brokers, if the request waits for one of them
   };
 
   PlannedMove::Progress advance(Entry& entry, NodeState& node, WalkBudget& budget, const Time& now, Effects& out);

@@ -6,7 +6,6 @@
 // elections avoid it.
 #pragma once
 
-#include <cstddef>
 #include <map>
 
 #include "schemas/runtime/ids.h"
@@ -18,7 +17,6 @@ class AwaitedBrokers {
   void add(NodeId broker) { brokers_[broker] = {}; }
   void remove(NodeId broker) { brokers_.erase(broker); }
   bool empty() const { return brokers_.empty(); }
-  std::size_t size() const { return brokers_.size(); }
   bool has(NodeId broker) const;
 
   // A broker is overdue if its lease goes on, although Java's controller would have fenced it.

@@ -133,12 +133,11 @@ std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size
   });
 }
 
-bool elect_preferred_leader(const Partition& partition, PartitionChanges& changes) {
+bool elect_preferred_leader(const Partition& partition, Election election, PartitionChanges& changes) {
   if (changes.now(partition).has_preferred_leader()) return true;
   // Any election replaces a stopping leader, also if the preferred replica cannot lead.
   const bool was_stopping = Eligibility(changes.context()).is_stopping(changes.now(partition).leader);
-  return elect_leader(partition, Election::preferred, changes) &&
-         (!was_stopping || changes.now(partition).has_preferred_leader());
+  return elect_leader(partition, election, changes) && (!was_stopping || changes.now(partition).has_preferred_leader());
 }
 
 void replace_demoted_leader(const Partition& partition, PartitionChanges& changes) {

@@ -54,7 +54,7 @@ std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size
 // Returns false if nothing changes.
 bool elect_leader(const Partition& partition, Election election, PartitionChanges& changes);
 // Returns false if the preferred replica is not available.
-bool elect_preferred_leader(const Partition& partition, PartitionChanges& changes);
+bool elect_preferred_leader(const Partition& partition, Election election, PartitionChanges& changes);
 // Gives a partition that a demoted broker leads to an active replica in the ISR that is not demoted, if there is one.
 void replace_demoted_leader(const Partition& partition, PartitionChanges& changes);
 

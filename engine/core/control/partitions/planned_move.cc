@@ -34,6 +34,8 @@ bool needs_steps(const NodeConfig& config, std::size_t leaderships) {
 
 std::int64_t pause_between_steps_ns() { return ms_to_ns(step_pause_ms); }
 
+bool has_later_step(MonoTime now, MonoTime deadline) { return now + pause_between_steps_ns() <= deadline; }
+
 PlannedMove PlannedMove::shutdown(BrokerIncarnation broker, MonoTime now) {
   PlannedMove move(Kind::shutdown, now + ms_to_ns(longest_shutdown_ms));
   move.broker_ = broker;
@@ -84,7 +86,7 @@ bool PlannedMove::change(const Partition& partition, PartitionChanges& changes) 
     case Kind::shutdown: update_leader_and_isr(partition, {.to_remove = {&broker_.id, 1}}, changes); break;
     case Kind::demotion: replace_demoted_leader(partition, changes); break;
     case Kind::automatic_election:
-    case Kind::requested_election: return elect_preferred_leader(partition, changes);
+    case Kind::requested_election: return elect_preferred_leader(partition, Election::preferred, changes);
   }
   return true;
 }
@@ -103,6 +105,20 @@ void PlannedMove::plan(WalkBudget& budget, PartitionChanges& trial) {
     left_[takes_turns ? after.leader : no_node].push_back({trial.topics().topic_of(before).id, before.index});
     if (!has_new_leader(before, after)) continue;
     leaderships_ = takes_turns ? leaderships_ + 1 : std::max(leaderships_, ++inherited_[after.leader]);
+  }
+}
+
+bool PlannedMove::has_awaited_leader(const Eligibility& eligibility) const {
+  return std::ranges::any_of(left_, [&](const auto& list) { return eligibility.is_awaited(list.first); });
+}
+
+void PlannedMove::postpone_awaited(MonoTime now, const Eligibility& eligibility) {
+  left_.merge(postponed_);
+  if (!has_later_step(now, deadline_)) return;
+  for (auto next = left_.begin(); next != left_.end();) {
+    const auto list = next++;
+    if (eligibility.is_awaited(list->first) && !eligibility.is_overdue(list->first))
+      postponed_.insert(left_.extract(list));
   }
 }
 
@@ -140,6 +156,7 @@ void PlannedMove::carry_out(Listed listed, PartitionChanges& changes) {
 PlannedMove::Progress PlannedMove::advance(MonoTime now, WalkBudget& budget, PartitionChanges& changes) {
   const NodeConfig& config = changes.context().config;
   last_moved_.clear();
+  if (!step_) postpone_awaited(now, Eligibility(changes.context()));
   while (!left_.empty()) {
     if (budget.spent()) return Progress::out_of_budget;
     budget.charge(1);
@@ -155,7 +172,8 @@ PlannedMove::Progress PlannedMove::advance(MonoTime now, WalkBudget& budget, Par
     if (!is_full || left_.empty()) continue;
     if (std::exchange(step_, std::nullopt)->moved > 0) return Progress::end_of_step;
   }
-  return Progress::done;
+  step_.reset();
+  return postponed_.empty() ? Progress::done : Progress::end_of_step;
 }
 
 NodeId PlannedMove::raise_epochs_again(PartitionChanges& changes) const {

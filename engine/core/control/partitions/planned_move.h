@@ -3,7 +3,9 @@
 // A broker syncs a file for each new leadership, and applies nothing else meanwhile. Followers and clients that come
 // too early back off for up to a second. So a large move goes in steps, and each gives a broker only a few leaderships.
 // The clock alone sets the pace, so no broker can hold a move up. The steps are larger if the deadline needs that.
-// Owner: PlannedMoves (node/planned_moves.h). Runs on shard 0 of the active controller.
+// After a failover, the partitions of an awaited broker (awaited_brokers.h) wait for it, until it is overdue or the
+// last step has come. The others go on meanwhile. Owner: PlannedMoves (node/planned_moves.h). Runs on shard 0 of the
+// active controller.
 #pragma once
 
 #include <cstddef>
@@ -21,6 +23,7 @@
 
 namespace hayward::core {
 
+class Eligibility;
 class Partition;
 class PartitionChanges;
 class PartitionRange;
@@ -29,6 +32,7 @@ class RecordList;
 // Whether a move of so many leaderships is large.
 bool needs_steps(const NodeConfig& config, std::size_t leaderships);
 std::int64_t pause_between_steps_ns();
+bool has_later_step(MonoTime now, MonoTime deadline);
 
 class PlannedMove {
  public:
@@ -52,8 +56,8 @@ class PlannedMove {
   NodeId raise_epochs_again(PartitionChanges& changes) const;
 
   Kind kind() const { return kind_; }
-  MonoTime deadline() const { return deadline_; }
   BrokerIncarnation stopping_broker() const { return broker_; }
+  bool has_awaited_leader(const Eligibility& eligibility) const;
   // Whether a requested election had become impossible when its turn came.
   bool has_missed() const { return has_missed_; }
 
@@ -70,6 +74,7 @@ class PlannedMove {
 
   PlannedMove(Kind kind, MonoTime deadline) : kind_(kind), deadline_(deadline) {}
   std::vector<PartitionRange> ranges(const PartitionChanges& changes) const;
+  void postpone_awaited(MonoTime now, const Eligibility& eligibility);
   Step next_step(MonoTime now, const NodeConfig& config) const;
   bool change(const Partition& partition, PartitionChanges& changes) const;
   void carry_out(Listed listed, PartitionChanges& changes);
@@ -77,10 +82,11 @@ class PlannedMove {
   Kind kind_;
   MonoTime deadline_;  // no step comes later
   BrokerIncarnation broker_{};
-  std::optional<std::uint32_t> next_slot_ = 0;  // of the image, during the trial
-  std::map<NodeId, std::deque<Listed>> left_;   // by the leader after the trial; no list is empty
-  std::size_t leaderships_ = 0;                 // that decide whether the move is large
-  std::map<NodeId, std::size_t> inherited_;     // in the trial of a shutdown
+  std::optional<std::uint32_t> next_slot_ = 0;      // of the image, during the trial
+  std::map<NodeId, std::deque<Listed>> left_;       // by the leader after the trial; no list is empty
+  std::map<NodeId, std::deque<Listed>> postponed_;  // the lists that the present step leaves out
+  std::size_t leaderships_ = 0;                     // that decide whether the move is large
+  std::map<NodeId, std::size_t> inherited_;         // in the trial of a shutdown
   std::optional<Step> step_;
   std::vector<Listed> last_moved_;
   bool has_missed_ = false;

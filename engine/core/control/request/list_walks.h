@@ -32,7 +32,10 @@ class KeptContext {
                  /*mutation_quota=*/nullptr,
                  first.denied,
                  first.topic_defaults,
-                 first.topic_rules} {
+                 first.topic_rules,
+                 first.awaited_brokers,
+                 /*copied_directories=*/{},
+                 first.can_postpone_elections} {
     request_.listener = arena.copy(request_.listener);
     if (request_.client_id) request_.client_id = arena.copy(*request_.client_id);
   }

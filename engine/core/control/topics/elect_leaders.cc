@@ -7,6 +7,7 @@
 
 #include "engine/core/control/partitions/leader_and_isr.h"
 #include "engine/core/control/partitions/partition_changes.h"
+#include "engine/core/control/partitions/planned_move.h"
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/error_responses.h"
 #include "engine/core/control/topics/topic_name.h"
@@ -31,10 +32,20 @@ bool is_needed(const Partition& partition, Election election) {
   return election == Election::preferred ? !partition.has_preferred_leader() : !partition.has_leader();
 }
 
-ErrorCode elect(const Partition& partition, Election election, PartitionChanges& changes) {
+// A request that a failover has interrupted is usually back before the brokers' heartbeats.
+Election preferred_election(const HandlerContext& context, const ElectLeadersRequest& request) {
+  const MonoTime deadline = PlannedMove::deadline_of_request(context.request.arrival, request.timeout_ms);
+  const bool can_wait = context.can_postpone_elections && has_later_step(context.request.now.mono, deadline);
+  return can_wait ? Election::promised : Election::preferred;
+}
+
+ErrorCode elect(const Partition& partition, const ElectLeadersRequest& request, PartitionChanges& changes) {
+  Election election = *election_of_type(request.election_type);
   if (!is_needed(changes.now(partition), election)) return ErrorCode::election_not_needed;
-  if (election == Election::preferred)
-    return elect_preferred_leader(partition, changes) ? ErrorCode::none : ErrorCode::preferred_leader_not_available;
+  if (election == Election::preferred) {
+    const bool is_elected = elect_preferred_leader(partition, preferred_election(changes.context(), request), changes);
+    return is_elected ? ErrorCode::none : ErrorCode::preferred_leader_not_available;
+  }
   if (changes.context().request.client_id == choosing_client_id) election = Election::chosen;
   return elect_leader(partition, election, changes) ? ErrorCode::none : ErrorCode::eligible_leaders_not_available;
 }
@@ -144,7 +155,7 @@ void ListedElections::elect_partition(PartitionIndex index) {
     const std::string text = "No such partition as " + topic_->name + "-" + std::to_string(index.value);
     return add_result(arena, index, missing, arena.copy(text), result);
   }
-  const ErrorCode error = elect(*partition, *election_of_type(request_.election_type), *changes_);
+  const ErrorCode error = elect(*partition, request_, *changes_);
   add_result(arena, index, error, text_of(error, *partition, changes_->demoted()), result);
 }
 
@@ -184,7 +195,7 @@ bool ElectionsEverywhere::step(const HandlerContext& context, WalkBudget& budget
     budget.charge(1);
     next_slot_ = *slot + 1;
     const Partition& partition = topics.at_slot(*slot);
-    const ErrorCode error = elect(partition, election, changes);
+    const ErrorCode error = elect(partition, request_, changes);
     if (error == ErrorCode::election_not_needed) continue;
     const auto position =
         static_cast<std::size_t>(std::ranges::lower_bound(listed_, partition.topic) - listed_.begin());

@@ -187,8 +187,7 @@ void note_refused_items(const HandlerCall& call, const Request& request, const R
 template <class Request>
 Outcome append_decided(HandlerCall& call, const Request& request, Outcome outcome) {
   if constexpr (requires { request.election_type; }) {
-    if (const auto move =
-            call.node.planned_moves.add_request(call.node, call.context, request, call.records, outcome.errors)) {
+    if (const auto move = call.node.planned_moves.add_request(call.handler(), request, call.records)) {
       outcome.wait = WaitFor::planned_move;
       outcome.move = *move;
       return outcome;

@@ -33,7 +33,6 @@ class ErrorCounts {
     add_part(Response::api_key, response);
   }
 
-  bool has(ErrorCode error) const { return std::ranges::find(counts_, error, &Count::error) != counts_.end(); }
   // In the order of their first occurrence. Hayward chooses the errors, so clients cannot make this list long.
   const std::vector<Count>& all() const { return counts_; }
 

@@ -133,7 +133,8 @@ class RandomOperator {
     const auto both = [](const HandlerContext& c, RecordList& r) {
       PartitionChanges changes(c, r);
       elect_unclean_leaders(0, SIZE_MAX, changes);
-      for (const Partition& partition : changes.topics().imbalanced()) elect_preferred_leader(partition, changes);
+      for (const Partition& partition : changes.topics().imbalanced())
+        elect_preferred_leader(partition, Election::preferred, changes);
       return 0;
     };
     cluster_.run(both);

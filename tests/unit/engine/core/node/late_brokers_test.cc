@@ -10,6 +10,8 @@
 #include "schemas/messages/elect_leaders_response.h"
 #include "schemas/messages/hayward_broker_addresses_request.h"
 #include "schemas/messages/hayward_broker_addresses_response.h"
+#include "schemas/messages/incremental_alter_configs_request.h"
+#include "schemas/messages/incremental_alter_configs_response.h"
 #include "tests/unit/engine/core/node/watched_brokers.h"
 
 namespace hayward::core {
@@ -238,60 +240,96 @@ TEST_F(AfterFailover, ASnapshotHidesNoRecentChange) {
   EXPECT_EQ(fenced_after(9001), (Ids{1, 2, 3}));
 }
 
-// Broker 1 leads a partition that prefers broker 2.
-class ElectionAfterFailover : public AfterFailover {
+// Broker 1 leads both partitions, but "t" prefers broker 2, and "u" prefers broker 3. The parameter says whether a
+// request lists them.
+class MovesAfterFailover : public AfterFailover, public ::testing::WithParamInterface<bool> {
  protected:
-  ElectionAfterFailover() {
+  MovesAfterFailover() {
     watch_all();
-    AlterPartitionReassignmentsRequest reorder;
-    auto& topic = reorder.topics.push_back(arena);
-    topic.name = "t";
-    const NodeId order[] = {NodeId{2}, NodeId{1}, NodeId{3}};
-    topic.partitions.push_back(arena).replicas = std::span<const NodeId>(order);
-    EXPECT_EQ(machine.asked<AlterPartitionReassignmentsResponse>(reorder).error_code, ErrorCode::none);
+    fetching = {2, 3};
+    create_topic("u", 1, {1, 2, 3});
+    reorder("t", {NodeId{2}, NodeId{1}, NodeId{3}});
+    reorder("u", {NodeId{3}, NodeId{1}, NodeId{2}});
   }
-  void elect(std::int32_t timeout_ms = 30'000) {
-    ElectLeadersRequest everywhere;
-    everywhere.topic_partitions = decltype(everywhere.topic_partitions)::null();
-    everywhere.timeout_ms = timeout_ms;
-    machine.ask(client, everywhere);
+  void reorder(std::string_view name, const std::vector<NodeId>& order) {
+    AlterPartitionReassignmentsRequest request;
+    auto& topic = request.topics.push_back(arena);
+    topic.name = name;
+    topic.partitions.push_back(arena).replicas = std::span(order);
+    EXPECT_EQ(machine.asked<AlterPartitionReassignmentsResponse>(request).error_code, ErrorCode::none);
+  }
+  void demote(std::int32_t id) {
+    IncrementalAlterConfigsRequest request;
+    request.resources.push_back(arena, {4, ""})
+        .configs.push_back(arena, {arena.copy("hayward.demote." + std::to_string(id)), 0, "true"});
+    EXPECT_EQ(machine.asked<IncrementalAlterConfigsResponse>(request).responses[0].error_code, ErrorCode::none);
+  }
+  void elect(std::int32_t timeout_ms = 30'000, std::uint32_t connection = client) {
+    ElectLeadersRequest request;
+    for (const char* name : {"t", "u"})
+      request.topic_partitions.push_back(arena, {.topic = name}).partitions.push_back(arena, PartitionIndex{0});
+    if (!GetParam()) request.topic_partitions = decltype(request.topic_partitions)::null();
+    request.timeout_ms = timeout_ms;
+    machine.ask(connection, request);
     finish();
   }
-  std::optional<ErrorCode> result_after(std::int64_t ms) {
+  Ids leaders_after(std::int64_t ms) {
     pass(ms);
     finish();
+    return {partition("t", 0).leader.value, partition("u", 0).leader.value};
+  }
+  std::optional<ErrorCode> result_of_t() {
     if (!machine.answered(client)) return std::nullopt;
     return machine.answer<ElectLeadersResponse>(client)->replica_election_results[0].partition_result[0].error_code;
   }
 
   static constexpr std::uint32_t client = 77;
+  static constexpr ErrorCode refused = ErrorCode::preferred_leader_not_available;
 };
+INSTANTIATE_TEST_SUITE_P(Both, MovesAfterFailover, ::testing::Bool());
 
-TEST_F(ElectionAfterFailover, ItWaitsUntilThePreferredLeaderHasArrived) {
+TEST_P(MovesAfterFailover, EachElectionWaitsOnlyForItsOwnBroker) {
+  hear(3);
   elect();
-  hear(1);
-  EXPECT_EQ(result_after(2000), std::nullopt);
-  EXPECT_EQ(partition("t", 0).leader, NodeId{1});
+  EXPECT_EQ(leaders_after(0), (Ids{1, 3}));
+  EXPECT_EQ(leaders_after(2000), (Ids{1, 3}));
+  EXPECT_EQ(result_of_t(), std::nullopt);
   hear(2);
-  EXPECT_EQ(result_after(300), ErrorCode::none);
-  EXPECT_EQ(partition("t", 0).leader, NodeId{2});
+  EXPECT_EQ(leaders_after(300), (Ids{2, 3}));
+  EXPECT_EQ(result_of_t(), ErrorCode::none);
 }
 
-TEST_F(ElectionAfterFailover, ItDoesNotWaitForOtherBrokers) {
-  hear(2);
+TEST_P(MovesAfterFailover, AnElectionThatWouldFailAnywayDoesNotWait) {
+  hear(3);
+  demote(2);
   elect();
-  EXPECT_EQ(result_after(0), ErrorCode::none);
+  EXPECT_EQ(result_of_t(), refused);
 }
 
-TEST_F(ElectionAfterFailover, ItWaitsOnlyWithinItsTimeoutAndTheFirstSession) {
+TEST_P(MovesAfterFailover, AnElectionWaitsOnlyWithinItsTimeoutAndTheFirstSession) {
   elect(1500);
-  EXPECT_EQ(result_after(1000), ErrorCode::preferred_leader_not_available);
+  EXPECT_EQ(leaders_after(1000), (Ids{1, 1}));
+  EXPECT_EQ(result_of_t(), refused);
   elect();
-  EXPECT_EQ(result_after(6000), std::nullopt);
-  EXPECT_EQ(result_after(2000), ErrorCode::preferred_leader_not_available);
+  ASSERT_EQ(fenced_after(8001, 1), Ids{});
+  EXPECT_EQ(result_of_t(), std::nullopt);
+  EXPECT_EQ(leaders_after(300), (Ids{1, 1}));
+  EXPECT_EQ(result_of_t(), refused);
+}
+
+TEST_P(MovesAfterFailover, AnElectionThatCannotWaitElectsNoLateBroker) {
+  for (const std::uint32_t connection : {1U, 2U, 3U, 4U}) elect(30'000, client + connection);
   elect();
-  EXPECT_EQ(result_after(0), ErrorCode::preferred_leader_not_available);
-  EXPECT_EQ(partition("t", 0).leader, NodeId{1});
+  EXPECT_EQ(result_of_t(), refused);
+  EXPECT_EQ(leaders_after(0), (Ids{1, 1}));
+}
+
+TEST_P(MovesAfterFailover, ADemotedBrokerLeadsUntilItsSuccessorHasArrived) {
+  demote(1);
+  EXPECT_EQ(leaders_after(2000), (Ids{1, 1}));
+  hear(2);
+  EXPECT_EQ(leaders_after(300), (Ids{2, 1}));
+  EXPECT_EQ(leaders_after(10'000), (Ids{2, 2}));
 }
 
 TEST_F(AfterFailover, ALateBrokerHoldsUpAControlledShutdownNoLongerThanUnderJava) {
