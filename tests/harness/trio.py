@@ -136,12 +136,12 @@ class Load:
     """Produces records to a topic with acks=all during a `with` block. At the end of the block, it checks that the topic
     has every acknowledged record."""
 
-    def __init__(self, trio, topic, rate=200):
+    def __init__(self, trio, topic, rate=200, options=()):
         self.trio, self.topic = trio, topic
         self.out = pathlib.Path(trio.controller.folder) / f"load-{topic}.out"
         self.values, self.read = set(), 0
         command = kafka_jars.java(TOOLS["verifiable-producer"], "--topic", topic, "--throughput", rate, "--acks", -1,
-                                  "--bootstrap-server", trio.bootstrap, heap="128m")
+                                  "--bootstrap-server", trio.bootstrap, *options, heap="128m")
         with open(self.out, "w") as out:
             self.process = subprocess.Popen(command, stdout=out, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
 
