@@ -10,7 +10,7 @@ import pytest
 from tests.harness.other_systems import cached, run
 from tests.harness.processes import ROOT
 
-COMMIT, VERSION = "4e909df0", "0.1.0"
+COMMIT, VERSION = "1bad53c2", "0.2.0+1bad53c2"
 
 
 def build(folder):
