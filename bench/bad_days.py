@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 """Lets a catalogue of mishaps happen to a cluster with Hayward's controllers and to one with Java's, and compares the costs.
 
-    bench/bad_days.py --if-different 3 --manual             all mishaps; also writes the table into docs/reference/bad-days.md
+    bench/bad_days.py --if-different 3 --manual             all mishaps; also writes the table into bench/bad-days.md
     bench/bad_days.py --only broker-killed --repeats 5      --list has the names
     bench/bad_days.py --only disk-hangs --update --manual   replaces one row of the last results, and keeps the others
     bench/bad_days.py --if-different 3 --resume             continues the last run, until each row that differs has three samples
 
 Writes bad-days.{json,md} after each mishap, and the servers' logs to bad-days-logs (see --out). The exit code is 1 if a mishap
-could not be measured, or if a record with acks=all was lost. docs/reference/bad-days.md explains the method and the columns.
+could not be measured, or if a record with acks=all was lost. bench/bad-days.md explains the method and the columns.
 
 Needs root for its own namespaces and loop devices, a release build, and what the interop tests need.
 """
@@ -35,7 +35,7 @@ from bench.mishaps.outcome import Outcome  # noqa: E402
 from tests.harness import kafka_jars  # noqa: E402
 from tests.harness.machine import Machine  # noqa: E402
 
-MANUAL = ROOT / "docs/reference/bad-days.md"
+MANUAL = ROOT / "bench/bad-days.md"
 
 
 def say(text: str) -> None:
@@ -145,7 +145,7 @@ def parse_options() -> argparse.Namespace:
     earlier = parser.add_mutually_exclusive_group()
     earlier.add_argument("--update", action="store_true", help="keep the results in --out for all other mishaps and kinds")
     earlier.add_argument("--resume", action="store_true", help="keep all results in --out, and take only the samples that they lack")
-    parser.add_argument("--manual", action="store_true", help="write the table into docs/reference/bad-days.md")
+    parser.add_argument("--manual", action="store_true", help="write the table into bench/bad-days.md")
     parser.add_argument("--short-timeouts", action="store_true",
                         help="give brokers and producers the settings of docs/operating/failures.md")
     results.add_options(parser, "bad-days")
