@@ -41,6 +41,11 @@ std::optional<std::int64_t> time_of(const char* flag, const std::optional<std::s
   if (!text) return std::nullopt;
   const auto time_ms = history::parse_time(*text, now_ms);
   if (!time_ms) {
+    if (const auto zone = history::unknown_zone(); zone && history::parse_time(*text + " UTC", now_ms)) {
+      wrong(
+          R"({}: "{}" is a local time, but this system does not know the zone TZ={}. Correct TZ, install the package tzdata, or add an offset, as in "14:30 +01:00")",
+          flag, *text, *zone);
+    }
     wrong(
         R"({}: expected a time like 2h, "yesterday 14:00" or "2026-03-01 14:30 UTC", found "{}". Add the zone to a time near a change of the clocks. Offsets have {}-offset)",
         flag, *text, flag);

@@ -4,7 +4,9 @@
 #include <array>
 #include <cctype>
 #include <cmath>
+#include <cstdlib>
 #include <ctime>
+#include <filesystem>
 #include <set>
 #include <string>
 
@@ -155,6 +157,7 @@ struct Calendar {
 std::optional<std::int64_t> parse_date_ms(std::string whole, std::int64_t now_ms) {
   const std::optional<int> year = take_last_year(whole);
   const Calendar calendar{take_zone(whole)};
+  if (!calendar.east && unknown_zone()) return std::nullopt;
   std::string_view text = whole;
   std::tm parts = calendar.midnight(now_ms, text.starts_with("yesterday") ? 1 : 0);
   if (take_format(text, {"%a"}, parts)) take(text, ",");
@@ -190,6 +193,23 @@ std::optional<std::int64_t> parse_time(std::string_view given, std::int64_t now_
   if (const auto age_ms = parse_age_ms(text)) return now_ms - *age_ms;
   if (const auto time_ms = parse_epoch_ms(text)) return time_ms;
   return parse_date_ms(std::move(text), now_ms);
+}
+
+std::optional<std::string> unknown_zone() {
+  const char* const variable = std::getenv("TZ");
+  std::string_view zone = variable == nullptr ? "" : variable;
+  take(zone, ":");
+  // These need no file. A system without /etc/localtime is in UTC.
+  for (const char* name : {"", "UTC", "GMT", "Etc/UTC", "Etc/GMT", "/etc/localtime"}) {
+    if (zone == name) return std::nullopt;
+  }
+  const std::string_view first_part = zone.substr(0, zone.find('/'));
+  if (std::ranges::any_of(first_part, is_digit)) return std::nullopt;  // a rule of POSIX, such as CET-1
+  const char* const folder = std::getenv("TZDIR");
+  const std::filesystem::path zones = folder != nullptr && *folder != '\0' ? folder : "/usr/share/zoneinfo";
+  std::error_code ignored;
+  if (std::filesystem::is_regular_file(zones / zone, ignored)) return std::nullopt;
+  return std::string(zone);
 }
 
 bool may_lack_its_zone(std::string_view text, std::int64_t now_ms) {

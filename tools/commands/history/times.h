@@ -6,12 +6,16 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace hayward::tools::history {
 
 // Times are in ms since 1970-01-01 UTC.
 std::optional<std::int64_t> parse_time(std::string_view text, std::int64_t now_ms);
+// The zone that TZ names, if this system lacks its rules. The C library would silently use UTC instead, so parse_time
+// then refuses all local times.
+std::optional<std::string> unknown_zone();
 // A time with seconds was probably copied. Returns true if it has no zone, and would be another time in UTC.
 bool may_lack_its_zone(std::string_view text, std::int64_t now_ms);
 

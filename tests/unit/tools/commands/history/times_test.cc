@@ -56,6 +56,20 @@ TEST_F(HistoryTimes, ZonesWithoutDaylightSavingTime) {
   }
 }
 
+TEST_F(HistoryTimes, AnUnknownZoneIsNotTakenForUtc) {
+  for (const char* zone : {"Europe/Berln", ":Europe/Berln", "Europe", "Etc/GMT+99", "CEST"}) {
+    ::setenv("TZ", zone, 1);
+    ::tzset();
+    expect("", {"2026-02-28 14:00", "yesterday"});
+    expect("2026-03-01 10:00:00", {"2h", "10:00 UTC", "11:00 +01:00"});
+  }
+  for (const char* zone : {"", ":", "UTC", "Etc/UTC", ":Europe/London", "/usr/share/zoneinfo/Europe/London"}) {
+    ::setenv("TZ", zone, 1);
+    ::tzset();
+    expect("2026-02-28 14:00:00", {"2026-02-28 14:00"});
+  }
+}
+
 TEST_F(HistoryTimes, DatesWithAZone) {
   expect("2026-02-28 14:00:00",
          {"2026-02-28 14:00:00 UTC", "2026-02-28T14:00:00Z", "2026-02-28T14:00:00.250Z", "2026-02-28T19:30:00+05:30",
