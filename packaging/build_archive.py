@@ -14,7 +14,9 @@ import platform
 import sys
 import tarfile
 import tempfile
+import typing
 
+import inventory
 import libraries
 import manual
 import systems
@@ -25,7 +27,8 @@ LEGACY = "ossl-modules/legacy.so"  # OpenSSL needs it to read the key stores of 
 # The host's modules for names and users (nsswitch.conf) may ask for these parts of the C library. They must get ours.
 PARTS_OF_LIBC = ("libdl.so.2", "libpthread.so.0", "librt.so.1")
 
-Tree = dict[str, bytes | str]  # for each path, the content of the file or the target of the link
+# With `bytes | str`, an old Python would fail here, before it can say that the system is not supported.
+Tree = dict[str, typing.Union[bytes, str]]  # for each path, the content of the file or the target of the link
 
 
 def add_program_options(parser: argparse.ArgumentParser) -> None:
@@ -35,6 +38,7 @@ def add_program_options(parser: argparse.ArgumentParser) -> None:
 
 
 def chosen_program(parser: argparse.ArgumentParser, options: argparse.Namespace) -> pathlib.Path:
+    systems.require_supported()
     program: pathlib.Path | None = options.program
     if program and not program.is_file():
         parser.error(f"--program: expected a built hayward, found no file {program}")
@@ -56,12 +60,22 @@ def require_jar(program: pathlib.Path) -> pathlib.Path:
     return jar
 
 
+def libraries_of(program: pathlib.Path) -> set[pathlib.Path]:
+    system = systems.of_program(program)
+    found = libraries.named_in(system, program) | {system.library_folder / name for name in PARTS_OF_LIBC}
+    return found | libraries.needed_by(system, program, *found)
+
+
+def package_database(program: pathlib.Path, *others: inventory.Package) -> dict[str, bytes]:
+    """This is no part of runtime(), because that folder is also copied into the images of other systems."""
+    return inventory.database([*libraries.bundled_packages(systems.of_program(program), libraries_of(program)), *others])
+
+
 def runtime(program: pathlib.Path) -> Tree:
     """Everything that is needed to run, and its licenses. starter.cc explains how the parts work together."""
     jar = require_jar(program)
     system = systems.of_program(program)
-    found = libraries.named_in(system, program) | {system.library_folder / name for name in PARTS_OF_LIBC}
-    found |= libraries.needed_by(system, program, *found)
+    found = libraries_of(program)
     tree: Tree = {"lib/hayward" if path.name.startswith("ld-") else f"lib/{path.name}": path.read_bytes() for path in found}
     tree[f"lib/{LEGACY}"] = (system.library_folder / LEGACY).read_bytes()
     tree["libexec/hayward"] = made_by(system.objcopy, "--strip-all", program)
@@ -71,14 +85,20 @@ def runtime(program: pathlib.Path) -> Tree:
     tree["combined/bin/java"] = "../../bin/hayward"
     tree["combined/combined-mode"] = (ROOT / "tools/java/combined-mode").read_bytes()
     tree["share/hayward/hayward.jar"] = jar.read_bytes()
-    tree.update({f"share/doc/hayward/licenses/{name}": text for name, text in libraries.licenses(system, found).items()})
+    tree.update(libraries.notices(program, found))
     tree.update({f"share/doc/hayward/{name}": (ROOT / name).read_bytes() for name in ("LICENSE", "NOTICE")})
     return tree
 
 
+def services() -> Tree:
+    """The systemd units of the Debian package and the backup's settings, for an archive at /opt/hayward."""
+    return {f"share/systemd/{name}": (ROOT / "packaging/debian" / name).read_bytes().replace(b"/usr/", b"/opt/hayward/")
+            for name in ("hayward.service", "hayward-backup.service", "hayward-backup")}
+
+
 def documents() -> Tree:
-    pages = [*ROOT.glob("*.md"), ROOT / "LICENSE", ROOT / "NOTICE", ROOT / "tests/cases.md",
-             *(path for path in ROOT.glob("docs/**/*") if path.is_file() and path.suffix != ".json")]
+    pages = [*ROOT.glob("*.md"), *ROOT.glob("bench/*.md"), ROOT / "LICENSE", ROOT / "NOTICE", ROOT / "tests/cases.md",
+             *(path for path in ROOT.glob("docs/**/*") if path.is_file())]
     return {f"share/doc/hayward/{path.relative_to(ROOT)}": path.read_bytes() for path in pages}
 
 
@@ -111,7 +131,7 @@ def main() -> None:
     name = f"hayward-{systems.ask(program, '--version').strip()}-linux-{system.machine}"
     options.output.mkdir(parents=True, exist_ok=True)
     archive = options.output / f"{name}.tar.gz"
-    write_archive(archive, name, {**runtime(program), **documents(), **manual.files(program)})
+    write_archive(archive, name, {**runtime(program), **package_database(program), **services(), **documents(), **manual.files(program)})
     pathlib.Path(f"{archive}.sha256").write_text(f"{hashlib.sha256(archive.read_bytes()).hexdigest()}  {archive.name}\n")
     (options.output / f"{name}.debug").write_bytes(made_by(system.objcopy, "--only-keep-debug", "--compress-debug-sections=zlib", program))
     print(f"{archive}: {archive.stat().st_size / 1e6:.1f} MB")

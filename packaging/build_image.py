@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds the container image. It contains the folder of the movable archive (build_archive.py) as /opt/hayward, and the
+"""Builds the container image. It contains the folder of the movable archive (build_archive.py) as /opt/hayward, the time zones, and the
 certificates of the public authorities. The image has no shell. The build does not need root, a container engine or a registry.
 
     packaging/build_image.py [--arm64] [--output hayward-image.tar]
@@ -12,9 +12,11 @@ import json
 import pathlib
 import platform
 import tarfile
+import zoneinfo
 
+import inventory
 import systems
-from build_archive import KAFKA_NAMES, add_program_options, chosen_program, mode_of, runtime
+from build_archive import KAFKA_NAMES, add_program_options, chosen_program, mode_of, package_database, runtime
 
 USER = 1000  # as in the image apache/kafka
 SPAKE = "krb5/plugins/preauth/spake.so"  # Kerberos looks for this way to log in only in the folder of the system
@@ -59,6 +61,13 @@ class Layer:
         return self.bytes.getvalue()
 
 
+def add_time_zones(layer: Layer) -> None:
+    """Without them, `hayward history` could not read a time in the zone that TZ names. `localtime` is the build machine's own zone."""
+    for name in sorted(zoneinfo.available_timezones() - {"localtime"}):
+        if (path := pathlib.Path("/usr/share/zoneinfo", name)).is_file():
+            layer.file(str(path), path.read_bytes())
+
+
 def make_layer(program) -> bytes:
     layer = Layer()
     for path, content in sorted(runtime(program).items()):
@@ -78,6 +87,12 @@ def make_layer(program) -> bytes:
     layer.file("/etc/ssl/certs/ca-certificates.crt", pathlib.Path("/etc/ssl/certs/ca-certificates.crt").read_bytes())
     layer.link("/usr/lib/ssl/certs", "/etc/ssl/certs")
     layer.link("/usr/lib/ssl/cert.pem", "/etc/ssl/certs/ca-certificates.crt")
+    add_time_zones(layer)
+    with_data = inventory.describe(systems.for_machine(platform.machine()), ["ca-certificates", "tzdata"])
+    for path, content in package_database(program, *with_data).items():
+        layer.file(f"/{path}", content)
+    for package in with_data:
+        layer.file(notice := f"/usr/share/doc/{package.name}/copyright", pathlib.Path(notice).read_bytes())
     layer.file("/etc/passwd", f"root:x:0:0::/:/bin/false\nappuser:x:{USER}:{USER}::/:/bin/false\n".encode())
     layer.file("/etc/group", f"root:x:0:\nappuser:x:{USER}:\n".encode())
     layer.file("/etc/nsswitch.conf", b"hosts: files dns\n")

@@ -47,6 +47,7 @@ def main() -> None:
         parser.error(f"--program: expected hayward in its build folder, found {options.program}")
     if options.output.exists() and (not options.output.is_dir() or any(options.output.iterdir())):
         parser.error(f"{options.output} exists, and its content would become part of the release; delete it, or use another --output")
+    systems.require_supported()
     system = platform.freedesktop_os_release()
     if (system["ID"], system.get("VERSION_ID")) != ("debian", "12"):
         sys.exit(f"expected Debian 12, on which the package must install, found {system['PRETTY_NAME']}; run this in the container debian:12")

@@ -31,7 +31,7 @@ def main() -> None:
     files.update({f"share/man/man1/{name}.1.gz": gzip.compress(b".so man1/hayward.1\n", mtime=0) for name in KAFKA_NAMES})
     files["share/doc/hayward/changelog.gz"] = gzip.compress(changelog(systems.ask(program, "--version").strip(), maintainer), mtime=0)
     files.update({f"lib/hayward/{path.name}": path.read_bytes() for path in copied})
-    files.update({f"share/doc/hayward/licenses/{name}": text for name, text in libraries.licenses(system, copied).items()})
+    files.update(libraries.notices(program, copied))
     os.umask(0o022)
     for name, content in files.items():
         (prefix / name).parent.mkdir(parents=True, exist_ok=True)

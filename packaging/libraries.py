@@ -4,7 +4,8 @@ import re
 import subprocess
 from typing import Iterable
 
-from systems import System, output_of
+import inventory
+from systems import System, ask, of_program, output_of
 
 
 def needed_by(system: System, *files: pathlib.Path) -> set[pathlib.Path]:
@@ -35,13 +36,25 @@ def packages_of(system: System, paths: Iterable[pathlib.Path]) -> set[str]:
     return set(owners.values())
 
 
-def licenses(system: System, paths: Iterable[pathlib.Path]) -> dict[str, bytes]:
-    """The content of a folder with the version and the license of each package that has one of the files."""
-    packages = sorted(packages_of(system, [*paths, system.root / "usr/include/CLI/CLI.hpp"]))  # CLI11 is compiled into the program
-    table = output_of(*system.dpkg_query, "-W", "-f", "${Package;-20} ${Version;-34} ${source:Package}=${source:Version}\n", *packages)
+def bundled_packages(system: System, paths: Iterable[pathlib.Path]) -> list[inventory.Package]:
+    names = packages_of(system, [*paths, system.root / "usr/include/CLI/CLI.hpp"])  # CLI11 is compiled into the program
+    return inventory.describe(system, names)
+
+
+def notices(program: pathlib.Path, paths: Iterable[pathlib.Path]) -> dict[str, bytes]:
+    """The licenses and the bill of materials for these copied libraries, by their paths below the prefix."""
+    system = of_program(program)
+    packages = bundled_packages(system, paths)
+    return {"share/doc/hayward/sbom.cdx.json": inventory.bill_of_materials(ask(program, "version").strip(), packages),
+            **{f"share/doc/hayward/licenses/{name}": text for name, text in licenses(system, packages).items()}}
+
+
+def licenses(system: System, packages: list[inventory.Package]) -> dict[str, bytes]:
+    """The content of a folder with the version and the license of each package."""
+    table = "".join(f"{each.name:20} {each.version:34} {each.source}={each.source_version}\n" for each in packages)
     files = {"VERSIONS": ("Unchanged files of these Debian packages are included. `apt-get source` with the last column gets their source.\n\n"
                           + table).encode()}
-    for name in (package.partition(":")[0] for package in packages):
+    for name in (package.name for package in packages):
         text = files[f"{name}.copyright"] = (system.root / "usr/share/doc" / name / "copyright").read_bytes()
         files.update({f"common-licenses/{common.name}": common.read_bytes() for common in pathlib.Path("/usr/share/common-licenses").iterdir()
                       if bytes(common) in text})

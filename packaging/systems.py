@@ -5,6 +5,7 @@ import pathlib
 import platform
 import shutil
 import subprocess
+import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 DEBIAN_NAMES = {"x86_64": "amd64", "aarch64": "arm64"}
@@ -16,6 +17,13 @@ ARM64_PACKAGES = ("libstdc++-12-dev liburing-dev libmimalloc-dev libsimdjson-dev
 
 def output_of(*command: object) -> str:
     return subprocess.check_output([str(word) for word in command], text=True)
+
+
+def require_supported() -> None:
+    if subprocess.run([ROOT / "tools/check_system.sh"]).returncode != 0:
+        sys.exit(1)
+    if sys.version_info < (3, 10):
+        sys.exit(f"error: this script needs Python 3.10 or newer, but {sys.executable} is older, so start it with /usr/bin/python3.")
 
 
 @dataclasses.dataclass(frozen=True)

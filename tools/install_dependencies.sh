@@ -5,8 +5,9 @@
 # `package` adds a JDK, which the archive, the Debian package and the image need for hayward.jar. `arm64` includes it.
 # If all packages are installed, the script does nothing and needs neither root nor a network.
 set -euo pipefail
+"$(dirname "$0")/check_system.sh"
 
-build=(g++ ccache cmake ninja-build pkg-config git ca-certificates dpkg-dev file python3
+build=(g++ ccache cmake ninja-build pkg-config git ca-certificates tzdata dpkg-dev file python3
        liburing-dev libmimalloc-dev libsimdjson-dev libcli11-dev libspdlog-dev libfmt-dev libssl-dev
        libpcre2-dev libunistring-dev libcurl4-openssl-dev libkrb5-dev libmicrohttpd-dev)
 arm64=(clang-19 lld-19 llvm-19 qemu-user)

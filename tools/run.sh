@@ -14,6 +14,7 @@ set -euo pipefail
 case "${1:-}" in -h | --help) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//p}' "$0"; exit 0 ;; esac
 
 repository=$(cd "$(dirname "$0")/.." && pwd)
+"$repository/tools/check_system.sh"
 data=$(realpath -m "${HAYWARD_DATA:-$repository/hayward-data}")
 hayward=$(realpath -m "${HAYWARD_BUILD:-$repository/build}")/hayward
 cd "$repository"

@@ -113,6 +113,17 @@ def test_the_container_image_is_small_and_complete(image):
     files = subprocess.run(["tar", "-t"], input=layer, check=True, capture_output=True).stdout.decode()
     for name in ("libcurl.so.4", "libgssapi_krb5.so.2", "libkrb5.so.3", "ossl-modules/legacy.so"):
         assert f"/{name}\n" in files, "the program opens it when it needs it"
+    assert "etc/os-release\n" in files and "var/lib/dpkg/status.d/libc6\n" in files, "scanners read them"
+
+
+def test_a_time_is_read_in_the_zone_of_the_container(loaded):
+    """Noon in Tokyo is 03:00 UTC. The refusal of a future time shows how it was read."""
+    def history(zone):
+        return podman(*("none" if word == "host" else word for word in RUN[1:]), "--rm", "-e", f"TZ={zone}", loaded, "hayward", "history",
+                      "--since", "2099-03-01 12:00", check=False)
+    assert "2099-03-01 03:00:00 UTC" in history("Asia/Tokyo").stderr
+    mistyped = history("Asia/Tokio")
+    assert mistyped.returncode == 2 and "does not know the zone TZ=Asia/Tokio" in mistyped.stderr
 
 
 def test_the_image_runs_with_the_settings_of_the_image_apache_kafka(loaded, tmp_path):
