@@ -1,5 +1,6 @@
 """Other systems for the tests of what Hayward ships. They download much or compile anew, so they need HAYWARD_OTHER_SYSTEMS=1.
 The downloads are kept beside Kafka's jars."""
+import fcntl
 import os
 import shutil
 import subprocess
@@ -19,9 +20,12 @@ def run(*command, timeout=3600, **options):
 
 def cached(name, make):
     folder, unfinished = cache_dir() / name, cache_dir() / f"{name}.{os.getpid()}"
-    if not folder.exists():
-        make(unfinished)
-        unfinished.rename(folder)
+    cache_dir().mkdir(parents=True, exist_ok=True)
+    with open(cache_dir() / f"{name}.lock", "w") as lock:  # tests that run side by side can need the same download
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not folder.exists():
+            make(unfinished)
+            unfinished.rename(folder)
     return folder
 
 
