@@ -1,9 +1,12 @@
 """A real Prometheus with the alerts of docs/alerts.yml and those of Strimzi."""
 import json
 import re
+import subprocess
 import urllib.request
 
-from tests.harness.processes import ROOT, Process, free_port
+from tests.harness.cluster import Cluster
+from tests.harness.processes import HAYWARD, ROOT, Process, free_port
+from tests.harness.quorum import Quorum
 
 STRIMZI = """groups:
 - name: strimzi
@@ -47,3 +50,19 @@ class Prometheus(Process):
 
     def firing(self):
         return {alert["labels"]["alertname"] for alert in self.ask("alerts")["alerts"] if alert["state"] == "firing"}
+
+
+class Scraped(Quorum):
+    """Real controllers with HTTP ports."""
+
+    def __init__(self, cluster, cluster_id, voters=3):
+        self.cluster_id, self.http = cluster_id, {}
+        maker = Cluster(cluster.folder / cluster_id, None)
+        maker.started = cluster.started
+        super().__init__(maker, None, ["hayward"] * voters)
+
+    def listeners(self, node):
+        return {"hayward.http.listener": f"127.0.0.1:{self.http.setdefault(node, free_port())}"}
+
+    def format(self, process, *flags):
+        subprocess.run([HAYWARD, "format", "-t", self.cluster_id, "-c", process.config], check=True, capture_output=True)

@@ -1,0 +1,65 @@
+"""A real Prometheus answers each query of docs/dashboard.json, for two real clusters in one job."""
+import json
+import math
+import re
+import urllib.parse
+
+from tests.harness import commands, min_isr, scrape
+from tests.harness.model_brokers import ModelBrokers
+from tests.harness.processes import ROOT, free_port, wait_until
+from tests.harness.prometheus import Prometheus, Scraped
+from tests.harness.recovery_guide import FollowingBackup
+
+DASHBOARD = json.loads((ROOT / "docs/dashboard.json").read_text())
+QUERIES = {(panel["title"], target["legendFormat"]): target["expr"] for panel in DASHBOARD["panels"] for target in panel.get("targets", ())}
+EARLY_FENCES = ("Early fences in the last hour", "fenced early")
+AT_MINIMUM, BELOW_MINIMUM = (("Partitions " + level + " their minimum ISR", "partitions") for level in ("at", "below"))
+
+
+def values(prometheus, quorum, name):
+    """The value of each line in the panel, by the port of its target. A figure of the whole cluster has the port 0."""
+    query = QUERIES[name].replace("$cluster", f"test/{quorum.cluster_id}").replace("$__rate_interval", "1m")
+    result = prometheus.ask(f"query?query={urllib.parse.quote(query)}")["result"]
+    found = {int(series["metric"].get("instance", ":0").partition(":")[2]): float(series["value"][1]) for series in result}
+    assert len(found) == len(result) and all(bool(port) == ("{{instance}}" in name[1]) for port in found), f"{name}: the legend is ambiguous"
+    return {port: value for port, value in found.items() if not math.isnan(value)}
+
+
+def test_each_panel_shows_the_chosen_cluster_and_no_other(cluster):
+    crashing, degraded = Scraped(cluster, "firstClusterOfTheTestA", voters=1), Scraped(cluster, "otherClusterOfTheTestA", voters=1)
+    backup_http = free_port()
+    FollowingBackup(cluster, crashing.bootstrap, "--http-listener", f"127.0.0.1:{backup_http}").start()
+    prometheus = Prometheus(cluster.folder / "prometheus", [*crashing.http.values(), *degraded.http.values()], backup_http, {"env": "test"})
+    cluster.started.append(prometheus.start())
+    prometheus.wait_for_log("ready to receive web requests")
+
+    def expect(quorum, name, condition):
+        wait_until(lambda: f"{name}: {values(prometheus, quorum, name)}", lambda: condition(values(prometheus, quorum, name)), 60, 0.2)
+
+    expect(degraded, EARLY_FENCES, bool)
+    for name in QUERIES:
+        expect(crashing, name, lambda found: found and set(found) <= {0, backup_http, *crashing.http.values()})
+        assert set(values(prometheus, degraded, name)) <= {0, *degraded.http.values()}
+    metric, label = re.fullmatch(r"label_values\((\S+), (\w+)\)", DASHBOARD["templating"]["list"][1]["query"]).groups()
+    assert prometheus.ask(f"label/{label}/values?match[]={metric}") == [f"test/{crashing.cluster_id}", f"test/{degraded.cluster_id}"]
+
+    crashed = commands.run("load", "--controller", crashing.bootstrap, "--phases", "register,unfence,kill", "--brokers", 3, "--kill", 1, "--crash")
+    assert crashed.returncode == 0, crashed
+    counted = scrape.metrics(*crashing.http.values())["hayward_early_fences_total"]  # on a stalled machine, the lease can end first
+    expect(crashing, EARLY_FENCES, lambda found: found == {0: counted})
+    expect(degraded, EARLY_FENCES, lambda found: found == {0: 0})
+
+    node, = degraded.nodes.values()
+    survivors, failing = (ModelBrokers(degraded.addresses, ids, degraded.cluster_id).start_and_wait() for ids in ([1, 2], [3]))
+    try:
+        min_isr.set_minimum(node, min_isr.BROKER, "", 2)
+        min_isr.create(node, "orders", [1, 2, 3])
+        min_isr.create(node, "pairs", [1, 3], [2, 3])
+        failing.stop()
+        min_isr.fence(node, failing, 3)
+        expect(degraded, AT_MINIMUM, lambda found: found == {0: 1})
+        expect(degraded, BELOW_MINIMUM, lambda found: found == {0: 2})
+        expect(crashing, BELOW_MINIMUM, lambda found: found == {0: 0})
+    finally:
+        survivors.stop()
+        failing.stop()
