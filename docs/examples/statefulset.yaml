@@ -48,6 +48,13 @@ spec:
         fsGroup: 1000  # remove this line on OpenShift, which chooses the ids
         seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints:
+        # The quorum survives the loss of a zone if each voter has its own. This is a preference, because a strict rule would start
+        # no pod on nodes without a zone. If all your nodes have one, write DoNotSchedule, because a volume stays in its first zone.
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: hayward}
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule

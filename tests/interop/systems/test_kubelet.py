@@ -1,8 +1,9 @@
 """Rolls docs/examples/statefulset.yaml under a real kubelet, with real brokers. bench/kubernetes_rolls.py does the work."""
 import pytest
+import yaml
 
 from bench import kubernetes_rolls
-from tests.harness.processes import LONG
+from tests.harness.processes import LONG, ROOT
 from tests.harness.real_platforms import kubernetes_node
 
 pytestmark = [pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only"), pytest.mark.alone]
@@ -56,3 +57,25 @@ def test_rolls_with_closed_ports_fence_no_more_brokers_than_under_java(measure):
 def test_rolls_with_new_topics_fence_no_more_brokers_than_under_java(measure):
     rolls = compare_with_java(measure, new_topics_s=20)
     assert all(roll.new_topics for roll in rolls), "a topic must have been created during each roll"
+
+
+def test_the_scheduler_gives_each_voter_a_zone_of_its_own(tmp_path):
+    """These nodes exist only in the API server. Those of zone a are larger, so the scheduler would otherwise choose them."""
+    if missing := kubernetes_node.what_is_missing():
+        pytest.skip(f"LEFT OUT: {missing}")
+    voters = next(each for each in yaml.safe_load_all((ROOT / "docs/examples/statefulset.yaml").read_text()) if each["kind"] == "StatefulSet")
+    del voters["spec"]["volumeClaimTemplates"]
+    voters["spec"]["template"]["spec"]["volumes"].append({"name": "data", "emptyDir": {}})
+    with kubernetes_node.running(tmp_path) as node:
+        node.kubectl("cordon", "node")
+        for name, size in (("a1", 16), ("a2", 16), ("a3", 16), ("b1", 4), ("c1", 4)):
+            labels = {"kubernetes.io/hostname": name, "topology.kubernetes.io/zone": name[0]}
+            node.apply({"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": labels}, "status": {
+                "capacity": {"cpu": size, "memory": f"{size}Gi", "pods": 10}, "conditions": [{"type": "Ready", "status": "True"}]}})
+        node.box.wait_until("the nodes take pods", lambda: sum("taints" not in each["spec"] for each in node.get("nodes")["items"]) == 5)
+        node.apply(voters)
+
+        def zones():
+            return sorted(pod["spec"]["nodeName"][0] for pod in node.get("pods")["items"] if "nodeName" in pod["spec"])
+        node.box.wait_until("all voters are placed", lambda: len(zones()) == 3)
+        assert zones() == ["a", "b", "c"]
