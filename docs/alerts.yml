@@ -1,6 +1,7 @@
 # Alert rules for Prometheus. Each alert has the label hayward_cluster, so several clusters can share a job.
-# docs/reference/alerts.md says how that label is found, and what the rules cannot know. Rules that read only Kafka's
+# docs/operating/alerts.md says how that label is found, and what the rules cannot know. Rules that read only Kafka's
 # metrics also work for Java's controllers if those have the names of Strimzi's JMX rules.
+# The annotation `runbook` names the section of the manual that says what to do.
 groups:
   - name: controllers
     # A group is evaluated from top to bottom, so keep the recording rules here, and in this order.
@@ -89,6 +90,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: No controller is active, or Prometheus reaches none that works. While there is none, no leader can change."
+          runbook: docs/operating/alerts.md#noactivecontroller
       - alert: SeveralActiveControllers
         # A node with a JVM can serve its metrics at two ports, so this counts hosts.
         expr: |
@@ -100,6 +102,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} controllers are active. Either the quorum has split, or these are different clusters, whose targets need the label kafka_cluster."
+          runbook: docs/operating/alerts.md#severalactivecontrollers
       - alert: ClusterUnknown
         expr: |
           count by (job, hayward_cluster) (
@@ -108,18 +111,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} targets tell no cluster id, and the job {{ $labels.job }} has several clusters, so alerts can be wrong or missing. Give all its targets the label kafka_cluster."
+          runbook: docs/operating/alerts.md#clusterunknown
       - alert: OfflinePartitions
         expr: max without (figure) (hayward:cluster:figure{figure="offlinepartitionscount"}) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} partitions have no leader: nobody can read or write them."
+          runbook: docs/operating/alerts.md#offlinepartitions
       - alert: PartitionsBelowMinIsr
         expr: max without (figure) (hayward:cluster:figure{figure="below_min_isr_partitions"}) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} partitions are below their minimum ISR: producers with acks=all fail, and consumers get no new records. In internal topics, this stops groups and transactions. `hayward status` names the topics."
+          runbook: docs/operating/alerts.md#partitionsbelowminisr
       - alert: PartitionsAtMinIsr
         # A rolling restart can keep partitions at their minimum for hours, but its fences come and go.
         expr: |
@@ -129,6 +135,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} partitions are at their minimum ISR: with one replica less, they would stop producers with acks=all and all consumers."
+          runbook: docs/operating/alerts.md#partitionsatminisr
       - alert: ControllerDown
         # A controller that is gone may have been replaced, or removed on purpose. So the second part needs fewer nodes than
         # voters, and then names the last to go, and those that it has named before.
@@ -146,12 +153,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: The controller {{ $labels.instance }} does not answer."
+          runbook: docs/operating/alerts.md#controllerdown
       - alert: BrokersFenced
         expr: max without (figure) (hayward:cluster:figure{figure="fencedbrokercount"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} brokers are fenced: they are stopped, unreachable, or still starting."
+          runbook: docs/operating/alerts.md#brokersfenced
       - alert: BrokerFencedByMistake
         # The event stays true if the node that has counted it is gone.
         expr: |
@@ -161,17 +170,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: A living broker was taken for crashed, which can lose acks=1 records. Search the log for `fenced by mistake`."
+          runbook: docs/operating/alerts.md#brokerfencedbymistake
       - alert: BrokersNotWatched
         expr: max without (figure) (hayward:cluster:figure{figure="unwatched_brokers"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: The active controller cannot connect to {{ $value }} brokers, so their crash would cost a whole session. `hayward status` names them. Open their ports to it, or raise its limit for open files."
+          runbook: docs/operating/alerts.md#brokersnotwatched
       - alert: BrokerStalled
         expr: max without (figure) (hayward:cluster:figure{figure="stalled_brokers"}) > 0
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} brokers send heartbeats, but apply no metadata. Their disks may hang. Search the log for `has not applied new metadata`."
+          runbook: docs/operating/alerts.md#brokerstalled
       - alert: UncleanElection
         expr: |
           group by (job, hayward_cluster) (last_over_time(hayward:controller:info[10m])
@@ -180,6 +192,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: Partitions got a leader that may have lost records."
+          runbook: docs/operating/alerts.md#uncleanelection
       - alert: ControllerBehind
         expr: |
           (kafka_controller_kafkacontroller_lastappliedrecordlagms > 10000)
@@ -188,6 +201,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: The controller {{ $labels.instance }} has not applied any new metadata for {{ $value }} ms."
+          runbook: docs/operating/alerts.md#controllerbehind
       - alert: MetadataLost
         # Empty voters report this without a leader. So only a stuck node is ignored, and only if another one knows better.
         expr: |
@@ -198,6 +212,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} brokers have metadata that the controllers lack. Run `hayward quorum status`, and see docs/operating/recovery.md."
+          runbook: docs/operating/alerts.md#metadatalost
       - alert: TwoMetadataHistories
         expr: |
           (hayward_history_conflict > 0)
@@ -205,6 +220,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: The log of {{ $labels.instance }} contradicts that of a leader. See docs/operating/recovery.md."
+          runbook: docs/operating/alerts.md#twometadatahistories
       - alert: ControllerDiskSlow
         expr: |
           (histogram_quantile(0.99, rate(hayward_log_sync_seconds_bucket[5m])) > 0.5)
@@ -213,6 +229,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: On {{ $labels.instance }}, one of 100 writes to the metadata log takes more than {{ $value }} s."
+          runbook: docs/operating/alerts.md#controllerdiskslow
       - alert: ControllerDiskHangs
         expr: |
           (hayward_open_write_age_seconds > 5)
@@ -220,6 +237,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: On {{ $labels.instance }}, a write has taken {{ $value }} s so far. This controller stores nothing."
+          runbook: docs/operating/alerts.md#controllerdiskhangs
       - alert: MetadataDiskAlmostFull
         expr: |
           (100 * hayward_disk_free_bytes / hayward_disk_size_bytes < 15)
@@ -228,6 +246,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: On {{ $labels.instance }}, only {{ $value | humanize }}% of the disk is free. Hayward stops when it is full."
+          runbook: docs/operating/alerts.md#metadatadiskalmostfull
       - alert: ControllerStuck
         expr: |
           (hayward_report_age_seconds > 10)
@@ -236,6 +255,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: The controller {{ $labels.instance }} has handled nothing for {{ $value }} s."
+          runbook: docs/operating/alerts.md#controllerstuck
       - alert: ForgottenThrottles
         # `hayward replicas` throttles each replica a little longer than it moves, so a long run counts topics all the time.
         expr: |
@@ -246,12 +266,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} topics throttle partitions that are not moving. Run `hayward replicas status`."
+          runbook: docs/operating/alerts.md#forgottenthrottles
       - alert: FaultyTopicRule
         expr: max without (figure) (hayward:cluster:figure{figure="faulty_topic_rules"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} settings hayward.* are invalid, have no effect, or are probably a mistake. Run `hayward status`."
+          runbook: docs/operating/alerts.md#faultytopicrule
   - name: backup
     rules:
       - alert: BackupBehind
@@ -262,6 +284,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: The backup {{ $labels.instance }} was last current {{ $value | humanizeDuration }} ago. Its log says why."
+          runbook: docs/operating/alerts.md#backupbehind
       - alert: BackupDown
         # The second part is for a target that is no longer discovered. A new pod with another address is no such case.
         expr: |
@@ -272,6 +295,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: The backup {{ $labels.instance }} does not answer. Keep its directory, and read its log: it stops if the quorum has lost metadata."
+          runbook: docs/operating/alerts.md#backupdown
   - name: certificates
     # Some certificates and lists live only for hours, so these alerts wait for the last tenth of the lifetime.
     rules:
@@ -285,6 +309,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: On {{ $labels.instance }}, the certificate {{ $labels.subject }} has {{ $value | humanizeDuration }} left. Without a new one, connections to the listener {{ $labels.listener }} fail."
+          runbook: docs/operating/alerts.md#certificateexpires
       - alert: RevocationListExpires
         expr: |
           (hayward_revocation_list_expiry_timestamp_seconds{role="trusted"} - time() < clamp_max(
@@ -294,3 +319,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: On {{ $labels.instance }}, the revocation list of {{ $labels.issuer }} has {{ $value | humanizeDuration }} left. Without a current one, all certificates of this authority are refused. If none is in use, remove the authority from the truststore."
+          runbook: docs/operating/alerts.md#revocationlistexpires

@@ -32,7 +32,7 @@ def test_the_json_of_each_command_is_observed(observed):
 
 def test_each_exit_code_in_the_reference_is_observed(observed):
     """Each command must also succeed once. A subcommand counts for the commands above it."""
-    sections = re.findall(r"^## hayward ?(.*?)\n```(.*?)```", (reference.FOLDER / "commands.md").read_text(), re.M | re.S)
+    sections = re.findall(r"^## hayward ?(.*?)\n.*?```(.*?)```", (reference.FOLDER / "commands.md").read_text(), re.M | re.S)
     missing = []
     for command, text in sections:
         codes = re.findall(r"(?:^|[:;])\s+(\d)\b", text.lower().partition("\noptions:")[2].partition("exit code")[2])
@@ -40,11 +40,19 @@ def test_each_exit_code_in_the_reference_is_observed(observed):
     assert sections and missing == []
 
 
+def test_each_flag_is_in_the_entry_of_its_command_or_in_a_group_that_it_links_to():
+    sections = dict(re.findall(r"^##+ ((?:hayward|Flags).*?)\n(.*?```.*?```)", (reference.FOLDER / "commands.md").read_text(), re.M | re.S))
+    for command, text in reference.help_texts():
+        groups = re.findall(r"\[(flags for .*?)\]", sections[command])
+        told = sections[command] + "".join(sections[group.capitalize()] for group in groups)
+        assert set(reference.flag_entries(text)) - {"-h"} == set(re.findall(r"^  (-[\w-]+)", told, re.M)) - {"--help"}, command
+
+
 def test_each_metric_and_route_in_the_reference_is_observed(observed):
     def first_column(page, pattern):
         return matches(rf"\| `({pattern}).*", (reference.FOLDER / page).read_text().splitlines())
 
-    metrics, routes = first_column("metrics.md", r"\w+"), first_column("status.md", r"/[\w.-]+")
+    metrics, routes = first_column("metrics.md", r"\w+"), first_column("http.md", r"/[\w.-]+")
     assert metrics and sorted(metrics - matches(r"(?:backup )?metric (\w+) \w+", observed)) == []
     assert routes and sorted(routes - matches(r"route (\S+) = 200", observed)) == []
 

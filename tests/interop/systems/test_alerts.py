@@ -233,7 +233,8 @@ def test_a_combined_node_with_two_ports_counts_once(tmp_path):
     check(tmp_path, [jvm, *model.targets], 5, [firing(5, {("OfflinePartitions", "a")}, ever=True)], alerts=[{
         "eval_time": "5m", "alertname": "OfflinePartitions", "exp_alerts": [{
             "exp_labels": {"job": "kafka", "hayward_cluster": "a", "severity": "critical"},
-            "exp_annotations": {"summary": "Cluster a: 2 partitions have no leader: nobody can read or write them."}}]}])
+            "exp_annotations": {"summary": "Cluster a: 2 partitions have no leader: nobody can read or write them.",
+                                "runbook": "docs/operating/alerts.md#offlinepartitions"}}]}])
 
 
 @pytest.mark.parametrize("moves", [False, True])

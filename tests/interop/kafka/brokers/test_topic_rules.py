@@ -6,6 +6,7 @@ import re
 import shlex
 import shutil
 import subprocess
+import textwrap
 
 import pytest
 
@@ -19,7 +20,7 @@ from tests.harness.single_voter import SNAPSHOTS, create, end_of, register_broke
 from tests.harness.trio import BROKER, knows
 
 GUIDE = (ROOT / "docs/operating/topics.md").read_text()
-STEPS = dict(re.findall(r"<!-- step: ([\w-]+) -->\s*```\w+\n(.*?)```", GUIDE, re.S))
+STEPS = {name: textwrap.dedent(text) for name, text in re.findall(r"<!-- step: ([\w-]+) -->\s*```\w+\n(.*?)```", GUIDE, re.S)}
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 DELETE_TOPICS, INCREMENTAL_ALTER_CONFIGS, REASSIGN = 20, 44, 45
 POLICY_VIOLATION = 44
@@ -67,7 +68,7 @@ def test_the_guide_with_two_brokers(cluster, jvm, tmp_path):
 
     # The client is a super user.
     follow("protect")
-    refusal = re.search("^Refused by .*", GUIDE, re.M)[0]
+    refusal = re.search("Refused by .*", GUIDE)[0]
     failed = follow("delete", check=False)
     assert failed.exit != 0 and refusal in failed.out + failed.err
     topic_id = re.search(r"TopicId: (\S+)", run("topics --describe --topic orders"))[1]
