@@ -10,10 +10,10 @@ TEXT = r'"((?:[^"\\]|\\.)*)"'
 # What each of Hayward's own keys means.
 MEANINGS = {
     "hayward.broker.crash.detection":
-        "Which [evidence of a crash](../internals/leases.md#evidence-of-a-crash) fences a broker before its session times out. "
+        "Which [evidence of a crash](../operating/failures.md#choose-a-mode) fences a broker before its session times out. "
         "`refused`: its kernel closes the controller's connection to it, and accepts no new one. `silent`: also a machine that does not "
         "answer. `observe`: only logs and counts what `silent` would do. `disconnected`: like `refused`, but closed connections are "
-        "enough, too. `off`: none, and late brokers are not probed. A cluster-wide config overrides it at run time.",
+        "enough, too. `off`: none, and the controller never connects to a broker. A cluster-wide config overrides it at run time.",
     "hayward.http.events":
         "The status page has no password, so with an authorizer, `auto` hides callers and the events of settings and security. "
         "`all` shows [every line of the log](../operating/events.md#what-the-page-shows).",
@@ -29,7 +29,7 @@ MEANINGS = {
         "With `true`, the launcher starts a JVM beside a pure controller, which serves [its MBeans](../operating/monitoring.md#jmx). "
         "A combined node always has them.",
     "hayward.jvm.options.ignore":
-        "A [security option of the JVM](../operating/jvm-options.md) that Hayward cannot obey stops the start. To start anyway, "
+        "A [security option of the JVM](security-details.md#jvm-options) that Hayward cannot obey stops the start. To start anyway, "
         "list its name here.",
     "hayward.leader.election.spread":
         "With `true`, a partition whose leader fails goes to the in-sync replica with the fewest leaderships, instead of the next one. "
@@ -58,7 +58,7 @@ MEANINGS = {
     "hayward.shards.pin":
         "With `true`, each of these threads is bound to a core of its own.",
     "hayward.ssl.crl.location":
-        "A file with [certificate revocation lists (CRLs)](../operating/jvm-options.md#revoke-certificates). It is reloaded when it "
+        "A file with [certificate revocation lists (CRLs)](security-details.md#revocation-lists). It is reloaded when it "
         "changes. The key may have the prefix of a listener.",
     "hayward.topics.max.partitions":
         "The [most partitions](../operating/topics.md#set-rules-for-topics) that a topic may get. 0 means no limit. A cluster-wide "
@@ -85,14 +85,17 @@ REASONS = {
 OTHER_LIMITS = {
     "controller.quorum.append.linger.ms":
         ("no delay", "Hayward never delays a commit, whatever the value. Changes that arrive during one write share the next."),
+    "early.start.listeners":
+        ("all listeners open at once", "Until the ACLs are loaded, the authorizer admits only `super.users`. With an authorizer, a list that "
+         "leaves out a listener delays just the log line `Kafka Server started` until then."),
     "max.connections":
-        ("limited by `ulimit -n`", "Hayward [reserves file descriptors](../operating/running.md#limits-of-the-process) for its log and "
+        ("limited by `ulimit -n`", "Hayward [reserves file descriptors](limits.md#open-files) for its log and "
          "the other voters, so that clients cannot use them up."),
     "metadata.log.max.record.bytes.between.snapshots":
         ("as in Kafka, and more as the metadata grows", "With a fixed distance, a large cluster would keep "
          "[rewriting its snapshot](../internals/decisions/0022-disk-work.md). A value that you set is used as it is."),
     "queued.max.request.bytes":
-        ("always limited", "Unfinished requests share a [budget of memory](../operating/running.md#limits-of-the-process), so that "
+        ("always limited", "Unfinished requests share a [budget of memory](limits.md#memory-and-threads), so that "
          "clients cannot exhaust it. The setting can only lower the budget."),
     "socket.request.max.bytes":
         ("as in Kafka, but large requests are refused", "The connection is closed at the same size. But a much smaller request already gets "
@@ -107,8 +110,10 @@ USES = {
     "refused": ("Refused", "A value other than the default stops the start."),
     "unused": ("Ignored", "These settings have no effect in Hayward. The log names them at start. "
                "Those for metrics do apply to the JVM of a node [with JMX](../operating/monitoring.md#jmx)."),
-    "broker": ("Ignored by every controller", "These settings are for brokers. The log names them at start."),
 }
+
+FOR_BROKERS = ("Kafka's other settings, such as `num.replica.fetchers`, are for brokers, and may stay in a controller's file. Hayward checks\n"
+               "their values, and names them in the log at start.")
 
 
 class Setting(NamedTuple):
@@ -153,24 +158,25 @@ def section(title: str, introduction: str, columns: list[str], rows: Iterable[li
 
 def page(note: str) -> str:
     kafka, defaults = kafka_settings(), own_defaults()
-    assert {row.use for row in kafka} <= set(USES)
+    assert {row.use for row in kafka} <= {*USES, "broker"}
     differing = {name: (code(value), REASONS[name]) for name, value in defaults.items()} | OTHER_LIMITS
     in_kafka = {row.name: row.default for row in kafka}
 
     def default_cell(row: Setting) -> str:
         if row.name not in differing:
             return code(row.default)
-        return f"{code(defaults.get(row.name, row.default))} ([differs](#defaults-that-differ-from-kafkas))"
+        return f"{code(defaults.get(row.name, row.default)) or 'none'} ([differs](#defaults-that-differ-from-kafkas))"
 
-    lines = ["# Settings", "", "This page lists every key of `server.properties`, with its default and what Hayward does with it.",
+    lines = ["# Settings", "", "This page lists a controller's keys in `server.properties`, their defaults, and what Hayward does with them.",
              "The authorizer also reads `super.users` and `allow.everyone.if.no.acl.found`.", note]
     lines += section("Hayward's own settings", "None of them is required, and a change in the file needs a restart.",
                      ["setting", "default", "valid values", "meaning"],
                      ([code(row.name), code(row.default) or "none", code(row.valid), MEANINGS[row.name]] for row in own_settings()))
     lines += section("Defaults that differ from Kafka's", "If you set nothing, Hayward uses these values and limits.",
                      ["setting", "Hayward", "Kafka", "why"],
-                     ([code(name), ours, code(in_kafka[name]), why] for name, (ours, why) in differing.items()))
+                     ([code(name), ours, code(in_kafka[name]) or "none", why] for name, (ours, why) in differing.items()))
     for use, (title, introduction) in USES.items():
         lines += section(title, introduction, ["setting", "default", "valid values"],
                          ([code(row.name), default_cell(row), code(row.valid)] for row in kafka if row.use == use))
+    lines += ["", "## Settings for brokers", FOR_BROKERS]
     return "\n".join(lines) + "\n"

@@ -46,7 +46,7 @@ def provider():
 
 def configuration(folder, provider, selects=False):
     """The variable for the configuration in the manual. With `selects`, the file itself turns FIPS mode on."""
-    text = re.search(r"```ini\n(.*?)```", (ROOT / "docs/operating/jvm-options.md").read_text(), re.S)[1]
+    text = re.search(r"```ini\n(.*?)```", (ROOT / "docs/reference/security-details.md").read_text(), re.S)[1]
     text = re.sub(r"/\S+/(fips\.so|fipsmodule\.cnf)", rf"{provider}/\1", text)
     (folder / "openssl.cnf").write_text(text + SELECTS_FIPS * selects)
     return f"OPENSSL_CONF={folder}/openssl.cnf"

@@ -1,4 +1,4 @@
-"""A security option of the JVM is obeyed, or stops the start by name. Revocation lists come from a file, as docs/operating/jvm-options.md
+"""A security option of the JVM is obeyed, or stops the start by name. Revocation lists come from a file, as docs/reference/security-details.md
 describes."""
 import pathlib
 import shutil
