@@ -16,7 +16,7 @@ MEANINGS = {
         "enough, too. `off`: none, and the controller never connects to a broker. A cluster-wide config overrides it at run time.",
     "hayward.http.events":
         "The status page has no password, so with an authorizer, `auto` hides callers and the events of settings and security. "
-        "`all` shows [every line of the log](../operating/events.md#what-the-page-shows).",
+        "`all` shows [every line of the log](log.md#what-the-page-shows).",
     "hayward.http.listener":
         "`HOST:PORT` of the [status page and the Prometheus metrics](../operating/monitoring.md#monitoring). Without it, there is no "
         "HTTP server. The Debian package sets `127.0.0.1:9404`, and the container image `0.0.0.0:9404`.",
@@ -44,7 +44,7 @@ MEANINGS = {
         "`controller.quorum.fetch.timeout.ms` has passed. A fetch timeout above its default also turns this off. A cluster-wide config "
         "overrides it at run time.",
     "hayward.history.bytes":
-        "The disk space for [the history](../operating/history.md#how-far-back-it-reaches) that has left the log. The default is limited to a "
+        "The disk space for [the history](history.md#how-far-back-it-reaches) that has left the log. The default is limited to a "
         "tenth of the volume. 0 keeps none.",
     "hayward.history.ms": "How far back that history reaches, if it fits.",
     "hayward.set.aside.bytes":
@@ -108,7 +108,7 @@ USES = {
     "security": ("Obeyed by listeners with TLS or SASL",
                  "They may have the prefix of a listener. A class that Hayward cannot replace stops the start ([more](../operating/security.md))."),
     "refused": ("Refused", "A value other than the default stops the start."),
-    "unused": ("Ignored", "These settings have no effect in Hayward. The log names them at start. "
+    "unused": ("Ignored", "These settings have no effect in Hayward. The log names them at start.\n"
                "Those for metrics do apply to the JVM of a node [with JMX](../operating/monitoring.md#jmx)."),
 }
 
