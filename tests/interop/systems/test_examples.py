@@ -14,6 +14,7 @@ from tests.harness.other_systems import cluster_tools, on_request, run
 from tests.harness.processes import HAYWARD, ROOT, Broker, Process, free_port, listening, wait_until, write_properties
 from tests.harness.recovery_guide import hayward, log_bytes
 from tests.harness.single_voter import create as create_topic, single_voter
+from tests.harness.strimzi_guide import MANIFESTS
 
 EXAMPLES = ROOT / "docs/examples"
 SERVICE, BUDGET, STATEFUL_SET, BACKUP_SERVICE, BACKUP_SET = yaml.safe_load_all((EXAMPLES / "statefulset.yaml").read_text())
@@ -191,7 +192,8 @@ def create(cluster, tmp_path):
 
     def create(thing, scope="/namespaces/kafka"):
         group = "api" if thing["apiVersion"] == "v1" else "apis"
-        return ask("POST", f"/{group}/{thing['apiVersion']}{scope}/{thing['kind'].lower()}s?fieldValidation=Strict", json.dumps(thing))
+        plural = re.sub("y$", "ie", thing["kind"].lower()) + "s"
+        return ask("POST", f"/{group}/{thing['apiVersion']}{scope}/{plural}?fieldValidation=Strict", json.dumps(thing))
 
     wait_until("the API server is ready", lambda: listening(port) and ask("GET", "/readyz")[0] == 200, 300, 1)
     return create
@@ -202,12 +204,13 @@ def test_kubernetes_accepts_the_manifests(create):
     labels = {"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/warn": "restricted"}
     assert create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "kafka", "labels": labels}}, "")[0] == 201
     # A pod of the set, with the lines that Strimzi would add to its own pods.
-    lines = yaml.safe_load(re.search(r"```yaml\n(.*?)```", (ROOT / "docs/operating/kubernetes.md").read_text(), re.S)[1])["template"]
+    lines = MANIFESTS["switch"]["template"]
     spec = copy.deepcopy(STATEFUL_SET["spec"]["template"]["spec"])
     spec["volumes"] += [{"name": "data", "persistentVolumeClaim": {"claimName": "data-hayward-0"}}, *lines["pod"]["volumes"]]
     for key, added in lines["kafkaContainer"].items():
         spec["containers"][0][key] += added
-    for thing in (SERVICE, BUDGET, STATEFUL_SET, BACKUP_SERVICE, BACKUP_SET,
+    for thing in (SERVICE, BUDGET, STATEFUL_SET, BACKUP_SERVICE, BACKUP_SET, MANIFESTS["trial"], MANIFESTS["policy"],
+                  {**MANIFESTS["backup"], "metadata": {"name": "backup-under-strimzi"}},
                   {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "hayward-0"}, "spec": spec}):
         status, warning, answer = create(thing)
         assert (status, warning) == (201, None), answer

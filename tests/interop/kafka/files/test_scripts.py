@@ -1,4 +1,4 @@
-"""The habits of operators' scripts, as the table in "The launcher" in docs/operating/migrate.md lists them."""
+"""The habits of operators' scripts, as the table in docs/reference/launcher.md lists them."""
 import contextlib
 import os
 import subprocess
