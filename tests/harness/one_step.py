@@ -1,4 +1,4 @@
-"""Follows the first section of docs/operating/recovery.md, which recovers a quorum with one command on one controller."""
+"""Follows the first section of docs/reference/recovery-details.md, which recovers a quorum with one command on one controller."""
 import shutil
 from pathlib import Path
 
@@ -6,7 +6,7 @@ from tests.harness.processes import CLUSTER_ID, MetadataReplica, wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import at_terminal, commands_of
 
-SECTION = "Recover a lost quorum"
+SECTION = "When the machines are gone"
 
 
 def take_copy(folder: Path, broker: MetadataReplica) -> Path:

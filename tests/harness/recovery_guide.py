@@ -17,13 +17,18 @@ def hayward(*arguments, before=(), **options):
 
 
 def script_of(section, block, *pages):
-    text = "".join((ROOT / "docs/operating" / page).read_text() for page in pages).split(f"\n## {section}\n")[1].split("\n## ")[0]
+    """`section` is the title of a section, or of a numbered step without its number."""
+    text = "".join((ROOT / "docs/operating" / page).read_text() for page in pages)
+    if f"\n## {section}\n" in text:
+        text = text.split(f"\n## {section}\n")[1].split("\n## ")[0]
+    else:
+        text = re.split(rf"\n### \d\. {re.escape(section)}\n", text)[1].split("\n##")[0]
     return re.findall(r"```sh\n(.*?)```", text, re.S)[block]
 
 
 def commands_of(section, block, **words):
     """A block of commands, with the given values in place of its placeholders."""
-    script = script_of(section, block, "recovery.md", "backups.md")
+    script = script_of(section, block, "recovery.md", "backups.md", "../reference/recovery-details.md")
     return re.sub("|".join(map(re.escape, words)), lambda word: str(words[word[0]]), script)
 
 

@@ -18,8 +18,8 @@ std::string without_majority(const Report& report) {
   return text + "A leader needs a majority, " + std::to_string(report.voters.size() / 2 + 1) + " of " +
          counted(report.voters.size(), "voter") +
          ". If this lasts, start the other voters or check the network: " + others +
-         ". If a majority is lost for good, the others may start with empty disks only after `hayward recover` has run "
-         "on one controller (docs/operating/recovery.md)";
+         ". If most voters have lost their disks, and you have not run `hayward recover` yet, follow "
+         "docs/operating/recovery.md first";
 }
 
 }  // namespace

@@ -4,7 +4,7 @@ import pytest
 from tests.harness import commands, one_step
 from tests.harness.processes import CLUSTER_ID, HAYWARD, Process, wait_until, write_properties
 from tests.harness.quorum import Quorum
-from tests.harness.recovery_guide import hayward, lose
+from tests.harness.recovery_guide import follow_guide, hayward, kill, log_bytes, lose, script_of
 from tests.harness.single_voter import succeed
 
 LOW, HIGH = "BBBBBBBBBBBBBBBBBBBBBA", "ZZZZZZZZZZZZZZZZZZZZZA"
@@ -44,15 +44,33 @@ def test_no_message_warns_against_the_next_step_of_a_recovery(cluster):
 
     quorum.start(first.node_id)
     problem = commands.run_until(0, "PROBLEM:", "status", *where).stdout
-    assert "start the other voters" in problem and "empty disks only after `hayward recover` has run" in problem
+    assert "start the other voters" in problem and "and you have not run `hayward recover` yet" in problem
     assert "do not format" not in problem
-    assert "format it only after `hayward recover` has run" in hayward("run", "-c", second.config).stderr
+    assert "and you have not run `hayward recover` yet" in hayward("run", "-c", second.config).stderr
 
     one_step.run_step(quorum, 2, second.node_id, copy)
     quorum.start(second.node_id)
     status = commands.run_until(0, "active controller", "status", *where).stdout
     assert "PROBLEM" not in status and "voter 3003 does not fetch" in status
     assert "recover`" not in commands.run_until(1, "2 of 3 up to date", "quorum", "status", *where).stderr
+
+
+@pytest.mark.parametrize("dynamic", [False, True], ids=["static", "dynamic"])
+def test_the_guide_and_the_command_say_to_recover_every_controller(cluster, dynamic):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, dynamic=dynamic, settings=PATIENT)
+    survivor, *lost = quorum.nodes.values()
+    quorum.wait_caught_up()
+    survivor.stop()
+    kill(survivor)
+    lose(*lost)
+    follow_guide(cluster.folder, "Collect the copies", node=survivor)
+    for node in quorum.nodes.values():
+        assert "Done. Recover every other voter from the same copies" in follow_guide(cluster.folder, "Recover every controller", node=node)
+    assert {log_bytes(node.data) for node in quorum.nodes.values()} == {log_bytes(survivor.data / "replaced.1")}
+    assert script_of("Recover every controller", 0, "recovery.md") in hayward("recover", "--help").stdout
+    quorum.start(*(node.node_id for node in lost)).wait_caught_up()
+    quorum.start(survivor.node_id)
+    assert "3 of 3 up to date" in follow_guide(cluster.folder, "Verify the recovery", controllers=quorum.bootstrap, patience=60)
 
 
 class Container(Process):

@@ -64,7 +64,7 @@ def test_nothing_changes_without_consent(node, tmp_path):
     before = contents(tmp_path)
     plan = succeed(*node.recover, "--dry-run")
     assert not plan["done"] and plan["topics"] == 2 and [c["node"] for c in plan["copies"] if c["chosen"]] == [1]
-    assert "* node 1" in follow_guide(tmp_path, "Keep the voters", node=node, answer="no", code=2)
+    assert "* node 1" in follow_guide(tmp_path, "Recover every controller", node=node, answer="no", code=2)
     refuse(tmp_path, "not confirmed", "recover", "-c", node.config, "--from", node.copy, code=2)
     assert contents(tmp_path) == before
 
@@ -121,7 +121,7 @@ def test_the_advice_for_a_damaged_quorum_state_repairs_the_only_voter(node, tmp_
     (node.metadata_log / "quorum-state").write_text("damaged")
     refused = hayward("run", "-c", node.config)
     assert refused.returncode == 3 and "docs/operating/recovery.md#repair-a-single-file" in refused.stdout + refused.stderr
-    follow_guide(tmp_path, "Replace a damaged log", node=node)
+    follow_guide(tmp_path, "Recover every controller", node=node)
     assert create(node.start().wait_ready(), "newer")
 
 

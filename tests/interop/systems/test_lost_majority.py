@@ -162,7 +162,7 @@ def test_a_broker_that_is_ahead_keeps_its_copy(cluster, jvm):
         shutil.rmtree(cluster.folder / "copies", ignore_errors=True)
         # cp fails if the running broker renames quorum-state.tmp at that moment.
         follow_guide(cluster.folder, "Collect the copies", node=broker, patience=60)
-        follow_guide(cluster.folder, "Replace a damaged log", node=node)
+        follow_guide(cluster.folder, "Recover every controller", node=node)
         node.start().wait_ready()
 
     go_back_before("precious")

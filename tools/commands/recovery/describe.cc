@@ -81,18 +81,12 @@ std::string plan_json(const Plan& plan, bool done) {
 
 std::string next_step(const Plan& plan) {
   if (plan.has_broker) return next_step_beside_brokers(plan);
-  if (plan.in_container && plan.voters.size() > 1 && !plan.copy_to_others)
-    return "Recover every other voter from the same copies. Start no controller before that, because empty containers "
-           "can elect a leader of their own.";
-  if (!plan.dynamic && plan.voters.size() > 1)
-    return "Start this controller. Give each other voter an empty directory, format it with this cluster id, and start "
-           "it. A voter must not start on its old log, unless you have recovered it, too.";
   if (plan.copy_to_others)
     return "Recover every other voter --from a copy of this directory, with --without-brokers all. Then start them "
            "all.";
   if (plan.voters.size() > 1)
-    return "Run this command with the same copies on every other voter. Then start them all. Or repeat it here with "
-           "--standalone, so that the others can start empty.";
+    return "Recover every other voter from the same copies. Start no controller before all are recovered, and then "
+           "start them all.";
   return plan.dynamic ? "Start this controller. Give each other one an empty directory, format it with "
                         "--no-initial-controllers, and start it. With controller.quorum.auto.join.enable=true, it "
                         "becomes a voter by itself. Otherwise, use `hayward quorum add`."

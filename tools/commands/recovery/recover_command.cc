@@ -22,13 +22,14 @@ namespace hayward::tools {
 namespace {
 
 constexpr const char* recover_footer =
-    R"(Stop all controllers, and leave the brokers running. Take a backup, or a copy of meta.properties and
-__cluster_metadata-0 of one broker. The command asks the brokers whether it is current. Run it on one controller, with
---standalone if the quorum is dynamic. Then start that controller, and the others with empty, formatted directories.
-In a dynamic quorum, format them with --no-initial-controllers, and set controller.quorum.auto.join.enable=true.
-  hayward recover -c server.properties --from COPY
+    R"(Stop all controllers, and leave the brokers running. Collect copies of meta.properties and __cluster_metadata-0 in one
+folder: from one broker, and from each controller that has kept its disk. A backup is a copy, too. The command asks the
+brokers whether the newest copy is current. Read the plan, recover every controller from the same copies, and then start
+them all. An empty disk needs no formatting.
+  hayward recover -c server.properties --from copies --ignore-own-log --dry-run
+  hayward recover -c server.properties --from copies --ignore-own-log
 Never empty the directory of a combined node, because it also holds partitions.
-docs/operating/recovery.md has the other cases, and says what this command cannot check.
+docs/operating/recovery.md has the steps, and the other cases.
 Exit codes: 0 done; 1 failed, and can be repeated; 2 wrong arguments or not confirmed; 3 refused, the log is unchanged.)";
 
 struct RecoverArguments {
@@ -70,7 +71,6 @@ void recover(RecoverArguments& arguments) {
     return recovery::ask_brokers(brokers, begun.cluster_id, security);
   };
   recovery::Plan plan = recovery::make_plan(arguments.options, *settings, ask_brokers);
-  plan.in_container = arguments.container;
   plan.warnings.insert(plan.warnings.end(), notes.begin(), notes.end());
   if (!arguments.json) recovery::print_plan(plan, *settings);
   std::fflush(stdout);
@@ -101,7 +101,8 @@ void add_recover(CLI::App& app, Command& chosen) {
                       "backups, log directories of brokers and controllers, copies of them, or a folder of copies;\n"
                       "- reads a tar archive of them from standard input into $TMPDIR, and needs --yes or --dry-run");
   command->add_option("-t,--cluster-id", options.cluster_id, "refuse copies of any other cluster");
-  command->add_flag("--standalone", options.standalone, "make this node the only voter of a dynamic quorum");
+  command->add_flag("--standalone", options.standalone,
+                    "make this node the only voter of a dynamic quorum; use it on one node only");
   command->add_option("--replicas", options.listings,
                       "if only an old copy is left: the files from `hayward list-replicas`, or their folder");
   command

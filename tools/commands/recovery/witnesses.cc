@@ -66,8 +66,9 @@ void warn_if_no_broker_has_followed(Plan& plan) {
   const std::int64_t gap = plan.newest().end.value - furthest->end.value_or(no_offset).value;
   if (gap <= records_of_an_election) return;
   plan.warnings.push_back(fmt::format(
-      "No broker that answers has the last {} of the newest copy. The copy may be from controllers that have run on "
-      "old or empty disks, or {} may belong to another cluster. Add the copy of broker {} to compare them.",
+      "No broker that answers has the last {} of the newest copy. A leader that has lost its majority leaves a few "
+      "such records. But the copy may also be from controllers that have run on old or empty disks, or {} may belong "
+      "to another cluster. If the copy of broker {} is not among the copies, add it to compare them.",
       counted(static_cast<std::size_t>(gap), "record"), furthest->address, furthest->broker.value));
 }
 

@@ -23,8 +23,8 @@ constexpr const char* repair_advice = "; keep the log, and follow docs/operating
 // An empty directory looks the same for a new node and for one that has lost its disk.
 constexpr const char* advice_for_lost_disk =
     "If this controller has lost its disk, and the others have a leader, replace this voter; in a static quorum, run "
-    "`hayward quorum refill -c CONFIG`. If most disks are lost, format it only after `hayward recover` has run on "
-    "another controller; see docs/operating/recovery.md";
+    "`hayward quorum refill -c CONFIG`. If most disks are lost, and you have not run `hayward recover` yet, "
+    "follow docs/operating/recovery.md before you format anything";
 
 std::string node_mismatch(const std::string& path, NodeId expected, NodeId found) {
   return path + ": expected node.id=" + std::to_string(expected.value) + " as in the configuration, found " +

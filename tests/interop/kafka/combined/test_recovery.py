@@ -149,7 +149,8 @@ def test_two_disks_are_lost_while_the_last_voter_is_behind_its_broker(cluster, j
     for node in lost:
         shutil.rmtree(node.data)
     shutil.copytree(last.data, tmp_path / "copies/last", ignore=shutil.ignore_patterns("t-*"))
-    recover = ("recover", "--from", tmp_path / "copies", "--without-brokers", ",".join(str(node.node_id) for node in lost), "--yes", "-c")
+    own_log = ["--ignore-own-log"] if partition_leader == "kept" else []  # the guide has the flag, but both ways must work
+    recover = ("recover", "--from", tmp_path / "copies", *own_log, "--without-brokers", ",".join(str(node.node_id) for node in lost), "--yes", "-c")
     if quorum == "static":
         for node in nodes.nodes.values():
             succeed(*recover, node.config)

@@ -1,4 +1,4 @@
-"""Follows "Rebuild by hand" in docs/operating/recovery.md, while a real broker keeps running."""
+"""Follows "Rebuild by hand" in docs/reference/recovery-details.md, while a real broker keeps running."""
 import re
 import shutil
 import subprocess

@@ -122,16 +122,18 @@ def lose_two_voters(site):
     lose(*lost)
     site.collect(survivor)
     assert b"missed" not in log_bytes(survivor.data)
+    assert "Nothing was changed" in follow_guide(site.folder, "Read the plan", node=survivor)
     for node in site.quorum.nodes.values():
-        follow_guide(site.folder, "Keep the voters", node=node)
+        follow_guide(site.folder, "Recover every controller", node=node)
     site.run_as("java", lost[0].node_id)
     site.quorum.start(survivor.node_id, lost[1].node_id).wait_caught_up()
     site.check("after-two")
     site.quorum.replace(lost[0].node_id, "hayward")
+    assert "3 of 3 up to date" in follow_guide(site.folder, "Verify the recovery", controllers=site.quorum.bootstrap, patience=60)
 
 
 def recover_in_one_step(site, from_backup):
-    """The guide's first section. A backup can lack the brokers' last record; the operator then takes the advice of the command."""
+    """The reference's first section. A backup can lack the brokers' last record; the operator then takes the advice of the command."""
     quorum = site.quorum
     copy = site.folder / "following/data"
     if from_backup:
@@ -156,7 +158,7 @@ def lose_all_voters(site):
     lose(*site.quorum.nodes.values())
     site.collect()
     for node in site.quorum.nodes.values():
-        follow_guide(site.folder, "Keep the voters", node=node)
+        follow_guide(site.folder, "Recover every controller", node=node)
     site.run_as("java", 3001)
     site.quorum.start(3002).wait_caught_up()
     site.check("after-three")
@@ -169,7 +171,7 @@ def move_to_a_new_voter(site):
     lose(quorum.nodes[3002], quorum.nodes[3003])
     site.collect(quorum.nodes[3001])
     voter = quorum.prepare("java")
-    follow_guide(site.folder, "Make a new voter set", node=voter)
+    follow_guide(site.folder, "Recovery at new addresses", node=voter)
     quorum.format(quorum.new(3002, "hayward"), "--no-initial-controllers")
     quorum.start(voter.node_id, 3002)
     following = FollowingBackup(site.cluster, voter.bootstrap).start()
@@ -189,8 +191,8 @@ def damage_the_only_voter(site, voter):
     flip_bit(voter.segments()[0], 70)
     damaged = log_bytes(voter.data)
     site.collect()
-    follow_guide(site.folder, "Keep the voters", node=voter, code=3)
-    follow_guide(site.folder, "Replace a damaged log", node=voter)
+    assert hayward("recover", "-c", voter.config, "--from", site.folder / "copies", "--yes").returncode == 3
+    follow_guide(site.folder, "Recover every controller", node=voter)
     assert log_bytes(voter.data / "replaced.1") == damaged
     site.quorum.start(voter.node_id, 3002)
     site.check("after-damage")  # with Java's controller
