@@ -38,13 +38,22 @@ def debian_tools():
 
 def debian_system():
     """A root with systemd, of the same release as this machine. Change only a copy of it."""
+    return debian_root("systemd", *DEBIAN_SYSTEM)
+
+
+def debian_base():
+    """A root with nothing but apt, which is less than Debian's container image has."""
+    return debian_root("base", "apt")
+
+
+def debian_root(name, *packages):
     def make(folder):
         # mmdebstrap does not read this machine's settings for downloads, such as a proxy.
         settings = run("apt-config", "dump", "--no-empty", "Acquire").splitlines()
         options = [f"--aptopt={line}" for line in settings if "Proxy" in line or "::Check-" in line]
-        run("unshare", "--mount", debian_tools() / "usr/bin/mmdebstrap", "--variant=apt", f"--include={','.join(DEBIAN_SYSTEM)}", *options,
+        run("unshare", "--mount", debian_tools() / "usr/bin/mmdebstrap", "--variant=apt", f"--include={','.join(packages)}", *options,
             release(), folder)
-    return cached(f"systemd-{release()}", make)
+    return cached(f"{name}-{release()}", make)
 
 
 def release():

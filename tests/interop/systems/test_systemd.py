@@ -1,13 +1,15 @@
 """The Debian package under a real systemd. Each test boots a new system. test_package.py has more cases, with a stand-in."""
 import re
 import shutil
+import sys
 
 import pytest
 
 from tests.harness import last_release
 from tests.harness.other_systems import run
-from tests.harness.processes import HAYWARD, LONG
+from tests.harness.processes import HAYWARD, LONG, ROOT
 from tests.harness.real_platforms import sandbox, systemd_machine
+from tests.harness.recovery_guide import script_of
 
 pytestmark = pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
 CLUSTER_ID = "grep cluster.id /var/lib/hayward/meta.properties"
@@ -165,3 +167,23 @@ def test_a_removal_stops_the_services_and_keeps_the_metadata(machine):
     machine.run("dpkg -P hayward")
     assert machine.run("find /etc /usr -name 'hayward*'") == ""
     assert machine.run(CLUSTER_ID) == cluster_id and (machine.root / "var/lib/hayward-backup/backup.properties").exists()
+
+
+def test_the_archive_runs_as_a_service_by_the_steps_of_the_manual(tmp_path):
+    if missing := sandbox.what_is_missing():
+        pytest.skip(f"LEFT OUT: {missing}")
+    with systemd_machine.booted(tmp_path) as machine:
+        run(sys.executable, ROOT / "packaging/build_archive.py", "--program", HAYWARD, "--output", machine.root / "root")
+        shutil.copy(ROOT / "packaging/debian/server.properties", machine.root / "root")
+        machine.run("cd /root\n" + script_of("Archive", 0, "installing.md"))
+        for block in range(4):
+            told = machine.run("cd /root\n" + script_of("Run the archive under systemd", block, "installing.md"))
+        print(told)
+        first = serving_pid(machine)
+        assert machine.run(CLUSTER_ID).partition("=")[2] in told
+        assert "/opt/hayward/lib/libc.so" in machine.run(f"cat /proc/{first}/maps")
+        start_backup(machine)
+        machine.run("systemctl kill --signal=KILL hayward")
+        wait_for_restart(machine)
+        assert serving_pid(machine) != first
+    shutil.rmtree(machine.root)
