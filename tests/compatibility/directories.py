@@ -187,7 +187,7 @@ def store(folder, scratch, jvm):
     """The log has each change twice: before the newest snapshot, and after it."""
     controller = Hayward(scratch, port=VOTER_PORTS[3000], settings=SETTINGS)
     controller.format()
-    folder.mkdir()
+    folder.mkdir(exist_ok=True)
     try:
         broker = change_everything(controller.start().wait_ready(), jvm, "first", 1)
         set_cluster_configs(controller, jvm, CONFIGS_IN_SNAPSHOT)

@@ -9,7 +9,8 @@ from tests.compatibility.directories import MANY_SNAPSHOTS, STORED, run_until_sn
 from tests.harness.processes import HAYWARD, ROOT, Hayward, JavaController
 
 # The stored formats (docs/reference/formats.md), each with the record types that its release did not know.
-FORMATS = {"format-1": {"UnregisterControllerRecord"}, "format-2": set(), "format-3": set(), "format-4": set(), "format-5": set()}
+FORMATS = {"format-1": {"UnregisterControllerRecord"}, "format-2": set(), "format-3": set(), "format-4": set(), "format-5": set(),
+           "format-6": set()}
 pytestmark = pytest.mark.parametrize("name", FORMATS)
 
 

@@ -10,7 +10,7 @@ from tests.compatibility.directories import (LISTED_DIRECTORY_ID, LISTED_TOPIC_I
 from tests.harness.processes import Hayward
 
 
-@pytest.fixture(params=["format-3", "format-4", "format-5"])
+@pytest.fixture(params=["format-3", "format-4", "format-5", "format-6"])
 def stored(request, tmp_path):
     return shutil.copytree(STORED / request.param, tmp_path / "stored")
 
@@ -42,7 +42,7 @@ def test_the_backup_has_all_metadata(jvm, stored, controller):
     assert state(jvm, run_until_snapshot(controller, jvm)) == state(jvm, stored / "state.checkpoint")
 
 
-@pytest.mark.parametrize("name", ["format-5/data.tar", "format-5/backup.tar"])
+@pytest.mark.parametrize("name", ["format-5/data.tar", "format-5/backup.tar", "format-6/data.tar", "format-6/backup.tar"])
 def test_the_packed_copy_has_all_metadata(jvm, controller, name):
     with open(STORED / name, "rb") as stream:
         recover(controller, "--from", "-", stdin=stream)

@@ -12,7 +12,7 @@ def old_log(directory):
     return {path.relative_to(directory): path.read_bytes() for path in directory.glob("replaced.1/**/*") if path.is_file()}
 
 
-@pytest.mark.parametrize("name", ["format-5"])
+@pytest.mark.parametrize("name", ["format-5", "format-6"])
 def test_the_refilled_directory_opens_whole(jvm, tmp_path, name):
     """The second voter always starts with an empty disk, so the metadata can only come from the refilled one."""
     stored, ports = STORED / name / "refilled", {node: free_port() for node in VOTER_PORTS}

@@ -10,7 +10,7 @@ from tests.harness.processes import CLUSTER_ID, active, wait_until
 POLICY_VIOLATION = 44
 
 
-@pytest.fixture(params=["format-4", "format-5"])
+@pytest.fixture(params=["format-4", "format-5", "format-6"])
 def stored(request, cluster):
     """stored(settings) makes a controller for a copy of the stored directory."""
     shutil.copytree(STORED / request.param / "data", cluster.folder / "controller/data")
@@ -43,7 +43,7 @@ def test_the_rules_refuse_topics(jvm, controller):
     assert deletion["errorCode"] == POLICY_VIOLATION and "hayward.topics.protected=" in deletion["errorMessage"]
 
 
-@pytest.mark.parametrize("stored", ["format-5"], indirect=True)
+@pytest.mark.parametrize("stored", ["format-5", "format-6"], indirect=True)
 def test_the_switches_override_the_defaults(controller):
     for name, value in SWITCHES.items():
         controller.wait_for_log(f"{name} is now {value}")
