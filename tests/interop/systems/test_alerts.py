@@ -7,10 +7,8 @@ import subprocess
 import pytest
 
 from tests.harness.alert_model import ACTIVE, ALERTS, CLUSTER_ID, DOWN, GONE, KAFKA, LAG, RULES, VOTERS, Target, check, firing
-from tests.harness.cluster import Cluster
-from tests.harness.processes import HAYWARD, ROOT, free_port, wait_until
-from tests.harness.prometheus import Prometheus
-from tests.harness.quorum import Quorum
+from tests.harness.processes import ROOT, free_port, wait_until
+from tests.harness.prometheus import Prometheus, Scraped
 from tests.harness.recovery_guide import FollowingBackup
 
 HIT, SETTLED, END = 17, 23, 34  # in minutes; the slowest alerts need 15, both before and after the hit
@@ -279,22 +277,6 @@ def test_only_vanished_targets_are_forgotten_after_a_day(tmp_path):
     alerts = [(alert, name) for name in ("down", "pod", "gone") for alert in ("NoActiveController", "ControllerDown")]
     check(tmp_path, [down, gone, pod, Target({**pod.labels, "instance": "new"}, DOWN, HIT + 1)], 390,
           [firing(24 * 60, alerts), firing(26 * 60, alerts[:4])], interval="4m")
-
-
-class Scraped(Quorum):
-    """Three real controllers with HTTP ports."""
-
-    def __init__(self, cluster, cluster_id):
-        self.cluster_id, self.http = cluster_id, {}
-        maker = Cluster(cluster.folder / cluster_id, None)
-        maker.started = cluster.started
-        super().__init__(maker, None, ["hayward"] * 3)
-
-    def listeners(self, node):
-        return {"hayward.http.listener": f"127.0.0.1:{self.http.setdefault(node, free_port())}"}
-
-    def format(self, process, *flags):
-        subprocess.run([HAYWARD, "format", "-t", self.cluster_id, "-c", process.config], check=True, capture_output=True)
 
 
 def test_two_real_clusters_in_one_job(cluster):

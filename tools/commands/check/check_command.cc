@@ -48,7 +48,8 @@ void print_findings(const check::Findings& findings, const std::string& next) {
   for (const check::Finding& finding : findings.all)
     terminal::print("{:<8} {:<12} {}\n", result_of(finding), finding.subject, finding.text);
   if (findings.exit_code != exit_ok) terminal::print("\nDo not switch yet. Correct the problems, and check again.\n");
-  else terminal::print("\nThis node can switch. Stop its controller, then run:\n  {}\n", next);
+  else
+    terminal::print("\nThis node can switch. Stop the node, and start it with Hayward, for example by:\n  {}\n", next);
 }
 
 void print_findings_as_json(const check::Findings& findings, const std::string& next) {

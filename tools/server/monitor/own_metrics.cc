@@ -90,8 +90,10 @@ void add_brokers(const core::Report& report, MetricsText& text) {
 
 void add_watch(const core::Report& report, MetricsText& text) {
   text.gauge("hayward_watched_brokers",
-             "Brokers to which this voter has a line, so that it notices their crash at once", report.watched_brokers);
-  text.gauge("hayward_unwatched_brokers", "Unfenced brokers without a line; only on the active controller",
+             "Brokers to which this voter keeps a connection, so that it notices their crash at once",
+             report.watched_brokers);
+  text.gauge("hayward_unwatched_brokers",
+             "Unfenced brokers whose crash would not be noticed at once; only on the active controller",
              report.unwatched_brokers);
   text.gauge("hayward_stalled_brokers",
              "Brokers that send heartbeats, but have not applied new metadata for a session; only on the active "

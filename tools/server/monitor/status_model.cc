@@ -93,8 +93,8 @@ class ProblemList {
 
   void add_replicas() {
     if (report_.unclean_elections > 0)
-      warn("unclean",
-           readable_count(report_.unclean_elections, "partition") + " may have lost records by an unclean election");
+      warn("unclean", readable_count(report_.unclean_elections, "partition") +
+                          " may have lost records by an unclean election since this controller started");
     std::vector<NodeId> fenced;
     for (const core::Report::Broker& broker : report_.brokers) {
       if (broker.fenced) fenced.push_back(broker.id);
@@ -158,7 +158,7 @@ std::string_view state_text(const core::Report::Broker& broker, std::int64_t ses
 std::string unwatched_text(const core::Report::Broker& broker) {
   if (!broker.unwatched_at) return "";
   return broker.unwatched_at->empty() ? "not watched: its address is not known yet"
-                                      : "not watched: no line of its own at " + *broker.unwatched_at;
+                                      : "not watched: no connection to a port of its own at " + *broker.unwatched_at;
 }
 
 void add_crash_detection(Json& json, const core::Report& report) {

@@ -62,7 +62,7 @@ FipsMode fips_mode() {
 std::string fips_mode_text() {
   const std::string cure =
       "Install the provider, and name its file in a configuration that the variable OPENSSL_CONF points to (see \"FIPS "
-      "mode\" in docs/operating/jvm-options.md)";
+      "mode\" in docs/reference/security-details.md)";
   switch (fips_mode()) {
     case FipsMode::off: break;
     case FipsMode::on: return "FIPS mode: TLS uses only the approved algorithms of OpenSSL's FIPS provider";
