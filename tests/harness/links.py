@@ -7,9 +7,14 @@ from typing import NamedTuple
 # configurations may name. These texts outlive an upgrade in logs, alert rules and edited configuration files. Only add to this list.
 NAMED_BY_RELEASES = (
     "README.md", "docs/alerts.yml", "docs/examples/compose.yaml", "docs/examples/statefulset.yaml", "docs/operations.md",
-    "docs/migrate.md#out-of-combined-mode", "docs/recovery.md#repair-a-single-file", "docs/recovery.md#replace-one-voter")
+    "docs/migrate.md#out-of-combined-mode", "docs/recovery.md#repair-a-single-file", "docs/recovery.md#replace-one-voter",
+    # 4e909df0 and 1bad53c2 add these.
+    "docs/start.md", "docs/examples/pause.yaml", "docs/reference/differences.md", "docs/reference/settings.md",
+    *(f"docs/operating/{page}" for page in (
+        "backups.md", "installing.md", "jvm-options.md", "kubernetes.md", "migrate.md#out-of-combined-mode", "monitoring.md", "running.md",
+        "recovery.md#repair-a-single-file", "recovery.md#replace-one-voter", "topics.md", "troubleshooting.md#a-brokers-disk-hangs")))
 # These pages only lead from the paths above to the new ones.
-SIGNPOSTS = ("docs/migrate.md", "docs/operations.md", "docs/recovery.md")
+SIGNPOSTS = ("docs/migrate.md", "docs/operations.md", "docs/recovery.md", "docs/operating/jvm-options.md")
 
 CODE_BLOCK = re.compile(r"^ *```.*?^ *```", re.S | re.M)
 LINK = re.compile(r"""\]\(([^)\s]*)|^\[[^\]]+\]: +(\S+)|<(?:a|img) [^>]*(?:href|src)="([^"]*)""", re.M)
