@@ -268,4 +268,5 @@ def test_the_bench_of_combined_nodes_measures_each_row(tmp_path):
     command = [sys.executable, processes.ROOT / "bench/combined.py", "--rounds", "1", "--kinds", "hayward", "--out", tmp_path / "result"]
     subprocess.run(command, check=True, timeout=900)
     rows = json.loads((tmp_path / "result.json").read_text())["kinds"]["hayward"]
-    assert [min(samples) > 0 for samples in rows.values()] == [True] * 5 + [False], rows
+    assert rows.pop("acknowledged records that were lost") == [0]
+    assert [min(samples) > 0 for samples in rows.values()] == [True] * 6, rows
