@@ -28,7 +28,7 @@ class Layer:
     def __init__(self):
         self.bytes = io.BytesIO()
         self.tar = tarfile.open(fileobj=self.bytes, mode="w", format=tarfile.PAX_FORMAT)
-        self.folders = set()
+        self.folders = {"/"}
 
     def _add(self, path, data=None, **fields):
         entry = tarfile.TarInfo(path.strip("/"))
@@ -39,7 +39,7 @@ class Layer:
 
     def folder(self, path, mode=0o755, owner=0):
         parent = str(pathlib.PurePosixPath(path).parent)
-        if parent != "/" and parent not in self.folders:
+        if parent not in self.folders:
             self.folder(parent)
         self.folders.add(path)
         self._add(path, type=tarfile.DIRTYPE, mode=mode, uid=owner, gid=owner)

@@ -76,7 +76,7 @@ def content_of(image):
 def test_the_exported_archive_serves_a_real_broker(exported, cluster, jvm, tmp_path):
     run("sh", "-ec", 'sha256sum -c hayward-*.sha256; tar -xf hayward-*.tar.gz -C "$0"; ls hayward-*.debug', tmp_path, cwd=exported)
     program, = tmp_path.glob("hayward-*/bin/hayward")
-    assert run(program, "version").startswith(f"{run(HAYWARD, '--version').strip()}+{run('git', 'rev-parse', 'HEAD', cwd=ROOT)[:8]}")
+    assert run(program, "version").startswith(f"{run(HAYWARD, '--version').strip()}+{run('git', 'rev-parse', 'HEAD', cwd=exported)[:8]}")
     node = cluster.hayward(start=False)
     node.command = lambda: [program, "run", "-c", node.config]
     cluster.broker(node.start()).create_topic(jvm, "orders")
