@@ -15,9 +15,10 @@ COPY tools/check_system.sh tools/install_dependencies.sh tools/
 RUN apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get -qy upgrade && tools/install_dependencies.sh package
 COPY . .
 # The virtual machine of a desktop has many cores and little memory, so only one compiler runs for each 2 GB.
-RUN CMAKE_BUILD_PARALLEL_LEVEL=$(awk -v cores="$(nproc)" \
+ARG JOBS
+RUN fitting=$(awk -v cores="$(nproc)" \
       '/^MemTotal/ { fit = int($2 / 1900000); print (fit < 1 ? 1 : fit < cores ? fit : cores) }' /proc/meminfo) \
-    tools/build.sh package
+ && CMAKE_BUILD_PARALLEL_LEVEL=${JOBS:-$fitting} tools/build.sh package
 
 FROM build AS packed
 RUN packaging/build_archive.py --program build/hayward --output /dist \

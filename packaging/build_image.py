@@ -5,6 +5,8 @@ certificates of the public authorities. The image has no shell. The build does n
     packaging/build_image.py [--arm64] [--output hayward-image.tar]
     podman load -i hayward-image.tar            (or: docker load)
 """
+from __future__ import annotations  # so that an old Python gets as far as the error message
+
 import argparse
 import hashlib
 import io

@@ -13,6 +13,7 @@ import pytest
 from tests.harness.other_systems import run
 from tests.harness.processes import HAYWARD, ROOT
 from tests.harness.real_platforms import downloads
+from tests.harness.recovery_guide import script_of
 
 pytestmark = [pytest.mark.skipif(os.geteuid() != 0, reason="LEFT OUT: this needs root"), pytest.mark.alone]
 IMAGE, ARCHIVE, DEMO = (line.split() for line in re.findall(r"^#   docker build (.*? \.)  ", (ROOT / "Dockerfile").read_text(), re.M))
@@ -91,6 +92,14 @@ def test_the_image_is_the_one_that_the_other_tests_run(engine, exported, tmp_pat
     assert files == exported_files
     run(sys.executable, ROOT / "packaging/build_image.py", "--program", HAYWARD, "--output", tmp_path / "direct.tar")
     assert set(content_of(tmp_path / "direct.tar")[1]) - set(files) == set(), "a bare system lacks something that the image needs"
+
+
+def test_the_files_can_be_copied_out_without_the_option_output(engine, exported, tmp_path):
+    build, *others = (line.split()[1:] for line in script_of("Build with Docker or Podman", 1, "installing.md").splitlines())
+    engine.build(build[1:])
+    for command in others:
+        engine(*(tmp_path if word == "." else word for word in command))
+    run("diff", "-r", exported, tmp_path / "dist")
 
 
 def test_the_demo_runs_without_a_network(engine):
