@@ -28,7 +28,8 @@ const char* guess_protocol(Bytes input) {
   if (input.size() < frame_prefix_bytes) return nullptr;
   const std::string_view start = as_text(input.first(frame_prefix_bytes));
   // A TLS record begins with its type (here handshake or alert) and the major version 3.
-  if ((start[0] == 0x16 || start[0] == 0x15) && start[1] == 0x03 && start[2] >= 0 && start[2] <= 4) return "TLS";
+  if ((start[0] == 0x16 || start[0] == 0x15) && start[1] == 0x03 && static_cast<unsigned char>(start[2]) <= 4)
+    return "TLS";
   static constexpr std::array<std::string_view, 11> http{"GET ", "POST", "HEAD", "PUT ", "DELE", "OPTI",
                                                          "CONN", "TRAC", "PATC", "PRI ", "HTTP"};
   for (const std::string_view method : http) {
