@@ -35,7 +35,7 @@ struct Plan {
   std::size_t topics = 0;  // in the newest copy
   bool dynamic = false;
   bool copy_to_others = false;  // the other voters need the result of this node
-  bool has_broker = false;  // this node or one of the old voters is a combined node
+  bool has_broker = false;      // this node or one of the old voters is a combined node
   bool has_listings = false;
   std::vector<core::Voter> voters;
   DirectoryId directory_id;

@@ -25,7 +25,8 @@ constexpr const char* recover_footer =
     R"(Stop all controllers, and leave the brokers running. Collect copies of meta.properties and __cluster_metadata-0 in one
 folder: from one broker, and from each controller that has kept its disk. A backup is a copy, too. The command asks the
 brokers whether the newest copy is current. Read the plan, recover every controller from the same copies, and then start
-them all. An empty disk needs no formatting.
+them all. An empty disk needs no formatting. If a controller has run on an empty or old disk, the brokers can have
+different histories, so take a copy from every broker.
   hayward recover -c server.properties --from copies --ignore-own-log --dry-run
   hayward recover -c server.properties --from copies --ignore-own-log
 Never empty the directory of a combined node, because it also holds partitions.
