@@ -54,7 +54,7 @@ def test_the_process_ends_by_its_signal_and_starts_again(cluster, number):
     node = serving(cluster, HAYWARD)
     node.signal(number)
     node.wait_for_exit(-number)
-    assert re.search(rf"crashed: {number.name} .*\n  #0 ", node.log())
+    assert re.search(rf"crashed: {number.name} (.*\n)+  #0 ", node.log())  # other threads can log between the lines
     since = len(node.log())
     node.start().wait_for_log("active controller", since=since)
 
@@ -64,7 +64,7 @@ def test_the_first_process_of_a_container_ends_too(cluster):
     node = serving(cluster, HAYWARD, inside=("unshare", "--map-root-user", "--pid", "--fork", "--kill-child"))
     os.kill(children_of(node.process.pid)[0], signal.SIGABRT)
     node.wait_for_exit(128 + signal.SIGABRT)
-    assert re.search(r"crashed: SIGABRT.*\n  #0 ", node.log())
+    assert re.search(r"crashed: SIGABRT(.*\n)+  #0 ", node.log())
 
 
 def test_the_commands_for_a_report_print_no_secret(cluster, jvm, tmp_path):
