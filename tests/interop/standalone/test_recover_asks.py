@@ -41,6 +41,9 @@ def brokers():
         server.shutdown()
 
 
+slow_broker = brokers  # a second fixture of the same kind
+
+
 def register(node, brokers, ids):
     for broker in ids:
         request = model_brokers.registration(broker, CLUSTER_ID, port=brokers.server_address[1])
@@ -89,6 +92,39 @@ def test_a_history_that_no_broker_has_followed_gets_a_warning(cluster, brokers):
     register(node.start().wait_ready(), brokers, (2, 3, 4))
     kill(node)
     assert "No broker that answers has the last" in str(succeed(*recover, "--dry-run")["warnings"])
+
+
+@pytest.mark.parametrize("has_own_history", [False, True], ids=["cut_off", "old_disk"])
+def test_a_broker_that_is_behind_the_others_gets_a_warning_until_its_copy_is_compared(cluster, brokers, slow_broker, tmp_path, has_own_history):
+    node, copies = cluster.hayward(settings=QUIET), tmp_path / "copies"
+
+    def follow(server, broker):
+        folder = copies / str(broker)
+        server.end = succeed("backup", folder, "--bootstrap-controller", node.bootstrap)["end_offset"]
+        (folder / "backup.properties").unlink()
+        write_properties(folder / "meta.properties", {"version": 1, "node.id": broker, "cluster.id": CLUSTER_ID})
+
+    register(node, brokers, [1])
+    register(node, slow_broker, [2])
+    shutil.copytree(node.data, tmp_path / "image")
+    register(node, brokers, [3])
+    follow(slow_broker, 2)
+    if has_own_history:
+        lose(node)
+        shutil.copytree(tmp_path / "image", node.data, dirs_exist_ok=True)
+        node.start().wait_ready()
+    register(node, brokers, range(4, 10))
+    follow(brokers, 1)
+    lose(node)
+    recover = ("recover", "-c", node.config, "--ignore-own-log", "--dry-run", "--from")
+    [warning] = succeed(*recover, copies / "1")["warnings"]
+    assert warning.startswith("The brokers 2 are behind the others")
+    if has_own_history:
+        refuse(tmp_path, "#if-brokers-have-followed-the-wrong-controllers", *recover, copies)
+    else:
+        assert succeed(*recover, copies)["warnings"] == []
+        slow_broker.end = brokers.end - 3  # it has missed the last commits
+        assert succeed(*recover, copies / "1")["warnings"] == []
 
 
 def test_a_folder_stands_for_its_copies(cluster, brokers, tmp_path):

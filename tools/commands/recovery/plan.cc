@@ -213,7 +213,7 @@ class Planner {
     for (const Copy* copy : too_old)
       plan_.warnings.push_back(copy->folder.string() +
                                " ends before the newest copy begins. Their histories were not compared.");
-    if (!options_.ignore_own_log) return;
+    if (!options_.ignore_own_log || !fs::exists(own_folder_)) return;
     plan_.warnings.emplace_back("The log of this node is ignored. Changes that only it has do not come back.");
     if (const Offset flushed = flushed_end(own_folder_); flushed > plan_.end)
       plan_.warnings.push_back(

@@ -15,6 +15,8 @@ namespace {
 
 using BrokerIds = std::vector<std::int32_t>;
 
+constexpr std::int64_t records_of_an_election = 3;
+
 bool is_waived(const std::vector<std::string>& waived, NodeId id) {
   return std::ranges::count(waived, "all") + std::ranges::count(waived, std::to_string(id.value)) > 0;
 }
@@ -60,7 +62,6 @@ void check_brokers_ahead(const std::vector<std::string>& waived, Plan& plan) {
 // A running broker is normally at the end of the log. Controllers on old or empty disks can have written a longer
 // history of their own. And before a login, a broker does not check that it is the one that was asked for.
 void warn_if_no_broker_has_followed(Plan& plan) {
-  constexpr std::int64_t records_of_an_election = 3;
   const auto furthest = std::ranges::max_element(plan.brokers, {}, &BrokerAnswer::end);
   if (furthest == plan.brokers.end() || !furthest->end) return;
   const std::int64_t gap = plan.newest().end.value - furthest->end.value_or(no_offset).value;
@@ -70,6 +71,25 @@ void warn_if_no_broker_has_followed(Plan& plan) {
       "such records. But the copy may also be from controllers that have run on old or empty disks, or {} may belong "
       "to another cluster. If the copy of broker {} is not among the copies, add it to compare them.",
       counted(static_cast<std::size_t>(gap), "record"), furthest->address, furthest->broker.value));
+}
+
+// Brokers that follow one leader end at about the same offset. One that is behind may have been cut off. But it may
+// also have the right history, while the others have followed controllers on old disks. Only its copy can tell.
+void warn_of_brokers_behind(Plan& plan) {
+  Offset furthest{0};
+  for (const BrokerAnswer& answer : plan.brokers)
+    if (has_comparable_offset(plan, answer)) furthest = std::max(furthest, answer.end.value_or(furthest));
+  BrokerIds behind;
+  for (const BrokerAnswer& answer : plan.brokers) {
+    const std::int64_t gap = furthest.value - answer.end.value_or(furthest).value;
+    if (gap > records_of_an_election && std::ranges::count(plan.copies, answer.broker, &Copy::node) == 0)
+      behind.push_back(answer.broker.value);
+  }
+  if (!behind.empty())
+    plan.warnings.push_back(fmt::format(
+        "The brokers {} are behind the others, and there is no copy from them. If controllers have run on old or "
+        "empty disks, these brokers may have the right history, which this plan loses. Add their copies to compare.",
+        fmt::join(behind, ",")));
 }
 
 void check_silent_brokers(const core::Image& image, const std::vector<Listing>& listings,
@@ -179,6 +199,7 @@ void check_witnesses(const core::Image& image, const std::vector<Listing>& listi
   check_brokers_ahead(waived, plan);
   check_silent_brokers(image, listings, waived, plan);
   warn_if_no_broker_has_followed(plan);
+  warn_of_brokers_behind(plan);
   if (image.cluster().brokers().empty() && listings.empty())
     plan.warnings.emplace_back("The newest copy has no brokers. If the cluster had any, do not continue.");
 }

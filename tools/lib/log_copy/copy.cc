@@ -339,7 +339,8 @@ void refuse_histories(const Copy& newest, const Copy& other, Offset at, std::str
   refuse(
       "expected one history, found different histories at offset {}: {} ends at offset {} in epoch {}, and {} at "
       "offset {} in epoch {}. {}Keep the one that the brokers have, and leave the other out (--ignore-own-log, if it "
-      "is this node's)",
+      "is this node's). If the brokers differ, see "
+      "docs/operating/recovery.md#if-brokers-have-followed-the-wrong-controllers",
       at.value, newest.folder.string(), newest.end.value, newest.epoch.value, other.folder.string(), other.end.value,
       other.epoch.value, advice);
 }
