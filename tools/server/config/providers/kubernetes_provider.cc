@@ -41,7 +41,8 @@ std::expected<std::string, std::string> read_account_file(const char* variable, 
       environment(variable, (std::string("/var/run/secrets/kubernetes.io/serviceaccount/") + file).c_str());
   auto text = tools::read_file(path);
   if (!text || text->empty())
-    return std::unexpected("The file " + path + " of the pod's service account cannot be read");
+    return std::unexpected("The file " + path + " of the pod's service account " +
+                           (text ? "is empty" : "cannot be read"));
   return std::move(*text);
 }
 
