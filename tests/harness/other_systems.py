@@ -10,6 +10,8 @@ import pytest
 from tests.harness.kafka_jars import cache_dir
 
 on_request = pytest.mark.skipif(not os.environ.get("HAYWARD_OTHER_SYSTEMS"), reason="LEFT OUT: only with HAYWARD_OTHER_SYSTEMS=1")
+# The ulimits are low, because a container engine without CAP_SYS_RESOURCE cannot set higher ones.
+CONTAINER_LIMITS = ("--ulimit", "nofile=4096:4096", "--ulimit", "nproc=4096:4096")
 
 
 def run(*command, timeout=3600, **options):
@@ -37,7 +39,11 @@ def copy_of_debian(release, root):
         shutil.copy(f"/etc/{name}", root / "etc")
 
 
+def from_conda_forge(name, *packages):
+    """The folder with the programs of these packages."""
+    return cached(name, lambda folder: run("micromamba", "create", "-y", "-p", folder, "--override-channels", "-c", "conda-forge", *packages)) / "bin"
+
+
 def cluster_tools():
     """The folder with kube-apiserver, etcd and docker-compose."""
-    return cached("cluster-tools", lambda folder: run("micromamba", "create", "-y", "-p", folder, "--override-channels", "-c", "conda-forge",
-                                                      "kubernetes-server=1.34", "etcd", "docker-compose")) / "bin"
+    return from_conda_forge("cluster-tools", "kubernetes-server=1.34", "etcd", "docker-compose")

@@ -5,7 +5,7 @@ import pathlib
 import platform
 import tempfile
 
-from tests.harness.other_systems import cached, run
+from tests.harness.other_systems import cached, from_conda_forge, run
 
 KUBERNETES = ("kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34", "etcd", "coredns")
 DEBIAN_TOOLS = ("tini", "containerd", "runc", "containernetworking-plugins", "systemd-container", "libsystemd-shared", "mmdebstrap")
@@ -16,9 +16,7 @@ DEBIAN_SYSTEM = ("systemd", "systemd-sysv", "dbus", "sudo", "adduser", "curl", "
 @functools.cache
 def kubernetes():
     """The folder with the programs of Kubernetes, etcd and CoreDNS."""
-    def install(folder):
-        run("micromamba", "create", "-y", "-p", folder, "--override-channels", "-c", "conda-forge", *KUBERNETES)
-    return cached("kubernetes-1.34", install) / "bin"
+    return from_conda_forge("kubernetes-1.34", *KUBERNETES)
 
 
 @functools.cache

@@ -10,15 +10,13 @@ import tarfile
 
 import pytest
 
-from tests.harness.other_systems import run
+from tests.harness.other_systems import CONTAINER_LIMITS, run
 from tests.harness.processes import HAYWARD, ROOT
 from tests.harness.real_platforms import downloads
 from tests.harness.recovery_guide import script_of
 
 pytestmark = [pytest.mark.skipif(os.geteuid() != 0, reason="LEFT OUT: this needs root"), pytest.mark.alone]
 IMAGE, ARCHIVE, DEMO = (line.split() for line in re.findall(r"^#   docker build (.*? \.)  ", (ROOT / "Dockerfile").read_text(), re.M))
-# A container engine without CAP_SYS_RESOURCE cannot set its usual limits.
-LIMITS = ("--ulimit", "nofile=4096:4096", "--ulimit", "nproc=4096:4096")
 
 
 class Engine:
@@ -32,11 +30,11 @@ class Engine:
 
     def build(self, arguments):
         compiler_cache = run("ccache", "--get-config", "cache_dir").strip()
-        self("build", "--pull-never", "--build-arg", "BASE=localhost/base", "--network", "host", *LIMITS,
+        self("build", "--pull-never", "--build-arg", "BASE=localhost/base", "--network", "host", *CONTAINER_LIMITS,
              "--volume", f"{compiler_cache}:/root/.cache/ccache", *arguments)
 
     def run(self, *arguments):
-        return self("run", "--rm", "--network", "none", *LIMITS, *arguments)
+        return self("run", "--rm", "--network", "none", *CONTAINER_LIMITS, *arguments)
 
 
 @pytest.fixture(scope="module")

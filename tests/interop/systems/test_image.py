@@ -19,13 +19,12 @@ from tests.harness import scrape
 from tests.harness.identity_provider import IdentityProvider, SigningKey
 from tests.harness.kerberos import Realm
 from tests.harness.model_brokers import ModelBrokers
+from tests.harness.other_systems import CONTAINER_LIMITS
 from tests.harness.processes import HAYWARD, ROOT, Broker, Process, free_port, listening, wait_until, write_properties
 from tests.harness.sasl import Login
 from tests.harness.settings import sasl, variables
 
-# The ulimits are low, because a container engine without CAP_SYS_RESOURCE cannot set higher ones.
-RUN = ["podman", "run", "--runtime", "runc", "--network", "host", "--read-only", "--ulimit", "nofile=4096:4096", "--ulimit",
-       "nproc=4096:4096"]
+RUN = ["podman", "run", "--runtime", "runc", "--network", "host", "--read-only", *CONTAINER_LIMITS]
 PATIENT = ("--timeout-ms", "60000")
 
 

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from tests.harness.other_systems import cached, run
+from tests.harness.other_systems import from_conda_forge, run
 from tests.harness.processes import HAYWARD, ROOT
 
 pytestmark = pytest.mark.skipif(not shutil.which("micromamba"), reason="LEFT OUT: this needs micromamba")
@@ -27,8 +27,7 @@ def built(tmp_path_factory):
     ("scan docker-archive:image.tar", {"ca-certificates", "tzdata"}), ("scan dir:unpacked", set()),
     ("convert unpacked/share/doc/hayward/sbom.cdx.json", set())], ids=["image", "archive", "bill_of_materials"])
 def test_syft_finds_all_packages(built, command, further):
-    tools = cached("syft", lambda folder: run("micromamba", "create", "-y", "-p", folder, "--override-channels", "-c", "conda-forge", "syft"))
-    report = json.loads(run("unshare", "-rn", tools / "bin/syft", *command.split(), "-o", "syft-json", cwd=built,
+    report = json.loads(run("unshare", "-rn", from_conda_forge("syft", "syft") / "syft", *command.split(), "-o", "syft-json", cwd=built,
                             env={**os.environ, "SYFT_CHECK_FOR_APP_UPDATE": "false"}))
     found = {each["name"]: each for each in report["artifacts"] if each["type"] == "deb"}
     bundled = dict(re.findall(r"^(\S+) +(\d\S+) +\S+=", (built / "unpacked/share/doc/hayward/licenses/VERSIONS").read_text(), re.M))
