@@ -67,6 +67,19 @@ def test_the_installation_starts_a_confined_controller(machine):
     assert machine.show("hayward-backup", "ActiveState") == "inactive"
 
 
+def test_the_services_run_if_an_old_systemd_does_not_know_new_system_calls(machine):
+    """This imitates RHEL 8. With RestrictNamespaces, a newer systemd has an answer of its own for clone3."""
+    for unit in ("hayward", "hayward-backup"):
+        folder = machine.root / f"etc/systemd/system/{unit}.service.d"
+        folder.mkdir()
+        (folder / "old.conf").write_text("[Service]\nRestrictNamespaces=no\n"
+                                         "SystemCallFilter=~clone3 close_range epoll_pwait2 faccessat2 io_uring_setup openat2 pidfd_open rseq\n")
+    machine.run("systemctl daemon-reload; systemctl restart hayward")
+    serving_pid(machine)
+    start_backup(machine)
+    assert "epoll" in machine.journal("hayward") and machine.show("hayward", "NRestarts") == "0"
+
+
 def test_a_start_ends_when_the_controller_listens_or_has_refused(machine):
     first_id = machine.run(CLUSTER_ID)
     machine.run("systemctl stop hayward")
