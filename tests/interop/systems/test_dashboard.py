@@ -4,7 +4,7 @@ import math
 import re
 import urllib.parse
 
-from tests.harness import commands, min_isr, scrape
+from tests.harness import alert_model, commands, min_isr, scrape
 from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import ROOT, free_port, wait_until
 from tests.harness.prometheus import Prometheus, Scraped
@@ -63,3 +63,17 @@ def test_each_panel_shows_the_chosen_cluster_and_no_other(cluster):
     finally:
         survivors.stop()
         failing.stop()
+
+
+def test_a_new_address_hides_no_fence_and_dead_controllers_show_no_figures(tmp_path):
+    metrics = {"up": 1, alert_model.ACTIVE: 1, "hayward_early_fences_total": 0, alert_model.KAFKA + "offlinepartitionscount": 0}
+    before, after = (alert_model.Target({"job": "kafka", "pod": "controller-0", "instance": since}, metrics, since) for since in (0, 12))
+    before.change(5, {"hayward_early_fences_total": 3})
+    before.phases[11], after.phases[30] = alert_model.GONE, alert_model.DOWN
+
+    def shows(name, minute, *figures):
+        return {"expr": QUERIES[name].replace("$cluster", "kafka"), "eval_time": f"{minute}m",
+                "exp_samples": [{"labels": "{}", "value": figure} for figure in figures]}
+
+    offline = ("Offline partitions", "partitions")
+    alert_model.check(tmp_path, [before, after], 40, [shows(EARLY_FENCES, 20, 3), shows(offline, 20, 0), shows(offline, 40)])
