@@ -123,6 +123,10 @@ def test_a_broker_that_is_behind_the_others_gets_a_warning_until_its_copy_is_com
         refuse(tmp_path, "#if-brokers-have-followed-the-wrong-controllers", *recover, copies)
     else:
         assert succeed(*recover, copies)["warnings"] == []
+        slow_broker.end += 1  # so its copy is outdated
+        assert succeed(*recover, copies)["warnings"] == [warning]
+        slow_broker.end = brokers.end + 10
+        assert "behind the others" not in str(succeed(*recover, copies / "1", "--without-brokers", 2)["warnings"])
         slow_broker.end = brokers.end - 3  # it has missed the last commits
         assert succeed(*recover, copies / "1")["warnings"] == []
 

@@ -79,15 +79,20 @@ void warn_of_brokers_behind(Plan& plan) {
   Offset furthest{0};
   for (const BrokerAnswer& answer : plan.brokers)
     if (has_comparable_offset(plan, answer)) furthest = std::max(furthest, answer.end.value_or(furthest));
+  furthest = std::min(furthest, plan.newest().end);
   BrokerIds behind;
   for (const BrokerAnswer& answer : plan.brokers) {
-    const std::int64_t gap = furthest.value - answer.end.value_or(furthest).value;
-    if (gap > records_of_an_election && std::ranges::count(plan.copies, answer.broker, &Copy::node) == 0)
+    const Offset end = answer.end.value_or(furthest);
+    const auto is_its_copy = [&](const Copy& copy) {
+      return copy.node == answer.broker && (copy.has_break || copy.end >= end);
+    };
+    if (furthest.value - end.value > records_of_an_election && std::ranges::none_of(plan.copies, is_its_copy))
       behind.push_back(answer.broker.value);
   }
   if (!behind.empty())
     plan.warnings.push_back(fmt::format(
-        "The brokers {} are behind the others, and there is no copy from them. If controllers have run on old or "
+        "The brokers {} are behind the others, and there is no current copy from them. If controllers have run on old "
+        "or "
         "empty disks, these brokers may have the right history, which this plan loses. Add their copies to compare.",
         fmt::join(behind, ",")));
 }
