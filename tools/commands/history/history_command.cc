@@ -43,7 +43,7 @@ std::optional<std::int64_t> time_of(const char* flag, const std::optional<std::s
   if (!time_ms) {
     if (const auto zone = history::unknown_zone(); zone && history::parse_time(*text + " UTC", now_ms)) {
       wrong(
-          R"({}: "{}" is a local time, but this system does not know the zone TZ={}. Correct TZ, install the package tzdata, or add an offset, as in "14:30 +01:00")",
+          R"({}: "{}" is a local time, but this system does not know the zone TZ={}. Correct TZ, install the package tzdata, or add an offset to the time, as in "14:30 +01:00")",
           flag, *text, *zone);
     }
     wrong(

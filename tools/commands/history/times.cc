@@ -12,6 +12,7 @@
 
 #include "engine/base/parse_number.h"
 #include "engine/base/text.h"
+#include "tools/server/process/read_file.h"
 
 namespace hayward::tools::history {
 namespace {
@@ -29,6 +30,18 @@ std::string_view take_while(std::string_view& text, const auto& fits) {
   const std::string_view taken = text.substr(0, size);
   text = trim(text.substr(size));
   return taken;
+}
+
+// Such a rule begins with a name and an offset, as in CET-1 or <+01>-1.
+bool begins_like_posix_rule(std::string_view zone) {
+  constexpr std::size_t shortest_name = 3;
+  const auto is_letter = [](unsigned char c) { return std::isalpha(c) != 0; };
+  const auto letters = static_cast<std::size_t>(std::ranges::find_if_not(zone, is_letter) - zone.begin());
+  if (letters >= shortest_name) zone.remove_prefix(letters);
+  else if (zone.starts_with('<') && zone.contains('>')) zone.remove_prefix(zone.find('>') + 1);
+  else return false;
+  if (zone.starts_with('+') || zone.starts_with('-')) zone.remove_prefix(1);
+  return !zone.empty() && is_digit(zone.front());
 }
 
 std::optional<double> seconds_of_unit(std::string_view unit) {
@@ -200,15 +213,16 @@ std::optional<std::string> unknown_zone() {
   std::string_view zone = variable == nullptr ? "" : variable;
   take(zone, ":");
   // These need no file. A system without /etc/localtime is in UTC.
-  for (const char* name : {"", "UTC", "GMT", "Etc/UTC", "Etc/GMT", "/etc/localtime"}) {
+  for (const char* name : {"", "UTC", "utc", "Z", "GMT", "gmt", "Etc/UTC", "Etc/GMT", "/etc/localtime"}) {
     if (zone == name) return std::nullopt;
   }
-  const std::string_view first_part = zone.substr(0, zone.find('/'));
-  if (std::ranges::any_of(first_part, is_digit)) return std::nullopt;  // a rule of POSIX, such as CET-1
+  if (begins_like_posix_rule(zone)) return std::nullopt;
   const char* const folder = std::getenv("TZDIR");
   const std::filesystem::path zones = folder != nullptr && *folder != '\0' ? folder : "/usr/share/zoneinfo";
+  constexpr std::size_t largest_zone_file = 1 << 20;
   std::error_code ignored;
-  if (std::filesystem::is_regular_file(zones / zone, ignored)) return std::nullopt;
+  const bool is_file = std::filesystem::is_regular_file(zones / zone, ignored);
+  if (is_file && read_file(zones / zone, largest_zone_file).value_or("").starts_with("TZif")) return std::nullopt;
   return std::string(zone);
 }
 

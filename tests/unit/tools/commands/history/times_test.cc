@@ -57,13 +57,15 @@ TEST_F(HistoryTimes, ZonesWithoutDaylightSavingTime) {
 }
 
 TEST_F(HistoryTimes, AnUnknownZoneIsNotTakenForUtc) {
-  for (const char* zone : {"Europe/Berln", ":Europe/Berln", "Europe", "Etc/GMT+99", "CEST"}) {
+  for (const char* zone : {"Europe/Berln", ":Europe/Berln", "Europe", "Etc/GMT+99", "CEST", "+01:00", "-0500", "UTC +2",
+                           "\"CET-1\"", "zone.tab"}) {
     ::setenv("TZ", zone, 1);
     ::tzset();
     expect("", {"2026-02-28 14:00", "yesterday"});
     expect("2026-03-01 10:00:00", {"2h", "10:00 UTC", "11:00 +01:00"});
   }
-  for (const char* zone : {"", ":", "UTC", "Etc/UTC", ":Europe/London", "/usr/share/zoneinfo/Europe/London"}) {
+  for (const char* zone : {"", ":", "UTC", "utc", "Z", "UTC0", "<+00>+0", "Etc/UTC", ":Europe/London",
+                           "/usr/share/zoneinfo/Europe/London"}) {
     ::setenv("TZ", zone, 1);
     ::tzset();
     expect("2026-02-28 14:00:00", {"2026-02-28 14:00"});
