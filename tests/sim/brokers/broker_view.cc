@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/core/image/emptied_replicas.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/records/broker_registration_change_record.h"
 #include "schemas/records/clear_elr_record.h"
@@ -71,10 +72,16 @@ const BrokerView::Broker* BrokerView::broker(NodeId id) const {
   return found == brokers_.end() ? nullptr : &found->second;
 }
 
+bool BrokerView::Partition::is_emptied(NodeId replica) const {
+  const auto index = static_cast<std::size_t>(std::ranges::find(replicas, replica) - replicas.begin());
+  return index < directories.size() && core::is_placeholder(directories[index]);
+}
+
 bool BrokerView::has_needlessly_offline_partition() const {
   const auto is_active = [this](NodeId id) { return broker(id) != nullptr && broker(id)->may_join(); };
   return std::ranges::any_of(partitions_, [&](const auto& entry) {
-    return entry.second.leader == no_node && std::ranges::any_of(entry.second.isr, is_active);
+    const auto can_lead = [&](NodeId id) { return is_active(id) && !entry.second.is_emptied(id); };
+    return entry.second.leader == no_node && std::ranges::any_of(entry.second.isr, can_lead);
   });
 }
 
@@ -198,6 +205,7 @@ void BrokerView::apply_partition_record(const records::Frame& frame) {
     partition = {to_vector(record->replicas),    to_vector(record->isr),  record->leader,
                  record->leader_epoch,           record->partition_epoch, !record->eligible_leader_replicas.empty(),
                  !record->last_known_elr.empty()};
+    partition.directories = to_vector(record->directories);
     check_leader(key, partition);
   }
   if (frame.type == RecordType::remove_topic) {
@@ -226,6 +234,7 @@ void BrokerView::change_partition(const records::Frame& frame) {
   if (found == partitions_.end()) return fail("P8: a PartitionChangeRecord for an unknown partition");
   Partition& partition = found->second;
   if (!record->replicas.is_null()) partition.replicas = to_vector(record->replicas);
+  if (!record->directories.is_null()) partition.directories = to_vector(record->directories);
   if (!record->isr.is_null()) partition.isr = to_vector(record->isr);
   if (!record->eligible_leader_replicas.is_null()) partition.has_elr = !record->eligible_leader_replicas.empty();
   if (!record->last_known_elr.is_null()) partition.has_last_known_elr = !record->last_known_elr.empty();

@@ -43,6 +43,10 @@ class BrokerView {
     PartitionEpoch partition_epoch{0};
     bool has_elr = false;
     bool has_last_known_elr = false;
+    std::vector<DirectoryId> directories{};
+
+    // Whether the replica has lost its directory, so that it must not lead (C29).
+    bool is_emptied(NodeId replica) const;
   };
 
   // Applies one committed batch. Batches must come in order. Control batches only change the offset.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/core/image/emptied_replicas.h"
 #include "schemas/records/feature_level_record.h"
 #include "tests/sim/cluster/work/admin.h"
 #include "tests/sim/cluster/work/derived_state.h"
@@ -110,7 +111,10 @@ std::optional<std::string> Workload::why_not_healthy() const {
       const core::Partition& partition = image.topics().at_slot(slot);
       const std::string which = name_of(parts_->fresh, {topic.id, partition.index});
       if (!partition.has_leader()) {
-        if (std::ranges::any_of(partition.elr(), is_active))
+        const auto can_lead = [&](NodeId node) {
+          return is_active(node) && !core::is_placeholder(*partition.directory_of(node));
+        };
+        if (std::ranges::any_of(partition.elr(), can_lead))
           return "V5: " + which + " has a live ELR member, but no leader";
         continue;
       }
