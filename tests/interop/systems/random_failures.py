@@ -7,6 +7,7 @@ import collections
 import contextlib
 import os
 import random
+import re
 import subprocess
 import time
 
@@ -141,6 +142,12 @@ def recovered(quorum, failed):
         return quorum.wait_caught_up(*IDS, timeout=2)
 
 
+def story_of_fences(quorum):
+    """What the controllers have logged about leaders and fences. The end of their logs, which any failure shows, is too late for that."""
+    return "\n".join(f"{process.name} {node}: {line[:250]}" for node, process in quorum.nodes.items() for line in process.log().splitlines()
+                     if re.search(r"(?i)\bfenc(ed|ing)\b|active controller", line))
+
+
 @pytest.mark.parametrize("encrypted", [True, False], ids=["encrypted", "plain"])
 @pytest.mark.parametrize("kinds", [["hayward", "hayward", "java"], ["hayward"] * 3], ids=["with Java", "Hayward alone"])
 def test_the_cluster_recovers_from_random_failures(cluster, jvm, islands, make, tell, kinds, encrypted):
@@ -181,6 +188,6 @@ def test_the_cluster_recovers_from_random_failures(cluster, jvm, islands, make, 
     told = wait_until("all brokers have caught up", lambda: quorum.wait_caught_up(*IDS, *trio.brokers), 60)
     compared = quorum.check_logs(acknowledged, up_to=told["high_watermark"], observers=trio.brokers.values())
     fences = quorums.fencings(quorum.records(jvm), since)
-    assert not HEALTHY_BROKERS & set(fences), f"a healthy broker was fenced: {fences}"
+    assert not HEALTHY_BROKERS & set(fences), f"a healthy broker was fenced: {fences}\n{story_of_fences(quorum)}"
     tell(seed=seed, **counts, slowest_recovery_s=round(slowest_s, 1), acknowledged_topics=len(acknowledged),
          acknowledged_records=len(load.acknowledged()), lost=0, offsets_compared=compared, healthy_brokers_fenced=0)
