@@ -17,6 +17,8 @@ IN_REAL_TIME = (*THREADED, "test_http")
 ON_BOTH_BACKENDS = ("test_log", "test_net", "test_shards")
 # The other tests of the log have a simulated disk and no threads, so only the long form repeats them with epoll.
 ON_A_REAL_DISK = ["test_log:RealLog.*"]
+# A stopped job begins anew. In the long form, these programs can take hours with the sanitizers, so each test is a job of its own.
+TEST_BY_TEST = ("test_sim_cluster",)
 DEFINITION = re.compile(r"\bTEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\s*\)")
 PASSED_TEST = r"^\[ RUN      \] .*\n(?:(?!\[ RUN      \] ).*\n)*?\[       OK \] .*\n|^\[(?:-{10}|={10})\].*\n\n?"
 
@@ -100,7 +102,7 @@ def work_of(program, backend, chosen, fail_fast):
     """`chosen` is None for all tests."""
     def work(job):
         job.noise = PASSED_TEST
-        report = program.path.with_name(f"{program.name}-{backend}.json")
+        report = program.path.with_name(f"{job.log.stem}.json")
         report.unlink(missing_ok=True)
         options = [f"--gtest_output=json:{report}", "--gtest_color=no", *(["--gtest_fail_fast"] if fail_fast else [])]
         if chosen:
@@ -119,6 +121,8 @@ def work_of(program, backend, chosen, fail_fast):
 
 
 def jobs_of(stage, program, selection, fail_fast):
+    if program.name in TEST_BY_TEST and selection.form == LONG and selection.is_whole(stage) and (parts := program.tests()):
+        return [Job(stage, test, work_of(program, "io_uring", [test], fail_fast), patient=True, whole={stage: [test]}) for test in parts]
     tests = None if selection.is_whole(stage) else program.tests()
     chosen = tests and selection.tests(stage, tests)
     if chosen == []:

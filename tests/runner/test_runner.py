@@ -232,3 +232,12 @@ def test_one_test_does_not_settle_the_failure_of_a_whole_program(tmp_path):
     assert commands_after(tmp_path, QUICK, failures=[Failure(None, "has a leak")]) == ["tools/test.sh test_example:"]
     assert commands_after(tmp_path, QUICK, passed=["test_example:A.B"], whole=["test_example:A.B"]) == ["tools/test.sh test_example:"]
     assert commands_after(tmp_path, QUICK, passed=["test_example:A.B", "test_example:A.C"]) == []
+
+
+def test_the_long_form_can_run_each_test_of_a_program_as_a_job(example, tmp_path, monkeypatch):
+    monkeypatch.setattr(googletest, "TEST_BY_TEST", (example.name,))
+    jobs = googletest.jobs_of("unit", example, Selection(LONG, {"unit": []}), False)
+    for job in jobs:
+        job.patient = False
+    Schedule(list(jobs), tmp_path).run()
+    assert [[*job.passed, *job.skipped, *(failure.name for failure in job.failures)] for job in jobs] == [[test] for test in example.tests()]
