@@ -60,6 +60,8 @@ def parse_arguments():
     parser.add_argument("--only", choices=STAGES, action="append", help="run this stage only, as in --all or --long (may be repeated)")
     parser.add_argument("--long", action="store_true", help="the long form: every test, more seeds, longer loads and fuzzing")
     parser.add_argument("--minutes", type=float, default=math.inf, metavar="N", help="stop after this time")
+    parser.add_argument("--first", action="append", default=[], metavar="JOB",
+                        help="with --long: begin with the jobs whose names contain this text (may be repeated)")
     of_record = parser.add_mutually_exclusive_group()
     of_record.add_argument("--missing", action="store_true", help="with --long: run nothing, and say what the record lacks")
     of_record.add_argument("--again", action="store_true", help="with --long: discard the record of this source, and begin anew")
@@ -70,6 +72,8 @@ def parse_arguments():
         parser.error("--failed chooses the tests itself, so it cannot be combined with names, --all, --only or --long")
     if (arguments.missing or arguments.again) and (not arguments.long or arguments.names or arguments.only):
         parser.error("--missing and --again are about the whole record, so they need --long, and cannot be combined with names or --only")
+    if arguments.first and (not arguments.long or arguments.names):
+        parser.error("--first orders the jobs of the record, so it needs --long, and cannot be combined with names")
     if not arguments.minutes > 0:
         parser.error("--minutes must be above 0")
     if not all(map(simplified, arguments.names)):
@@ -106,7 +110,7 @@ def show_missing(selection: Selection) -> int:
     return EXIT_NOT_COMPLETE if record.missing() else 0
 
 
-def run_jobs(selection, fail_fast, deadline, record):
+def run_jobs(selection, fail_fast, deadline, record, first):
     """Returns the schedule, after its end."""
     os.environ["HAYWARD_LONG"] = "1" if selection.form == LONG else ""
     os.environ["HAYWARD_QUICK"] = "1" if selection.form == QUICK else ""
@@ -117,7 +121,7 @@ def run_jobs(selection, fail_fast, deadline, record):
     if shutil.which("java") is None or shutil.which("mvn") is None:
         print("LEFT OUT: java or mvn is missing, so the tests with real Kafka cannot run")
     options = (ROOT / "build/test-logs", fail_fast, deadline)
-    schedule = record.schedule(selection.names, *options) if record else Schedule(plan.first_jobs(), *options)
+    schedule = record.schedule(selection.names, *options, first) if record else Schedule(plan.first_jobs(), *options)
     for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, schedule.interrupt)
     schedule.run()
@@ -138,14 +142,14 @@ class Runs:
         self.cpu_seconds_before = cpu_seconds_of_children()  # tools/test.sh may have installed packages
         self.deadline, self.is_unfinished, self.summary_of_record = self.begun + 60 * minutes, False, []
 
-    def run(self, selection, repeated=(), again=False):
+    def run(self, selection, repeated=(), again=False, first=()):
         if record := record_for(selection):
             record.lock()
             if again:
                 record.discard()
             if new := [path for path, stamp in record.source.stamps.items() if stamp.is_new]:
                 print(f"note: git does not know {new[0]}. Add it before a long run, because adding it begins a new record.", flush=True)
-        schedule = run_jobs(selection, self.fail_fast, self.deadline, record)
+        schedule = run_jobs(selection, self.fail_fast, self.deadline, record, first)
         self.is_unfinished |= schedule.is_out_of_time
         if record:
             record = record.of_present_source()
@@ -198,7 +202,7 @@ def main():
         return show_missing(Selection.of(arguments))
     runs = Runs(arguments.fail_fast, arguments.minutes)
     if not arguments.failed:
-        runs.run(Selection.of(arguments), again=arguments.again)
+        runs.run(Selection.of(arguments), again=arguments.again, first=arguments.first)
     elif runs.failed_tests.repeats:
         runs.repeat_failures()
     else:

@@ -10,11 +10,11 @@ import os
 import pathlib
 import sys
 import textwrap
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 
 from tests.runner.job import Job
 from tests.runner.schedule import Schedule, duration, show_status
-from tests.runner.selection import STAGES
+from tests.runner.selection import STAGES, contains
 from tests.runner.source import Source
 
 ON_REQUEST = "HAYWARD_OTHER_SYSTEMS"
@@ -126,13 +126,16 @@ class Record:
     def to_run(self, jobs: list[Job], stages: Collection[str]) -> list[Job]:
         return [job for job in jobs if (self.missing({job.stage} & set(stages)) if job.is_preparation else self.missing(stages, [job]))]
 
-    def schedule(self, stages: Collection[str], logs: pathlib.Path, fail_fast: bool, deadline: float) -> Schedule:
-        """A schedule that runs what is missing in these stages, and records it."""
+    def schedule(self, stages: Collection[str], logs: pathlib.Path, fail_fast: bool, deadline: float, first: Sequence[str] = ()) -> Schedule:
+        """A schedule that runs what is missing in these stages, and records it. Among the jobs of a build, those named in `first` begin first."""
+        def rank(job: Job) -> int:
+            return next((index for index, name in enumerate(first) if contains(job.title, name)), len(first))
+
         def after(job: Job, followers: list[Job]) -> list[Job]:
             self.add(job, followers)
             for follower in followers:
                 follower.earlier_cases = self.entries.get(follower.title, Entry()).cases
-            return self.to_run(followers, stages)
+            return sorted(self.to_run(followers, stages), key=rank)
         return Schedule(self.to_run(self.first_jobs, stages), logs, fail_fast, deadline, after)
 
     def summary(self) -> list[str]:

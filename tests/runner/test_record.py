@@ -33,7 +33,7 @@ class Project:
     def record(self):
         return Record(self.folder / "records", Source(self.root))
 
-    def run(self, events=None, stages=STAGES):
+    def run(self, events=None, stages=STAGES, first=()):
         """`events` has what happens during a job. Returns the names of the jobs that began."""
         def job(stage, name, followers=(), **options):
             def work(job):
@@ -49,7 +49,7 @@ class Project:
         with record.lock_file:
             followers = [job("unit", "test_log"), guide, job("interop", "quorum.py")]
             record.load([download, job("build", "release", followers, whole={"unit": [], "interop": []})])
-            self.schedule = record.schedule(stages, self.folder / "logs", False, math.inf)
+            self.schedule = record.schedule(stages, self.folder / "logs", False, math.inf, first)
             self.schedule.run()
         self.summary = record.of_present_source().summary()
         return [job.name for job in self.schedule.ended]
@@ -77,6 +77,10 @@ def test_a_run_goes_on_with_the_job_that_was_stopped(project):
     assert project.run() == ["download", "release", "guide.py", "quorum.py"] and COMPLETE in project.summary
     assert project.run() == [] and COMPLETE in project.summary
     assert project.summary[0].endswith("Jobs that are done: 3; their passed tests: 3.")
+
+
+def test_named_jobs_begin_first_and_the_others_follow(project):
+    assert project.run(first=["quorum", "guide.py"]) == ["download", "release", "quorum.py", "guide.py", "test_log"] and COMPLETE in project.summary
 
 
 @pytest.mark.parametrize("fails", [False, True])
