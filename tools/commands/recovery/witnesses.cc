@@ -82,18 +82,16 @@ void warn_of_brokers_behind(Plan& plan) {
   furthest = std::min(furthest, plan.newest().end);
   BrokerIds behind;
   for (const BrokerAnswer& answer : plan.brokers) {
+    if (!has_comparable_offset(plan, answer)) continue;
     const Offset end = answer.end.value_or(furthest);
-    const auto is_its_copy = [&](const Copy& copy) {
-      return copy.node == answer.broker && (copy.has_break || copy.end >= end);
-    };
+    const auto is_its_copy = [&](const Copy& copy) { return copy.node == answer.broker && copy.end >= end; };
     if (furthest.value - end.value > records_of_an_election && std::ranges::none_of(plan.copies, is_its_copy))
       behind.push_back(answer.broker.value);
   }
   if (!behind.empty())
     plan.warnings.push_back(fmt::format(
         "The brokers {} are behind the others, and there is no current copy from them. If controllers have run on old "
-        "or "
-        "empty disks, these brokers may have the right history, which this plan loses. Add their copies to compare.",
+        "or empty disks, these brokers may have the right history, which this plan loses. Add their copies to compare.",
         fmt::join(behind, ",")));
 }
 
