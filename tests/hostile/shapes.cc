@@ -68,7 +68,8 @@ void fill(const Table& table, int version, Value& message, Value& array, std::si
 std::string repeated(std::string_view pattern, std::size_t size) {
   std::string text(pattern);
   text.reserve(size);
-  while (text.size() + pattern.size() <= size) text += pattern;
+  const std::size_t whole = size - size % pattern.size();
+  while (text.size() < whole) text.append(text, 0, whole - text.size());
   return text;
 }
 

@@ -1,13 +1,16 @@
 """The builds and jobs of each stage."""
+import pathlib
 import sys
 
+from tests.harness.hostile_catalogue import hostile_apis
 from tests.runner import googletest
-from tests.runner.job import CORES, ROOT, Job
+from tests.runner.job import CORES, ROOT, Job, ending
 from tests.runner.python_tests import PythonTests
 from tests.runner.selection import LONG, QUICK
 
 FUZZ_BYTES = 100_000  # maximum size of a fuzzer's input: room for three of the longest strings in Kafka's protocol (32,767 bytes)
 HOSTILE = "hostile_requests"
+HOSTILE_SIZES, HOSTILE_SECONDS = "--sizes=1,250,33000,1048576,16000000,100000000", "--random-seconds=600"  # of the long form
 NINJA_PROGRESS = r"^(\[\d+/\d+\]|--) .*\n"
 
 
@@ -18,6 +21,18 @@ def script(stage, name, *command, **options):
 def hostile_requests(stage, folder, *options):
     """Sends requests that try to use up all time and memory. For each fault, the program prints how to repeat it."""
     return Job(stage, HOSTILE, lambda job: job.count(job.run([folder / "tests/hostile" / HOSTILE, *options], 14400)), patient=True)
+
+
+def parts_of_hostile_requests(folder: pathlib.Path) -> list[Job]:
+    """A stopped job begins anew, so the record of the long form has a job for each API, and one for the random sequences."""
+    def part(name: str, *options: str) -> Job:
+        def work(job: Job) -> None:
+            if (code := job.run([folder / "tests/hostile" / HOSTILE, HOSTILE_SIZES, *options], 3600)) == 0:
+                job.passed.append(job.name)
+            else:
+                job.fail(HOSTILE, ending(code))
+        return Job("unit", f"{HOSTILE}, {name}", work, patient=True)
+    return [part("random", "--only-random", HOSTILE_SECONDS), *(part(api, f"--api={api}", "--random=0") for api in hostile_apis())]
 
 
 def fuzz(name, folder, seconds):
@@ -75,9 +90,11 @@ class Plan:
         jobs = self.python.jobs(folder)
         if has_clang_tidy:
             jobs.append(script("unit", "clang-tidy", "tests/tidy/linters.py", "--clang-tidy", folder, cores=CORES, patient=True))
-        if has_hostile:
+        if self.selection.form == LONG and self.selection.is_whole("unit"):
+            jobs += parts_of_hostile_requests(folder)
+        elif has_hostile:
             # Without --long, a heartbeat may wait for 60 ms instead of 20 ms, because the test machine may be slow or busy.
-            long = ("--sizes=1,250,33000,1048576,16000000,100000000", "--random-seconds=600", f"--report={folder}/hostile-requests.md")
+            long = (HOSTILE_SIZES, HOSTILE_SECONDS, f"--report={folder}/hostile-requests.md")
             jobs.append(hostile_requests("unit", folder, *(long if self.selection.form == LONG else ("--step-ms=60",))))
         return jobs + self.jobs_of("unit", programs)
 

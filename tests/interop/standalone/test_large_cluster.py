@@ -1,7 +1,6 @@
 """No request costs the leader its office, however large the cluster is. Three voters with the default timeouts get every
 read at its largest, and then the requests of tests/hostile."""
 import collections
-import json
 import struct
 import subprocess
 
@@ -9,9 +8,10 @@ import pytest
 
 from tests.conftest import Cluster
 from tests.harness import scrape, wire
+from tests.harness.hostile_catalogue import hostile_apis
 from tests.harness.large_cluster import (DELETE_ACLS, DESCRIBE_ACLS, LONGEST_STEP_S, NULL, TIMEOUT, LargeCluster, acl_filter,
                                          array, forwarded, numbers, request)
-from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, ROOT
+from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG
 from tests.harness.stalls import no_needless_election
 
 SCALE = 3 if LONG else 1
@@ -96,16 +96,6 @@ def test_the_other_reads_at_their_largest_cost_no_election(large):
             assert [scrape.get(port, path)[0] for path in paths] == [200] * len(paths)
 
 
-def hostile_apis():
-    """The names of the requests in requests.json, as `hostile_requests --api` takes them."""
-    seen = collections.Counter()
-    for entry in json.loads((ROOT / "tests/hostile/requests.json").read_text())["requests"]:
-        api = next(iter(entry)).removesuffix("Request")
-        seen[api] += 1
-        if api not in ASK_FOR_AN_ELECTION:
-            yield api if seen[api] == 1 else f"{api}/{seen[api]}"
-
-
 def create_topics_of_requests_json(large):
     """An earlier request may have deleted them. Returns the id of `orders` if it is new."""
     assignments = array(struct.pack(">i", i) + numbers(1, 2, 3) for i in range(4))
@@ -132,7 +122,7 @@ def hostile_requests(api, placeholders):
 def test_hostile_requests_cost_no_election(large, tell):
     placeholders = {f"broker_epoch_{node}": epoch for node, epoch in large.brokers[0].epochs.items()}
     first_epoch, sent, answered = large.quorum.wait_caught_up()["epoch"], 0, 0
-    for api in hostile_apis():
+    for api in hostile_apis(without=ASK_FOR_AN_ELECTION):
         if topic_id := create_topics_of_requests_json(large):
             placeholders["topic"] = topic_id
         with no_needless_election(large.quorum) as told:
