@@ -111,6 +111,8 @@ class Admin {
   // A partition that has a leader is refused. With `only_first`, Hayward elects the first replica or none. Java and
   // Hayward 0.2.0 ignore it.
   virtual std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>& partitions, bool only_first) = 0;
+  // Whether the active controller says that it obeys `only_first`. Changes nothing.
+  virtual bool can_choose_leaders() = 0;
 };
 
 }  // namespace hayward::tools::replicas

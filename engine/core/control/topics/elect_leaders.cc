@@ -143,6 +143,8 @@ void ListedElections::begin_topic(const Request::TopicPartitions& wanted) {
   topic_result(arena, wanted.topic, response).partition_result.reserve(arena, wanted.partitions.size());
   topic_ = changes_->topics().find(wanted.topic);
   if (topic_ == nullptr) no_such_topic_ = arena.copy("No such topic as " + name_in_error_text(wanted.topic));
+  // Brokers do not tell who the controller is. So this client asks about a name that no topic can have.
+  if (wanted.topic.empty() && kept_.get().request.client_id == choosing_client_id) no_such_topic_ = choosing_client_id;
 }
 
 void ListedElections::elect_partition(PartitionIndex index) {

@@ -121,6 +121,15 @@ def test_the_old_disk_can_return_after_a_start_without_it(cluster, jvm):
     expect_whole(trio, "orders", 1, VALUES)
 
 
+def elect_without_broker_1(trio, cluster):
+    replicas = Replicas(trio.jvm, trio.bootstrap, cluster.folder)
+    assert "Stop broker 1, and run the command again" in replicas("elect", 1)
+    trio.stop(1)
+    replicas("elect")
+    trio.start(1)
+    expect_whole(trio, "orders", 2, VALUES)
+
+
 def test_javas_controller_takes_over_a_partition_that_waits(cluster, jvm):
     """It does not know the placeholder, so the broker must restart before its replica can lead again."""
     trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER))
@@ -134,11 +143,22 @@ def test_javas_controller_takes_over_a_partition_that_waits(cluster, jvm):
     trio.controller = cluster.java(format=False, name="controller", port=trio.controller.port, settings=PATIENT_CONTROLLER)
     trio.create([(1, 2)])
     expect_offline(trio, "orders")
-    Replicas(jvm, trio.bootstrap, cluster.folder)("elect")
-    expect_whole(trio, "orders", 2, VALUES)
-    trio.stop(1)
-    trio.start(1)
+    elect_without_broker_1(trio, cluster)
     trio.wait_in_sync("orders")
     wait_until("the placeholder is gone", lambda: not stored(trio, "orders", "directories")[0].startswith("new-disk--"))
     trio.stop(2)
     trio.wait_for("orders", lambda parts: parts[0]["leader"] == 1)
+
+
+def test_the_command_does_not_make_java_elect_an_empty_disk(cluster, jvm):
+    """Java has stored the new directory of the last leader, so any election would take that replica."""
+    trio = Trio(cluster, jvm, cluster.java(settings=PATIENT_CONTROLLER))
+    filled(trio, "orders", (1, 2))
+    old = stored(trio, "orders", "directories")
+    kill_in_turn(trio, 2, 1)
+    give_new_disks(trio, 1, only_of="orders")
+    trio.start(2)
+    trio.start(1)
+    wait_until("the new directory is reported", lambda: stored(trio, "orders", "directories") != old)
+    assert stored(trio, "orders", "leader") == -1
+    elect_without_broker_1(trio, cluster)

@@ -42,6 +42,16 @@ std::vector<PartitionRef> offline_partitions(const Cluster& cluster, const Selec
   return offline;
 }
 
+bool could_elect_emptied(const Election& plan) { return !plan.emptied().empty(); }
+
+// Whether the active controller could prefer a new disk to a chosen replica. Under Java, even the change of the order
+// can cause that, because the broker then reports its new disk again.
+bool endangers_records(Session& session, const std::vector<Election>& plans) {
+  bool is_safe = std::ranges::none_of(plans, could_elect_emptied);
+  if (!is_safe) session.insist([&] { is_safe = session.admin.can_choose_leaders(); });
+  return !is_safe;
+}
+
 // Empty if the plan still holds.
 std::string what_has_changed(const Cluster& planned, const Cluster& cluster, const Election& plan,
                              const Election& now) {
@@ -302,7 +312,11 @@ class Elections {
 
 void elect(Session& session, const Selection& selection) {
   const Cluster cluster = session.first_reading();
-  const std::vector<Election> plans = plan_elections(session.admin, cluster, offline_partitions(cluster, selection));
+  std::vector<Election> plans = plan_elections(session.admin, cluster, offline_partitions(cluster, selection));
+  const bool is_dangerous = endangers_records(session, plans);
+  for (Election& plan : plans) {
+    if (is_dangerous && could_elect_emptied(plan)) plan.problems.push_back(Election::Problem::empty_replica);
+  }
   add_elections(session.json, plans, session.options.force);
   if (plans.empty())
     return session.console.say(selection.topics.empty() ? "No partition is offline."
@@ -311,6 +325,8 @@ void elect(Session& session, const Selection& selection) {
   show_elections(session, cluster, plans);
   Elections elections(session, cluster, plans);
   if (elections.has_work() && session.may_change()) {
+    if (!is_dangerous && endangers_records(session, plans))
+      throw Stop(exit_failed, "another kind of controller has become active. Run the command again for a new plan");
     elections.carry_out();
     elections.show_results();
   }

@@ -206,4 +206,12 @@ std::vector<Refusal> KafkaAdmin::elect_unclean(const std::vector<PartitionRef>& 
                        partitions);
 }
 
+// Every controller refuses a topic without a name. Hayward does so with this client id as the text.
+bool KafkaAdmin::can_choose_leaders() {
+  const Topic nameless{};
+  const Partition first{PartitionIndex{0}};
+  const std::vector<Refusal> refusals = elect_unclean({{&nameless, &first}}, true);
+  return refusals.size() == 1 && refusals[0].text == core::choosing_client_id;
+}
+
 }  // namespace hayward::tools::replicas

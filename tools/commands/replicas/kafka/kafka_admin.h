@@ -28,6 +28,7 @@ class KafkaAdmin final : public Admin {
   std::vector<LogPosition> find_in_logs(LogPlace place, const std::vector<LogQuestion>& questions) override;
   void check_right_to_elect() override;
   std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>& partitions, bool only_first) override;
+  bool can_choose_leaders() override;
 
  private:
   Connections connections_;

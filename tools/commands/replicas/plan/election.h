@@ -68,6 +68,7 @@ struct Election : PartitionRef {
     unknown_epoch,
     offline_directory,  // Java's controller would pass over the chosen replica
     drops_replica,      // a new order cannot name an unregistered broker
+    empty_replica,      // the controller may prefer one of emptied()
   };
 
   std::vector<ReplicaLog> logs{};  // in the order of the replicas
@@ -80,6 +81,9 @@ struct Election : PartitionRef {
   Nodes missing() const;
   // Whether this broker is known to have the same log as the chosen one.
   bool is_as_good(NodeId broker) const;
+  // The running replicas that are worse than the chosen one, and may have new disks. If such a replica has led last,
+  // Java's controller elects it whatever the order is.
+  Nodes emptied() const;
   bool may_run(bool force) const;
 };
 

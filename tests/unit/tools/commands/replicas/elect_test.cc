@@ -98,6 +98,7 @@ class AfterOutage : public ModelCluster {
     return refusals;
   }
 
+  bool can_choose_leaders() override { return obeys_only_first; }
   void confirm() override { while_asking(); }
   void sleep(double seconds) override { clock_s += seconds; }
 
@@ -209,6 +210,34 @@ TEST_F(Elect, AnOfflineDirectoryIsARiskOnlyWhileItsLogAnswers) {
   logs = {{1, {}}};
   EXPECT_EQ(command(), "");
   EXPECT_TRUE(has_said("broker 2 is missing (it lacks the disk)") && has_said("the new leader is empty"));
+}
+
+TEST_F(Elect, UnderJavaABrokerWithANewDiskMustStopFirst) {
+  obeys_only_first = false;
+  while_asking = [] { ADD_FAILURE() << "even a new order can make Java elect that broker"; };
+  orders().offline = nodes({1});
+  EXPECT_PRED2(says, command(), "Stop broker 1,");
+  orders().offline = {};
+  logs[1] = {};
+  EXPECT_PRED2(says, command(), "Stop broker 1,");
+  while_asking = [] {};
+  broker(1).state = Broker::State::fenced;
+  EXPECT_EQ(command(), "");
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(Elect, UnderJavaEmptyReplicasAreHarmlessIfAllAreEmpty) {
+  obeys_only_first = false;
+  logs[1] = logs[2] = {};
+  EXPECT_EQ(command(), "");
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_F(Elect, AFailoverToJavaEndsAPlanThatReliesOnHayward) {
+  logs[1] = {};
+  while_asking = [this] { obeys_only_first = false; };
+  EXPECT_PRED2(says, command(), "another kind of controller");
+  EXPECT_EQ(leader(), -1);
 }
 
 TEST_F(Elect, ARefusalSaysWhatForceWouldLose) {

@@ -56,6 +56,7 @@ class ModelCluster : public Admin, public Console {
   // This model knows only the sizes of logs. elect_test.cc adds their records.
   std::vector<LogPosition> find_in_logs(LogPlace, const std::vector<LogQuestion>&) override { return {}; }
   std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>&, bool) override { return {}; }
+  bool can_choose_leaders() override { return false; }
 
   void say(const std::string& line) override { lines.push_back(line); }
   void warn(const std::string& line) override { lines.push_back(line); }
