@@ -34,7 +34,7 @@ std::size_t min_size_at(const Table& table, const Field& f, int version, bool as
     case Kind::string: return compact ? 1 : 2;
     case Kind::bytes:
     case Kind::records: return compact ? 1 : 4;
-    case Kind::structure: return min_size_at(table, table.find(f.struct_name), version);
+    case Kind::structure: return optional_in_cpp(f) ? 1 : min_size_at(table, table.find(f.struct_name), version);
   }
   std::unreachable();
 }

@@ -39,6 +39,10 @@ class Decoder final : StructBody {
       if (f.kind == Kind::structure) body_.line("read_struct(" + r + ", version, arena, item);");
       else body_.line("item = " + scalar(f, r, compact) + ";");
       body_.close("});");
+    } else if (f.kind == Kind::structure && !f.nullable.empty()) {
+      const std::string blank = qualified(table_, f.struct_name) + "{}";
+      body_.line(lead + "if (" + r + ".read_i8() >= 0) read_struct(" + r + ", version, arena, " + x + ".emplace(" +
+                 blank + "));");
     } else if (f.kind == Kind::structure) {
       body_.line(lead + "read_struct(" + r + ", version, arena, " + x + ");");
     } else if (nullable == "false") {

@@ -39,6 +39,9 @@ class Encoder final : StructBody {
       else if (nullable != "false") count = nullable + " ? count_or_null(" + x + ") : " + count;
       body_.line(w + ".write_count(" + count + ", " + compact + ");");
       body_.line("for (const auto& item : " + x + ") " + scalar(f, w, "item", compact) + ";");
+    } else if (f.kind == Kind::structure && !f.nullable.empty()) {
+      body_.line(lead + w + ".write_i8(" + x + " ? 1 : -1);");
+      body_.line(lead + "if (" + x + ") " + scalar(f, w, "*" + x, compact) + ";");
     } else if (!f.nullable.empty() || f.kind == Kind::records) {
       const std::string what = wire_name(f.kind) + "(";
       const std::string blank = f.kind == Kind::string ? "std::string_view{}" : "Bytes{}";

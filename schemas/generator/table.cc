@@ -103,7 +103,10 @@ class Loader {
   void check(const Field& f) const {
     const std::string where = table_.name + "." + f.name;
     const bool can_be_null = f.is_array || f.kind == Kind::string || f.kind == Kind::bytes || f.kind == Kind::records;
-    if (!f.nullable.empty() && !can_be_null) give_up(where + ": only strings, bytes and arrays can be null");
+    const bool is_optional_struct =
+        f.kind == Kind::structure && f.nullable.contains(f.versions) && f.fallback.is_null && !f.tag;
+    if (!f.nullable.empty() && !can_be_null && !is_optional_struct)
+      give_up(where + ": only strings, bytes, arrays and untagged structs with the default null can be null");
     if (f.fallback.is_null && f.nullable.empty())
       give_up(where + ": the default is null, but the field is not nullable");
     if (f.tag && !table_.flexible.contains(f.versions.meet(table_.versions)))

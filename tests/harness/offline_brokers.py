@@ -6,7 +6,7 @@ from tests.harness import wire
 from tests.harness.mock_brokers import NO_ERROR, NO_THROTTLE, MockBrokers, Request, Topic, read_numbers, structs
 from tests.harness.wire import numbers, text
 
-FETCH, LIST_OFFSETS, ELECT = 1, 2, 43
+FETCH, LIST_OFFSETS, ELECT, DESCRIBE_PARTITIONS = 1, 2, 43, 75
 OUT_OF_RANGE, LATEST = 1, -1
 PARTITION_EPOCH, LOG_EPOCH = 20, 17
 
@@ -19,13 +19,21 @@ class OfflineBrokers(MockBrokers):
         self.ends, self.fetch_error = {1: 10, 2: 60, 3: 30}, 0
         self.orders = {(name, index): [1, 2, 3] for name in self.topics for index in range(partitions)}
         self.leaders = dict.fromkeys(self.orders, -1)
-        self.versions |= {FETCH: 12, LIST_OFFSETS: 7, ELECT: 2}
-        self.more_handlers = {FETCH: self.fetch, LIST_OFFSETS: self.list_offsets, ELECT: self.elect}
+        self.versions |= {FETCH: 12, LIST_OFFSETS: 7, ELECT: 2, DESCRIBE_PARTITIONS: 0}
+        self.more_handlers = {FETCH: self.fetch, LIST_OFFSETS: self.list_offsets, ELECT: self.elect, DESCRIBE_PARTITIONS: self.describe}
 
     def partitions(self, name: str) -> bytes:
         return structs(struct.pack(">hiii", 0, index, self.leaders[name, index], PARTITION_EPOCH)
                        + numbers(self.orders[name, index]) + numbers([]) * 2
                        for index in range(self.topics[name].partitions))
+
+    def describe(self, r: wire.Reader, request: Request) -> bytes:
+        """One page with everything. No partition has an ISR, eligible replicas or a last leader."""
+        def topic(name: str) -> bytes:
+            partitions = (struct.pack(">hiii", 0, index, -1, PARTITION_EPOCH) + numbers(self.orders[name, index]) + numbers([]) * 4
+                          for index in range(self.topics[name].partitions))
+            return bytes(2) + text(name) + bytes(17) + structs(partitions) + bytes(4)
+        return NO_THROTTLE + structs(map(topic, r.array(r.text))) + b"\xff"
 
     def list_offsets(self, r: wire.Reader, request: Request) -> bytes:
         def partition() -> bytes:

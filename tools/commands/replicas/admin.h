@@ -113,6 +113,9 @@ class Admin {
   virtual std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>& partitions, bool only_first) = 0;
   // Whether the active controller says that it obeys `only_first`. Changes nothing.
   virtual bool can_choose_leaders() = 0;
+  // For each partition, the replicas that a controller prefers to the first one: the ISR, or else the eligible leader
+  // replicas, or else the last leader.
+  virtual std::vector<Nodes> find_successors(const std::vector<PartitionRef>& partitions) = 0;
 };
 
 }  // namespace hayward::tools::replicas

@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+from tests.harness import wire
 from tests.harness.commands import run_until
 from tests.harness.processes import CLUSTER_ID, wait_until
 from tests.harness.replicas import Replicas
@@ -15,7 +16,8 @@ VALUES = [f"{number:01000}" for number in range(1000)]
 
 @pytest.fixture(params=["with_elr", "without_elr"])
 def site(request, cluster, jvm):
-    trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER))
+    """The brokers describe one partition in each response, so that `replicas elect` must follow their cursors."""
+    trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER), {"max.request.partition.size.limit": 1})
     if request.param == "without_elr":
         trio.tool("features", "downgrade", "--feature", "eligible.leader.replicas.version=0")
     return trio
@@ -121,44 +123,32 @@ def test_the_old_disk_can_return_after_a_start_without_it(cluster, jvm):
     expect_whole(trio, "orders", 1, VALUES)
 
 
-def elect_without_broker_1(trio, cluster):
-    replicas = Replicas(trio.jvm, trio.bootstrap, cluster.folder)
-    assert "Stop broker 1, and run the command again" in replicas("elect", 1)
-    trio.stop(1)
-    replicas("elect")
-    trio.start(1)
-    expect_whole(trio, "orders", 2, VALUES)
-
-
-def test_javas_controller_takes_over_a_partition_that_waits(cluster, jvm):
-    """It does not know the placeholder, so the broker must restart before its replica can lead again."""
-    trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER))
-    filled(trio, "orders", (1, 2))
-    kill_in_turn(trio, 2, 1)
-    give_new_disks(trio, 1, only_of="orders")
-    trio.start(1, 2)
-    expect_offline(trio, "orders")
+def test_javas_controller_takes_over_a_partition_that_waits(site, cluster, jvm):
+    """After a reassignment, Java stores the new directory of the last leader, and its next election takes that empty replica."""
+    topics = ("orders", "reassigned")
+    for topic in topics:
+        filled(site, topic, (1, 2))
+    kill_in_turn(site, 2, 1)
+    give_new_disks(site, 1)
+    site.start(1, 2)
+    for topic in topics:
+        expect_offline(site, topic)
     time.sleep(5)  # the broker answers the placeholder with one more report, which Java would store
-    trio.controller.stop()
-    trio.controller = cluster.java(format=False, name="controller", port=trio.controller.port, settings=PATIENT_CONTROLLER)
-    trio.create([(1, 2)])
-    expect_offline(trio, "orders")
-    elect_without_broker_1(trio, cluster)
-    trio.wait_in_sync("orders")
-    wait_until("the placeholder is gone", lambda: not stored(trio, "orders", "directories")[0].startswith("new-disk--"))
-    trio.stop(2)
-    trio.wait_for("orders", lambda parts: parts[0]["leader"] == 1)
+    site.controller.stop()
+    site.controller = cluster.java(format=False, name="controller", port=site.controller.port, settings=PATIENT_CONTROLLER)
+    site.create([(1, 2)])
+    expect_offline(site, "orders")
+    assert wire.ask(int(site.brokers[2].bootstrap.rsplit(":", 1)[1]), wire.reassign("reassigned", [2, 1]), 60)
+    wait_until("Java stores the new directory", lambda: "new-disk--" not in str(stored(site, "reassigned", "directories")))
 
-
-def test_the_command_does_not_make_java_elect_an_empty_disk(cluster, jvm):
-    """Java has stored the new directory of the last leader, so any election would take that replica."""
-    trio = Trio(cluster, jvm, cluster.java(settings=PATIENT_CONTROLLER))
-    filled(trio, "orders", (1, 2))
-    old = stored(trio, "orders", "directories")
-    kill_in_turn(trio, 2, 1)
-    give_new_disks(trio, 1, only_of="orders")
-    trio.start(2)
-    trio.start(1)
-    wait_until("the new directory is reported", lambda: stored(trio, "orders", "directories") != old)
-    assert stored(trio, "orders", "leader") == -1
-    elect_without_broker_1(trio, cluster)
+    replicas = Replicas(jvm, site.bootstrap, cluster.folder)
+    assert "stop broker 1 now" in replicas("elect", 1)
+    assert [each["problems"] for each in replicas.json("elect --force", 1)["plan"]["elections"]] == [["worse_successor"]] * 2
+    site.stop(1)
+    replicas("elect --topic orders --topic reassigned --partition 0")
+    site.start(1)
+    for topic in topics:
+        expect_whole(site, topic, 2, VALUES)
+    wait_until("the placeholder is gone", lambda: not stored(site, "orders", "directories")[0].startswith("new-disk--"))
+    site.stop(2)
+    site.wait_for("orders", lambda parts: parts[0]["leader"] == 1)

@@ -57,10 +57,9 @@ Words words_of(Election::Problem problem) {
       return {"drops_replica",
               "the order of the replicas must change, which removes those on unregistered brokers and lowers the "
               "replication factor"};
-    case empty_replica:
-      return {"empty_replica",
-              "this controller may elect a replica that is empty or on a new disk instead, so that the others delete "
-              "their records"};
+    case worse_successor:
+      return {"worse_successor",
+              "this controller would elect a worse replica, and the others would delete their records"};
   }
   std::unreachable();
 }
@@ -153,12 +152,14 @@ std::string why_left_out(const Election& election) {
     std::ranges::sort(replicas);
     return fmt::format("{}. Start {} with the old disks", words_of(first).text, brokers_text(replicas));
   }
+  if (first == Election::Problem::worse_successor)
+    return fmt::format(
+        "{}. It can also do that by itself, so stop {} now, before you start any broker. Then elect just these "
+        "partitions, with --topic and --partition",
+        words_of(first).text, brokers_text(election.rivals));
   std::vector<std::string> texts;
   texts.reserve(election.problems.size());
   for (const Election::Problem problem : election.problems) texts.emplace_back(words_of(problem).text);
-  if (std::ranges::count(election.problems, Election::Problem::empty_replica) > 0)
-    return fmt::format("{}. Stop {}, and run the command again", fmt::join(texts, "; and "),
-                       brokers_text(election.emptied()));
   return fmt::format("{}. --force accepts this", fmt::join(texts, "; and "));
 }
 

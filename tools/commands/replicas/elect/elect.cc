@@ -42,13 +42,23 @@ std::vector<PartitionRef> offline_partitions(const Cluster& cluster, const Selec
   return offline;
 }
 
-bool could_elect_emptied(const Election& plan) { return !plan.emptied().empty(); }
+void find_rivals(Session& session, std::vector<Election>& plans) {
+  std::vector<Nodes> successors;
+  session.insist([&] { successors = session.admin.find_successors({plans.begin(), plans.end()}); });
+  for (std::size_t i = 0; i < plans.size(); ++i) {
+    for (const ReplicaLog& log : plans[i].logs) {
+      if (log.is_readable() && contains(successors.at(i), log.broker) && !plans[i].is_as_good(log.broker))
+        plans[i].rivals.push_back(log.broker);
+    }
+  }
+}
 
-// Whether the active controller could prefer a new disk to a chosen replica. Under Java, even the change of the order
-// can cause that, because the broker then reports its new disk again.
-bool endangers_records(Session& session, const std::vector<Election>& plans) {
-  bool is_safe = std::ranges::none_of(plans, could_elect_emptied);
-  if (!is_safe) session.insist([&] { is_safe = session.admin.can_choose_leaders(); });
+// An offline directory does not stop a rival under Java, because a new order makes its broker report the new disk.
+bool could_elect_rival(Session& session, const std::vector<Election>& plans) {
+  bool is_safe = std::ranges::all_of(plans, [](const Election& plan) { return plan.rivals.empty(); });
+  if (is_safe) return false;
+  session.admin.check_right_to_elect();
+  session.insist([&] { is_safe = session.admin.can_choose_leaders(); });
   return !is_safe;
 }
 
@@ -313,9 +323,10 @@ class Elections {
 void elect(Session& session, const Selection& selection) {
   const Cluster cluster = session.first_reading();
   std::vector<Election> plans = plan_elections(session.admin, cluster, offline_partitions(cluster, selection));
-  const bool is_dangerous = endangers_records(session, plans);
+  find_rivals(session, plans);
+  const bool is_dangerous = could_elect_rival(session, plans);
   for (Election& plan : plans) {
-    if (is_dangerous && could_elect_emptied(plan)) plan.problems.push_back(Election::Problem::empty_replica);
+    if (is_dangerous && !plan.rivals.empty()) plan.problems = {Election::Problem::worse_successor};
   }
   add_elections(session.json, plans, session.options.force);
   if (plans.empty())
@@ -325,7 +336,7 @@ void elect(Session& session, const Selection& selection) {
   show_elections(session, cluster, plans);
   Elections elections(session, cluster, plans);
   if (elections.has_work() && session.may_change()) {
-    if (!is_dangerous && endangers_records(session, plans))
+    if (!is_dangerous && could_elect_rival(session, plans))
       throw Stop(exit_failed, "another kind of controller has become active. Run the command again for a new plan");
     elections.carry_out();
     elections.show_results();

@@ -17,6 +17,7 @@
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
 #include "tools/commands/replicas/kafka/log_reader.h"
+#include "tools/commands/replicas/kafka/successor_reader.h"
 
 namespace hayward::tools::replicas {
 namespace {
@@ -204,6 +205,15 @@ void KafkaAdmin::check_right_to_elect() {
 std::vector<Refusal> KafkaAdmin::elect_unclean(const std::vector<PartitionRef>& partitions, bool only_first) {
   return elect_leaders(connections_.any(), unclean_election, only_first ? core::choosing_client_id : usual_client_id,
                        partitions);
+}
+
+std::vector<Nodes> KafkaAdmin::find_successors(const std::vector<PartitionRef>& partitions) {
+  try {
+    return ask_for_successors(connections_.any(), partitions);
+  } catch (const Unavailable&) {
+    connections_.try_another();
+    throw;
+  }
 }
 
 // Every controller refuses a topic without a name. Hayward does so with this client id as the text.

@@ -29,6 +29,7 @@ class KafkaAdmin final : public Admin {
   void check_right_to_elect() override;
   std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>& partitions, bool only_first) override;
   bool can_choose_leaders() override;
+  std::vector<Nodes> find_successors(const std::vector<PartitionRef>& partitions) override;
 
  private:
   Connections connections_;

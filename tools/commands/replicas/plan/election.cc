@@ -86,16 +86,9 @@ bool Election::is_as_good(NodeId broker) const {
                              other->end.offset == chosen->end.offset && other->last_epoch == chosen->last_epoch);
 }
 
-Nodes Election::emptied() const {
-  Nodes found;
-  for (const ReplicaLog& log : logs) {
-    const bool may_be_new = log.end.offset == 0 || contains(partition->offline, log.broker);
-    if (log.is_readable() && may_be_new && !is_as_good(log.broker)) found.push_back(log.broker);
-  }
-  return found;
+bool Election::may_run(bool force) const {
+  return problems.empty() || (force && leader != no_node && problems.front() != Problem::worse_successor);
 }
-
-bool Election::may_run(bool force) const { return problems.empty() || (force && leader != no_node); }
 
 void choose_leader(const Cluster& cluster, Election& election) {
   using Problem = Election::Problem;

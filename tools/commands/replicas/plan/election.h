@@ -62,13 +62,13 @@ struct ReplicaLog {
 struct Election : PartitionRef {
   enum class Problem : std::uint8_t {
     no_replica,
+    worse_successor,  // the controller would elect one of `rivals`
     // The user can accept the others.
     demoted,  // Hayward 0.2.0 prefers a replica that is not demoted, and brokers do not tell the controller's release
     unreadable_log,
     unknown_epoch,
     offline_directory,  // Java's controller would pass over the chosen replica
     drops_replica,      // a new order cannot name an unregistered broker
-    empty_replica,      // the controller may prefer one of emptied()
   };
 
   std::vector<ReplicaLog> logs{};  // in the order of the replicas
@@ -76,14 +76,14 @@ struct Election : PartitionRef {
   // The targets of the reassignments before and after the election. Both are empty if the order can stay.
   Nodes order_before{}, order_after{};
   std::vector<Problem> problems{};
+  // The running replicas that are worse than the chosen one, but that Java's controller prefers in any order. Usually
+  // this is the last leader, with a new disk.
+  Nodes rivals{};
 
   const ReplicaLog* log_on(NodeId broker) const;
   Nodes missing() const;
   // Whether this broker is known to have the same log as the chosen one.
   bool is_as_good(NodeId broker) const;
-  // The running replicas that are worse than the chosen one, and may have new disks. If such a replica has led last,
-  // Java's controller elects it whatever the order is.
-  Nodes emptied() const;
   bool may_run(bool force) const;
 };
 

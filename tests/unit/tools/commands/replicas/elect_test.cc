@@ -99,6 +99,9 @@ class AfterOutage : public ModelCluster {
   }
 
   bool can_choose_leaders() override { return obeys_only_first; }
+  std::vector<Nodes> find_successors(const std::vector<PartitionRef>& partitions) override {
+    return {partitions.size(), successors};
+  }
   void confirm() override { while_asking(); }
   void sleep(double seconds) override { clock_s += seconds; }
 
@@ -107,6 +110,7 @@ class AfterOutage : public ModelCluster {
   std::function<void()> while_asking = [] {};
   int election_request = 0;
   bool obeys_only_first = true;
+  Nodes successors = nodes({3});
 };
 
 bool says(const std::string& text, const std::string& part) { return text.contains(part); }
@@ -212,29 +216,34 @@ TEST_F(Elect, AnOfflineDirectoryIsARiskOnlyWhileItsLogAnswers) {
   EXPECT_TRUE(has_said("broker 2 is missing (it lacks the disk)") && has_said("the new leader is empty"));
 }
 
-TEST_F(Elect, UnderJavaABrokerWithANewDiskMustStopFirst) {
+TEST_F(Elect, UnderJavaAWorseSuccessorMustStopFirst) {
   obeys_only_first = false;
+  successors = nodes({1});
   while_asking = [] { ADD_FAILURE() << "even a new order can make Java elect that broker"; };
-  orders().offline = nodes({1});
-  EXPECT_PRED2(says, command(), "Stop broker 1,");
-  orders().offline = {};
-  logs[1] = {};
-  EXPECT_PRED2(says, command(), "Stop broker 1,");
+  EXPECT_PRED2(says, command(), "stop broker 1 now");
+  EXPECT_PRED2(says, command({.force = true}), "stop broker 1 now");
   while_asking = [] {};
   broker(1).state = Broker::State::fenced;
   EXPECT_EQ(command(), "");
   EXPECT_EQ(leader(), 2);
 }
 
-TEST_F(Elect, UnderJavaEmptyReplicasAreHarmlessIfAllAreEmpty) {
+TEST_F(Elect, UnderJavaAnEmptyReplicaThatHasNotLedIsHarmless) {
   obeys_only_first = false;
-  logs[1] = logs[2] = {};
+  logs[1] = {};
   EXPECT_EQ(command(), "");
-  EXPECT_EQ(leader(), 1);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(Elect, UnderJavaASuccessorWithTheSameLogIsHarmless) {
+  obeys_only_first = false;
+  successors = nodes({2});
+  logs[1] = logs[2];
+  EXPECT_EQ(command(), "");
 }
 
 TEST_F(Elect, AFailoverToJavaEndsAPlanThatReliesOnHayward) {
-  logs[1] = {};
+  successors = nodes({1});
   while_asking = [this] { obeys_only_first = false; };
   EXPECT_PRED2(says, command(), "another kind of controller");
   EXPECT_EQ(leader(), -1);

@@ -57,6 +57,7 @@ class ModelCluster : public Admin, public Console {
   std::vector<LogPosition> find_in_logs(LogPlace, const std::vector<LogQuestion>&) override { return {}; }
   std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>&, bool) override { return {}; }
   bool can_choose_leaders() override { return false; }
+  std::vector<Nodes> find_successors(const std::vector<PartitionRef>&) override { return {}; }
 
   void say(const std::string& line) override { lines.push_back(line); }
   void warn(const std::string& line) override { lines.push_back(line); }
