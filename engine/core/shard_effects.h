@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "engine/base/time.h"
-#include "engine/core/head_start.h"
 #include "engine/core/types.h"
 #include "schemas/runtime/ids.h"
 
@@ -81,7 +80,6 @@ struct PublishLog {
   std::shared_ptr<const LeaderFacts> leader;  // null: this node no longer leads
   Offset high_watermark = no_offset;          // never decreases
   Offset log_start{0};
-  HeadStart head_start{};
 };
 
 // Whether T is one of the types in `Types`.

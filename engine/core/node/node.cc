@@ -202,8 +202,7 @@ void publish_log(NodeState& node, Effects& out) {
   const RaftState& raft = node.raft;
   const bool leads = node.active && !node.stopping && raft.quorum.durable();
   node.published.log.update(leads, node.config, raft.quorum.epoch(), raft.voters,
-                            node.brokers.ahead.suspected_brokers(), raft.high_watermark(), raft.log.start(),
-                            node.planned_moves.head_start(), out);
+                            node.brokers.ahead.suspected_brokers(), raft.high_watermark(), raft.log.start(), out);
 }
 
 void begin(NodeState& node, const Time& now, Effects& out) {

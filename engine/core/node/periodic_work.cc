@@ -31,7 +31,7 @@ void finish_period(NodeState& node, Job job, Timer timer, const Time& now, std::
 void start_periodic_work(NodeState& node, const Time& now) {
   node.unclean_election_slot = 0;
   node.hand_over = {};
-  plan_no_op(node, now);
+  set_after(node.timers, Timer::no_op, now, node.config.max_idle_interval_ms);
   set_after(node.timers, Timer::unclean_election, now, node.config.unclean_election_interval_ms);
   plan_preferred_elections(node, now);
   set_after(node.timers, Timer::token_sweep, now, node.config.delegation_token_expiry_check_interval_ms);
@@ -46,10 +46,6 @@ void note_due_periodic_work(NodeState& node, const Time& now) {
   if (node.timers.take(Timer::hand_over, now.mono)) node.planned_moves.add(PlannedMove::demotion(now.mono));
   if (node.timers.take(Timer::planned_moves, now.mono)) node.planned_moves.begin_step();
   if (node.timers.take(Timer::token_sweep, now.mono)) node.jobs.due.set(Job::expired_tokens);
-}
-
-void plan_no_op(NodeState& node, const Time& now) {
-  set_after(node.timers, Timer::no_op, now, node.config.max_idle_interval_ms);
 }
 
 void plan_preferred_elections(NodeState& node, const Time& now) {

@@ -12,8 +12,6 @@ void start_periodic_work(NodeState& node, const Time& now);
 // Marks the jobs whose timers have expired as due.
 void note_due_periodic_work(NodeState& node, const Time& now);
 void stop_periodic_work(Timers& timers);
-// Sets the timer of the next no-op record to a whole period.
-void plan_no_op(NodeState& node, const Time& now);
 // Sets the timer of the next automatic election of preferred leaders.
 void plan_preferred_elections(NodeState& node, const Time& now);
 // Sets the timer of the next scan for demoted leaders, if one is needed (hand_over.h).

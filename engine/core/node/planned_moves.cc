@@ -85,25 +85,15 @@ PlannedMove::Progress PlannedMoves::advance(Entry& entry, NodeState& node, WalkB
     records.truncate(0);
   }
   PartitionChanges changes(context, records);
-  const PlannedMove::Progress progress = entry.move.advance(now.mono, budget, changes);
+  // Kafka's automatic election puts 1,000 partitions into a batch. Neither the trial nor other jobs may make this one
+  // smaller, because clients would then see the leaders change more often.
+  WalkBudget batch(node.config.partitions_per_scan);
+  const PlannedMove::Progress progress = entry.move.advance(now.mono, batch, changes);
+  budget.charge(node.config.partitions_per_scan - batch.left());
   if (entry.move.kind() != PlannedMove::Kind::requested_election) append_own_records(node, records, now, out);
   else if (append_records(node, records, now, out, Pace::at_once, &request) != ErrorCode::none)
     entry.was_refused = true;
-  if (!node.failed && !entry.was_refused && progress != PlannedMove::Progress::out_of_budget)
-    give_head_start(entry.move, node, now, out);
   return progress;
-}
-
-void PlannedMoves::give_head_start(const PlannedMove& move, NodeState& node, const Time& now, Effects& out) {
-  const Offset begin = node.raft.log.end();
-  NodeId broker = no_node;
-  append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
-    PartitionChanges changes(context, records);
-    broker = move.raise_epochs_again(changes);
-  });
-  if (node.raft.log.end() == begin) return;
-  head_start_ = {broker, begin, node.raft.log.end()};
-  plan_no_op(node, now);  // an earlier one would end the head start
 }
 
 void PlannedMoves::take_turn(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {

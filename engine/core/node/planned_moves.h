@@ -15,7 +15,6 @@
 #include "engine/core/control/partitions/planned_move.h"
 #include "engine/core/control/request/context.h"
 #include "engine/core/effect.h"
-#include "engine/core/head_start.h"
 #include "schemas/messages/elect_leaders_request.h"
 
 namespace hayward::core {
@@ -34,7 +33,6 @@ class PlannedMoves {
   bool has_room_for_request() const;
   std::size_t count(PlannedMove::Kind kind) const;
   bool is_stopping(BrokerIncarnation broker) const;
-  const HeadStart& head_start() const { return head_start_; }
 
   bool has_turn() const { return turn_ < moves_.size(); }
   void take_turn(NodeState& node, WalkBudget& budget, const Time& now, Effects& out);
@@ -53,12 +51,10 @@ class PlannedMoves {
   };
 
   PlannedMove::Progress advance(Entry& entry, NodeState& node, WalkBudget& budget, const Time& now, Effects& out);
-  void give_head_start(const PlannedMove& move, NodeState& node, const Time& now, Effects& out);
 
   std::deque<Entry> moves_;
   std::size_t turn_ = 0;  // the moves before this one are done with the present step
   std::uint64_t added_ = 0;
-  HeadStart head_start_;
 };
 
 }  // namespace hayward::core

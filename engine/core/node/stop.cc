@@ -94,9 +94,6 @@ bool may_end(NodeState& node, const Time& now) {
 
 void begin_stop(NodeState& node, const Time& now, Effects& out) {
   if (node.stopping) return;
-  // The followers of the last step stand still without the batch that is kept back, and no successor may come soon.
-  if (node.active && node.planned_moves.head_start().is_in_force(node.raft.committed))
-    answer_fetches(node, node.waiting.fetches.take_fetches_behind(node.raft.committed), out);
   node.stopping = true;
   node.stop.sends_brokers_on = node.brokers.watch.hears_heartbeats();
   end_voter_probe(node, now, out);

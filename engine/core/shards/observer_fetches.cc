@@ -39,7 +39,6 @@ std::optional<NodeId> fetching_replica(const Request& request) {
 void ObserverFetches::publish(const PublishLog& published, Offset begin, std::span<const BatchPtr> batches,
                               Answers& out) {
   if (published.leader != leader_) {
-    head_start_ = {};
     answer_all(out);
     while (!queue_.empty()) answer_first_queued(out);
   }
@@ -53,7 +52,6 @@ void ObserverFetches::publish(const PublishLog& published, Offset begin, std::sp
   leader_ = published.leader;
   if (!leader_) return;
   log_start_ = published.log_start;
-  head_start_ = published.head_start;
   add(batches);
   if (published.high_watermark != high_watermark_) {
     HAYWARD_ASSERT(published.high_watermark > high_watermark_, "R7: the high watermark only rises while leading");
@@ -62,8 +60,7 @@ void ObserverFetches::publish(const PublishLog& published, Offset begin, std::sp
   }
   // Drop old batches only after the waiting fetches have been answered. These fetches need all new batches, even if the
   // new batches alone exceed window_bytes.
-  Offset needed = queue_.empty() ? high_watermark_ : queued_offsets_.begin()->first;
-  if (head_start_.is_in_force(high_watermark_)) needed = std::min(needed, head_start_.begin);
+  const Offset needed = queue_.empty() ? high_watermark_ : queued_offsets_.begin()->first;
   while (window_.count() > 1 && window_.base_of(1) <= needed &&
          (window_.bytes() > limits_.window_bytes || window_.base_of(1) <= log_start_)) {
     drop_oldest();
@@ -123,13 +120,10 @@ bool ObserverFetches::take(const Request& request, Offset log_end, const Time& n
                   .correlation_id = request.correlation_id,
                   .version = request.api_version,
                   .listener = request.listener,
-                  .replica = replica,
                   .fetch_offset = asked->fetch_offset,
                   .max_bytes = std::min(fetch.max_bytes, leader_->max_bytes)};
   const bool may_wait = asked->fetch_offset == high_watermark_ && asked->high_watermark >= high_watermark_;
-  const bool is_held = head_start_.holds(replica, call.fetch_offset, high_watermark_);
-  if (is_held) fetch.max_wait_ms = std::min(fetch.max_wait_ms, HeadStart::longest_wait_ms);
-  if ((may_wait || is_held) && fetch.max_wait_ms > 0) {
+  if (may_wait && fetch.max_wait_ms > 0) {
     const MonoTime deadline = now.mono + ms_to_ns(fetch.max_wait_ms);
     const bool inserted = waiting_.try_emplace(call.connection, Waiting{call, deadline}).second;
     HAYWARD_ASSERT(inserted, "a connection has only one request at a time");
@@ -231,8 +225,7 @@ void ObserverFetches::answer(const Call& call, Answers& out) {
   answer.connection = call.connection;
   const std::size_t max_bytes =
       std::min(static_cast<std::size_t>(call.max_bytes), limits_.fetch_bytes_for_one_of(leases_.size()));
-  const Offset end = head_start_.end_of_response(call.replica, call.fetch_offset, high_watermark_);
-  answer.records = window_.read(call.fetch_offset, end, max_bytes);
+  answer.records = window_.read(call.fetch_offset, high_watermark_, max_bytes);
   answer.head = envelope.head;
   Writer(answer.head).write_i32(call.correlation_id);
   if (answer.records.parts.empty()) {

@@ -82,7 +82,6 @@ class ObserverFetches {
     std::int32_t correlation_id = 0;
     std::int16_t version = 0;
     std::string_view listener;  // a name from the configuration, valid until the process ends
-    NodeId replica;
     Offset fetch_offset;
     std::int32_t max_bytes = 0;
   };
@@ -117,7 +116,6 @@ class ObserverFetches {
   std::shared_ptr<const LeaderFacts> leader_;  // null while the controller publishes nothing
   Offset high_watermark_{0};
   Offset log_start_{0};
-  HeadStart head_start_;
   BatchWindow window_;
   Offset window_begin_{0};  // the window contains every committed batch from this offset on
   std::map<ConnectionId, Waiting> waiting_;

@@ -4,8 +4,7 @@
 namespace hayward::core {
 
 void PublishedLog::update(bool active, const NodeConfig& config, Epoch epoch, const raft::VoterHistory& voters,
-                          const std::set<NodeId>& suspects, Offset high_watermark, Offset log_start,
-                          const HeadStart& head_start, Effects& out) {
+                          const std::set<NodeId>& suspects, Offset high_watermark, Offset log_start, Effects& out) {
   if (leader_ && (!active || leader_->epoch != epoch)) {
     leader_.reset();
     out.push_back(PublishLog{});
@@ -28,7 +27,7 @@ void PublishedLog::update(bool active, const NodeConfig& config, Epoch epoch, co
   }
   high_watermark_ = high_watermark;
   log_start_ = log_start;
-  out.push_back(PublishLog{leader_, high_watermark, log_start, head_start});
+  out.push_back(PublishLog{leader_, high_watermark, log_start});
 }
 
 }  // namespace hayward::core

@@ -20,8 +20,7 @@ class PublishedLog {
   // Call this after each event. Publishes what has changed. `active`: this node leads `epoch` and is the active
   // controller. `suspects` are listed with the voters, so that they also fetch from the controller (invariant R25).
   void update(bool active, const NodeConfig& config, Epoch epoch, const raft::VoterHistory& voters,
-              const std::set<NodeId>& suspects, Offset high_watermark, Offset log_start, const HeadStart& head_start,
-              Effects& out);
+              const std::set<NodeId>& suspects, Offset high_watermark, Offset log_start, Effects& out);
 
  private:
   std::shared_ptr<const LeaderFacts> leader_;  // null while nothing is published

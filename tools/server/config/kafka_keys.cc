@@ -42,7 +42,7 @@ constexpr Key own_keys[] = {
     {"hayward.jmx.enable", Type::boolean, "false", "", Use::honoured},
     {"hayward.jvm.options.ignore", Type::list, "", "", Use::honoured},
     {"hayward.leader.election.spread", Type::boolean, "false", "", Use::honoured},
-    {"hayward.leader.moves.per.step", Type::int32, "8", "[0,...]", Use::honoured},
+    {"hayward.leader.moves.per.step", Type::int32, "0", "[0,...]", Use::honoured},
     {"hayward.log.format", Type::text, "text", "[text, json]", Use::honoured},
     {"hayward.quorum.fast.failover", Type::boolean, "true", "", Use::honoured},
     {"hayward.set.aside.bytes", Type::int64, "2147483648", "[0,...]", Use::honoured},

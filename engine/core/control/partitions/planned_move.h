@@ -1,7 +1,8 @@
 // A planned move takes leaderships from brokers that still serve them, so it need not hurry.
 //
-// A broker syncs a file for each new leadership, and applies nothing else meanwhile. Followers and clients that come
-// too early back off for up to a second. So a large move goes in steps, and each gives a broker only a few leaderships.
+// By default, its leaderships move at once, as in Kafka, because consumers of some versions of librdkafka stall if the
+// leaders change again and again. But a broker syncs a file for each new leadership, and applies nothing else
+// meanwhile. So with hayward.leader.moves.per.step, a large move goes in steps, which give each broker only a few.
 // The clock alone sets the pace, so no broker can hold a move up. The steps are larger if the deadline needs that.
 // After a failover, the partitions of an awaited broker (awaited_brokers.h) wait for it, until it is overdue or the
 // last step has come. The others go on meanwhile.
@@ -52,8 +53,6 @@ class PlannedMove {
   // Continues the present step. Each partition is decided by its state at that time. The caller must replay the new
   // records before the next call.
   Progress advance(MonoTime now, WalkBudget& budget, PartitionChanges& changes);
-  // Adds the records of a head start (head_start.h) for the last advance(), if one helps. Returns the broker for it.
-  NodeId raise_epochs_again(PartitionChanges& changes) const;
 
   Kind kind() const { return kind_; }
   BrokerIncarnation stopping_broker() const { return broker_; }
@@ -66,29 +65,29 @@ class PlannedMove {
     TopicId topic;
     PartitionIndex index;
   };
-  struct Step {
-    std::optional<NodeId> broker{};  // the key of its list; without one, all lists share the step
-    std::size_t due = 0;             // how many more partitions the deadline needs
-    std::size_t moved = 0;
+  // What the present step takes from one list.
+  struct Share {
+    std::size_t due = 0;    // how many more partitions the deadline needs
+    std::size_t moved = 0;  // leaderships
   };
+  using Lists = std::map<NodeId, std::deque<Listed>>;  // by the leader after the trial; no list is empty
 
   PlannedMove(Kind kind, MonoTime deadline) : kind_(kind), deadline_(deadline) {}
   std::vector<PartitionRange> ranges(const PartitionChanges& changes) const;
-  void postpone_awaited(MonoTime now, const Eligibility& eligibility);
-  Step next_step(MonoTime now, const NodeConfig& config) const;
+  void begin_step(MonoTime now, const Eligibility& eligibility);
+  Share share_of(std::size_t partitions, MonoTime now, const NodeConfig& config) const;
   bool change(const Partition& partition, PartitionChanges& changes) const;
   void carry_out(Listed listed, PartitionChanges& changes);
 
   Kind kind_;
   MonoTime deadline_;  // no step comes later
   BrokerIncarnation broker_{};
-  std::optional<std::uint32_t> next_slot_ = 0;      // of the image, during the trial
-  std::map<NodeId, std::deque<Listed>> left_;       // by the leader after the trial; no list is empty
-  std::map<NodeId, std::deque<Listed>> postponed_;  // the lists that the present step leaves out
-  std::size_t leaderships_ = 0;                     // that decide whether the move is large
-  std::map<NodeId, std::size_t> inherited_;         // in the trial of a shutdown
-  std::optional<Step> step_;
-  std::vector<Listed> last_moved_;
+  std::optional<std::uint32_t> next_slot_ = 0;  // of the image, during the trial
+  Lists present_;                               // the lists that the present step has yet to serve
+  Lists later_;                                 // the lists that wait for the next step
+  std::optional<Share> share_;                  // of the first list in present_
+  std::size_t leaderships_ = 0;                 // that decide whether the move is large
+  std::map<NodeId, std::size_t> inherited_;     // in the trial of a shutdown
   bool has_missed_ = false;
 };
 

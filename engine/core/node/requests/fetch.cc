@@ -5,7 +5,6 @@
 
 #include "engine/core/control/request/access.h"
 #include "engine/core/encode_response.h"
-#include "engine/core/node/brokers/broker_fetches.h"
 #include "engine/core/raft/requests/fetch.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_response.h"
@@ -70,15 +69,6 @@ FetchResponse::PartitionData partition_response(const RaftState& raft, const Fet
   return partition;
 }
 
-// Only brokers wait. Voters never do, because their fetches commit the records.
-HeadStart head_start_over(const NodeState& node, const FetchParameters& call) {
-  const HeadStart& head_start = node.planned_moves.head_start();
-  const bool applies = head_start.is_in_force(node.raft.committed) &&
-                       node.raft.voters.last().find(call.replica.id) == nullptr &&
-                       node.image.cluster().broker(broker_of_replica(node, call.replica.id)) != nullptr;
-  return applies ? head_start : HeadStart{};
-}
-
 void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::FetchOutcome& outcome, Effects& out) {
   if (node.stop.holds_fetches && node.raft.voters.last().find(call.replica.id) == nullptr)
     return node.waiting.fetches.add(call, mono_never);
@@ -114,9 +104,8 @@ void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::
     return;
   }
   SplitAnswer split = split_answer(call.correlation_id, call.version, response, partition.records);
-  const Offset end = head_start_over(node, call).end_of_response(call.replica.id, outcome.from, outcome.to);
-  out.push_back(ReplyWithRecords{call.connection, std::move(split.head), std::move(split.tail), outcome.from, end,
-                                 call.max_bytes, true, node.raft.voters.last().has(call.replica),
+  out.push_back(ReplyWithRecords{call.connection, std::move(split.head), std::move(split.tail), outcome.from,
+                                 outcome.to, call.max_bytes, true, node.raft.voters.last().has(call.replica),
                                  node.raft.quorum.leading()->observer_count()});
 }
 
@@ -163,10 +152,7 @@ void handle_fetch(NodeState& node, const Request& request, Decision access, cons
   if (!withheld && outcome.error == ErrorCode::none) warn_of_truncation(node, call, now, out);
   // The fetch may have raised the high watermark, so build the response again.
   if (outcome.error == ErrorCode::none) outcome = raft::fetch(node.raft_view(), call);
-  const bool is_held = outcome.has_records() && call.max_wait_ms > 0 &&
-                       head_start_over(node, call).holds(call.replica.id, outcome.from, outcome.to);
-  if (is_held) call.max_wait_ms = std::min(call.max_wait_ms, HeadStart::longest_wait_ms);
-  if (withheld || is_held || raft::may_wait(outcome, call)) {
+  if (withheld || raft::may_wait(outcome, call)) {
     const MonoTime deadline = now.mono + ms_to_ns(call.max_wait_ms);
     node.waiting.fetches.add(std::move(call), deadline);
   } else {

@@ -146,22 +146,6 @@ TEST_F(ObserverAnswers, AShardAnswersFetchesWithTopicIdsAsTheControllerDoes) {
   }
 }
 
-TEST_F(ObserverAnswers, AnotherBrokersHeadStartKeepsOnlyItsOwnBatchBackAndOnlyForAMoment) {
-  PublishLog news = last_news;
-  news.head_start = {NodeId{101}, Offset{end() - 1}, Offset{end()}};
-  shard.publish(news, begin, {}, answers);
-  const std::size_t one_batch = machine.disk.batches.back()->bytes.size();
-  ASSERT_TRUE(ask_shard(1, request(end() - 2, end() - 2)));
-  ASSERT_TRUE(ask_shard(2, request(end() - 1, end() - 1)));
-  ASSERT_EQ(answers.size(), 1U);
-  shard.answer_due(machine.now().mono + ms_to_ns(HeadStart::longest_wait_ms), answers);
-  ASSERT_TRUE(ask_shard(3, request(end() - 1, end() - 1)));
-  ASSERT_EQ(answers.size(), 2U);
-  shard.publish(PublishLog{}, begin, {}, answers);
-  ASSERT_EQ(answers.size(), 3U);
-  for (const ObserverFetches::Answer& answer : answers) EXPECT_EQ(answer.records.size(), one_batch);
-}
-
 TEST_F(ObserverAnswers, AFetchWaitsOnlyIfTheObserverKnowsTheHighWatermark) {
   EXPECT_TRUE(ask(1, request(end(), end())));
   EXPECT_TRUE(ask(2, request(end(), FetchRequest::FetchPartition{}.high_watermark.value)))

@@ -1,14 +1,11 @@
 // Shutdowns, preferred elections and demotions move many leaderships in steps, and keep their deadlines.
 #include "engine/base/prng.h"
-#include "engine/core/head_start.h"
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/alter_partition_response.h"
 #include "schemas/messages/delete_topics_request.h"
 #include "schemas/messages/delete_topics_response.h"
 #include "schemas/messages/elect_leaders_request.h"
 #include "schemas/messages/elect_leaders_response.h"
-#include "schemas/messages/fetch_request.h"
-#include "schemas/messages/fetch_response.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
 #include "tests/unit/engine/core/node/broker_slices.h"
@@ -333,86 +330,6 @@ TEST_F(MovesInSteps, TheNewLeadersShareAStepThatIsTooLargeForOne) {
   EXPECT_EQ(led_by(3), led_by(2));
   pass_ms(awaited_ms);
   EXPECT_EQ(led_by(1), 0U);
-}
-
-// The first step has given broker 2 some of broker 1's leaderships.
-class HeadStartOfAStep : public MovesInSteps {
- protected:
-  HeadStartOfAStep() {
-    start(200);
-    demote(true);
-    moves = machine.disk.end().value - static_cast<std::int64_t>(2 * step);
-    epochs = moves + static_cast<std::int64_t>(step);
-  }
-  void fetch(std::int32_t replica, std::int64_t offset) {
-    messages::FetchRequest request;
-    request.replica_state.replica_id = NodeId{replica};
-    request.max_wait_ms = 500;
-    request.max_bytes = 1 << 20;
-    auto& topic = request.topics.push_back(arena);
-    topic.topic_id = metadata_topic_id;
-    auto& asked = topic.partitions.push_back(arena);
-    asked.fetch_offset = asked.high_watermark = Offset{offset};
-    asked.current_leader_epoch = asked.last_fetched_epoch = machine.node().view().epoch;
-    machine.ask(fetcher, request);
-  }
-  // Where the records of the response end.
-  std::int64_t end_of_response(std::int64_t offset) {
-    std::size_t bytes =
-        machine.answer<messages::FetchResponse>(fetcher).value().responses[0].partitions[0].records->size();
-    for (const BatchPtr& batch : machine.disk.batches) {
-      if (batch->base.value != offset || bytes == 0) continue;
-      bytes -= batch->bytes.size();
-      offset = batch->last.value + 1;
-    }
-    return offset;
-  }
-
-  static constexpr std::uint32_t fetcher = 8;
-  std::int64_t moves = 0, epochs = 0;  // the offsets of its two batches
-};
-
-TEST_F(HeadStartOfAStep, AFollowerLearnsOfTheMoveAtOnceAndOfTheSecondEpochWithTheNextStep) {
-  EXPECT_EQ(partition("t", 0).leader_epoch.value, partition("t", 597).leader_epoch.value + 2);
-  for (int round = 0; round < 4; ++round) {  // a no-op record would be due in one of them
-    const std::int64_t from = round == 0 ? moves : epochs;
-    fetch(3, from);
-    if (round > 0) {
-      pass_ms(pause_ms - 10);
-      ASSERT_FALSE(machine.answered(fetcher));
-      pass_ms(10);
-      epochs += static_cast<std::int64_t>(2 * step);
-    }
-    ASSERT_EQ(end_of_response(from), epochs);
-  }
-}
-
-TEST_F(HeadStartOfAStep, TheNewLeaderAndReadersThatAreNoBrokersDoNotWait) {
-  for (const std::int32_t replica : {2, 99, -1}) {
-    fetch(replica, moves);
-    EXPECT_EQ(end_of_response(moves), machine.disk.end().value) << replica;
-  }
-  EXPECT_FALSE((HeadStart{NodeId{1}, Offset{5}, Offset{9}}.delays(alias_of(NodeId{1}), Offset{9})));
-}
-
-TEST_F(HeadStartOfAStep, AFenceEndsIt) {
-  fetch(3, epochs);
-  expire({1});
-  finish();
-  EXPECT_GT(end_of_response(epochs), epochs + static_cast<std::int64_t>(step));
-}
-
-TEST_F(HeadStartOfAStep, ItEndsAlsoIfNothingMoreIsCommitted) {
-  const std::int64_t end = machine.disk.end().value;
-  fetch(3, epochs);
-  machine.advance_time_ms(HeadStart::longest_wait_ms);
-  EXPECT_EQ(end_of_response(epochs), end);
-}
-
-TEST_F(HeadStartOfAStep, AStopEndsIt) {
-  fetch(3, epochs);
-  machine.step(Stop{});
-  EXPECT_EQ(end_of_response(epochs), machine.disk.end().value);
 }
 
 }  // namespace
