@@ -63,7 +63,8 @@ struct WorkLimits {
   // Topics or partitions that a step reads for the status page. Anybody can open it, so these steps are much shorter.
   std::size_t surveyed_per_step = 200;
 
-  // A fence of at most so many records is one step and one batch (control/brokers/pending_broker_changes.cc).
+  // A fence or a controlled shutdown of at most so many records is one step and one batch
+  // (control/brokers/pending_broker_changes.cc).
   std::size_t records_per_whole_fence = max_records_per_batch;
   // A planned move of so few leaderships needs no steps (control/partitions/planned_move.h).
   std::size_t leaderships_at_once = 100;

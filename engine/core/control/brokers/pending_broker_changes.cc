@@ -92,24 +92,24 @@ void PendingBrokerChanges::drop_outdated(const Cluster& cluster) {
 
 // A leader still waits for a follower that has left its ISR, unless that follower is fenced. When the fence comes
 // later, the leader does not look again until the partition gets another record, so a producer can wait for its
-// timeout.
-bool PendingBrokerChanges::can_fence_in_one_batch(const HandlerContext& context) const {
+// timeout. A controlled shutdown is one batch as in Kafka, so that clients see its leaders change only once.
+bool PendingBrokerChanges::can_leave_in_one_batch(const HandlerContext& context) const {
   if (next_leaving_slot_ > 0 || leaving_.size() > context.config.brokers_per_slice) return false;
   const Topics& topics = context.image.topics();
-  bool fences = false;
+  bool is_wanted = false;
   std::size_t records = 0;
   for (const auto& [id, leaving] : leaving_) {
-    fences = fences || leaving.kind == BrokerChangeKind::fence;
+    is_wanted |= leaving.kind == BrokerChangeKind::fence || leaving.kind == BrokerChangeKind::controlled_shutdown;
     records += topics.in_isr_of(id).size() + topics.in_elr_of(id).size() + 1;
   }
-  return fences && records <= context.config.records_per_whole_fence;
+  return is_wanted && records <= context.config.records_per_whole_fence;
 }
 
 PendingBrokerChanges::SliceResult PendingBrokerChanges::slice(const HandlerContext& context, std::size_t max_partitions,
                                                               RecordList& records) {
   drop_outdated(context.image.cluster());
   if (!leaving_.empty())
-    return remove_leaving_brokers(context, can_fence_in_one_batch(context) ? SIZE_MAX : max_partitions, records);
+    return remove_leaving_brokers(context, can_leave_in_one_batch(context) ? SIZE_MAX : max_partitions, records);
   if (!offline_.empty()) return remove_offline_directories(context, max_partitions, records);
   if (!unfenced_.empty()) elect_leaders(context, max_partitions, records);
   else if (reassigning_) finish_reassignments(context, max_partitions, records);

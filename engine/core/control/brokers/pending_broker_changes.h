@@ -69,7 +69,7 @@ class PendingBrokerChanges {
   };
   // Adds the records of the next slice, which covers at most `max_partitions` partitions. The caller must replay these
   // records before the next call, and must repeat the call until idle() is true.
-  // A fence that fits into one batch is not divided.
+  // A fence or a controlled shutdown that fits into one batch is not divided.
   SliceResult slice(const HandlerContext& context, std::size_t max_partitions, RecordList& records);
 
  private:
@@ -82,7 +82,7 @@ class PendingBrokerChanges {
     std::vector<DirectoryId> directories;  // ascending
     std::uint32_t next_slot = 0;
   };
-  bool can_fence_in_one_batch(const HandlerContext& context) const;
+  bool can_leave_in_one_batch(const HandlerContext& context) const;
   SliceResult remove_leaving_brokers(const HandlerContext& context, std::size_t max_partitions, RecordList& records);
   SliceResult remove_offline_directories(const HandlerContext& context, std::size_t max_partitions,
                                          RecordList& records);
