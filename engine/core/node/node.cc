@@ -303,7 +303,8 @@ NodeView Node::view() const {
           state_->loggers.level_of_log(),
           state_->has_applied_commits ? state_->applied_commit : no_offset,
           state_->image_work.idle(),
-          !state_->image_work.idle() || has_records_to_replay(*state_)};
+          !state_->image_work.idle() || has_records_to_replay(*state_),
+          state_->has_caught_up ? raft.committed : no_offset};
 }
 
 Report Node::report(const Time& now) const {

@@ -38,6 +38,9 @@ struct NodeView {
   Offset applied_commit = no_offset;
   bool image_is_whole = true;   // false: the image is in the middle of a batch, or records are being undone
   bool image_has_work = false;  // the next Ticks will replay or undo records
+  // Every record that was committed before this node's start is below this offset. Unlike the high watermark, it is -1
+  // until the log has caught up with a leader. The broker of a combined node waits for it (invariant B1).
+  Offset caught_up_commit = no_offset;
 };
 
 class Node {

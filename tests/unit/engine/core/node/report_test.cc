@@ -86,14 +86,17 @@ TEST_F(CatchingUp, TheOfferOfASnapshotIsNotEnough) {
   play({"begin conn 1 from 2 epoch 6", "persisted", "snapshot peer 2 end 300 epoch 6"});
   ASSERT_TRUE(report().has_recent_leader);
   EXPECT_FALSE(report().has_caught_up);
+  EXPECT_EQ(machine().node().view().caught_up_commit, no_offset);
 }
 
 TEST_F(CatchingUp, ReachingTheHighWatermarkOnceIsEnough) {
   play({"begin conn 1 from 2 epoch 6", "persisted", "fetched peer 2 epoch 6 records 2 high-watermark 4",
         "finish-writes"});
   EXPECT_FALSE(report().has_caught_up);
+  EXPECT_EQ(machine().node().view().caught_up_commit, no_offset) << "the end of a short log is no high watermark";
   play({"fetched peer 2 epoch 6 records 2 high-watermark 4", "finish-writes"});
   EXPECT_TRUE(report().has_caught_up);
+  EXPECT_EQ(machine().node().view().caught_up_commit, Offset{4});
   play({"begin conn 2 from 3 epoch 7", "persisted"});
   EXPECT_TRUE(report().has_caught_up);
 }
