@@ -9,6 +9,7 @@
 // The JVM writes to the child's standard input, and reads its standard error:
 //   child: "loaded ID ALIAS HOST:PORT CLUSTER_ID"   the log is intact, and the broker's copy is ready
 //   JVM:   one byte                                 the broker leaves the log alone, so serve
+//   child: "committed OFFSET"                       once: the broker may load its partitions when it has read so far
 //   child: metrics, then "end"                      once a second, unless the controller is stuck
 //   JVM:   the end of the input                     the broker has stopped, so stop too
 #pragma once

@@ -39,6 +39,7 @@ constexpr int between_looks_ms = 100;
 struct Pipes {
   std::FILE* to_jvm = nullptr;
   std::mutex mutex;
+  std::string news;  // unlike the metrics, it is never replaced by a later text
   std::string metrics;
 
   void send(const std::string& text) const {
@@ -49,9 +50,9 @@ struct Pipes {
   void serve() {
     for (pollfd input{STDIN_FILENO, POLLIN, 0}; ::poll(&input, 1, between_looks_ms) <= 0;) {
       std::unique_lock lock(mutex);
-      const std::string text = std::exchange(metrics, {});
+      const std::string text = std::exchange(news, {}) + std::exchange(metrics, {});
       lock.unlock();
-      if (!text.empty()) send(text + "end\n");
+      if (!text.empty()) send(text);
     }
     ::kill(::getpid(), ParentJvm::stop_signal);
   }
@@ -99,9 +100,14 @@ class Child final : public ParentJvm {
     std::thread([pipes = pipes_] { pipes->serve(); }).detach();
   }
 
+  void tell_caught_up(Offset committed) override {
+    const std::scoped_lock lock(pipes_->mutex);
+    pipes_->news = fmt::format("committed {}\n", committed.value);
+  }
+
   void show_metrics(std::string text) override {
     const std::scoped_lock lock(pipes_->mutex);
-    pipes_->metrics = std::move(text);
+    pipes_->metrics = std::move(text) + "end\n";
   }
 
  private:

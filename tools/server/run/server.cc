@@ -324,9 +324,16 @@ class Controller {
   }
 
   // Scripts wait for this line of Kafka. A controller logs it as soon as it listens, also without a quorum, but a
-  // listener that is not in early.start.listeners first waits for the ACLs. If there is a JVM, that logs the line.
+  // listener that is not in early.start.listeners first waits for the ACLs. If there is a JVM, that logs the line,
+  // and its broker waits until this node has caught up.
   void announce_start() {
-    if (is_announced_ || jvm_ != nullptr) return;
+    if (is_announced_) return;
+    if (jvm_ != nullptr) {
+      const Offset committed = node_->view().caught_up_commit;
+      is_announced_ = committed != no_offset;
+      if (is_announced_) jvm_->tell_caught_up(committed);
+      return;
+    }
     if (config_.node.authorizer.enabled && config_.net.has_late_listeners && node_->view().applied_commit == no_offset)
       return;
     is_announced_ = true;

@@ -22,6 +22,8 @@ class ParentJvm {
   static sigset_t stop_signals();
   // Called when the log is loaded. Nothing more is written, and no port is opened, until this returns. It can throw.
   virtual void wait_until_allowed(const core::LogState& log, const core::Image& image) = 0;
+  // Called once, with NodeView::caught_up_commit.
+  virtual void tell_caught_up(Offset committed) = 0;
   // Called once a second on the monitor's thread, unless the controller is stuck.
   virtual void show_metrics(std::string text) = 0;
 

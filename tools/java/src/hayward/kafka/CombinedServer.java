@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Properties;
+import java.util.function.Supplier;
 import kafka.server.KafkaConfig;
 import scala.collection.immutable.Set;
 
@@ -69,7 +71,7 @@ final class CombinedServer {
     }
   }
 
-  void startObserver(Properties settings) throws Exception {
+  void startObserver(Properties settings, Supplier<OptionalLong> committed) throws Exception {
     RaftConfig config = new RaftConfig(settings);
     int id = config.nodeId();
     Object controllerRole = Class.forName("org.apache.kafka.server.ProcessRole").getField("ControllerRole").get(null);
@@ -94,6 +96,7 @@ final class CombinedServer {
     expect(call(call(raft, "client"), "nodeId").equals(OptionalInt.of(alias)), "the Raft client is no observer");
     expect(((File) field(raft, "dataDir")).getParentFile().getName().equals(FOLDER_OF_COPY),
         "the Raft client uses the voter's log");
+    CatchUp.require(call(shared, "loader"), committed);
     certificates = new ObserverCertificates(shared);
     bootstrapServers.askOwnFirst(call(raft, "client"));
   }

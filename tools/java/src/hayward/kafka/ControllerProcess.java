@@ -8,6 +8,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Paths;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -20,6 +21,7 @@ final class ControllerProcess {
   private volatile Process process;
   private volatile String[] facts; // the words of the line "loaded"
   private volatile Consumer<String> showMetrics;
+  private volatile OptionalLong committed = OptionalLong.empty();
   private volatile boolean mayEnd;
 
   // The kernel kills the child when the thread that has started it ends. So that thread stays until the child is gone.
@@ -47,6 +49,11 @@ final class ControllerProcess {
 
   String clusterId() {
     return facts[4];
+  }
+
+  // The quorum's high watermark at a moment after this start. It is empty until the voter has caught up with a leader.
+  OptionalLong committed() {
+    return committed;
   }
 
   // Returns when the controller listens, and its first metrics are shown.
@@ -94,6 +101,8 @@ final class ControllerProcess {
         loaded.countDown();
       } else if (facts == null) {
         System.err.println(line);
+      } else if (line.startsWith("committed ")) {
+        committed = OptionalLong.of(Long.parseLong(line.split(" ")[1]));
       } else if (line.equals("end")) {
         show(metrics.toString());
         metrics.setLength(0);

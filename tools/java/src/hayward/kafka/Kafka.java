@@ -68,7 +68,7 @@ public final class Kafka {
           KafkaClasses.make("kafka.server.KafkaConfig", settings, false), controller.clusterId());
     }
     server = new CombinedServer(controller.alias(), controller.address());
-    server.startObserver(settings);
+    server.startObserver(settings, controller::committed);
     return ControllerBeans.besideBroker(server.metrics());
   }
 

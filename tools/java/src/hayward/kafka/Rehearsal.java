@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.util.Arrays;
+import java.util.OptionalLong;
 import java.util.Properties;
 
 public final class Rehearsal {
@@ -42,7 +43,7 @@ public final class Rehearsal {
     settings.put("controller.quorum.voters", "1@" + voter);
     CombinedServer.checkOverrides();
     CombinedServer server = new CombinedServer(2, voter);
-    server.startObserver(settings);
+    server.startObserver(settings, OptionalLong::empty);
     ControllerBeans.besideBroker(server.metrics());
   }
 }
