@@ -140,8 +140,13 @@ Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& fi
   for (const std::string& note : log.notes())
     findings.note("directory", "nothing was changed, but a start would say: " + note);
   // The copy of a running broker has grown since the voter's log was read.
-  if (settings.has_broker && !find_running_controller(settings.log.metadata_dir).exists)
-    recovery::check_only_voter(settings.log.metadata_dir, config, log.state());
+  if (settings.has_broker && !find_running_controller(settings.log.metadata_dir).exists) {
+    if (const auto end = recovery::check_broker_copy(settings.log.metadata_dir, config, log.state()))
+      findings.note("directory", fmt::format("the voter is behind its broker, which has records up to offset {}. Start "
+                                             "this node with Hayward. Under Java's controller, the broker could rename "
+                                             "its newest replicas to *-stray",
+                                             end->value));
+  }
   rehearse_start(config, log, port, settings.log);
   require(store_directory_ids(port, *identity), settings.log);
   recovery::Metadata metadata;

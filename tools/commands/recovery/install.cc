@@ -13,7 +13,6 @@
 #include "log/formats/quorum_state.h"
 #include "log/io/names.h"
 #include "schemas/runtime/assert.h"
-#include "tools/lib/base/file_bytes.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/client/find_leader.h"
 #include "tools/lib/log_copy/broker_copy.h"
@@ -23,31 +22,17 @@ namespace hayward::tools::recovery {
 namespace {
 
 constexpr int patience_ms = 3000;
-constexpr std::int64_t copy_step_bytes = 1 << 20;
-
-void copy_into(const fs::path& target, const fs::path& source, std::int64_t size) {
-  auto from = FileBytes::open(source);
-  File to(target, O_WRONLY | O_CREAT | O_EXCL);
-  for (std::int64_t done = 0; done < size;) {
-    const Bytes part =
-        from ? from->at(done, static_cast<std::size_t>(std::min(size - done, copy_step_bytes))) : Bytes{};
-    if (part.empty()) throw Stop(exit_failed, source.string() + " can no longer be read. Repeat the command");
-    to.write(part);
-    done += std::ssize(part);
-    show_progress("copying the bytes of", source, done, size);
-  }
-  to.sync();
-}
 
 // Controllers build the index files at their start.
 void write_log(const Plan& plan, const fs::path& folder) {
   const Copy& newest = plan.newest();
   if (newest.snapshot) {
     const fs::path path = newest.path_of(*newest.snapshot);
-    copy_into(folder / log::snapshot_file_name(*newest.snapshot), path, static_cast<std::int64_t>(fs::file_size(path)));
+    copy_bytes(folder / log::snapshot_file_name(*newest.snapshot), path, 0,
+               static_cast<std::int64_t>(fs::file_size(path)));
   }
   for (const Segment& segment : newest.segments)
-    copy_into(folder / log::segment_file_name(segment.base, log::log_suffix), segment.path, segment.size);
+    copy_bytes(folder / log::segment_file_name(segment.base, log::log_suffix), segment.path, 0, segment.size);
   const Offset base = newest.segments.empty() ? newest.end : newest.segments.back().base;
   File last(folder / log::segment_file_name(base, log::log_suffix), O_WRONLY | O_CREAT | O_APPEND);
   for (const Buffer& batch : plan.batches) last.write(batch);

@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "log/io/names.h"
+#include "tools/lib/base/file_bytes.h"
 #include "tools/lib/base/stop.h"
 #include "tools/server/process/other_processes.h"
 #include "tools/server/process/read_file.h"
@@ -117,6 +118,20 @@ void write_whole(const fs::path& path, Bytes content) {
   file.write(content);
   file.sync();
   rename_durably(temporary, path);
+}
+
+void copy_bytes(const fs::path& target, const fs::path& source, std::int64_t begin, std::int64_t end) {
+  constexpr std::int64_t step_bytes = 1 << 20;
+  auto from = FileBytes::open(source);
+  File to(target, O_WRONLY | O_CREAT | O_EXCL);
+  for (std::int64_t done = begin; done < end;) {
+    const Bytes part = from ? from->at(done, static_cast<std::size_t>(std::min(end - done, step_bytes))) : Bytes{};
+    if (part.empty()) throw Stop(exit_failed, source.string() + " can no longer be read. Repeat the command");
+    to.write(part);
+    done += std::ssize(part);
+    show_progress("copying the bytes of", source, done, end);
+  }
+  to.sync();
 }
 
 std::optional<std::string> read_whole(const fs::path& path) {

@@ -47,6 +47,8 @@ void make_directories(const fs::path& path);
 void rename_durably(const fs::path& from, const fs::path& to);
 // After a crash, the file has its old or its new content.
 void write_whole(const fs::path& path, Bytes content);
+// Writes the bytes from `begin` to `end` of `source` into a new file.
+void copy_bytes(const fs::path& target, const fs::path& source, std::int64_t begin, std::int64_t end);
 // Both return nullopt only if the file does not exist.
 std::optional<std::string> read_whole(const fs::path& path);
 std::optional<log::MetaProperties> read_meta(const fs::path& directory);

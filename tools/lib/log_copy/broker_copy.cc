@@ -1,7 +1,13 @@
 // See broker_copy.h.
 #include "tools/lib/log_copy/broker_copy.h"
 
+#include <cstring>
+#include <ranges>
+
+#include "log/io/batch_check.h"
 #include "log/io/names.h"
+#include "schemas/batch/format.h"
+#include "tools/lib/base/file_bytes.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/client/addresses.h"
 
@@ -12,14 +18,30 @@ fs::path broker_copy_in(const fs::path& directory) {
   return directory / log::combined_directory_name / log::partition_directory_name;
 }
 
-Epoch last_epoch_of(const core::LogState& voter) {
+BrokerCopy read_broker_copy(const fs::path& directory) {
+  try {
+    Copy intact = read_log(broker_copy_in(directory));
+    return {intact.epoch, intact.end, std::move(intact)};
+  } catch (const Stop&) {
+    const auto [epoch, end] = reach_of_damaged_log(broker_copy_in(directory));
+    return {epoch, end, std::nullopt};
+  }
+}
+
+bool is_ahead(const BrokerCopy& copy, Epoch epoch, Offset end) {
+  return std::pair(copy.epoch, copy.end) > std::pair(epoch, end);
+}
+
+// `end` must not be below the end of the newest snapshot.
+Epoch epoch_before(const core::LogState& voter, Offset end) {
   Epoch epoch = voter.snapshots.empty() ? Epoch{0} : voter.snapshots.back().id.epoch;
   for (const core::EpochStart& each : voter.epochs)
-    if (each.start < voter.end) epoch = std::max(epoch, each.epoch);
+    if (each.start < end) epoch = std::max(epoch, each.epoch);
   return epoch;
 }
 
-void refuse_if_only_voter(const fs::path& directory, const core::NodeConfig& node, Offset end, const CopyAhead& ahead) {
+void refuse_if_only_voter(const fs::path& directory, const core::NodeConfig& node, Offset end,
+                          const BrokerCopy& ahead) {
   if (node.static_voters.size() > 1) return;
   std::vector<core::Voter> voters =
       Metadata(ahead.intact ? *ahead.intact : read_log(directory / log::partition_directory_name)).voters;
@@ -43,19 +65,29 @@ void refuse_if_only_voter(const fs::path& directory, const core::NodeConfig& nod
       end.value, ahead.end.value, advice, place);
 }
 
+// Copies the batches that have records from `begin` to `end`. Kafka builds the indexes and the list of epochs itself.
+void copy_batches(const fs::path& from, const fs::path& to, Offset begin, Offset end) {
+  for (const Segment& segment : list_segments(from) | std::views::reverse) {
+    auto file = FileBytes::open(segment.path);
+    if (!file) refuse("{}: cannot open: {}", segment.path.string(), std::strerror(file.error()));
+    Offset base = segment.base;
+    std::int64_t first = 0, last = 0;
+    while (const auto header = parse_batch_header(file->at(last, batch_format::records_at))) {
+      if (log::end_of(*header) > end) break;
+      last += static_cast<std::int64_t>(header->size());
+      if (log::end_of(*header) <= begin) std::tie(base, first) = std::pair(log::end_of(*header), last);
+    }
+    if (file->error() != 0) refuse("{}: cannot read: {}", segment.path.string(), std::strerror(file->error()));
+    if (first < last) copy_bytes(to / log::segment_file_name(base, log::log_suffix), segment.path, first, last);
+    if (segment.base <= begin) return;
+  }
+}
+
 }  // namespace
 
-std::optional<CopyAhead> find_copy_ahead(const fs::path& directory, Epoch epoch, Offset end) {
-  std::optional<Copy> intact;
-  std::pair<Epoch, Offset> reach;
-  try {
-    intact = read_log(broker_copy_in(directory));
-    reach = {intact->epoch, intact->end};
-  } catch (const Stop&) {
-    reach = reach_of_damaged_log(broker_copy_in(directory));
-  }
-  if (reach <= std::pair(epoch, end)) return std::nullopt;
-  return CopyAhead{reach.second, std::move(intact)};
+std::optional<BrokerCopy> find_copy_ahead(const fs::path& directory, Epoch epoch, Offset end) {
+  BrokerCopy copy = read_broker_copy(directory);
+  return is_ahead(copy, epoch, end) ? std::optional(std::move(copy)) : std::nullopt;
 }
 
 std::optional<fs::path> keep_broker_copy_aside(const fs::path& directory) {
@@ -69,27 +101,34 @@ std::optional<fs::path> keep_broker_copy_aside(const fs::path& directory) {
   return kept;
 }
 
-void check_only_voter(const fs::path& directory, const core::NodeConfig& node, const core::LogState& voter) {
-  if (const auto ahead = find_copy_ahead(directory, last_epoch_of(voter), voter.end))
-    refuse_if_only_voter(directory, node, voter.end, *ahead);
+std::optional<Offset> check_broker_copy(const fs::path& directory, const core::NodeConfig& node,
+                                        const core::LogState& voter) {
+  const auto ahead = find_copy_ahead(directory, epoch_before(voter, voter.end), voter.end);
+  if (!ahead) return std::nullopt;
+  refuse_if_only_voter(directory, node, voter.end, *ahead);
+  return ahead->end;
 }
 
 std::optional<fs::path> prepare_broker_copy(const fs::path& directory, const core::NodeConfig& node,
                                             const core::LogState& voter) {
-  const fs::path folder = broker_copy_in(directory);
+  const fs::path folder = broker_copy_in(directory), of_voter = directory / log::partition_directory_name;
+  const BrokerCopy old = read_broker_copy(directory);
   std::optional<fs::path> aside;
-  if (const auto ahead = find_copy_ahead(directory, last_epoch_of(voter), voter.end)) {
-    refuse_if_only_voter(directory, node, voter.end, *ahead);
-    if (ahead->intact) return std::nullopt;
+  if (is_ahead(old, epoch_before(voter, voter.end), voter.end)) {
+    refuse_if_only_voter(directory, node, voter.end, old);
+    if (old.intact) return std::nullopt;
     aside = keep_broker_copy_aside(directory);
   }
   // If this is interrupted, the next start does it again.
   fs::remove_all(folder);
   fs::create_directories(folder);
-  if (!voter.snapshots.empty() && voter.snapshots.back().id.end > Offset{0}) {
-    const std::string name = log::snapshot_file_name(voter.snapshots.back().id);
-    fs::copy_file(directory / log::partition_directory_name / name, folder / name);
-  }
+  const core::SnapshotId snapshot = voter.snapshots.empty() ? core::bootstrap_snapshot : voter.snapshots.back().id;
+  if (snapshot.end > Offset{0})
+    fs::copy_file(of_voter / log::snapshot_file_name(snapshot), folder / log::snapshot_file_name(snapshot));
+  // The broker gets back only the batches that it had. The voter's later ones may be uncommitted, and a leader that
+  // finds them on a broker warns of lost metadata. Two logs with the same offset and epoch are equal up to there.
+  if (snapshot.end < old.end && old.end <= voter.end && epoch_before(voter, old.end) == old.epoch)
+    copy_batches(of_voter, folder, snapshot.end, old.end);
   return aside;
 }
 

@@ -2,7 +2,8 @@
 //
 // Under Java, that broker starts from the voter's newest snapshot, and takes its dynamic configs from there before it
 // opens a listener. A copy that is missing, damaged or left from an earlier switch must not change that. So each start
-// replaces the copy by that snapshot. Only a copy with records that the voter lacks stays: it may be the last one.
+// rebuilds the copy from that snapshot and the batches after it. Only a copy with records that the voter lacks stays:
+// it may be the last one. The safety of the partitions does not depend on the copy; see CatchUp.java in tools/java.
 // Owner: tools. Runs on the main thread.
 #pragma once
 
@@ -14,20 +15,22 @@
 
 namespace hayward::tools::recovery {
 
-struct CopyAhead {
+struct BrokerCopy {
+  Epoch epoch;  // of the last record
   Offset end;
   std::optional<Copy> intact;  // a broker does not sync its copy, so a power cut can damage it
 };
 // Finds the copy if `directory` belongs to a combined node whose broker has records after this position.
-std::optional<CopyAhead> find_copy_ahead(const std::filesystem::path& directory, Epoch epoch, Offset end);
+std::optional<BrokerCopy> find_copy_ahead(const std::filesystem::path& directory, Epoch epoch, Offset end);
 
 // Returns the new place of the copy, if there is one.
 std::optional<std::filesystem::path> keep_broker_copy_aside(const std::filesystem::path& directory);
 
 // The broker of the only voter has all its records from that voter. If it has more, the voter has lost them, and would
-// make the broker drop them, and then its partitions. So this refuses such a start.
-void check_only_voter(const std::filesystem::path& directory, const core::NodeConfig& node,
-                      const core::LogState& voter);
+// make the broker drop them, and then its partitions. So this refuses such a start. In a larger quorum, it returns the
+// end of a copy that is ahead of the voter.
+std::optional<Offset> check_broker_copy(const std::filesystem::path& directory, const core::NodeConfig& node,
+                                        const core::LogState& voter);
 
 // Makes that check first. `voter` is the intact log in `directory`, which the caller has locked. A copy that must stay,
 // but on which the broker cannot start, is set aside; the result is then its place. Throws; see tools/lib/base/stop.h.
