@@ -163,7 +163,7 @@ def test_a_copy_is_used_up_to_its_break(cluster, tmp_path):
     refuse(tmp_path, "is damaged", *recover, "--accept-break")
     (copy / SEGMENT).write_bytes(whole + struct.pack(">q", end) + last[8:12] + struct.pack(">i", 1) + last[16:])
     refuse(tmp_path, f"has a break at offset {end}", *recover)
-    assert "move its __cluster_metadata-0 away" in str(succeed(*recover, "--accept-break")["warnings"])
+    assert "stop each broker that has them. Later, follow" in str(succeed(*recover, "--accept-break")["warnings"])
     assert log_bytes(node.data) == whole and create(node.start().wait_ready(), "kept")
 
 

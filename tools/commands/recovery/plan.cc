@@ -191,8 +191,8 @@ class Planner {
       refuse("{}. Controllers on empty or old disks have sent them. To use the copy up to there, add --accept-break",
              text);
     plan_.warnings.push_back(text +
-                             ". They are not used. Before you start a controller, stop each broker that has them, and "
-                             "move its __cluster_metadata-0 away (on a combined node, __cluster_metadata-1 instead).");
+                             ". They are not used. Before you start a controller, stop each broker that has them. "
+                             "Later, follow \"Replace a broker's metadata log\" in docs/operating/recovery.md.");
   }
 
   void choose_newest() {

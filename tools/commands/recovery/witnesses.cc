@@ -54,8 +54,8 @@ void check_brokers_ahead(const std::vector<std::string>& waived, Plan& plan) {
         "{}",
         end.value, furthest->broker.value, furthest->address, loss, fmt::format("{}", fmt::join(ahead, ",")));
   plan.warnings.push_back(fmt::format(
-      "This loses {} that broker {} has applied. Before you start a controller, stop the brokers {}, and move their "
-      "__cluster_metadata-0 away. They can then lose data, such as newer topics.",
+      "This loses {} that broker {} has applied. Before you start a controller, stop the brokers {}. Later, follow "
+      "\"Replace a broker's metadata log\" in docs/operating/recovery.md. They can lose data, such as newer topics.",
       loss, furthest->broker.value, fmt::join(ahead, ",")));
 }
 
