@@ -1,0 +1,184 @@
+"""A broker never loads its partitions from older metadata than it has acted on (invariant B1).
+
+In each test, megabytes of metadata and then a topic are newer than the last snapshot, and the links are slow. A broker
+that took an early fetch for the last one would not know the topic."""
+import contextlib
+import shutil
+import signal
+import subprocess
+
+import pytest
+
+from tests.harness import certificates, commands, kafka_jars, wire
+from tests.harness.combined import CombinedNodes
+from tests.harness.processes import wait_until
+from tests.harness.recovery_guide import follow_guide
+from tests.harness.slow_links import SlowLinks, write_metadata
+from tests.harness.trio import BROKER, consume
+
+RECORDS = [str(number) for number in range(100)]
+ALARMS = ("must drop records", "lost metadata", "broker ahead")
+
+
+@pytest.fixture
+def links():
+    made = SlowLinks()
+    yield made
+    made.close()
+
+
+def write_recent_topic(nodes, links, replicas, megabytes=8):
+    write_metadata(nodes, replicas[0], megabytes)
+    topic = nodes.create([replicas])
+    subprocess.run(["kcat", "-P", "-b", nodes.bootstrap, "-t", topic, "-X", "acks=all"], input="\n".join(RECORDS),
+                   text=True, check=True, timeout=120)
+    links.is_slow = True
+    return topic
+
+
+def assert_nothing_is_lost(nodes, topic):
+    nodes.wait_in_sync(topic)
+    strays = [stray for node in nodes.brokers.values() for stray in node.data.glob("*-stray")]
+    assert not strays, f"the topic has {len(consume(nodes, topic))} of {len(RECORDS)} records"
+    wait_until(lambda: f"all records are read: {consume(nodes, topic)}", lambda: consume(nodes, topic) == RECORDS)
+    assert not [alarm for node in nodes.nodes.values() for alarm in ALARMS if alarm in node.log()]
+
+
+def test_all_nodes_stop_and_one_starts_early(cluster, links):
+    authority = certificates.Authority(cluster.folder / "keys")
+    nodes = CombinedNodes(cluster, ["hayward"] * 3, prepare=links.prepare,
+                          settings=certificates.node(authority.sign("node"), authority.trust))
+    topic, first = write_recent_topic(nodes, links, (1, 2, 3), megabytes=4), nodes.nodes[1]
+    for node in nodes.nodes.values():
+        node.signal(signal.SIGTERM)
+    for number, node in nodes.nodes.items():
+        with contextlib.suppress(subprocess.TimeoutExpired):  # a late broker has no quorum that would let it stop
+            node.process.wait(30)
+        nodes.kill(number)
+    since, links.received = len(first.log()), 0
+    first.start().wait_for_log("Waiting for the controller to acknowledge", 180, since)
+    nodes.start(2, 3)
+    first.wait_running(since=since)
+    assert_nothing_is_lost(nodes, topic)
+    assert links.received < 1_000_000, "as under Java, a restart downloads nothing again"
+
+
+@pytest.mark.parametrize("version", [kafka_jars.OLDEST, *kafka_jars.RELEASES])
+def test_the_first_switch(cluster, links, version):
+    nodes = CombinedNodes(cluster, ["java"], version=version, prepare=links.prepare)
+    topic = write_recent_topic(nodes, links, (1,))
+    nodes.stop(1)
+    nodes.nodes[1].kind = "hayward"
+    nodes.start(1)
+    assert_nothing_is_lost(nodes, topic)
+
+
+def test_the_way_back_and_forth_leaves_an_outdated_copy(cluster, links):
+    nodes = CombinedNodes(cluster, ["hayward"], prepare=links.prepare)
+    nodes.stop(1)
+    nodes.nodes[1].run("java")
+    topic = write_recent_topic(nodes, links, (1,))
+    for nodes.nodes[1].kind in ("hayward", "java"):
+        nodes.stop(1)
+        assert "behind its broker" not in commands.run("check", "-c", nodes.nodes[1].config).stdout
+        nodes.start(1)
+        assert_nothing_is_lost(nodes, topic)
+
+
+def cut_the_power(node):
+    """The copy is never synced, so it can end anywhere."""
+    with max(node.broker_copy.glob("*.log")).open("r+b") as segment:
+        segment.truncate(100_000)
+
+
+def damage_the_copy(node):
+    with max(node.broker_copy.glob("*.log")).open("r+b") as segment:
+        segment.seek(500)
+        segment.write(b"damage")
+
+
+def crash_while_the_copy_is_rebuilt(node):
+    """The kernel refuses to let a file grow beyond 1 MB, which ends the start in the middle of the copy."""
+    command = node.command
+    node.command = lambda: ["prlimit", "--fsize=1000000", *command()]
+    node.start(stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL).wait_for_exit(1)
+    node.command = command
+    assert [segment.stat().st_size for segment in node.broker_copy.glob("*.log")] == [1_000_000]
+
+
+def recover(node):
+    done = commands.run("recover", "-c", node.config, "--yes", "--assume-down", node.settings["controller.quorum.voters"][2:])
+    assert done.returncode == 0 and not node.broker_copy.exists(), done
+
+
+@pytest.mark.parametrize("mishap", [cut_the_power, damage_the_copy, crash_while_the_copy_is_rebuilt, recover])
+def test_the_copy_of_a_single_node_is_spoiled(cluster, links, mishap):
+    nodes = CombinedNodes(cluster, ["hayward"], prepare=links.prepare)
+    topic = write_recent_topic(nodes, links, (1,))
+    nodes.kill(1)
+    mishap(nodes.nodes[1])
+    nodes.start(1)
+    assert_nothing_is_lost(nodes, topic)
+
+
+def refill(node):
+    own = node.settings["controller.quorum.voters"].split(",")[node.node_id - 1][2:]
+    commands.run_until(0, "Done", "quorum", "refill", "-c", node.config, "--assume-down", own)
+
+
+def remove_both_logs(node):
+    for folder in list(node.data.glob("__cluster_metadata-*")):
+        shutil.rmtree(folder)
+
+
+def go_back_to_java(node):
+    assert "the voter is behind its broker" in commands.run("check", "-c", node.config).stdout
+    node.run("hayward")
+    assert node.stop() in (0, 143)
+    assert "behind its broker" not in commands.run("check", "-c", node.config).stdout
+    node.kind = "java"
+
+
+@pytest.mark.parametrize("mishap", [cut_the_power, damage_the_copy, refill, remove_both_logs, go_back_to_java])
+def test_the_voter_is_behind_its_broker(cluster, jvm, links, mishap):
+    """The voter's log cannot help the broker here, because it lacks the topic too."""
+    nodes = CombinedNodes(cluster, ["hayward"] * 3, prepare=links.prepare)
+    node = nodes.nodes[nodes.describe()["leader"] % 3 + 1]
+    node.signal_child(signal.SIGSTOP)
+    topic = write_recent_topic(nodes, links, (node.node_id,))
+    nodes.kill(node.node_id)
+    assert topic not in str(node.records(jvm, "TopicRecord"))
+    mishap(node)
+    nodes.start(node.node_id)
+    assert_nothing_is_lost(nodes, topic)
+
+
+def test_an_uncommitted_tail_of_the_voter_does_not_reach_its_broker(cluster, links):
+    nodes = CombinedNodes(cluster, ["hayward"] * 3, prepare=links.prepare)
+    topic = write_recent_topic(nodes, links, (1, 2, 3))
+    leader = nodes.nodes[nodes.describe()["leader"]]
+    others = [number for number, node in nodes.nodes.items() if node is not leader]
+    nodes.kill(*others)
+    wire.ask(leader.controller_port, wire.assigned_topic("uncommitted", [[leader.node_id]]), 1)
+    nodes.kill(leader.node_id)
+    assert b"uncommitted" in leader.segments()[-1].read_bytes()
+    for number in others:
+        nodes.nodes[number].start()
+    nodes.describe()
+    nodes.start(leader.node_id)
+    assert_nothing_is_lost(nodes, topic)
+    assert list(leader.metadata_log.glob("*.aside")) and b"uncommitted" not in max(leader.broker_copy.glob("*.log")).read_bytes()
+
+
+@pytest.mark.parametrize("version", [kafka_jars.OLDEST, kafka_jars.DEFAULT_VERSION])
+def test_a_pure_broker_gets_a_new_metadata_log(cluster, links, version):
+    nodes = CombinedNodes(cluster, ["hayward"], version=version, prepare=links.prepare)
+    quorum = {key: nodes.controller.settings.get(key, "") for key in nodes.quorum_properties}
+    broker = cluster.broker(nodes.controller, 2, start=False, settings={**BROKER, **quorum}, version=version)
+    nodes.brokers[2] = broker
+    nodes.start(2)
+    topic = write_recent_topic(nodes, links, (2,))
+    nodes.kill(2)
+    follow_guide(cluster.folder, "Replace a broker's metadata log", node=broker, controllers=nodes.controllers)
+    nodes.start(2)
+    assert_nothing_is_lost(nodes, topic)
