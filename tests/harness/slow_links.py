@@ -18,6 +18,16 @@ class SlowLinks:
 
     def __init__(self):
         self.listeners, self.is_slow, self.received = {}, False, 0
+        self.connects = threading.Event()
+        self.connects.set()
+
+    def start(self, broker):
+        """Holds new connections back until the broker is ready for its metadata, so no machine is too slow for the race."""
+        since = len(broker.log())
+        self.connects.clear()
+        broker.start().wait_for_log("Waiting for the controller to acknowledge", 180, since)
+        self.connects.set()
+        return since
 
     def prepare(self, node: CombinedNode):
         """Lets the node reach all voters of its static quorum through the relays."""
@@ -37,6 +47,7 @@ class SlowLinks:
                 threading.Thread(target=self.relay, args=(listener.accept()[0], port), daemon=True).start()
 
     def relay(self, client, port):
+        self.connects.wait()
         with client, contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)) as server:
             for each in (client, server):
                 each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -49,6 +60,7 @@ class SlowLinks:
             shut(client, server)
 
     def close(self):
+        self.connects.set()
         shut(*self.listeners.values())
 
 

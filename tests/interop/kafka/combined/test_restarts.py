@@ -10,7 +10,7 @@ import subprocess
 import pytest
 
 from tests.harness import certificates, commands, kafka_jars, wire
-from tests.harness.combined import CombinedNodes
+from tests.harness.combined import CombinedNode, CombinedNodes
 from tests.harness.processes import wait_until
 from tests.harness.recovery_guide import follow_guide
 from tests.harness.slow_links import SlowLinks, write_metadata
@@ -27,13 +27,18 @@ def links():
     made.close()
 
 
-def write_recent_topic(nodes, links, replicas, megabytes=8):
-    write_metadata(nodes, replicas[0], megabytes)
+def write_recent_topic(nodes, links, replicas):
+    write_metadata(nodes, replicas[0], megabytes=4)
     topic = nodes.create([replicas])
     subprocess.run(["kcat", "-P", "-b", nodes.bootstrap, "-t", topic, "-X", "acks=all"], input="\n".join(RECORDS),
                    text=True, check=True, timeout=120)
     links.is_slow = True
     return topic
+
+
+def start(node, links):
+    node.wait_running(since=links.start(node))
+    assert not isinstance(node, CombinedNode) or (node.child() is not None) == (node.kind == "hayward")
 
 
 def assert_nothing_is_lost(nodes, topic):
@@ -48,15 +53,14 @@ def test_all_nodes_stop_and_one_starts_early(cluster, links):
     authority = certificates.Authority(cluster.folder / "keys")
     nodes = CombinedNodes(cluster, ["hayward"] * 3, prepare=links.prepare,
                           settings=certificates.node(authority.sign("node"), authority.trust))
-    topic, first = write_recent_topic(nodes, links, (1, 2, 3), megabytes=4), nodes.nodes[1]
+    topic, first = write_recent_topic(nodes, links, (1, 2, 3)), nodes.nodes[1]
     for node in nodes.nodes.values():
         node.signal(signal.SIGTERM)
     for number, node in nodes.nodes.items():
         with contextlib.suppress(subprocess.TimeoutExpired):  # a late broker has no quorum that would let it stop
             node.process.wait(30)
         nodes.kill(number)
-    since, links.received = len(first.log()), 0
-    first.start().wait_for_log("Waiting for the controller to acknowledge", 180, since)
+    links.received, since = 0, links.start(first)
     nodes.start(2, 3)
     first.wait_running(since=since)
     assert_nothing_is_lost(nodes, topic)
@@ -69,7 +73,7 @@ def test_the_first_switch(cluster, links, version):
     topic = write_recent_topic(nodes, links, (1,))
     nodes.stop(1)
     nodes.nodes[1].kind = "hayward"
-    nodes.start(1)
+    start(nodes.nodes[1], links)
     assert_nothing_is_lost(nodes, topic)
 
 
@@ -81,7 +85,7 @@ def test_the_way_back_and_forth_leaves_an_outdated_copy(cluster, links):
     for nodes.nodes[1].kind in ("hayward", "java"):
         nodes.stop(1)
         assert "behind its broker" not in commands.run("check", "-c", nodes.nodes[1].config).stdout
-        nodes.start(1)
+        start(nodes.nodes[1], links)
         assert_nothing_is_lost(nodes, topic)
 
 
@@ -117,7 +121,7 @@ def test_the_copy_of_a_single_node_is_spoiled(cluster, links, mishap):
     topic = write_recent_topic(nodes, links, (1,))
     nodes.kill(1)
     mishap(nodes.nodes[1])
-    nodes.start(1)
+    start(nodes.nodes[1], links)
     assert_nothing_is_lost(nodes, topic)
 
 
@@ -149,7 +153,7 @@ def test_the_voter_is_behind_its_broker(cluster, jvm, links, mishap):
     nodes.kill(node.node_id)
     assert topic not in str(node.records(jvm, "TopicRecord"))
     mishap(node)
-    nodes.start(node.node_id)
+    start(node, links)
     assert_nothing_is_lost(nodes, topic)
 
 
@@ -165,7 +169,7 @@ def test_an_uncommitted_tail_of_the_voter_does_not_reach_its_broker(cluster, lin
     for number in others:
         nodes.nodes[number].start()
     nodes.describe()
-    nodes.start(leader.node_id)
+    start(leader, links)
     assert_nothing_is_lost(nodes, topic)
     assert list(leader.metadata_log.glob("*.aside")) and b"uncommitted" not in max(leader.broker_copy.glob("*.log")).read_bytes()
 
@@ -180,5 +184,5 @@ def test_a_pure_broker_gets_a_new_metadata_log(cluster, links, version):
     topic = write_recent_topic(nodes, links, (2,))
     nodes.kill(2)
     follow_guide(cluster.folder, "Replace a broker's metadata log", node=broker, controllers=nodes.controllers)
-    nodes.start(2)
+    start(broker, links)
     assert_nothing_is_lost(nodes, topic)
