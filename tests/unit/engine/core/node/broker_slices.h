@@ -105,6 +105,15 @@ class BrokerSlices : public ::testing::Test {
       at = records.find("PartitionChange", at + 1);
     return count;
   }
+  // Leaves out the batches that change no partition.
+  std::vector<std::size_t> changes_per_batch(std::size_t first_batch) {
+    std::vector<std::size_t> counts;
+    for (std::size_t i = first_batch; i < machine.disk.batches.size(); ++i) {
+      const std::size_t count = changes_in(describe_batch(machine.disk.batches[i]->bytes));
+      if (count > 0) counts.push_back(count);
+    }
+    return counts;
+  }
   void finish() {
     for (int i = 0; i < 100; ++i) {
       machine.advance_time_ms(0);

@@ -1,4 +1,4 @@
-// A broker that has returned gets its leaderships back in steps, each one when its replica is in sync.
+// A broker that has returned gets its leaderships back, each one when its replica is in sync.
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/alter_partition_response.h"
 #include "tests/unit/engine/core/node/broker_slices.h"
@@ -47,7 +47,16 @@ class ReturnOfLeaders : public BrokerSlices {
   }
 };
 
-TEST_F(ReturnOfLeaders, GoesInSteps) {
+TEST_F(ReturnOfLeaders, HasBatchesAsLargeAsKafkas) {
+  lose_and_return(2400);
+  catch_up(0, 2400);
+  const std::size_t before = machine.disk.batches.size();
+  EXPECT_EQ(led_after_s(period_s), 1200u);
+  EXPECT_EQ(changes_per_batch(before), (std::vector<std::size_t>{1000, 200}));
+}
+
+TEST_F(ReturnOfLeaders, CanGoInSteps) {
+  machine.config.leaderships_per_step = 8;
   lose_and_return(500);
   catch_up(0, 500);
   EXPECT_EQ(led_after_s(period_s), 8u);
@@ -65,6 +74,7 @@ TEST_F(ReturnOfLeaders, AReplicaThatStaysBehindDelaysOnlyItsOwnPartition) {
 }
 
 TEST_F(ReturnOfLeaders, ReplicasThatAreBehindDoNotUseUpAStep) {
+  machine.config.leaderships_per_step = 8;
   lose_and_return(500);
   catch_up(200, 500);
   EXPECT_EQ(led_after_s(period_s), 8u);

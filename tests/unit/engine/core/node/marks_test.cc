@@ -1,4 +1,4 @@
-// A demoted broker hands its leaderships over in steps, and the event log tells of marks.
+// A demoted broker hands its leaderships over, and the event log tells of marks.
 #include "engine/core/marks.h"
 
 #include "schemas/messages/alter_configs_request.h"
@@ -66,12 +66,13 @@ class MarksOfBrokers : public BrokerSlices {
 };
 
 TEST_F(MarksOfBrokers, TheHandOverGoesInSlicesAndContinuesAfterAFailover) {
+  machine.config.partitions_per_scan = slice;
   start(false);
   create_topic("t", 40, {1, 2});
   finish();
   configure("hayward.demote.1");
   const std::size_t before = led_by(1);
-  for (std::size_t tried = 0; tried < before; tried += slice) ASSERT_EQ(run_slice(), "");
+  for (std::size_t tried = slice; tried < before; tried += slice) ASSERT_EQ(run_slice(), "");
   EXPECT_EQ(changes_in(run_slice()), slice);
   machine.flush();
   ASSERT_EQ(led_by(1), before - slice);

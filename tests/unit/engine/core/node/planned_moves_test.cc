@@ -1,4 +1,4 @@
-// Shutdowns, preferred elections and demotions move many leaderships in steps, and keep their deadlines.
+// Shutdowns, preferred elections and demotions move their leaderships at once, or in steps that keep a deadline.
 #include "engine/base/prng.h"
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/alter_partition_response.h"
@@ -19,7 +19,9 @@ class MovesInSteps : public BrokerSlices {
   static constexpr std::int64_t pause_ms = 300, shutdown_ms = 1850, awaited_ms = 10'000;
   static constexpr std::uint32_t client = 7;
 
-  explicit MovesInSteps(bool has_elr = false) : BrokerSlices({.bootstrap_features = has_elr}) {}
+  explicit MovesInSteps(bool has_elr = false) : BrokerSlices({.bootstrap_features = has_elr}) {
+    machine.config.leaderships_per_step = step;
+  }
 
   // Each of three brokers leads so many partitions. Broker 2 inherits those of broker 1.
   void start(std::int32_t leaderships) {
@@ -109,9 +111,11 @@ TEST_F(MovesInSteps, FewLeadershipsMoveAtOnce) {
   EXPECT_EQ(in_isr_of(1), 0U);
 }
 
-TEST_F(MovesInSteps, OneSettingTurnsTheStepsOff) {
-  machine.config.leaderships_per_step = 0;
+TEST_F(MovesInSteps, ByDefaultEachMoveIsOneBatch) {
+  machine.config.leaderships_per_step = NodeConfig{}.leaderships_per_step;
+  machine.config.records_per_whole_fence = NodeConfig{}.records_per_whole_fence;
   start(600);
+  const std::size_t before = machine.disk.batches.size();
   demote(true);
   EXPECT_EQ(led_by(1), 0U);
   demote(false);
@@ -119,6 +123,42 @@ TEST_F(MovesInSteps, OneSettingTurnsTheStepsOff) {
   EXPECT_EQ(results_with(ErrorCode::none), 600U);
   may_stop();
   EXPECT_EQ(in_isr_of(1), 0U);
+  EXPECT_EQ(changes_per_batch(before), (std::vector<std::size_t>{600, 600, 1800}));
+}
+
+class MovesWithAndWithoutSteps : public MovesInSteps, public ::testing::WithParamInterface<std::size_t> {
+ protected:
+  MovesWithAndWithoutSteps() { machine.config.leaderships_per_step = GetParam(); }
+
+  // Broker 1 is the preferred leader of every third partition, and only those move.
+  void expect_leader_epochs(std::int32_t moves) {
+    for (std::int32_t index = 0; index < 450; ++index)
+      ASSERT_EQ(partition("t", index).leader_epoch.value, index % 3 == 0 ? moves : 0) << "partition " << index;
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Both, MovesWithAndWithoutSteps, ::testing::Values(0, 8));
+
+TEST_P(MovesWithAndWithoutSteps, OneMoveRaisesTheLeaderEpochOnce) {
+  start(150);
+  take_leaderships_away();
+  expect_leader_epochs(1);
+  elect();
+  pass_ms(awaited_ms);
+  expect_leader_epochs(2);
+  may_stop();
+  pass_ms(shutdown_ms);
+  expect_leader_epochs(3);
+}
+
+TEST_P(MovesWithAndWithoutSteps, TheAutomaticElectionRaisesTheLeaderEpochOnce) {
+  start(150);
+  take_leaderships_away();
+  machine.config.auto_leader_rebalance_enable = true;
+  machine.config.leader_imbalance_check_interval_s = 1;
+  machine.restart_and_start();
+  for (const std::int32_t id : {1, 2, 3}) beat(id);
+  pass_ms(awaited_ms);
+  expect_leader_epochs(2);
 }
 
 TEST_F(MovesInSteps, NoFenceWaitsForThem) {
@@ -311,17 +351,17 @@ TEST_F(MovesInSteps, OneStepIsEnoughIfNoBrokerGetsMoreThanAStep) {
   EXPECT_EQ(led_by(1), 0U);
 }
 
-TEST_F(MovesInSteps, TheNewLeadersTakeTurns) {
+TEST_F(MovesInSteps, EachNewLeaderGetsItsShareOfAStep) {
   start(90);
   create_topic("u", 270, {1, 3, 2});
   finish();
   demote(true);
-  EXPECT_EQ(std::pair(led_by(2), led_by(3)), std::pair(180 + step, std::size_t{180}));
-  pass_ms(pause_ms);
   EXPECT_EQ(std::pair(led_by(2), led_by(3)), std::pair(180 + step, 180 + step));
+  pass_ms(pause_ms);
+  EXPECT_EQ(std::pair(led_by(2), led_by(3)), std::pair(180 + 2 * step, 180 + 2 * step));
 }
 
-TEST_F(MovesInSteps, TheNewLeadersShareAStepThatIsTooLargeForOne) {
+TEST_F(MovesInSteps, TheSharesAreLargerIfTheDeadlineNeedsThat) {
   start(2040);
   create_topic("u", 3 * 2040, {1, 3, 2});
   finish();
