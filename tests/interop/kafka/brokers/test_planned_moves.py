@@ -36,11 +36,9 @@ def take_back(quorum):
 
 def batches_by_epoch(trio, since):
     """How many new leaders each batch has."""
-    found, moved = collections.defaultdict(collections.Counter), set()
+    found = collections.defaultdict(collections.Counter)
     for record in trio.records("PartitionChangeRecord", since=since):
-        move = record["data"]["partitionId"], record["data"].get("leader", -2)
-        if move[1] >= 0 and move not in moved:  # a head start names the leader again
-            moved.add(move)
+        if record["data"].get("leader", -2) >= 0:
             found[record["epoch"]][record["timestamp"]] += 1
     assert sum(sum(batches.values()) for batches in found.values()) == PARTITIONS
     return list(found.values())
