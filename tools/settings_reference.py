@@ -37,9 +37,9 @@ MEANINGS = {
     "hayward.leader.moves.per.step":
         "With 0, the leaderships of a controlled shutdown, a preferred election or a demotion move at once, as in "
         "Kafka. With another number, a large move goes [in steps](../internals/leases.md#moves-in-steps), and a broker "
-        "gets about that many in each. Steps have two prices. Consumers with librdkafka 2.1.1 to 2.3.0 can silently "
-        "stop reading some partitions. And a forwarded election blocks the other requests that its broker forwards, "
-        "so a new producer can wait up to 10 s for its id.",
+        "gets about that many in each. Steps have two prices. Consumers with an old librdkafka, such as 2.1.1, can "
+        "silently stop reading some partitions. And a forwarded election blocks the other requests that its broker "
+        "forwards, so a new producer can wait up to 10 s for its id.",
     "hayward.log.format":
         "With `json`, each line that the controller logs is a JSON object.",
     "hayward.quorum.fast.failover":
