@@ -10,7 +10,7 @@ import pytest
 from tests.harness.other_systems import cached, run
 from tests.harness.processes import ROOT
 
-COMMIT, VERSION = "1bad53c2", "0.2.0+1bad53c2"
+COMMIT, VERSION = "18fec671", "0.3.0+18fec671"
 
 
 def build(folder):

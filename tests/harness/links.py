@@ -12,7 +12,12 @@ NAMED_BY_RELEASES = (
     "docs/start.md", "docs/examples/pause.yaml", "docs/reference/differences.md", "docs/reference/settings.md",
     *(f"docs/operating/{page}" for page in (
         "backups.md", "installing.md", "jvm-options.md", "kubernetes.md", "migrate.md#out-of-combined-mode", "monitoring.md", "running.md",
-        "recovery.md#repair-a-single-file", "recovery.md#replace-one-voter", "topics.md", "troubleshooting.md#a-brokers-disk-hangs")))
+        "recovery.md#repair-a-single-file", "recovery.md#replace-one-voter", "topics.md", "troubleshooting.md#a-brokers-disk-hangs")),
+    # 18fec671 adds these.
+    "docs/reference/security-details.md#fips-mode",
+    *(f"docs/operating/{page}" for page in (
+        "alerts.md", "migrate.md#the-log", "migrate.md#combined-nodes", "migrate.md#the-launcher", "recovery.md#combined-nodes",
+        "recovery.md#if-brokers-have-followed-the-wrong-controllers")))
 # These pages only lead from the paths above to the new ones.
 SIGNPOSTS = ("docs/migrate.md", "docs/operations.md", "docs/recovery.md", "docs/operating/jvm-options.md")
 
