@@ -72,6 +72,11 @@ const BrokerView::Broker* BrokerView::broker(NodeId id) const {
   return found == brokers_.end() ? nullptr : &found->second;
 }
 
+bool BrokerView::assigns(const PartitionKey& key, NodeId replica) const {
+  const auto found = partitions_.find(key);
+  return found != partitions_.end() && std::ranges::count(found->second.replicas, replica) > 0;
+}
+
 bool BrokerView::Partition::is_emptied(NodeId replica) const {
   const auto index = static_cast<std::size_t>(std::ranges::find(replicas, replica) - replicas.begin());
   return index < directories.size() && core::is_placeholder(directories[index]);

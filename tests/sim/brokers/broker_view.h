@@ -60,6 +60,7 @@ class BrokerView {
   const std::map<NodeId, Broker>& brokers() const { return brokers_; }
   const Broker* broker(NodeId id) const;
   const std::map<PartitionKey, Partition>& partitions() const { return partitions_; }
+  bool assigns(const PartitionKey& key, NodeId replica) const;
   // Whether a partition has no leader although a member of its ISR is active (V5).
   bool has_needlessly_offline_partition() const;
   // The min.insync.replicas of a topic.

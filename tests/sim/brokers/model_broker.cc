@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "engine/core/broker_alias.h"
+#include "schemas/batch/batch_reader.h"
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/broker_heartbeat_request.h"
 #include "schemas/messages/broker_registration_request.h"
@@ -35,12 +36,42 @@ void ModelBroker::start(IncarnationId incarnation, bool clean, std::int64_t now_
   reported_ = no_offset;
   old_heartbeat_.clear();
   lost_directory_.reset();
+  replicas_.restart(view_);
   for (Line& line : lines_) {
     ++line.connection;
     line.in_flight = false;
     line.next_ms = now_ms;
   }
   state_ = State::registering;
+}
+
+void ModelBroker::replace_copy(std::span<const Buffer> batches, Offset end) {
+  view_.reset();
+  pending_.clear();
+  snapshot_.reset();
+  last_fetched_epoch_ = Epoch{0};
+  for (const Buffer& batch : batches) {
+    const auto header = check_batch(batch);
+    if (!header || header->last_offset() >= end) break;
+    view_.apply(batch);
+    last_fetched_epoch_ = header->epoch;
+  }
+  fetch_offset_ = Offset{view_.offset().value + 1};
+  leader_epoch_ = last_fetched_epoch_;
+  high_watermark_ = no_offset;
+}
+
+void ModelBroker::wait_for(Offset end) {
+  replicas_.wait_for(end);
+  if (alive()) load_replicas();
+}
+
+void ModelBroker::load_replicas() {
+  replicas_.try_to_load(view_);
+  const std::optional<Offset> loaded_at = replicas_.loaded_at();
+  if (!loaded_at || *loaded_at >= replicas_.acted_on()) return;
+  fail("B1: it loads its partitions at offset " + std::to_string(loaded_at->value) + ", but has acted on offset " +
+       std::to_string(replicas_.acted_on().value));
 }
 
 void ModelBroker::begin_shutdown(std::int64_t now_ms) {
@@ -133,7 +164,7 @@ void ModelBroker::send_registration(std::int64_t now_ms, std::vector<OutFrame>& 
 }
 
 void ModelBroker::send_heartbeat(std::int64_t now_ms, std::vector<OutFrame>& out) {
-  if (state_ == State::recovering && now_ms >= recovered_ms_) state_ = State::running;
+  if (state_ == State::recovering && now_ms >= recovered_ms_ && replicas_.are_loaded()) state_ = State::running;
   messages::BrokerHeartbeatRequest request;
   request.broker_id = options_.id;
   request.broker_epoch = epoch_;
@@ -169,7 +200,7 @@ void ModelBroker::send_fetch(std::int64_t now_ms, std::vector<OutFrame>& out) {
   request.cluster_id = options_.cluster_id;
   request.replica_state.replica_id = options_.has_alias ? core::alias_of(options_.id) : options_.id;
   request.max_wait_ms = fetch_max_wait_ms;
-  request.max_bytes = 1 << 20;
+  request.max_bytes = options_.fetch_max_bytes;
   auto& topic = request.topics.push_back(arena_);
   topic.topic_id = metadata_topic_id;
   auto& partition = topic.partitions.push_back(arena_);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "schemas/runtime/bytes.h"
 #include "schemas/runtime/ids.h"
 #include "tests/sim/brokers/broker_view.h"
+#include "tests/sim/brokers/local_replicas.h"
 
 namespace hayward::sim {
 
@@ -61,6 +63,7 @@ class ModelBroker {
     bool expands_isrs = true;     // false: a model of the data decides on the changes of the ISRs
     std::string host = "127.0.0.1";
     bool has_alias = false;  // it fetches like the broker of a combined node
+    std::int32_t fetch_max_bytes = 1 << 20;
   };
 
   ModelBroker(Options options, std::uint64_t seed);
@@ -68,6 +71,10 @@ class ModelBroker {
   // Starts a new process with a new incarnation id. If `clean` is true, the registration contains the previous broker
   // epoch.
   void start(IncarnationId incarnation, bool clean, std::int64_t now_ms);
+  // These two follow start() on a combined node. The first replaces the broker's copy of the log by the `batches` below
+  // `end`. The second keeps the broker from loading its partitions; see LocalReplicas::wait_for().
+  void replace_copy(std::span<const Buffer> batches, Offset end);
+  void wait_for(Offset end);
   void begin_shutdown(std::int64_t now_ms);
   void kill();
   // Sends nothing until this time, as during a pause of the process or a network failure.
@@ -102,6 +109,7 @@ class ModelBroker {
   ErrorCode last_registration_error() const { return registration_error_; }
   ErrorCode last_heartbeat_error() const { return heartbeat_error_; }
   const BrokerView& view() const { return view_; }
+  const LocalReplicas& replicas() const { return replicas_; }
   // The first response or record that breaks a rule; nullopt if there is none.
   const std::optional<std::string>& violation() const { return violation_ ? violation_ : view_.violation(); }
 
@@ -143,6 +151,7 @@ class ModelBroker {
   void add_records(Bytes records, Epoch request_epoch);
   void truncate(Epoch epoch, Offset end);
   void apply_up_to(Offset high_watermark);
+  void load_replicas();
   void look_for_isr_changes();
   void fail(std::string what);
 
@@ -182,6 +191,7 @@ class ModelBroker {
   Offset high_watermark_{-1};
   std::optional<Snapshot> snapshot_;
   BrokerView view_;
+  LocalReplicas replicas_{options_.id};
   std::optional<std::string> violation_;
   Arena arena_;
 };

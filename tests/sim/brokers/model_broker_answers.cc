@@ -78,7 +78,9 @@ void ModelBroker::on_heartbeat(Bytes frame, std::int64_t now_ms) {
       if (response.is_caught_up) on_caught_up(now_ms);
       else line.next_ms = now_ms + starting_interval_ms;
       break;
-    case State::recovering: line.next_ms = std::max(now_ms, recovered_ms_); break;
+    case State::recovering:
+      if (replicas_.are_loaded()) line.next_ms = std::max(now_ms, recovered_ms_);
+      break;
     case State::shutting_down:
       if (response.should_shut_down) state_ = State::stopped;
       else if (shutdown_requests_++ == 0) line.next_ms = now_ms + first_shutdown_retry_ms;
@@ -127,6 +129,8 @@ void ModelBroker::on_fetch(Bytes frame, std::int64_t now_ms) {
   const bool known = partition.high_watermark >= Offset{0};
   if (known && partition.high_watermark < high_watermark_) return fail("P12: the high watermark decreases");
   apply_up_to(partition.high_watermark);
+  if (known) replicas_.note_high_watermark();
+  load_replicas();
 }
 
 void ModelBroker::add_records(Bytes records, Epoch request_epoch) {
@@ -205,6 +209,8 @@ void ModelBroker::finish_snapshot() {
   last_fetched_epoch_ = snapshot_->epoch;
   high_watermark_ = std::max(high_watermark_, snapshot_->end);
   snapshot_.reset();
+  replicas_.note_high_watermark();
+  load_replicas();
   look_for_isr_changes();
 }
 
