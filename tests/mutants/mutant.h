@@ -102,6 +102,8 @@ enum class Mutant : std::uint8_t {
   guesses_commits,           // all records of a broker without a high watermark count as committed
   trusts_order_of_epochs,    // a leader's first batch of a lower epoch counts as another history
   empty_voters_go_ahead,     // empty voters elect each other although a broker has records
+  trusts_log_at_start,       // a voter takes the commits that it knows at its start for all that there are
+  trusts_end_of_short_log,   // a voter that is catching up takes the end of its own log for the end of the commits
   count_,
 };
 

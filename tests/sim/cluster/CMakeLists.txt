@@ -2,7 +2,7 @@
 # fails, it searches for a simpler simulation that also fails, and prints what happens in it.
 set(world wire.cc connections.cc broker_host.cc broker_port.cc topic_client.cc topic_history.cc seen_log.cc
   stranger.cc judge.cc judge_leases.cc judge_votes.cc producer_ids.cc coverage.cc machine.cc machine_shards.cc offline_disk.cc sim_cluster.cc
-  cluster_world.cc cluster_faults.cc cluster_network.cc cluster_disks.cc cluster_health.cc shrink.cc)
+  cluster_world.cc cluster_faults.cc cluster_network.cc cluster_disks.cc cluster_combined.cc cluster_health.cc shrink.cc)
 add_library(hayward_sim_cluster STATIC ${world})
 hayward_group_sources(hayward_sim_cluster)
 hayward_compile_as(hayward_sim_cluster any)

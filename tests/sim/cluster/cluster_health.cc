@@ -104,6 +104,7 @@ std::optional<std::string> ClusterWorld::check_that_cluster_stays_healthy() {
 // L14: whatever the faults were, they must not have left the detection of crashes blind. CrashWorld checks whether the
 // decision is the right one.
 std::optional<std::string> ClusterWorld::check_that_a_crash_is_noticed() {
+  if (options_.combined_nodes) return std::nullopt;  // their brokers do not crash alone; CrashWorld kills whole nodes
   if (machines_.front()->config().crash_detection == core::CrashDetection::off) return std::nullopt;
   const auto is_watching = [this] {
     const Machine* leader = active_controller();

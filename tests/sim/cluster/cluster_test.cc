@@ -88,6 +88,18 @@ TEST(Cluster, MarkedBrokersAreAvoidedWithAllKindsOfFaults) {
     EXPECT_GT(all[what], 0u) << what;
 }
 
+TEST(Cluster, NoBrokerOfACombinedNodeLoadsItsPartitionsFromOutdatedMetadata) {
+  const Seeds seeds = Seeds::scaled(20);
+  Tally all;
+  for (const std::uint64_t seed : seeds) {
+    ClusterWorld world(ClusterWorld::options_with_combined_nodes(seed));
+    ASSERT_EQ(world.run(), std::nullopt) << "To see the story, run: hayward-sim --combined --seed " << seed;
+    for (const auto& [what, times] : world.tally()) all[what] += times;
+  }
+  if (!seeds.are_enough()) return;
+  EXPECT_EQ(combined_cases_that_never_occurred(all), std::vector<std::string>{});
+}
+
 TEST(Cluster, TheSameSeedGivesTheSameTrace) {
   const auto trace_of = [](std::uint64_t seed) {
     ClusterWorld world({.seed = seed, .work = Work::everything});

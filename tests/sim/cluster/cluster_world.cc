@@ -117,6 +117,7 @@ void ClusterWorld::build() {
     if (prng_.chance(1, 2))
       broker.misbehaviour = {
           .wrong_epoch = 30, .lower_offset = 50, .offset_beyond = 10, .late_duplicate = 100, .fenced_member = 300};
+    if (options_.combined_nodes && i <= std::ssize(machines_)) combine(i, broker);
     add_broker(i, broker);
   }
   const std::vector<Host> hosts = controller_hosts();
@@ -166,6 +167,7 @@ void ClusterWorld::end(Machine& machine, Machine::Loss loss, std::int64_t restar
   if (half_open) unplug(machine);
   note_faults(machine);
   machine.end(loss);
+  end_broker_beside(machine);
   if (prng_.chance(1, 4) && !machine.has_damage()) backups_.insert_or_assign(machine.id(), machine.disk());
   plan(restart_after_ms, [this, &machine, half_open] {
     if (half_open) plug_in(machine);
@@ -214,6 +216,7 @@ void ClusterWorld::run_workload() {
 
 // A broker that has shut down starts again a little later.
 void ClusterWorld::broker_ran(BrokerHost& host) {
+  if (&host != twin_.get() && combined_.contains(host.broker().id().value)) check_replicas(host.broker());
   if (const auto& violation = host.broker().violation()) judge_.report(*violation);
   if (&host == twin_.get()) return;
   restart_if_replaced(host);
@@ -225,7 +228,9 @@ void ClusterWorld::broker_ran(BrokerHost& host) {
 }
 
 void ClusterWorld::start(BrokerHost& host) {
-  if (&host != dead_ && !host.runs()) host.start();
+  if (&host == dead_ || host.runs()) return;
+  if (const Id id = host.broker().id().value; combined_.contains(id)) restart_combined_node(id);
+  else host.start();
 }
 
 std::optional<std::string> ClusterWorld::run() {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "tests/sim/cluster/faults.h"
@@ -31,6 +32,7 @@ class ClusterWorld final : public SimCluster {
     Fault often = Fault::count_;      // half of all faults are of this kind; count_: all kinds are equally frequent
     Work work = Work::topics_only;
     bool fast_failover = true;
+    bool combined_nodes = false;  // the first brokers run on the nodes of the controllers; needs Work::topics_only
     std::int16_t newest_metadata_version = 33;
     std::string save_to{};  // with a Workload: a folder for the committed log and the snapshots
     bool tell = false;      // print the events of the simulation
@@ -39,6 +41,7 @@ class ClusterWorld final : public SimCluster {
   static Options options_for_seed(std::uint64_t seed);
   // A short-lived cluster with Work::marks. It has seeds of its own, so that the other seeds keep their stories.
   static Options options_with_marks(std::uint64_t seed) { return {.seed = seed, .work = Work::marks}; }
+  static Options options_with_combined_nodes(std::uint64_t seed);
   explicit ClusterWorld(const Options& options);
 
   // Runs the simulation. Returns the first violation, or nullopt.
@@ -61,6 +64,12 @@ class ClusterWorld final : public SimCluster {
     std::size_t cache_bytes = 0;
     std::int32_t max_idle_ms = 500;
     std::int64_t snapshot_interval_ms = 3'600'000;
+  };
+  // What has happened on a combined node since its start.
+  struct CombinedNode {
+    Offset caught_up_commit = no_offset;  // the first one that the voter has shown
+    bool broker_has_started = false;
+    std::set<std::string_view> counted;
   };
   static constexpr Host operator_host = 51;
   static constexpr std::int64_t max_healing_ms = 80'000;  // longer than the wait for a late broker (L13)
@@ -117,6 +126,16 @@ class ClusterWorld final : public SimCluster {
   void note_faults(Machine& machine);
   void count_ring_faults(const FaultCounts& counts);
 
+  // Defined in cluster_combined.cc:
+  void combine(int number, ModelBroker::Options& broker);
+  BrokerHost& broker_of(const Machine& voter) { return *brokers_[static_cast<std::size_t>(voter.id() - 1)]; }
+  void voter_stepped(Machine& voter, bool is_start);
+  void voter_started(Machine& voter);
+  void start_beside(const Machine& voter, Offset snapshot_end);
+  void end_broker_beside(const Machine& voter);
+  void restart_combined_node(Id id);
+  void check_replicas(const ModelBroker& broker);
+
   // Defined in cluster_health.cc:
   std::int64_t begin_time_without_faults();
   void expect_health(std::int64_t until_ns);
@@ -148,9 +167,14 @@ class ClusterWorld final : public SimCluster {
   std::map<NodeId, std::int64_t> shutdowns_;  // when each broker has begun its last shutdown
   std::map<Id, Fault> damages_;               // the kind of fault that has damaged each log
   std::unique_ptr<Machine> other_cluster_;    // a controller of another cluster; usually null
-  std::int64_t healing_ns_ = 0;               // when all faults end
+  std::map<Id, CombinedNode> combined_;
+  std::vector<Buffer> committed_batches_;  // only with combined nodes
+  std::int64_t healing_ns_ = 0;            // when all faults end
   bool healing_ = false;
   const BrokerHost* dead_ = nullptr;  // this broker stays dead while the cluster heals, and must be fenced
 };
+
+// What should have occurred in a longer run with combined nodes, but did not.
+std::vector<std::string> combined_cases_that_never_occurred(const Tally& tally);
 
 }  // namespace hayward::sim

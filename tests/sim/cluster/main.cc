@@ -44,6 +44,7 @@ constexpr std::string_view usage =
     "  --crashes    controllers are rolled or lost, which must fence nobody; then brokers crash\n"
     "  --broker-disks  brokers return with new disks, which must not lead while another replica has the records\n"
     "  --marks      the administrators also drain and demote brokers\n"
+    "  --combined   brokers start and end with their voters, and their copies of the log may be short\n"
     "  --story      print what happens, even if nothing fails\n"
     "  --report=F   write the numbers of faults and checks to this file, as Markdown tables\n"
     "  --save=D     save the committed log and the snapshots of one seed in this folder\n"
@@ -68,6 +69,7 @@ struct Arguments {
   bool crashes = false;
   bool broker_disks = false;
   bool marks = false;
+  bool combined = false;
   const KnownMutant* mutant = nullptr;
   std::string report;
   std::string save_to;
@@ -119,6 +121,7 @@ ClusterWorld::Options options_of(const Arguments& arguments, std::uint64_t seed)
   ClusterWorld::Options options =
       arguments.mutant != nullptr ? arguments.mutant->options(seed) : ClusterWorld::options_for_seed(seed);
   if (arguments.marks) options = ClusterWorld::options_with_marks(seed);
+  if (arguments.combined) options = ClusterWorld::options_with_combined_nodes(seed);
   options.newest_metadata_version = arguments.newest_metadata_version;
   options.save_to = arguments.save_to;
   if (arguments.topic_rules) options = {.seed = seed, .work = Work::topic_rules, .save_to = arguments.save_to};
@@ -130,7 +133,8 @@ bool parse(int count, char** words, Arguments& out) {
       {"--topic-rules", &out.topic_rules},   {"--story", &out.tell},
       {"--harmless", &out.harmless},         {"--lost-disks", &out.lost_disks},
       {"--procedures", &out.procedures},     {"--crashes", &out.crashes},
-      {"--broker-disks", &out.broker_disks}, {"--marks", &out.marks}};
+      {"--broker-disks", &out.broker_disks}, {"--marks", &out.marks},
+      {"--combined", &out.combined}};
   bool has_seed = false;
   for (int i = 1; i < count; ++i) {
     const std::string_view word = words[i];
@@ -184,13 +188,15 @@ void explain(const ClusterWorld::Options& options, const std::string& violation)
 // Prints how often each fault occurred and each invariant was checked. Returns false if one of these numbers is still 0
 // after many simulations.
 bool report(const Arguments& arguments, std::uint64_t seeds, const std::string& summary, const Tally& all) {
-  const auto table_of = arguments.lost_disks || arguments.procedures                        ? lost_disks_table
-                        : arguments.harmless || arguments.crashes || arguments.broker_disks ? harmless_table
-                                                                                            : coverage_tables;
+  const auto table_of = arguments.lost_disks || arguments.procedures ? lost_disks_table
+                        : arguments.harmless || arguments.crashes || arguments.broker_disks || arguments.combined
+                            ? harmless_table
+                            : coverage_tables;
   const auto missing_in = arguments.lost_disks     ? cases_that_never_occurred
                           : arguments.procedures   ? procedures_that_never_occurred
                           : arguments.crashes      ? crash_cases_that_never_occurred
                           : arguments.broker_disks ? disk_cases_that_never_occurred
+                          : arguments.combined     ? combined_cases_that_never_occurred
                           : arguments.harmless     ? mishaps_that_never_occurred
                                                    : never_reached;
   const std::string tables = table_of(all);
@@ -267,6 +273,8 @@ Result run_seeds(const Arguments& arguments, std::uint64_t process) {
       options.tell = tell;
       if (arguments.marks)
         note_on_abort("To see the story, run: hayward-sim --marks --story --seed " + std::to_string(seed) + "\n");
+      if (arguments.combined)
+        note_on_abort("To see the story, run: hayward-sim --combined --story --seed " + std::to_string(seed) + "\n");
       run_world<ClusterWorld>(options, faults_in, options.long_lived ? result.long_lived : result.short_lived, result);
     }
     if (!result.violations.empty() && arguments.seconds == 0) break;

@@ -30,6 +30,7 @@ struct KnownMutant {
     return found_by == "L12" || found_by == "L13" || found_by == "L14" || found_by == "L15" || found_by == "L16";
   }
   ClusterWorld::Options options(std::uint64_t for_seed) const {
+    if (found_by == "B1") return ClusterWorld::options_with_combined_nodes(for_seed);
     // None of the bugs is in the probes of fast failover, and a simulation without them is faster.
     return {.seed = for_seed, .often = often, .work = work, .fast_failover = for_seed % 5 == 4};
   }
@@ -130,6 +131,8 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::guesses_commits, "guesses_commits", "G4", 16},
     KnownMutant{Mutant::trusts_order_of_epochs, "trusts_order_of_epochs", "G4", 9},
     KnownMutant{Mutant::empty_voters_go_ahead, "empty_voters_go_ahead", "G3", 3},
+    KnownMutant{Mutant::trusts_log_at_start, "trusts_log_at_start", "B1", 2},
+    KnownMutant{Mutant::trusts_end_of_short_log, "trusts_end_of_short_log", "B1", 29},
 };
 
 }  // namespace hayward::sim
