@@ -238,6 +238,9 @@ void BrokerView::change_partition(const records::Frame& frame) {
   const auto found = partitions_.find(key);
   if (found == partitions_.end()) return fail("P8: a PartitionChangeRecord for an unknown partition");
   Partition& partition = found->second;
+  // Each new leader epoch interrupts the clients. Kafka keeps the leader in one only if a replica leaves.
+  if (record->leader == partition.leader && record->replicas.is_null() && record->isr.is_null())
+    fail("C5: a new leader epoch with the same leader, replicas and ISR");
   if (!record->replicas.is_null()) partition.replicas = to_vector(record->replicas);
   if (!record->directories.is_null()) partition.directories = to_vector(record->directories);
   if (!record->isr.is_null()) partition.isr = to_vector(record->isr);
