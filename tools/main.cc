@@ -121,6 +121,7 @@ int main(int argc, char** argv) {
   if (called == "java" || called.ends_with("/java")) end_process(run_as_java(called, arguments));
   launcher::find_files_for_archive();
   if (arguments.size() == 2 && arguments[0] == jvm_child_flag) end_process(run_as_jvm_child(arguments[1]));
+  if (arguments.size() == 2 && arguments[0] == before_java_flag) end_process(check_before_java(arguments[1]));
   hayward::key_store::fips_mode();
   const auto exit_code = run_as_kafka_command(called, arguments, run_hayward);
   end_process(exit_code ? *exit_code : run_hayward(arguments));

@@ -140,13 +140,9 @@ Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& fi
   for (const std::string& note : log.notes())
     findings.note("directory", "nothing was changed, but a start would say: " + note);
   // The copy of a running broker has grown since the voter's log was read.
-  if (settings.has_broker && !find_running_controller(settings.log.metadata_dir).exists) {
-    if (const auto end = recovery::check_broker_copy(settings.log.metadata_dir, config, log.state()))
-      findings.note("directory", fmt::format("the voter is behind its broker, which has records up to offset {}. Start "
-                                             "this node with Hayward. Under Java's controller, the broker could rename "
-                                             "its newest replicas to *-stray",
-                                             end->value));
-  }
+  const bool has_stopped_broker = settings.has_broker && !find_running_controller(settings.log.metadata_dir).exists;
+  const bool is_copy_ahead =
+      has_stopped_broker && recovery::check_broker_copy(settings.log.metadata_dir, config, log.state());
   rehearse_start(config, log, port, settings.log);
   require(store_directory_ids(port, *identity), settings.log);
   recovery::Metadata metadata;
@@ -156,6 +152,11 @@ Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& fi
   });
   replay_all_records(log, settings.log, metadata, doubts);
   doubts.loaded(subjects_per_reason);
+  // A power cut can shorten the copy too, so the replicas are a second witness.
+  if (is_copy_ahead || (has_stopped_broker && recovery::find_unknown_replica(settings.log.log_dirs, metadata.image)))
+    findings.note("directory",
+                  "the voter is behind its broker, or a topic was deleted just before the stop. Start this node with "
+                  "Hayward, because under Java's controller, the broker could rename its newest replicas to *-stray");
   stored.voters = metadata.voters;
   if (const auto conflict = settings.has_broker ? find_alias_conflict(config, metadata.image) : std::nullopt)
     findings.problem(exit_refused, "metadata", *conflict);

@@ -24,4 +24,9 @@ inline constexpr const char* jvm_child_flag = "--child-of";
 // Returns an ExitCode.
 int run_as_jvm_child(const std::string& parent);
 
+// The JVM of a combined node runs `hayward --before-java-of PID` before it falls back to Java's controller. The result
+// is exit_refused if the broker would then start from older metadata than it has acted on (invariant B1).
+inline constexpr const char* before_java_flag = "--before-java-of";
+int check_before_java(const std::string& parent);
+
 }  // namespace hayward::tools

@@ -136,6 +136,26 @@ std::expected<Properties, config::Faults> read_settings_of(const std::string& pa
 
 }  // namespace
 
+int check_before_java(const std::string& parent) {
+  const auto settings = check_settings(read_settings_of(parent), config::Purpose::storage);
+  if (!settings) return exit_usage;
+  const auto& directory = settings->log.metadata_dir;
+  if (!std::filesystem::exists(directory / log::combined_directory_name)) return exit_ok;
+  recovery::hide_progress();
+  try {
+    const recovery::Copy voter = recovery::read_log(directory / log::partition_directory_name);
+    const auto ahead = recovery::find_copy_ahead(directory, voter.epoch, voter.end);
+    if (!ahead || !ahead->intact) return ahead ? exit_refused : exit_ok;
+    // Only metadata counts, because a Raft client that has failed to become an observer may have written a
+    // LeaderChange.
+    Offset last = no_offset;
+    const recovery::Metadata replayed(*ahead->intact, [&](auto&, Bytes, Offset offset, auto) { last = offset; });
+    return last >= voter.end ? exit_refused : exit_ok;
+  } catch (const std::runtime_error&) {  // this proves nothing, so Java's controller decides
+    return exit_failed;
+  }
+}
+
 int run_as_jvm_child(const std::string& parent) {
   // In this order, the end of the JVM cannot be missed.
   if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || std::to_string(::getppid()) != parent)

@@ -8,6 +8,7 @@
 #include "engine/base/counted.h"
 #include "log/io/names.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/log_copy/broker_copy.h"
 #include "tools/server/process/read_file.h"
 
 namespace hayward::tools::recovery {
@@ -136,17 +137,9 @@ bool was_committed(const Fork& fork, const Plan& plan) {
 // Returns an empty text if nothing shows that.
 std::string why_own_broker_knows_more(const core::Image& image, const config::LogSettings& settings,
                                       const Copy& newest) {
-  std::error_code ignored;  // a disk may have failed
-  for (const fs::path& directory : settings.log_dirs) {
-    for (const auto& entry : fs::directory_iterator(directory, ignored)) {
-      const fs::path& folder = entry.path();
-      if (folder.native().ends_with("-delete") || folder.native().ends_with("-stray")) continue;
-      const auto id =
-          log::parse_partition_metadata(read_file(folder / log::partition_metadata_name).value_or(""), folder);
-      if (id && *id != metadata_topic_id && image.topics().find(*id) == nullptr)
-        return "it lacks the topic of " + folder.string() + ", which the broker would delete";
-    }
-  }
+  if (const auto folder = find_unknown_replica(settings.log_dirs, image))
+    return "it lacks the topic of " + folder->string() + ", which the broker would delete";
+  std::error_code ignored;
   const bool is_its_copy =
       fs::equivalent(newest.folder.parent_path(), settings.metadata_dir / log::combined_directory_name, ignored);
   const fs::path of_voter = settings.metadata_dir / log::partition_directory_name;

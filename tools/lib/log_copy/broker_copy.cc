@@ -10,6 +10,7 @@
 #include "tools/lib/base/file_bytes.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/client/addresses.h"
+#include "tools/server/process/read_file.h"
 
 namespace hayward::tools::recovery {
 namespace {
@@ -90,6 +91,20 @@ std::optional<BrokerCopy> find_copy_ahead(const fs::path& directory, Epoch epoch
   return is_ahead(copy, epoch, end) ? std::optional(std::move(copy)) : std::nullopt;
 }
 
+std::optional<fs::path> find_unknown_replica(const std::vector<fs::path>& log_dirs, const core::Image& image) {
+  std::error_code ignored;  // a disk may have failed
+  for (const fs::path& directory : log_dirs) {
+    for (const auto& entry : fs::directory_iterator(directory, ignored)) {
+      const fs::path& folder = entry.path();
+      if (folder.native().ends_with("-delete") || folder.native().ends_with("-stray")) continue;
+      const auto id =
+          log::parse_partition_metadata(read_file(folder / log::partition_metadata_name).value_or(""), folder);
+      if (id && *id != metadata_topic_id && image.topics().find(*id) == nullptr) return folder;
+    }
+  }
+  return std::nullopt;
+}
+
 std::optional<fs::path> keep_broker_copy_aside(const fs::path& directory) {
   const fs::path copy = broker_copy_in(directory);
   if (!fs::exists(copy)) return std::nullopt;
@@ -101,12 +116,10 @@ std::optional<fs::path> keep_broker_copy_aside(const fs::path& directory) {
   return kept;
 }
 
-std::optional<Offset> check_broker_copy(const fs::path& directory, const core::NodeConfig& node,
-                                        const core::LogState& voter) {
+bool check_broker_copy(const fs::path& directory, const core::NodeConfig& node, const core::LogState& voter) {
   const auto ahead = find_copy_ahead(directory, epoch_before(voter, voter.end), voter.end);
-  if (!ahead) return std::nullopt;
-  refuse_if_only_voter(directory, node, voter.end, *ahead);
-  return ahead->end;
+  if (ahead) refuse_if_only_voter(directory, node, voter.end, *ahead);
+  return ahead.has_value();
 }
 
 std::optional<fs::path> prepare_broker_copy(const fs::path& directory, const core::NodeConfig& node,
@@ -116,7 +129,12 @@ std::optional<fs::path> prepare_broker_copy(const fs::path& directory, const cor
   std::optional<fs::path> aside;
   if (is_ahead(old, epoch_before(voter, voter.end), voter.end)) {
     refuse_if_only_voter(directory, node, voter.end, old);
-    if (old.intact) return std::nullopt;
+    if (old.intact) {
+      // A power cut can damage these too. The broker would then not start, but it makes them anew if they are missing.
+      for (const auto name : {log::quorum_state_name, log::epoch_checkpoint_name, log::partition_metadata_name})
+        fs::remove(folder / name);
+      return std::nullopt;
+    }
     aside = keep_broker_copy_aside(directory);
   }
   // If this is interrupted, the next start does it again.

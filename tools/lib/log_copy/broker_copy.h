@@ -23,14 +23,18 @@ struct BrokerCopy {
 // Finds the copy if `directory` belongs to a combined node whose broker has records after this position.
 std::optional<BrokerCopy> find_copy_ahead(const std::filesystem::path& directory, Epoch epoch, Offset end);
 
+// Finds a replica whose topic this metadata lacks. A broker that started from it would rename that folder.
+std::optional<std::filesystem::path> find_unknown_replica(const std::vector<std::filesystem::path>& log_dirs,
+                                                          const core::Image& image);
+
 // Returns the new place of the copy, if there is one.
 std::optional<std::filesystem::path> keep_broker_copy_aside(const std::filesystem::path& directory);
 
 // The broker of the only voter has all its records from that voter. If it has more, the voter has lost them, and would
-// make the broker drop them, and then its partitions. So this refuses such a start. In a larger quorum, it returns the
-// end of a copy that is ahead of the voter.
-std::optional<Offset> check_broker_copy(const std::filesystem::path& directory, const core::NodeConfig& node,
-                                        const core::LogState& voter);
+// make the broker drop them, and then its partitions. So this refuses such a start. In a larger quorum, it returns
+// whether the copy is ahead of the voter.
+bool check_broker_copy(const std::filesystem::path& directory, const core::NodeConfig& node,
+                       const core::LogState& voter);
 
 // Makes that check first. `voter` is the intact log in `directory`, which the caller has locked. A copy that must stay,
 // but on which the broker cannot start, is set aside; the result is then its place. Throws; see tools/lib/base/stop.h.

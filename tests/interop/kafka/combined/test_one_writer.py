@@ -147,8 +147,9 @@ OTHER_DIRECTORY = name_in_class(b"metadataLogDir"), name_in_class(b"saslMechanis
     ("kafka/raft/KafkaRaftManager.class", name_in_class(b"nodeId"), name_in_class(b"brokerId"), "the Raft client is no observer"),
     ("kafka/raft/KafkaRaftManager*.class", *OTHER_DIRECTORY, "uses the voter's log"),
     ("kafka/raft/KafkaRaftManager.class", *OTHER_DIRECTORY, "Raft client"),
-    ("kafka/server/KafkaRaftServer.class", name_in_class(b"controller"), name_in_class(b"renamed"), "NoSuchFieldException: controller")],
-    ids=["release", "id", "directory", "locked-directory", "field"])
+    ("kafka/server/KafkaRaftServer.class", name_in_class(b"controller"), name_in_class(b"renamed"), "NoSuchFieldException: controller"),
+    ("org/apache/kafka/image/loader/MetadataLoader.class", name_in_class(b"catchingUp"), name_in_class(b"renamed"), "catchingUp")],
+    ids=["release", "id", "directory", "locked-directory", "field", "loader"])
 def test_a_kafka_that_behaves_otherwise_runs_plain_java(node, jvm, tmp_path, monkeypatch, files, old, new, reason):
     monkeypatch.chdir(tmp_path)
     node.overlay = tmp_path / "overlay"

@@ -38,7 +38,8 @@ def write_recent_topic(nodes, links, replicas):
 
 def start(node, links):
     node.wait_running(since=links.start(node))
-    assert not isinstance(node, CombinedNode) or (node.child() is not None) == (node.kind == "hayward")
+    if isinstance(node, CombinedNode):
+        assert (node.child() is not None) == (node.kind == "hayward" and not node.overlay)
 
 
 def assert_nothing_is_lost(nodes, topic):
@@ -135,7 +136,27 @@ def remove_both_logs(node):
         shutil.rmtree(folder)
 
 
+def damage_the_small_files_of_the_copy(node):
+    for name in ("quorum-state", "leader-epoch-checkpoint", "partition.metadata"):
+        (node.broker_copy / name).write_bytes(bytes(40))
+
+
+def upgrade_to_an_unknown_kafka(node):
+    """Such a node runs plain Java, but only after it has once caught up."""
+    overlay = node.overlay = node.folder / "overlay"
+    (overlay / "kafka").mkdir(parents=True)
+    (overlay / "kafka/kafka-version.properties").write_text("version=4.5.0")
+    node.start().wait_for_exit(1)
+    assert "its voter is behind its broker" in node.log()
+    node.overlay = None
+    node.run()
+    assert node.stop() == 143
+    node.overlay = overlay
+
+
 def go_back_to_java(node):
+    assert "the voter is behind its broker" in commands.run("check", "-c", node.config).stdout
+    cut_the_power(node)
     assert "the voter is behind its broker" in commands.run("check", "-c", node.config).stdout
     node.run("hayward")
     assert node.stop() in (0, 143)
@@ -143,7 +164,8 @@ def go_back_to_java(node):
     node.kind = "java"
 
 
-@pytest.mark.parametrize("mishap", [cut_the_power, damage_the_copy, refill, remove_both_logs, go_back_to_java])
+@pytest.mark.parametrize("mishap", [cut_the_power, damage_the_copy, damage_the_small_files_of_the_copy, refill,
+                                    remove_both_logs, upgrade_to_an_unknown_kafka, go_back_to_java])
 def test_the_voter_is_behind_its_broker(cluster, jvm, links, mishap):
     """The voter's log cannot help the broker here, because it lacks the topic too."""
     nodes = CombinedNodes(cluster, ["hayward"] * 3, prepare=links.prepare)

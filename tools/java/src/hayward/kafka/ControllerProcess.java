@@ -3,6 +3,7 @@
 package hayward.kafka;
 
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ import java.util.function.Consumer;
 
 final class ControllerProcess {
   private static final int LONGEST_STOP_S = 30;
+  private static final int EXIT_REFUSED = 3;
 
   private final CountDownLatch loaded = new CountDownLatch(1);
   private final CountDownLatch serving = new CountDownLatch(1);
@@ -29,6 +31,15 @@ final class ControllerProcess {
     Thread parent = new Thread(() -> accompany(program), "hayward-controller");
     parent.setDaemon(true);
     parent.start();
+  }
+
+  // Under Java's controller, the broker reads the voter's log. This says whether its own copy has more.
+  static boolean isBehindBroker(String program) throws IOException, InterruptedException {
+    return command(program, "--before-java-of").redirectError(new File("/dev/null")).start().waitFor() == EXIT_REFUSED;
+  }
+
+  private static ProcessBuilder command(String program, String flag) throws IOException {
+    return new ProcessBuilder(program, flag, Files.readSymbolicLink(Paths.get("/proc/self")).toString());
   }
 
   void awaitLoaded() throws InterruptedException {
@@ -78,8 +89,7 @@ final class ControllerProcess {
 
   private void accompany(String program) {
     try {
-      String self = Files.readSymbolicLink(Paths.get("/proc/self")).toString();
-      process = new ProcessBuilder(program, "--child-of", self).redirectOutput(ProcessBuilder.Redirect.INHERIT).start();
+      process = command(program, "--child-of").redirectOutput(ProcessBuilder.Redirect.INHERIT).start();
       listen(new BufferedReader(new InputStreamReader(process.getErrorStream(), StandardCharsets.UTF_8)));
       int code = process.waitFor();
       if (!mayEnd) {

@@ -10,6 +10,8 @@ import org.slf4j.LoggerFactory;
 
 public final class Kafka {
   static final Logger LOG = LoggerFactory.getLogger("kafka.Kafka");
+  private static final String PROGRAM = System.getProperty("hayward.program");
+  private static final boolean HAS_BROKER = Boolean.getBoolean("hayward.broker");
 
   private ControllerProcess controller;
   private CombinedServer server; // null for a pure controller
@@ -22,15 +24,24 @@ public final class Kafka {
     try {
       new Kafka().run(arguments);
     } catch (Unsupported reason) {
-      String line = "hayward: Java gets this node, because " + reason.getMessage();
-      System.err.println(line);
-      LOG.warn(line);
+      if (HAS_BROKER && ControllerProcess.isBehindBroker(PROGRAM)) {
+        warn("this node cannot fall back to Java's controller, because its voter is behind its broker, which could "
+            + "lose its newest replicas. Start it once more with the Kafka that it had. Hayward cannot run, because "
+            + reason.getMessage());
+        System.exit(1);
+      }
+      warn("Java gets this node, because " + reason.getMessage());
       Class.forName("kafka.Kafka").getMethod("main", String[].class).invoke(null, (Object) arguments);
     } catch (Throwable fault) {
       LOG.error("Exiting Kafka due to fatal exception", fault);
       System.exit(1);
     }
     System.exit(0);
+  }
+
+  private static void warn(String text) {
+    System.err.println("hayward: " + text);
+    LOG.warn("hayward: " + text);
   }
 
   // Throws Unsupported only while neither the controller nor the broker has served, and after both have ended.
@@ -57,13 +68,12 @@ public final class Kafka {
   }
 
   private ControllerBeans prepare(String[] arguments) throws Exception {
-    boolean hasBroker = Boolean.getBoolean("hayward.broker");
-    if (hasBroker) CombinedServer.checkOverrides();
-    controller = new ControllerProcess(System.getProperty("hayward.program"));
+    if (HAS_BROKER) CombinedServer.checkOverrides();
+    controller = new ControllerProcess(PROGRAM);
     Properties settings =
         (Properties) KafkaClasses.call(Class.forName("kafka.Kafka"), "getPropsFromArgs", (Object) arguments);
     controller.awaitLoaded();
-    if (!hasBroker) {
+    if (!HAS_BROKER) {
       return ControllerBeans.alone(
           KafkaClasses.make("kafka.server.KafkaConfig", settings, false), controller.clusterId());
     }
