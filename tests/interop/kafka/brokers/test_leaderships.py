@@ -12,7 +12,6 @@ from tests.harness.trio import Trio, consume
 CHECK_S, STEP = 1, 100
 SETTINGS = {"broker.session.timeout.ms": 600000, "auto.leader.rebalance.enable": "false",
             "leader.imbalance.check.interval.seconds": CHECK_S, "hayward.leader.moves.per.step": 8}
-UNASSIGNED = "AAAAAAAAAAAAAAAAAAAAAQ"
 PLACED = [f"placed-{number}" for number in range(6)]
 
 
@@ -33,13 +32,10 @@ def wait_for_leaders(trio, topics, expected):
     wait_until(lambda: f"{expected}, not {leaders(trio, topics)}", lambda: leaders(trio, topics) == expected, 120, 0.3)
 
 
-def wait_for_directories(trio, topic):
-    """A broker's report of its directories also replaces a leader that is shutting down, without waiting for a step."""
-    def reported():
-        records = trio.records("PartitionRecord", topic) + trio.records("PartitionChangeRecord", topic)
-        return {record["data"]["partitionId"] for record in records
-                if UNASSIGNED not in (record["data"].get("directories") or [UNASSIGNED])}
-    wait_until("the brokers have reported their directories", lambda: len(reported()) == STEP, 60, 0.5)
+def use_one_directory(broker):
+    """With several, a broker reports where new replicas are, and can repeat that seconds later. Such a report replaces a
+    leader that is shutting down, without waiting for a step."""
+    write_properties(broker.config, {**broker.settings, "log.dirs": broker.data})
 
 
 def check_steps(trio, since):
@@ -107,12 +103,12 @@ def retire_broker_3(trio, folder):
 
 
 def test_a_broker_leaves_returns_and_is_retired(cluster, jvm):
-    trio = Trio(cluster, jvm, cluster.hayward(settings=SETTINGS), settings={"replica.lag.time.max.ms": 600000})
+    trio = Trio(cluster, jvm, cluster.hayward(settings=SETTINGS), settings={"replica.lag.time.max.ms": 600000},
+                prepare=use_one_directory)
     for topic in PLACED:
         trio.tool("topics", "--create", "--topic", topic, "--partitions", 6, "--replication-factor", 2)
     wait_for_leaders(trio, PLACED, {1: 12, 2: 12, 3: 12})
     crowded = trio.create([(1, 2, 3)] * STEP)  # one neighbour is the next replica of all of them
-    wait_for_directories(trio, crowded)
     leave_and_return_without_rebalancing(trio, crowded)
     leave_and_return_in_steps(trio, crowded)
     trio.tool("topics", "--delete", "--topic", crowded)
