@@ -13,6 +13,7 @@ from .scenarios import alter, assign
 BROKERS = (1, 2, 3, 4)
 NAMES = tuple(f"t{i}" for i in range(6))
 STALE = 0.1   # the share of requests with a wrong epoch or name
+SET_FOR_TOPIC = 1  # the source of a config
 UNKNOWN_ID = "unknownTopicIdAAAAAAAA"
 TOPIC_CONFIGS = (("retention.ms", ("1000", "-1", "soon")), ("cleanup.policy", ("compact", "delete", "compact,delete", "none")),
                  ("min.insync.replicas", ("1", "2", "0")), ("unclean.leader.election.enable", ("true", "false", "perhaps")),
@@ -28,6 +29,11 @@ class JavaResigned(Exception):
     registration if a partition's last known leader is no longer a replica. The argument is the step of the plan."""
 
 
+class JavaKeptConfigs(Exception):
+    """After a restart, Java's controller can show the configs of a deleted topic for a new topic of that name. The argument is the
+    step of the plan that has deleted the topic."""
+
+
 class Mixed:
     SETTINGS = {}
 
@@ -38,6 +44,7 @@ class Mixed:
         self.asked_to_stop = set()  # brokers that have ever asked for a controlled shutdown
         self.stopped = set()  # brokers whose controlled shutdown was granted
         self.partitions = {}  # (topic, index) -> the partition's state according to its records
+        self.deletions = {}  # topic -> the last step that has deleted it
 
     def operations(self):
         """The operations to choose from, with their weights."""
@@ -180,7 +187,8 @@ class Mixed:
         self.ids.update({n: i for n, i in made.items() if i and i != "AAAAAAAAAAAAAAAAAAAAAA"})
 
     def delete(self):
-        self.side.rpc("delete", 20, 6, {"topics": [{"name": self.name(), "topicId": "AAAAAAAAAAAAAAAAAAAAAA"}], "timeoutMs": 60000})
+        answer = self.side.rpc("delete", 20, 6, {"topics": [{"name": self.name(), "topicId": "AAAAAAAAAAAAAAAAAAAAAA"}], "timeoutMs": 60000})
+        self.deletions.update({each["name"]: self.step for each in answer["responses"] if each["errorCode"] == 0})
 
     def add_partitions(self):
         count, added = self.rng.choice((2, 3, 4)), self.rng.choice((1, 1, 2))
@@ -228,8 +236,26 @@ class Mixed:
     def describe_configs(self, name=None):
         name = name or self.name()
         keys = [key for key, _ in TOPIC_CONFIGS]
-        self.side.rpc("describe configs", 32, 4, {"resources": [{"resourceType": 2, "resourceName": name, "configurationKeys": keys}],
-                                                  "includeSynonyms": True, "includeDocumentation": False})
+        answer = self.side.rpc("describe configs", 32, 4, {"resources": [{"resourceType": 2, "resourceName": name, "configurationKeys": keys}],
+                                                           "includeSynonyms": True, "includeDocumentation": False})
+        if name in self.deletions and isinstance(self.side.controller, HostedController):
+            shown = {each["name"] for each in answer["results"][0]["configs"] if each["configSource"] == SET_FOR_TOPIC}
+            if shown & self.keys_of_deleted_topics(name):
+                raise JavaKeptConfigs(self.deletions[name])
+
+    def keys_of_deleted_topics(self, name):
+        """The configs that an earlier topic of this name had at its deletion, and that no record has set or removed since."""
+        own, left, ids = set(), set(), set()
+        for record in self.side.controller.records(self.side.jvm):
+            kind, data = record["type"], record.get("data")
+            if kind == "TopicRecord" and data["name"] == name:
+                ids.add(data["topicId"])
+            elif kind == "RemoveTopicRecord" and data["topicId"] in ids:
+                own, left = set(), left | own
+            elif kind == "ConfigRecord" and (data["resourceType"], data["resourceName"]) == (2, name):
+                (own.discard if data["value"] is None else own.add)(data["name"])
+                left.discard(data["name"])
+        return left
 
     def assign(self):
         broker = self.some_broker()

@@ -1,8 +1,9 @@
-"""Requests that Java's controller answers with the error -1, and Hayward properly (docs/reference/differences.md).
+"""Requests that Java's controller answers wrongly or with the error -1, and Hayward properly (docs/reference/differences.md).
 The random scripts must recognize the known faults, and no others."""
 import pytest
 
 from tests.differential import mixed
+from tests.differential.comparison import wait_until_registered
 from tests.differential.scenarios import alter
 from tests.differential.scenarios_partitions import reassign
 from tests.differential.side import Side, create, heartbeat, running, topic
@@ -81,6 +82,32 @@ def test_an_unknown_fault_fails_the_script(java, monkeypatch):
     delete_a_topic_after_its_elr_was_cleared(java)
     with pytest.raises(AssertionError, match="without a known fault"):
         unregister(java)
+
+
+def describe_a_new_topic_with_an_old_name(side, restarts):
+    script = mixed.Mixed(side, None, None)
+    script.name, script.step = lambda: "t", "the deletion"
+    running(side, 1)
+    create(side, topic("t", {0: [1]}, configs=[("retention.ms", "1000")]))
+    script.describe_configs()
+    script.delete()
+    create(side, topic("t", {0: [1]}))
+    if restarts:
+        side.controller.stop()
+        side.controller.start().wait_ready()
+        wait_until_registered(side)
+    script.describe_configs()
+    return {each["name"]: each["value"] for each in side.steps[-1][1]["response"]["results"][0]["configs"]}
+
+
+def test_only_java_keeps_the_configs_of_a_deleted_topic(java, hayward):
+    with pytest.raises(mixed.JavaKeptConfigs, match="the deletion"):
+        describe_a_new_topic_with_an_old_name(java, restarts=True)
+    assert describe_a_new_topic_with_an_old_name(hayward, restarts=True)["retention.ms"] != "1000"
+
+
+def test_a_deletion_without_that_fault_stays_in_the_script(java):
+    assert describe_a_new_topic_with_an_old_name(java, restarts=False)["retention.ms"] != "1000"
 
 
 def test_null_is_no_level_of_a_logger(java, hayward):

@@ -12,7 +12,7 @@ import pytest
 
 from tests.conftest import Cluster
 from tests.differential.comparison import compare, play, state_differences
-from tests.differential.mixed import JavaResigned, Mixed
+from tests.differential.mixed import JavaKeptConfigs, JavaResigned, Mixed
 from tests.differential.mixed_everything import MixedEverything
 from tests.differential.mixed_partitions import MixedPartitions
 from tests.differential.shrink import shrink
@@ -27,14 +27,15 @@ CASES = [(script, seed) for script, fixed in FIXED.items() for seed in CHOSEN or
 
 
 def differences(folder, host, script, plan):
-    """Plays the plan in new directories. If Java resigns, both sides play it again without that operation."""
+    """Plays the plan in new directories. If Java shows a known fault, both sides play it again without that operation."""
     cluster = Cluster(pathlib.Path(tempfile.mkdtemp(dir=folder)), host.jvm)
     try:
         ours, theirs = play(cluster, host, lambda side: script(side, cluster, host).run(plan), **script.SETTINGS)
         assert len(ours.steps) > len(plan) / 2 or len(plan) < STEPS / 2
         return compare(ours, theirs, script.__name__) + state_differences(ours, theirs, host)
-    except JavaResigned as resigned:
-        plan = [step for step in plan if step != resigned.args[0]]
+    except (JavaResigned, JavaKeptConfigs) as fault:
+        assert fault.args[0] in plan
+        plan = [step for step in plan if step != fault.args[0]]
     finally:
         cluster.end()
     return differences(folder, host, script, plan)
