@@ -12,14 +12,21 @@ from tests.harness.other_systems import cached, run
 RELEASES = ("2.1.1", "2.2.0", "2.3.0")
 
 
-def environment(release):
-    """The environment in which kcat has this release of librdkafka. The first call downloads it."""
+def library_path(release):
+    """The LD_LIBRARY_PATH with which a program loads this release of librdkafka. The first call downloads it."""
     def install(folder):
+        python = "3.10" if release.startswith("1.") else "3.11"  # 1.9.2 has no wheel for 3.11
         run(sys.executable, "-m", "pip", "install", "--target", folder, "--no-deps", "--only-binary", ":all:",
-            "--python-version", "3.11", f"confluent-kafka=={release}")
+            "--python-version", python, f"confluent-kafka=={release}")
         library, = folder.glob("confluent_kafka.libs/librdkafka-*")
         (folder / "librdkafka.so.1").symlink_to(library.relative_to(folder))
-    variables = {**os.environ, "LD_LIBRARY_PATH": str(cached(f"confluent-kafka-{release}", install))}
+    folder = cached(f"confluent-kafka-{release}", install)
+    return f"{folder}:{folder}/confluent_kafka.libs"
+
+
+def environment(release):
+    """The environment in which kcat has this release of librdkafka."""
+    variables = {**os.environ, "LD_LIBRARY_PATH": library_path(release)}
     assert f"librdkafka {release}" in run("kcat", "-V", env=variables)
     return variables
 
