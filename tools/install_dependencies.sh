@@ -20,7 +20,7 @@ quick=(lld-19 libgtest-dev libbenchmark-dev python3-pytest python3-pytest-xdist 
        "${demo[@]}")
 test=(clang-19 clang-format-19 libclang-rt-19-dev python3-autopep8 openssl procps strace krb5-kdc krb5-admin-server podman runc
       iproute2 iptables haproxy prometheus chromium systemd patch llvm-19 clang-tidy-22 libclang-rt-22-dev flake8 mypy shellcheck
-      zsh groff-base logrotate lintian zstd checkstyle python3-confluent-kafka python3-pip)
+      zsh groff-base logrotate lintian zstd checkstyle python3-confluent-kafka python3-pip librdkafka-dev)
 [ -n "${HAYWARD_OTHER_SYSTEMS:-}" ] && test+=(debootstrap)
 
 case "${1:-build}" in
