@@ -16,12 +16,21 @@ settles the open transaction before its new consumer asks for the committed offs
 """
 import functools
 import hashlib
+import io
+import os
 import pathlib
+import platform
+import shutil
+import subprocess
+import zipfile
 
 from tests.harness import kafka_jars, old_consumers
 from tests.harness.other_systems import cached, run
+from tests.tidy.actionlint import download
 
 SOURCES = pathlib.Path(__file__).parent
+# Debian's Go is too old for these libraries. For each kind of processor: the folder of conda-forge, the package, and its SHA-256.
+GO = {"x86_64": ("linux-64", "go-1.26.3-h1a1113d_0", "79ca91d63d14f0eb151a6e3e199b880e277e8485083f7001321b6c3178f877da")}
 
 
 def built(source, build, variant=""):
@@ -55,11 +64,40 @@ def librdkafka(version):
     return words
 
 
+def go_compiler():
+    """On a processor that GO does not list, this is the go in the PATH."""
+    if platform.machine() not in GO:
+        return "go"
+    channel_folder, name, checksum = GO[platform.machine()]
+
+    def unpack(folder):
+        package = zipfile.ZipFile(io.BytesIO(download(f"https://conda.anaconda.org/conda-forge/{channel_folder}/{name}.conda", checksum)))
+        folder.mkdir()
+        subprocess.run(["tar", "--zstd", "-x", "-C", folder], input=package.read(f"pkg-{name}.tar.zst"), check=True)
+    return cached(name, unpack) / "go/bin/go"
+
+
+def go(library):
+    def build(folder):
+        variables = {**os.environ, "CGO_ENABLED": "0", "GOROOT": "", "GOFLAGS": "-buildvcs=false -modcacherw",
+                     "GOPATH": str(kafka_jars.cache_dir() / "go"), "GOCACHE": str(kafka_jars.cache_dir() / "go/built")}
+        run(go_compiler(), "build", "-o", folder / "application", cwd=SOURCES / library, env=variables)
+    return [str(built(library, build) / "application")]
+
+
+def kafkajs():
+    def build(folder):
+        shutil.copytree(SOURCES / "kafkajs", folder, dirs_exist_ok=True)
+        run("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", cwd=folder)
+    return ["node", str(built("kafkajs", build) / "application.js")]
+
+
 def releases(library, *versions):
     return {f"{library.__name__}-{version.rpartition('.')[0]}": functools.partial(library, version) for version in versions}
 
 
-COMMANDS = {**releases(java, "2.8.2", "3.6.2", "4.4.0"), **releases(librdkafka, "1.9.2", "2.1.1", "2.3.0", "2.16.0")}
+COMMANDS = {**releases(java, "2.8.2", "3.6.2", "4.4.0"), **releases(librdkafka, "1.9.2", "2.1.1", "2.3.0", "2.16.0"),
+            "franz-go": functools.partial(go, "franz-go"), "sarama": functools.partial(go, "sarama"), "kafkajs": kafkajs}
 NAMES = tuple(COMMANDS)
 
 
