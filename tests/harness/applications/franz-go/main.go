@@ -64,7 +64,8 @@ func options(more ...kgo.Opt) []kgo.Opt {
 	now := func() string { return time.Now().Format("15:04:05.000 ") }
 	return append(more, kgo.SeedBrokers(brokers...), kgo.DialTLSConfig(trust()),
 		kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, now)), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.ProducerBatchCompression(kgo.NoCompression())) // KafkaJS cannot read the default, Snappy
 }
 
 // A producer is beyond repair if a broker has refused its producer id for good.

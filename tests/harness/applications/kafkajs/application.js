@@ -21,8 +21,9 @@ async function keepRunning(part, run) {
 }
 
 // The retries are those of the whole client, because a record also fails if the search for its leader runs out of them.
+// authenticationTimeout also limits how long a send() waits for the others that are trying to connect.
 const newProducer = more =>
-  new Kafka({ ...connection, retry: { retries: 120, maxRetryTime: 1000 } }).producer({
+  new Kafka({ ...connection, authenticationTimeout: 120_000, retry: { retries: 120, maxRetryTime: 1000 } }).producer({
     idempotent: true, maxInFlightRequests: 1, allowAutoTopicCreation: false, createPartitioner: Partitioners.DefaultPartitioner, ...more,
   })
 
