@@ -8,6 +8,7 @@ const [bootstrap, name, authority] = process.argv.slice(2)
 const connection = {
   brokers: bootstrap.split(','),
   ssl: authority ? { ca: [fs.readFileSync(authority, 'utf8')] } : false,
+  connectionTimeout: 10_000, // on a busy machine, a TLS handshake takes longer than the default of one second
   logLevel: logLevel.WARN,
   logCreator: () => ({ namespace, log }) => console.error(namespace, JSON.stringify({ ...log, stack: undefined })),
 }
@@ -65,8 +66,8 @@ function produce(line) {
 }
 
 // Calls `work` every second while a consumer runs. Ends at a crash from which the library does not restart by itself.
-async function withConsumer(groupId, topics, options, work) {
-  const consumer = new Kafka(connection).consumer({ groupId, readUncommitted: false, allowAutoTopicCreation: false })
+async function withConsumer(settings, topics, options, work) {
+  const consumer = new Kafka(connection).consumer({ ...settings, readUncommitted: false, allowAutoTopicCreation: false })
   const crash = new AbortController()
   consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || crash.abort(payload.error))
   try {
@@ -84,7 +85,7 @@ async function withConsumer(groupId, topics, options, work) {
 
 function consume() {
   const eachMessage = async ({ topic, partition, message }) => print('read', topic, partition, message.offset, message.value)
-  return withConsumer(name, ['wide', `copy-${name}`], { eachMessage }, () => {})
+  return withConsumer({ groupId: name }, ['wide', `copy-${name}`], { eachMessage }, () => {})
 }
 
 async function copy() {
@@ -116,14 +117,14 @@ async function copy() {
   try {
     await producer.connect()
     await (await producer.transaction()).abort() // only the first transaction() settles what an earlier producer left open
-    await withConsumer(id, ['ledger'], { autoCommit: false, eachMessage }, commitArrived)
+    // disconnect() does not stop a consumer that the library is restarting. It would stay in the group and keep partitions.
+    const retry = { restartOnFailure: async () => false }
+    await withConsumer({ groupId: id, retry }, ['ledger'], { autoCommit: false, eachMessage }, commitArrived)
   } finally {
     await producer.disconnect().catch(console.error)
   }
 }
 
-// Some promises inside the library fail with no one waiting for them, which would end the program.
-process.on('unhandledRejection', error => console.error('unhandled rejection:', error))
 keepRunning('consumer', consume)
 keepRunning('copy', copy)
 readline.createInterface({ input: process.stdin }).on('line', produce).on('close', () => process.exit(0))

@@ -74,15 +74,16 @@ func producerSettings() *sarama.Config {
 	config.Producer.Idempotent, config.Producer.RequiredAcks, config.Net.MaxOpenRequests = true, sarama.WaitForAll, 1
 	config.Producer.Partitioner = sarama.NewManualPartitioner
 	config.Producer.Return.Successes = true
-	// A record also fails if the search for its leader runs out of retries.
-	config.Producer.Retry.Max = int(2 * time.Minute / config.Producer.Retry.Backoff)
-	config.Metadata.Retry.Max = int(2 * time.Minute / config.Metadata.Retry.Backoff)
 	return config
 }
 
 // Without transactions, Sarama has no fatal errors. It begins a new producer epoch after a failed record.
 func produce() error {
-	producer, err := sarama.NewAsyncProducer(brokers, producerSettings())
+	config := producerSettings()
+	// A record also fails if the search for its leader runs out of retries.
+	config.Producer.Retry.Max = int(2 * time.Minute / config.Producer.Retry.Backoff)
+	config.Metadata.Retry.Max = int(2 * time.Minute / config.Metadata.Retry.Backoff)
+	producer, err := sarama.NewAsyncProducer(brokers, config)
 	if err != nil {
 		return err
 	}
@@ -123,6 +124,10 @@ func (handle handler) ConsumeClaim(session sarama.ConsumerGroupSession, claim sa
 
 // Consume returns nil at each rebalance, and must then be called again.
 func read(ctx context.Context, config *sarama.Config, id string, topics []string, handle handler) error {
+	// After a rebalance, heartbeats queue behind two ListOffsets requests for each partition. With the default of 10 seconds,
+	// a busy broker expels the consumer every time, before it has read anything.
+	config.Consumer.Group.Session.Timeout = 45 * time.Second
+	config.Net.ReadTimeout = 65 * time.Second // JoinGroup waits until the session of a lost member has expired
 	group, err := sarama.NewConsumerGroup(brokers, id, config)
 	if err != nil {
 		return err
@@ -173,6 +178,7 @@ func commit(producer sarama.SyncProducer, records []*sarama.ConsumerMessage) err
 	return producer.CommitTxn()
 }
 
+// The copy keeps the default retries, because Sarama spends all of them even on a transaction that has expired.
 func copyLedger() error {
 	writing, reading := producerSettings(), settings()
 	writing.Producer.Transaction.ID, reading.Consumer.Offsets.AutoCommit.Enable = name+"-copy", false
