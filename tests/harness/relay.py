@@ -26,6 +26,18 @@ def copy(source, target, delay=lambda: None):
     shut(source, target)
 
 
+def serve(relay, port):
+    """Opens a port on which each connection gets a thread that calls `relay(client, port)`. Returns its listener."""
+    listener = socket.create_server(("127.0.0.1", free_port()))
+
+    def accept():
+        with listener, contextlib.suppress(OSError):
+            while True:
+                threading.Thread(target=relay, args=(listener.accept()[0], port), daemon=True).start()
+    threading.Thread(target=accept, daemon=True).start()
+    return listener
+
+
 def sender(request):
     """The node id with which the client id of a request ends, or None."""
     length, = struct.unpack_from(">h", request, 8)
@@ -44,17 +56,11 @@ class RelayedQuorum(Quorum):
 
     def address(self, node):
         if node not in self.relays:
-            self.relays[node] = socket.create_server(("127.0.0.1", free_port()))
-            threading.Thread(target=self.accept, args=(node,), daemon=True).start()
+            self.relays[node] = serve(self.relay, self.ports[node])
         return f"127.0.0.1:{self.relays[node].getsockname()[1]}"
 
     def listeners(self, node):
         return {"advertised.listeners": f"CONTROLLER://{self.address(node)}"}
-
-    def accept(self, node):
-        with self.relays[node] as listener, contextlib.suppress(OSError):
-            while True:
-                threading.Thread(target=self.relay, args=(listener.accept()[0], self.ports[node]), daemon=True).start()
 
     def relay(self, client, port):
         with client, socket.socket() as server, contextlib.suppress(OSError):

@@ -6,8 +6,7 @@ import time
 
 from tests.harness import incidents, wire
 from tests.harness.combined import CombinedNode
-from tests.harness.processes import free_port
-from tests.harness.relay import copy, shut
+from tests.harness.relay import copy, serve, shut
 from tests.harness.trio import Trio
 
 SLOW_BYTES_PER_S = 10_000_000 // 8
@@ -37,14 +36,8 @@ class SlowLinks:
 
     def before(self, port):
         if port not in self.listeners:
-            self.listeners[port] = socket.create_server(("127.0.0.1", free_port()))
-            threading.Thread(target=self.accept, args=(port,), daemon=True).start()
+            self.listeners[port] = serve(self.relay, port)
         return self.listeners[port].getsockname()[1]
-
-    def accept(self, port):
-        with self.listeners[port] as listener, contextlib.suppress(OSError):
-            while True:
-                threading.Thread(target=self.relay, args=(listener.accept()[0], port), daemon=True).start()
 
     def relay(self, client, port):
         self.connects.wait()
