@@ -1,10 +1,12 @@
-"""The namespaces in which a test bed lives, and disks that can hang. The real machine's network, names and file systems are never
+"""The namespaces in which a test bed lives, and disks that can fail. The real machine's network, names and file systems are never
 touched, and no route leads out."""
 import contextlib
 import ctypes
+import fcntl
 import os
 import pathlib
 import socket
+import struct
 import subprocess
 import tempfile
 from collections.abc import Iterator
@@ -12,8 +14,10 @@ from collections.abc import Iterator
 from tests.harness.hosts_file import Names
 from tests.harness.islands import CLONE_NEWNET
 from tests.harness.jvm import Jvm
+from tests.harness.processes import wait_until
 
 CLONE_NEWNS = 0x20000
+SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2  # an ioctl of ext4 and XFS
 
 
 def run(*command: object) -> None:
@@ -21,16 +25,48 @@ def run(*command: object) -> None:
     assert done.returncode == 0, f"{command}: {done.stderr}"
 
 
+def shut_down(folder: pathlib.Path) -> None:
+    """The file system of this folder loses all writes that have not reached its device."""
+    assert folder.is_mount(), "this would shut down the file system around this folder"
+    descriptor = os.open(folder, os.O_RDONLY)
+    fcntl.ioctl(descriptor, SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
+    os.close(descriptor)
+
+
 class Disk:
     """An ext4 file system of its own, mounted at `folder` until `cleanup` is closed. It needs the real root user."""
 
-    def __init__(self, folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
-        self.folder, image = folder, folder.with_suffix(".image")
+    def __init__(self, folder: pathlib.Path, cleanup: contextlib.ExitStack, size: str = "1G") -> None:
+        self.folder, self.image = folder, folder.with_suffix(".image")
         folder.mkdir(parents=True)
-        run("mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", image, "1G")
-        cleanup.callback(image.unlink)
-        run("mount", "-o", "loop", image, folder)
-        cleanup.callback(run, "umount", folder)
+        run("mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", self.image, size)
+        cleanup.callback(self.image.unlink)
+        run("mount", "-o", "loop", self.image, folder)
+        cleanup.callback(self.unmount)
+
+    def unmount(self) -> None:
+        """io_uring closes the files of an ended process a moment later."""
+        wait_until(f"{self.folder} is unmounted",
+                   lambda: subprocess.run(["umount", self.folder], capture_output=True).returncode == 0, 60, 0.1)
+
+    def cut_power(self) -> None:
+        """Drops all that has not reached the device, and mounts the disk again. Its processes must have ended."""
+        shut_down(self.folder)
+        self.unmount()
+        run("mount", "-o", "loop", self.image, self.folder)
+
+    @contextlib.contextmanager
+    def full(self) -> Iterator[None]:
+        assert self.folder.is_mount(), "this would fill the file system around this folder"
+        ballast = self.folder / "ballast"
+        subprocess.run(["fallocate", "--length", "1T", ballast], capture_output=True)  # it takes what it can get
+        with open(ballast, "ab", buffering=0) as file, contextlib.suppress(OSError):
+            while True:
+                file.write(bytes(1024))
+        try:
+            yield
+        finally:
+            ballast.unlink()
 
     @contextlib.contextmanager
     def hanging(self) -> Iterator[None]:

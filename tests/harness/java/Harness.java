@@ -56,6 +56,7 @@ public class Harness {
                     case "tool" -> tool(request, answer);
                     case "rpc" -> rpc(request, answer);
                     case "admin" -> AdminCalls.call(request, answer);
+                    case "read_topics" -> ReadTopics.read(request, answer);
                     case "records" -> records(request, answer);
                     case "frames" -> frames(request, answer);
                     case "close" -> close(request);

@@ -5,17 +5,16 @@ On ext4 and XFS, Hayward writes and syncs in one operation. test_fuse.py covers 
 import concurrent.futures
 import contextlib
 import ctypes
-import fcntl
 import itertools
 import os
 import shutil
-import struct
 import subprocess
 
 import pytest
 
 from tests.harness import wire
 from tests.harness.hanging_disk import HangingDisks
+from tests.harness.machine import shut_down
 from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import CLUSTER_ID, listening, wait_until
 from tests.harness.quorum import Quorum
@@ -24,7 +23,6 @@ pytestmark = pytest.mark.parametrize("backend", ["io_uring", "epoll"])
 # The brokers stop their heartbeats, and the controller must write nothing but the topics.
 QUIET = {"broker.session.timeout.ms": 600000, "metadata.max.idle.interval.ms": 0}
 CACHESTAT = 451
-SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2  # an ioctl of ext4 and XFS: all writes that have not reached the device are lost
 
 
 def unwritten_pages(path):
@@ -69,12 +67,6 @@ def mounted(image, folder, cluster, may_skip):
         wait_until("the file system is unmounted", lambda: subprocess.run(["umount", folder], capture_output=True).returncode == 0, 60, 0.1)
 
 
-def cut_power(folder):
-    descriptor = os.open(folder, os.O_RDONLY)
-    fcntl.ioctl(descriptor, SHUTDOWN, struct.pack("I", WITHOUT_FLUSH))
-    os.close(descriptor)
-
-
 def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, backend):
     image, disk, acknowledged, numbers = tmp_path / "image", tmp_path / "disk", [], itertools.count()
     disk.mkdir()
@@ -108,7 +100,7 @@ def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, bac
                 (disk / f"not-synced-{life}").write_text("some data")
                 before_the_failure = len(acknowledged)
                 controller.process.allow(1)  # it stops if it sees a failed write before it is killed
-                cut_power(disk)
+                shut_down(disk)
             finally:
                 controller.kill()
         # While ext4 shuts down, it can report the success of a sync that it has dropped. A machine without power reports nothing.

@@ -6,18 +6,19 @@ import sys
 
 import pytest
 
-from tests.harness.processes import HAYWARD, LONG, ROOT
+from tests.harness.processes import HAYWARD, ROOT
+from tests.interop.systems.drill.plan import SEEDS
 
 HERE = pathlib.Path(__file__).parent
 ALONE = ["unshare", "--map-root-user", "--net", "--mount"]
 PROBE = """ip link add br9 type bridge && ip link add veth9 type veth peer name peer9 && unshare -n true &&
 iptables -A INPUT -m statistic --mode random --probability 0.5 -j DROP && tc qdisc add dev veth9 root tbf rate 1mbit burst 5000 latency 9ms &&
 mount -t tmpfs none /mnt"""
-# In the long form, each of these takes half an hour. As tests of their own, they can run in different runs of it.
-RANDOM_FAILURES = ["with Java-encrypted", *(["with Java-plain", "Hayward alone-encrypted", "Hayward alone-plain"] if LONG else [])]
-PARTS = {"network_partitions": "network_partitions.py",
-         **{f"random_failures-{case.replace(' ', '_')}": f"random_failures.py::test_the_cluster_recovers_from_random_failures[{case}]"
-            for case in RANDOM_FAILURES}}
+# The drill makes its own namespaces. A user namespace cannot mount its disks, so root stays what it is.
+AS_ROOT = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
+# In the long form, each seed takes a quarter of an hour. As tests of their own, they can run in different runs of it.
+PARTS = {"network_partitions": (ALONE, "network_partitions.py"),
+         **{f"random_failures-{seed}": (AS_ROOT, f"random_failures.py::test_applications_lose_nothing_and_go_on[{seed}]") for seed in SEEDS}}
 
 
 @pytest.mark.parametrize("part", PARTS)
@@ -26,8 +27,9 @@ def test_the_tests_in_a_network_namespace_pass(jvm, part, record_property):
     if tried.returncode != 0:
         pytest.skip(f"LEFT OUT, no network namespaces here: {tried.stderr.strip()}")
     report = HAYWARD.parent / f"pytest-{part}.xml"
-    done = subprocess.run([*ALONE, sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--durations=0",
-                           f"--junitxml={report}", "-o", "junit_family=xunit1", HERE / PARTS[part]],
+    inside, test = PARTS[part]
+    done = subprocess.run([*inside, sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--durations=0",
+                           f"--junitxml={report}", "-o", "junit_family=xunit1", HERE / test],
                           cwd=ROOT, env=os.environ, capture_output=True, text=True, timeout=9000)
     print(done.stdout)
     record_property("nested_report", str(report))

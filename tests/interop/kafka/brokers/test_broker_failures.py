@@ -1,5 +1,5 @@
-"""Three brokers with replication factor 3 and a producer with acks=all. Brokers are killed, return, lose a directory,
-and restart one after the other."""
+"""Three brokers with replication factor 3 and a producer with acks=all. Brokers are killed, return, and lose a
+directory."""
 import subprocess
 
 from tests.harness.leases import check_fence_after_session
@@ -129,25 +129,3 @@ def test_other_brokers_lead_the_partitions_of_a_failed_directory(trio):
             (broker.folder / "gone").rename(second)
         trio.start(3)
         trio.wait_in_sync(topic)
-
-
-def test_rolling_restart(trio):
-    """One by one, each broker does a controlled shutdown and starts again. No partition is ever without a leader, and
-    there is no unclean election."""
-    topic = trio.create(EVERYWHERE, "min.insync.replicas=2")
-    with Load(trio, topic) as load:
-        since = trio.end_offset()
-        logged = len(trio.controller.log())
-        for node, broker in trio.brokers.items():
-            assert broker.stop() in (0, 143), broker.log()[-2000:]
-            load.goes_on()
-            trio.start(node)
-            trio.wait_in_sync(topic)
-        changes = [r["data"] for r in trio.records("PartitionChangeRecord", topic, since)]
-        assert all(c.get("leader", 0) != -1 for c in changes), changes
-        assert not [c for c in changes if c.get("leaderRecoveryState") == 1], changes
-        shutdowns = [r["data"]["brokerId"] for r in trio.records("BrokerRegistrationChangeRecord", since=since)
-                     if r["data"].get("inControlledShutdown") == 1]
-        assert shutdowns == [1, 2, 3]
-        assert "seems to have crashed" not in trio.controller.log()[logged:]
-        assert "below its minimum ISR" not in trio.controller.log()[logged:]

@@ -7,11 +7,10 @@ import time
 
 import pytest
 
-from tests.harness import certificates, commands, kafka_jars, security
+from tests.harness import commands, kafka_jars
 from tests.harness.combined import ALIAS, CombinedNodes
-from tests.harness.migration_guide import follow
 from tests.harness.processes import free_port, wait_until
-from tests.harness.trio import BROKER, Load, consume, knows
+from tests.harness.trio import BROKER, consume, knows
 
 SNAPSHOTS = {"metadata.log.max.snapshot.interval.ms": 3000}
 NEWEST = kafka_jars.DEFAULT_VERSION
@@ -51,34 +50,6 @@ def test_one_node_switches_and_goes_back(cluster, version):
         switch(nodes, 1, kind)
         assert [consume(nodes, topic) for topic in topics] == [["kept"]] * len(topics)
     assert node.log().count("Kafka Server started") == 3, "only the JVM logs it, when the broker serves"
-
-
-def with_mtls_and_disks(folder):
-    authority = certificates.Authority(folder)
-    settings = {**certificates.node(authority.sign("node"), authority.trust), **security.SETTINGS, "super.users": "User:ANONYMOUS;User:CN=node,O=lab"}
-    return lambda node: node.configure({**settings, "log.dirs": f"{node.folder}/first,{node.folder}/second", "metadata.log.dir": node.data})
-
-
-@pytest.mark.parametrize("version, quorum", [
-    (NEWEST, "static"), (NEWEST, "dynamic-mtls"), (kafka_jars.OLDEST, "static-mtls"), (kafka_jars.OLDEST, "dynamic")])
-def test_three_nodes_switch_and_go_back_twice_under_a_producer(cluster, version, quorum, tell):
-    prepare = with_mtls_and_disks(cluster.folder / "keys") if "mtls" in quorum else lambda node: None
-    nodes = start_java_nodes(cluster, 3, version, dynamic="dynamic" in quorum, prepare=prepare)
-    topic, made = nodes.create([(1, 2, 3), (2, 3, 1), (3, 1, 2)], "min.insync.replicas=2"), []
-    with Load(nodes, topic, rate=50) as load:
-        for kind in ("hayward", "java") * 2:
-            for number, node in nodes.nodes.items():
-                variables = {"NODE": number, "CONFIG": node.config, "CONTROLLERS": nodes.controllers, "HAYWARD_COMMAND_CONFIG": node.config}
-                if not made:
-                    follow("check-node", **variables)
-                follow("check-combined", **variables)
-                switch(nodes, number, kind)
-                made.append(nodes.create([(1, 2, 3)]))
-                wait_for_snapshot(node)
-                load.goes_on()
-        nodes.wait_in_sync(topic)
-    assert set(made) <= set(nodes.tool("topics", "--list").out.split())
-    tell(restarts=len(made), acknowledged_records=len(load.acknowledged()))
 
 
 def test_the_commands_and_crash_detection_know_the_broker_of_a_node(cluster, tmp_path):

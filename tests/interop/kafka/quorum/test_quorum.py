@@ -7,15 +7,12 @@ import pytest
 
 from tests.harness import hostile_raft
 from tests.harness.cpu_waits import Stopwatch
-from tests.harness.processes import LONG, wait_until
+from tests.harness.processes import LONG
 from tests.harness.quorum import Quorum, fencings
 from tests.harness.stalls import Stalls, no_needless_election
 from tests.harness.topic_writer import TopicWriter
-from tests.harness.trio import CONTROLLER, PATIENT_CONTROLLER, Load, Trio
 
-KILLS = 100 if LONG else 6
 BETWEEN_S = 4.0 if LONG else 0.5  # pause after the killed node has returned
-MEDIAN_MS = 1500  # a generous limit, without the waits for a CPU; bench/failover.py measures the time
 
 
 def kill_the_leader(quorum, creator):
@@ -29,35 +26,6 @@ def kill_the_leader(quorum, creator):
     quorum.wait_caught_up()
     time.sleep(BETWEEN_S)
     return watch
-
-
-def test_killed_leaders_lose_no_record_and_fence_no_broker(cluster, jvm, tell):
-    """Three Hayward controllers, three real brokers, and a producer with acks=all. No record is lost and no broker is
-    fenced."""
-    quorum = Quorum(cluster, jvm, ["hayward"] * 3, settings=CONTROLLER if LONG else PATIENT_CONTROLLER)
-    trio = Trio(cluster, jvm, quorum)
-    topic = trio.create([(1, 2, 3), (2, 3, 1), (3, 1, 2)])
-    creator = quorum.creator("made")
-    with Load(trio, topic) as load:
-        since = trio.end_offset()
-        watches = []
-        for _ in range(KILLS):
-            watches.append(kill_the_leader(quorum, creator))
-            load.goes_on()
-        took_ms = [watch.elapsed_s * 1000 for watch in watches]
-        assert statistics.median(watch.own_s * 1000 for watch in watches) < MEDIAN_MS, took_ms
-        creator.receive_remaining_responses()
-        fences = trio.fences(since)
-        assert not fences, "a lease is not lost with the leader"
-    last = creator.acknowledged[-1]
-    wait_until("the brokers know the last topic", lambda: last in trio.tool("topics", "--list").out.split(), 60)
-    for broker in trio.brokers.values():
-        broker.kill()
-    compared = quorum.check_logs(creator.acknowledged)
-    assert compared > 3 * len(creator.acknowledged)
-    tell(kills=len(took_ms), next_topic_median_ms=round(statistics.median(took_ms)), next_topic_most_ms=round(max(took_ms)),
-         acknowledged_topics=len(creator.acknowledged), acknowledged_records=len(load.acknowledged()), lost=0,
-         offsets_compared=compared, fences_expected=0, fences_seen=len(fences))
 
 
 @pytest.mark.parametrize("kinds", [["hayward", "hayward", "java"], ["hayward", "java", "java"]], ids=["2+1", "1+2"])

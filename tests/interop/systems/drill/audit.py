@@ -1,0 +1,89 @@
+"""Collects what the judge needs after a round: the records of all partitions, and the files that an operator can see."""
+import json
+import struct
+import time
+
+from tests.interop.systems.drill import judge
+from tests.interop.systems.drill.judge import Finding
+
+PROGRESS_S = 120  # a client may wait for a request to a dead machine for 60 s, and then for a group's session for 45 s
+BATCH_HEADER = struct.Struct(">qiibIhi")  # first offset, size, epoch, magic, checksum, attributes, last offset's delta
+SIZE_END = 12
+
+
+def wait_for_progress(traffic):
+    """Returns the stalls that remain when the time is up, and those that were the last to end."""
+    first, deadline, last = traffic.next_value, time.monotonic() + PROGRESS_S, []
+    traffic.hurry()
+    while (stalls := list(judge.judge_progress(traffic.listen(), first))) and time.monotonic() < deadline:
+        last = stalls
+        time.sleep(0.25)
+    return stalls, last
+
+
+def read_logs(site):
+    """The logs of the applications' topics, and the end offsets of all partitions."""
+    config = {"bootstrap.servers": site.bootstrap, **{key: str(value) for key, value in site.client_settings.items()}}
+    told = site.jvm.call("read_topics", timeout=240, config=config, first=judge.copy_topic(""))["partitions"]
+    logs = {(each["topic"], each["partition"]): list(zip(each["offsets"], each["values"])) for each in told}
+    return logs, {(each["topic"], each["partition"]): each["end"] for each in told}
+
+
+def batches_in(folder):
+    found = {}
+    for segment in folder.glob("*.log"):
+        data, position = segment.read_bytes(), 0
+        while position + BATCH_HEADER.size <= len(data):
+            first, size, epoch, _, checksum, _, delta = BATCH_HEADER.unpack_from(data, position)
+            if size <= 0:  # the rest is preallocated
+                break
+            found[first] = first + delta, epoch, checksum
+            position += SIZE_END + size
+    return found
+
+
+def compare_replicas(site, ends):
+    partitions, nodes = site.partitions(site.brokers[0]), {node.node_id: node for node in site.brokers}
+    for (topic, partition), end in ends.items():
+        replicas = {node: batches_in(nodes[node].data / f"{topic}-{partition}") for node in partitions[topic, partition][0]}
+        yield from judge.judge_replicas((topic, partition), replicas, end)
+
+
+def compare_metadata(site, committed):
+    """A log can begin with a snapshot, and a broker's can lag, so only the common part counts."""
+    logs = {node.node_id: batches for node in site.nodes if (batches := batches_in(node.metadata_log))}
+    begin, end = max(map(min, logs.values())), min(committed, *map(max, logs.values()))
+    common = {node: {first: batch for first, batch in batches.items() if first >= begin} for node, batches in logs.items()}
+    return judge.judge_replicas("the metadata log", common, end)
+
+
+def find_strays(site, traffic):
+    """Kafka rightly sets a replica aside that was moved away while its broker was down."""
+    for node in site.brokers:
+        for folder in node.data.glob("*-stray"):
+            topic, _, partition = folder.name.rpartition(".")[0].rpartition("-")
+            if partition != "0" or (node.node_id, topic) not in traffic.moved_away:
+                yield Finding("stray replica", node.name, folder.name)
+
+
+def metadata_records(site, kind, since):
+    shown = site.hayward("inspect", "--json", "--type", kind, "--from", since, *site.leader().segments())
+    return [record for file in json.loads(shown.stdout)["files"] for batch in file.get("batches", []) for record in batch["records"]]
+
+
+def find_fences(site, since, touched):
+    """The fences from this offset on, of brokers that the round has not hit."""
+    for record in metadata_records(site, "BrokerRegistrationChangeRecord", since):
+        if record["data"].get("fenced") == 1 and record["data"]["brokerId"] not in touched:
+            yield Finding("healthy broker fenced", f"node-{record['data']['brokerId']}", f"at offset {record['offset']}")
+
+
+def audit(site, traffic, since, touched):
+    with traffic.without_changes():
+        history = traffic.listen()
+        committed = site.quorum().get("high_watermark", since)
+        logs, ends = read_logs(site)
+        missing = [topic for topic in traffic.new_topics if (topic, 0) not in logs]
+        return [*judge.judge_records(history, logs), *compare_replicas(site, ends),
+                *compare_metadata(site, committed), *find_strays(site, traffic), *find_fences(site, since, touched),
+                *(Finding("lost topic", "administrator", topic) for topic in missing)]

@@ -1,0 +1,219 @@
+"""Three voters and four brokers on machines with their own networks and disks, and what an operator does with them."""
+import contextlib
+import dataclasses
+import json
+import os
+import pathlib
+import signal
+import subprocess
+
+from tests.harness import certificates, kafka_jars, last_release
+from tests.harness.cluster import Cluster
+from tests.harness.combined import children_of, command_of_step, write_start_script
+from tests.harness.islands import Islands
+from tests.harness.jvm import Jvm
+from tests.harness.machine import Disk
+from tests.harness.other_systems import run
+from tests.harness.processes import CLUSTER_ID, HAYWARD, MetadataReplica, java_command, wait_until, write_properties
+from tests.harness.quorum import directory_id
+
+BROKERS, CONTROLLERS = (1, 2, 3, 4), (11, 12, 13)
+BROKER_PORT, CONTROLLER_PORT = 9092, 9093
+REPLICAS = 3
+# All else has Kafka's defaults. With 50 partitions each, the internal topics would take much of a small machine's time.
+SETTINGS = {"default.replication.factor": REPLICAS, "min.insync.replicas": 2,
+            "offsets.topic.num.partitions": 8, "transaction.state.log.num.partitions": 8}
+RECOVERY_S = 240  # seven JVMs may start on two busy cores
+
+
+@dataclasses.dataclass(frozen=True)
+class Release:
+    program: pathlib.Path
+    archive: pathlib.Path  # it has the folder `combined`
+
+
+JAVA = None
+UNDER_TEST = JAVA if os.environ.get("HAYWARD_TEST_CONTROLLER") == "java" else Release(HAYWARD, HAYWARD.parent)
+
+
+def unpack_last_release(folder):
+    run("dpkg-deb", "--extract", last_release.files() / "hayward.deb", folder)
+    return Release(folder / "usr/bin/hayward", folder / "usr/lib/hayward")
+
+
+class Node(MetadataReplica):
+    """`release` is the controller with which a voter starts the next time. `disk` is None without loop devices."""
+
+    def __init__(self, site, node_id, folder, disk):
+        super().__init__(f"node-{node_id}", folder)
+        self.node_id, self.version, self.disk = node_id, site.plan.kafka, disk
+        self.is_voter, self.is_broker = node_id in site.voter_ids, node_id in BROKERS
+        self.host, self.inside = site.islands.hosts[node_id], site.islands.inside[node_id]
+        self.data, self.config = folder / "disk/data", folder / "server.properties"
+        self.release = site.first_release if self.is_voter else JAVA
+
+    @property
+    def is_hayward(self):
+        return self.release is not JAVA and not self.is_broker
+
+    def command(self):
+        java = java_command(self.folder, self.version, self.config)
+        if self.release is JAVA:
+            return [*self.inside, *java]
+        if not self.is_broker:
+            return [*self.inside, str(self.release.program), "run", "-c", str(self.config)]
+        write_start_script(self.folder, java[1:-1])
+        return [*self.inside, *command_of_step("start-combined", ARCHIVE=self.release.archive, KAFKA=self.folder,
+                                               CONFIG=self.config)]
+
+    def controller_pid(self):
+        """The child of a combined node, or else the node's only process."""
+        return next(iter(children_of(self.process.pid)), self.process.pid) if self.is_broker else self.process.pid
+
+    def kill(self):
+        """Also waits for the child, which the kernel kills a moment after its JVM."""
+        pids = children_of(self.process.pid) if self.alive() else []
+        super().kill()
+        wait_until(f"{pids} have ended", lambda: not any(map(is_running, pids)))
+
+
+def is_running(pid):
+    with contextlib.suppress(OSError):
+        return "(zombie)" not in pathlib.Path(f"/proc/{pid}/status").read_text()
+
+
+class Site:
+    """Exists until `cleanup` is closed. The caller must be root in namespaces of its own."""
+
+    def __init__(self, plan, folder, cleanup):
+        self.plan, self.folder = plan, folder
+        self.voter_ids = BROKERS[:3] if plan.is_combined else CONTROLLERS
+        is_old = plan.begins_with_upgrade and UNDER_TEST is not JAVA
+        self.first_release = unpack_last_release(folder / "last-release") if is_old else UNDER_TEST
+        self.jvm = Jvm(plan.kafka)
+        cleanup.callback(self.jvm.stop)
+        self.islands = Islands(sorted({*BROKERS, *self.voter_ids}))
+        cleanup.callback(self.islands.end)
+        self.nodes = [self.make_node(node_id, folder / f"node-{node_id}", cleanup) for node_id in self.islands.hosts]
+        cluster = Cluster(folder, self.jvm)
+        cluster.started = self.nodes
+        cleanup.callback(cluster.end)
+        self.voters = [node for node in self.nodes if node.is_voter]
+        self.brokers = [node for node in self.nodes if node.is_broker]
+        self.bootstrap = ",".join(f"{node.host}:{BROKER_PORT}" for node in self.brokers)
+        self.controllers = ",".join(f"{node.host}:{CONTROLLER_PORT}" for node in self.voters)
+        self.configure()
+
+    def make_node(self, node_id, folder, cleanup):
+        can_mount = os.access("/dev/loop-control", os.W_OK)
+        size = "1G" if node_id in BROKERS else "256M"
+        return Node(self, node_id, folder, Disk(folder / "disk", cleanup, size) if can_mount else None)
+
+    def configure(self):
+        protocol, self.trust, self.client_settings, keys = "PLAINTEXT", None, {}, {}
+        if self.plan.has_tls:
+            authority = certificates.Authority(self.folder / "keys")
+            store = authority.sign("node", names=",".join(f"IP:{node.host}" for node in self.nodes))
+            protocol, self.trust, keys = "SSL", authority.trust, certificates.tls(store, authority.trust)
+            self.client_settings = {"security.protocol": protocol, **keys}
+            keys["listener.name.controller.ssl.client.auth"] = "required"
+        self.client_file = self.folder / "client.properties"
+        write_properties(self.client_file, self.client_settings)
+        voters = {node: f"{node.node_id}@{node.host}:{CONTROLLER_PORT}" for node in self.voters}
+        quorum, flags = {"controller.quorum.voters": ",".join(voters.values())}, []
+        if self.plan.is_dynamic:
+            quorum = {"controller.quorum.bootstrap.servers": self.controllers}
+            flags = ["--initial-controllers", ",".join(f"{voter}:{directory_id()}" for voter in voters.values())]
+        for node in self.nodes:
+            listeners = {"broker": f"CLIENT://{node.host}:{BROKER_PORT}"} if node.is_broker else {}
+            listeners |= {"controller": f"CONTROLLER://{node.host}:{CONTROLLER_PORT}"} if node.is_voter else {}
+            write_properties(node.config, {
+                "node.id": node.node_id, "process.roles": ",".join(listeners), "log.dirs": node.data,
+                "listeners": ",".join(listeners.values()), "advertised.listeners": ",".join(listeners.values()),
+                "controller.listener.names": "CONTROLLER", "inter.broker.listener.name": "CLIENT",
+                "listener.security.protocol.map": f"CONTROLLER:{protocol},CLIENT:{protocol}",
+                **SETTINGS, **quorum, **keys})
+            self.format(node, *(flags if node.is_voter else []))
+
+    # Commands.
+
+    def format(self, node, *flags):
+        self.jvm.tool("storage", "format", "-t", CLUSTER_ID, "-c", node.config, *flags)
+        run("sync", "--file-system", node.data)
+
+    def hayward(self, *words):
+        variables = {"HAYWARD_CONTROLLER": self.controllers, "HAYWARD_BOOTSTRAP_SERVER": self.bootstrap,
+                     "HAYWARD_COMMAND_CONFIG": str(self.client_file)}
+        return subprocess.run([HAYWARD, *map(str, words)], env={**os.environ, **variables}, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=900)
+
+    def follow(self, *words):
+        """Runs a command of the manual, which must succeed at the first try."""
+        done = self.hayward(*words)
+        assert done.returncode == 0, f"hayward {' '.join(map(str, words))}: {done.stdout[-2000:]}{done.stderr[-2000:]}"
+
+    def tool(self, name, *words):
+        flag = "--admin.config" if name == "leader-election" and self.plan.kafka == kafka_jars.OLDEST else "--command-config"
+        return self.jvm.tool(name, "--bootstrap-server", self.bootstrap, flag, self.client_file, *words, check=False)
+
+    # State.
+
+    def quorum(self):
+        """The JSON of `hayward quorum status`, or {} without a leader."""
+        done = self.hayward("quorum", "status", "--json", "--history", 0, "--timeout-ms", 3000)
+        return json.loads(done.stdout) if done.returncode in (0, 1) else {}
+
+    def leader(self):
+        leader = wait_until("the quorum has a leader", lambda: self.quorum().get("leader"), RECOVERY_S, 0.2)
+        return next(node for node in self.voters if node.node_id == leader)
+
+    def partitions(self, broker):
+        """What one broker tells clients: {(topic, partition): (replicas, in-sync replicas)}. It is None if the broker
+        does not answer, or does not list all brokers."""
+        tls = ["-X", "security.protocol=ssl", "-X", f"ssl.ca.location={self.trust}"] if self.trust else []
+        done = subprocess.run(["kcat", "-L", "-J", "-m", "2", "-b", f"{broker.host}:{BROKER_PORT}", *tls],
+                              capture_output=True, text=True, timeout=60)
+        told = json.loads(done.stdout) if done.returncode == 0 else {"brokers": []}
+        if len(told["brokers"]) < len(BROKERS):
+            return None
+        return {(topic["topic"], each["partition"]): tuple([node["id"] for node in each[key]] for key in ("replicas", "isrs"))
+                for topic in told["topics"] for each in topic["partitions"]}
+
+    def trouble(self, may_move):
+        """Why the cluster is not whole, or None. A node that has ended by itself fails the drill."""
+        for node in self.nodes:
+            assert node.alive(), f"{node.name} has ended with {node.process.returncode}:\n{node.log()[-3000:]}"
+        for broker in sorted(self.brokers, key=lambda node: -node.process.pid):  # the youngest is usually the last
+            partitions = self.partitions(broker)
+            if partitions is None:
+                return f"{broker.name} does not list all brokers"
+            behind = {place: lists for place, lists in partitions.items()
+                      if len(lists[1]) < REPLICAS or (len(lists[0]) > REPLICAS and not may_move)}
+            if behind:
+                return f"{broker.name} lists {len(behind)} partitions as moving or not in sync, such as {min(behind.items())}"
+        quorum = self.quorum()
+        return None if quorum.get("healthy") else f"the quorum is not healthy: {quorum}"
+
+    def wait_whole(self, may_move=True):
+        wait_until(lambda: self.trouble(may_move), lambda: not self.trouble(may_move), RECOVERY_S, 0.7)
+        for node in self.voters:
+            has_child = node.controller_pid() != node.process.pid
+            assert has_child == (node.is_broker and node.release is not JAVA), f"{node.name} runs the wrong controller"
+
+    # Processes.
+
+    def revive(self):
+        for node in self.nodes:
+            if not node.alive():
+                node.start()
+
+    def stop(self, nodes, patience_s=RECOVERY_S):
+        """Returns the nodes that had to be killed. A broker that is the last to stop waits in vain for a controller."""
+        for node in nodes:
+            node.signal(signal.SIGTERM)
+        with contextlib.suppress(AssertionError):
+            wait_until("all have ended", lambda: not any(node.alive() for node in nodes), patience_s, 0.1)
+        late = [node for node in nodes if node.alive()]
+        for node in nodes:
+            node.kill()
+        return late

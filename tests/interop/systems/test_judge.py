@@ -1,0 +1,160 @@
+"""The judge of random_failures.py accepts what Kafka may do, and rejects each kind of spoiled history."""
+import itertools
+import random
+
+import pytest
+
+from tests.interop.systems.drill import judge, plan
+from tests.interop.systems.drill.events import Events
+from tests.interop.systems.drill.judge import LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS
+
+NAMES = ("one", "two")
+PLACES = [(WIDE, each) for each in range(WIDE_PARTITIONS)] + [(LEDGER, each) for each in range(LEDGER_PARTITIONS)]
+PASSES = 6
+
+
+class Run:
+    """A flawless run. Tests spoil its `logs`, or the `lines` that the applications have printed."""
+
+    def __init__(self, seed):
+        self.chance, self.sent = random.Random(seed), {}
+        self.logs, self.lines = {place: [] for place in PLACES}, {name: [] for name in NAMES}
+        for number, (offset, place) in enumerate(itertools.product(range(PASSES), PLACES)):
+            name = NAMES[offset % 2]
+            self.sent[str(number)] = name, place
+            self.logs[place].append((offset, str(number)))
+            self.lines[name].append(f"acked {place[0]} {place[1]} {offset} {number}")
+        for name, partition in itertools.product(NAMES, range(LEDGER_PARTITIONS)):
+            # The markers of transactions leave gaps between the offsets.
+            self.logs[judge.copy_topic(name), partition] = [(2 * at, value) for at, value in self.logs[LEDGER, partition]]
+        for name, ((topic, partition), log) in itertools.product(NAMES, self.logs.items()):
+            if topic in (WIDE, judge.copy_topic(name)):
+                self.lines[name] += [f"read {topic} {partition} {offset} {value}" for offset, value in log]
+
+    def place(self, topic):
+        return topic, self.chance.randrange(LEDGER_PARTITIONS)
+
+    def drop_lines(self, name, beginning, from_offset=0, to_offset=2 * PASSES):
+        self.lines[name] = [line for line in self.lines[name]
+                            if not (line.startswith(f"{beginning} ") and from_offset <= int(line.split()[3]) <= to_offset)]
+
+    def kinds(self):
+        history = judge.History(NAMES)
+        for value, (name, place) in self.sent.items():
+            history.give(name, place, value)
+        for name, lines in self.lines.items():
+            for line in lines:
+                history.add(name, line)
+        stalls = judge.judge_progress(history.copy(), first=(PASSES - 2) * len(PLACES))
+        return {finding.kind for finding in (*judge.judge_records(history, self.logs), *stalls)}
+
+
+def lose_a_record(run):
+    run.logs[run.place(WIDE)].pop(run.chance.randrange(PASSES))
+
+
+def empty_a_partition(run):
+    run.logs[run.place(WIDE)].clear()
+
+
+def write_a_record_twice(run):
+    log = run.logs[run.place(WIDE)]
+    log.append((PASSES, run.chance.choice(log)[1]))
+
+
+def swap_two_records(run):
+    log = run.logs[run.place(WIDE)]
+    log[0], log[2] = (0, log[2][1]), (2, log[0][1])
+
+
+def add_a_record_of_another_partition(run):
+    run.logs[run.place(WIDE)].append((PASSES, run.logs[WIDE, 100][0][1]))
+
+
+def skip_a_record(run):
+    offset = run.chance.randrange(PASSES - 1)
+    run.drop_lines("one", "read {} {}".format(*run.place(WIDE)), offset, offset)
+
+
+def read_an_aborted_record(run):
+    run.lines["two"].insert(0, "read copy-two 3 1 aborted")
+
+
+def commit_an_aborted_record(run):
+    run.logs[run.place("copy-one")].insert(1, (1, "aborted"))
+
+
+def copy_a_record_twice(run):
+    log = run.logs[run.place("copy-one")]
+    log.append((2 * PASSES, log[-1][1]))
+
+
+def leave_a_record_out_of_the_copy(run):
+    place = run.place("copy-two")
+    run.drop_lines("two", "read {} {}".format(*place), 2, 2)
+    del run.logs[place][1]
+
+
+def stop_reading_one_partition(run):
+    run.drop_lines("one", f"read {WIDE} {run.chance.randrange(WIDE_PARTITIONS)}", PASSES - 2)
+
+
+def stop_copying_one_partition(run):
+    run.drop_lines("two", "read {} {}".format(*run.place("copy-two")), 4)
+
+
+def leave_a_record_without_an_answer(run):
+    run.drop_lines("one", "acked {} {}".format(*run.place(WIDE)), 0, 0)
+
+
+def stop_writing(run):
+    run.drop_lines("two", "acked", PASSES - 2)
+
+
+SPOILED = {lose_a_record: {"lost", "vanished"}, empty_a_partition: {"lost", "vanished"},
+           write_a_record_twice: {"doubled"}, swap_two_records: {"reordered", "wrong offset", "vanished", "skipped"},
+           add_a_record_of_another_partition: {"foreign"}, skip_a_record: {"skipped"},
+           read_an_aborted_record: {"aborted record read"}, commit_an_aborted_record: {"wrong copy", "skipped"},
+           copy_a_record_twice: {"wrong copy"}, leave_a_record_out_of_the_copy: {"wrong copy"},
+           stop_reading_one_partition: {"stalled consumer"}, stop_copying_one_partition: {"stalled copy"},
+           leave_a_record_without_an_answer: {"stalled producer"}, stop_writing: {"stalled producer"}}
+
+
+@pytest.mark.parametrize("spoil", SPOILED)
+def test_a_spoiled_history_is_rejected(spoil):
+    for seed in range(5):
+        run = Run(seed)
+        assert run.kinds() == set()
+        spoil(run)
+        assert run.kinds() == SPOILED[spoil], seed
+
+
+def test_a_group_may_read_records_again():
+    run = Run(0)
+    run.lines["one"] += [line for line in run.lines["one"] if line.startswith(f"read {WIDE} 7 ")][2:]
+    assert run.kinds() == set()
+
+
+@pytest.mark.parametrize("is_written", [False, True])
+def test_a_failed_record_counts_neither_as_lost_nor_as_reordered(is_written):
+    run = Run(0)
+    run.sent["-5"] = "one", (LEDGER, 0)
+    run.lines["one"].append(f"failed {LEDGER} 0 -5 timed out")
+    run.logs[LEDGER, 0] += [(PASSES, "-5")] if is_written else []
+    assert run.kinds() == {"failed"}
+
+
+@pytest.mark.parametrize("third, is_accepted", [
+    ({0: (4, 1, 111), 5: (9, 2, 222), 10: (10, 2, 333)}, True),  # a tail beyond the end is not committed yet
+    ({0: (4, 1, 111)}, False), ({}, False), ({0: (4, 1, 111), 5: (9, 3, 222)}, False), ({0: (4, 1, 112), 5: (9, 2, 222)}, False)])
+def test_replicas_must_be_equal_up_to_the_end(third, is_accepted):
+    whole = {0: (4, 1, 111), 5: (9, 2, 222)}
+    assert (not list(judge.judge_replicas((WIDE, 0), {1: whole, 2: whole, 3: third}, end=10))) == is_accepted
+
+
+def test_the_long_form_has_each_cluster_application_and_event():
+    plans = [plan.Plan(seed) for seed in plan.LONG_SEEDS]
+    assert len({(each.is_combined, each.is_dynamic, each.has_tls, each.kafka) for each in plans}) == 16
+    assert {name for each in plans for name in each.applications} == set(plan.applications.NAMES)
+    events = {name for each in plans for name in itertools.islice(each.events(), plan.LONG_ROUNDS)}
+    assert events == {*plan.ROUTINE, *plan.FAULTS, "upgrade", "switch_from_java"} and all(hasattr(Events, name) for name in events)
