@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from tests.interop.systems.drill import judge, plan
+from tests.interop.systems.drill import judge, known_faults, plan
 from tests.interop.systems.drill.events import Events
 from tests.interop.systems.drill.judge import LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS
 
@@ -152,9 +152,41 @@ def test_replicas_must_be_equal_up_to_the_end(third, is_accepted):
     assert (not list(judge.judge_replicas((WIDE, 0), {1: whole, 2: whole, 3: third}, end=10))) == is_accepted
 
 
+def leaders(*ids):
+    return [{"topicId": "t", "partitionId": 0, "leader": each} for each in ids]
+
+
+HANGS, REFUSED = "send_offsets_to_transaction ignores its timeout", "Error: OUT_OF_ORDER_SEQUENCE_NUMBER"
+
+
+@pytest.mark.parametrize("kind, who, event, messages, changes, is_known", [
+    ("stalled consumer", "librdkafka-2.1", "restart", "", leaders(2, 1), True),
+    ("stalled consumer", "librdkafka-2.1", "preferred_election", "", leaders(1), False),
+    ("stalled consumer", "librdkafka-2.1", "preferred_election", "", leaders(1, 1), False),  # as 0.3.0 moves a leader
+    ("stalled consumer", "librdkafka-2.1", "upgrade", "", leaders(1, 1), True),
+    ("stalled consumer", "java-2.8", "restart", "", leaders(2, 1), False),
+    ("skipped", "librdkafka-2.1", "restart", "", leaders(2, 1), False),
+    ("stalled copy", "librdkafka-2.16", "kill_all", HANGS, [], True),
+    ("stalled copy", "librdkafka-2.16", "kill_all", "", [], False),
+    ("doubled", "java-4.4", "kill_all", REFUSED, [], True),
+    ("doubled", "java-4.4", "kill_all", "", [], False),
+    ("doubled", "java-4.4", "rolling_restart", REFUSED, [], False),
+    ("lost", "java-4.4", "kill_all", REFUSED, [], False)])
+def test_a_known_fault_needs_all_its_signs(kind, who, event, messages, changes, is_known):
+    signs = known_faults.Signs(event, messages, changes)
+    assert (known_faults.recognize(judge.Finding(kind, who, ""), signs) is not None) == is_known
+
+
 def test_the_long_form_has_each_cluster_application_and_event():
     plans = [plan.Plan(seed) for seed in plan.LONG_SEEDS]
     assert len({(each.is_combined, each.is_dynamic, each.has_tls, each.kafka) for each in plans}) == 16
     assert {name for each in plans for name in each.applications} == set(plan.applications.NAMES)
     events = {name for each in plans for name in itertools.islice(each.events(), plan.LONG_ROUNDS)}
-    assert events == {*plan.ROUTINE, *plan.FAULTS, "upgrade", "switch_from_java"} and all(hasattr(Events, name) for name in events)
+    assert events == {*plan.ROUTINE, *plan.FAULTS, "upgrade", "switch_from_java"}
+    assert all(hasattr(Events, name) for name in events)
+
+
+def test_the_seed_of_ci_has_what_the_faults_of_0_3_0_need():
+    chosen = plan.Plan(plan.CI_SEED)
+    assert chosen.is_combined and "librdkafka-2.1" in chosen.applications and not chosen.begins_with_upgrade
+    assert all(name.startswith(("java", "librdkafka")) for name in chosen.applications)

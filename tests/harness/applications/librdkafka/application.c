@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { kTimeoutMs = 60000, kMostRecords = 5000 };
@@ -18,6 +19,7 @@ static pthread_mutex_t producer_lock = PTHREAD_MUTEX_INITIALIZER;
 static rd_kafka_message_t* batch[kMostRecords];  // what the copy has read and not yet committed
 static int batch_size;
 static rd_kafka_resp_err_t copy_delivery;  // the result of the record that the copy wrote last
+static _Atomic time_t offsets_overdue_at;  // 0 unless the copy is sending its offsets
 
 static void set(rd_kafka_conf_t* settings, const char* key, const char* value) {
   char text[512];
@@ -93,6 +95,7 @@ static void print_delivery(rd_kafka_t* client, const rd_kafka_message_t* record,
 
 static void* watch_producer(void* unused) {
   for (;; usleep(25000)) {
+    if (offsets_overdue_at == time(NULL)) fputs("send_offsets_to_transaction ignores its timeout\n", stderr);
     pthread_mutex_lock(&producer_lock);
     rd_kafka_poll(producer, 0);
     if (reports_fatal_error(producer, "producer")) {
@@ -163,8 +166,10 @@ static bool commit_batch(rd_kafka_t* writer, rd_kafka_t* reader) {
     position->offset = batch[i]->offset + 1;
     ok = is_ok(send_value(writer, copy_topic, batch[i]->partition, batch[i]->payload, batch[i]->len));
   }
-  ok = ok && succeeds(rd_kafka_send_offsets_to_transaction(writer, offsets, group, kTimeoutMs)) &&
-       succeeds(rd_kafka_commit_transaction(writer, -1));
+  offsets_overdue_at = time(NULL) + kTimeoutMs / 1000 + 5;
+  ok = ok && succeeds(rd_kafka_send_offsets_to_transaction(writer, offsets, group, kTimeoutMs));
+  offsets_overdue_at = 0;
+  ok = ok && succeeds(rd_kafka_commit_transaction(writer, -1));
   rd_kafka_consumer_group_metadata_destroy(group);
   rd_kafka_topic_partition_list_destroy(offsets);
   return ok;

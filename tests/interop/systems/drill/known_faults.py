@@ -2,7 +2,9 @@
 
 An entry needs a run in which Java's controller has shown it too, and signs that a fault of Hayward's would lack.
 """
+import collections
 import dataclasses
+import re
 
 STALLED_READER = ("stalled consumer", "stalled copy")
 
@@ -15,6 +17,10 @@ class Signs:
     messages: str  # of the finding's application
     changes: list  # the data of the round's PartitionChangeRecords
 
+    def has_two_epochs(self):
+        epochs = collections.Counter((change["topicId"], change["partitionId"]) for change in self.changes if "leader" in change)
+        return max(epochs.values(), default=0) >= 2
+
     def has_needless_epoch(self):
         """Whether a partition got a new leader epoch and nothing else, which Java's controller never writes."""
         leaders = {}
@@ -26,9 +32,22 @@ class Signs:
         return False
 
 
-def librdkafka_validation_loop(finding, signs):
-    """Two changes of a leader in a short time make it flood a broker with OffsetForLeaderEpoch (librdkafka's issue 4425)."""
-    return finding.who == "librdkafka-2.1" and finding.kind in STALLED_READER and not signs.has_needless_epoch()
+def sequence_refused_after_a_crash(finding, signs):
+    """After all brokers were killed, one can refuse a producer's next batch, and the producer then repeats written ones."""
+    is_refused = re.search(r"(?i)out.?of.?order.?sequence", signs.messages) is not None
+    return signs.event in ("kill_all", "whole_restart") and finding.kind in ("doubled", "failed") and is_refused
+
+
+def librdkafka_stall_after_two_leaders(finding, signs):
+    """If a leader changes again while it validates an offset, it can ask in vain forever (librdkafka's issue 4425)."""
+    is_stalled = finding.who == "librdkafka-2.1" and finding.kind in STALLED_READER
+    return is_stalled and signs.has_two_epochs() and not signs.has_needless_epoch()
+
+
+def librdkafka_lost_coordinator(finding, signs):
+    """It waits forever for a coordinator that was missing in one Metadata response (librdkafka's issues 5456 and 5511)."""
+    is_hanging = "send_offsets_to_transaction ignores its timeout" in signs.messages
+    return finding.who == "librdkafka-2.16" and finding.kind == "stalled copy" and is_hanging
 
 
 def stall_under_the_last_release(finding, signs):
@@ -37,7 +56,8 @@ def stall_under_the_last_release(finding, signs):
     return is_affected and finding.kind in STALLED_READER and signs.event == "upgrade" and signs.has_needless_epoch()
 
 
-KNOWN = (librdkafka_validation_loop, stall_under_the_last_release)
+KNOWN = (sequence_refused_after_a_crash, librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator,
+         stall_under_the_last_release)
 
 
 def recognize(finding, signs):
