@@ -156,6 +156,16 @@ def reassign(topic: str, replicas: list[int]) -> bytes:
     return frame((45, 0), struct.pack(">ib", 60_000, 2) + text(topic) + struct.pack(">bi", 2, 0) + numbers(replicas) + bytes(3))
 
 
+def reassigned(answer: bytes) -> int:
+    """The error of the whole request or of the only partition in a response to reassign()."""
+    r = Reader(answer)
+    r.take("i"), r.tags(), r.take("i")
+    if error := r.take("h"):
+        return error
+    r.text(), r.varint(), r.text(), r.varint(), r.take("i")
+    return r.take("h")
+
+
 def error_after_throttle_time(answer: bytes) -> int:
     """The error of the whole request in a response to Fetch or BrokerHeartbeat."""
     return int.from_bytes(answer[9:11], "big", signed=True)

@@ -7,6 +7,7 @@ same seed does not give the same run. With HAYWARD_TEST_CONTROLLER=java, Java's 
 """
 import collections
 import contextlib
+import dataclasses
 import itertools
 import time
 
@@ -14,10 +15,12 @@ import pytest
 
 from tests.harness import applications, kafka_jars, last_release
 from tests.harness.machine import Machine
+from tests.harness.processes import LONG
 from tests.interop.systems.drill import audit, known_faults
+from tests.interop.systems.drill.administrator import Administrator
 from tests.interop.systems.drill.events import Events
 from tests.interop.systems.drill.plan import FAULTS, ROUNDS, SEEDS, Plan
-from tests.interop.systems.drill.site import Site
+from tests.interop.systems.drill.site import HAS_DISKS, Site
 from tests.interop.systems.drill.traffic import Traffic
 
 
@@ -38,39 +41,45 @@ class Drill:
         self.plan, self.site = plan, Site(plan, folder, cleanup)
         self.site.revive()
         self.site.wait_whole()
-        self.traffic = Traffic(self.site, cleanup)
+        self.administrator = Administrator(self.site, cleanup)
+        self.traffic = Traffic(self.site, self.administrator, cleanup)
         self.seen, self.unexplained, self.counts = set(), [], collections.Counter()
         self.expect_progress()
+        self.audited = self.site.led_quorum()["high_watermark"]
 
     def expect_progress(self):
         stalls, _ = audit.wait_for_progress(self.traffic)
         assert not stalls, f"new applications make no progress: {stalls}; before: {self.unexplained}"
 
     def play(self, number, name):
-        begun, since = time.monotonic(), self.site.quorum()["high_watermark"]
+        begun, since = time.monotonic(), self.audited
+        leaders = {place: each.leader for place, each in self.site.partitions().items()}
         events = Events(self.site, self.traffic, self.plan.chance(number))
         print(f"{time.strftime('%T')} round {number}: {name}", end="", flush=True)
         events.play(name, is_fault=name in FAULTS)
         whole = time.monotonic()
+        self.administrator.expect_success(events.chance)
         stalls, last = audit.wait_for_progress(self.traffic)
-        print(f" {', '.join(events.story)}; {len(events.slow)} slow links; whole after {whole - begun:.0f} s; progress after "
-              f"{time.monotonic() - whole:.0f} s, last by {', '.join(sorted({each.who for each in last}))}", flush=True)
+        print(f" {', '.join(events.story)}; {len(events.slow)} slow links; whole after {whole - begun:.0f} s; progress "
+              f"after {time.monotonic() - whole:.0f} s, last by {', '.join(sorted({each.who for each in last}))}", flush=True)
         self.site.islands.heal()
         self.counts.update({"rounds": 1, name: 1, "unsynced_bytes_lost": events.lost_bytes})
-        self.classify(f"round {number}, {name}", name, since, stalls + audit.audit(self.site, self.traffic, since, events.touched))
+        findings, self.audited = audit.audit(self.site, self.traffic, since, events.touched)
+        findings = [each for each in (*events.stalls, *stalls, *findings) if each not in self.seen]
+        signs = known_faults.Signs(name, events.has_killed_all, "", leaders,
+                                   audit.leader_changes(self.site, since) if findings else [])
+        self.classify(f"round {number}, {name}", findings, signs)
         for application in {stall.who for stall in stalls}:
             self.traffic.restart(application)
         if stalls:
             self.expect_progress()
 
-    def classify(self, title, event, since, findings):
+    def classify(self, title, findings, signs):
         messages = {name: application.new_messages() for name, application in self.traffic.applications.items()}
-        findings = [finding for finding in findings if finding not in self.seen]
         self.seen.update(findings)
-        changes = [each["data"] for each in audit.metadata_records(self.site, "PartitionChangeRecord", since)] if findings else []
         groups = collections.defaultdict(list)
         for finding in findings:
-            known = known_faults.recognize(finding, known_faults.Signs(event, messages.get(finding.who, ""), changes))
+            known = known_faults.recognize(finding, dataclasses.replace(signs, messages=messages.get(finding.who, "")))
             groups[known, finding.kind, finding.who].append(finding)
         self.counts.update({known for known, _, _ in groups if known})
         for (known, _, _), (first, *others) in groups.items():
@@ -81,6 +90,7 @@ class Drill:
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_applications_lose_nothing_and_go_on(machine, tmp_path, tell, seed):
+    assert HAS_DISKS or not LONG, "without loop devices, a power cut and a full disk are mere kills"
     plan = Plan(seed)
     print(f"\n{time.strftime('%T')} {plan}", flush=True)
     with contextlib.ExitStack() as cleanup:
@@ -89,7 +99,7 @@ def test_applications_lose_nothing_and_go_on(machine, tmp_path, tell, seed):
             drill.play(number, name)
     history = drill.traffic.history
     tell(seed=seed, **drill.counts, acknowledged_records=len(history.acknowledged), failed_records=len(history.failed),
-         aborted_transactions=history.aborts, new_topics=len(drill.traffic.new_topics),
-         reassignments=drill.traffic.reassignments, findings=len(drill.unexplained))
+         aborted_transactions=history.aborts, new_topics=len(drill.administrator.new_topics),
+         reassignments=drill.administrator.reassignments, findings=len(drill.unexplained))
     assert not drill.unexplained, f"HAYWARD_SEEDS={seed}, {plan}\n" + "\n".join(drill.unexplained)
-    assert history.aborts > 0 and drill.traffic.new_topics
+    assert history.aborts > 0

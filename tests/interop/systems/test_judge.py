@@ -152,29 +152,34 @@ def test_replicas_must_be_equal_up_to_the_end(third, is_accepted):
     assert (not list(judge.judge_replicas((WIDE, 0), {1: whole, 2: whole, 3: third}, end=10))) == is_accepted
 
 
-def leaders(*ids):
-    return [{"topicId": "t", "partitionId": 0, "leader": each} for each in ids]
+def test_missing_replicas_are_not_equal_ones():
+    assert {finding.kind for finding in judge.judge_replicas((WIDE, 0), {1: {}, 2: {}, 3: {}}, end=10)} == {"short replica"}
 
 
 HANGS, REFUSED = "send_offsets_to_transaction ignores its timeout", "Error: OUT_OF_ORDER_SEQUENCE_NUMBER"
 
 
-@pytest.mark.parametrize("kind, who, event, messages, changes, is_known", [
-    ("stalled consumer", "librdkafka-2.1", "restart", "", leaders(2, 1), True),
-    ("stalled consumer", "librdkafka-2.1", "preferred_election", "", leaders(1), False),
-    ("stalled consumer", "librdkafka-2.1", "preferred_election", "", leaders(1, 1), False),  # as 0.3.0 moves a leader
-    ("stalled consumer", "librdkafka-2.1", "upgrade", "", leaders(1, 1), True),
-    ("stalled consumer", "java-2.8", "restart", "", leaders(2, 1), False),
-    ("skipped", "librdkafka-2.1", "restart", "", leaders(2, 1), False),
-    ("stalled copy", "librdkafka-2.16", "kill_all", HANGS, [], True),
-    ("stalled copy", "librdkafka-2.16", "kill_all", "", [], False),
-    ("doubled", "java-4.4", "kill_all", REFUSED, [], True),
-    ("doubled", "java-4.4", "kill_all", "", [], False),
-    ("doubled", "java-4.4", "rolling_restart", REFUSED, [], False),
-    ("lost", "java-4.4", "kill_all", REFUSED, [], False)])
-def test_a_known_fault_needs_all_its_signs(kind, who, event, messages, changes, is_known):
-    signs = known_faults.Signs(event, messages, changes)
-    assert (known_faults.recognize(judge.Finding(kind, who, ""), signs) is not None) == is_known
+@pytest.mark.parametrize("kind, who, event, messages, leaders, is_known", [
+    ("stalled consumer", "librdkafka-2.1", "restart", "", {7: [2, 1]}, True),
+    ("stalled consumer", "librdkafka-2.1", "preferred_election", "", {7: [2]}, False),
+    ("stalled consumer", "librdkafka-2.1", "preferred_election", "", {7: [2], 8: [2, 3]}, False),
+    ("stalled consumer", "librdkafka-2.1", "preferred_election", "", {7: [2, 2]}, False),  # as 0.3.0 moves a leader
+    ("stalled consumer", "librdkafka-2.1", "preferred_election", "", {7: [1, 2]}, False),
+    ("stalled consumer", "librdkafka-2.1", "upgrade", "", {7: [2, 2]}, True),
+    ("stalled consumer", "java-2.8", "restart", "", {7: [2, 1]}, False),
+    ("skipped", "librdkafka-2.1", "restart", "", {7: [2, 1]}, False),
+    ("stalled copy", "librdkafka-2.16", "kill_all", HANGS, {}, True),
+    ("stalled copy", "librdkafka-2.16", "kill_all", "", {}, False),
+    ("doubled", "java-4.4", "kill_all", REFUSED, {}, True),
+    ("doubled", "java-4.4", "kill_all", "", {}, False),
+    ("doubled", "java-4.4", "rolling_restart", REFUSED, {}, False),
+    ("failed", "java-4.4", "kill_all", REFUSED, {}, False),
+    ("lost", "java-4.4", "kill_all", REFUSED, {}, False)])
+def test_a_known_fault_needs_all_its_signs(kind, who, event, messages, leaders, is_known):
+    """Broker 1 leads at first, and partition 7 is the one that stalls."""
+    changes = [((WIDE, partition), {"leader": leader}) for partition, ids in leaders.items() for leader in ids]
+    signs = known_faults.Signs(event, event == "kill_all", messages, dict.fromkeys(PLACES, 1), changes)
+    assert (known_faults.recognize(judge.Finding(kind, who, "timed out", ((WIDE, 7),)), signs) is not None) == is_known
 
 
 def test_the_long_form_has_each_cluster_application_and_event():

@@ -14,6 +14,8 @@ import org.apache.kafka.common.serialization.*;
 public final class Application {
   private static final Map<String, Object> CONNECTION = new HashMap<>();
   private static final Duration SECOND = Duration.ofSeconds(1);
+  // As in librdkafka. On a busy machine, the restart of a whole cluster can outlast Java's defaults.
+  private static final int PATIENCE_MS = 300_000;
 
   private interface Part {
     void run() throws Exception;
@@ -77,7 +79,7 @@ public final class Application {
 
   private static void produce(BufferedReader input) throws Exception {
     var fatal = new AtomicReference<Exception>();
-    try (var producer = newProducer(Map.of())) {
+    try (var producer = newProducer(Map.of("max.block.ms", PATIENCE_MS, "delivery.timeout.ms", PATIENCE_MS))) {
       while (fatal.get() == null) {
         String line = input.readLine();
         if (line == null) System.exit(0);

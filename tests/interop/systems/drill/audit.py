@@ -43,26 +43,31 @@ def batches_in(folder):
 
 
 def compare_replicas(site, ends):
-    partitions, nodes = site.partitions(site.brokers[0]), {node.node_id: node for node in site.brokers}
+    partitions, nodes = site.partitions(), {node.node_id: node for node in site.brokers}
     for (topic, partition), end in ends.items():
-        replicas = {node: batches_in(nodes[node].data / f"{topic}-{partition}") for node in partitions[topic, partition][0]}
+        replicas = {node: batches_in(nodes[node].data / f"{topic}-{partition}") for node in partitions[topic, partition].replicas}
         yield from judge.judge_replicas((topic, partition), replicas, end)
 
 
 def compare_metadata(site, committed):
-    """A log can begin with a snapshot, and a broker's can lag, so only the common part counts."""
-    logs = {node.node_id: batches for node in site.nodes if (batches := batches_in(node.metadata_log))}
-    begin, end = max(map(min, logs.values())), min(committed, *map(max, logs.values()))
-    common = {node: {first: batch for first, batch in batches.items() if first >= begin} for node, batches in logs.items()}
-    return judge.judge_replicas("the metadata log", common, end)
+    """Each log is compared with the leader's. A log can begin with a snapshot, and a pure broker's can lag."""
+    leader = site.leader()
+    whole = batches_in(leader.metadata_log)
+    for node in site.nodes:
+        own = batches_in(node.metadata_log)
+        begin = max(min(own, default=0), min(whole))
+        end = committed if node.is_voter or not own else min(committed, max(own))
+        logs = {each.node_id: {first: batch for first, batch in batches.items() if first >= begin}
+                for each, batches in ((leader, whole), (node, own))}
+        yield from judge.judge_replicas("the metadata log", logs, end) if begin < end else ()
 
 
-def find_strays(site, traffic):
+def find_strays(site, administrator):
     """Kafka rightly sets a replica aside that was moved away while its broker was down."""
     for node in site.brokers:
         for folder in node.data.glob("*-stray"):
             topic, _, partition = folder.name.rpartition(".")[0].rpartition("-")
-            if partition != "0" or (node.node_id, topic) not in traffic.moved_away:
+            if partition != "0" or (node.node_id, topic) not in administrator.moved_away:
                 yield Finding("stray replica", node.name, folder.name)
 
 
@@ -78,12 +83,18 @@ def find_fences(site, since, touched):
             yield Finding("healthy broker fenced", f"node-{record['data']['brokerId']}", f"at offset {record['offset']}")
 
 
+def leader_changes(site, since):
+    """The place and the fields of each PartitionChangeRecord that raises a leader epoch."""
+    topics = {file.read_text().split()[-1]: file.parent.name.removesuffix("-0")
+              for node in site.brokers for file in node.data.glob("*-0/partition.metadata")}
+    changes = (record["data"] for record in metadata_records(site, "PartitionChangeRecord", since))
+    return [((topics.get(change.pop("topicId")), change.pop("partitionId")), change) for change in changes if "leader" in change]
+
+
 def audit(site, traffic, since, touched):
-    with traffic.without_changes():
-        history = traffic.listen()
-        committed = site.quorum().get("high_watermark", since)
+    """Returns the findings, and the offset of the metadata log up to which they go."""
+    with traffic.administrator.pause():
+        history, committed = traffic.listen(), site.led_quorum()["high_watermark"]
         logs, ends = read_logs(site)
-        missing = [topic for topic in traffic.new_topics if (topic, 0) not in logs]
-        return [*judge.judge_records(history, logs), *compare_replicas(site, ends),
-                *compare_metadata(site, committed), *find_strays(site, traffic), *find_fences(site, since, touched),
-                *(Finding("lost topic", "administrator", topic) for topic in missing)]
+        return [*judge.judge_records(history, logs), *compare_replicas(site, ends), *compare_metadata(site, committed),
+                *find_strays(site, traffic.administrator), *find_fences(site, since, touched)], committed

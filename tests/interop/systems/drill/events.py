@@ -8,6 +8,7 @@ import time
 
 from tests.harness import migration_guide
 from tests.harness.processes import CLUSTER_ID, wait_until
+from tests.interop.systems.drill import audit
 from tests.interop.systems.drill.judge import WIDE
 from tests.interop.systems.drill.site import JAVA, RECOVERY_S, UNDER_TEST
 
@@ -16,6 +17,9 @@ GRACE_S = 30  # as long as Kubernetes waits before it kills a process
 # These keep what is on the disks. Kafka itself loses records if a second replica fails beside a lost tail or disk.
 CAN_COINCIDE = ("kill_broker", "kill_controller", "freeze_broker", "freeze_controller", "unplug", "isolate",
                 "cut_one_way", "lose_packets")
+# The other nodes can do all the work during these.
+CAN_LAST = ("kill_broker", "kill_controller", "freeze_broker", "freeze_controller", "freeze_machine", "unplug", "cut_power",
+            "wipe_disk")
 
 
 class Events:
@@ -26,7 +30,7 @@ class Events:
         self.leader = site.leader()
         self.ending = contextlib.ExitStack()
         self.story, self.touched = [], set()  # the choices in words, and the ids of the nodes that were hit
-        self.lost_bytes = 0
+        self.lost_bytes, self.has_killed_all, self.stalls = 0, False, []
         self.slow = [node for node in site.nodes if chance.random() < 0.7] if chance.random() < 0.5 else []
 
     def play(self, name, is_fault):
@@ -40,6 +44,9 @@ class Events:
                 seconds = self.chance.uniform(*self.chance.choice([(0.2, 5), (0.2, 5), (5, 15)]))
                 self.story.append(f"for {seconds:.1f} s")
                 time.sleep(seconds)
+                if self.chance.random() < 0.3 and name in CAN_LAST and len(self.touched) == 1:
+                    self.story.append("and until the applications go on")
+                    self.stalls, _ = audit.wait_for_progress(self.traffic)
         self.slow_down_links()
         self.site.revive()
         self.site.wait_whole()
@@ -92,10 +99,12 @@ class Events:
             self.stop_and_start(node, node.release)
 
     def whole_restart(self):
-        """Pure brokers stop first, because they need a controller for that."""
-        self.site.stop([node for node in self.site.nodes if not node.is_voter], GRACE_S)
-        if late := self.site.stop(self.site.voters, GRACE_S):
-            self.story.append(f"{len(late)} killed after the grace period")
+        """Pure brokers stop first, because they need a controller for that. The last combined nodes have none."""
+        late = self.site.stop([node for node in self.site.nodes if not node.is_voter], GRACE_S)
+        late += self.site.stop(self.site.voters, GRACE_S)
+        assert all(node.is_broker for node in late), "a pure controller did not stop"
+        self.story.append(f"{len(late)} killed after the grace period")
+        self.has_killed_all = bool(late)
         self.start_one_by_one()
 
     def start_one_by_one(self):
@@ -107,30 +116,33 @@ class Events:
         self.switch(self.site.voters, UNDER_TEST)
 
     def switch_to_java(self):
-        nodes = self.chance.sample(self.site.voters, self.chance.randint(1, 3))
-        self.story += [node.name for node in nodes]
-        self.switch(nodes, JAVA)
+        self.site.switched = self.chance.sample(self.site.voters, self.chance.randint(1, 3))
+        self.story += [node.name for node in self.site.switched]
+        self.switch(self.site.switched, JAVA)
 
     def switch_from_java(self):
-        self.switch([node for node in self.site.voters if node.release is JAVA], UNDER_TEST)
+        self.switch(self.site.switched, UNDER_TEST)
 
     def preferred_election(self):
         """Makes one broker the preferred leader of all its partitions of the wide topic, as a balancer does."""
         broker, file = self.chance.choice(self.site.brokers), self.site.folder / "reassignment.json"
-        self.story.append(broker.name)
-        with self.traffic.without_changes():
-            moves = [{"topic": topic, "partition": partition, "replicas": sorted(replicas, key=lambda each: each != broker.node_id)}
-                     for (topic, partition), (replicas, _) in self.site.partitions(broker).items() if topic == WIDE]
+        with self.traffic.administrator.pause():
+            own = {place: each for place, each in self.site.partitions().items()
+                   if place[0] == WIDE and broker.node_id in each.replicas}
+            moves = [{"topic": topic, "partition": partition,
+                      "replicas": sorted(each.replicas, key=lambda node: node != broker.node_id)}
+                     for (topic, partition), each in own.items()]
             file.write_text(json.dumps({"version": 1, "partitions": moves}))
-            done = self.site.tool("reassign-partitions", "--execute", "--reassignment-json-file", file)
-            assert done.exit == 0, done
-        done = self.site.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions")
-        self.story.append(f"{done.out.count(f'{WIDE}-')} partitions named")
+            self.site.tool("reassign-partitions", "--execute", "--reassignment-json-file", file)
+            self.site.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions")
+            wait_until(f"{broker.name} leads all its partitions", lambda: all(
+                each.leader == broker.node_id for place, each in self.site.partitions().items() if place in own), RECOVERY_S, 1)
+        self.story.append(f"{sum(each.leader != broker.node_id for each in own.values())} partitions to {broker.name}")
 
     def drain(self):
         broker = self.chance.choice(self.site.brokers)
         self.story.append(broker.name)
-        with self.traffic.without_changes():
+        with self.traffic.administrator.pause():
             for command in ("drain", "restore", "fill"):
                 self.site.follow("replicas", command, broker.node_id, "--yes")
 
@@ -152,6 +164,7 @@ class Events:
             node.signal(signal.SIGKILL)
         for node in self.site.nodes:
             node.kill()
+        self.has_killed_all = True
         self.ending.callback(self.start_one_by_one)
 
     def freeze(self, node, pid):

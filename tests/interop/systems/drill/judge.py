@@ -24,6 +24,7 @@ class Finding:
     kind: str
     who: str
     what: str
+    places: tuple = ()  # of a stalled consumer or copy
 
     def __str__(self):
         return f"{self.kind} ({self.who}): {self.what}"
@@ -154,7 +155,8 @@ def judge_progress(history, first):
         for kind, topic, partitions in (("stalled consumer", WIDE, WIDE_PARTITIONS),
                                         ("stalled copy", copy_topic(application), LEDGER_PARTITIONS)):
             if unread := [partition for partition in range(partitions) if not is_new(reads.get((topic, partition)))]:
-                yield Finding(kind, application, f"nothing from {first} on in {len(unread)} partitions: {unread[:10]}")
+                yield Finding(kind, application, f"nothing from {first} on in {len(unread)} partitions: {unread[:10]}",
+                              tuple((topic, partition) for partition in unread))
         sent = (history.sent[value] for value in history.waiting if int(value) < first)
         if places := sorted({place for name, place in sent if name == application}):
             yield Finding("stalled producer", application, f"no answer before {first} in {len(places)} partitions: {places[:5]}")
@@ -170,3 +172,5 @@ def judge_replicas(place, replicas, end):
     for node, batches in below.items():
         if different := batches.items() ^ below[reference].items():
             yield Finding("different replicas", f"node {node}", f"{place} differs from node {reference} at {min(different)[0]}")
+        elif max((last for last, _, _ in batches.values()), default=-1) < end - 1:
+            yield Finding("short replica", f"node {node}", f"{place} ends before {end}")

@@ -6,6 +6,8 @@ import collections
 import dataclasses
 import re
 
+from tests.interop.systems.drill.judge import LEDGER
+
 STALLED_READER = ("stalled consumer", "stalled copy")
 
 
@@ -14,34 +16,39 @@ class Signs:
     """What else has happened in the round of a finding."""
 
     event: str
+    has_killed_all: bool
     messages: str  # of the finding's application
-    changes: list  # the data of the round's PartitionChangeRecords
+    leaders_before: dict  # place -> node id
+    leader_changes: list  # (place, fields of the record)
 
-    def has_two_epochs(self):
-        epochs = collections.Counter((change["topicId"], change["partitionId"]) for change in self.changes if "leader" in change)
-        return max(epochs.values(), default=0) >= 2
+    def has_two_epochs(self, places):
+        epochs = collections.Counter(place for place, _ in self.leader_changes)
+        return any(epochs[place] >= 2 for place in places)
 
     def has_needless_epoch(self):
         """Whether a partition got a new leader epoch and nothing else, which Java's controller never writes."""
-        leaders = {}
-        for change in self.changes:
-            partition = change["topicId"], change["partitionId"]
-            if change.keys() == {"topicId", "partitionId", "leader"} and leaders.get(partition) == change["leader"]:
+        leaders = dict(self.leaders_before)
+        for place, fields in self.leader_changes:
+            if fields == {"leader": leaders.get(place)}:
                 return True
-            leaders[partition] = change.get("leader", leaders.get(partition))
+            leaders[place] = fields["leader"]
         return False
 
 
 def sequence_refused_after_a_crash(finding, signs):
     """After all brokers were killed, one can refuse a producer's next batch, and the producer then repeats written ones."""
-    is_refused = re.search(r"(?i)out.?of.?order.?sequence", signs.messages) is not None
-    return signs.event in ("kill_all", "whole_restart") and finding.kind in ("doubled", "failed") and is_refused
+    text = {"doubled": signs.messages, "failed": finding.what}.get(finding.kind, "")
+    return signs.has_killed_all and re.search(r"(?i)out.?of.?order.?sequence", text) is not None
 
 
 def librdkafka_stall_after_two_leaders(finding, signs):
-    """If a leader changes again while it validates an offset, it can ask in vain forever (librdkafka's issue 4425)."""
+    """If a leader changes again while it validates an offset, it can ask in vain forever (librdkafka's issue 4425). Its
+    requests then crowd out those for other partitions. The copy also depends on the same partition of the ledger."""
+    places = [*finding.places, *((LEDGER, partition) for _, partition in finding.places if finding.kind == "stalled copy")]
     is_stalled = finding.who == "librdkafka-2.1" and finding.kind in STALLED_READER
-    return is_stalled and signs.has_two_epochs() and not signs.has_needless_epoch()
+    is_crowded_out = "Timed out OffsetForLeaderEpochRequest" in signs.messages
+    has_cause = signs.has_two_epochs(signs.leaders_before if is_crowded_out else places)
+    return is_stalled and has_cause and not signs.has_needless_epoch()
 
 
 def librdkafka_lost_coordinator(finding, signs):

@@ -1,4 +1,5 @@
 """Three voters and four brokers on machines with their own networks and disks, and what an operator does with them."""
+import collections
 import contextlib
 import dataclasses
 import json
@@ -20,10 +21,13 @@ from tests.harness.quorum import directory_id
 BROKERS, CONTROLLERS = (1, 2, 3, 4), (11, 12, 13)
 BROKER_PORT, CONTROLLER_PORT = 9092, 9093
 REPLICAS = 3
+HAS_DISKS = os.access("/dev/loop-control", os.W_OK)
 # All else has Kafka's defaults. With 50 partitions each, the internal topics would take much of a small machine's time.
 SETTINGS = {"default.replication.factor": REPLICAS, "min.insync.replicas": 2,
             "offsets.topic.num.partitions": 8, "transaction.state.log.num.partitions": 8}
 RECOVERY_S = 240  # seven JVMs may start on two busy cores
+
+Partition = collections.namedtuple("Partition", "leader replicas in_sync")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -100,14 +104,14 @@ class Site:
         cleanup.callback(cluster.end)
         self.voters = [node for node in self.nodes if node.is_voter]
         self.brokers = [node for node in self.nodes if node.is_broker]
+        self.switched = []  # the voters that a round has switched to Java
         self.bootstrap = ",".join(f"{node.host}:{BROKER_PORT}" for node in self.brokers)
         self.controllers = ",".join(f"{node.host}:{CONTROLLER_PORT}" for node in self.voters)
         self.configure()
 
     def make_node(self, node_id, folder, cleanup):
-        can_mount = os.access("/dev/loop-control", os.W_OK)
         size = "1G" if node_id in BROKERS else "256M"
-        return Node(self, node_id, folder, Disk(folder / "disk", cleanup, size) if can_mount else None)
+        return Node(self, node_id, folder, Disk(folder / "disk", cleanup, size) if HAS_DISKS else None)
 
     def configure(self):
         protocol, self.trust, self.client_settings, keys = "PLAINTEXT", None, {}, {}
@@ -154,7 +158,7 @@ class Site:
 
     def tool(self, name, *words):
         flag = "--admin.config" if name == "leader-election" and self.plan.kafka == kafka_jars.OLDEST else "--command-config"
-        return self.jvm.tool(name, "--bootstrap-server", self.bootstrap, flag, self.client_file, *words, check=False)
+        return self.jvm.tool(name, "--bootstrap-server", self.bootstrap, flag, self.client_file, *words)
 
     # State.
 
@@ -163,39 +167,49 @@ class Site:
         done = self.hayward("quorum", "status", "--json", "--history", 0, "--timeout-ms", 3000)
         return json.loads(done.stdout) if done.returncode in (0, 1) else {}
 
+    def led_quorum(self):
+        return wait_until("the quorum has a leader", self.quorum, RECOVERY_S, 0.2)
+
     def leader(self):
-        leader = wait_until("the quorum has a leader", lambda: self.quorum().get("leader"), RECOVERY_S, 0.2)
+        leader = self.led_quorum()["leader"]
         return next(node for node in self.voters if node.node_id == leader)
 
-    def partitions(self, broker):
-        """What one broker tells clients: {(topic, partition): (replicas, in-sync replicas)}. It is None if the broker
-        does not answer, or does not list all brokers."""
+    def ask_for_partitions(self, broker):
+        """What one broker tells clients about each place, or None if it does not answer, or does not list all brokers."""
         tls = ["-X", "security.protocol=ssl", "-X", f"ssl.ca.location={self.trust}"] if self.trust else []
         done = subprocess.run(["kcat", "-L", "-J", "-m", "2", "-b", f"{broker.host}:{BROKER_PORT}", *tls],
                               capture_output=True, text=True, timeout=60)
         told = json.loads(done.stdout) if done.returncode == 0 else {"brokers": []}
         if len(told["brokers"]) < len(BROKERS):
             return None
-        return {(topic["topic"], each["partition"]): tuple([node["id"] for node in each[key]] for key in ("replicas", "isrs"))
+
+        def partition(each):
+            return Partition(each["leader"], *([node["id"] for node in each[key]] for key in ("replicas", "isrs")))
+        return {(topic["topic"], each["partition"]): partition(each)
                 for topic in told["topics"] for each in topic["partitions"]}
 
-    def trouble(self, may_move):
+    def partitions(self):
+        return wait_until("the partitions are listed", lambda: self.ask_for_partitions(self.brokers[0]), RECOVERY_S, 0.5)
+
+    def trouble(self, is_settled):
         """Why the cluster is not whole, or None. A node that has ended by itself fails the drill."""
         for node in self.nodes:
             assert node.alive(), f"{node.name} has ended with {node.process.returncode}:\n{node.log()[-3000:]}"
+        views = []
         for broker in sorted(self.brokers, key=lambda node: -node.process.pid):  # the youngest is usually the last
-            partitions = self.partitions(broker)
-            if partitions is None:
+            views.append(self.ask_for_partitions(broker))
+            if views[-1] is None:
                 return f"{broker.name} does not list all brokers"
-            behind = {place: lists for place, lists in partitions.items()
-                      if len(lists[1]) < REPLICAS or (len(lists[0]) > REPLICAS and not may_move)}
-            if behind:
-                return f"{broker.name} lists {len(behind)} partitions as moving or not in sync, such as {min(behind.items())}"
+            if behind := [(place, each) for place, each in views[-1].items() if len(each.in_sync) < REPLICAS]:
+                return f"{broker.name} lists {len(behind)} partitions that are not in sync, such as {behind[0]}"
+            if is_settled and not (views[-1] == views[0] and is_settled(views[0])):
+                return f"{broker.name} differs from another broker, or a change of a topic has not ended"
         quorum = self.quorum()
         return None if quorum.get("healthy") else f"the quorum is not healthy: {quorum}"
 
-    def wait_whole(self, may_move=True):
-        wait_until(lambda: self.trouble(may_move), lambda: not self.trouble(may_move), RECOVERY_S, 0.7)
+    def wait_whole(self, is_settled=None):
+        """With `is_settled`, all brokers must list the same partitions, and that function must accept them."""
+        wait_until(lambda: self.trouble(is_settled), lambda: not self.trouble(is_settled), RECOVERY_S, 0.7)
         for node in self.voters:
             has_child = node.controller_pid() != node.process.pid
             assert has_child == (node.is_broker and node.release is not JAVA), f"{node.name} runs the wrong controller"
