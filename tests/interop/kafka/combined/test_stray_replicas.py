@@ -40,6 +40,8 @@ def test_the_records_of_a_stray_replica_come_back(cluster):
     topic = nodes.create([(1,)])
     produce(nodes, topic, lost[:50], "-z", "lz4", "-X", "enable.idempotence=true")
     produce(nodes, topic, lost[50:], "-X", "transactional.id=writer")
+    # The commit is answered before its marker is written, and a stray replica would keep the transaction open.
+    wait_until("the transaction has ended", lambda: consume(nodes, topic, "-K:") == lost)
     nodes.stop(1)
     start_once_from(old_metadata, nodes)
     nodes.start(1)
