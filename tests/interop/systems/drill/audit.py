@@ -15,7 +15,7 @@ def wait_for_progress(traffic):
     """Returns the stalls that remain when the time is up, and those that were the last to end."""
     first, deadline, last = traffic.next_value, time.monotonic() + PROGRESS_S, []
     traffic.hurry()
-    while (stalls := list(judge.judge_progress(traffic.listen(), first))) and time.monotonic() < deadline:
+    while (stalls := traffic.stalls_since(first)) and time.monotonic() < deadline:
         last = stalls
         time.sleep(0.25)
     return stalls, last

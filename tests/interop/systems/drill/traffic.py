@@ -8,7 +8,7 @@ import threading
 from tests.harness import applications
 from tests.harness.processes import Process
 from tests.interop.systems.drill.administrator import NEW_PARTITIONS
-from tests.interop.systems.drill.judge import LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS, History
+from tests.interop.systems.drill.judge import LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS, History, judge_progress
 
 TICK_S, WIDE_PER_TICK, TICKS_PER_LEDGER = 1, 10, 4
 
@@ -117,14 +117,20 @@ class Traffic:
                 for line in application.new_lines():
                     self.history.add(name, line)
 
-    def listen(self):
-        """Returns a copy of the history, with all that the applications have reported."""
+    def look_at_history(self, look):
+        """Returns what `look` makes of the history, with all that the applications have reported."""
         assert self.thread.is_alive()
         for application in self.applications.values():
             assert application.alive(), f"{application.name} has ended:\n{application.log()[-3000:]}"
         self.take_lines()
         with self.lock:
-            return self.history.copy()
+            return look(self.history)
+
+    def listen(self):
+        return self.look_at_history(History.copy)
+
+    def stalls_since(self, first):
+        return self.look_at_history(lambda history: list(judge_progress(history, first)))
 
     def restart(self, name):
         """The records that were on their way will get no answer."""
