@@ -18,6 +18,9 @@ from tests.harness.processes import wait_until
 
 CLONE_NEWNS = 0x20000
 SHUTDOWN, WITHOUT_FLUSH = 0x8004587D, 2  # an ioctl of ext4 and XFS
+# A user namespace cannot mount a loop device, so root stays what it is.
+AS_ROOT = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
+HAS_DISKS = os.access("/dev/loop-control", os.W_OK)
 
 
 def run(*command: object) -> None:
@@ -33,6 +36,11 @@ def shut_down(folder: pathlib.Path) -> None:
     os.close(descriptor)
 
 
+def unmount(folder: pathlib.Path) -> None:
+    """io_uring closes the files of an ended process a moment later."""
+    wait_until(f"{folder} is unmounted", lambda: subprocess.run(["umount", folder], capture_output=True).returncode == 0, 60, 0.1)
+
+
 class Disk:
     """An ext4 file system of its own, mounted at `folder` until `cleanup` is closed. It needs the real root user."""
 
@@ -42,17 +50,12 @@ class Disk:
         run("mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", self.image, size)
         cleanup.callback(self.image.unlink)
         run("mount", "-o", "loop", self.image, folder)
-        cleanup.callback(self.unmount)
-
-    def unmount(self) -> None:
-        """io_uring closes the files of an ended process a moment later."""
-        wait_until(f"{self.folder} is unmounted",
-                   lambda: subprocess.run(["umount", self.folder], capture_output=True).returncode == 0, 60, 0.1)
+        cleanup.callback(unmount, folder)
 
     def cut_power(self) -> None:
         """Drops all that has not reached the device, and mounts the disk again. Its processes must have ended."""
         shut_down(self.folder)
-        self.unmount()
+        unmount(self.folder)
         run("mount", "-o", "loop", self.image, self.folder)
 
     @contextlib.contextmanager

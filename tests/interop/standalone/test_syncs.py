@@ -14,7 +14,7 @@ import pytest
 
 from tests.harness import wire
 from tests.harness.hanging_disk import HangingDisks
-from tests.harness.machine import shut_down
+from tests.harness.machine import shut_down, unmount
 from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import CLUSTER_ID, listening, wait_until
 from tests.harness.quorum import Quorum
@@ -63,8 +63,7 @@ def mounted(image, folder, cluster, may_skip):
         yield
     finally:
         cluster.end()
-        # io_uring closes the files of an ended process a moment later.
-        wait_until("the file system is unmounted", lambda: subprocess.run(["umount", folder], capture_output=True).returncode == 0, 60, 0.1)
+        unmount(folder)
 
 
 def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, backend):

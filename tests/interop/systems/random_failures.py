@@ -14,13 +14,13 @@ import time
 import pytest
 
 from tests.harness import applications, kafka_jars, last_release
-from tests.harness.machine import Machine
+from tests.harness.machine import HAS_DISKS, Machine
 from tests.harness.processes import LONG
 from tests.interop.systems.drill import audit, known_faults
 from tests.interop.systems.drill.administrator import Administrator
 from tests.interop.systems.drill.events import Events
 from tests.interop.systems.drill.plan import FAULTS, ROUNDS, SEEDS, Plan
-from tests.interop.systems.drill.site import HAS_DISKS, Site
+from tests.interop.systems.drill.site import Site
 from tests.interop.systems.drill.traffic import Traffic
 
 

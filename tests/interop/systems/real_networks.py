@@ -2,7 +2,6 @@
 test_real_networks.py runs these tests in a process of their own; pytest does not collect them."""
 import contextlib
 import functools
-import os
 import re
 import signal
 import subprocess
@@ -12,7 +11,7 @@ import pytest
 
 from tests.harness import new_leaders
 from tests.harness.data_center import ASSIGNMENTS, BROKERS, DETECTION, RACK, RESTORE_S, VOTERS, DataCenter
-from tests.harness.machine import Machine
+from tests.harness.machine import HAS_DISKS, Machine
 from tests.harness.processes import LONG, wait_until
 from tests.harness.quorum import FAST_FAILOVER, fencings
 from tests.harness.stalls import repeat_after_stall
@@ -21,10 +20,6 @@ REPEATS = 10 if LONG else 1
 LONE_BROKER = 2  # the only one in its rack; it has a replica of each partition
 LATE_BROKER = 3
 SESSION_AND_MARGIN_S = 15
-
-
-def can_mount_disks():
-    return os.access("/dev/loop-control", os.W_OK)
 
 
 class Drill:
@@ -107,7 +102,7 @@ def center(tmp_path_factory):
     with contextlib.ExitStack() as cleanup:
         machine = Machine()
         cleanup.callback(machine.end)
-        made = DataCenter(machine, tmp_path_factory.mktemp("center"), cleanup, [LONE_BROKER] if can_mount_disks() else []).start("hayward")
+        made = DataCenter(machine, tmp_path_factory.mktemp("center"), cleanup, [LONE_BROKER] if HAS_DISKS else []).start("hayward")
         made.topic = made.kafka.create(ASSIGNMENTS, "min.insync.replicas=2")
         made.lenient_topic = made.kafka.create([(LONE_BROKER, LATE_BROKER, 1)], "min.insync.replicas=1")
         yield made
@@ -203,7 +198,7 @@ def test_the_observing_mode_tells_what_it_would_have_done(day):
     assert day.wait_counted("hayward_early_fences_total", 0) == 0
 
 
-@pytest.mark.skipif(not can_mount_disks(), reason="LEFT OUT: cannot mount a loop device")
+@pytest.mark.skipif(not HAS_DISKS, reason="LEFT OUT: cannot mount a loop device")
 @drill
 def test_a_broker_whose_disk_hangs_is_named_and_killing_it_frees_its_partitions(day):
     with contextlib.ExitStack() as cleanup, day.center.disks[LONE_BROKER].hanging():

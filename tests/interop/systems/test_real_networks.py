@@ -6,10 +6,9 @@ import sys
 
 import pytest
 
+from tests.harness.machine import AS_ROOT
 from tests.harness.processes import HAYWARD, ROOT
 
-# A user namespace cannot mount a loop device, so root stays what it is.
-AS_ROOT = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
 PROBE = """ip link add br9 type bridge && ip link add veth9 type veth peer name peer9 && mount --bind /etc/hosts /etc/hosts &&
 iptables -A INPUT -p tcp --syn -j REJECT --reject-with tcp-reset"""
 

@@ -13,7 +13,7 @@ from tests.harness.cluster import Cluster
 from tests.harness.combined import children_of, command_of_step, write_start_script
 from tests.harness.islands import Islands
 from tests.harness.jvm import Jvm
-from tests.harness.machine import Disk
+from tests.harness.machine import HAS_DISKS, Disk
 from tests.harness.other_systems import run
 from tests.harness.processes import CLUSTER_ID, HAYWARD, MetadataReplica, java_command, wait_until, write_properties
 from tests.harness.quorum import directory_id
@@ -21,7 +21,6 @@ from tests.harness.quorum import directory_id
 BROKERS, CONTROLLERS = (1, 2, 3, 4), (11, 12, 13)
 BROKER_PORT, CONTROLLER_PORT = 9092, 9093
 REPLICAS = 3
-HAS_DISKS = os.access("/dev/loop-control", os.W_OK)
 # All else has Kafka's defaults. With 50 partitions each, the internal topics would take much of a small machine's time.
 SETTINGS = {"default.replication.factor": REPLICAS, "min.insync.replicas": 2,
             "offsets.topic.num.partitions": 8, "transaction.state.log.num.partitions": 8}
