@@ -135,6 +135,12 @@ def test_a_group_may_read_records_again():
     assert run.kinds() == set()
 
 
+def test_an_old_value_after_a_new_one_is_no_stall():
+    run = Run(0)
+    run.lines["one"].append(f"read {WIDE} 7 0 7")
+    assert run.kinds() == set()
+
+
 @pytest.mark.parametrize("is_written", [False, True])
 def test_a_failed_record_counts_neither_as_lost_nor_as_reordered(is_written):
     run = Run(0)

@@ -149,12 +149,13 @@ def judge_progress(history, first):
     """Each consumer must have read a value from `first` on in each partition. Each producer must have written such a
     value, and have an answer for all older ones."""
     def is_new(read):
-        return bool(read) and read[-1][1].isdigit() and int(read[-1][1]) >= first
+        """An older value can come last, because a slow producer has written it."""
+        return any(value.isdigit() and int(value) >= first for _, value in reversed(read))
 
     for application, reads in history.reads.items():
         for kind, topic, partitions in (("stalled consumer", WIDE, WIDE_PARTITIONS),
                                         ("stalled copy", copy_topic(application), LEDGER_PARTITIONS)):
-            if unread := [partition for partition in range(partitions) if not is_new(reads.get((topic, partition)))]:
+            if unread := [partition for partition in range(partitions) if not is_new(reads.get((topic, partition), []))]:
                 yield Finding(kind, application, f"nothing from {first} on in {len(unread)} partitions: {unread[:10]}",
                               tuple((topic, partition) for partition in unread))
         sent = (history.sent[value] for value in history.waiting if int(value) < first)
