@@ -188,6 +188,21 @@ def test_a_known_fault_needs_all_its_signs(kind, who, event, messages, leaders, 
     assert (known_faults.recognize(judge.Finding(kind, who, "timed out", ((WIDE, 7),)), signs) is not None) == is_known
 
 
+ENDED = "error producer OUT_OF_ORDER_SEQUENCE_NUMBER: failed due to sequence desynchronization (actions Retry,{})"
+
+
+@pytest.mark.parametrize("kind, who, what, state, is_known", [
+    ("failed", "librdkafka-1.9", "_PURGE_QUEUE", "MsgPossiblyPersisted", True),
+    ("failed", "librdkafka-2.1", "OUT_OF_ORDER_SEQUENCE_NUMBER", "MsgPossiblyPersisted", True),
+    ("failed", "librdkafka-2.1", "OUT_OF_ORDER_SEQUENCE_NUMBER", "MsgPersisted", False),
+    ("failed", "librdkafka-2.1", "_MSG_TIMED_OUT", "MsgPossiblyPersisted", False),
+    ("failed", "librdkafka-2.3", "_PURGE_QUEUE", "MsgPossiblyPersisted", False),
+    ("lost", "librdkafka-2.1", "_PURGE_QUEUE", "MsgPossiblyPersisted", False)])
+def test_only_an_old_librdkafka_may_end_after_a_batch_without_an_answer(kind, who, what, state, is_known):
+    signs = known_faults.Signs("cut_power", False, ENDED.format(state), {}, [])
+    assert (known_faults.recognize(judge.Finding(kind, who, what), signs) is not None) == is_known
+
+
 def test_the_long_form_has_each_cluster_application_and_event():
     plans = [plan.Plan(seed) for seed in plan.LONG_SEEDS]
     assert len({(each.is_combined, each.is_dynamic, each.has_tls, each.kafka) for each in plans}) == 16

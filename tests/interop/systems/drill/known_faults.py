@@ -41,6 +41,15 @@ def sequence_refused_after_a_crash(finding, signs):
     return signs.has_killed_all and re.search(r"(?i)out.?of.?order.?sequence", text) is not None
 
 
+def librdkafka_sequence_after_a_timeout(finding, signs):
+    """Before 2.3, it counts a batch without an answer as written. If the next one overtakes its retry, the producer ends,
+    and fails all its records (librdkafka's pull request 4438)."""
+    is_affected = finding.who in ("librdkafka-1.9", "librdkafka-2.1")
+    is_consequence = finding.kind == "failed" and re.search("OUT_OF_ORDER_SEQUENCE_NUMBER|_PURGE_|_FATAL", finding.what)
+    has_ended = re.search("error producer .*(sequence desynchronization|rewound sequence).*MsgPossiblyPersisted", signs.messages)
+    return bool(is_affected and is_consequence and has_ended)
+
+
 def librdkafka_stall_after_two_leaders(finding, signs):
     """If a leader changes again while it validates an offset, it can ask in vain forever (librdkafka's issue 4425). Its
     requests then crowd out those for other partitions. The copy also depends on the same partition of the ledger."""
@@ -63,8 +72,8 @@ def stall_under_the_last_release(finding, signs):
     return is_affected and finding.kind in STALLED_READER and signs.event == "upgrade" and signs.has_needless_epoch()
 
 
-KNOWN = (sequence_refused_after_a_crash, librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator,
-         stall_under_the_last_release)
+KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_stall_after_two_leaders,
+         librdkafka_lost_coordinator, stall_under_the_last_release)
 
 
 def recognize(finding, signs):
