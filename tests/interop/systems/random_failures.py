@@ -52,7 +52,7 @@ class Drill:
         assert not stalls, f"new applications make no progress: {stalls}; before: {self.unexplained}"
 
     def play(self, number, name):
-        begun, since = time.monotonic(), self.audited
+        begun, since, log_sizes = time.monotonic(), self.audited, audit.log_sizes(self.site)
         leaders = {place: each.leader for place, each in self.site.partitions().items()}
         events = Events(self.site, self.traffic, self.plan.chance(number))
         print(f"{time.strftime('%T')} round {number}: {name}", end="", flush=True)
@@ -66,8 +66,8 @@ class Drill:
         self.counts.update({"rounds": 1, name: 1, "unsynced_bytes_lost": events.lost_bytes})
         findings, self.audited = audit.audit(self.site, self.traffic, since, events.touched)
         findings = [each for each in (*events.stalls, *stalls, *findings) if each not in self.seen]
-        signs = known_faults.Signs(name, events.has_killed_all, "", leaders,
-                                   audit.leader_changes(self.site, since) if findings else [])
+        costly = (audit.leader_changes(self.site, since), audit.has_refused_sequence(log_sizes)) if findings else ([], False)
+        signs = known_faults.Signs(name, events.has_killed_all, "", leaders, *costly)
         self.classify(f"round {number}, {name}", findings, signs)
         for application in {stall.who for stall in stalls}:
             self.traffic.restart(application)

@@ -184,7 +184,7 @@ HANGS, REFUSED = "send_offsets_to_transaction ignores its timeout", "Error: OUT_
 def test_a_known_fault_needs_all_its_signs(kind, who, event, messages, leaders, is_known):
     """Broker 1 leads at first, and partition 7 is the one that stalls."""
     changes = [((WIDE, partition), {"leader": leader}) for partition, ids in leaders.items() for leader in ids]
-    signs = known_faults.Signs(event, event == "kill_all", messages, dict.fromkeys(PLACES, 1), changes)
+    signs = known_faults.Signs(event, event == "kill_all", messages, dict.fromkeys(PLACES, 1), changes, messages == REFUSED)
     assert (known_faults.recognize(judge.Finding(kind, who, "timed out", ((WIDE, 7),)), signs) is not None) == is_known
 
 
@@ -199,7 +199,7 @@ ENDED = "error producer OUT_OF_ORDER_SEQUENCE_NUMBER: failed due to sequence des
     ("failed", "librdkafka-2.3", "_PURGE_QUEUE", "MsgPossiblyPersisted", False),
     ("lost", "librdkafka-2.1", "_PURGE_QUEUE", "MsgPossiblyPersisted", False)])
 def test_only_an_old_librdkafka_may_end_after_a_batch_without_an_answer(kind, who, what, state, is_known):
-    signs = known_faults.Signs("cut_power", False, ENDED.format(state), {}, [])
+    signs = known_faults.Signs("cut_power", False, ENDED.format(state), {}, [], True)
     assert (known_faults.recognize(judge.Finding(kind, who, what), signs) is not None) == is_known
 
 

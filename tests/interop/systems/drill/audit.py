@@ -92,6 +92,14 @@ def leader_changes(site, since):
     return [((topics.get(change.pop("topicId")), change.pop("partitionId")), change) for change in changes if "leader" in change]
 
 
+def log_sizes(site):
+    return {node.log_path: node.log_path.stat().st_size for node in site.brokers}
+
+
+def has_refused_sequence(sizes_before):
+    return any(b"OutOfOrderSequenceException" in log.read_bytes()[size:] for log, size in sizes_before.items())
+
+
 def audit(site, traffic, since, touched):
     """Returns the findings, and the offset of the metadata log up to which they go."""
     with traffic.administrator.pause():

@@ -20,6 +20,7 @@ class Signs:
     messages: str  # of the finding's application
     leaders_before: dict  # place -> node id
     leader_changes: list  # (place, fields of the record)
+    has_refused_sequence: bool  # a broker has logged that
 
     def has_two_epochs(self, places):
         epochs = collections.Counter(place for place, _ in self.leader_changes)
@@ -36,9 +37,10 @@ class Signs:
 
 
 def sequence_refused_after_a_crash(finding, signs):
-    """After all brokers were killed, one can refuse a producer's next batch, and the producer then repeats written ones."""
-    text = {"doubled": signs.messages, "failed": finding.what}.get(finding.kind, "")
-    return signs.has_killed_all and re.search(r"(?i)out.?of.?order.?sequence", text) is not None
+    """After all brokers were killed, one can refuse a producer's next batch, and the producer then repeats written ones.
+    librdkafka does not log that error, so the sign is in the broker's log."""
+    has_failed_for_it = finding.kind == "failed" and re.search(r"(?i)out.?of.?order.?sequence", finding.what) is not None
+    return signs.has_killed_all and signs.has_refused_sequence and (finding.kind == "doubled" or has_failed_for_it)
 
 
 def librdkafka_sequence_after_a_timeout(finding, signs):
