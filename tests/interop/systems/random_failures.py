@@ -52,7 +52,8 @@ class Drill:
         assert not stalls, f"new applications make no progress: {stalls}; before: {self.unexplained}"
 
     def play(self, number, name):
-        begun, since, log_sizes = time.monotonic(), self.audited, audit.log_sizes(self.site)
+        begun, since = time.monotonic(), self.audited
+        log_sizes, old_topics = audit.log_sizes(self.site), len(self.administrator.new_topics)
         leaders = {place: each.leader for place, each in self.site.partitions().items()}
         events = Events(self.site, self.traffic, self.plan.chance(number))
         print(f"{time.strftime('%T')} round {number}: {name}", end="", flush=True)
@@ -66,8 +67,12 @@ class Drill:
         self.counts.update({"rounds": 1, name: 1, "unsynced_bytes_lost": events.lost_bytes})
         findings, self.audited = audit.audit(self.site, self.traffic, since, events.touched)
         findings = [each for each in (*events.stalls, *stalls, *findings) if each not in self.seen]
-        costly = (audit.leader_changes(self.site, since), audit.has_refused_sequence(log_sizes)) if findings else ([], False)
-        signs = known_faults.Signs(name, events.has_killed_all, "", leaders, *costly)
+        signs = known_faults.Signs(name)
+        if findings:
+            signs = known_faults.Signs(
+                name, has_killed_all=events.has_killed_all, has_refused_sequence=audit.has_refused_sequence(log_sizes),
+                leaders_before=leaders, leader_changes=tuple(audit.leader_changes(self.site, since)),
+                new_topics=tuple(self.administrator.new_topics[old_topics:]), stalls_during_fault=tuple(events.stalls))
         self.classify(f"round {number}, {name}", findings, signs)
         for application in {stall.who for stall in stalls}:
             self.traffic.restart(application)

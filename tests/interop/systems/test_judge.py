@@ -184,7 +184,7 @@ HANGS, REFUSED = "send_offsets_to_transaction ignores its timeout", "Error: OUT_
 def test_a_known_fault_needs_all_its_signs(kind, who, event, messages, leaders, is_known):
     """Broker 1 leads at first, and partition 7 is the one that stalls."""
     changes = [((WIDE, partition), {"leader": leader}) for partition, ids in leaders.items() for leader in ids]
-    signs = known_faults.Signs(event, event == "kill_all", messages, dict.fromkeys(PLACES, 1), changes, messages == REFUSED)
+    signs = known_faults.Signs(event, event == "kill_all", messages == REFUSED, messages, dict.fromkeys(PLACES, 1), changes)
     assert (known_faults.recognize(judge.Finding(kind, who, "timed out", ((WIDE, 7),)), signs) is not None) == is_known
 
 
@@ -199,8 +199,26 @@ ENDED = "error producer OUT_OF_ORDER_SEQUENCE_NUMBER: failed due to sequence des
     ("failed", "librdkafka-2.3", "_PURGE_QUEUE", "MsgPossiblyPersisted", False),
     ("lost", "librdkafka-2.1", "_PURGE_QUEUE", "MsgPossiblyPersisted", False)])
 def test_only_an_old_librdkafka_may_end_after_a_batch_without_an_answer(kind, who, what, state, is_known):
-    signs = known_faults.Signs("cut_power", False, ENDED.format(state), {}, [], True)
+    signs = known_faults.Signs("cut_power", has_refused_sequence=True, messages=ENDED.format(state))
     assert (known_faults.recognize(judge.Finding(kind, who, what), signs) is not None) == is_known
+
+
+@pytest.mark.parametrize("who, topic, new_topics, is_known", [
+    ("librdkafka-1.9", "new-1", ("new-1",), True), ("librdkafka-1.9", "new-1", ("new-2",), False),
+    ("librdkafka-1.9", "new-2", ("new-1", "new-2"), False), ("librdkafka-2.16", "new-1", ("new-1",), False)])
+def test_only_a_topic_of_this_round_may_be_unknown_to_a_broker(who, topic, new_topics, is_known):
+    signs = known_faults.Signs("wipe_disk", messages="Topic new-1 partition count changed from 2 to 0", new_topics=new_topics)
+    finding = judge.Finding("failed", who, "_UNKNOWN_PARTITION", ((topic, 1),))
+    assert (known_faults.recognize(finding, signs) is not None) == is_known
+
+
+@pytest.mark.parametrize("who, messages, is_during_fault, is_known", [
+    ("sarama", "i/o timeout", True, True), ("sarama", "i/o timeout", False, False), ("sarama", "", True, False),
+    ("franz-go", "i/o timeout", True, False)])
+def test_sarama_may_stall_only_while_a_broker_is_silent(who, messages, is_during_fault, is_known):
+    finding = judge.Finding("stalled copy", who, "nothing", ((WIDE, 7),))
+    signs = known_faults.Signs("freeze_broker", messages=messages, stalls_during_fault=(finding,) if is_during_fault else ())
+    assert (known_faults.recognize(finding, signs) is not None) == is_known
 
 
 def test_the_long_form_has_each_cluster_application_and_event():

@@ -7,14 +7,13 @@ from tests.interop.systems.drill import judge
 from tests.interop.systems.drill.judge import Finding
 
 PROGRESS_S = 120  # a client may wait for a request to a dead machine for 60 s, and then for a group's session for 45 s
-PROGRESS_DESPITE_FAULT_S = 240  # Sarama waits for a silent broker several times in a row
 BATCH_HEADER = struct.Struct(">qiibIhi")  # first offset, size, epoch, magic, checksum, attributes, last offset's delta
 SIZE_END = 12
 
 
-def wait_for_progress(traffic, patience_s=PROGRESS_S):
+def wait_for_progress(traffic):
     """Returns the stalls that remain when the time is up, and those that were the last to end."""
-    first, deadline, last = traffic.next_value, time.monotonic() + patience_s, []
+    first, deadline, last = traffic.next_value, time.monotonic() + PROGRESS_S, []
     traffic.hurry()
     while (stalls := traffic.stalls_since(first)) and time.monotonic() < deadline:
         last = stalls

@@ -46,7 +46,7 @@ class Events:
                 time.sleep(seconds)
                 if self.chance.random() < 0.3 and name in CAN_LAST and len(self.touched) == 1:
                     self.story.append("and until the applications go on")
-                    self.stalls, _ = audit.wait_for_progress(self.traffic, audit.PROGRESS_DESPITE_FAULT_S)
+                    self.stalls, _ = audit.wait_for_progress(self.traffic)
         self.slow_down_links()
         self.site.revive()
         self.site.wait_whole()

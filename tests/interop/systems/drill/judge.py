@@ -24,7 +24,7 @@ class Finding:
     kind: str
     who: str
     what: str
-    places: tuple = ()  # of a stalled consumer or copy
+    places: tuple = ()  # of a stalled consumer or copy, or of a failed record
 
     def __str__(self):
         return f"{self.kind} ({self.who}): {self.what}"
@@ -78,7 +78,7 @@ def judge_records(history, logs):
     findings = [*judge_acknowledged(history, logs)]
     for value, text in history.failed.items():  # no outage of the drill is as long as a producer's patience
         application, place = history.sent[value]
-        findings.append(Finding("failed", application, f"{value} for {place}: {text}"))
+        findings.append(Finding("failed", application, f"{value} for {place}: {text}", (place,)))
     for place, log in logs.items():
         if not place[0].startswith(copy_topic("")):
             findings += judge_log(history, place, log)

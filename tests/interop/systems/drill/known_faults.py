@@ -16,11 +16,13 @@ class Signs:
     """What else has happened in the round of a finding."""
 
     event: str
-    has_killed_all: bool
-    messages: str  # of the finding's application
-    leaders_before: dict  # place -> node id
-    leader_changes: list  # (place, fields of the record)
-    has_refused_sequence: bool  # a broker has logged that
+    has_killed_all: bool = False
+    has_refused_sequence: bool = False  # a broker has logged that
+    messages: str = ""  # of the finding's application
+    leaders_before: dict = dataclasses.field(default_factory=dict)  # place -> node id
+    leader_changes: tuple = ()  # (place, fields of the record)
+    new_topics: tuple = ()  # created in this round
+    stalls_during_fault: tuple = ()  # found before the fault was ended
 
     def has_two_epochs(self, places):
         epochs = collections.Counter(place for place, _ in self.leader_changes)
@@ -52,6 +54,14 @@ def librdkafka_sequence_after_a_timeout(finding, signs):
     return bool(is_affected and is_consequence and has_ended)
 
 
+def librdkafka_forgets_a_new_topic(finding, signs):
+    """If a broker does not know a new topic yet, old releases take it for deleted, and fail its waiting records."""
+    is_affected = finding.who in ("librdkafka-1.9", "librdkafka-2.1", "librdkafka-2.3")
+    topics = [topic for topic, _ in finding.places if topic in signs.new_topics]
+    is_forgotten = any(re.search(rf"Topic {topic} partition count changed from \d+ to 0", signs.messages) for topic in topics)
+    return is_affected and finding.kind == "failed" and "_UNKNOWN_" in finding.what and is_forgotten
+
+
 def librdkafka_stall_after_two_leaders(finding, signs):
     """If a leader changes again while it validates an offset, it can ask in vain forever (librdkafka's issue 4425). Its
     requests then crowd out those for other partitions. The copy also depends on the same partition of the ledger."""
@@ -68,14 +78,21 @@ def librdkafka_lost_coordinator(finding, signs):
     return finding.who == "librdkafka-2.16" and finding.kind == "stalled copy" and is_hanging
 
 
+def sarama_waits_for_a_silent_broker(finding, signs):
+    """It asks that broker again and again, and waits for a timeout each time. It must go on when the broker is back."""
+    is_waiting = finding in signs.stalls_during_fault and "i/o timeout" in signs.messages
+    return finding.who == "sarama" and finding.kind in STALLED_READER and is_waiting
+
+
 def stall_under_the_last_release(finding, signs):
     """The manual tells operators to restart such a consumer after the upgrade from 0.3.0."""
     is_affected = finding.who in ("librdkafka-2.1", "librdkafka-2.3")
     return is_affected and finding.kind in STALLED_READER and signs.event == "upgrade" and signs.has_needless_epoch()
 
 
-KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_stall_after_two_leaders,
-         librdkafka_lost_coordinator, stall_under_the_last_release)
+KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_forgets_a_new_topic,
+         librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator, sarama_waits_for_a_silent_broker,
+         stall_under_the_last_release)
 
 
 def recognize(finding, signs):
