@@ -44,6 +44,7 @@ class Drill:
         self.administrator = Administrator(self.site, cleanup)
         self.traffic = Traffic(self.site, self.administrator, cleanup)
         self.seen, self.unexplained, self.counts = set(), [], collections.Counter()
+        self.messages = dict.fromkeys(plan.applications, "")  # of the last round
         self.expect_progress()
         self.audited = self.site.led_quorum()["high_watermark"]
 
@@ -71,6 +72,7 @@ class Drill:
         if findings:
             signs = known_faults.Signs(
                 name, has_killed_all=events.has_killed_all, has_refused_sequence=audit.has_refused_sequence(log_sizes),
+                has_fenced=any(broker in events.touched for broker, _ in audit.fences(self.site, since)),
                 leaders_before=leaders, leader_changes=tuple(audit.leader_changes(self.site, since)),
                 new_topics=tuple(self.administrator.new_topics[old_topics:]), stalls_during_fault=tuple(events.stalls))
         self.classify(f"round {number}, {name}", findings, signs)
@@ -81,10 +83,13 @@ class Drill:
 
     def classify(self, title, findings, signs):
         messages = {name: application.new_messages() for name, application in self.traffic.applications.items()}
+        earlier, self.messages = self.messages, messages
         self.seen.update(findings)
         groups = collections.defaultdict(list)
         for finding in findings:
-            known = known_faults.recognize(finding, dataclasses.replace(signs, messages=messages.get(finding.who, "")))
+            # A record that fails during an audit is found in the next round.
+            text = messages.get(finding.who, "") + (earlier[finding.who] if finding.kind == "failed" else "")
+            known = known_faults.recognize(finding, dataclasses.replace(signs, messages=text))
             groups[known, finding.kind, finding.who].append(finding)
         self.counts.update({known for known, _, _ in groups if known})
         for (known, _, _), (first, *others) in groups.items():

@@ -1,4 +1,5 @@
 """The judge of random_failures.py accepts what Kafka may do, and rejects each kind of spoiled history."""
+import dataclasses
 import itertools
 import random
 
@@ -178,14 +179,26 @@ HANGS, REFUSED = "send_offsets_to_transaction ignores its timeout", "Error: OUT_
     ("stalled copy", "librdkafka-2.16", "kill_all", "", {}, False),
     ("doubled", "java-4.4", "kill_all", REFUSED, {}, True),
     ("doubled", "java-4.4", "kill_all", "", {}, False),
+    ("doubled", "librdkafka-1.9", "kill_all", "", {}, True),
     ("doubled", "java-4.4", "rolling_restart", REFUSED, {}, False),
     ("failed", "java-4.4", "kill_all", REFUSED, {}, False),
     ("lost", "java-4.4", "kill_all", REFUSED, {}, False)])
 def test_a_known_fault_needs_all_its_signs(kind, who, event, messages, leaders, is_known):
     """Broker 1 leads at first, and partition 7 is the one that stalls."""
     changes = [((WIDE, partition), {"leader": leader}) for partition, ids in leaders.items() for leader in ids]
-    signs = known_faults.Signs(event, event == "kill_all", messages == REFUSED, messages, dict.fromkeys(PLACES, 1), changes)
+    signs = known_faults.Signs(event, has_killed_all=event == "kill_all", has_refused_sequence=True, messages=messages,
+                               leaders_before=dict.fromkeys(PLACES, 1), leader_changes=changes)
     assert (known_faults.recognize(judge.Finding(kind, who, "timed out", ((WIDE, 7),)), signs) is not None) == is_known
+
+
+def assert_known(finding, signs, is_known, unless):
+    assert (known_faults.recognize(finding, signs) is not None) == is_known
+    assert known_faults.recognize(finding, dataclasses.replace(signs, **unless)) is None
+
+
+def test_duplicates_after_a_crash_need_a_refused_sequence():
+    signs = known_faults.Signs("kill_all", has_killed_all=True, has_refused_sequence=True)
+    assert_known(judge.Finding("doubled", "librdkafka-1.9", ""), signs, True, unless={"has_refused_sequence": False})
 
 
 ENDED = "error producer OUT_OF_ORDER_SEQUENCE_NUMBER: failed due to sequence desynchronization (actions Retry,{})"
@@ -199,8 +212,8 @@ ENDED = "error producer OUT_OF_ORDER_SEQUENCE_NUMBER: failed due to sequence des
     ("failed", "librdkafka-2.3", "_PURGE_QUEUE", "MsgPossiblyPersisted", False),
     ("lost", "librdkafka-2.1", "_PURGE_QUEUE", "MsgPossiblyPersisted", False)])
 def test_only_an_old_librdkafka_may_end_after_a_batch_without_an_answer(kind, who, what, state, is_known):
-    signs = known_faults.Signs("cut_power", has_refused_sequence=True, messages=ENDED.format(state))
-    assert (known_faults.recognize(judge.Finding(kind, who, what), signs) is not None) == is_known
+    signs = known_faults.Signs("cut_power", messages=ENDED.format(state))
+    assert_known(judge.Finding(kind, who, what), signs, is_known, unless={"event": "preferred_election"})
 
 
 @pytest.mark.parametrize("who, topic, new_topics, is_known", [
@@ -209,7 +222,7 @@ def test_only_an_old_librdkafka_may_end_after_a_batch_without_an_answer(kind, wh
 def test_only_a_topic_of_this_round_may_be_unknown_to_a_broker(who, topic, new_topics, is_known):
     signs = known_faults.Signs("wipe_disk", messages="Topic new-1 partition count changed from 2 to 0", new_topics=new_topics)
     finding = judge.Finding("failed", who, "_UNKNOWN_PARTITION", ((topic, 1),))
-    assert (known_faults.recognize(finding, signs) is not None) == is_known
+    assert_known(finding, signs, is_known, unless={"event": "rolling_restart"})
 
 
 @pytest.mark.parametrize("who, messages, is_during_fault, is_known", [
@@ -217,8 +230,9 @@ def test_only_a_topic_of_this_round_may_be_unknown_to_a_broker(who, topic, new_t
     ("franz-go", "i/o timeout", True, False)])
 def test_sarama_may_stall_only_while_a_broker_is_silent(who, messages, is_during_fault, is_known):
     finding = judge.Finding("stalled copy", who, "nothing", ((WIDE, 7),))
-    signs = known_faults.Signs("freeze_broker", messages=messages, stalls_during_fault=(finding,) if is_during_fault else ())
-    assert (known_faults.recognize(finding, signs) is not None) == is_known
+    signs = known_faults.Signs("freeze_broker", has_fenced=True, messages=messages,
+                               stalls_during_fault=(finding,) if is_during_fault else ())
+    assert_known(finding, signs, is_known, unless={"has_fenced": False})
 
 
 def test_the_long_form_has_each_cluster_application_and_event():

@@ -76,11 +76,17 @@ def metadata_records(site, kind, since):
     return [record for file in json.loads(shown.stdout)["files"] for batch in file.get("batches", []) for record in batch["records"]]
 
 
+def fences(site, since):
+    """The broker id and the offset of each fence."""
+    records = metadata_records(site, "BrokerRegistrationChangeRecord", since)
+    return [(record["data"]["brokerId"], record["offset"]) for record in records if record["data"].get("fenced") == 1]
+
+
 def find_fences(site, since, touched):
     """The fences from this offset on, of brokers that the round has not hit."""
-    for record in metadata_records(site, "BrokerRegistrationChangeRecord", since):
-        if record["data"].get("fenced") == 1 and record["data"]["brokerId"] not in touched:
-            yield Finding("healthy broker fenced", f"node-{record['data']['brokerId']}", f"at offset {record['offset']}")
+    for broker, offset in fences(site, since):
+        if broker not in touched:
+            yield Finding("healthy broker fenced", f"node-{broker}", f"at offset {offset}")
 
 
 def leader_changes(site, since):

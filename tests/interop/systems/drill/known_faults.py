@@ -7,8 +7,10 @@ import dataclasses
 import re
 
 from tests.interop.systems.drill.judge import LEDGER
+from tests.interop.systems.drill.plan import FAULTS
 
 STALLED_READER = ("stalled consumer", "stalled copy")
+REFUSED = "(?i)out.?of.?order.?sequence"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -18,6 +20,7 @@ class Signs:
     event: str
     has_killed_all: bool = False
     has_refused_sequence: bool = False  # a broker has logged that
+    has_fenced: bool = False  # a broker that the round has hit
     messages: str = ""  # of the finding's application
     leaders_before: dict = dataclasses.field(default_factory=dict)  # place -> node id
     leader_changes: tuple = ()  # (place, fields of the record)
@@ -38,20 +41,26 @@ class Signs:
         return False
 
 
+def is_failed_by_sequence(finding, signs):
+    """A producer of librdkafka that ends also fails its records for other partitions."""
+    is_purged = re.search("_PURGE_|_FATAL", finding.what) and "error producer OUT_OF_ORDER_SEQUENCE_NUMBER" in signs.messages
+    return finding.kind == "failed" and bool(re.search(REFUSED, finding.what) or is_purged)
+
+
 def sequence_refused_after_a_crash(finding, signs):
     """After all brokers were killed, one can refuse a producer's next batch, and the producer then repeats written ones.
-    librdkafka does not log that error, so the sign is in the broker's log."""
-    has_failed_for_it = finding.kind == "failed" and re.search(r"(?i)out.?of.?order.?sequence", finding.what) is not None
-    return signs.has_killed_all and signs.has_refused_sequence and (finding.kind == "doubled" or has_failed_for_it)
+    librdkafka does not log that error if it recovers, so only the broker's log shows it."""
+    has_noticed = re.search(REFUSED, signs.messages) or finding.who.startswith("librdkafka")
+    is_consequence = finding.kind == "doubled" or is_failed_by_sequence(finding, signs)
+    return bool(signs.has_killed_all and signs.has_refused_sequence and has_noticed and is_consequence)
 
 
 def librdkafka_sequence_after_a_timeout(finding, signs):
     """Before 2.3, it counts a batch without an answer as written. If the next one overtakes its retry, the producer ends,
     and fails all its records (librdkafka's pull request 4438)."""
     is_affected = finding.who in ("librdkafka-1.9", "librdkafka-2.1")
-    is_consequence = finding.kind == "failed" and re.search("OUT_OF_ORDER_SEQUENCE_NUMBER|_PURGE_|_FATAL", finding.what)
     has_ended = re.search("error producer .*(sequence desynchronization|rewound sequence).*MsgPossiblyPersisted", signs.messages)
-    return bool(is_affected and is_consequence and has_ended)
+    return bool(is_affected and signs.event in FAULTS and is_failed_by_sequence(finding, signs) and has_ended)
 
 
 def librdkafka_forgets_a_new_topic(finding, signs):
@@ -59,7 +68,7 @@ def librdkafka_forgets_a_new_topic(finding, signs):
     is_affected = finding.who in ("librdkafka-1.9", "librdkafka-2.1", "librdkafka-2.3")
     topics = [topic for topic, _ in finding.places if topic in signs.new_topics]
     is_forgotten = any(re.search(rf"Topic {topic} partition count changed from \d+ to 0", signs.messages) for topic in topics)
-    return is_affected and finding.kind == "failed" and "_UNKNOWN_" in finding.what and is_forgotten
+    return is_affected and signs.event in FAULTS and finding.kind == "failed" and "_UNKNOWN_" in finding.what and is_forgotten
 
 
 def librdkafka_stall_after_two_leaders(finding, signs):
@@ -80,7 +89,7 @@ def librdkafka_lost_coordinator(finding, signs):
 
 def sarama_waits_for_a_silent_broker(finding, signs):
     """It asks that broker again and again, and waits for a timeout each time. It must go on when the broker is back."""
-    is_waiting = finding in signs.stalls_during_fault and "i/o timeout" in signs.messages
+    is_waiting = signs.has_fenced and finding in signs.stalls_during_fault and "i/o timeout" in signs.messages
     return finding.who == "sarama" and finding.kind in STALLED_READER and is_waiting
 
 

@@ -116,6 +116,11 @@ class Traffic:
             for name, application in self.applications.items():
                 for line in application.new_lines():
                     self.history.add(name, line)
+                    if line.startswith("error producer "):
+                        self.expect_new_producer(name)
+
+    def expect_new_producer(self, name):
+        self.first_values = {key: value for key, value in self.first_values.items() if key[0] != name}
 
     def look_at_history(self, look):
         """Returns what `look` makes of the history, with all that the applications have reported."""
@@ -139,5 +144,5 @@ class Traffic:
             for line in self.applications[name].new_lines():
                 self.history.add(name, line)
             self.history.waiting = {value for value in self.history.waiting if self.history.sent[value][0] != name}
-            self.first_values = {key: value for key, value in self.first_values.items() if key[0] != name}
+            self.expect_new_producer(name)
             self.applications[name].start()
