@@ -50,7 +50,7 @@ class Drill:
 
     def expect_progress(self):
         stalls, _ = audit.wait_for_progress(self.traffic)
-        assert not stalls, f"new applications make no progress: {stalls}; before: {self.unexplained}"
+        assert not stalls, f"new applications make no progress: {stalls}; before: {self.unexplained}, {self.traffic.crashes[-3:]}"
 
     def play(self, number, name):
         begun, since = time.monotonic(), self.audited
@@ -67,7 +67,7 @@ class Drill:
         self.site.islands.heal()
         self.counts.update({"rounds": 1, name: 1, "unsynced_bytes_lost": events.lost_bytes})
         findings, self.audited = audit.audit(self.site, self.traffic, since, events.touched)
-        findings = [each for each in (*events.stalls, *stalls, *findings) if each not in self.seen]
+        findings = [each for each in (*self.traffic.crashes, *events.stalls, *stalls, *findings) if each not in self.seen]
         signs = known_faults.Signs(name)
         if findings:
             signs = known_faults.Signs(

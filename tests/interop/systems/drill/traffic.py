@@ -8,7 +8,8 @@ import threading
 from tests.harness import applications
 from tests.harness.processes import Process
 from tests.interop.systems.drill.administrator import NEW_PARTITIONS
-from tests.interop.systems.drill.judge import LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS, History, judge_progress
+from tests.interop.systems.drill.judge import (LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS, Finding, History,
+                                               judge_progress)
 
 TICK_S, WIDE_PER_TICK, TICKS_PER_LEDGER = 1, 10, 4
 
@@ -69,6 +70,7 @@ class Traffic:
         self.applications = {name: Application(name, site) for name in site.plan.applications}
         self.history, self.next_value = History(self.applications), 0
         self.first_values = {}  # (application, topic, partition) -> value
+        self.crashes = []  # a finding for each application that has ended by itself
         self.wide_partitions = itertools.cycle(range(WIDE_PARTITIONS))
         self.lock, self.ended = threading.Lock(), threading.Event()
         for application in self.applications.values():
@@ -125,8 +127,11 @@ class Traffic:
     def look_at_history(self, look):
         """Returns what `look` makes of the history, with all that the applications have reported."""
         assert self.thread.is_alive()
-        for application in self.applications.values():
-            assert application.alive(), f"{application.name} has ended:\n{application.log()[-3000:]}"
+        for name, application in self.applications.items():
+            if not application.alive():
+                self.crashes.append(Finding("crashed", name, f"with {application.process.returncode} before {self.next_value}"))
+                application.process.allow(application.process.returncode)
+                self.restart(name)
         self.take_lines()
         with self.lock:
             return look(self.history)
