@@ -15,7 +15,7 @@ ALONE = ["unshare", "--map-root-user", "--net", "--mount"]
 PROBE = """ip link add br9 type bridge && ip link add veth9 type veth peer name peer9 && unshare -n true &&
 iptables -A INPUT -m statistic --mode random --probability 0.5 -j DROP && tc qdisc add dev veth9 root tbf rate 1mbit burst 5000 latency 9ms &&
 mount -t tmpfs none /mnt"""
-# The drill makes its own namespaces. In the long form, each seed takes a quarter of an hour.
+# The drill makes its own namespaces. In the long form, each seed takes about half an hour.
 # As tests of their own, the seeds can run in different runs of it.
 PARTS = {"network_partitions": (ALONE, "network_partitions.py"),
          **{f"random_failures-{seed}": (AS_ROOT, f"random_failures.py::test_applications_lose_nothing_and_go_on[{seed}]") for seed in SEEDS}}

@@ -59,7 +59,7 @@ def librdkafka_sequence_after_a_timeout(finding, signs):
     """Before 2.3, it counts a batch without an answer as written. If the next one overtakes its retry, the producer ends,
     and fails all its records (librdkafka's pull request 4438)."""
     is_affected = finding.who in ("librdkafka-1.9", "librdkafka-2.1")
-    has_ended = re.search("error producer .*(sequence desynchronization|rewound sequence).*MsgPossiblyPersisted", signs.messages)
+    has_ended = re.search("error producer .*sequence desynchronization.*(MsgPossiblyPersisted|_RETRY)", signs.messages)
     return bool(is_affected and signs.event in FAULTS and is_failed_by_sequence(finding, signs) and has_ended)
 
 

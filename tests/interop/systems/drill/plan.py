@@ -13,7 +13,7 @@ def listed(variable):
 
 
 # This seed has combined nodes and an old librdkafka, which the faults of 0.3.0 need. It builds nothing with Go or npm.
-CI_SEED, CI_ROUNDS = 2197, 3
+CI_SEED, CI_ROUNDS = 2197, 5
 LONG_SEEDS, LONG_ROUNDS = range(16), 32
 SEEDS = [int(seed) for seed in listed("HAYWARD_SEEDS")] or (list(LONG_SEEDS) if LONG else [CI_SEED])
 ROUNDS = int(os.environ.get("HAYWARD_ROUNDS", LONG_ROUNDS if LONG else CI_ROUNDS))
