@@ -1,5 +1,4 @@
 """Runs the tests of real_networks.py and late_brokers.py in a process of their own, because their test bed moves it into new namespaces."""
-import os
 import pathlib
 import subprocess
 import sys
