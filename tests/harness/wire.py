@@ -151,6 +151,26 @@ def fetch(replica: int, epoch: int, offset: int, max_wait_ms: int) -> bytes:
     return frame((1, 13), struct.pack(">iiiibii", replica, max_wait_ms, 0, 1 << 20, 0, 0, -1) + b"\2" + topic + b"\1\1\0")
 
 
+def metadata() -> bytes:
+    """Metadata v9 for all topics."""
+    return frame((3, 9), bytes(5))
+
+
+def listed(answer: bytes) -> tuple[list[int], dict]:
+    """The brokers in a response to metadata(), and {(topic, partition): (leader, replicas, ISR, offline replicas)}."""
+    r = Reader(answer)
+    r.take("i"), r.tags(), r.take("i")
+    brokers = r.array(lambda: (r.take("i"), r.text(), r.take("i"), r.text())[0])
+    r.text(), r.take("i")
+
+    def partition():
+        _, index, leader, _ = r.take("h"), r.take("i"), r.take("i"), r.take("i")
+        return index, (leader, *([r.take("i") for _ in range(r.varint() - 1)] for _ in range(3)))
+
+    topics = r.array(lambda: (r.take("h"), r.text(), r.take("b"), r.array(partition), r.take("i")))
+    return brokers, {(topic, index): fields for _, topic, _, partitions, _ in topics for index, fields in partitions}
+
+
 def reassign(topic: str, replicas: list[int]) -> bytes:
     """AlterPartitionReassignments for partition 0."""
     return frame((45, 0), struct.pack(">ib", 60_000, 2) + text(topic) + struct.pack(">bi", 2, 0) + numbers(replicas) + bytes(3))

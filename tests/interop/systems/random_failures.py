@@ -73,13 +73,23 @@ class Drill:
             signs = known_faults.Signs(
                 name, has_killed_all=events.has_killed_all, has_refused_sequence=audit.has_refused_sequence(log_sizes),
                 has_fenced=any(broker in events.touched for broker, _ in audit.fences(self.site, since)),
-                leaders_before=leaders, leader_changes=tuple(audit.leader_changes(self.site, since)),
+                leaders_before=leaders, leader_changes=audit.leader_changes(self.site, since),
+                added_replicas=audit.added_replicas(self.site), fenced_by_java=audit.fenced_by_java(log_sizes),
                 new_topics=tuple(self.administrator.new_topics[old_topics:]), stalls_during_fault=tuple(events.stalls))
         self.classify(f"round {number}, {name}", findings, signs)
+        self.restart_brokers(events, {each.who for each in findings if each.kind == "offline replicas"})
         for application in {stall.who for stall in stalls}:
             self.traffic.restart(application)
         if stalls:
             self.expect_progress()
+
+    def restart_brokers(self, events, names):
+        """The step of docs/operating/failures.md, "A broker with a new disk"."""
+        for node in (node for node in self.site.brokers if node.name in names):
+            events.stop_and_start(node, node.release)
+        if names:
+            assert not list(audit.find_offline_replicas(self.site)), "a restart has not brought the replicas online"
+            self.audited = self.site.led_quorum()["high_watermark"]
 
     def classify(self, title, findings, signs):
         messages = {name: application.new_messages() for name, application in self.traffic.applications.items()}

@@ -235,6 +235,30 @@ def test_sarama_may_stall_only_while_a_broker_is_silent(who, messages, is_during
     assert_known(finding, signs, is_known, unless={"has_fenced": False})
 
 
+@pytest.mark.parametrize("kind, what, is_during_fault, is_known", [
+    ("stalled consumer", "nothing", True, True), ("stalled consumer", "nothing", False, False),
+    ("failed", "KafkaJSLockTimeout", False, True), ("failed", "NOT_ENOUGH_REPLICAS", False, False),
+    ("lost", "KafkaJSLockTimeout", False, False)])
+def test_kafkajs_may_stall_and_fail_only_while_a_broker_is_silent(kind, what, is_during_fault, is_known):
+    finding = judge.Finding(kind, "kafkajs", what)
+    signs = known_faults.Signs("freeze_broker", has_fenced=True, messages="Connection timeout",
+                               stalls_during_fault=(finding,) if is_during_fault else ())
+    assert_known(finding, signs, is_known, unless={"messages": ""})
+
+
+@pytest.mark.parametrize("who, partitions, is_known", [("node-2", [7], True), ("node-2", [7, 8], False), ("node-3", [7], False)])
+def test_only_moved_replicas_may_be_offline_on_a_new_disk(who, partitions, is_known):
+    finding = judge.Finding("offline replicas", who, "", tuple((WIDE, partition) for partition in partitions))
+    signs = known_faults.Signs("wipe_disk", added_replicas=frozenset({("node-2", (WIDE, 7))}))
+    assert_known(finding, signs, is_known, unless={"event": "cut_power"})
+
+
+@pytest.mark.parametrize("fenced_by_java, is_known", [(("node-1",), True), (("node-2",), False), ((), False)])
+def test_only_java_may_fence_a_healthy_broker(fenced_by_java, is_known):
+    signs = known_faults.Signs("freeze_controller", fenced_by_java=fenced_by_java)
+    assert_known(judge.Finding("healthy broker fenced", "node-1", ""), signs, is_known, unless={"event": "restart"})
+
+
 def test_the_long_form_has_each_cluster_application_and_event():
     plans = [plan.Plan(seed) for seed in plan.LONG_SEEDS]
     assert len({(each.is_combined, each.is_dynamic, each.has_tls, each.kafka) for each in plans}) == 16

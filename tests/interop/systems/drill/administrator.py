@@ -3,7 +3,7 @@ import contextlib
 import itertools
 import threading
 
-from tests.harness import certificates, incidents, wire
+from tests.harness import incidents, wire
 from tests.harness.processes import wait_until
 from tests.interop.systems.drill.judge import LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS, copy_topic
 from tests.interop.systems.drill.site import BROKER_PORT, BROKERS, REPLICAS
@@ -18,7 +18,7 @@ class Administrator:
     """Works until `cleanup` is closed. A request may fail during a fault, and counts from its acknowledgement on."""
 
     def __init__(self, site, cleanup):
-        self.site, self.tls = site, certificates.context(None) if site.trust else None
+        self.site = site
         self.brokers, self.numbers = itertools.cycle(site.brokers), itertools.count()
         self.topics = {WIDE: WIDE_PARTITIONS, LEDGER: LEDGER_PARTITIONS,
                        **{copy_topic(name): LEDGER_PARTITIONS for name in site.plan.applications}}
@@ -35,7 +35,7 @@ class Administrator:
         return self.new_topics[-NEW_TOPICS_IN_USE:]
 
     def ask(self, request):
-        return wire.ask(BROKER_PORT, request, 5, next(self.brokers).host, self.tls)
+        return wire.ask(BROKER_PORT, request, 5, next(self.brokers).host, self.site.tls)
 
     def add_ballast(self):
         """Gives one config a long, new value. So the metadata log grows, and a snapshot stays small."""

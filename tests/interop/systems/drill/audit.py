@@ -1,5 +1,6 @@
 """Collects what the judge needs after a round: the records of all partitions, and the files that an operator can see."""
 import json
+import re
 import struct
 import time
 
@@ -7,6 +8,7 @@ from tests.interop.systems.drill import judge
 from tests.interop.systems.drill.judge import Finding
 
 PROGRESS_S = 120  # a client may wait for a request to a dead machine for 60 s, and then for a group's session for 45 s
+REPORT_S = 30  # a broker with a new disk waits up to 10 s before it reports the directories of its replicas again
 BATCH_HEADER = struct.Struct(">qiibIhi")  # first offset, size, epoch, magic, checksum, attributes, last offset's delta
 SIZE_END = 12
 
@@ -71,6 +73,18 @@ def find_strays(site, administrator):
                 yield Finding("stray replica", node.name, folder.name)
 
 
+def find_offline_replicas(site):
+    """Such a replica can be in sync, but cannot lead, because the metadata places it in a directory that is gone."""
+    deadline = time.monotonic() + REPORT_S
+    partitions = site.partitions()
+    while any(each.offline for each in partitions.values()) and time.monotonic() < deadline:
+        time.sleep(1)
+        partitions = site.partitions()
+    for node in site.brokers:
+        if places := tuple(sorted(place for place, each in partitions.items() if node.node_id in each.offline)):
+            yield Finding("offline replicas", node.name, f"{len(places)}, such as {places[0]}", places)
+
+
 def metadata_records(site, kind, since):
     shown = site.hayward("inspect", "--json", "--type", kind, "--from", since, *site.leader().segments())
     return [record for file in json.loads(shown.stdout)["files"] for batch in file.get("batches", []) for record in batch["records"]]
@@ -89,20 +103,39 @@ def find_fences(site, since, touched):
             yield Finding("healthy broker fenced", f"node-{broker}", f"at offset {offset}")
 
 
-def leader_changes(site, since):
-    """The place and the fields of each PartitionChangeRecord that raises a leader epoch."""
+def partition_changes(site, since):
+    """The place and the fields of each PartitionChangeRecord."""
     topics = {file.read_text().split()[-1]: file.parent.name.removesuffix("-0")
               for node in site.brokers for file in node.data.glob("*-0/partition.metadata")}
     changes = (record["data"] for record in metadata_records(site, "PartitionChangeRecord", since))
-    return [((topics.get(change.pop("topicId")), change.pop("partitionId")), change) for change in changes if "leader" in change]
+    return [((topics.get(change.pop("topicId")), change.pop("partitionId")), change) for change in changes]
+
+
+def leader_changes(site, since):
+    """The changes that raise a leader epoch."""
+    return tuple((place, fields) for place, fields in partition_changes(site, since) if "leader" in fields)
+
+
+def added_replicas(site):
+    """The node's name and the place of each replica that a reassignment has added."""
+    return frozenset((f"node-{node}", place) for place, fields in partition_changes(site, 0)
+                     for node in fields.get("addingReplicas", ()))
 
 
 def log_sizes(site):
-    return {node.log_path: node.log_path.stat().st_size for node in site.brokers}
+    return {node.log_path: node.log_path.stat().st_size for node in site.nodes}
+
+
+def search_logs(sizes_before, pattern):
+    return [found.decode() for log, size in sizes_before.items() for found in re.findall(pattern, log.read_bytes()[size:])]
 
 
 def has_refused_sequence(sizes_before):
-    return any(b"OutOfOrderSequenceException" in log.read_bytes()[size:] for log, size in sizes_before.items())
+    return bool(search_logs(sizes_before, b"OutOfOrderSequenceException"))
+
+
+def fenced_by_java(sizes_before):
+    return tuple(f"node-{node}" for node in search_logs(sizes_before, rb"QuorumController id=\d+\] Fencing broker (\d+) "))
 
 
 def audit(site, traffic, since, touched):
@@ -111,4 +144,5 @@ def audit(site, traffic, since, touched):
         history, committed = traffic.listen(), site.led_quorum()["high_watermark"]
         logs, ends = read_logs(site)
         return [*judge.judge_records(history, logs), *compare_replicas(site, ends), *compare_metadata(site, committed),
-                *find_strays(site, traffic.administrator), *find_fences(site, since, touched)], committed
+                *find_strays(site, traffic.administrator), *find_offline_replicas(site),
+                *find_fences(site, since, touched)], committed

@@ -24,7 +24,7 @@ class Finding:
     kind: str
     who: str
     what: str
-    places: tuple = ()  # of a stalled consumer or copy, or of a failed record
+    places: tuple = ()  # of a stalled consumer or copy, of a failed record, or of offline replicas
 
     def __str__(self):
         return f"{self.kind} ({self.who}): {self.what}"

@@ -21,11 +21,13 @@ class Signs:
     has_killed_all: bool = False
     has_refused_sequence: bool = False  # a broker has logged that
     has_fenced: bool = False  # a broker that the round has hit
+    fenced_by_java: tuple = ()  # the names of brokers, as Java's active controller has logged
     messages: str = ""  # of the finding's application
     leaders_before: dict = dataclasses.field(default_factory=dict)  # place -> node id
     leader_changes: tuple = ()  # (place, fields of the record)
     new_topics: tuple = ()  # created in this round
     stalls_during_fault: tuple = ()  # found before the fault was ended
+    added_replicas: frozenset = frozenset()  # (node's name, place), in any round
 
     def has_two_epochs(self, places):
         epochs = collections.Counter(place for place, _ in self.leader_changes)
@@ -93,6 +95,25 @@ def sarama_waits_for_a_silent_broker(finding, signs):
     return finding.who == "sarama" and finding.kind in STALLED_READER and is_waiting
 
 
+def kafkajs_waits_for_a_silent_broker(finding, signs):
+    """It also asks that broker for metadata, and meanwhile holds a lock, for which other sends wait until they fail."""
+    is_waiting = signs.has_fenced and re.search("Connection timeout|Request .* timed out", signs.messages)
+    is_locked_out = finding.kind == "failed" and "KafkaJSLockTimeout" in finding.what
+    return bool(finding.who == "kafkajs" and is_waiting and (finding in signs.stalls_during_fault or is_locked_out))
+
+
+def new_disk_misses_moved_replicas(finding, signs):
+    """A broker reports no directory for a replica that a reassignment adds, because the controller has just chosen one.
+    But a broker with a new disk also replays old reassignments, which name its old directory."""
+    are_moved = all((finding.who, place) in signs.added_replicas for place in finding.places)
+    return finding.kind == "offline replicas" and signs.event == "wipe_disk" and are_moved
+
+
+def java_fences_a_healthy_broker(finding, signs):
+    """A broker can still be waiting for a silent controller when its session at the next one ends."""
+    return finding.kind == "healthy broker fenced" and signs.event in FAULTS and finding.who in signs.fenced_by_java
+
+
 def stall_under_the_last_release(finding, signs):
     """The manual tells operators to restart such a consumer after the upgrade from 0.3.0."""
     is_affected = finding.who in ("librdkafka-2.1", "librdkafka-2.3")
@@ -101,6 +122,7 @@ def stall_under_the_last_release(finding, signs):
 
 KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_forgets_a_new_topic,
          librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator, sarama_waits_for_a_silent_broker,
+         kafkajs_waits_for_a_silent_broker, new_disk_misses_moved_replicas, java_fences_a_healthy_broker,
          stall_under_the_last_release)
 
 

@@ -8,7 +8,7 @@ import pathlib
 import signal
 import subprocess
 
-from tests.harness import certificates, kafka_jars, last_release
+from tests.harness import certificates, kafka_jars, last_release, wire
 from tests.harness.cluster import Cluster
 from tests.harness.combined import children_of, command_of_step, write_start_script
 from tests.harness.islands import Islands
@@ -26,7 +26,7 @@ SETTINGS = {"default.replication.factor": REPLICAS, "min.insync.replicas": 2,
             "offsets.topic.num.partitions": 8, "transaction.state.log.num.partitions": 8}
 RECOVERY_S = 240  # seven JVMs may start on two busy cores
 
-Partition = collections.namedtuple("Partition", "leader replicas in_sync")
+Partition = collections.namedtuple("Partition", "leader replicas in_sync offline")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -120,6 +120,7 @@ class Site:
             protocol, self.trust, keys = "SSL", authority.trust, certificates.tls(store, authority.trust)
             self.client_settings = {"security.protocol": protocol, **keys}
             keys["listener.name.controller.ssl.client.auth"] = "required"
+        self.tls = certificates.context(None) if self.trust else None
         self.client_file = self.folder / "client.properties"
         write_properties(self.client_file, self.client_settings)
         voters = {node: f"{node.node_id}@{node.host}:{CONTROLLER_PORT}" for node in self.voters}
@@ -175,17 +176,9 @@ class Site:
 
     def ask_for_partitions(self, broker):
         """What one broker tells clients about each place, or None if it does not answer, or does not list all brokers."""
-        tls = ["-X", "security.protocol=ssl", "-X", f"ssl.ca.location={self.trust}"] if self.trust else []
-        done = subprocess.run(["kcat", "-L", "-J", "-m", "2", "-b", f"{broker.host}:{BROKER_PORT}", *tls],
-                              capture_output=True, text=True, timeout=60)
-        told = json.loads(done.stdout) if done.returncode == 0 else {"brokers": []}
-        if len(told["brokers"]) < len(BROKERS):
-            return None
-
-        def partition(each):
-            return Partition(each["leader"], *([node["id"] for node in each[key]] for key in ("replicas", "isrs")))
-        return {(topic["topic"], each["partition"]): partition(each)
-                for topic in told["topics"] for each in topic["partitions"]}
+        answer = wire.ask(BROKER_PORT, wire.metadata(), 2, broker.host, self.tls)
+        brokers, partitions = wire.listed(answer) if answer else ([], {})
+        return {place: Partition(*each) for place, each in partitions.items()} if len(brokers) == len(BROKERS) else None
 
     def partitions(self):
         return wait_until("the partitions are listed", lambda: self.ask_for_partitions(self.brokers[0]), RECOVERY_S, 0.5)
