@@ -225,6 +225,14 @@ def test_only_a_topic_of_this_round_may_be_unknown_to_a_broker(who, topic, new_t
     assert_known(finding, signs, is_known, unless={"event": "rolling_restart"})
 
 
+@pytest.mark.parametrize("who, code, is_known", [
+    ("librdkafka-2.16", -11, True), ("librdkafka-2.16", 1, False), ("librdkafka-2.3", -11, False)])
+def test_librdkafka_may_crash_only_if_a_partition_has_lost_its_leader(who, code, is_known):
+    signs = known_faults.Signs("whole_restart", leader_changes=(((WIDE, 7), {"leader": -1}),))
+    finding = judge.Finding("crashed", who, f"with {code} before 100")
+    assert_known(finding, signs, is_known, unless={"leader_changes": (((WIDE, 7), {"leader": 2}),)})
+
+
 @pytest.mark.parametrize("who, messages, is_during_fault, is_known", [
     ("sarama", "i/o timeout", True, True), ("sarama", "i/o timeout", False, False), ("sarama", "", True, False),
     ("franz-go", "i/o timeout", True, False)])

@@ -5,6 +5,7 @@ An entry needs a run in which Java's controller has shown it too, and signs that
 import collections
 import dataclasses
 import re
+import signal
 
 from tests.interop.systems.drill.judge import LEDGER
 from tests.interop.systems.drill.plan import FAULTS
@@ -89,6 +90,13 @@ def librdkafka_lost_coordinator(finding, signs):
     return finding.who == "librdkafka-2.16" and finding.kind == "stalled copy" and is_hanging
 
 
+def librdkafka_crash_without_a_leader(finding, signs):
+    """It reads uninitialized memory if a Fetch response names new leaders, but not for all (librdkafka's issue 5280)."""
+    has_lost_leader = any(fields["leader"] == -1 for _, fields in signs.leader_changes)
+    is_segfault = finding.kind == "crashed" and finding.what.startswith(f"with {-signal.SIGSEGV} ")
+    return finding.who == "librdkafka-2.16" and is_segfault and has_lost_leader
+
+
 def sarama_waits_for_a_silent_broker(finding, signs):
     """It asks that broker again and again, and waits for a timeout each time. It must go on when the broker is back."""
     is_waiting = signs.has_fenced and finding in signs.stalls_during_fault and "i/o timeout" in signs.messages
@@ -121,9 +129,9 @@ def stall_under_the_last_release(finding, signs):
 
 
 KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_forgets_a_new_topic,
-         librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator, sarama_waits_for_a_silent_broker,
-         kafkajs_waits_for_a_silent_broker, new_disk_misses_moved_replicas, java_fences_a_healthy_broker,
-         stall_under_the_last_release)
+         librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator, librdkafka_crash_without_a_leader,
+         sarama_waits_for_a_silent_broker, kafkajs_waits_for_a_silent_broker, new_disk_misses_moved_replicas,
+         java_fences_a_healthy_broker, stall_under_the_last_release)
 
 
 def recognize(finding, signs):
