@@ -45,6 +45,7 @@ class Drill:
         self.traffic = Traffic(self.site, self.administrator, cleanup)
         self.seen, self.unexplained, self.counts = set(), [], collections.Counter()
         self.messages = dict.fromkeys(plan.applications, "")  # of the last round
+        self.restarted = set()  # the ids of brokers, since the last audit
         self.expect_progress()
         self.audited = self.site.led_quorum()["high_watermark"]
 
@@ -66,7 +67,7 @@ class Drill:
               f"after {time.monotonic() - whole:.0f} s, last by {', '.join(sorted({each.who for each in last}))}", flush=True)
         self.site.islands.heal()
         self.counts.update({"rounds": 1, name: 1, "unsynced_bytes_lost": events.lost_bytes})
-        findings, self.audited = audit.audit(self.site, self.traffic, since, events.touched)
+        findings, self.audited = audit.audit(self.site, self.traffic, since, events.touched | self.restarted)
         findings = [each for each in (*self.traffic.crashes, *events.stalls, *stalls, *findings) if each not in self.seen]
         signs = known_faults.Signs(name)
         if findings:
@@ -74,7 +75,8 @@ class Drill:
                 name, has_killed_all=events.has_killed_all, has_refused_sequence=audit.has_refused_sequence(log_sizes),
                 has_fenced=any(broker in events.touched for broker, _ in audit.fences(self.site, since)),
                 leaders_before=leaders, leader_changes=audit.leader_changes(self.site, since),
-                added_replicas=audit.added_replicas(self.site), fenced_by_java=audit.fenced_by_java(log_sizes),
+                hit=tuple(f"node-{node}" for node in events.touched), has_hit_leader=events.leader.node_id in events.touched,
+                added_replicas=audit.added_replicas(self.site), fenced_by_java=audit.fenced_by_java(self.site, since, log_sizes),
                 new_topics=tuple(self.administrator.new_topics[old_topics:]), stalls_during_fault=tuple(events.stalls))
         self.classify(f"round {number}, {name}", findings, signs)
         self.restart_brokers(events, {each.who for each in findings if each.kind == "offline replicas"})
@@ -85,16 +87,16 @@ class Drill:
 
     def restart_brokers(self, events, names):
         """The step of docs/operating/failures.md, "A broker with a new disk"."""
-        for node in (node for node in self.site.brokers if node.name in names):
+        nodes = [node for node in self.site.brokers if node.name in names]
+        self.restarted = {node.node_id for node in nodes}
+        for node in nodes:
             events.stop_and_start(node, node.release)
-        if names:
-            assert not list(audit.find_offline_replicas(self.site)), "a restart has not brought the replicas online"
-            self.audited = self.site.led_quorum()["high_watermark"]
+        assert not (nodes and list(audit.find_offline_replicas(self.site))), "a restart has left replicas offline"
 
     def classify(self, title, findings, signs):
         messages = {name: application.new_messages() for name, application in self.traffic.applications.items()}
         earlier, self.messages = self.messages, messages
-        self.seen.update(findings)
+        self.seen.update(each for each in findings if each.kind != "offline replicas")  # these are repaired
         groups = collections.defaultdict(list)
         for finding in findings:
             # A record that fails during an audit is found in the next round.

@@ -192,8 +192,10 @@ def test_a_known_fault_needs_all_its_signs(kind, who, event, messages, leaders, 
 
 
 def assert_known(finding, signs, is_known, unless):
+    """Each change in `unless` must suffice to make the finding count."""
     assert (known_faults.recognize(finding, signs) is not None) == is_known
-    assert known_faults.recognize(finding, dataclasses.replace(signs, **unless)) is None
+    for name, value in unless.items():
+        assert known_faults.recognize(finding, dataclasses.replace(signs, **{name: value})) is None
 
 
 def test_duplicates_after_a_crash_need_a_refused_sequence():
@@ -251,20 +253,21 @@ def test_kafkajs_may_stall_and_fail_only_while_a_broker_is_silent(kind, what, is
     finding = judge.Finding(kind, "kafkajs", what)
     signs = known_faults.Signs("freeze_broker", has_fenced=True, messages="Connection timeout",
                                stalls_during_fault=(finding,) if is_during_fault else ())
-    assert_known(finding, signs, is_known, unless={"messages": ""})
+    assert_known(finding, signs, is_known, unless={"messages": "", "event": "rolling_restart", "has_fenced": False})
 
 
 @pytest.mark.parametrize("who, partitions, is_known", [("node-2", [7], True), ("node-2", [7, 8], False), ("node-3", [7], False)])
 def test_only_moved_replicas_may_be_offline_on_a_new_disk(who, partitions, is_known):
     finding = judge.Finding("offline replicas", who, "", tuple((WIDE, partition) for partition in partitions))
-    signs = known_faults.Signs("wipe_disk", added_replicas=frozenset({("node-2", (WIDE, 7))}))
-    assert_known(finding, signs, is_known, unless={"event": "cut_power"})
+    signs = known_faults.Signs("wipe_disk", hit=(who,), added_replicas=frozenset({("node-2", (WIDE, 7))}))
+    assert_known(finding, signs, is_known, unless={"event": "cut_power", "hit": ("node-11",)})
 
 
 @pytest.mark.parametrize("fenced_by_java, is_known", [(("node-1",), True), (("node-2",), False), ((), False)])
 def test_only_java_may_fence_a_healthy_broker(fenced_by_java, is_known):
-    signs = known_faults.Signs("freeze_controller", fenced_by_java=fenced_by_java)
-    assert_known(judge.Finding("healthy broker fenced", "node-1", ""), signs, is_known, unless={"event": "restart"})
+    signs = known_faults.Signs("freeze_controller", has_hit_leader=True, fenced_by_java=fenced_by_java)
+    assert_known(judge.Finding("healthy broker fenced", "node-1", ""), signs, is_known,
+                 unless={"event": "restart", "has_hit_leader": False})
 
 
 def test_the_long_form_has_each_cluster_application_and_event():

@@ -134,8 +134,11 @@ def has_refused_sequence(sizes_before):
     return bool(search_logs(sizes_before, b"OutOfOrderSequenceException"))
 
 
-def fenced_by_java(sizes_before):
-    return tuple(f"node-{node}" for node in search_logs(sizes_before, rb"QuorumController id=\d+\] Fencing broker (\d+) "))
+def fenced_by_java(site, since, sizes_before):
+    """The names of the brokers for which Java's controller has logged each fence."""
+    logged = search_logs(sizes_before, rb"QuorumController id=\d+\] Fencing broker (\d+) ")
+    fenced = [str(broker) for broker, _ in fences(site, since)]
+    return tuple(f"node-{broker}" for broker in set(logged) if logged.count(broker) >= fenced.count(broker))
 
 
 def audit(site, traffic, since, touched):

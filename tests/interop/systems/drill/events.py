@@ -12,8 +12,8 @@ from tests.interop.systems.drill import audit
 from tests.interop.systems.drill.judge import WIDE
 from tests.interop.systems.drill.site import JAVA, RECOVERY_S, UNDER_TEST
 
-# A broker gives a fetch of metadata 2 s. It asks for 1 MiB, but in Kafka 3.9 for 8 MiB, of which Hayward sends up to 2.
-SLOW_KBIT = {kafka_jars.DEFAULT_VERSION: 10_000, kafka_jars.OLDEST: 20_000}
+# A broker gives a fetch of metadata 2 s. It asks for 1 MiB, but in Kafka 3.9 for 8 MiB.
+SLOW_KBIT = {kafka_jars.DEFAULT_VERSION: 10_000, kafka_jars.OLDEST: 50_000}
 GRACE_S = 30  # as long as Kubernetes waits before it kills a process
 # These keep what is on the disks. Kafka itself loses records if a second replica fails beside a lost tail or disk.
 CAN_COINCIDE = ("kill_broker", "kill_controller", "freeze_broker", "freeze_controller", "unplug", "isolate",

@@ -19,10 +19,12 @@ class Signs:
     """What else has happened in the round of a finding."""
 
     event: str
+    hit: tuple = ()  # the names of nodes
+    has_hit_leader: bool = False
     has_killed_all: bool = False
     has_refused_sequence: bool = False  # a broker has logged that
     has_fenced: bool = False  # a broker that the round has hit
-    fenced_by_java: tuple = ()  # the names of brokers, as Java's active controller has logged
+    fenced_by_java: tuple = ()  # the names of brokers
     messages: str = ""  # of the finding's application
     leaders_before: dict = dataclasses.field(default_factory=dict)  # place -> node id
     leader_changes: tuple = ()  # (place, fields of the record)
@@ -105,7 +107,7 @@ def sarama_waits_for_a_silent_broker(finding, signs):
 
 def kafkajs_waits_for_a_silent_broker(finding, signs):
     """It also asks that broker for metadata, and meanwhile holds a lock, for which other sends wait until they fail."""
-    is_waiting = signs.has_fenced and re.search("Connection timeout|Request .* timed out", signs.messages)
+    is_waiting = signs.event in FAULTS and signs.has_fenced and re.search("Connection timeout|Request .* timed out", signs.messages)
     is_locked_out = finding.kind == "failed" and "KafkaJSLockTimeout" in finding.what
     return bool(finding.who == "kafkajs" and is_waiting and (finding in signs.stalls_during_fault or is_locked_out))
 
@@ -114,12 +116,13 @@ def new_disk_misses_moved_replicas(finding, signs):
     """A broker reports no directory for a replica that a reassignment adds, because the controller has just chosen one.
     But a broker with a new disk also replays old reassignments, which name its old directory."""
     are_moved = all((finding.who, place) in signs.added_replicas for place in finding.places)
-    return finding.kind == "offline replicas" and signs.event == "wipe_disk" and are_moved
+    return finding.kind == "offline replicas" and signs.event == "wipe_disk" and finding.who in signs.hit and are_moved
 
 
 def java_fences_a_healthy_broker(finding, signs):
     """A broker can still be waiting for a silent controller when its session at the next one ends."""
-    return finding.kind == "healthy broker fenced" and signs.event in FAULTS and finding.who in signs.fenced_by_java
+    has_failover = signs.event in FAULTS and signs.has_hit_leader
+    return finding.kind == "healthy broker fenced" and has_failover and finding.who in signs.fenced_by_java
 
 
 def stall_under_the_last_release(finding, signs):
