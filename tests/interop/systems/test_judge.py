@@ -203,6 +203,14 @@ def test_duplicates_after_a_crash_need_a_refused_sequence():
     assert_known(judge.Finding("doubled", "librdkafka-1.9", ""), signs, True, unless={"has_refused_sequence": False})
 
 
+@pytest.mark.parametrize("kind, who, is_known", [
+    ("doubled", "librdkafka-2.1", True), ("lost", "librdkafka-2.1", False), ("doubled", "java-4.4", False)])
+def test_duplicates_after_a_move_need_a_refused_sequence(kind, who, is_known):
+    signs = known_faults.Signs("preferred_election", has_refused_sequence=True, leader_changes=(((WIDE, 7), {"leader": 2}),))
+    assert_known(judge.Finding(kind, who, ""), signs, is_known,
+                 unless={"has_refused_sequence": False, "leader_changes": (), "leaders_before": {(WIDE, 7): 2}})
+
+
 ENDED = "error producer OUT_OF_ORDER_SEQUENCE_NUMBER: failed due to sequence desynchronization (actions Retry,{})"
 
 

@@ -68,6 +68,12 @@ def librdkafka_sequence_after_a_timeout(finding, signs):
     return bool(is_affected and signs.event in FAULTS and is_failed_by_sequence(finding, signs) and has_ended)
 
 
+def librdkafka_sequence_after_a_move(finding, signs):
+    """A new leader can get its second batch first. The producer then takes a new epoch, and repeats written batches."""
+    has_cause = signs.has_refused_sequence and signs.leader_changes and not signs.has_needless_epoch()
+    return bool(finding.who == "librdkafka-2.1" and finding.kind == "doubled" and has_cause)
+
+
 def librdkafka_forgets_a_new_topic(finding, signs):
     """If a broker does not know a new topic yet, old releases take it for deleted, and fail its waiting records."""
     is_affected = finding.who in ("librdkafka-1.9", "librdkafka-2.1", "librdkafka-2.3")
@@ -131,10 +137,10 @@ def stall_under_the_last_release(finding, signs):
     return is_affected and finding.kind in STALLED_READER and signs.event == "upgrade" and signs.has_needless_epoch()
 
 
-KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_forgets_a_new_topic,
-         librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator, librdkafka_crash_without_a_leader,
-         sarama_waits_for_a_silent_broker, kafkajs_waits_for_a_silent_broker, new_disk_misses_moved_replicas,
-         java_fences_a_healthy_broker, stall_under_the_last_release)
+KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_sequence_after_a_move,
+         librdkafka_forgets_a_new_topic, librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator,
+         librdkafka_crash_without_a_leader, sarama_waits_for_a_silent_broker, kafkajs_waits_for_a_silent_broker,
+         new_disk_misses_moved_replicas, java_fences_a_healthy_broker, stall_under_the_last_release)
 
 
 def recognize(finding, signs):
