@@ -17,19 +17,20 @@ GOALS = ("drain", "fill", "racks", "factor")
 CHANGING_REQUESTS = (34, 43, 44, 45)  # AlterReplicaLogDirs, ElectLeaders, IncrementalAlterConfigs, AlterPartitionReassignments
 
 
+def disk_flags(folder, words):
+    """Real brokers report the disk of the machine, and the tests must also pass where that is nearly full."""
+    disk = shutil.disk_usage(folder)
+    return ["--max-disk-percent", "100"] if words[0] in GOALS and "--max-disk-percent" not in words and disk.free < disk.total / 4 else []
+
+
 class Replicas:
     def __init__(self, jvm, bootstrap, folder):
         self.jvm, self.bootstrap, self.folder = jvm, bootstrap, folder
 
-    def disk_flags(self, words):
-        """The tests must also pass on a machine whose disk is nearly full."""
-        disk = shutil.disk_usage(self.folder)
-        return ["--max-disk-percent", "100"] if words[0] in GOALS and "--max-disk-percent" not in words and disk.free < disk.total / 4 else []
-
     def arguments(self, command):
         words = shlex.split(command)
         address = [] if "--bootstrap-server" in words else ["--bootstrap-server", self.bootstrap]
-        return ["replicas", *words, *self.disk_flags(words), *address, *([] if words[0] == "status" else ["--yes"])]
+        return ["replicas", *words, *disk_flags(self.folder, words), *address, *([] if words[0] == "status" else ["--yes"])]
 
     def __call__(self, command, code=0):
         """Returns all that the command prints."""
@@ -53,7 +54,7 @@ class Replicas:
             if program != "hayward":
                 self.jvm.tool(program.removeprefix("kafka-").removesuffix(".sh"), *words)
                 continue
-            done = at_terminal(self.folder, shlex.join([program, *words, *self.disk_flags(words[1:])]), "yes")
+            done = at_terminal(self.folder, shlex.join([program, *words, *disk_flags(self.folder, words[1:])]), "yes")
             assert done.returncode == 0, done
             printed += done.stdout
         assert_plain_words(printed)

@@ -10,6 +10,7 @@ import pytest
 from tests.harness import commands, kafka_jars
 from tests.harness.combined import ALIAS, CombinedNodes
 from tests.harness.processes import free_port, wait_until
+from tests.harness.replicas import Replicas
 from tests.harness.trio import BROKER, consume, knows
 
 SNAPSHOTS = {"metadata.log.max.snapshot.interval.ms": 3000}
@@ -70,8 +71,7 @@ def test_the_commands_and_crash_detection_know_the_broker_of_a_node(cluster, tmp
     commands.run_until(0, "can run beside Kafka", "check", "-c", nodes.nodes[1].config)
     assert commands.run("backup", tmp_path / "backup", *at).returncode == 0
     assert "alone" in commands.run("inspect", "--records", tmp_path / "backup").stdout
-    drained = commands.run("replicas", "drain", 2, "--yes", "--bootstrap-server", nodes.bootstrap)
-    assert drained.returncode == 0, drained
+    Replicas(nodes.jvm, nodes.bootstrap, cluster.folder)("drain 2")
     nodes.wait_for("alone", lambda parts: 2 not in parts[0]["replicas"])
 
     leader = nodes.describe()["leader"]

@@ -8,6 +8,7 @@ import time
 
 from tests.harness import kafka_jars, migration_guide
 from tests.harness.processes import CLUSTER_ID, wait_until
+from tests.harness.replicas import disk_flags
 from tests.interop.systems.drill import audit
 from tests.interop.systems.drill.judge import WIDE
 from tests.interop.systems.drill.site import JAVA, RECOVERY_S, UNDER_TEST
@@ -145,7 +146,7 @@ class Events:
         self.story.append(broker.name)
         with self.traffic.administrator.pause():
             for command in ("drain", "restore", "fill"):
-                self.site.follow("replicas", command, broker.node_id, "--yes")
+                self.site.follow("replicas", command, broker.node_id, "--yes", *disk_flags(broker.data, [command]))
 
     # Faults of processes.
 
