@@ -264,6 +264,14 @@ def test_kafkajs_may_stall_and_fail_only_while_a_broker_is_silent(kind, what, is
     assert_known(finding, signs, is_known, unless={"messages": "", "event": "rolling_restart", "has_fenced": False})
 
 
+@pytest.mark.parametrize("kind, what, is_known", [
+    ("failed", "KafkaJSLockTimeout", True), ("failed", "NOT_ENOUGH_REPLICAS", False), ("stalled consumer", "nothing", False)])
+def test_only_a_send_of_kafkajs_may_fail_one_round_late(kind, what, is_known):
+    finding = judge.Finding(kind, "kafkajs", what)
+    signs = known_faults.Signs("restart", follows_fence=True, messages="Connection timeout", stalls_during_fault=(finding,))
+    assert_known(finding, signs, is_known, unless={"messages": "", "follows_fence": False})
+
+
 @pytest.mark.parametrize("who, partitions, is_known", [("node-2", [7], True), ("node-2", [7, 8], False), ("node-3", [7], False)])
 def test_only_moved_replicas_may_be_offline_on_a_new_disk(who, partitions, is_known):
     finding = judge.Finding("offline replicas", who, "", tuple((WIDE, partition) for partition in partitions))

@@ -24,6 +24,7 @@ class Signs:
     has_killed_all: bool = False
     has_refused_sequence: bool = False  # a broker has logged that
     has_fenced: bool = False  # a broker that the round has hit
+    follows_fence: bool = False  # the round before had a fault, and has fenced such a broker
     fenced_by_java: tuple = ()  # the names of brokers
     messages: str = ""  # of the finding's application
     leaders_before: dict = dataclasses.field(default_factory=dict)  # place -> node id
@@ -112,9 +113,11 @@ def sarama_waits_for_a_silent_broker(finding, signs):
 
 
 def kafkajs_waits_for_a_silent_broker(finding, signs):
-    """It also asks that broker for metadata, and meanwhile holds a lock, for which other sends wait until they fail."""
-    is_waiting = signs.event in FAULTS and signs.has_fenced and re.search("Connection timeout|Request .* timed out", signs.messages)
+    """It also asks that broker for metadata, and meanwhile holds a lock, for which other sends wait until they fail.
+    The last of them can fail during the audit, so that the next round finds it."""
     is_locked_out = finding.kind == "failed" and "KafkaJSLockTimeout" in finding.what
+    was_silent = (signs.event in FAULTS and signs.has_fenced) or (is_locked_out and signs.follows_fence)
+    is_waiting = was_silent and re.search("Connection timeout|Request .* timed out", signs.messages)
     return bool(finding.who == "kafkajs" and is_waiting and (finding in signs.stalls_during_fault or is_locked_out))
 
 
