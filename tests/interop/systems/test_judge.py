@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from tests.interop.systems.drill import judge, known_faults, plan
+from tests.interop.systems.drill import audit, judge, known_faults, plan
 from tests.interop.systems.drill.events import Events
 from tests.interop.systems.drill.judge import LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS
 
@@ -264,12 +264,25 @@ def test_kafkajs_may_stall_and_fail_only_while_a_broker_is_silent(kind, what, is
     assert_known(finding, signs, is_known, unless={"messages": "", "event": "rolling_restart", "has_fenced": False})
 
 
-@pytest.mark.parametrize("kind, what, is_known", [
-    ("failed", "KafkaJSLockTimeout", True), ("failed", "NOT_ENOUGH_REPLICAS", False), ("stalled consumer", "nothing", False)])
-def test_only_a_send_of_kafkajs_may_fail_one_round_late(kind, what, is_known):
-    finding = judge.Finding(kind, "kafkajs", what)
-    signs = known_faults.Signs("restart", follows_fence=True, messages="Connection timeout", stalls_during_fault=(finding,))
-    assert_known(finding, signs, is_known, unless={"messages": "", "follows_fence": False})
+@pytest.mark.parametrize("what, value, is_known", [
+    ("KafkaJSLockTimeout", 199, True), ("KafkaJSLockTimeout", 200, False), ("NOT_ENOUGH_REPLICAS", 199, False)])
+def test_a_send_of_kafkajs_may_be_found_failed_one_round_late(what, value, is_known):
+    signs = known_faults.Signs("restart", values_of_last_fence=range(100, 200), messages="Connection timeout")
+    assert_known(judge.Finding("failed", "kafkajs", what, values=(value,)), signs, is_known,
+                 unless={"messages": "", "values_of_last_fence": range(0)})
+
+
+@pytest.mark.parametrize("kind, partition, skipped, is_known", [
+    ("wrong copy", 1, "copy-franz-go-1", True), ("aborted record read", 1, "copy-franz-go-0, copy-franz-go-1", True),
+    ("wrong copy", 2, "__consumer_offsets-7", True), ("aborted record read", 2, "__consumer_offsets-7", False),
+    ("wrong copy", 2, "copy-franz-go-1", False), ("stalled copy", 1, "copy-franz-go-1", False)])
+def test_a_copy_may_be_wrong_only_where_a_broker_has_skipped_its_marker(tmp_path, kind, partition, skipped, is_known):
+    log = tmp_path / "node.log"
+    log.write_text(f"Couldn't find leader endpoint for partitions Set({skipped}) while trying to send transaction markers for "
+                   "franz-go-copy, these partitions are likely deleted already and hence can be skipped\n")
+    finding = judge.Finding(kind, "franz-go", "", (("copy-franz-go", partition),))
+    signs = known_faults.Signs("whole_restart", skipped_markers=audit.skipped_markers({log: 0}))
+    assert_known(finding, signs, is_known, unless={"skipped_markers": frozenset(("sarama", place) for _, place in signs.skipped_markers)})
 
 
 @pytest.mark.parametrize("who, partitions, is_known", [("node-2", [7], True), ("node-2", [7, 8], False), ("node-3", [7], False)])

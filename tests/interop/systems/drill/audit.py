@@ -134,6 +134,13 @@ def has_refused_sequence(sizes_before):
     return bool(search_logs(sizes_before, b"OutOfOrderSequenceException"))
 
 
+def skipped_markers(sizes_before):
+    """The application and the place of each marker of a transaction that a broker has not sent."""
+    lines = search_logs(sizes_before, rb"Couldn't find leader endpoint for partitions \w*\((.+\) while trying to send .+ for \S+)-copy,")
+    return frozenset((line.split()[-1], (topic, int(partition)))
+                     for line in lines for topic, partition in re.findall(r"([\w.-]+)-(\d+)[,)]", line))
+
+
 def fenced_by_java(site, since, sizes_before):
     """The names of the brokers for which Java's controller has logged each fence."""
     logged = search_logs(sizes_before, rb"QuorumController id=\d+\] Fencing broker (\d+) ")

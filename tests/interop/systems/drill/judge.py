@@ -24,7 +24,8 @@ class Finding:
     kind: str
     who: str
     what: str
-    places: tuple = ()  # of a stalled consumer or copy, of a failed record, or of offline replicas
+    places: tuple = ()  # of a stalled consumer, a stalled or wrong copy, a failed or aborted record, or offline replicas
+    values: tuple = ()  # of a failed record
 
     def __str__(self):
         return f"{self.kind} ({self.who}): {self.what}"
@@ -78,7 +79,7 @@ def judge_records(history, logs):
     findings = [*judge_acknowledged(history, logs)]
     for value, text in history.failed.items():  # no outage of the drill is as long as a producer's patience
         application, place = history.sent[value]
-        findings.append(Finding("failed", application, f"{value} for {place}: {text}", (place,)))
+        findings.append(Finding("failed", application, f"{value} for {place}: {text}", (place,), (int(value),)))
     for place, log in logs.items():
         if not place[0].startswith(copy_topic("")):
             findings += judge_log(history, place, log)
@@ -127,7 +128,7 @@ def judge_consumer(application, place, read, log):
     for offset, value in read:
         position = positions.get((offset, value))
         if value == ABORTED:
-            yield Finding("aborted record read", application, f"at {offset} of {place}")
+            yield Finding("aborted record read", application, f"at {offset} of {place}", (place,))
         elif position is None:
             yield Finding("vanished", application, f"{value} was read at {offset} of {place}")
         else:
@@ -141,7 +142,7 @@ def judge_copy(application, place, copied, ledger):
     for position, (offset, value) in enumerate(copied):
         expected = ledger[position][1] if position < len(ledger) else "nothing"
         if value != expected:
-            yield Finding("wrong copy", application, f"{value} instead of {expected} at {offset} of {place}")
+            yield Finding("wrong copy", application, f"{value} instead of {expected} at {offset} of {place}", (place,))
             return
 
 

@@ -11,6 +11,7 @@ from tests.interop.systems.drill.judge import LEDGER
 from tests.interop.systems.drill.plan import FAULTS
 
 STALLED_READER = ("stalled consumer", "stalled copy")
+STOP_ALL_BROKERS = ("whole_restart", "kill_all")
 REFUSED = "(?i)out.?of.?order.?sequence"
 
 
@@ -24,7 +25,7 @@ class Signs:
     has_killed_all: bool = False
     has_refused_sequence: bool = False  # a broker has logged that
     has_fenced: bool = False  # a broker that the round has hit
-    follows_fence: bool = False  # the round before had a fault, and has fenced such a broker
+    values_of_last_fence: range = range(0)  # the values of the round before, if its fault has fenced such a broker
     fenced_by_java: tuple = ()  # the names of brokers
     messages: str = ""  # of the finding's application
     leaders_before: dict = dataclasses.field(default_factory=dict)  # place -> node id
@@ -32,6 +33,7 @@ class Signs:
     new_topics: tuple = ()  # created in this round
     stalls_during_fault: tuple = ()  # found before the fault was ended
     added_replicas: frozenset = frozenset()  # (node's name, place), in any round
+    skipped_markers: frozenset = frozenset()  # (application, place), in any round of STOP_ALL_BROKERS
 
     def has_two_epochs(self, places):
         epochs = collections.Counter(place for place, _ in self.leader_changes)
@@ -116,7 +118,8 @@ def kafkajs_waits_for_a_silent_broker(finding, signs):
     """It also asks that broker for metadata, and meanwhile holds a lock, for which other sends wait until they fail.
     The last of them can fail during the audit, so that the next round finds it."""
     is_locked_out = finding.kind == "failed" and "KafkaJSLockTimeout" in finding.what
-    was_silent = (signs.event in FAULTS and signs.has_fenced) or (is_locked_out and signs.follows_fence)
+    is_late = is_locked_out and any(value in signs.values_of_last_fence for value in finding.values)
+    was_silent = (signs.event in FAULTS and signs.has_fenced) or is_late
     is_waiting = was_silent and re.search("Connection timeout|Request .* timed out", signs.messages)
     return bool(finding.who == "kafkajs" and is_waiting and (finding in signs.stalls_during_fault or is_locked_out))
 
@@ -126,6 +129,15 @@ def new_disk_misses_moved_replicas(finding, signs):
     But a broker with a new disk also replays old reassignments, which name its old directory."""
     are_moved = all((finding.who, place) in signs.added_replicas for place in finding.places)
     return finding.kind == "offline replicas" and signs.event == "wipe_disk" and finding.who in signs.hit and are_moved
+
+
+def broker_skips_a_marker(finding, signs):
+    """Since Kafka 4.3, a broker takes a partition without a leader for deleted, and does not end the transaction there
+    (KAFKA-20734). The producer's next transaction then decides on those records, or on the offsets of its group."""
+    places = {place for who, place in signs.skipped_markers if who == finding.who}
+    is_there = not places.isdisjoint(finding.places)
+    has_wrong_offsets = finding.kind == "wrong copy" and any(topic == "__consumer_offsets" for topic, _ in places)
+    return (finding.kind in ("wrong copy", "aborted record read") and is_there) or has_wrong_offsets
 
 
 def java_fences_a_healthy_broker(finding, signs):
@@ -143,7 +155,7 @@ def stall_under_the_last_release(finding, signs):
 KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_sequence_after_a_move,
          librdkafka_forgets_a_new_topic, librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator,
          librdkafka_crash_without_a_leader, sarama_waits_for_a_silent_broker, kafkajs_waits_for_a_silent_broker,
-         new_disk_misses_moved_replicas, java_fences_a_healthy_broker, stall_under_the_last_release)
+         new_disk_misses_moved_replicas, broker_skips_a_marker, java_fences_a_healthy_broker, stall_under_the_last_release)
 
 
 def recognize(finding, signs):

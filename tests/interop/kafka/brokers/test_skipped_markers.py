@@ -1,0 +1,56 @@
+"""Shows KAFKA-20734, of which docs/operating/failures.md warns: it depends on the broker's release, and not on the controller."""
+import confluent_kafka
+import pytest
+
+from tests.harness import kafka_jars
+from tests.harness.processes import CLUSTER_ID, wait_until
+from tests.harness.trio import consume, knows
+
+LAST_SOUND, FIRST_FAULTY = "4.2.2", "4.3.1"
+PATIENCE_S = 120
+
+
+def write(producer, topic, value):
+    producer.begin_transaction()
+    producer.produce(topic, value)
+    assert producer.flush(PATIENCE_S) == 0
+
+
+def leader_of(producer, topic):
+    return producer.list_topics(topic, PATIENCE_S).topics[topic].partitions[0].leader
+
+
+@pytest.mark.parametrize("kind, version", [
+    ("hayward", LAST_SOUND), ("java", FIRST_FAULTY), ("java", kafka_jars.DEFAULT_VERSION), ("hayward", kafka_jars.DEFAULT_VERSION)])
+def test_a_transaction_ends_while_its_partition_has_no_leader(cluster, jvm, kind, version):
+    controller = getattr(cluster, kind)(start=False, format=False)
+    jvm.tool("storage", "format", "-t", CLUSTER_ID, "-c", controller.config, "--standalone", "--release-version", "4.2")
+    controller.start().wait_ready()
+    coordinator = cluster.broker(controller, 1, version=version)
+    producers = {topic: confluent_kafka.Producer({"bootstrap.servers": coordinator.bootstrap, "transactional.id": topic,
+                                                  "transaction.timeout.ms": 600_000}) for topic in ("aborted", "committed")}
+    for producer in producers.values():
+        producer.init_transactions(PATIENCE_S)  # this creates the log of transactions on the only broker
+    leader = cluster.broker(controller, 2, version=version)
+    for topic, producer in producers.items():
+        jvm.tool("topics", "--bootstrap-server", coordinator.bootstrap, "--create", "--topic", topic, "--replica-assignment", 2)
+        wait_until(f"both brokers know {topic}", lambda: knows(coordinator, topic) and knows(leader, topic))
+        write(producer, topic, "first")
+
+    leader.stop()
+    wait_until("the partitions have no leader", lambda: all(leader_of(each, topic) == -1 for topic, each in producers.items()))
+    producers["aborted"].abort_transaction(PATIENCE_S)
+    producers["committed"].commit_transaction(PATIENCE_S)
+    since = len(leader.log())
+    leader.start().wait_running(since=since)
+
+    write(producers["committed"], "committed", "undone")
+    producers["committed"].abort_transaction(PATIENCE_S)
+    for topic, producer in producers.items():
+        write(producer, topic, "last")
+        producer.commit_transaction(PATIENCE_S)
+        wait_until(f"{topic} has its last marker", lambda: "last" in consume(coordinator, topic))
+    has_first = {topic: "first" in consume(coordinator, topic) for topic in producers}
+    is_sound = version == LAST_SOUND
+    assert has_first == {"aborted": not is_sound, "committed": is_sound}
+    assert ("Couldn't find leader endpoint for partitions" in coordinator.log()) != is_sound
