@@ -203,10 +203,12 @@ def test_duplicates_after_a_crash_need_a_refused_sequence():
     assert_known(judge.Finding("doubled", "librdkafka-1.9", ""), signs, True, unless={"has_refused_sequence": False})
 
 
-@pytest.mark.parametrize("kind, who, is_known", [
-    ("doubled", "librdkafka-2.1", True), ("lost", "librdkafka-2.1", False), ("doubled", "java-4.4", False)])
-def test_duplicates_after_a_move_need_a_refused_sequence(kind, who, is_known):
-    signs = known_faults.Signs("preferred_election", has_refused_sequence=True, leader_changes=(((WIDE, 7), {"leader": 2}),))
+@pytest.mark.parametrize("kind, who, event, is_known", [
+    ("doubled", "librdkafka-2.1", "preferred_election", True), ("lost", "librdkafka-2.1", "preferred_election", False),
+    ("doubled", "librdkafka-2.16", "two_faults", True), ("doubled", "librdkafka-2.16", "preferred_election", False),
+    ("doubled", "java-4.4", "two_faults", False)])
+def test_duplicates_after_a_move_need_a_refused_sequence(kind, who, event, is_known):
+    signs = known_faults.Signs(event, has_refused_sequence=True, leader_changes=(((WIDE, 7), {"leader": 2}),))
     assert_known(judge.Finding(kind, who, ""), signs, is_known,
                  unless={"has_refused_sequence": False, "leader_changes": (), "leaders_before": {(WIDE, 7): 2}})
 
@@ -270,6 +272,14 @@ def test_a_send_of_kafkajs_may_be_found_failed_one_round_late(what, value, is_kn
     signs = known_faults.Signs("restart", values_of_last_fence=range(100, 200), messages="Connection timeout")
     assert_known(judge.Finding("failed", "kafkajs", what, values=(value,)), signs, is_known,
                  unless={"messages": "", "values_of_last_fence": range(0)})
+
+
+@pytest.mark.parametrize("who, kind, is_known", [
+    ("kafkajs", "stalled producer", True), ("kafkajs", "lost", False), ("sarama", "stalled producer", False)])
+def test_kafkajs_may_stall_while_a_disconnect_has_not_ended(who, kind, is_known):
+    begun, ended = "a consumer begins to disconnect\n", "a consumer has disconnected\n"
+    signs = known_faults.Signs("kill_broker", has_fenced=True, messages=begun + ended + begun)
+    assert_known(judge.Finding(kind, who, ""), signs, is_known, unless={"messages": begun + ended, "has_fenced": False})
 
 
 @pytest.mark.parametrize("kind, partition, skipped, is_known", [

@@ -79,7 +79,9 @@ async function withConsumer(settings, topics, options, work) {
       await work()
     }
   } finally {
+    console.error('a consumer begins to disconnect') // this can freeze the process, and the drill must be able to tell
     await consumer.disconnect().catch(console.error)
+    console.error('a consumer has disconnected')
   }
 }
 

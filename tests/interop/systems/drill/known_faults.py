@@ -72,9 +72,11 @@ def librdkafka_sequence_after_a_timeout(finding, signs):
 
 
 def librdkafka_sequence_after_a_move(finding, signs):
-    """A new leader can get its second batch first. The producer then takes a new epoch, and repeats written batches."""
+    """A new leader, or one that has just got enough replicas again, can get a second batch first. The producer then takes a
+    new epoch, and repeats written batches."""
+    is_affected = finding.who == "librdkafka-2.1" or (finding.who == "librdkafka-2.16" and signs.event in FAULTS)
     has_cause = signs.has_refused_sequence and signs.leader_changes and not signs.has_needless_epoch()
-    return bool(finding.who == "librdkafka-2.1" and finding.kind == "doubled" and has_cause)
+    return bool(is_affected and finding.kind == "doubled" and has_cause)
 
 
 def librdkafka_forgets_a_new_topic(finding, signs):
@@ -124,6 +126,12 @@ def kafkajs_waits_for_a_silent_broker(finding, signs):
     return bool(finding.who == "kafkajs" and is_waiting and (finding in signs.stalls_during_fault or is_locked_out))
 
 
+def kafkajs_freezes_in_a_disconnect(finding, signs):
+    """If a consumer disconnects while the list of brokers changes, its new fetchers spin, and block the whole process."""
+    is_frozen = signs.messages.rfind("a consumer begins to disconnect") > signs.messages.rfind("a consumer has disconnected")
+    return finding.who == "kafkajs" and finding.kind.startswith("stalled") and signs.has_fenced and is_frozen
+
+
 def new_disk_misses_moved_replicas(finding, signs):
     """A broker reports no directory for a replica that a reassignment adds, because the controller has just chosen one.
     But a broker with a new disk also replays old reassignments, which name its old directory."""
@@ -155,7 +163,8 @@ def stall_under_the_last_release(finding, signs):
 KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_sequence_after_a_move,
          librdkafka_forgets_a_new_topic, librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator,
          librdkafka_crash_without_a_leader, sarama_waits_for_a_silent_broker, kafkajs_waits_for_a_silent_broker,
-         new_disk_misses_moved_replicas, broker_skips_a_marker, java_fences_a_healthy_broker, stall_under_the_last_release)
+         kafkajs_freezes_in_a_disconnect, new_disk_misses_moved_replicas, broker_skips_a_marker,
+         java_fences_a_healthy_broker, stall_under_the_last_release)
 
 
 def recognize(finding, signs):
