@@ -46,7 +46,7 @@ class Drill:
         self.seen, self.unexplained, self.counts = set(), [], collections.Counter()
         self.messages = dict.fromkeys(plan.applications, "")  # of the last round
         self.restarted = set()  # the ids of brokers, since the last audit
-        self.values_of_last_fence, self.skipped_markers = range(0), frozenset()
+        self.values_of_last_fence, self.last_skipped_markers = range(0), frozenset()
         self.expect_progress()
         self.audited = self.site.led_quorum()["high_watermark"]
 
@@ -71,19 +71,20 @@ class Drill:
         findings, self.audited = audit.audit(self.site, self.traffic, since, events.touched | self.restarted)
         findings = [each for each in (*self.traffic.crashes, *events.stalls, *stalls, *findings) if each not in self.seen]
         has_fenced = any(broker in events.touched for broker, _ in audit.fences(self.site, since))
-        if name in known_faults.STOP_ALL_BROKERS:
-            self.skipped_markers |= audit.skipped_markers(log_sizes)
+        skipped = audit.skipped_markers(log_sizes) if known_faults.can_skip_markers(self.plan.kafka, name) else frozenset()
         signs = known_faults.Signs(name)
         if findings:
             signs = known_faults.Signs(
                 name, has_killed_all=events.has_killed_all, has_refused_sequence=audit.has_refused_sequence(log_sizes),
-                has_fenced=has_fenced, values_of_last_fence=self.values_of_last_fence, skipped_markers=self.skipped_markers,
+                has_fenced=has_fenced, values_of_last_fence=self.values_of_last_fence,
+                has_lacked_replicas=audit.has_lacked_replicas(log_sizes), skipped_markers=skipped | self.last_skipped_markers,
                 leaders_before=leaders, leader_changes=audit.leader_changes(self.site, since),
                 hit=tuple(f"node-{node}" for node in events.touched), has_hit_leader=events.leader.node_id in events.touched,
                 added_replicas=audit.added_replicas(self.site), fenced_by_java=audit.fenced_by_java(self.site, since, log_sizes),
                 new_topics=tuple(self.administrator.new_topics[old_topics:]), stalls_during_fault=tuple(events.stalls))
         self.classify(f"round {number}, {name}", findings, signs)
         self.values_of_last_fence = range(first_value, self.traffic.next_value) if name in FAULTS and has_fenced else range(0)
+        self.last_skipped_markers = skipped
         self.restart_brokers(events, {each.who for each in findings if each.kind == "offline replicas"})
         for application in {stall.who for stall in stalls}:
             self.traffic.restart(application)

@@ -208,9 +208,10 @@ def test_duplicates_after_a_crash_need_a_refused_sequence():
     ("doubled", "librdkafka-2.16", "two_faults", True), ("doubled", "librdkafka-2.16", "preferred_election", False),
     ("doubled", "java-4.4", "two_faults", False)])
 def test_duplicates_after_a_move_need_a_refused_sequence(kind, who, event, is_known):
-    signs = known_faults.Signs(event, has_refused_sequence=True, leader_changes=(((WIDE, 7), {"leader": 2}),))
+    signs = known_faults.Signs(event, has_refused_sequence=True, has_lacked_replicas=True, leader_changes=(((WIDE, 7), {"leader": 2}),))
     assert_known(judge.Finding(kind, who, ""), signs, is_known,
-                 unless={"has_refused_sequence": False, "leader_changes": (), "leaders_before": {(WIDE, 7): 2}})
+                 unless={"has_refused_sequence": False, "leader_changes": (), "leaders_before": {(WIDE, 7): 2},
+                         **({"has_lacked_replicas": False} if who == "librdkafka-2.16" else {})})
 
 
 ENDED = "error producer OUT_OF_ORDER_SEQUENCE_NUMBER: failed due to sequence desynchronization (actions Retry,{})"
@@ -278,7 +279,7 @@ def test_a_send_of_kafkajs_may_be_found_failed_one_round_late(what, value, is_kn
     ("kafkajs", "stalled producer", True), ("kafkajs", "lost", False), ("sarama", "stalled producer", False)])
 def test_kafkajs_may_stall_while_a_disconnect_has_not_ended(who, kind, is_known):
     begun, ended = "a consumer begins to disconnect\n", "a consumer has disconnected\n"
-    signs = known_faults.Signs("kill_broker", has_fenced=True, messages=begun + ended + begun)
+    signs = known_faults.Signs("kill_broker", has_fenced=True, messages=begun + begun + ended)
     assert_known(judge.Finding(kind, who, ""), signs, is_known, unless={"messages": begun + ended, "has_fenced": False})
 
 
@@ -293,6 +294,12 @@ def test_a_copy_may_be_wrong_only_where_a_broker_has_skipped_its_marker(tmp_path
     finding = judge.Finding(kind, "franz-go", "", (("copy-franz-go", partition),))
     signs = known_faults.Signs("whole_restart", skipped_markers=audit.skipped_markers({log: 0}))
     assert_known(finding, signs, is_known, unless={"skipped_markers": frozenset(("sarama", place) for _, place in signs.skipped_markers)})
+
+
+def test_only_new_brokers_may_skip_markers_and_only_after_a_stop_of_all():
+    assert known_faults.can_skip_markers("4.4.0", "whole_restart")
+    assert not known_faults.can_skip_markers("3.9.2", "whole_restart")
+    assert not known_faults.can_skip_markers("4.4.0", "rolling_restart")
 
 
 @pytest.mark.parametrize("who, partitions, is_known", [("node-2", [7], True), ("node-2", [7, 8], False), ("node-3", [7], False)])

@@ -2,7 +2,7 @@
 import confluent_kafka
 import pytest
 
-from tests.harness import kafka_jars
+from tests.harness import kafka_jars, wire
 from tests.harness.processes import CLUSTER_ID, wait_until
 from tests.harness.trio import consume, knows
 
@@ -16,8 +16,11 @@ def write(producer, topic, value):
     assert producer.flush(PATIENCE_S) == 0
 
 
-def leader_of(producer, topic):
-    return producer.list_topics(topic, PATIENCE_S).topics[topic].partitions[0].leader
+def wait_for_leader(broker, topics, leader):
+    def leaders():
+        partitions = wire.listed(wire.ask(broker.port, wire.metadata(), PATIENCE_S))[1]
+        return {partitions[topic, 0][0] for topic in topics}
+    wait_until(lambda: f"the leader is {leader}, and not {leaders()}", lambda: leaders() == {leader})
 
 
 @pytest.mark.parametrize("kind, version", [
@@ -38,11 +41,12 @@ def test_a_transaction_ends_while_its_partition_has_no_leader(cluster, jvm, kind
         write(producer, topic, "first")
 
     leader.stop()
-    wait_until("the partitions have no leader", lambda: all(leader_of(each, topic) == -1 for topic, each in producers.items()))
+    wait_for_leader(coordinator, producers, -1)
     producers["aborted"].abort_transaction(PATIENCE_S)
     producers["committed"].commit_transaction(PATIENCE_S)
     since = len(leader.log())
     leader.start().wait_running(since=since)
+    wait_for_leader(coordinator, producers, 2)
 
     write(producers["committed"], "committed", "undone")
     producers["committed"].abort_transaction(PATIENCE_S)

@@ -134,6 +134,10 @@ def has_refused_sequence(sizes_before):
     return bool(search_logs(sizes_before, b"OutOfOrderSequenceException"))
 
 
+def has_lacked_replicas(sizes_before):
+    return bool(search_logs(sizes_before, b"NotEnoughReplicasException"))
+
+
 def skipped_markers(sizes_before):
     """The application and the place of each marker of a transaction that a broker has not sent."""
     lines = search_logs(sizes_before, rb"Couldn't find leader endpoint for partitions \w*\((.+\) while trying to send .+ for \S+)-copy,")

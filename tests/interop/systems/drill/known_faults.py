@@ -7,11 +7,11 @@ import dataclasses
 import re
 import signal
 
+from tests.harness import kafka_jars
 from tests.interop.systems.drill.judge import LEDGER
 from tests.interop.systems.drill.plan import FAULTS
 
 STALLED_READER = ("stalled consumer", "stalled copy")
-STOP_ALL_BROKERS = ("whole_restart", "kill_all")
 REFUSED = "(?i)out.?of.?order.?sequence"
 
 
@@ -24,6 +24,7 @@ class Signs:
     has_hit_leader: bool = False
     has_killed_all: bool = False
     has_refused_sequence: bool = False  # a broker has logged that
+    has_lacked_replicas: bool = False  # a broker has refused a write for that reason
     has_fenced: bool = False  # a broker that the round has hit
     values_of_last_fence: range = range(0)  # the values of the round before, if its fault has fenced such a broker
     fenced_by_java: tuple = ()  # the names of brokers
@@ -33,7 +34,7 @@ class Signs:
     new_topics: tuple = ()  # created in this round
     stalls_during_fault: tuple = ()  # found before the fault was ended
     added_replicas: frozenset = frozenset()  # (node's name, place), in any round
-    skipped_markers: frozenset = frozenset()  # (application, place), in any round of STOP_ALL_BROKERS
+    skipped_markers: frozenset = frozenset()  # (application, place), in this round or the one before, if it can_skip_markers()
 
     def has_two_epochs(self, places):
         epochs = collections.Counter(place for place, _ in self.leader_changes)
@@ -74,7 +75,8 @@ def librdkafka_sequence_after_a_timeout(finding, signs):
 def librdkafka_sequence_after_a_move(finding, signs):
     """A new leader, or one that has just got enough replicas again, can get a second batch first. The producer then takes a
     new epoch, and repeats written batches."""
-    is_affected = finding.who == "librdkafka-2.1" or (finding.who == "librdkafka-2.16" and signs.event in FAULTS)
+    is_after_shortage = signs.event in FAULTS and signs.has_lacked_replicas
+    is_affected = finding.who == "librdkafka-2.1" or (finding.who == "librdkafka-2.16" and is_after_shortage)
     has_cause = signs.has_refused_sequence and signs.leader_changes and not signs.has_needless_epoch()
     return bool(is_affected and finding.kind == "doubled" and has_cause)
 
@@ -128,7 +130,7 @@ def kafkajs_waits_for_a_silent_broker(finding, signs):
 
 def kafkajs_freezes_in_a_disconnect(finding, signs):
     """If a consumer disconnects while the list of brokers changes, its new fetchers spin, and block the whole process."""
-    is_frozen = signs.messages.rfind("a consumer begins to disconnect") > signs.messages.rfind("a consumer has disconnected")
+    is_frozen = signs.messages.count("a consumer begins to disconnect") > signs.messages.count("a consumer has disconnected")
     return finding.who == "kafkajs" and finding.kind.startswith("stalled") and signs.has_fenced and is_frozen
 
 
@@ -137,6 +139,11 @@ def new_disk_misses_moved_replicas(finding, signs):
     But a broker with a new disk also replays old reassignments, which name its old directory."""
     are_moved = all((finding.who, place) in signs.added_replicas for place in finding.places)
     return finding.kind == "offline replicas" and signs.event == "wipe_disk" and finding.who in signs.hit and are_moved
+
+
+def can_skip_markers(kafka, event):
+    """Otherwise, that line in a broker's log can mean that the controller has lost a partition or its leader."""
+    return kafka_jars.release(kafka) >= (4, 3) and event in ("whole_restart", "kill_all")
 
 
 def broker_skips_a_marker(finding, signs):
