@@ -97,12 +97,15 @@ struct WorkLimits {
   std::size_t catch_up_bytes = 16 << 20;
   std::size_t catch_up_reads = 8;
   std::size_t min_catch_up_piece_bytes = 128 << 10;
+  // A broker gives up a fetch after 2 s, and asks again. Kafka 3.9 asks for 8 MiB, which a slow link never delivers.
+  std::size_t max_catch_up_piece_bytes = 1 << 20;
 
   // Batches in memory are shared, but each socket holds a copy until its broker has read it, and TLS another one. So
   // one response to each of the brokers adds up to at most this size, as long as the pieces do not get too small.
   std::size_t fetch_round_bytes = 64 << 20;
   std::size_t fetch_bytes_for_one_of(std::size_t brokers) const {
-    return std::max(fetch_round_bytes / std::max<std::size_t>(brokers, 1), min_catch_up_piece_bytes);
+    return std::clamp(fetch_round_bytes / std::max<std::size_t>(brokers, 1), min_catch_up_piece_bytes,
+                      max_catch_up_piece_bytes);
   }
 
   // One iteration of the host's loop. After the time for requests, further requests are queued. Steps of jobs follow

@@ -91,7 +91,8 @@ std::size_t ReplicaReads::grant_to_first() {
   if (room == 0) return 0;
   // With multiples of one size, the replicas ask for the same pieces of a snapshot, and the log can share them.
   const std::size_t unit = limits_.min_catch_up_piece_bytes;
-  return std::max<std::size_t>(room / (for_disk_.size() + limits_.catch_up_reads) / unit, 1) * unit;
+  return std::clamp(room / (for_disk_.size() + limits_.catch_up_reads) / unit * unit, unit,
+                    limits_.max_catch_up_piece_bytes);
 }
 
 std::size_t ReplicaReads::free_bytes() {

@@ -6,15 +6,14 @@ import shutil
 import signal
 import time
 
-from tests.harness import kafka_jars, migration_guide
+from tests.harness import migration_guide
 from tests.harness.processes import CLUSTER_ID, wait_until
 from tests.harness.replicas import disk_flags
 from tests.interop.systems.drill import audit
 from tests.interop.systems.drill.judge import WIDE
 from tests.interop.systems.drill.site import JAVA, RECOVERY_S, UNDER_TEST
 
-# A broker gives a fetch of metadata 2 s. It asks for 1 MiB, but in Kafka 3.9 for 8 MiB.
-SLOW_KBIT = {kafka_jars.DEFAULT_VERSION: 10_000, kafka_jars.OLDEST: 50_000}
+SLOW_KBIT = 10_000  # a broker gives a fetch of metadata 2 s, and gets up to 1 MiB
 GRACE_S = 30  # as long as Kubernetes waits before it kills a process
 # These keep what is on the disks. Kafka itself loses records if a second replica fails beside a lost tail or disk.
 CAN_COINCIDE = ("kill_broker", "kill_controller", "freeze_broker", "freeze_controller", "unplug", "isolate",
@@ -57,7 +56,7 @@ class Events:
         """This also ends all other faults of the network."""
         self.islands.heal()
         for node in self.slow:
-            self.islands.slow_down(node.node_id, SLOW_KBIT[self.site.plan.kafka])
+            self.islands.slow_down(node.node_id, SLOW_KBIT)
 
     def pick(self, nodes):
         """The active controller's node is the most interesting victim."""
