@@ -29,6 +29,9 @@ int main(int argc, char** argv) {
   std::vector<const char*> words{argv[0], "--library-path", "$ORIGIN/../lib", "--argv0", argv[0], program.c_str()};
   words.insert(words.end(), argv + 1, argv + argc + 1);
   ::setenv("HAYWARD_ARCHIVE", folder.c_str(), 1);
+  // The host's libraries need the host's C library, and those that they depend on.
+  if (const char* libraries = std::getenv("LD_PRELOAD")) ::setenv("HAYWARD_JAVA_PRELOAD", libraries, 1);
+  ::unsetenv("LD_PRELOAD");
   ::execv(loader.c_str(), const_cast<char* const*>(words.data()));
   std::fprintf(stderr,
                "hayward: cannot run %s: %s. Keep the folder of the archive whole, and link to its bin/hayward\n",

@@ -118,7 +118,8 @@ int main(int argc, char** argv) {
   report_crashes();
   const std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
   const std::string called = argc > 0 ? argv[0] : "hayward";
-  if (called == "java" || called.ends_with("/java")) end_process(run_as_java(called, arguments));
+  if (called == "java" || called.ends_with("/java"))
+    end_process(run_as_java(called, launcher::keep_piped_settings(arguments)));
   launcher::find_files_for_archive();
   if (arguments.size() == 2 && arguments[0] == jvm_child_flag) end_process(run_as_jvm_child(arguments[1]));
   if (arguments.size() == 2 && arguments[0] == before_java_flag) end_process(check_before_java(arguments[1]));

@@ -183,11 +183,18 @@ def test_a_combined_node_starts_from_the_archive(unpacked, cluster, jvm):
     node = CombinedNode(cluster.folder / "node").format(jvm)
     node.archive = unpacked
     cluster.started.append(node)
+    # Like the host's tcmalloc, this library needs one that the archive's loader cannot give it.
+    needed, preloaded = cluster.folder / "libneeded.so", cluster.folder / "libpreloaded.so"
+    run("gcc", "-shared", "-xc", "/dev/null", "-o", needed)
+    run("gcc", "-shared", "-xc", "/dev/null", "-Wl,--no-as-needed", f"-L{cluster.folder}", "-lneeded", "-o", preloaded)
+    start = node.command()
+    node.command = lambda: ["env", f"LD_LIBRARY_PATH={cluster.folder}", f"LD_PRELOAD={preloaded}", *start]
     log = node.run()
     assert node.child(), log
     node.create_topic(jvm, "orders")
     assert f"{unpacked}/lib/libc.so" in pathlib.Path(f"/proc/{node.child()}/maps").read_text()
     assert f"{unpacked}/lib/" not in pathlib.Path(f"/proc/{node.process.pid}/maps").read_text(), "Java keeps the host's libraries"
+    assert str(preloaded) in pathlib.Path(f"/proc/{node.process.pid}/maps").read_text()
 
 
 def test_the_libraries_have_versions_and_licenses(unpacked):

@@ -1,6 +1,7 @@
 // See java_command.h.
 #include "tools/server/launcher/java_command.h"
 
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -14,6 +15,7 @@
 #include "tools/server/launcher/archive.h"
 #include "tools/server/launcher/java_words.h"
 #include "tools/server/launcher/own_files.h"
+#include "tools/server/process/read_file.h"
 #include "tools/server/process/report_error.h"
 
 namespace hayward::tools::launcher {
@@ -36,23 +38,25 @@ Words take_values(Words& words, const std::string& name) {
   return values;
 }
 
+// The result is empty if the command is no server, `format` or `info`, or if its arguments are wrong.
+std::string settings_file(JavaWords java) {
+  Words& arguments = java.arguments;
+  take_values(arguments, "--override");
+  if (arguments.empty() || arguments[0].starts_with('-')) return "";
+  if (java.main_class == server_class) return arguments[0];
+  if (java.main_class != "kafka.tools.StorageTool" || (arguments[0] != "format" && arguments[0] != "info")) return "";
+  Words files = take_values(arguments, "--config");
+  if (files.empty()) files = take_values(arguments, "-c");
+  return files.size() == 1 ? files[0] : "";
+}
+
 // The result is empty if the arguments or the file are wrong. Java then reports the mistake.
-Properties settings_of_server(Words arguments) {
-  const Words overrides = take_values(arguments, "--override");
-  if (arguments.empty() || arguments[0].starts_with('-')) return {};
-  const auto settings = config::load_properties(arguments[0], overrides);
+Properties settings_of_server(const std::string& file, Words arguments) {
+  const auto settings = config::load_properties(file, take_values(arguments, "--override"));
   if (settings && arguments.size() == 1) return *settings;
   tell_why_java(settings ? "Hayward knows no other arguments than a file and --override"
                          : "its roles are not known: " + settings.error().front());
   return {};
-}
-
-Properties settings_of_storage_tool(Words arguments) {
-  if (arguments.empty() || (arguments[0] != "format" && arguments[0] != "info")) return {};
-  Words files = take_values(arguments, "--config");
-  if (files.empty()) files = take_values(arguments, "-c");
-  if (files.size() != 1) return {};
-  return config::load_properties(files[0], {}).value_or(Properties{});
 }
 
 bool is_real_java(const fs::path& path) {
@@ -89,11 +93,12 @@ std::optional<ControllerCommand> take_java_command(const Words& words) {
   JavaWords java = read_java_words(words);
   ControllerCommand command;
   command.is_server = java.main_class == server_class;
-  if (!command.is_server && java.main_class != "kafka.tools.StorageTool") return std::nullopt;
+  const std::string file = settings_file(java);
+  if (file.empty()) return std::nullopt;
   config::JvmOptions::set_command_line(std::move(java.options));
   command.arguments = std::move(java.arguments);
-  command.settings =
-      command.is_server ? settings_of_server(command.arguments) : settings_of_storage_tool(command.arguments);
+  command.settings = command.is_server ? settings_of_server(file, command.arguments)
+                                       : config::load_properties(file, {}).value_or(Properties{});
   // Only the roles are resolved, because the other settings of a broker may need providers that only Java has.
   const auto roles = config::read_roles(command.settings);
   if (!roles) tell_why_java("its roles are not known: " + roles.error());
@@ -101,6 +106,20 @@ std::optional<ControllerCommand> take_java_command(const Words& words) {
   command.has_broker = *roles == config::Roles::combined;
   command.needs_jvm = command.is_server ? config::needs_jvm(command.settings) : command.has_broker;
   return command;
+}
+
+Words keep_piped_settings(Words words) {
+  const std::string pipe = settings_file(read_java_words(words));
+  std::error_code ignored;
+  const int memory = fs::is_fifo(pipe, ignored) ? ::memfd_create("server.properties", 0) : -1;
+  if (memory < 0) return words;
+  const std::string text = read_file(pipe).value_or("");
+  if (::write(memory, text.data(), text.size()) != std::ssize(text)) return words;  // Java finds no settings, and stops
+  const std::string file = fs::canonical("/proc/self/fd", ignored) / std::to_string(memory);
+  for (std::string& word : words) {
+    if (word == pipe || word.ends_with("=" + pipe)) word.replace(word.size() - pipe.size(), pipe.size(), file);
+  }
+  return words;
 }
 
 int become_jvm_of_node(const std::string& called, const ControllerCommand& command, const Words& words) {
@@ -132,6 +151,8 @@ int become_real_java(Words words) {
   if (home.empty()) ::unsetenv("JAVA_HOME");
   else ::setenv("JAVA_HOME", home.c_str(), 1);
   ::unsetenv(archive_variable);
+  if (const char* libraries = std::getenv(preload_variable)) ::setenv("LD_PRELOAD", libraries, 1);
+  ::unsetenv(preload_variable);
   const std::string java = *folder + "/java";
   words.insert(words.begin(), java);
   replace_process(java, std::move(words));

@@ -27,6 +27,10 @@ struct ControllerCommand {
 // config::JvmOptions::of_process().
 std::optional<ControllerCommand> take_java_command(const std::vector<std::string>& words);
 
+// A pipe such as <(sed ...) can be read only once, but the JVM and its child need the settings too. So this returns the
+// words with a file in memory in its place, which stays open in the JVM.
+std::vector<std::string> keep_piped_settings(std::vector<std::string> words);
+
 // Replaces this process. Returns an exit code only if that fails.
 int become_real_java(std::vector<std::string> words);
 // The same for a command that needs a JVM. `called` is the path of this `java`, which says whether combined nodes
