@@ -54,6 +54,7 @@ struct NodeConfig : WorkLimits {
   std::int32_t fetch_snapshot_max_bytes = 1 << 20;            // controller.quorum.fetch.snapshot.max.bytes
   std::int32_t broker_session_timeout_ms = 9000;              // broker.session.timeout.ms
   std::int32_t broker_heartbeat_interval_ms = 2000;           // broker.heartbeat.interval.ms
+  std::int32_t linger_ms = 25;                                // controller.quorum.append.linger.ms
   std::int32_t max_idle_interval_ms = 500;                    // metadata.max.idle.interval.ms; 0: no NoOp records
   std::int32_t max_batch_bytes = 8 << 20;                     // internal.metadata.max.batch.size.in.bytes
   std::int64_t snapshot_bytes = 20971520;                     // metadata.log.max.record.bytes.between.snapshots
@@ -79,6 +80,7 @@ struct NodeConfig : WorkLimits {
       static_configs;  // all keys of server.properties, for defaults of topic configs and for DescribeConfigs
   std::vector<Buffer> bootstrap_records;  // encoded records of bootstrap.checkpoint; default: only a metadata.version
   std::string bootstrap_source;           // where the bootstrap records come from, for the operator's log
+  std::int16_t default_level = 0;         // that metadata.version; 0: the latest
   std::uint64_t random_seed = 0;
 };
 

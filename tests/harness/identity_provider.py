@@ -10,6 +10,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa, utils
 
 SHA256 = hashes.SHA256()
+CLASSES = "org.apache.kafka.common.security.oauthbearer.OAuthBearer"
 
 
 def encode(data: bytes) -> str:
@@ -101,3 +102,18 @@ class IdentityProvider:
     def stop(self):
         self.server.shutdown()
         self.server.server_close()
+
+
+def oauth_settings(provider):
+    """Every node gets its token from the provider, and validates the tokens of the others."""
+    own = "listener.name.controller.oauthbearer.sasl"
+    return {
+        "listener.security.protocol.map": "CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT",
+        "sasl.mechanism.controller.protocol": "OAUTHBEARER", "sasl.enabled.mechanisms": "OAUTHBEARER",
+        f"{own}.jaas.config": f'{CLASSES}LoginModule required clientId="kafka" clientSecret="secret" scope="a b";',
+        f"{own}.login.callback.handler.class": f"{CLASSES}LoginCallbackHandler",
+        f"{own}.server.callback.handler.class": f"{CLASSES}ValidatorCallbackHandler",
+        "sasl.oauthbearer.jwks.endpoint.url": provider.keys_url, "sasl.oauthbearer.token.endpoint.url": provider.token_url,
+        "sasl.oauthbearer.expected.audience": "kafka,other", "sasl.oauthbearer.expected.issuer": "me",
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "super.users": "User:kafka;User:ANONYMOUS"}

@@ -57,10 +57,10 @@ Buffer frame_of_version_0(const Record& record) {
   return frame;
 }
 
-Buffer metadata_version_record(MetadataVersion version) {
+Buffer metadata_version_record(std::int16_t level) {
   records::FeatureLevelRecord record;
   record.name = metadata_version_feature;
-  record.feature_level = version.level;
+  record.feature_level = level;
   return frame_of_version_0(record);
 }
 
@@ -82,7 +82,8 @@ Buffer min_isr_record(const NodeConfig& config) {
 std::expected<std::vector<Buffer>, std::string> make_bootstrap(const NodeConfig& config,
                                                                std::span<const Buffer> given) {
   std::vector<Buffer> records(given.begin(), given.end());
-  if (records.empty()) records.push_back(metadata_version_record(latest_metadata_version(false)));
+  const std::int16_t level = config.default_level > 0 ? config.default_level : latest_metadata_version(false).level;
+  if (records.empty()) records.push_back(metadata_version_record(level));
   const auto levels = levels_of(records, config.unstable_feature_versions);
   if (!levels) return std::unexpected(levels.error());
   if (!levels->metadata_version) return std::unexpected("expected a metadata.version, found none");

@@ -7,11 +7,13 @@
 // - The JVM lives. The kernel kills the child before anybody can learn that the JVM has ended.
 //
 // The JVM writes to the child's standard input, and reads its standard error:
-//   child: "loaded ID ALIAS HOST:PORT CLUSTER_ID"   the log is intact, and the broker's copy is ready
-//   JVM:   one byte                                 the broker leaves the log alone, so serve
-//   child: "committed OFFSET"                       once: the broker may load its partitions when it has read so far
-//   child: metrics, then "end"                      once a second, unless the controller is stuck
-//   JVM:   the end of the input                     the broker has stopped, so stop too
+//   child: "node ID ALIAS HOST:PORT CLUSTER_ID"   Hayward accepts the settings, and has written nothing
+//   JVM:   one byte, NodeConfig::default_level    Kafka accepts the settings and the directories, so open the log
+//   child: "loaded"                               the log is intact, and the broker's copy is ready
+//   JVM:   one byte                               the broker leaves the log alone, so serve
+//   child: "committed OFFSET"                     once: the broker may load its partitions when it has read so far
+//   child: metrics, then "end"                    once a second, unless the controller is stuck
+//   JVM:   the end of the input                   the broker has stopped, so stop too
 #pragma once
 
 #include <string>

@@ -47,6 +47,13 @@ struct Pipes {
     std::fflush(to_jvm);
   }
 
+  int ask(const std::string& line) const {
+    send(line + "\n");
+    const int answer = std::getchar();
+    if (answer == EOF) throw recovery::Stop(exit_failed, "the JVM has given up the start");
+    return answer;
+  }
+
   void serve() {
     for (pollfd input{STDIN_FILENO, POLLIN, 0}; ::poll(&input, 1, between_looks_ms) <= 0;) {
       std::unique_lock lock(mutex);
@@ -62,12 +69,21 @@ class Child final : public ParentJvm {
  public:
   Child(const config::ServerConfig& config, std::FILE* to_jvm) : config_(config) { pipes_->to_jvm = to_jvm; }
 
+  // Returns the level with which Kafka would begin an empty log.
+  std::int16_t wait_until_accepted() {
+    const auto identity = read_identity(config_.log, config_.node.node_id);
+    if (!identity) recovery::refuse("{}", identity.error());
+    const auto& voters = config_.node.static_voters;
+    const auto voter = std::ranges::find(voters, config_.node.node_id, &core::Voter::id);
+    const core::Endpoint& own = (voter != voters.end() ? voter->endpoints : config_.node.advertised).at(0);
+    return static_cast<std::int16_t>(pipes_->ask(fmt::format("node {} {} {} {}", config_.node.node_id.value,
+                                                             core::alias_of(config_.node.node_id).value,
+                                                             address_of(own), printable(identity->cluster_id))));
+  }
+
   // Takes Kafka's lock, which keeps all others out until the log has its own.
   void lock() {
     const auto& directory = config_.log.metadata_dir;
-    const auto identity = read_identity(config_.log, config_.node.node_id);
-    if (!identity) recovery::refuse("{}", identity.error());
-    cluster_id_ = identity->cluster_id;
     const auto is_in_use = [&] {
       return has_lock_holder(directory / log::lock_name) || has_lock_holder(directory / log::own_lock_name) ||
              find_other_writer(directory);
@@ -89,12 +105,7 @@ class Child final : public ParentJvm {
             "warning: the broker's copy of the log is damaged, and has records that this voter lacks. It is kept in " +
                 aside->string() + ", which you can delete when the node has caught up");
     }
-    const auto& voters = config_.node.static_voters;
-    const auto voter = std::ranges::find(voters, config_.node.node_id, &core::Voter::id);
-    const core::Endpoint& own = (voter != voters.end() ? voter->endpoints : config_.node.advertised).at(0);
-    pipes_->send(fmt::format("loaded {} {} {} {}\n", config_.node.node_id.value,
-                             core::alias_of(config_.node.node_id).value, address_of(own), printable(cluster_id_)));
-    if (std::getchar() == EOF) throw recovery::Stop(exit_failed, "the JVM has given up the start");
+    pipes_->ask("loaded");
     recovery::refuse_other_writer(directory);
     if (config_.log.metadata_dir_has_partitions) lock_.reset();
     std::thread([pipes = pipes_] { pipes->serve(); }).detach();
@@ -112,7 +123,6 @@ class Child final : public ParentJvm {
 
  private:
   const config::ServerConfig& config_;
-  std::string cluster_id_;
   std::optional<recovery::File> lock_;
   const std::shared_ptr<Pipes> pipes_ = std::make_shared<Pipes>();
 };
@@ -144,13 +154,7 @@ int check_before_java(const std::string& parent) {
   recovery::hide_progress();
   try {
     const recovery::Copy voter = recovery::read_log(directory / log::partition_directory_name);
-    const auto ahead = recovery::find_copy_ahead(directory, voter.epoch, voter.end);
-    if (!ahead || !ahead->intact) return ahead ? exit_refused : exit_ok;
-    // Only metadata counts, because a Raft client that has failed to become an observer may have written a
-    // LeaderChange.
-    Offset last = no_offset;
-    const recovery::Metadata replayed(*ahead->intact, [&](auto&, Bytes, Offset offset, auto) { last = offset; });
-    return last >= voter.end ? exit_refused : exit_ok;
+    return recovery::copy_has_more_metadata(directory, voter.epoch, voter.end) ? exit_refused : exit_ok;
   } catch (const std::runtime_error&) {  // this proves nothing, so Java's controller decides
     return exit_failed;
   }
@@ -161,7 +165,7 @@ int run_as_jvm_child(const std::string& parent) {
   if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || std::to_string(::getppid()) != parent)
     return report_error(exit_usage, "this process is not the child of " + parent);
   leave_signals_to_jvm();
-  const auto settings = check_settings(read_settings_of(parent), config::Purpose::serve);
+  auto settings = check_settings(read_settings_of(parent), config::Purpose::serve);
   if (!settings) return exit_usage;
   raise_descriptor_limit();
   // From here on, no line of the log may wait for the JVM.
@@ -171,6 +175,7 @@ int run_as_jvm_child(const std::string& parent) {
   Child child(*settings, to_jvm);
   int served = exit_ok;
   const int stopped = run_until_stop(false, [&] {
+    settings->node.default_level = child.wait_until_accepted();
     child.lock();
     served = run_server(*settings, false, &child);
   });

@@ -6,7 +6,9 @@
 
 #include "log/io/batch_check.h"
 #include "log/io/names.h"
+#include "schemas/batch/control.h"
 #include "schemas/batch/format.h"
+#include "schemas/records/frame.h"
 #include "tools/lib/base/file_bytes.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/client/addresses.h"
@@ -31,6 +33,27 @@ BrokerCopy read_broker_copy(const fs::path& directory) {
 
 bool is_ahead(const BrokerCopy& copy, Epoch epoch, Offset end) {
   return std::pair(copy.epoch, copy.end) > std::pair(epoch, end);
+}
+
+// A Raft client that has failed to become an observer may have written a LeaderChange.
+bool changes_nothing(const BatchHeader& header, const BatchRecord& record) {
+  if (header.is_control()) {
+    Arena arena;
+    const auto control = decode_control(record, arena);
+    return control && std::holds_alternative<records::LeaderChangeMessage>(*control);
+  }
+  const auto frame = records::parse_frame(record.value.value_or(Bytes{}));
+  return frame && frame->type == records::RecordType::no_op;
+}
+
+bool has_more_metadata(const BrokerCopy& copy, Epoch epoch, Offset end) {
+  if (!is_ahead(copy, epoch, end)) return false;
+  if (!copy.intact || copy.intact->snapshot_end() > end) return true;
+  bool has_more = copy.intact->snapshot && copy.intact->snapshot->epoch > epoch;
+  const Metadata replayed(*copy.intact, {}, [&](const Metadata&, const BatchHeader& header, const BatchRecord& record) {
+    has_more |= (record.offset >= end || header.epoch > epoch) && !changes_nothing(header, record);
+  });
+  return has_more;
 }
 
 // `end` must not be below the end of the newest snapshot.
@@ -91,6 +114,10 @@ std::optional<BrokerCopy> find_copy_ahead(const fs::path& directory, Epoch epoch
   return is_ahead(copy, epoch, end) ? std::optional(std::move(copy)) : std::nullopt;
 }
 
+bool copy_has_more_metadata(const fs::path& directory, Epoch epoch, Offset end) {
+  return has_more_metadata(read_broker_copy(directory), epoch, end);
+}
+
 std::optional<fs::path> find_unknown_replica(const std::vector<fs::path>& log_dirs, const core::Image& image) {
   std::error_code ignored;  // a disk may have failed
   for (const fs::path& directory : log_dirs) {
@@ -117,9 +144,10 @@ std::optional<fs::path> keep_broker_copy_aside(const fs::path& directory) {
 }
 
 bool check_broker_copy(const fs::path& directory, const core::NodeConfig& node, const core::LogState& voter) {
-  const auto ahead = find_copy_ahead(directory, epoch_before(voter, voter.end), voter.end);
-  if (ahead) refuse_if_only_voter(directory, node, voter.end, *ahead);
-  return ahead.has_value();
+  const BrokerCopy copy = read_broker_copy(directory);
+  const bool has_more = has_more_metadata(copy, epoch_before(voter, voter.end), voter.end);
+  if (has_more) refuse_if_only_voter(directory, node, voter.end, copy);
+  return has_more;
 }
 
 std::optional<fs::path> prepare_broker_copy(const fs::path& directory, const core::NodeConfig& node,
@@ -127,7 +155,7 @@ std::optional<fs::path> prepare_broker_copy(const fs::path& directory, const cor
   const fs::path folder = broker_copy_in(directory), of_voter = directory / log::partition_directory_name;
   const BrokerCopy old = read_broker_copy(directory);
   std::optional<fs::path> aside;
-  if (is_ahead(old, epoch_before(voter, voter.end), voter.end)) {
+  if (has_more_metadata(old, epoch_before(voter, voter.end), voter.end)) {
     refuse_if_only_voter(directory, node, voter.end, old);
     if (old.intact) {
       // A power cut can damage these too. The broker would then not start, but it makes them anew if they are missing.

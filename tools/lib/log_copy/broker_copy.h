@@ -2,7 +2,7 @@
 //
 // Under Java, that broker starts from the voter's newest snapshot, and takes its dynamic configs from there before it
 // opens a listener. A copy that is missing, damaged or left from an earlier switch must not change that. So each start
-// rebuilds the copy from that snapshot and the batches after it. Only a copy with records that the voter lacks stays:
+// rebuilds the copy from that snapshot and the batches after it. Only a copy with metadata that the voter lacks stays:
 // it may be the last one. The safety of the partitions does not depend on the copy; see CatchUp.java in tools/java.
 // Owner: tools. Runs on the main thread.
 #pragma once
@@ -22,6 +22,9 @@ struct BrokerCopy {
 };
 // Finds the copy if `directory` belongs to a combined node whose broker has records after this position.
 std::optional<BrokerCopy> find_copy_ahead(const std::filesystem::path& directory, Epoch epoch, Offset end);
+// Whether those records change anything, or may do so. An idle leader writes NoOpRecords all the time, so a backup that
+// copies one log after the other has more of them in the second.
+bool copy_has_more_metadata(const std::filesystem::path& directory, Epoch epoch, Offset end);
 
 // Finds a replica whose topic this metadata lacks. A broker that started from it would rename that folder.
 std::optional<std::filesystem::path> find_unknown_replica(const std::vector<std::filesystem::path>& log_dirs,
@@ -32,7 +35,7 @@ std::optional<std::filesystem::path> keep_broker_copy_aside(const std::filesyste
 
 // The broker of the only voter has all its records from that voter. If it has more, the voter has lost them, and would
 // make the broker drop them, and then its partitions. So this refuses such a start. In a larger quorum, it returns
-// whether the copy is ahead of the voter.
+// whether the copy has more metadata.
 bool check_broker_copy(const std::filesystem::path& directory, const core::NodeConfig& node,
                        const core::LogState& voter);
 

@@ -141,22 +141,33 @@ def name_in_class(name):
 OTHER_DIRECTORY = name_in_class(b"metadataLogDir"), name_in_class(b"saslMechanismInterBrokerProtocol")
 
 
+def change_kafka(node, files, old, new):
+    node.overlay = node.folder / "overlay"
+    for jar in map(zipfile.ZipFile, kafka_jars.lib().glob("kafka*.jar")):
+        for name in fnmatch.filter(jar.namelist(), files):
+            pathlib.Path(jar.extract(name, node.overlay)).write_bytes(jar.read(name).replace(old, new))
+    node.configure({"sasl.mechanism.inter.broker.protocol": node.data})
+
+
+def test_a_raft_client_that_asks_for_the_voters_lock_ends_the_start(node, tmp_path, monkeypatch):
+    """That proves no mismatch, because another process can hold a lock too."""
+    monkeypatch.chdir(tmp_path)
+    change_kafka(node, "kafka/raft/KafkaRaftManager.class", *OTHER_DIRECTORY)
+    node.start().wait_for_exit(1)
+    assert "Failed to acquire lock" in node.log() and "ready on CONTROLLER" not in node.log()
+
+
 # Each change lets Kafka's code take a value from a method that Hayward does not override, or hides what Hayward looks for.
 @pytest.mark.parametrize("files, old, new, reason", [
     ("kafka/kafka-version.properties", b"=4.4.0", b"=4.5.0", "but this is 4.5.0"),
     ("kafka/raft/KafkaRaftManager.class", name_in_class(b"nodeId"), name_in_class(b"brokerId"), "the Raft client is no observer"),
     ("kafka/raft/KafkaRaftManager*.class", *OTHER_DIRECTORY, "uses the voter's log"),
-    ("kafka/raft/KafkaRaftManager.class", *OTHER_DIRECTORY, "Raft client"),
     ("kafka/server/KafkaRaftServer.class", name_in_class(b"controller"), name_in_class(b"renamed"), "NoSuchFieldException: controller"),
     ("org/apache/kafka/image/loader/MetadataLoader.class", name_in_class(b"catchingUp"), name_in_class(b"renamed"), "catchingUp")],
-    ids=["release", "id", "directory", "locked-directory", "field", "loader"])
+    ids=["release", "id", "directory", "field", "loader"])
 def test_a_kafka_that_behaves_otherwise_runs_plain_java(node, jvm, tmp_path, monkeypatch, files, old, new, reason):
     monkeypatch.chdir(tmp_path)
-    node.overlay = tmp_path / "overlay"
-    for jar in map(zipfile.ZipFile, kafka_jars.lib().glob("kafka*.jar")):
-        for name in fnmatch.filter(jar.namelist(), files):
-            pathlib.Path(jar.extract(name, node.overlay)).write_bytes(jar.read(name).replace(old, new))
-    node.configure({"sasl.mechanism.inter.broker.protocol": node.data})
+    change_kafka(node, files, old, new)
     log = node.run()
     assert "Java gets this node, because" in log and reason in log and "ready on CONTROLLER" not in log and not node.child()
     commands.create_topic([node.controller_port], "by-java")

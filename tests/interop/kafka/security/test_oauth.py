@@ -3,12 +3,12 @@ import time
 
 import pytest
 
-from tests.harness.identity_provider import IdentityProvider, SigningKey, unsecured
+from tests.harness.identity_provider import CLASSES, IdentityProvider, SigningKey, unsecured
+from tests.harness.identity_provider import oauth_settings as settings
 from tests.harness.processes import wait_until, write_properties
 from tests.harness.quorum import Quorum
 from tests.harness.sasl import Login
 
-CLASSES = "org.apache.kafka.common.security.oauthbearer.OAuthBearer"
 REFUSED = b'{"status":"invalid_token"}'
 at_both = pytest.mark.parametrize("kind", ["java", "hayward"])
 
@@ -21,21 +21,6 @@ def provider(monkeypatch):
     monkeypatch.setenv("JAVA_TOOL_OPTIONS", f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={provider.keys_url},{provider.token_url}")
     yield provider
     provider.stop()
-
-
-def settings(provider):
-    """Every node gets its token from the provider, and validates the tokens of the others."""
-    own = "listener.name.controller.oauthbearer.sasl"
-    return {
-        "listener.security.protocol.map": "CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT",
-        "sasl.mechanism.controller.protocol": "OAUTHBEARER", "sasl.enabled.mechanisms": "OAUTHBEARER",
-        f"{own}.jaas.config": f'{CLASSES}LoginModule required clientId="kafka" clientSecret="secret" scope="a b";',
-        f"{own}.login.callback.handler.class": f"{CLASSES}LoginCallbackHandler",
-        f"{own}.server.callback.handler.class": f"{CLASSES}ValidatorCallbackHandler",
-        "sasl.oauthbearer.jwks.endpoint.url": provider.keys_url, "sasl.oauthbearer.token.endpoint.url": provider.token_url,
-        "sasl.oauthbearer.expected.audience": "kafka,other", "sasl.oauthbearer.expected.issuer": "me",
-        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        "super.users": "User:kafka;User:ANONYMOUS"}
 
 
 def message(token):

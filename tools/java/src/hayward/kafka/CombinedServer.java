@@ -9,7 +9,6 @@ import static hayward.kafka.KafkaClasses.call;
 import static hayward.kafka.KafkaClasses.field;
 
 import java.io.File;
-import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.OptionalInt;
@@ -71,7 +70,8 @@ final class CombinedServer {
     }
   }
 
-  void startObserver(Properties settings, Supplier<OptionalLong> committed) throws Exception {
+  // Kafka checks the settings and the directories here, but opens no log.
+  void build(Properties settings) throws Exception {
     RaftConfig config = new RaftConfig(settings);
     int id = config.nodeId();
     Object controllerRole = Class.forName("org.apache.kafka.server.ProcessRole").getField("ControllerRole").get(null);
@@ -83,15 +83,15 @@ final class CombinedServer {
     expect((Boolean) call(field(server, "controller"), "isEmpty"), "the server has a controller of its own");
     expect(call(call(shared, "brokerConfig"), "nodeId").equals(id), "the broker has lost its id");
     expect(field(shared, "sharedServerConfig") == config, "the Raft client has other settings");
-    try {
-      call(shared, "startForBroker");
-    } catch (RuntimeException fault) {
-      // A fault of the disk says nothing about Kafka's classes, and must not undo the switch.
-      for (Throwable cause = fault; cause != null; cause = cause.getCause()) {
-        if (cause instanceof IOException) throw fault;
-      }
-      throw new Unsupported("the broker cannot start a Raft client of its own: " + fault);
-    }
+  }
+
+  // The metadata.version with which this Kafka would begin an empty log.
+  int bootstrapLevel() throws Exception {
+    return (Short) call(call(field(server, "bootstrapMetadata"), "metadataVersion"), "featureLevel");
+  }
+
+  void startObserver(Supplier<OptionalLong> committed) throws Exception {
+    call(shared, "startForBroker");
     Object raft = call(shared, "raftManager");
     expect(call(call(raft, "client"), "nodeId").equals(OptionalInt.of(alias)), "the Raft client is no observer");
     expect(((File) field(raft, "dataDir")).getParentFile().getName().equals(FOLDER_OF_COPY),
@@ -105,16 +105,15 @@ final class CombinedServer {
     return call(shared, "metrics");
   }
 
-  // Undoes startObserver(), however far it has come.
+  // Undoes build() and startObserver(), however far they have come.
   void abandon() throws Exception {
     if (shared != null) call(shared, "stopForBroker");
     if (shared != null && metrics() != null) call(metrics(), "close");
   }
 
-  void runBroker() throws Exception {
+  void startBroker() throws Exception {
     certificates.watch();
     call(server, "startup");
-    call(server, "awaitShutdown");
   }
 
   void stopBroker() throws Exception {

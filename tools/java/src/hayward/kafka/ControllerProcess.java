@@ -15,13 +15,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 final class ControllerProcess {
+  static final int LATEST_LEVEL = 0;
+
   private static final int LONGEST_STOP_S = 30;
   private static final int EXIT_REFUSED = 3;
 
+  private final CountDownLatch known = new CountDownLatch(1);
   private final CountDownLatch loaded = new CountDownLatch(1);
   private final CountDownLatch serving = new CountDownLatch(1);
   private volatile Process process;
-  private volatile String[] facts; // the words of the line "loaded"
+  private volatile String[] facts; // the words of the line "node"
   private volatile Consumer<String> showMetrics;
   private volatile OptionalLong committed = OptionalLong.empty();
   private volatile boolean mayEnd;
@@ -42,8 +45,8 @@ final class ControllerProcess {
     return new ProcessBuilder(program, flag, Files.readSymbolicLink(Paths.get("/proc/self")).toString());
   }
 
-  void awaitLoaded() throws InterruptedException {
-    loaded.await();
+  void awaitFacts() throws InterruptedException {
+    known.await();
   }
 
   int nodeId() {
@@ -67,12 +70,22 @@ final class ControllerProcess {
     return committed;
   }
 
+  // Returns when the log is intact, and the broker's copy is ready. `level` is for a directory without bootstrap
+  // records.
+  void load(int level) throws IOException, InterruptedException {
+    proceed(level, loaded);
+  }
+
   // Returns when the controller listens, and its first metrics are shown.
   void serve(Consumer<String> show) throws IOException, InterruptedException {
     showMetrics = show;
-    process.getOutputStream().write('\n');
+    proceed(0, serving);
+  }
+
+  private void proceed(int value, CountDownLatch done) throws IOException, InterruptedException {
+    process.getOutputStream().write(value);
     process.getOutputStream().flush();
-    serving.await();
+    done.await();
   }
 
   void stop() throws IOException, InterruptedException {
@@ -82,7 +95,7 @@ final class ControllerProcess {
   }
 
   void kill() throws InterruptedException {
-    awaitLoaded();
+    awaitFacts();
     mayEnd = true;
     process.destroyForcibly().waitFor();
   }
@@ -106,11 +119,13 @@ final class ControllerProcess {
   private void listen(BufferedReader lines) throws IOException {
     StringBuilder metrics = new StringBuilder();
     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-      if (facts == null && line.startsWith("loaded ")) {
+      if (facts == null && line.startsWith("node ")) {
         facts = line.split(" ", 5);
-        loaded.countDown();
+        known.countDown();
       } else if (facts == null) {
         System.err.println(line);
+      } else if (line.equals("loaded")) {
+        loaded.countDown();
       } else if (line.startsWith("committed ")) {
         committed = OptionalLong.of(Long.parseLong(line.split(" ")[1]));
       } else if (line.equals("end")) {

@@ -36,7 +36,6 @@ public final class Kafka {
       LOG.error("Exiting Kafka due to fatal exception", fault);
       System.exit(1);
     }
-    System.exit(0);
   }
 
   private static void warn(String text) {
@@ -60,25 +59,30 @@ public final class Kafka {
     Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "kafka-shutdown-hook"));
     if (server != null) {
       LOG.info("Hayward is the controller of this node, and logs to standard output");
-      server.runBroker();
+      server.startBroker();
     } else {
       LOG.info("[KafkaRaftServer nodeId=" + controller.nodeId() + "] Kafka Server started");
-      Thread.currentThread().join(); // until a signal or the child ends the JVM
     }
+    // A signal or the child ends the JVM. As under Java, the voter stays if the broker stops by itself.
+    Thread.currentThread().join();
   }
 
+  // Hayward writes nothing until Kafka has accepted the settings and the directories.
   private ControllerBeans prepare(String[] arguments) throws Exception {
     if (HAS_BROKER) CombinedServer.checkOverrides();
     controller = new ControllerProcess(PROGRAM);
     Properties settings =
         (Properties) KafkaClasses.call(Class.forName("kafka.Kafka"), "getPropsFromArgs", (Object) arguments);
-    controller.awaitLoaded();
+    controller.awaitFacts();
     if (!HAS_BROKER) {
-      return ControllerBeans.alone(
-          KafkaClasses.make("kafka.server.KafkaConfig", settings, false), controller.clusterId());
+      Object config = KafkaClasses.make("kafka.server.KafkaConfig", settings, false);
+      controller.load(ControllerProcess.LATEST_LEVEL);
+      return ControllerBeans.alone(config, controller.clusterId());
     }
     server = new CombinedServer(controller.alias(), controller.address());
-    server.startObserver(settings, controller::committed);
+    server.build(settings);
+    controller.load(server.bootstrapLevel());
+    server.startObserver(controller::committed);
     return ControllerBeans.besideBroker(server.metrics());
   }
 

@@ -43,7 +43,9 @@ public final class Rehearsal {
     settings.put("controller.quorum.voters", "1@" + voter);
     CombinedServer.checkOverrides();
     CombinedServer server = new CombinedServer(2, voter);
-    server.startObserver(settings, OptionalLong::empty);
+    server.build(settings);
+    server.bootstrapLevel();
+    server.startObserver(OptionalLong::empty);
     ControllerBeans.besideBroker(server.metrics());
   }
 }

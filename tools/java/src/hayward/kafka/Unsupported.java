@@ -1,4 +1,5 @@
-// Says why Hayward cannot run beside this Kafka. The node then runs plain Java.
+// Says why Hayward cannot run beside this Kafka. The node then runs plain Java. A fault that may pass, such as one of
+// a disk or a login, says nothing about Kafka's classes, so it must end the start instead.
 package hayward.kafka;
 
 final class Unsupported extends Exception {
