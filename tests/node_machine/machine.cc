@@ -77,6 +77,7 @@ Machine::Machine(const MachineOptions& options) {
   config.directory_id = DirectoryId{Uuid{0xd1, 0xd1}};
   config.incarnation_id = IncarnationId{Uuid{0x1c, 1}};
   config.advertised = {{"CONTROLLER", "host-1", 9093, 0}};
+  config.linger_ms = 0;  // most tests expect each response with its commit
   config.bootstrap_source = "bootstrap.checkpoint";
   if (options.snapshot_bytes != config.snapshot_bytes)
     config.static_configs["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(options.snapshot_bytes);

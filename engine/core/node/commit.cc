@@ -45,7 +45,7 @@ void process_commits(NodeState& node, const Time& now, Effects& out) {
   publish_committed(node, out);
   const bool leads = node.raft.quorum.leading() != nullptr;
   if (has_risen && leads) {
-    node.waiting.send_committed(committed, node.sent_errors, out);
+    node.waiting.send_committed(committed, now.mono, node.sent_errors, out);
     answer_fetches(node, node.waiting.fetches.take_fetches_behind(committed), out);
   }
   if (has_risen) node.snapshots.writer.release(committed, out);

@@ -234,6 +234,7 @@ void follow_up(NodeState& node, const Time& now, Effects& out) {
   if (!node.failed) advance(node, now, out);
   if (node.failed) return;
   node.leaders.update(node.raft.quorum, now);
+  const MonoTime response_at = node.waiting.send_due(now.mono, node.sent_errors, out);
   publish_log(node, out);
   if (node.stopping) finish_stop(node, now, out);
   start_job(Job::free_memory, node, now, out);
@@ -244,7 +245,7 @@ void follow_up(NodeState& node, const Time& now, Effects& out) {
     return node.fail(unfinished_migration, out);
   const MonoTime brokers_at = watch_brokers(node, now, out);
   schedule_jobs(node, now);
-  node.timers.arm(std::min({node.waiting.fetches.next_deadline(), node.raft.poll_at, brokers_at}), out);
+  node.timers.arm(std::min({node.waiting.fetches.next_deadline(), node.raft.poll_at, brokers_at, response_at}), out);
 }
 
 }  // namespace

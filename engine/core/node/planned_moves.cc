@@ -25,14 +25,14 @@ bool has_lost_its_broker(const PlannedMove& move, const NodeState& node) {
 }
 
 // The response was made when the move began. If it is no longer true, handling the request again finds the errors.
-void release_election(NodeState& node, std::uint64_t move, bool response_holds, Effects& out) {
+void release_election(NodeState& node, std::uint64_t move, bool response_holds, MonoTime now, Effects& out) {
   std::erase_if(node.waiting.list(WaitFor::planned_move), [&](WaitingRequest& waiting) {
     if (waiting.move != move) return false;
     waiting.end = node.raft.log.end();
     node.waiting.add(response_holds ? WaitFor::commit : WaitFor::turn, std::move(waiting));
     return true;
   });
-  node.waiting.send_committed(node.applied_commit, node.sent_errors, out);  // the last step may have had no record
+  node.waiting.send_committed(node.applied_commit, now, node.sent_errors, out);  // the last step may have had no record
 }
 
 }  // namespace
@@ -113,7 +113,7 @@ void PlannedMoves::take_turn(NodeState& node, WalkBudget& budget, const Time& no
       node.brokers.work.add(BrokerChangeKind::controlled_shutdown, entry->move.stopping_broker());
       break;
     case PlannedMove::Kind::requested_election:
-      release_election(node, entry->number, !entry->move.has_missed() && !entry->was_refused, out);
+      release_election(node, entry->number, !entry->move.has_missed() && !entry->was_refused, now.mono, out);
       break;
     case PlannedMove::Kind::automatic_election: plan_preferred_elections(node, now); break;
     case PlannedMove::Kind::demotion: node.hand_over.pause_end = now.mono + ms_to_ns(HandOver::pause_ms); break;

@@ -82,6 +82,7 @@ void read_controller(Settings& s, core::NodeConfig& node) {
     s.faults.push_back("broker.session.timeout.ms: expected a number of 1 or more, found " +
                        std::to_string(node.broker_session_timeout_ms));
   s.integer("broker.heartbeat.interval.ms", node.broker_heartbeat_interval_ms);
+  s.integer("controller.quorum.append.linger.ms", node.linger_ms);
   s.integer("metadata.max.idle.interval.ms", node.max_idle_interval_ms);
   s.integer("internal.metadata.max.batch.size.in.bytes", node.max_batch_bytes);
   s.integer("metadata.log.max.record.bytes.between.snapshots", node.snapshot_bytes);

@@ -48,6 +48,7 @@ class RequestParts {
 enum class WaitFor : std::uint8_t {
   nothing,         // the response is sent immediately
   commit,          // the response is ready; it is sent when all records written before it are committed (invariant C12)
+  linger,          // the response is committed; the broker that has forwarded the request applies the records first
   broker_removal,  // the response is ready; the unregistered broker must first leave all its partitions
   planned_move,    // the response is ready; its leaders are elected in steps (planned_moves.h)
   leader,          // the request is handled again when this node knows a leader (waiting_for_leader.h)
@@ -72,6 +73,8 @@ struct WaitingRequest {
   Buffer refusal{};                       // for WaitFor::replay: the response if a record is refused
   ErrorCounts errors{};                   // those in `response`
   ErrorCounts refusal_errors{};           // those in `refusal`
+  std::int64_t linger_ns = 0;             // for WaitFor::linger: how long after the commit
+  MonoTime due{};                         // for WaitFor::linger: until when
 };
 
 class WaitingRequests {
@@ -90,8 +93,10 @@ class WaitingRequests {
   // Removes all requests that wait for `reason` and returns them.
   List take(WaitFor reason);
 
-  // Sends the responses whose records are committed, the oldest first.
-  void send_committed(Offset high_watermark, ErrorCounts& sent_errors, Effects& out);
+  // Sends the responses whose records are committed, the oldest first, unless they must linger.
+  void send_committed(Offset high_watermark, MonoTime now, ErrorCounts& sent_errors, Effects& out);
+  // Sends those that have lingered long enough. Returns when the next one is due.
+  MonoTime send_due(MonoTime now, ErrorCounts& sent_errors, Effects& out);
 
   // Called when a connection was closed. Removes the waiting request of this connection, because its response can no
   // longer be sent. A request to change the voters is kept, so that the change is completed.

@@ -146,6 +146,10 @@ void Admin::answered(ErrorCode error) {
   if (story_.is_told) story_.tell("the administrator gets error code " + std::to_string(static_cast<int>(error)));
   if (error == ErrorCode::not_controller) wants_other_server_ = true;
   if (mark_.empty()) return;
+  // The margin is for clocks that run at different speeds.
+  if (error == ErrorCode::none && is_forwarded_ &&
+      clock_.now_ns() - sent_ns_ < ms_to_ns(core::NodeConfig{}.linger_ms) * 4 / 5)
+    judge_.report("C31: the response to a forwarded change has left its broker no time to apply it");
   if (error == ErrorCode::none) judge_.oracle().acknowledged(as_bytes(mark_));
   else judge_.oracle().stop_expecting(as_bytes(mark_));
 }
