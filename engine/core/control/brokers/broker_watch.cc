@@ -143,7 +143,11 @@ bool BrokerWatch::note(const LineNews& news, MonoTime now) {
   if (found == brokers_.end()) return false;
   Known& known = found->second;
   if (!known.watch || known.watch->broker != news.broker) return false;
+  // A container's address vanishes soon after its process, often before an election has ended. So a refusal counts
+  // for as long as this end of the line does, also if this voter has got it as a standby.
+  const bool was_refused = news.was_refused || (known.line.was_refused && known.line.ended_at == news.ended_at);
   set_line(known, news);
+  known.line.was_refused = was_refused;
   if (news.state == State::open) {
     known.line_opened_at = now;
     known.is_settled = known.has_doubted = false;

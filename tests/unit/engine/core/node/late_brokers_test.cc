@@ -136,6 +136,35 @@ TEST_F(AfterFailover, AnUnansweredAttemptIsNoEvidenceAgainstABrokerThatHasNotArr
   EXPECT_TRUE(fences(attempt));
 }
 
+TEST_F(AfterFailover, ARefusalStillCountsWhenTheAddressHasVanished) {
+  watch_all();
+  LineNews attempt = end_line(1, {});
+  ASSERT_FALSE(fences(attempt)) << "no witness has arrived yet";
+  hear(2);
+  attempt.was_refused = false;
+  EXPECT_TRUE(fences(attempt));
+}
+
+// A proxy has restarted. Later, the broker closes the idle line, and the next attempt is lost.
+TEST_F(AfterFailover, ARefusalSaysNothingAboutALaterLine) {
+  watch_all();
+  ASSERT_FALSE(fences(end_line(1, {})));
+  set_line(1, State::open);
+  LineNews attempt = end_line(1, {2});
+  attempt.was_refused = false;
+  EXPECT_FALSE(fences(attempt));
+}
+
+TEST_F(AfterFailover, ABrokerThatArrivesDisprovesAnEarlierRefusal) {
+  watch_all();
+  LineNews attempt = end_line(1, {});
+  ASSERT_FALSE(fences(attempt));
+  connect(1, address_of(1));
+  hear(2);
+  attempt.was_refused = false;
+  EXPECT_FALSE(fences(attempt));
+}
+
 TEST_F(AfterFailover, TheSilenceOfABrokerThatHasNotArrivedNeedsMoreAttempts) {
   restart(CrashDetection::silent);
   watch_all();
