@@ -29,6 +29,7 @@ constexpr std::array<std::string_view, 4> deaths = {
     "brokers are killed with the active controller", "the machines of brokers die"};
 constexpr std::string_view combined_follower = "a combined node is killed";
 constexpr std::string_view combined_leader = "a combined node is killed while it leads";
+constexpr std::string_view vanishes_before_election = "the addresses of killed brokers vanish before the election";
 constexpr std::string_view fenced_early = "early fence";
 constexpr std::string_view only_observed = "observed fence";
 constexpr std::string_view last_in_sync = "obstacle: the last replica in sync";
@@ -321,6 +322,13 @@ void CrashWorld::crash_brokers() {
   const std::int64_t killed_ns = clock_.now_ns();
   kill(victims, death);
   if (has_combined_nodes_) death = kill_voter_beside(*victims.front());
+  // Only a standby sees the port refuse, because an election takes longer.
+  const bool vanishes_soon = death == Death::with_the_leader && prng_.chance(1, 2);
+  if (vanishes_soon) {
+    happens(vanishes_before_election);
+    run_for(pick(20, 35));
+    for (BrokerHost* host : victims) set_plugged(host->host(), false);
+  }
 
   // After a failover, the witnesses must first find the new leader, and the leases begin anew.
   const std::int64_t early_ms = death == Death::machine ? 3000 : death == Death::with_the_leader ? 2500 : 1000;
@@ -330,7 +338,8 @@ void CrashWorld::crash_brokers() {
   });
   for (const auto& [victim, outcome] : expected) check_verdict(victim, outcome, early_ms, killed_ns);
   for (BrokerHost* host : victims) {
-    if (death == Death::machine || death == Death::process_and_address) set_plugged(host->host(), true);
+    if (death == Death::machine || death == Death::process_and_address || vanishes_soon)
+      set_plugged(host->host(), true);
     host->start();
   }
 }
@@ -371,6 +380,7 @@ std::vector<std::string> crash_cases_that_never_occurred(const Tally& tally) {
                                       without_witness,
                                       harmless_unclean,
                                       harmless_lag,
+                                      vanishes_before_election,
                                       combined_follower,
                                       combined_leader}) {
     if (!tally.contains(what)) missing.emplace_back(what);
