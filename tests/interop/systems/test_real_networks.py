@@ -32,3 +32,8 @@ def test_a_cluster_with_addresses_and_names_of_its_own(jvm, record_property):
 @pytest.mark.alone
 def test_late_brokers_with_each_kind_of_listener(jvm, record_property):
     run_tests_of("late_brokers", record_property)
+
+
+@pytest.mark.alone
+def test_the_container_of_the_leading_combined_node_ends(jvm, record_property):
+    run_tests_of("ended_containers", record_property)
