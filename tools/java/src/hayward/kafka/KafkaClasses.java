@@ -12,7 +12,8 @@ import java.lang.reflect.Method;
 import java.util.Properties;
 
 final class KafkaClasses {
-  private static final String TESTED_RELEASES = "(3\\.9|4\\.[0-4])\\.\\d+";
+  // Confluent's free builds (-ccs) have Apache's classes: 7.9 is 3.9, and 8.x is 4.x. Those with -ce are closed source.
+  private static final String TESTED_RELEASES = "(3\\.9|4\\.[0-4])\\.\\d+|(7\\.9|8\\.[0-3])\\.\\d+-ccs";
 
   private KafkaClasses() {}
 
@@ -25,7 +26,9 @@ final class KafkaClasses {
     }
     String release = facts.getProperty("version", "").trim();
     if (release.matches(TESTED_RELEASES)) return release;
-    throw new Unsupported("Hayward is tested in the JVM of Apache Kafka 3.9 to 4.4, but this is " + release);
+    throw new Unsupported(
+        "Hayward runs in the JVM of Apache Kafka 3.9 to 4.4, or of Confluent's 7.9 to 8.3 with -ccs, but this is "
+        + release);
   }
 
   // As in Kafka, the log then names the signal that ends the process.
