@@ -1,5 +1,5 @@
-"""Only a running controller probes the addresses that brokers have registered. `hayward recover` is left out here, because its plan
-needs the brokers' answers, also in a dry run (test_recover_asks.py)."""
+"""Only a running controller probes the addresses that brokers have registered. Two commands are left out here: `hayward recover`, whose
+plan needs the brokers' answers (test_recover_asks.py), and `hayward check` without --skip-voters (test_ports_of_brokers.py)."""
 import select
 import socket
 import subprocess
@@ -10,7 +10,7 @@ from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port
 ADVERTISED = "127.0.0.2"  # the line goes to 127.0.0.1, from where the heartbeats come, so only a probe arrives here
 
 
-def test_check_dry_runs_and_offline_commands_do_not_connect_to_a_broker(cluster, tmp_path, request):
+def test_dry_runs_and_offline_commands_do_not_connect_to_a_broker(cluster, tmp_path, request):
     node, port = cluster.hayward(), free_port()
     with socket.create_server((ADVERTISED, port)) as listener:
         def is_dialed(within_s):
@@ -24,7 +24,7 @@ def test_check_dry_runs_and_offline_commands_do_not_connect_to_a_broker(cluster,
         broker = ModelBrokers([(node.host, node.port)], [1], CLUSTER_ID)
         broker.registrations[1] = registration(1, CLUSTER_ID, ADVERTISED, port)
         request.addfinalizer(broker.start_and_wait().stop)
-        run("check", "-c", node.config)
+        run("check", "-c", node.config, "--skip-voters")
         run("backup", tmp_path / "backup", "--controller", node.bootstrap, "--timeout-ms", "60000", "--dry-run")
         node.stop()
         broker.stop()

@@ -13,6 +13,7 @@
 #include "tools/commands/check/ports.h"
 #include "tools/commands/check/resources.h"
 #include "tools/commands/check/user.h"
+#include "tools/commands/check/volumes.h"
 #include "tools/commands/check/voters.h"
 #include "tools/server/config/address_faults.h"
 #include "tools/server/config/settings.h"
@@ -126,7 +127,9 @@ void check_node(std::expected<Properties, config::Faults> properties, const Opti
     findings.java_home = launcher::combined_home();
     check_kafka_classes(options.kafka, running, findings);
   }
-  const Stored stored = check_directory(*settings, findings);
+  check_volumes(settings->log, findings);
+  const Stored stored =
+      check_directory(*settings, options.skip_voters ? std::nullopt : std::optional(options.timeout_ms), findings);
   const auto security = check_listeners(*settings, stored.node_settings, running, findings);
   if (options.skip_voters || !security) findings.note("voters", "they were not asked");
   else check_voters(*settings, stored, *security, options.timeout_ms, findings);

@@ -101,9 +101,11 @@ void add_check(CLI::App& app, Command& chosen) {
       ->add_option("--kafka", arguments->options.kafka,
                    "for a combined node or JMX: the folder of the Kafka to try; by default, that of the running node")
       ->check(CLI::ExistingDirectory);
-  command->add_flag("--skip-voters", arguments->options.skip_voters, "do not connect to the other controllers");
+  command->add_flag("--skip-voters", arguments->options.skip_voters,
+                    "do not connect to other controllers or to brokers");
   command
-      ->add_option("--timeout-ms", arguments->options.timeout_ms, "how long to wait for each voter, and for a leader")
+      ->add_option("--timeout-ms", arguments->options.timeout_ms,
+                   "how long to wait for each voter, for a leader, and for all brokers")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   command->add_flag("--json", arguments->json, "print the findings as JSON");

@@ -12,8 +12,8 @@
 #include "log/io/names.h"
 #include "log/log.h"
 #include "schemas/batch/batch_reader.h"
+#include "tools/commands/check/brokers.h"
 #include "tools/commands/check/dry_run_port.h"
-#include "tools/commands/check/ports.h"
 #include "tools/commands/check/running_controller.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/client/peer.h"
@@ -123,7 +123,7 @@ void check_releases(NodeId self, const core::Cluster& cluster, Findings& finding
 }
 
 // Takes the steps of a start in their order. Returns the end of the log.
-Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& findings) {
+Offset replay(const config::ServerConfig& settings, std::optional<int> brokers_ms, Stored& stored, Findings& findings) {
   const auto identity = read_identity(settings.log, settings.node.node_id);
   if (!identity) refuse("{}", identity.error());
   const auto bootstrap = read_bootstrap_records(settings.log);
@@ -161,23 +161,23 @@ Offset replay(const config::ServerConfig& settings, Stored& stored, Findings& fi
   if (const auto conflict = settings.has_broker ? find_alias_conflict(config, metadata.image) : std::nullopt)
     findings.problem(exit_refused, "metadata", *conflict);
   check_releases(config.node_id, metadata.image.cluster(), findings);
-  name_ports_of_brokers(config, metadata.image, findings);
   const auto& own = metadata.image.configs().of(core::ConfigResourceType::broker, std::to_string(config.node_id.value));
   stored.node_settings = Properties(own.begin(), own.end());
-  // This comes last, because the log cannot be replayed after it.
+  // The log cannot be replayed after this.
   rehearse_later_writes(port, log.state(), settings.log, findings);
+  check_brokers(config, metadata.image, brokers_ms, findings);
   return log.state().end;
 }
 
 }  // namespace
 
-Stored check_directory(const config::ServerConfig& settings, Findings& findings) {
+Stored check_directory(const config::ServerConfig& settings, std::optional<int> brokers_ms, Findings& findings) {
   Stored stored;
   std::string failure;
   for (int attempt = 0; attempt < read_attempts; ++attempt) {
     try {
       Findings extended = findings;  // an attempt that fails must leave no findings
-      const Offset end = replay(settings, stored, extended);
+      const Offset end = replay(settings, brokers_ms, stored, extended);
       stored.is_replayed = true;
       findings = std::move(extended);
       findings.ok("directory", fmt::format("replayed {} of cluster {} up to offset {}",

@@ -2,6 +2,7 @@
 // be writing to it. Owner: tools/commands/check. Runs on the main thread.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct Stored {
   Properties node_settings;  // those that were changed at run time, such as a new key store
 };
 
-Stored check_directory(const config::ServerConfig& settings, Findings& findings);
+// Also tries the brokers that the log names, for at most `brokers_ms` (brokers.h).
+Stored check_directory(const config::ServerConfig& settings, std::optional<int> brokers_ms, Findings& findings);
 
 }  // namespace hayward::tools::check

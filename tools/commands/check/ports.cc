@@ -7,10 +7,8 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
-#include <set>
 #include <string>
 
-#include "engine/core/control/configs/switches.h"
 #include "tools/server/monitor/http_settings.h"
 
 namespace hayward::tools::check {
@@ -92,26 +90,6 @@ void check_ports(const config::ServerConfig& settings, std::span<const net::List
                        fmt::format("{}: {} has this port, too. Give each a port of its own", tried->description,
                                    rival->description));
   }
-}
-
-void name_ports_of_brokers(const core::NodeConfig& config, const core::Image& image, Findings& findings) {
-  constexpr std::size_t most_named = 12;
-  if (core::switches_in_force(config, image.configs()).crash_detection == core::CrashDetection::off) return;
-  std::set<std::uint16_t> ports;
-  for (const auto& [id, broker] : image.cluster().brokers()) {
-    for (const core::Endpoint& endpoint : broker.endpoints) ports.insert(endpoint.port);
-  }
-  if (ports.empty()) return;
-  std::string named;
-  std::size_t count = 0;
-  for (auto port = ports.begin(); port != ports.end() && count < most_named; ++port, ++count)
-    named += (count == 0 ? "" : ", ") + std::to_string(*port);
-  if (ports.size() > count) named += fmt::format(" and {} more", ports.size() - count);
-  findings.note("brokers",
-                fmt::format("unlike Java's controller, each voter connects to each broker, to notice a crash at "
-                            "once. Let it reach one of the broker's advertised ports ({}) at the address from "
-                            "which that broker connects. Otherwise only the broker's session counts",
-                            named));
 }
 
 }  // namespace hayward::tools::check

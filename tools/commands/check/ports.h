@@ -5,7 +5,6 @@
 
 #include <span>
 
-#include "engine/core/image/image.h"
 #include "net/inbound/listener.h"
 #include "tools/commands/check/findings.h"
 #include "tools/commands/check/running_controller.h"
@@ -16,8 +15,5 @@ namespace hayward::tools::check {
 // Also tries hayward.http.listener. Leaves out the hosts that cannot be resolved.
 void check_ports(const config::ServerConfig& settings, std::span<const net::ListenerSpec> listeners,
                  const RunningController& running, Findings& findings);
-
-// Names the ports of the brokers that a firewall must leave open. It does not connect to them.
-void name_ports_of_brokers(const core::NodeConfig& config, const core::Image& image, Findings& findings);
 
 }  // namespace hayward::tools::check

@@ -52,7 +52,13 @@ void check_quorum(const LeaderSearchOptions& search, NodeId self, const std::str
   }
   if (view.find(self) == nullptr) return findings.ok("quorum", "this node is not a member yet");
   probe(view, search.security, false);
-  const Verdict verdict = may_stop(view, self);
+  Verdict verdict = may_stop(view, self);
+  if (!verdict.allowed && view.voters.size() == 2 && view.healthy()) {
+    verdict.reason = "a quorum of two needs both voters, also under Java, so waiting does not help";
+    verdict.advice =
+        "during the switch, the other brokers go on, but nothing can change. If you accept that, check again with "
+        "--skip-voters. Otherwise add a third voter first";
+  }
   const std::string text = verdict.reason + (verdict.advice.empty() ? "" : "; " + verdict.advice);
   if (verdict.allowed) findings.ok("quorum", "this node can be stopped: " + text);
   else findings.problem(exit_failed, "quorum", "this node must not be stopped now: " + text);
