@@ -56,7 +56,8 @@ def test_open_ports_need_no_note(cluster: Any) -> None:
 def test_each_broker_that_cannot_be_reached_is_a_note(cluster: Any) -> None:
     """An address that two brokers advertise, such as localhost:9092 in containers, leads to at most one of them."""
     with socket.create_server(("127.0.0.2", 0)) as own, socket.create_server(("127.0.0.2", 0)) as shared:
-        found = check_with_brokers(cluster, {1: own.getsockname(), 2: ("127.0.0.1", closed_port(2)), 3: shared.getsockname(), 4: shared.getsockname()})
+        found = check_with_brokers(cluster, {1: own.getsockname(), 2: ("127.0.0.1", closed_port(2)),
+                                             3: shared.getsockname(), 4: shared.getsockname()})
     assert found[:-1] == [("note", f"cannot connect to broker 2: 127.0.0.1:{closed_port(2)}: Connection refused"),
                           ("note", "cannot connect to broker 3: it advertises no address of its own"),
                           ("note", "cannot connect to broker 4: it advertises no address of its own"),

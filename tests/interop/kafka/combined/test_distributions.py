@@ -15,6 +15,7 @@ def test_only_the_free_builds_of_confluent_are_accepted(tmp_path: pathlib.Path, 
     (tmp_path / "kafka").mkdir()
     (tmp_path / "kafka/kafka-version.properties").write_text(f"version={version}\n")
     class_path = f"{tmp_path}:{HAYWARD.parent}/hayward.jar:{kafka_jars.lib()}/*"
-    done = subprocess.run(["java", "-XX:TieredStopAtLevel=1", "-cp", class_path, "hayward.kafka.Rehearsal", tmp_path], capture_output=True, timeout=120)
+    done = subprocess.run(["java", "-XX:TieredStopAtLevel=1", "-cp", class_path, "hayward.kafka.Rehearsal", tmp_path],
+                          capture_output=True, timeout=120)
     assert (done.returncode == 0) == is_accepted, done
     assert (tmp_path / "verdict").read_text().endswith(f"can run beside Kafka {version}" if is_accepted else f"but this is {version}")
