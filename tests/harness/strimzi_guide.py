@@ -8,4 +8,10 @@ from tests.harness.processes import ROOT
 
 GUIDE = (ROOT / "docs/operating/strimzi.md").read_text()
 STEPS = dict(STEP.findall(GUIDE))
-MANIFESTS = {name: yaml.safe_load(text) for name, text in re.findall(r"<!-- manifest: (\w+) -->\s*```yaml\n(.*?)```", GUIDE, re.S)}
+
+
+def manifests_in(page):
+    return {name: yaml.safe_load(text) for name, text in re.findall(r"<!-- manifest: (\w+) -->\s*```yaml\n(.*?)```", page, re.S)}
+
+
+MANIFESTS = manifests_in(GUIDE)
