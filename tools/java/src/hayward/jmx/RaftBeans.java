@@ -19,13 +19,13 @@ final class RaftBeans {
 
   private final Metrics metrics;
   private final boolean isAlone;
-  private final boolean hasIntegers; // before Kafka 4.3, ids and offsets are doubles
+  private final boolean hasIntegers; // before Kafka 4.3, or Confluent's 8.3, ids and offsets are doubles
   private final GaugeSet<MetricName> gauges;
 
   RaftBeans(Metrics metrics, boolean isAlone, String kafkaVersion) {
     this.metrics = metrics;
     this.isAlone = isAlone;
-    hasIntegers = !kafkaVersion.matches("(3|4[.][012])[.].*");
+    hasIntegers = !kafkaVersion.matches("([37]|[48][.][012])[.].*");
     gauges = new GaugeSet<>((name, source) -> metrics.addMetric(name, provider(source)), metrics::removeMetric);
     // The broker's Raft client is an observer, but dashboards and probes expect the voter under this name.
     for (MetricName name : new ArrayList<>(metrics.metrics().keySet())) {
