@@ -24,12 +24,6 @@ struct Levels {
   bool elr = false;
 };
 
-// The Kafka release of the latest metadata.version, for example "4.4".
-std::string newest_release() {
-  const std::string_view name = latest_metadata_version(false).name();
-  return std::string(name.substr(0, name.find('-')));
-}
-
 std::expected<Levels, std::string> levels_of(std::span<const Buffer> given, bool unstable_enabled) {
   Levels levels;
   Arena arena;
@@ -41,7 +35,7 @@ std::expected<Levels, std::string> levels_of(std::span<const Buffer> given, bool
     if (!record) return std::unexpected("FeatureLevelRecord: " + std::string(records::name(record.error())));
     if (const auto fault = unsupported_level(record->name, record->feature_level, unstable_enabled)) {
       return std::unexpected("expected " + fault->expected + ", found " + fault->found +
-                             "; format the directory with --release-version " + newest_release());
+                             "; format the directory with the --release-version of your brokers");
     }
     if (record->name == metadata_version_feature)
       levels.metadata_version = metadata_version_from_level(record->feature_level);

@@ -35,6 +35,7 @@ def test_data_outside_a_persistent_volume_gets_a_note(tmp_path: pathlib.Path, mo
                         inside=["unshare", "-rm", "sh", "-ec", "; ".join(script), str(tmp_path)])
     assert done.returncode == 0 and f"replayed {data}" in done.stdout, done
     assert re.findall(r"^note +volume +(.*), and not on a persistent volume", done.stdout, re.M) == ([f"{data} is in {place}"] if place else [])
+    assert ("or it is lost.\n\nThis node can switch" in done.stdout) == bool(place)
 
 
 def test_a_quorum_of_two_is_told_how_to_switch(cluster: Any) -> None:

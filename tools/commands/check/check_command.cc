@@ -47,6 +47,8 @@ const char* result_of(const check::Finding& finding) {
 void print_findings(const check::Findings& findings, const std::string& next) {
   for (const check::Finding& finding : findings.all)
     terminal::print("{:<8} {:<12} {}\n", result_of(finding), finding.subject, finding.text);
+  if (std::ranges::count(findings.all, "volume", &check::Finding::subject) > 0)
+    terminal::print("\nIf the switch replaces a container or pod, move the data to a volume first, or it is lost.\n");
   if (findings.exit_code != exit_ok) terminal::print("\nDo not switch yet. Correct the problems, and check again.\n");
   else
     terminal::print("\nThis node can switch. Stop the node, and start it with Hayward, for example by:\n  {}\n", next);

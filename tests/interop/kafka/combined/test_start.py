@@ -49,6 +49,15 @@ def test_a_directory_with_only_meta_properties_begins_at_the_level_of_its_kafka(
     assert [record["data"]["featureLevel"] for record in node.records(jvm, "FeatureLevelRecord")] == [LEVELS[level]]
 
 
+def test_a_bootstrap_file_of_a_level_that_this_kafka_has_dropped_does_not_matter(make, jvm):
+    node = make().format(jvm)
+    serves(node, jvm)
+    node.stop()
+    old = CombinedNode(node.folder / "old", version=kafka_jars.OLDEST).format(jvm, "--release-version", "3.3-IV0")
+    shutil.copy(old.data / "bootstrap.checkpoint", node.data)  # as in a cluster that has been upgraded since then
+    serves(node, jvm)
+
+
 def test_a_start_that_kafka_refuses_changes_no_file(make, jvm):
     node = make().format(jvm)
     serves(node, jvm)

@@ -87,7 +87,11 @@ final class CombinedServer {
 
   // The metadata.version with which this Kafka would begin an empty log.
   int bootstrapLevel() throws Exception {
-    return (Short) call(call(field(server, "bootstrapMetadata"), "metadataVersion"), "featureLevel");
+    try {
+      return (Short) call(call(field(server, "bootstrapMetadata"), "metadataVersion"), "featureLevel");
+    } catch (IllegalArgumentException unknownLevel) {
+      return ControllerProcess.LATEST_LEVEL; // another release has written a bootstrap file, so no default is needed
+    }
   }
 
   void startObserver(Supplier<OptionalLong> committed) throws Exception {
