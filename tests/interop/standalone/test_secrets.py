@@ -23,8 +23,7 @@ JAAS = f'{PLAIN} username="admin" password="{MARK}a, {MARK}b" user_admin="{MARK}
 PREFIX = "listener.name.controller."
 TOKEN_URL, KEYS_URL = (f"sasl.oauthbearer.{name}.endpoint.url" for name in ("token", "jwks"))
 SETTINGS = settings_reference.settings()
-# A bare password has no form of its own, so it can be recognized only where a path or a well-known name is expected.
-NEIGHBOUR = re.compile(r"(ssl|sasl|security)\.(.*\.)?(location|file|url|type|mechanisms?|protocols?|algorithm|suites|auth|class|ms)$")
+PASSWORD_KEYS = settings_reference.read_table(ROOT, "engine/**/broker_config_keys.inc", r'^KEY\("([\w.]+)", password,')
 
 
 def lines(settings):
@@ -36,8 +35,8 @@ class Sweep:
 
     def __init__(self, cluster, folder):
         self.folder, self.leaks, self.closed = folder, [], f"127.0.0.1:{free_port()}"
-        self.forms = [PEM, JAAS, f"https://me:{MARK}a,{MARK}b@{self.closed}/?key={MARK}c", f"me:{PASSWORD}@{self.closed}", BASE64,
-                      f"eyJ{MARK * 4}.eyJ{MARK * 4}.{MARK}", f"1ssl.key.password={PASSWORD}"]
+        self.forms = [PEM, JAAS, f"https://me:{MARK}a,{MARK}b@{self.closed}/?key={MARK}c", f"me:{PASSWORD}@{self.closed}",
+                      f"1ssl.key.password={PASSWORD}"]
         self.few = self.forms[:3] if LONG else [JAAS]  # where each form costs a process for each setting
         authority = certificates.Authority(folder / "keys")
         self.store = authority.sign("node")
@@ -102,16 +101,14 @@ def test_every_setting(sweep):
     for name in sorted(set(names) - refused - ignored):
         for form in sweep.few:
             sweep.check({name: form})
-    for name in filter(NEIGHBOUR.search, names):
-        sweep.check({name: PASSWORD})
-    sweep.check({"ssl.keystore.location": f"{PASSWORD}.24"})
-    sweep.check({"ssl.keystore.type": PASSWORD.upper()})
+    for name in PASSWORD_KEYS:
+        sweep.check({name: PASSWORD, PREFIX + name: BASE64})
     sweep.assert_no_leaks()
 
 
 def test_every_setting_of_a_client(sweep):
     for name in [*sweep.client, "bootstrap.controllers"]:
-        for form in sweep.few + [PASSWORD] * bool(NEIGHBOUR.search(name)):
+        for form in sweep.few + [PASSWORD] * (name in PASSWORD_KEYS):
             sweep.ask({name: form}, "history", "--json", "--timeout-ms", 1)
     sweep.assert_no_leaks()
 
@@ -157,9 +154,8 @@ def test_the_urls_of_an_identity_provider(sweep):
 
 
 def test_mistyped_lines(sweep):
-    keys = settings_reference.read_table(ROOT, "engine/**/broker_config_keys.inc", r'^KEY\("([\w.]+)", password,')
-    assert "ssl.key.password" in keys
-    typed = [f"{prefix}{key}{rest}" for key in keys for prefix in ("", PREFIX, "listener.name.other.")
+    assert "ssl.key.password" in PASSWORD_KEYS
+    typed = [f"{prefix}{key}{rest}" for key in PASSWORD_KEYS for prefix in ("", PREFIX, "listener.name.other.")
              for rest in (f"s={PASSWORD}", PASSWORD, f"-{PASSWORD}", f".{PASSWORD}", f'"{MARK}={MARK}"')]
     strays = [PEM, JAAS.replace(" ", "\n"), f"{BASE64} {BASE64}", f"{MARK}B== -----END", f'{MARK} {MARK}";', f"{MARK}.x:{MARK}"]
     for end in ("\n", "\r\n", " \\ \n"):
@@ -167,7 +163,7 @@ def test_mistyped_lines(sweep):
     sweep.check({}, more=f"ssl.keystore.location={sweep.store}\\\nssl.key.password={PASSWORD}")
     for words in ([f"ssl.key.password{sign}{PASSWORD}"] for sign in (":", " ", "")):
         assert "expected key=value" in sweep.check({}, "--override", *words)
-    for rest in (PASSWORD, f"={PASSWORD}", f"{MARK}.x", f"{MARK}={MARK}"):
+    for rest in (PASSWORD, f"={PASSWORD}", f"{MARK}.x", f"{MARK}=", f"{MARK}=="):
         sweep.check({}, "--override", "ssl.key.password=", rest)
     sweep.assert_no_leaks()
 
@@ -176,9 +172,8 @@ def test_broken_logins(sweep):
     broken = [JAAS[:at] + JAAS[at + 1:] for at, sign in enumerate(JAAS) if sign in '"=; ']
     for jaas in (*broken, JAAS.replace('"', ""), f'"{JAAS}"', f"'{JAAS}' required;", f"{PLAIN} user_admin{PASSWORD};", PASSWORD):
         sweep.ask({"sasl.mechanism": "PLAIN", "sasl.jaas.config": jaas}, "status", "--timeout-ms", 1)
-    for form in (PASSWORD, PEM.replace("\n", " ")):
-        jaas = sweep.client["sasl.jaas.config"].replace(";", f' ssl.truststore.location="{form}";')
-        assert "Failed to load" in sweep.ask({TOKEN_URL: f"https://{sweep.closed}", "sasl.jaas.config": jaas}, "status")
+    jaas = sweep.client["sasl.jaas.config"].replace(";", f' ssl.truststore.location="{PEM}";'.replace("\n", " "))
+    assert "Failed to load" in sweep.ask({TOKEN_URL: f"https://{sweep.closed}", "sasl.jaas.config": jaas}, "status")
     form = "SCRAM-SHA-256=[name=me,{}]"
     items = (f"password={MARK},{MARK}", f"password=a,{MARK}=b", f"password:{MARK}", f"salt=AAAA,saltedpassword={MARK}!", f"iterations={MARK}")
     for scram in (*map(form.format, items), f"SCRAM-SHA-1=[password={MARK}]", f"SCRAM-SHA-256[password={MARK}", PASSWORD):
@@ -201,7 +196,7 @@ def test_the_options_of_a_kerberos_login(sweep):
     kerberos = {"sasl.enabled.mechanisms": "GSSAPI", "sasl.mechanism.controller.protocol": "GSSAPI", "sasl.kerberos.service.name": "kafka"}
     usual = {"useKeyTab": "true", "storeKey": "true", "keyTab": "absent.keytab", "principal": "kafka/localhost@TEST"}
     for name in (*usual, "serviceName", "ticketCache", "password"):
-        for form in [BASE64, PEM.replace("\n", " ")] + [PASSWORD] * (name in ("keyTab", "ticketCache", "password")):
+        for form in [PEM.replace("\n", " ")] + [BASE64, PASSWORD] * (name == "password"):
             options = " ".join(f'{key}="{value}"' for key, value in {**usual, name: form}.items())
             told = sweep.check({**kerberos, f"{PREFIX}gssapi.sasl.jaas.config": f"com.sun.security.auth.module.Krb5LoginModule required {options};"},
                                KAFKA_OPTS=f"-Djava.security.krb5.conf={sweep.folder}/krb5.conf")
@@ -224,7 +219,7 @@ def test_options_of_the_jvm(sweep):
     del sweep.node.settings["ssl.truststore.location"]
     trust = f"-Djavax.net.ssl.trustStore={sweep.store}"  # the public authorities would take long to load
     options = [f"-Djavax.net.ssl.{store}StorePassword{sign}{PASSWORD}" for store in ("key", "trust") for sign in ("=", ":", "", " ")]
-    options += [f"-Djavax.net.ssl.trustStore={PASSWORD}", f"-javaagent:agent.jar=password={PASSWORD}"]
+    options += [f"-javaagent:agent.jar=password={PASSWORD}"]
     options += [f"-D{name}={form}" for name in ("java.security.properties", "java.security.auth.login.config") for form in sweep.forms[2:5]]
     for option in options:
         sweep.check({}, KAFKA_OPTS=f"{trust} {option}")
@@ -279,7 +274,7 @@ def test_a_running_controller(sweep, cluster, log_format):
     assert alter(broker, f"{PREFIX}ssl.keystore.location", PEM)
     node.wait_for_log("found a PEM text")
     for name in (row.name for row in SETTINGS if row.use == "security"):
-        for form in sweep.few + [PASSWORD] * bool(NEIGHBOUR.search(name)):
+        for form in sweep.few + [PASSWORD] * (name in PASSWORD_KEYS):
             alter(broker, f"listener.name.other.{name}", form)
     assert alter(broker, "listener.name.other.ssl.keystore.location", "/etc/kafka/secrets/node.jks")
 
@@ -307,12 +302,14 @@ def test_harmless_values_are_shown(sweep):
                        ("ssl.truststore.type", "pkcs-12"), ("ssl.protocol", "TLSv1.4"), ("sasl.enabled.mechanisms", "scram-sha256"),
                        ("controller.quorum.voters", f"1@{sweep.closed},2@{sweep.closed}"), (KEYS_URL, "file:/run/kafka@1/keys.json"),
                        ("ssl.keystore.location", "keystore"), ("ssl.keystore.location", "node.bcfks"), ("ssl.client.auth", "optional"),
-                       ("controller.quorum.voters", f"1@{sweep.closed}2@{sweep.closed}"), ("num.partitions", "several")):
+                       ("controller.quorum.voters", f"1@{sweep.closed}2@{sweep.closed}"), ("num.partitions", "several"),
+                       ("ssl.trustmanager.algorithm", "Spiffe"), ("ssl.protocol", "Tongsuo"), ("ssl.keystore.location", "NodeKeys")):
         told = sweep.check({key: value, TOKEN_URL: f"http://me:kafka@{sweep.closed}"}, "--override", "delegation.token.secret.key=kafka")
         assert value in told and "[hidden]" not in told
     assert "in capitals, such as PLAIN, found plain" in sweep.ask({"sasl.mechanism": "plain"}, "status")
-    for key in ("KAFKA_NODE_ID", "listners", "plugin.s3.secret.access.key", "Node.Id", "log4j.rootLogger"):
-        assert f"unknown key {key} " in sweep.check({key: 1})
+    for key in ("KAFKA_NODE_ID", "listners", "plugin.s3.secret.access.key", "Node.Id", "log4j.rootLogger", "maxConnections", "Plugin.apiKey"):
+        assert f"unknown key {key} " in sweep.check({key: PASSWORD})
+    sweep.assert_no_leaks()
 
 
 def test_a_common_word_in_a_secret_does_not_change_the_lines_that_scripts_wait_for(cluster):

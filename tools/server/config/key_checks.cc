@@ -112,12 +112,9 @@ std::optional<std::string> check_topic_pattern(const Key& key, std::string_view 
   return "Invalid value " + std::string(shown) + " for configuration " + std::string(key.name) + ": " + pattern.error();
 }
 
-// A line of a private key or a password looks like a setting if the line before it has lost its backslash. The last
-// line of a key can end with "==".
-bool may_be_rest_of_value(std::string_view name, std::string_view value) {
-  const bool looks_like_key =
-      name.contains('.') && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz.") == std::string_view::npos;
-  return !looks_like_key && (trim(value).empty() || trim(value) == "=");
+bool has_part_of_pem(const Properties::value_type& setting) {
+  const auto& [name, value] = setting;
+  return name == "-----BEGIN" || (value.contains("-----BEGIN") && !value.contains("-----END"));
 }
 
 class KeyChecks {
@@ -136,14 +133,14 @@ class KeyChecks {
     else if (is_key_of_kafka_3(name)) check_key_of_kafka_3(name, value);
     else if (is_unlisted_key(name)) return;
     else if (is_key_of_platform(name, raw_)) unused_.push_back(shown_key(name, value));
-    else if (may_be_rest_of_value(name, value)) ++stray_lines_;
+    else if (may_be_rest_of_value(name, value, has_split_pem_)) ++stray_lines_;
     else note_unknown(name, value);
   }
 
   void note_keys_without_effect() {
     if (stray_lines_ > 0) {
       notes_.push_back("the configuration has " + counted(stray_lines_, "line", "lines") +
-                       " without a known key and without a value. If a value continues there, end the line before with "
+                       " without a known key. If a value continues there, end the line before with "
                        "a backslash. The text is not shown, because it may be a secret");
     }
     const bool has_broker = read_roles(raw_) == Roles::combined;
@@ -230,6 +227,7 @@ class KeyChecks {
   std::vector<std::string> prefixes_;  // the key prefixes of this node's listeners
   std::vector<std::string> unused_, wrong_prefix_, without_mechanism_, broker_, other_listeners_;
   std::size_t stray_lines_ = 0;
+  const bool has_split_pem_ = std::ranges::any_of(raw_, has_part_of_pem);
 };
 
 }  // namespace

@@ -2,7 +2,6 @@
 #include "tools/server/config/misplaced_secrets.h"
 
 #include <algorithm>
-#include <filesystem>
 
 #include "engine/base/secret_parts.h"
 #include "tools/server/config/kafka_keys.h"
@@ -41,7 +40,7 @@ void hide_misplaced_secret(std::string_view key, std::string_view value) {
   value = trim(value);
   if (value.starts_with("User:")) return;  // a principal can look like an address with credentials
   const auto parts = secret_parts(key, value);
-  if (std::error_code ignored; parts.empty() || std::filesystem::exists(value, ignored)) return;
+  if (parts.empty()) return;
   tools::HiddenTexts::of_process().add(value, shown_value(key, value));
   for (const std::string_view part : parts) hide_pieces(part);
 }
@@ -51,16 +50,16 @@ void hide_misplaced_secrets(const Properties& settings) {
     if (may_be_quoted(key)) hide_misplaced_secret(key, value);
 }
 
+// The last line of a key can end with "==".
+bool may_be_rest_of_value(std::string_view name, std::string_view value, bool in_pem) {
+  const bool looks_like_key =
+      name.contains('.') && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz.") == std::string_view::npos;
+  return !looks_like_key && (in_pem || trim(value).empty() || trim(value) == "=");
+}
+
 std::string shown_key(std::string_view name, std::string_view value) {
   if (type_of_setting(name)) return std::string(name);
-  if (std::string shown = shown_name(name, value); shown != name) return shown;
-  const bool has_one_case = name == lower(name) || name == upper(name);
-  const bool has_only_words = std::ranges::all_of(name, [](char c) { return is_letter(c) || c == '_' || c == '-'; });
-  const bool begins_like_key =
-      name.contains('.') && name.find('.') == name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789");
-  const bool is_plausible =
-      begins_like_key || std::ranges::count(name, '.') >= 2 || (has_one_case && (has_only_words || name.contains('.')));
-  return std::string(is_plausible || !nearest_key(lower(name)).empty() ? name : hidden_text);
+  return may_be_rest_of_value(name, value) ? std::string(hidden_text) : shown_name(name, value);
 }
 
 }  // namespace hayward::config

@@ -13,7 +13,11 @@ namespace hayward::config {
 void hide_misplaced_secret(std::string_view key, std::string_view value);
 void hide_misplaced_secrets(const Properties& settings);
 
-// Returns a key as a message may show it. An unknown key can be a line of a secret that has lost its backslash.
+// A line of a private key or a password looks like a setting if the line before it has lost its backslash. Such a line
+// usually has no value, but `in_pem` says that a PEM text has spilled over several lines.
+bool may_be_rest_of_value(std::string_view name, std::string_view value, bool in_pem = false);
+
+// Returns a key as a message may show it.
 std::string shown_key(std::string_view name, std::string_view value);
 
 }  // namespace hayward::config

@@ -177,11 +177,6 @@ void read_sockets(Settings& s, NetSettings& net) {
   if (net.idle_ms < 0 || net.idle_ms > century_ms) net.idle_ms = century_ms;  // in practice, this is no limit
 }
 
-// A word without a dot is no key. It may be the rest of a password with a space.
-std::string shown_override(const std::string& item) {
-  return item.contains('.') && !item.starts_with('=') ? shown_key(item, "") : std::string(hidden_text);
-}
-
 }  // namespace
 
 std::expected<ServerConfig, Faults> read_server_config(const Properties& file, Purpose purpose) {
@@ -250,8 +245,10 @@ std::expected<Properties, Faults> load_properties(const std::string& path, const
         Faults{path + ", line " + std::to_string(properties.error().line) + ": " + properties.error().what});
   for (const auto& item : overrides) {
     const auto equals = item.find('=');
+    // Anything but a known key may be the rest of a password with a space.
+    const std::string shown = type_of_setting(item) ? item : std::string(hidden_text);
     if (equals == std::string::npos || equals == 0)
-      return std::unexpected(Faults{"--override: expected key=value, found \"" + shown_override(item) + "\""});
+      return std::unexpected(Faults{"--override: expected key=value, found \"" + shown + "\""});
     (*properties)[item.substr(0, equals)] = item.substr(equals + 1);
   }
   hide_misplaced_secrets(*properties);
