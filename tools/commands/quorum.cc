@@ -2,6 +2,7 @@
 // voters. Works with Hayward's and Java's controllers.
 // Owner: tools. Runs on the main thread.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <cstdio>
 
@@ -209,19 +210,10 @@ int remove(const QuorumOptions& options) {
 
 int transfer(const QuorumOptions& options) {
   const auto wanted = options.node < 0 ? std::nullopt : std::optional(NodeId{options.node});
-  // Somebody who gives no argument at all may only be trying the command.
-  ChangeOptions change = options.change;
-  if (!options.has_arguments) change.dry_run = true;
-  const auto done = transfer_leadership(change, wanted);
+  // A person who gives no argument at all may only be trying the command.
+  const bool asks = !options.has_arguments && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
+  const auto done = transfer_leadership(options.change, wanted, asks);
   if (!done) return report_error(done.error().exit_code, done.error().line);
-  if (!options.has_arguments) {
-    return report_error(
-        exit_usage,
-        fmt::format("expected the new leader or --controller, found no argument; nothing was changed. To let {} lead "
-                    "instead of {}, run {}",
-                    done->leader.value, done->view.leader.value,
-                    change.search.advise("quorum transfer", std::to_string(done->leader.value))));
-  }
   return finish(options, done->view, fmt::format("{} is the leader", done->leader.value));
 }
 
@@ -316,8 +308,8 @@ void add_quorum(CLI::App& app, Command& chosen) {
                                    options, transfer);
   transfer_command
       ->add_option("node", options->node,
-                   "id of the new leader (default: the voter with the longest log, but without any argument, nothing "
-                   "is changed)")
+                   "id of the new leader (default: the voter with the longest log, and on a terminal, the command "
+                   "asks first if it has no argument at all)")
       ->check(CLI::Range(0, INT32_MAX));
   add_change_options(transfer_command, options);
   add_refill(*quorum, chosen);

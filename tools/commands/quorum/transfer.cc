@@ -9,6 +9,7 @@
 #include "engine/base/counted.h"
 #include "schemas/messages/hayward_transfer_request.h"
 #include "schemas/messages/hayward_transfer_response.h"
+#include "tools/lib/base/confirm.h"
 #include "tools/server/process/exit_code.h"
 
 namespace hayward::tools {
@@ -135,7 +136,8 @@ std::expected<Transferred, Refusal> repeat_until_leading(NodeId wanted, QuorumVi
 
 }  // namespace
 
-std::expected<Transferred, Refusal> transfer_leadership(const ChangeOptions& options, std::optional<NodeId> wanted) {
+std::expected<Transferred, Refusal> transfer_leadership(const ChangeOptions& options, std::optional<NodeId> wanted,
+                                                        bool asks) {
   auto leader = find_leader(options.search);
   if (!leader) return not_transferred(leader.error().line, exit_unavailable);
   announce_cluster(options.search, leader->view.cluster_id, leader->address);
@@ -146,6 +148,8 @@ std::expected<Transferred, Refusal> transfer_leadership(const ChangeOptions& opt
   if (!to) return std::unexpected(to.error());
   if (const auto refusal = refusal_of_java(*leader)) return std::unexpected(*refusal);
   if (options.dry_run) return Transferred{*to, before};
+  if (asks && !recovery::user_agrees(fmt::format("let {} lead instead of {}", to->value, before.leader.value)))
+    return not_transferred("the transfer was not confirmed, and nothing was changed", exit_usage);
   if (const auto asked = ask_to_hand_over(*leader, *to, options.search); !asked)
     return std::unexpected(asked.error().refusal);
 

@@ -16,6 +16,8 @@ struct Transferred {
 
 // Without `wanted`, chooses the up-to-date voter with the longest log, and accepts any new leader. If `wanted` leads
 // already, nothing changes. If another voter wins the election, that one is asked to hand over, a few times at most.
-std::expected<Transferred, Refusal> transfer_leadership(const ChangeOptions& options, std::optional<NodeId> wanted);
+// With `asks`, the user must agree first.
+std::expected<Transferred, Refusal> transfer_leadership(const ChangeOptions& options, std::optional<NodeId> wanted,
+                                                        bool asks);
 
 }  // namespace hayward::tools

@@ -1,4 +1,4 @@
-// The question that a command asks before it carries out a plan, unless it has --yes.
+// The question that a command asks before it changes something.
 // Owner: tools. Runs on the main thread.
 #pragma once
 
@@ -7,18 +7,21 @@
 #include <cstdio>
 #include <iostream>
 
+#include "engine/base/text.h"
 #include "tools/lib/base/stop.h"
 
 namespace hayward::tools::recovery {
 
+inline bool user_agrees(const std::string& action) {
+  std::fputs(("Type yes to " + action + ": ").c_str(), stderr);
+  std::string answer;
+  return std::getline(std::cin, answer) && trim(answer) == "yes";
+}
+
 // Throws Stop unless a user at a terminal agrees.
 inline void confirm_plan(bool json) {
-  std::string answer;
-  if (!json && ::isatty(STDIN_FILENO) == 1) {
-    std::fputs("Type yes to carry out this plan: ", stderr);
-    std::getline(std::cin, answer);
-  }
-  if (answer != "yes") throw Stop(exit_usage, "the plan was not confirmed, and nothing was changed. --yes confirms it");
+  if (json || ::isatty(STDIN_FILENO) != 1 || !user_agrees("carry out this plan"))
+    throw Stop(exit_usage, "the plan was not confirmed, and nothing was changed. --yes confirms it");
 }
 
 }  // namespace hayward::tools::recovery

@@ -1,6 +1,9 @@
-"""Somebody tries each command without arguments on a controller's machine. Nothing may change."""
+"""Somebody tries each command without arguments on a controller's machine. Nothing may change, but scripts keep working."""
 import contextlib
+import json
 import os
+import pty
+import re
 import subprocess
 
 from tests.harness import kafka_jars, processes
@@ -27,6 +30,17 @@ def all_commands():
     yield from ([HAYWARD.with_name("kafka-storage.sh"), verb] for verb in ("format", "info", "random-uuid"))
 
 
+def at_a_terminal(command, answer, **options):
+    """Types the answer ahead. The result's `stderr` is what the terminal has shown."""
+    screen, terminal = pty.openpty()
+    with open(screen, "r+b", buffering=0) as device, open(terminal, "rb"):
+        device.write(f"{answer}\n".encode())
+        done = subprocess.run(command, stdin=terminal, stderr=terminal, stdout=subprocess.PIPE, text=True, timeout=120, **options)
+        os.write(terminal, b"\0")
+        done.stderr = b"".join(iter(lambda: device.read(1), b"\0")).decode()
+    return done
+
+
 def try_everything(nodes, inside, home, outcomes):
     """Each change of the metadata or of the leader is in the files of the nodes. `home` also stands in for /var/lib, where
     `hayward container` has its data."""
@@ -41,9 +55,10 @@ def try_everything(nodes, inside, home, outcomes):
             waits = name == "pause"
             if name.startswith("replicas ") and "replicas status" not in outcomes:  # without a broker, they only wait for one
                 continue
+            options = {"cwd": home, "env": {"PATH": os.environ["PATH"], "HOME": home, "TMPDIR": home, **variables}}
             with contextlib.suppress(*([subprocess.TimeoutExpired] if waits else [])):
-                done = subprocess.run([*at_home, *command], cwd=home, env={"PATH": os.environ["PATH"], "HOME": home, "TMPDIR": home, **variables},
-                                      stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=0.3 if waits else 120)
+                done = at_a_terminal([*at_home, *command], "", **options) if name == "quorum transfer" else subprocess.run(
+                    [*at_home, *command], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=0.3 if waits else 120, **options)
             is_unchanged = files() == before
             assert is_unchanged and all(node.alive() for node in nodes), (name, done)
             if name in outcomes:
@@ -71,6 +86,14 @@ def test_no_command_without_arguments_changes_a_cluster(cluster, tmp_path_factor
         run_until(0, "broker 1 is fenced", "status", "--controller", ADDRESSES, inside=inside)
         try_everything(nodes, inside, home, REFUSALS)
 
-        advice = run("quorum", "transfer", inside=inside).stderr.split("`")[1]
-        assert "is the leader" in run(*advice.split()[1:], inside=inside).stdout
+        bare = [*inside, HAYWARD, "quorum", "transfer"]
+        for ask, transfer in ((True, lambda: at_a_terminal(bare, "yes")),
+                              (False, lambda: run("quorum", "transfer", inside=inside)),
+                              (False, lambda: run("quorum", "transfer", inside=inside, HAYWARD_CONTROLLER=ADDRESSES)),
+                              (False, lambda: at_a_terminal([*bare, "--controller", ADDRESSES], "")),
+                              (False, lambda: at_a_terminal(["sh", "-c", 'exec "$@" 2> /dev/null', "sh", *bare], ""))):
+            before = json.loads(run_until(0, "", "quorum", "status", "--json", inside=inside).stdout)["leader"]
+            done = transfer()
+            assert done.returncode == 0 and re.match(rf"(?!{before})\d+ is the leader", done.stdout), done
+            assert (f"lead instead of {before}: " in done.stderr) == ask, done
         assert run("load", "--phases", "register", inside=inside).returncode == 0, "a script with arguments still works"
