@@ -30,6 +30,9 @@ ErrorCode assign(NodeId broker, DirectoryId directory, const Topic* topic, const
   if (has_lost_directory(changes.context(), broker, *changes.now(*partition).directory_of(broker), directory))
     builder.directory_after_loss(broker, directory);
   else builder.directory(broker, directory);
+  // Until this report, the replica could not lead, so the election that came with its broker's return has passed it
+  // over.
+  if (!changes.now(*partition).has_leader()) builder.election(changes.election_of(*topic));
   changes.add(*partition, builder);
   return ErrorCode::none;
 }

@@ -10,7 +10,8 @@ namespace hayward::core {
 
 // Top-level errors: unsupported_version (metadata.version is below 17), stale_broker_epoch. Errors of a partition:
 // unknown_topic_id, unknown_topic_or_partition, not_leader_or_follower (the broker has no replica of the partition). If
-// the reported directory is offline, the replica is also removed from the ISR.
+// the reported directory is offline, the replica is also removed from the ISR. A partition without a leader gets one if
+// it can, by an unclean election if its topic allows that.
 messages::AssignReplicasToDirsResponse assign_replicas_to_dirs(const HandlerContext& context,
                                                                const messages::AssignReplicasToDirsRequest& request,
                                                                RecordList& records);

@@ -1,4 +1,4 @@
-"""Real brokers return on new disks after all replicas of a partition have failed (invariant C29). No topic allows unclean elections."""
+"""Real brokers return on new disks after all replicas of a partition have failed (invariant C29)."""
 import shutil
 import subprocess
 import time
@@ -23,8 +23,8 @@ def site(request, cluster, jvm):
     return trio
 
 
-def filled(trio, name, replicas):
-    trio.create([replicas], "min.insync.replicas=2", name=name)
+def filled(trio, name, replicas, *configs):
+    trio.create([replicas], "min.insync.replicas=2", *configs, name=name)
     subprocess.run(["kcat", "-P", "-b", trio.bootstrap, "-t", name, "-X", "acks=all"], input="\n".join(VALUES), text=True, check=True, timeout=120)
     wait_until("the brokers have reported their directories", lambda: not any(each.startswith("AAAA") for each in stored(trio, name, "directories")))
 
@@ -66,11 +66,15 @@ def expect_whole(trio, topic, leader, values):
 def test_an_empty_disk_waits_for_an_unclean_election_unless_no_replica_has_records(site, cluster, jvm):
     for name, replicas in {"orders": (1, 2), "plain": (1, 2), "alone": (1,), "both-lost": (1, 3)}.items():
         filled(site, name, replicas)
+    filled(site, "unclean", (1, 3), "unclean.leader.election.enable=true")
     kill_in_turn(site, 2, 3, 1)
     site.start(2)
     give_new_disks(site, 1)
     give_new_disks(site, 3)
-    site.start(1, 3)
+    site.start(3)
+    wait_until("the election does not wait for the periodic scan", lambda: stored(site, "unclean", "leader") == 3, 60, 0.3)
+    assert stored(site, "both-lost", "leader") == -1
+    site.start(1)
     expect_whole(site, "alone", 1, [])
     expect_whole(site, "both-lost", 1, [])
     site.controller.stop()

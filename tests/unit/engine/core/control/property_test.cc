@@ -33,6 +33,11 @@ class RandomOperator {
       case 8: elect(); break;
       default: alter(); break;
     }
+    cluster_.run([](const HandlerContext& c, RecordList& r) {
+      PartitionChanges changes(c, r);
+      return elect_unclean_leaders(0, SIZE_MAX, changes);
+    });
+    EXPECT_TRUE(cluster_.lines.empty()) << "an election has waited for the periodic scan: " << cluster_.lines[0];
   }
   std::uint64_t state() const { return cluster_.image.hash(); }
   int accepted() const { return accepted_; }
@@ -132,7 +137,6 @@ class RandomOperator {
   void elect() {
     const auto both = [](const HandlerContext& c, RecordList& r) {
       PartitionChanges changes(c, r);
-      elect_unclean_leaders(0, SIZE_MAX, changes);
       for (const Partition& partition : changes.topics().imbalanced())
         elect_preferred_leader(partition, Election::preferred, changes);
       return 0;

@@ -144,6 +144,24 @@ TEST(ReportOfADirectory, ALateOneDoesNotBarAReplicaThatHasCaughtUp) {
   EXPECT_EQ(cluster.partition("t").leader, NodeId{2});
 }
 
+TEST(ReportOfADirectory, ItElectsANewDiskIfTheTopicAllowsThatAndNoLeaderIsLeft) {
+  for (const bool allows : {false, true}) {
+    for (const bool has_leader : {false, true}) {
+      TestCluster cluster;
+      if (!has_leader) cluster.fence({2});
+      cluster.add_topic("t", {.replicas = {1, 2},
+                              .isr = {2},
+                              .leader = has_leader ? 2 : -1,
+                              .directories = {directory(150), directory(200)}});
+      if (allows) cluster.set_config(2, "t", "unclean.leader.election.enable", "true");
+      report_directory(cluster, 1, directory_lost);
+      EXPECT_NE(cluster.partition("t").leader, NodeId{1});
+      report_directory(cluster, 1, directory(100));
+      EXPECT_EQ(cluster.partition("t").leader, has_leader ? NodeId{2} : allows ? NodeId{1} : no_node);
+    }
+  }
+}
+
 class WithANewDisk : public ElectLeaders {
  protected:
   WithANewDisk() {
