@@ -7,7 +7,7 @@ namespace hayward::config {
 
 std::optional<std::string> find_vendor_classes(const Properties& properties,
                                                const std::vector<std::string>& listeners) {
-  std::vector<std::string> keys = {"authorizer.class.name", "metric.reporters"};
+  std::vector<std::string> keys = {"authorizer.class.name"};
   for (const auto& listener : listeners) {
     const std::string key = "principal.builder.class", prefixed = listener_prefix(listener) + key;
     keys.push_back(properties.contains(prefixed) ? prefixed : key);

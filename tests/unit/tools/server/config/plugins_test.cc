@@ -66,18 +66,21 @@ TEST(Plugins, CustomClassesStopTheStartOrAreReported) {
   for (const core::BrokerKey& key : core::broker_config_keys()) {
     if (!names_java_code(key)) continue;
     ++keys;
-    bool stops_start = false;
-    for (const std::string prefix : {"", listener, listener_and_mechanism}) {
-      const std::string name = prefix + std::string(key.name);
-      Properties properties = secure();
-      properties[name] = "com.acme.Own";
-      const auto config = read_server_config(properties);
-      stops_start |= !config;
-      const auto& lines = config ? config->notes : config.error();
-      EXPECT_TRUE(std::ranges::any_of(lines, [&](const std::string& line) { return line.contains(key.name); })) << name;
+    for (const char* own : {"com.acme.Own", "io.confluent.metrics.reporter.ConfluentMetricsReporter"}) {
+      bool stops_start = false;
+      for (const std::string prefix : {"", listener, listener_and_mechanism}) {
+        const std::string name = prefix + std::string(key.name);
+        Properties properties = secure();
+        properties[name] = own;
+        const auto config = read_server_config(properties);
+        stops_start |= !config;
+        const auto& lines = config ? config->notes : config.error();
+        EXPECT_TRUE(std::ranges::any_of(lines, [&](const std::string& line) { return line.contains(key.name); }))
+            << name;
+      }
+      const bool is_dispensable = dispensable.contains(key.name) || find_key(key.name)->use == Use::broker;
+      EXPECT_EQ(stops_start, !is_dispensable) << key.name << "=" << own;
     }
-    const bool is_dispensable = dispensable.contains(key.name) || find_key(key.name)->use == Use::broker;
-    EXPECT_EQ(stops_start, !is_dispensable) << key.name;
   }
   EXPECT_GT(keys, 20);
 }
