@@ -77,6 +77,7 @@ void count_election(const Partition& before, const Partition& next, ElectionCoun
   const bool has_caught_up = before.has_leader() && Partition::contains(before.adding_replicas(), next.leader);
   if (has_caught_up && next.leader_recovery_state == LeaderRecoveryState::recovered) return;
   ++(before.in_elr(next.leader) ? counts.from_elr : counts.unclean);
+  counts.had_choice |= !before.in_elr(next.leader) && before.replicas().size() > 1;
 }
 
 }  // namespace

@@ -61,10 +61,20 @@ std::expected<void, Unstorable> check_sizes(std::span<const Bytes> frames) {
   return {};
 }
 
+// The warning lasts as long as the alert. If the only replica has returned, there is nothing to save, so it is short.
+void count_elections(NodeState& node, const ElectionCounts& elections, const Time& now) {
+  node.elections += elections;
+  if (elections.unclean == 0) return;
+  if (now.mono >= node.unclean_warning_end) node.recent_unclean_elections = 0;
+  node.recent_unclean_elections += elections.unclean;
+  const MonoTime end = now.mono + ms_to_ns(elections.had_choice ? 600'000 : 60'000);
+  node.unclean_warning_end = std::max(node.unclean_warning_end, end);
+}
+
 // Replays the next records into the image, which checks them. Returns true when all are replayed. After an error,
 // progress.next is the refused record, and the records before it are still in the image.
 std::expected<bool, Unstorable> replay(NodeState& node, std::span<const Bytes> frames, OwnReplay& progress,
-                                       WalkBudget& budget) {
+                                       WalkBudget& budget, const Time& now) {
   for (; progress.next < frames.size(); ++progress.next) {
     if (budget.spent()) return false;
     const Offset offset{node.raft.log.end().value + static_cast<std::int64_t>(progress.next)};
@@ -80,18 +90,18 @@ std::expected<bool, Unstorable> replay(NodeState& node, std::span<const Bytes> f
     if (!*complete) return false;
     watch.replayed(progress.elections);
   }
-  node.elections += progress.elections;
+  count_elections(node, progress.elections, now);
   return true;
 }
 
 // The first call of replay(), with at most `work` for its budget. After an error the image is unchanged.
 std::expected<bool, Unstorable> begin_replay(NodeState& node, std::span<const Bytes> frames, OwnReplay& progress,
-                                             std::size_t work) {
+                                             std::size_t work, const Time& now) {
   HAYWARD_ASSERT(image_is_ready(node), "records are decided from an image that has the whole log");
   if (auto fitting = check_sizes(frames); !fitting) return std::unexpected(std::move(fitting.error()));
   if (frames.size() > work) return false;  // deciding on so many records was enough for this step
   WalkBudget budget(work);
-  auto complete = replay(node, frames, progress, budget);
+  auto complete = replay(node, frames, progress, budget, now);
   if (!complete) node.image.revert_to(Offset{node.raft.log.end().value - 1});
   return complete;
 }
@@ -128,7 +138,7 @@ std::expected<void, Unstorable> append_valid_records(NodeState& node, std::vecto
   WalkBudget unlimited(SIZE_MAX);
   events::begin_change(node, nullptr, now);
   for (;;) {
-    auto complete = replay(node, frames, progress, unlimited);
+    auto complete = replay(node, frames, progress, unlimited, now);
     if (complete) break;
     if (!complete.error().breaks_partition) return std::unexpected(std::move(complete.error()));
     out.push_back(LogLine{
@@ -195,7 +205,7 @@ std::expected<void, Unstorable> append_frames(NodeState& node, std::span<const B
   if (frames.empty()) return {};
   events::begin_change(node, nullptr, now);
   OwnReplay progress;
-  if (auto complete = begin_replay(node, frames, progress, SIZE_MAX); !complete)
+  if (auto complete = begin_replay(node, frames, progress, SIZE_MAX, now); !complete)
     return std::unexpected(std::move(complete.error()));
   append_replayed(node, frames, atomic, now, out);
   return {};
@@ -212,7 +222,7 @@ ErrorCode append_records(NodeState& node, const RecordList& records, const Time&
   if (records.atomic() && !fits_one_batch(node, records) && check_sizes(frames)) return ErrorCode::policy_violation;
   OwnReplay progress;
   const auto complete =
-      begin_replay(node, frames, progress, pace == Pace::in_steps ? node.config.records_per_step : SIZE_MAX);
+      begin_replay(node, frames, progress, pace == Pace::in_steps ? node.config.records_per_step : SIZE_MAX, now);
   if (!complete) {
     log_refusal(node, complete.error(), now, out);
     return ErrorCode::unknown_server_error;
@@ -227,7 +237,7 @@ ErrorCode append_records(NodeState& node, const RecordList& records, const Time&
 }
 
 void continue_large_change(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
-  const auto complete = replay(node, node.image_work.change->frames, node.image_work.change->progress, budget);
+  const auto complete = replay(node, node.image_work.change->frames, node.image_work.change->progress, budget, now);
   if (complete && !*complete) return;
   budget.take_all();  // building the batch takes the rest of the step
   const std::unique_ptr<LargeChange> change = std::move(node.image_work.change);

@@ -177,6 +177,8 @@ struct NodeState {
   Loggers loggers;
   LeaderHistory leaders;
   ElectionCounts elections;
+  std::uint64_t recent_unclean_elections = 0;  // the status warns of them until unclean_warning_end
+  MonoTime unclean_warning_end{INT64_MIN};
   ErrorCounts sent_errors;
   events::EventLog events;
   std::shared_ptr<Survey> survey;            // null: none in progress

@@ -269,6 +269,7 @@ Report make_report(const NodeState& node, const Time& now) {
   add_crash_detection(node, report);
   report.topic_rules = node.topic_rules.show(node.config.static_configs, node.image.configs());
   report.unclean_elections = node.elections.unclean;
+  if (now.mono < node.unclean_warning_end) report.recent_unclean_elections = node.recent_unclean_elections;
   report.elections_from_elr = node.elections.from_elr;
   report.features.assign(node.image.features().all().begin(), node.image.features().all().end());
   report.features.emplace_back("kraft.version", node.raft.voters.kraft_version());

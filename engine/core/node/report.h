@@ -117,7 +117,7 @@ struct Report {
   std::vector<NodeId> missing_brokers, brokers_without_disk;
   MinIsrCounts min_isr;
   std::vector<std::string> topics_below_min_isr, topics_at_min_isr;  // some of them
-  std::uint64_t unclean_elections = 0;
+  std::uint64_t unclean_elections = 0, recent_unclean_elections = 0;
   std::uint64_t elections_from_elr = 0;                        // leaders that came from the eligible leader replicas
   std::vector<std::pair<std::string, std::int16_t>> features;  // finalized levels
   MovesReport moves;

@@ -49,6 +49,7 @@ def test_the_demo_compares_both_controllers_and_its_cluster_serves_the_tutorial(
         wait_until("the advice names broker 2", lambda: "Start broker 2" in run(STEPS["explain"], None), 60, 0.5)
         run(STEPS["start"])
         wait_until("the partition is online", lambda: "clicks-1: leader 2" in run(STEPS["explain"], None).partition("History")[0], 60, 0.5)
+        assert "by a recent unclean election" in run("hayward status")
 
         run(STEPS["to-java"].removesuffix("hayward quorum status\n"))
         assert re.search(r"3003 +Java controller +\d", run("demo list"))
@@ -58,6 +59,7 @@ def test_the_demo_compares_both_controllers_and_its_cluster_serves_the_tutorial(
         run(STEPS["to-hayward"].removesuffix("hayward quorum status\n"))
         wait_until("the quorum shows Hayward", lambda: re.search(r"3003.*Hayward", run("hayward quorum status", None)), 60, 0.5)
 
+        wait_until("the tutorial ends healthy", lambda: run(STEPS["verify"]).startswith("healthy: "), 120, 1)
         assert "kill NODE" in run("demo help")
         assert "is running" in run("demo start 1", 2) and "expected one of the nodes" in run("demo kill 7", 2)
         assert len([line for line in demo.processes() if "server.properties" in line]) == 6

@@ -13,7 +13,7 @@ import pytest
 
 from tests.harness import wire
 from tests.harness.commands import assert_plain_words, create_topic, run, run_until, unregister_broker
-from tests.harness.model_brokers import registration
+from tests.harness.model_brokers import ModelBrokers, registration
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.registered_hosts import NO_PROBES
@@ -104,6 +104,17 @@ def test_the_verdict_says_healthy_only_about_what_the_node_sees(cluster):
         return told["verdict"] == "unhealthy"
     wait_until("the leader notices that it is cut off", is_unhealthy, 60, 0.2)
     begins_with("unhealthy: 1 problem", leader)
+
+
+def test_crash_detection_reads_as_good_news_and_brokers_share_a_line(cluster):
+    node = cluster.hayward(settings={"broker.session.timeout.ms": 600000})
+    status = ("status", "--controller", node.bootstrap)
+    assert "refused" not in run_until(0, "crashes:   fast detection is on\n", *status).stdout
+    ModelBrokers([(node.host, node.port)], range(1, 21), CLUSTER_ID).start_and_wait().stop()
+    text = run_until(0, "19 and 20 are not watched", *status).stdout
+    assert text.count("not watched") == 1 and "brokers 1, 2, 3, " in text and max(map(len, text.splitlines())) <= 120, text
+    told = json.loads(run(*status, "--json").stdout)["crash_detection"]
+    assert told["mode"] == "refused" and len(told["unwatched"]) == 20
 
 
 def test_long_names_fit_120_columns(cluster):

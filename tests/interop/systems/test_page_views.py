@@ -329,7 +329,7 @@ def test_a_broker_that_is_not_watched_is_named(cluster, browser):
     node, port = single_node(cluster, {"hayward.broker.crash.detection": "observe"})
     ModelBrokers([("127.0.0.1", node.port)], [7], CLUSTER_ID).start_and_wait().stop()
     browser.open(f"http://127.0.0.1:{port}/")
-    browser.wait_for("#broker", "Crash detection: observe.")
+    browser.wait_for("#broker", "Fast crash detection is in mode observe.")
     browser.wait_for("#broker", "1 broker not watched")
     browser.follow("#broker", "1 broker not watched")
     browser.wait_for("#rows", "7 active", "not watched: its address is not known yet")

@@ -24,7 +24,7 @@ void add_partitions(const Values& values, core::Report& report) {
   report.min_isr = {values.below_min_isr_count, values.at_min_isr_count, values.assumed_min_isr_count};
   report.topics_below_min_isr.assign(values.topics_below_min_isr.begin(), values.topics_below_min_isr.end());
   report.topics_at_min_isr.assign(values.topics_at_min_isr.begin(), values.topics_at_min_isr.end());
-  report.unclean_elections = zero_if_unknown(values.unclean_elections);
+  report.recent_unclean_elections = zero_if_unknown(values.unclean_elections);
   report.moves.moving = zero_if_unknown(values.moving_count);
   report.moves.has_moving_mark = values.has_moving_mark;
   report.moves.forgotten_throttles = zero_if_unknown(values.forgotten_throttle_count);

@@ -167,10 +167,22 @@ std::string broker_lines(const Values& s, const Model& model) {
 
 std::string crash_lines(const core::Report& report) {
   if (report.crash_detection.empty()) return "";
-  std::string text = terminal::format("crashes:   detection mode {}\n", report.crash_detection);
-  for (const core::Report::Broker& broker : report.brokers) {
-    if (broker.unwatched_at)
-      text += terminal::format("           broker {} is {}\n", broker.id.value, unwatched_text(broker));
+  const std::string& mode = report.crash_detection;
+  const std::string state = mode == "refused" ? "on" : mode == "off" ? "off" : "in mode " + mode;
+  std::string text = terminal::format("crashes:   fast detection is {}\n", state);
+  for (const bool was_tried : {true, false}) {
+    std::vector<NodeId> ids;
+    std::vector<std::string> addresses;
+    for (const core::Report::Broker& broker : report.brokers) {
+      if (!broker.unwatched_at || broker.unwatched_at->empty() == was_tried) continue;
+      ids.push_back(broker.id);
+      if (was_tried && std::ranges::count(addresses, *broker.unwatched_at) == 0)
+        addresses.push_back(*broker.unwatched_at);
+    }
+    if (ids.empty()) continue;
+    text += list_lines(terminal::format("           {} {} {}", broker_names(ids, ids.size()),
+                                        ids.size() == 1 ? "is" : "are",
+                                        unwatched_text(ids.size(), fmt::to_string(fmt::join(addresses, ", ")))));
   }
   return text;
 }

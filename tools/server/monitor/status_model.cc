@@ -92,9 +92,9 @@ class ProblemList {
   }
 
   void add_replicas() {
-    if (report_.unclean_elections > 0)
-      warn("unclean", readable_count(report_.unclean_elections, "partition") +
-                          " may have lost records by an unclean election since this controller started");
+    if (report_.recent_unclean_elections > 0)
+      warn("unclean", readable_count(report_.recent_unclean_elections, "partition") +
+                          " may have lost records by a recent unclean election");
     std::vector<NodeId> fenced;
     for (const core::Report::Broker& broker : report_.brokers) {
       if (broker.fenced) fenced.push_back(broker.id);
@@ -155,10 +155,10 @@ std::string_view state_text(const core::Report::Broker& broker, std::int64_t ses
                                                             : broker_state_text(broker.fenced, broker.shutting_down);
 }
 
-std::string unwatched_text(const core::Report::Broker& broker) {
-  if (!broker.unwatched_at) return "";
-  return broker.unwatched_at->empty() ? "not watched: its address is not known yet"
-                                      : "not watched: no connection to a port of its own at " + *broker.unwatched_at;
+std::string unwatched_text(std::size_t brokers, std::string_view tried) {
+  const char* its = brokers == 1 ? "its" : "their";
+  return tried.empty() ? fmt::format("not watched: {} address is not known yet", its)
+                       : fmt::format("not watched: no connection to a port of {} own at {}", its, tried);
 }
 
 void add_crash_detection(Json& json, const core::Report& report) {
@@ -170,7 +170,7 @@ void add_crash_detection(Json& json, const core::Report& report) {
   for (const core::Report::Broker& broker : report.brokers) {
     if (!broker.unwatched_at) continue;
     json.begin_object().key("id").value(broker.id.value).key("tried").value(or_null(*broker.unwatched_at));
-    json.key("text").value(unwatched_text(broker)).end_object();
+    json.key("text").value(unwatched_text(1, *broker.unwatched_at)).end_object();
   }
   json.end_array().end_object();
 }

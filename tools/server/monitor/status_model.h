@@ -35,8 +35,8 @@ std::string_view role_text(const core::Report& report);
 // `session_ms` is broker.session.timeout.ms, or -1 if it is not known.
 std::string_view state_text(const core::Report::Broker& broker, std::int64_t session_ms);
 
-// Says why the broker has no line. Returns "" if it is not among the unwatched ones.
-std::string unwatched_text(const core::Report::Broker& broker);
+// Says why so many brokers are not watched. `tried` lists their addresses, or is empty if these are not known.
+std::string unwatched_text(std::size_t brokers, std::string_view tried);
 // Adds the object "crash_detection".
 void add_crash_detection(Json& json, const core::Report& report);
 

@@ -73,7 +73,7 @@ void add_health(const Report& report, Arena& arena, HaywardStatusResponse& respo
   response.leader_id = report.live_leader();
   for (const std::string& problem : quorum_problems(report)) response.problems.push_back(arena, arena.copy(problem));
   response.unapplied_records = report.unapplied_records;
-  response.unclean_elections = static_cast<std::int64_t>(report.unclean_elections);
+  response.unclean_elections = static_cast<std::int64_t>(report.recent_unclean_elections);
   response.open_write_ms = report.open_write_ms;
   response.crash_detection = arena.copy(report.crash_detection);
   for (const Report::Broker& broker : report.brokers) {

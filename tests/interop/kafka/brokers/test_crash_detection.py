@@ -168,7 +168,7 @@ def test_a_firewall_that_resets_and_refuses_fences_nobody(site):
         wait_until("the reset is noticed", lambda: metric(site.quorum.leader(), "hayward_unwatched_brokers") == 1, 60, 0.2)
         named = f"broker 3 is not watched: no connection to a port of its own at {FRONT}:{site.trio.brokers[3].port}\n"
         printed = run_until(0, named, "status", "--controller", site.quorum.leader().bootstrap).stdout
-        assert "detection mode refused" in printed and printed.count("not watched") == 1
+        assert "fast detection is on\n" in printed and printed.count("not watched") == 1
         time.sleep(2)
         site.open_front(site.trio.brokers[3])
     site.wait_watched()

@@ -81,6 +81,8 @@ function describe(b) {
     `leads ${whole(b.leaders)} of ${count(b.replicas, 'replica')}`;
 }
 
+const detectionText = mode => `Fast crash detection is ${mode === 'refused' ? 'on' : mode === 'off' ? 'off' : `in mode ${mode}`}.`;
+
 let chosenBroker = null;
 function chooseTile(event) {
   chosenBroker = status.brokers[[...byId('tiles').children].indexOf(event.target)]?.id ?? chosenBroker;
@@ -105,7 +107,7 @@ function showBrokerTiles({brokers, crash_detection: {mode, unwatched}}) {
   const chosen = brokers.find(b => b.id === chosenBroker);
   put('broker', brokers.length === 0 ? 'No broker has registered yet.' :
     [chosen ? describe(chosen) : 'Each square is a broker', '. ', link('#/brokers', 'Show the table', 'more'),
-      html`<br>Crash detection: ${mode}. `,
+      html`<br>${detectionText(mode)} `,
       unwatched.length > 0 && link(address('brokers', {show: 'unwatched'}), `${count(unwatched.length, 'broker')} not watched`, 'warn')]);
 }
 

@@ -12,6 +12,7 @@
 #include "schemas/records/partition_record.h"
 #include "schemas/records/topic_record.h"
 #include "tests/node_machine/machine.h"
+#include "tests/unit/engine/core/node/broker_slices.h"
 #include "tests/unit/engine/core/node/scripted_voter.h"
 
 namespace hayward::core {
@@ -78,6 +79,53 @@ TEST_F(ReportTest, DoesNotCountElectionsInRefusedBatches) {
   Effects effects;
   EXPECT_FALSE(append_frames(node, frames, Time{}, effects));
   EXPECT_EQ(node.elections.unclean, 0u);
+}
+
+class UncleanElections : public BrokerSlices {
+ protected:
+  UncleanElections() : BrokerSlices({.bootstrap_features = true}) { start_brokers(2); }
+
+  void lose(std::int32_t id) {
+    expire({id});
+    finish();
+  }
+  void restart_after_crash(std::int32_t id) {
+    ASSERT_EQ(register_broker(id, ++incarnation).error_code, ErrorCode::none);
+    finish();
+    beat(id);
+    finish();
+  }
+  Report report_after(std::int64_t seconds) {
+    machine.advance_time_ms(seconds * 1000);
+    return machine.node().report(machine.now());
+  }
+
+  std::uint64_t incarnation = 10;
+};
+
+TEST_F(UncleanElections, TheWarningAboutAnOnlyReplicaEndsAfterAMinuteButTheCounterStays) {
+  create_topic("alone", 1, {1});
+  lose(1);
+  beat(1);
+  EXPECT_EQ(report_after(0).recent_unclean_elections, 0u) << "a pause loses nothing";
+  for (const std::uint64_t crashes : {1u, 2u}) {
+    lose(1);
+    restart_after_crash(1);
+    EXPECT_EQ(report_after(59).recent_unclean_elections, 1u);
+    EXPECT_EQ(report_after(1).recent_unclean_elections, 0u);
+    EXPECT_EQ(report_after(0).unclean_elections, crashes);
+  }
+}
+
+TEST_F(UncleanElections, TheWarningAboutSeveralReplicasLastsAsLongAsTheAlert) {
+  create_topic("pair", 1, {1, 2});
+  create_topic("alone", 1, {2});
+  lose(2);
+  lose(1);
+  restart_after_crash(1);
+  restart_after_crash(2);
+  EXPECT_EQ(report_after(599).recent_unclean_elections, 2u);
+  EXPECT_EQ(report_after(1).recent_unclean_elections, 0u);
 }
 
 using CatchingUp = ScriptedVoter;
