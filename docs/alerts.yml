@@ -162,11 +162,13 @@ groups:
           summary: "Cluster {{ $labels.hayward_cluster }}: {{ $value }} brokers are fenced: they are stopped, unreachable, or still starting."
           runbook: docs/operating/alerts.md#brokersfenced
       - alert: BrokerFencedByMistake
-        # The event stays true if the node that has counted it is gone.
+        # increase() misses an event in a gap of the scrapes, or before a process's first scrape. An event stays true if its node is gone.
         expr: |
-          group by (job, hayward_cluster) (last_over_time(hayward:controller:info[1h])
-            and ignoring (hayward_cluster) increase(hayward_mistaken_fences_total[1h]) > 0)
-          and on (hayward_cluster) hayward:controller:info
+          group by (job, hayward_cluster) (last_over_time(hayward:controller:info[1h]) and ignoring (hayward_cluster) (
+            increase(hayward_mistaken_fences_total[1h]) > 0
+            or max_over_time(hayward_mistaken_fences_total[1h]) > last_over_time(hayward_mistaken_fences_total[1d] offset 1h)
+            or max_over_time((process_start_time_seconds and hayward_mistaken_fences_total > 0)[1h:]) > time() - 3600
+          )) and on (hayward_cluster) hayward:controller:info
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: A living broker was taken for crashed, which can lose acks=1 records. Search the log for `fenced by mistake`."
@@ -186,9 +188,12 @@ groups:
           runbook: docs/operating/alerts.md#brokerstalled
       - alert: UncleanElection
         expr: |
-          group by (job, hayward_cluster) (last_over_time(hayward:controller:info[10m])
-            and ignoring (hayward_cluster) increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) > 0)
-          and on (hayward_cluster) hayward:controller:info
+          group by (job, hayward_cluster) (last_over_time(hayward:controller:info[10m]) and ignoring (hayward_cluster) (
+            increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) > 0
+            or max_over_time(kafka_controller_controllerstats_uncleanleaderelections_total[10m])
+            > last_over_time(kafka_controller_controllerstats_uncleanleaderelections_total[1d] offset 10m)
+            or max_over_time((process_start_time_seconds and kafka_controller_controllerstats_uncleanleaderelections_total > 0)[10m:]) > time() - 600
+          )) and on (hayward_cluster) hayward:controller:info
         labels: {severity: warning}
         annotations:
           summary: "Cluster {{ $labels.hayward_cluster }}: Partitions got a leader that may have lost records."

@@ -1,4 +1,5 @@
 """Targets of Prometheus whose metrics change from minute to minute, and promtool's verdict on what docs/alerts.yml makes of them."""
+import collections
 import json
 import subprocess
 
@@ -12,6 +13,7 @@ KAFKA = "kafka_controller_kafkacontroller_"
 ACTIVE, LAG = KAFKA + "activecontrollercount", KAFKA + "lastappliedrecordlagms"
 VOTERS, CLUSTER_ID = "kafka_server_raftmetrics_number_of_voters", "kafka_server_controllerserver_clusterid_info"
 DOWN, GONE = {"up": 0}, {}
+STARTED, YEAR = "process_start_time_seconds", 365 * 86400
 
 
 class Target:
@@ -34,6 +36,37 @@ class Target:
             values = [state.get(key, "stale") for state in states]
             yield {"series": f"{name}{{{','.join(labels)}}}",
                    "values": " ".join(str(value(step) if callable(value) else value) for step, value in enumerate(values))}
+
+
+# What Prometheus sees of a counter of events. The controller has run for a year, and restarts at the minute RESTART if `restarts` is set.
+# The counter has the value `after` from the minute SEEN on. In the `gap` minutes before that, the scrape has the result `during`.
+RESTART, SEEN = 69, 70
+History = collections.namedtuple("History", "before gap during restarts after")
+NEW_EVENT = {
+    "ordinary": History(0, 0, DOWN, False, 1),
+    "after_an_outage": History(0, 15, DOWN, True, 1),
+    "after_a_long_outage": History(0, 65, DOWN, True, 1),
+    "same_count_after_an_outage": History(1, 15, DOWN, True, 1),
+    "same_count_after_a_quick_restart": History(1, 0, DOWN, True, 1),
+    "lower_count_after_a_long_outage": History(5, 65, DOWN, True, 1),
+    "at_a_new_address": History(0, SEEN, GONE, True, 1)}
+EVENT_IN_A_GAP = {"while_prometheus_was_away": History(1, 65, GONE, False, 2)}
+NO_NEW_EVENT = {
+    "new_prometheus_or_new_labels": History(1, SEEN, GONE, False, 1),
+    "prometheus_was_away": History(1, 65, GONE, False, 1),
+    "scrapes_failed": History(1, 15, DOWN, False, 1),
+    "quick_restart": History(1, 0, DOWN, True, 0),
+    "restart_after_an_outage": History(1, 65, DOWN, True, 0)}
+
+
+def counting(name, counters, history, tells_start=True):
+    """The only controller of the cluster `name`."""
+    def metrics(count, start):
+        return {"up": 1, ACTIVE: 1, **dict.fromkeys(counters, count), **({STARTED: start} if tells_start else {})}
+    target = Target({"job": "kafka", "instance": name, "kafka_cluster": name}, metrics(history.before, -YEAR))
+    target.phases[SEEN - history.gap] = history.during
+    target.phases[SEEN] = metrics(history.after, RESTART * 60 if history.restarts else -YEAR)
+    return target
 
 
 def firing(minute, expected, ever=False, among=None):

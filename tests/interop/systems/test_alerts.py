@@ -6,13 +6,13 @@ import subprocess
 
 import pytest
 
-from tests.harness.alert_model import ACTIVE, ALERTS, CLUSTER_ID, DOWN, GONE, KAFKA, LAG, RULES, VOTERS, Target, check, firing
+from tests.harness.alert_model import (ACTIVE, ALERTS, CLUSTER_ID, DOWN, EVENT_IN_A_GAP, GONE, KAFKA, LAG, NEW_EVENT, NO_NEW_EVENT, RULES, SEEN,
+                                       STARTED, VOTERS, YEAR, Target, check, counting, firing)
 from tests.harness.processes import ROOT, free_port, wait_until
 from tests.harness.prometheus import Prometheus, Scraped
 from tests.harness.recovery_guide import FollowingBackup
 
 HIT, SETTLED, END = 17, 23, 34  # in minutes; the slowest alerts need 15, both before and after the hit
-YEAR = 365 * 86400
 CERTIFICATE, LIST = 'listener="A" role="own" subject="CN=a"', 'listener="A" role="trusted" issuer="CN=a"'
 
 
@@ -45,7 +45,7 @@ OF_NODE = {
 OF_BACKUP = {"BackupBehind": ("hayward_backup_lag_seconds", 0, 99)}
 SYMPTOMS = {*FIGURES, *OF_LEADER, *EVENTS, *OF_NODE, *OF_BACKUP}
 STANDBY = {"up": 1, ACTIVE: 0, LAG: 400, VOTERS: 3, "hayward_metadata_stale": 0, "hayward_report_age_seconds": 1, "hayward_disk_size_bytes": 100,
-           'hayward_log_sync_seconds_bucket le="1"': rising, 'hayward_log_sync_seconds_bucket le="+Inf"': rising,
+           'hayward_log_sync_seconds_bucket le="1"': rising, 'hayward_log_sync_seconds_bucket le="+Inf"': rising, STARTED: -YEAR,
            f"hayward_certificate_start_timestamp_seconds {CERTIFICATE}": -YEAR, f"hayward_revocation_list_start_timestamp_seconds {LIST}": -YEAR}
 CUT_OFF = {ACTIVE: 0, LAG: 99000, "hayward_metadata_stale": 1}
 
@@ -201,6 +201,26 @@ def test_no_rule_is_left_out():
     modelled = {key.split()[0].removesuffix("_bucket") for target in Model("a").targets for key in target.metrics}
     assert modelled - served == {"up"}
     subprocess.run(["promtool", "check", "rules", RULES], check=True, capture_output=True)
+
+
+def test_a_new_event_fires_however_it_is_first_seen_and_an_old_one_never(tmp_path):
+    counters = [metric for metric, _, _ in EVENTS.values()]
+    assert {alert for alert, rule in ALERTS.items() if "_total" in rule["expr"]} == set(EVENTS)
+    new = {**NEW_EVENT, **EVENT_IN_A_GAP}
+    targets = [counting(name, counters, history) for name, history in {**new, **NO_NEW_EVENT}.items()]
+    # Some exporters for Java do not tell when the process has started.
+    targets += [counting("bare_new", counters, NEW_EVENT["after_a_long_outage"], tells_start=False),
+                *(counting(f"bare_{name}", counters, history, tells_start=False) for name, history in NO_NEW_EVENT.items())]
+    dies, restarts = (counting(name, counters, NEW_EVENT["same_count_after_an_outage"]) for name in ("dies", "restarts"))
+    dies.phases[SEEN + 1] = DOWN
+    restarts.change(SEEN + 1, {STARTED: (SEEN + 1) * 60, **dict.fromkeys(counters, 0)})
+    fired = {(alert, name) for alert in EVENTS for name in [*new, "bare_new", "dies", "restarts"]}
+    lasting = {pair for pair in fired if pair[0] == "BrokerFencedByMistake"}
+    among = [(alert, ".*") for alert in EVENTS]
+    check(tmp_path, [*targets, dies, restarts], SEEN + 62, [
+        firing(SEEN - 1, (), ever=True, among=among), firing(SEEN, fired, among=among), firing(SEEN + 8, fired, among=among),
+        firing(SEEN + 12, lasting, among=among), firing(SEEN + 58, lasting, among=among), firing(SEEN + 62, (), among=among),
+        firing(SEEN + 62, fired, ever=True, among=among)])
 
 
 def without(metrics, *prefixes):

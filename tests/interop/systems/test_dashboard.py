@@ -77,3 +77,12 @@ def test_a_new_address_hides_no_fence_and_dead_controllers_show_no_figures(tmp_p
 
     offline = ("Offline partitions", "partitions")
     alert_model.check(tmp_path, [before, after], 40, [shows(EARLY_FENCES, 20, 3), shows(offline, 20, 0), shows(offline, 40)])
+
+
+def test_a_new_fence_counts_however_it_is_first_seen_and_an_old_one_never(tmp_path):
+    counters = {name: found[0] for name, query in QUERIES.items() if (found := re.findall(r"\w+_total", query))}
+    histories = {**alert_model.NEW_EVENT, **alert_model.NO_NEW_EVENT}
+    targets = [alert_model.counting(case, counters.values(), history) for case, history in histories.items()]
+    alert_model.check(tmp_path, targets, alert_model.SEEN + 2, [
+        {"expr": QUERIES[name].replace("$cluster", case), "eval_time": f"{alert_model.SEEN + 2}m",
+         "exp_samples": [{"labels": "{}", "value": int(case in alert_model.NEW_EVENT)}]} for name in counters for case in histories])
