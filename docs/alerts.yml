@@ -303,25 +303,29 @@ groups:
           runbook: docs/operating/alerts.md#backupdown
   - name: certificates
     # Some certificates and lists live only for hours, so these alerts wait for the last tenth of the lifetime.
+    # If a target has a label such as role, Prometheus renames the metric's label to exported_role.
     rules:
       - alert: CertificateExpires
         # Neither Java nor Hayward checks the dates of a trusted certificate.
         expr: |
-          (hayward_certificate_expiry_timestamp_seconds{role!="trusted"} - time() < clamp_max(
+          (hayward_certificate_expiry_timestamp_seconds{role!="trusted", exported_role!="trusted"} - time() < clamp_max(
             (hayward_certificate_expiry_timestamp_seconds - hayward_certificate_start_timestamp_seconds) / 10, 14 * 86400))
-          * ignoring (hayward_cluster, listener, role, subject) group_left (hayward_cluster) hayward:controller:info
+          * ignoring (hayward_cluster, listener, role, subject, exported_listener, exported_role, exported_subject)
+          group_left (hayward_cluster) hayward:controller:info
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Cluster {{ $labels.hayward_cluster }}: On {{ $labels.instance }}, the certificate {{ $labels.subject }} has {{ $value | humanizeDuration }} left. Without a new one, connections to the listener {{ $labels.listener }} fail."
+          summary: "Cluster {{ $labels.hayward_cluster }}: On {{ $labels.instance }}, the certificate {{ or $labels.exported_subject $labels.subject }} has {{ $value | humanizeDuration }} left. Without a new one, connections to the listener {{ or $labels.exported_listener $labels.listener }} fail."
           runbook: docs/operating/alerts.md#certificateexpires
       - alert: RevocationListExpires
         expr: |
-          (hayward_revocation_list_expiry_timestamp_seconds{role="trusted"} - time() < clamp_max(
+          ((hayward_revocation_list_expiry_timestamp_seconds{role="trusted"}
+            or hayward_revocation_list_expiry_timestamp_seconds{exported_role="trusted"}) - time() < clamp_max(
             (hayward_revocation_list_expiry_timestamp_seconds - hayward_revocation_list_start_timestamp_seconds) / 10, 14 * 86400))
-          * ignoring (hayward_cluster, listener, role, issuer) group_left (hayward_cluster) hayward:controller:info
+          * ignoring (hayward_cluster, listener, role, issuer, exported_listener, exported_role, exported_issuer)
+          group_left (hayward_cluster) hayward:controller:info
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Cluster {{ $labels.hayward_cluster }}: On {{ $labels.instance }}, the revocation list of {{ $labels.issuer }} has {{ $value | humanizeDuration }} left. Without a current one, all certificates of this authority are refused. If none is in use, remove the authority from the truststore."
+          summary: "Cluster {{ $labels.hayward_cluster }}: On {{ $labels.instance }}, the revocation list of {{ or $labels.exported_issuer $labels.issuer }} has {{ $value | humanizeDuration }} left. Without a current one, all certificates of this authority are refused. If none is in use, remove the authority from the truststore."
           runbook: docs/operating/alerts.md#revocationlistexpires

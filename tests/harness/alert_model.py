@@ -1,6 +1,7 @@
 """Targets of Prometheus whose metrics change from minute to minute, and promtool's verdict on what docs/alerts.yml makes of them."""
 import collections
 import json
+import re
 import subprocess
 
 import yaml
@@ -16,11 +17,24 @@ DOWN, GONE = {"up": 0}, {}
 STARTED, YEAR = "process_start_time_seconds", 365 * 86400
 
 
+def labels_without_meaning():
+    """The labels that a target may have with any value: common ones, and those that a metric, a rule or a panel uses."""
+    queries = " ".join([RULES.read_text(), *re.findall(r'"expr": (.*)', (ROOT / "docs/dashboard.json").read_text())])
+    lists = re.findall(r"\b(?:by|without|on|ignoring|group_left) \((.*?)\)", queries)
+    names = {*re.findall(r"\w+", " ".join(lists)), *re.findall(r'(\w+)(?:=~?|![=~])\\?"', queries), *re.findall(r'"(\w+)", "', queries),
+             *re.findall(r"^label \w+ (\w+)$", (ROOT / "tests/compatibility/interface.txt").read_text(), re.M),
+             "node", "type", "service", "container", "endpoint", "zone", "severity"}
+    # docs/operating/alerts.md names the exceptions.
+    names -= {"job", "instance", "pod", "cluster", "namespace", "env", "kafka_cluster", "strimzi_io_cluster", "ClusterId", "le"}
+    return sorted(name for name in names if not name.startswith(("hayward_", "exported_", "__")))
+
+
 class Target:
     """Metrics are {name: value}. A name can have labels after a space, and a value can be a function of the step."""
 
     def __init__(self, labels, metrics, since=0):
         self.labels, self.metrics, self.phases = labels, metrics, {0: GONE, since: metrics}
+        self.honor_labels = False
 
     def change(self, since, metrics):
         self.phases[since] = {**self.at(since), **metrics}
@@ -31,8 +45,11 @@ class Target:
     def series(self, steps):
         states = [self.at(step) for step in range(steps + 1)]
         for key in sorted(set().union(*states)):
-            name, *labels = key.split()
-            labels += [f'{label}="{value}"' for label, value in self.labels.items()]
+            name, *own = key.split()
+            labels = {label: f'"{value}"' for label, value in self.labels.items()}
+            for label, value in (each.split("=", 1) for each in own):
+                labels[f"exported_{label}" if label in labels and not self.honor_labels else label] = value
+            labels = [f"{label}={value}" for label, value in labels.items()]
             values = [state.get(key, "stale") for state in states]
             yield {"series": f"{name}{{{','.join(labels)}}}",
                    "values": " ".join(str(value(step) if callable(value) else value) for step, value in enumerate(values))}

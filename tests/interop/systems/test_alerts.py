@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from tests.harness.alert_model import (ACTIVE, ALERTS, CLUSTER_ID, DOWN, EVENT_IN_A_GAP, GONE, KAFKA, LAG, NEW_EVENT, NO_NEW_EVENT, RULES, SEEN,
-                                       STARTED, VOTERS, YEAR, Target, check, counting, firing)
+                                       STARTED, VOTERS, YEAR, Target, check, counting, firing, labels_without_meaning)
 from tests.harness.processes import ROOT, free_port, wait_until
 from tests.harness.prometheus import Prometheus, Scraped
 from tests.harness.recovery_guide import FollowingBackup
@@ -192,6 +192,39 @@ def test_a_new_job_and_port_raise_nothing_if_the_targets_have_a_name(tmp_path):
 def test_each_symptom_raises_only_its_own_alert(tmp_path):
     models = [Model(alert, {alert}) for alert in SYMPTOMS]
     check(tmp_path, [target for model in models for target in model.targets], HIT, [firing(HIT, {(each, each) for each in SYMPTOMS}, ever=True)])
+
+
+@pytest.mark.parametrize("honor_labels", [False, True])
+def test_other_labels_of_a_target_change_no_alert(tmp_path, honor_labels):
+    """If a metric has the same label, Prometheus renames that to exported_*, or with honor_labels drops the target's."""
+    sick = Model("sick", SYMPTOMS)
+    models, expected = [sick], sick.pairs(SYMPTOMS) | {("ClusterUnknown", "unknown")}
+    for situation in ("leader_vanished", "leader_frozen", "majority_down", "all_down", "two_leaders"):
+        happen, begin, _ = SITUATIONS[situation]
+        models.append(Model(situation))
+        happen(models[-1])
+        expected |= models[-1].pairs(begin)
+    assert {alert for alert, _ in expected} == set(ALERTS)
+    for metrics in (node.phases[0] for node in models[1].nodes):  # these may expire without an alert
+        for kind, labels in ("certificate", CERTIFICATE.replace("own", "trusted")), ("revocation_list", LIST.replace("trusted", "unknown")):
+            metrics |= {f"hayward_{kind}_start_timestamp_seconds {labels}": -YEAR, f"hayward_{kind}_expiry_timestamp_seconds {labels}": 0}
+    targets = [Target({"job": "kafka", "instance": "without-id"}, {"up": 1, ACTIVE: 0}), *(each for model in models for each in model.targets)]
+    for index, target in enumerate(targets):
+        target.labels |= dict.fromkeys(labels_without_meaning(), f"value-{index}")
+        target.honor_labels = honor_labels
+    check(tmp_path, targets, SETTLED, [firing(SETTLED, expected, ever=True)])
+
+
+@pytest.mark.parametrize("alert, labels, summary", [
+    ("CertificateExpires", CERTIFICATE, "the certificate CN=a has 2h 25m 0s left. Without a new one, connections to the listener A fail."),
+    ("RevocationListExpires", LIST, "the revocation list of CN=a has 2h 25m 0s left.")], ids=["certificate", "list"])
+def test_an_alert_names_what_expires_and_not_a_label_of_the_target(tmp_path, alert, labels, summary):
+    node, own = Model("a", {alert}).nodes[0], dict(re.findall(r'(\w+)="(.*?)"', labels))
+    node.labels |= dict.fromkeys(own, "unknown")
+    rest = ALERTS[alert]["annotations"]["summary"].partition(" left.")[2] if "issuer" in own else ""
+    check(tmp_path, [node], 5, [], alerts=[{"eval_time": "5m", "alertname": alert, "exp_alerts": [{
+        "exp_labels": {**node.labels, **{f"exported_{label}": value for label, value in own.items()}, "hayward_cluster": "a", "severity": "warning"},
+        "exp_annotations": {**ALERTS[alert]["annotations"], "summary": f"Cluster a: On a-0:9404, {summary}{rest}"}}]}])
 
 
 def test_no_rule_is_left_out():
