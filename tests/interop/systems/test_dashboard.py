@@ -18,7 +18,7 @@ AT_MINIMUM, BELOW_MINIMUM = (("Partitions " + level + " their minimum ISR", "par
 
 def values(prometheus, quorum, name):
     """The value of each line in the panel, by the port of its target. A figure of the whole cluster has the port 0."""
-    query = QUERIES[name].replace("$cluster", f"test/{quorum.cluster_id}").replace("$__rate_interval", "1m")
+    query = QUERIES[name].replace("$cluster", f"test/{quorum.cluster_id}")
     result = prometheus.ask(f"query?query={urllib.parse.quote(query)}")["result"]
     found = {int(series["metric"].get("instance", ":0").partition(":")[2]): float(series["value"][1]) for series in result}
     assert len(found) == len(result) and all(bool(port) == ("{{instance}}" in name[1]) for port in found), f"{name}: the legend is ambiguous"
@@ -86,3 +86,27 @@ def test_a_new_fence_counts_however_it_is_first_seen_and_an_old_one_never(tmp_pa
     alert_model.check(tmp_path, targets, alert_model.SEEN + 2, [
         {"expr": QUERIES[name].replace("$cluster", case), "eval_time": f"{alert_model.SEEN + 2}m",
          "exp_samples": [{"labels": "{}", "value": int(case in alert_model.NEW_EVENT)}]} for name in counters for case in histories])
+
+
+def check_that_each_panel_has_data(folder, labels):
+    """Prometheus scrapes once a minute. By default, Grafana assumes 15 s, and replaces $__rate_interval by four times that."""
+    metrics = {"up": 1, alert_model.KAFKA + "offlinepartitionscount": 0, alert_model.KAFKA + "fencedbrokercount": 0}
+    for query in QUERIES.values():
+        metrics |= dict.fromkeys(re.findall(r"hayward_\w+", re.sub(r"hayward_(cluster|\w+_bucket)", "", query)), 1)
+        metrics |= {f"hayward_{figure}": 1 for figure in re.findall(r'figure="(\w+_\w+)"', query)}
+        metrics |= {f'{name} le="{bound}"': lambda step: step for name in re.findall(r"\w+_bucket", query) for bound in ("1", "+Inf")}
+    of_backup = {name: value for name, value in metrics.items() if name.startswith("hayward_backup_")}
+    controller = {name: value for name, value in metrics.items() if name not in of_backup}
+    targets = [alert_model.Target({"job": "kafka", "instance": "controller", **labels}, {**controller, alert_model.ACTIVE: 1}),
+               alert_model.Target({"job": "kafka", "instance": "backup", **labels}, {**controller, **of_backup})]
+    queries = [query.replace("$cluster", "kafka").replace("$__rate_interval", "1m") for query in QUERIES.values()]
+    alert_model.check(folder, targets, 11, [
+        {"expr": f"count(({query}) >= 0)", "eval_time": "10m30s", "exp_samples": [{"labels": "{}", "value": 1}]} for query in queries])
+
+
+def test_each_panel_has_data_if_prometheus_scrapes_once_a_minute(tmp_path):
+    check_that_each_panel_has_data(tmp_path, {})
+
+
+def test_other_labels_of_a_target_empty_no_panel(tmp_path):
+    check_that_each_panel_has_data(tmp_path, dict.fromkeys(alert_model.labels_without_meaning(), "other"))
