@@ -1,4 +1,4 @@
-# Builds Hayward on any machine that has Docker or Podman, for that machine's processor. See docs/operating/installing.md.
+# Builds Hayward on any machine that has Docker with buildx, or Podman, for that machine's processor. See docs/operating/installing.md.
 #
 #   docker build -t hayward .                           the container image
 #   docker build --target archive --output dist .       the archive and the image, as files in the folder dist

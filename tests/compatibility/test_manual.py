@@ -91,3 +91,9 @@ def test_every_page_can_be_reached_from_the_index():
         # The README of the project has a table of its own, which must not hide a gap in the index.
         waiting += {file for _, file in links.links(page) if file.suffix == ".md" and file.is_relative_to(ROOT / "docs") and file.exists()} - reached
     assert [page for page in PAGES if page.startswith("docs/") and page not in links.SIGNPOSTS and ROOT / page not in reached] == []
+
+
+def test_whoever_gives_dockers_option_output_has_named_buildx():
+    texts = {name: (ROOT / name).read_text() for name in [*PAGES, "Dockerfile"]}
+    before = {name: text[:found.start()] for name, text in texts.items() if (found := re.search(r"docker build .*--output", text))}
+    assert before and [name for name, text in before.items() if "buildx" not in text] == []
