@@ -76,6 +76,7 @@ ControllerIdentity identify(Client& client, const std::string& address) {
 }
 
 std::expected<FoundController, std::string> ask_in_turn(const ControllerAccess& access) {
+  const auto notice = announce_search("the active controller", access.servers);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(access.timeout_ms);
   std::map<std::string, std::string> problems;
   std::vector<std::string> addresses = access.addresses();

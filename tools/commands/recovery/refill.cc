@@ -94,6 +94,8 @@ class Refill {
   // `step` returns an objection that time can end, or else an empty text. Its first try can take long.
   void repeat_until_timeout(const std::function<std::string()>& step) const {
     std::string objection = step();
+    if (objection.empty()) return;
+    const auto notice = say_if_slow(objection + ". Trying again");
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(options_.timeout_ms);
     while (!objection.empty()) {
       if (std::chrono::steady_clock::now() >= deadline) refuse("{}", objection);

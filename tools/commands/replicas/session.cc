@@ -17,12 +17,13 @@ bool is_silent(const Broker& broker) { return broker.state == Broker::State::sil
 
 void Session::insist(const std::function<void()>& request) {
   const double deadline = console.now_s() + options.patience_s;
-  while (true) {
+  for (bool is_first = true;; is_first = false) {
     try {
       return request();
     } catch (const Unavailable& error) {
       if (console.now_s() + pause_after_error_s >= deadline || console.is_interrupted())
         throw Stop(exit_unavailable, error.what());
+      if (is_first) console.warn(fmt::format("{}. Trying again", error.what()));
       console.sleep(pause_after_error_s);
     }
   }

@@ -73,6 +73,7 @@ std::expected<Report, std::string> ask_controller(const std::string& address, in
 }  // namespace
 
 std::expected<Report, std::string> StatusReader::choose() {
+  const auto notice = announce_search("a controller", options_.servers);
   std::optional<Report> chosen;
   std::string problems;
   for (const std::string& address : addresses_) {

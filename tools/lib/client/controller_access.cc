@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cctype>
+#include <condition_variable>
 
 #include "schemas/runtime/assert.h"
 #include "tools/lib/client/addresses.h"
@@ -48,6 +50,20 @@ void announce_cluster(const ControllerAccess& access, const std::string& cluster
   if (access.servers_source == ValueSource::given) return;
   const std::string cluster = cluster_id.empty() ? "a cluster with an unknown id" : "cluster " + cluster_id;
   report_error(exit_ok, access.with_sources(fmt::format("using {}, whose leader is at {}", cluster, leader_address)));
+}
+
+std::jthread say_if_slow(const std::string& line) {
+  return std::jthread([line](const std::stop_token& stop) {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any().wait_for(lock, stop, std::chrono::seconds(1), [] { return false; });
+    if (!stop.stop_requested()) report_error(exit_ok, line);
+  });
+}
+
+std::jthread announce_search(const std::string& what, const std::string& addresses) {
+  static std::atomic_flag has_searched;
+  return has_searched.test_and_set() ? std::jthread() : say_if_slow("still looking for " + what + " at " + addresses);
 }
 
 std::string as_shell_word(const std::string& text) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include "tools/lib/client/client_security.h"
@@ -39,6 +40,11 @@ struct ControllerAccess {
 // A command that changes a cluster, or permits to stop a node, calls this first. If the command line has no address, it
 // says on standard error which cluster was found. `cluster_id` is empty if the controller did not tell it.
 void announce_cluster(const ControllerAccess& access, const std::string& cluster_id, const std::string& leader_address);
+
+// Prints `line` on standard error if the result still exists after a second. The caller can block meanwhile.
+[[nodiscard]] std::jthread say_if_slow(const std::string& line);
+// The same for the first search of a command. A later one can wait for an election that the command has caused.
+[[nodiscard]] std::jthread announce_search(const std::string& what, const std::string& addresses);
 
 // Quotes `text` if a shell would not take it as one literal word.
 std::string as_shell_word(const std::string& text);

@@ -84,6 +84,7 @@ class Search {
   std::expected<Leader, ClientError> run() {
     if (candidates_.empty())
       return std::unexpected(ClientError{"--controller: expected host:port[,host:port...], found nothing"});
+    const auto notice = announce_search("the leader of the quorum", options_.servers);
     const auto deadline = Clock::now() + std::chrono::milliseconds(options_.timeout_ms);
     do {
       for (std::size_t i = 0; i < candidates_.size(); ++i) {
