@@ -6,7 +6,7 @@ from tests.harness import wire
 from tests.harness.mock_brokers import NO_ERROR, NO_THROTTLE, MockBrokers, Request, Topic, read_numbers, structs
 from tests.harness.wire import numbers, text
 
-FETCH, LIST_OFFSETS, ELECT, DESCRIBE_PARTITIONS = 1, 2, 43, 75
+FETCH, LIST_OFFSETS, ELECT, PRODUCERS, DESCRIBE_PARTITIONS = 1, 2, 43, 61, 75
 OUT_OF_RANGE, LATEST = 1, -1
 PARTITION_EPOCH, LOG_EPOCH = 20, 17
 
@@ -17,10 +17,13 @@ class OfflineBrokers(MockBrokers):
     def __init__(self, topics: int = 1, partitions: int = 1, before: Callable[[Request], None] = lambda request: None) -> None:
         super().__init__([1, 2, 3], {f"topic-{number}": Topic([1, 2, 3], partitions) for number in range(topics)}, before)
         self.ends, self.fetch_error = {1: 10, 2: 60, 3: 30}, 0
+        self.transactions: dict[int, int] = {}  # for each producer id, where its open transaction starts, or -1
+        self.producers_error = 0
         self.orders = {(name, index): [1, 2, 3] for name in self.topics for index in range(partitions)}
         self.leaders = dict.fromkeys(self.orders, -1)
-        self.versions |= {FETCH: 12, LIST_OFFSETS: 7, ELECT: 2, DESCRIBE_PARTITIONS: 0}
-        self.more_handlers = {FETCH: self.fetch, LIST_OFFSETS: self.list_offsets, ELECT: self.elect, DESCRIBE_PARTITIONS: self.describe}
+        self.versions |= {FETCH: 12, LIST_OFFSETS: 7, ELECT: 2, PRODUCERS: 0, DESCRIBE_PARTITIONS: 0}
+        self.more_handlers = {FETCH: self.fetch, LIST_OFFSETS: self.list_offsets, ELECT: self.elect,
+                              PRODUCERS: self.producers, DESCRIBE_PARTITIONS: self.describe}
 
     def partitions(self, name: str) -> bytes:
         return structs(struct.pack(">hiii", 0, index, self.leaders[name, index], PARTITION_EPOCH)
@@ -53,6 +56,12 @@ class OfflineBrokers(MockBrokers):
         replica, *_ = map(r.take, "iiiibii")
         assert replica == -2
         return NO_THROTTLE + bytes(6) + structs(r.array(lambda: text(r.text()) + structs(r.array(partition))))
+
+    def producers(self, r: wire.Reader, request: Request) -> bytes:
+        states = structs(struct.pack(">qiiqiq", producer, 0, 0, 0, 0, start) for producer, start in self.transactions.items())
+        answer = struct.pack(">hb", self.producers_error, 0) + states
+        asked = r.array(lambda: (r.text(), read_numbers(r)))
+        return NO_THROTTLE + structs(text(name) + self.topics[name].each(b"", answer, indexes) for name, indexes in asked)
 
     def reassign(self, r: wire.Reader, request: Request) -> bytes:
         r.take("i")

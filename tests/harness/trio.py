@@ -27,7 +27,7 @@ class Trio:
     """Uses `controller`, which can also be a Quorum, or starts a new controller. `settings` override the defaults of
     the brokers; `prepare` is called with each broker before its start."""
 
-    def __init__(self, maker, jvm, controller=None, settings=None, prepare=lambda broker: None):
+    def __init__(self, maker, jvm, controller=None, settings=None, prepare=lambda broker: None, version=kafka_jars.DEFAULT_VERSION):
         self.jvm = jvm
         self.controller = controller or maker.hayward(settings=CONTROLLER)
         self.brokers = {}
@@ -35,7 +35,7 @@ class Trio:
             folder = maker.folder / f"broker-{node}"
             dirs = {"log.dirs": f"{folder}/data,{folder}/second"}
             own = {**BROKER, **dirs, **self.controller.quorum_properties, **(settings or {})}
-            self.brokers[node] = maker.broker(self.controller, node, start=False, settings=own)
+            self.brokers[node] = maker.broker(self.controller, node, start=False, settings=own, version=version)
             prepare(self.brokers[node])
             self.brokers[node].start()
         for broker in self.brokers.values():

@@ -69,6 +69,7 @@ enum class LogPlace : std::uint8_t {
   start,         // the first offset, and its epoch
   end,           // the offset after the last record, and the present epoch of the partition
   end_of_epoch,  // the log's last epoch up to the given one, and its end; not_in_log if all its epochs are older
+  transactions,  // no offset, but the transactions that have no marker in the log
 };
 
 struct LogQuestion : PartitionRef {

@@ -126,6 +126,24 @@ void show_elections(Session& session, const Cluster& cluster, const std::vector<
   show_losses(session, elections);
 }
 
+// Only the coordinator knows whether a transaction will still end, and find-hanging asks it. By default, that command
+// ignores the last 15 minutes. The name of a topic can look like a flag, so it follows an equals sign.
+void show_transaction(Session& session, const Election& election, std::int64_t producer, std::int64_t start) {
+  const std::string tool = "    kafka-transactions.sh" + session.options.access_flags;
+  const std::string place =
+      fmt::format("--topic={} --partition {}", election.topic->name, election.partition->index.value);
+  session.console.say(fmt::format(
+      "Warning: {} has an open transaction of producer {} at offset {}, which stops read_committed consumers.",
+      election.name(), producer, start));
+  session.console.say(
+      "  It may still end by itself. When __transaction_state is online, ask as an administrator whether it hangs:");
+  session.console.say(fmt::format("{} find-hanging {} --max-transaction-timeout 0", tool, place));
+  session.console.say(
+      "  Only if it is listed, stop its producer and abort it. This discards its records, even if they were "
+      "committed:");
+  session.console.say(fmt::format("{} abort {} --start-offset {}", tool, place, start));
+}
+
 void add_elections(Json& json, const std::vector<Election>& elections, bool force) {
   json.key("plan").begin_object().key("elections").begin_array();
   for (const Election& election : elections) {

@@ -141,6 +141,33 @@ class Elections {
       session_.console.say("These got a leader without this command: " + some_of(not_needed) + ".");
   }
 
+  // A new leader can have the records of a transaction, but lack the marker that has ended it (KAFKA-20716).
+  void show_open_transactions() const {
+    std::vector<LogQuestion> questions;
+    for (const Attempt& attempt : attempts_) {
+      const ReplicaLog* log = attempt.plan->log_on(attempt.leader);
+      if (log != nullptr && log->is_readable()) questions.push_back({*attempt.plan, attempt.leader});
+    }
+    const std::vector<LogPosition> answers = session_.admin.find_in_logs(LogPlace::transactions, questions);
+    std::vector<std::string> unknown;
+    Json& json = session_.json.key("open_transactions").begin_array();
+    for (std::size_t i = 0; i < questions.size(); ++i) {
+      const Election& plan = *attempts_[positions_.at(questions[i].name())].plan;
+      if (!answers.at(i).is_found()) unknown.push_back(plan.name());
+      for (const auto& [start, producer] : answers[i].transactions) {
+        if (start >= plan.log_on(questions[i].broker)->end.offset) continue;  // it began after the election
+        add_name(json.begin_object(), plan);
+        json.key("producer_id").value(producer).key("start_offset").value(start).end_object();
+        show_transaction(session_, plan, producer, start);
+      }
+    }
+    json.end_array();
+    if (!unknown.empty()) {
+      session_.console.warn("cannot tell whether an open transaction stops read_committed consumers of " +
+                            some_of(unknown) + ". See \"End a hanging transaction\" in docs/operating/replicas.md");
+    }
+  }
+
   void throw_failures() const {
     // A wrong leader comes first, because the user must act before the better replica returns.
     std::map<std::pair<bool, std::string>, std::vector<std::string>> failures;
@@ -340,6 +367,7 @@ void elect(Session& session, const Selection& selection) {
       throw Stop(exit_failed, "another kind of controller has become active. Run the command again for a new plan");
     elections.carry_out();
     elections.show_results();
+    elections.show_open_transactions();
   }
   elections.throw_failures();
 }

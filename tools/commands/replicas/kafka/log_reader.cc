@@ -9,6 +9,8 @@
 #include <map>
 #include <thread>
 
+#include "schemas/broker_messages/describe_producers_request.h"
+#include "schemas/broker_messages/describe_producers_response.h"
 #include "schemas/broker_messages/list_offsets_request.h"
 #include "schemas/broker_messages/list_offsets_response.h"
 #include "schemas/messages/fetch_request.h"
@@ -35,6 +37,7 @@ class LogRequest {
 
   void send(Connection& broker, LogPlace place) const {
     if (place == LogPlace::end_of_epoch) fetch(broker);
+    else if (place == LogPlace::transactions) describe_producers(broker);
     else list_offsets(broker, place == LogPlace::end ? latest_timestamp : earliest_timestamp);
   }
 
@@ -81,16 +84,43 @@ class LogRequest {
     }
   }
 
+  // The election is over by now, so no refusal may end the command.
+  void describe_producers(Connection& broker) const {
+    Arena arena;
+    broker_messages::DescribeProducersRequest request;
+    if (!broker.knows(request.api_key, 0)) return;
+    for (const auto& [name, partitions] : topics_) {
+      auto& topic = request.topics.push_back(arena);
+      topic.name = name;
+      for (const auto& [index, asked] : partitions) topic.partition_indexes.push_back(arena, index);
+    }
+    const auto response = broker.ask<broker_messages::DescribeProducersResponse>(request, 0);
+    for (const auto& topic : response.topics) {
+      for (const auto& each : topic.partitions) {
+        LogPosition* answer = answer_for(topic.name, each.partition_index);
+        if (answer == nullptr || each.error_code != ErrorCode::none) continue;
+        answer->result = LogPosition::Result::found;
+        for (const auto& producer : each.active_producers)
+          answer->transactions[producer.current_txn_start_offset] = producer.producer_id;
+        answer->transactions.erase(-1);  // the producers without a transaction
+      }
+    }
+  }
+
+  LogPosition* answer_for(std::string_view name, PartitionIndex index) const {
+    const auto topic = topics_.find(name);
+    return topic == topics_.end() || !topic->second.contains(index) ? nullptr : topic->second.at(index).second;
+  }
+
   void take(std::string_view name, PartitionIndex index, ErrorCode code, std::int64_t offset, Epoch epoch) const {
     using Result = LogPosition::Result;
     if (code == ErrorCode::topic_authorization_failed) lack_right(fmt::format("Read on the topic {}", name));
-    const auto topic = topics_.find(name);
-    if (topic == topics_.end() || !topic->second.contains(index)) return;
-    LogPosition& answer = *topic->second.at(index).second;
-    if (code == ErrorCode::none && offset >= 0) answer = {Result::found, offset, LeaderEpoch{epoch.value}};
-    else if (code == ErrorCode::offset_out_of_range) answer = {Result::not_in_log};
+    LogPosition* answer = answer_for(name, index);
+    if (answer == nullptr) return;
+    if (code == ErrorCode::none && offset >= 0) *answer = {Result::found, offset, LeaderEpoch{epoch.value}};
+    else if (code == ErrorCode::offset_out_of_range) *answer = {Result::not_in_log};
     else if (code == ErrorCode::kafka_storage_error || code == ErrorCode::not_leader_or_follower)
-      answer = {Result::no_log};
+      *answer = {Result::no_log};
   }
 
   std::map<std::string_view, std::map<PartitionIndex, std::pair<LeaderEpoch, LogPosition*>>> topics_;

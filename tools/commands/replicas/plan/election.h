@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct LogPosition {
   Result result = Result::no_answer;
   std::int64_t offset = -1;
   LeaderEpoch epoch{-1};
+  std::map<std::int64_t, std::int64_t> transactions{};  // the producer id of each open one, by its first offset
 
   bool is_found() const { return result == Result::found; }
   friend bool operator==(const LogPosition&, const LogPosition&) = default;
