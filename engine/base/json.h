@@ -52,6 +52,15 @@ class Json {
     return v ? value(*v) : null();
   }
   Json& null() { return raw("null"); }
+  // Adds a whole array of texts, numbers or ids.
+  Json& array(const auto& items) {
+    begin_array();
+    for (const auto& item : items) {
+      if constexpr (requires { item.value; }) value(item.value);
+      else value(item);
+    }
+    return end_array();
+  }
 
   // Adds a value that is already JSON.
   Json& raw(std::string_view v) {

@@ -13,11 +13,7 @@ void add(Json& json, const Words& words) { json.value(words.text); }
 void add(Json& json, std::int64_t number) { json.value(number); }
 void add(Json& json, double number) { json.value(number); }
 
-void add(Json& json, const Replicas& replicas) {
-  json.begin_array();
-  for (const NodeId id : replicas) json.value(id.value);
-  json.end_array();
-}
+void add(Json& json, const Replicas& replicas) { json.array(replicas); }
 
 void add(Json& json, const std::vector<Assignment>& assignments) {
   json.begin_array();

@@ -48,9 +48,8 @@ void print_answer(const recovery::Copy& copy, const explain::Answer& answer) {
 void add_min_isr(const core::MinIsr& minimum, const IsrRemedy& remedy, Json& json) {
   json.key("min_isr").begin_object().key("needed").value(minimum.needed).key("assumed").value(minimum.is_assumed);
   json.key("below").value(minimum.level == core::IsrLevel::below_minimum);
-  json.key("at").value(minimum.level == core::IsrLevel::at_minimum).key("start").begin_array();
-  for (const NodeId node : remedy.start) json.value(node.value);
-  json.end_array().key("how_many").value(remedy.how_many).end_object();
+  json.key("at").value(minimum.level == core::IsrLevel::at_minimum).key("start").array(remedy.start);
+  json.key("how_many").value(remedy.how_many).end_object();
 }
 
 std::string answer_json(const recovery::Copy& copy, const explain::Answer& answer) {
@@ -64,13 +63,9 @@ std::string answer_json(const recovery::Copy& copy, const explain::Answer& answe
       .begin_array();
   for (const auto& finding : answer.findings) {
     json.begin_object().key("subject").value(finding.subject).key("state").value(finding.state);
-    json.key("offline").value(finding.offline).key("start").begin_array();
-    for (const NodeId node : finding.remedy.start) json.value(node.value);
-    json.end_array().key("needs_all").value(finding.remedy.needs_all).key("enough_if_clean").begin_array();
-    for (const NodeId node : finding.remedy.enough_if_clean) json.value(node.value);
-    json.end_array().key("advice").begin_array();
-    for (const auto& line : finding.advice) json.value(line);
-    json.end_array();
+    json.key("offline").value(finding.offline).key("start").array(finding.remedy.start);
+    json.key("needs_all").value(finding.remedy.needs_all).key("enough_if_clean").array(finding.remedy.enough_if_clean);
+    json.key("advice").array(finding.advice);
     if (finding.min_isr) add_min_isr(*finding.min_isr, finding.isr_remedy, json);
     json.end_object();
   }

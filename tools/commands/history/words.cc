@@ -7,6 +7,7 @@
 #include "engine/base/text.h"
 #include "engine/core/authorizer/acl_codes.h"
 #include "engine/core/metadata_version_text.h"
+#include "tools/server/monitor/topics/phrases.h"
 #include "tools/server/process/printable.h"
 
 namespace hayward::tools::history {
@@ -28,12 +29,6 @@ void append_word(std::string& to, std::string_view text) {
     escaped += c;
   }
   to.append("\"").append(printable(escaped)).append("\"");
-}
-
-std::string replicas_text(const Replicas& replicas) {
-  std::string text;
-  for (const NodeId id : replicas) text.append(text.empty() ? "" : ",").append(std::to_string(id.value));
-  return text.empty() ? "none" : text;
 }
 
 std::string topic_text(const TopicValue& topic) {
@@ -122,7 +117,7 @@ std::string item_text(const Item& item) {
 std::string value_text(const Item& item, const Value& value) {
   if (const auto* text = std::get_if<std::string>(&value)) return as_word(*text);
   if (const auto* words = std::get_if<Words>(&value)) return words->text;
-  if (const auto* replicas = std::get_if<Replicas>(&value)) return replicas_text(*replicas);
+  if (const auto* replicas = std::get_if<Replicas>(&value)) return ids_or_none(*replicas);
   if (const auto* topic = std::get_if<TopicValue>(&value)) return topic_text(*topic);
   if (const auto* quota = std::get_if<double>(&value)) return fmt::format("{}", *quota);
   const auto* number = std::get_if<std::int64_t>(&value);
@@ -143,7 +138,7 @@ std::string change_text(const Change& change) {
   text.append(": ").append(value_text(change.item, change.before));
   text.append(" -> ").append(value_text(change.item, change.after));
   if (change.adding.empty() && change.removing.empty()) return text;
-  return text + " (moving: adds " + replicas_text(change.adding) + ", removes " + replicas_text(change.removing) + ")";
+  return text + " (moving: adds " + ids_or_none(change.adding) + ", removes " + ids_or_none(change.removing) + ")";
 }
 
 }  // namespace hayward::tools::history

@@ -181,18 +181,13 @@ std::string comparison_text(const LoadComparison& comparison) {
 
 std::string comparison_json(const LoadComparison& comparison) {
   Json json;
-  const auto add_list = [&json](std::string_view key, const auto& texts) {
-    json.key(key).begin_array();
-    for (const std::string& text : texts) json.value(text);
-    json.end_array();
-  };
   json.begin_object();
-  add_list("names", comparison.names);
-  add_list("doubts", comparison.doubts);
+  json.key("names").array(comparison.names);
+  json.key("doubts").array(comparison.doubts);
   json.key("phases").begin_array();
   for (const LoadComparison::Ratios& ratios : comparison.phases) {
     json.begin_object().key("outage").value(ratios.outage);
-    add_list("columns", ratios.columns);
+    json.key("columns").array(ratios.columns);
     json.end_object();
   }
   return json.end_array().end_object().text();

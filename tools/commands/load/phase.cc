@@ -1,22 +1,12 @@
 // See phase.h.
 #include "tools/commands/load/phase.h"
 
-#include <time.h>
-
 #include <algorithm>
 
+#include "engine/host/ring/thread_cpu.h"
 #include "schemas/runtime/codec.h"
 
 namespace hayward::tools {
-namespace {
-
-std::int64_t thread_cpu_ns() {
-  timespec time{};
-  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
-}
-
-}  // namespace
 
 std::uint64_t PhaseResult::error_count() const {
   std::uint64_t sum = 0;
@@ -74,7 +64,7 @@ Phase::~Phase() {
 
 void Phase::start() {
   result_.begin_ns = port_.now_ns();
-  cpu_begin_ns_ = thread_cpu_ns();
+  cpu_begin_ns_ = ring::thread_cpu_ns();
   stop_ns_ = result_.begin_ns + pace_.duration_ns;
   if (connections_.empty()) return end();
   if (pace_.rate_per_s > 0) {
@@ -216,7 +206,7 @@ void Phase::end() {
     for (; slot.sent < due; ++slot.sent) count_unanswered(schedule_->intended_ns(schedule_->index(i, slot.sent)));
   }
   result_.end_ns = std::max(result_.end_ns, result_.begin_ns);
-  result_.cpu_ns = thread_cpu_ns() - cpu_begin_ns_;
+  result_.cpu_ns = ring::thread_cpu_ns() - cpu_begin_ns_;
   for (auto& connection : connections_) connection->use(nullptr);
 }
 

@@ -98,11 +98,9 @@ void add_settings(Json& json, const LoadOptions& o) {
 
 void add_verdict(Json& json, const LoadVerdict& verdict) {
   json.key("verdict").begin_object().key("level").value(verdict.level).key("headline").value(verdict.headline);
-  json.key("warnings").begin_array();
-  for (const std::string& line : verdict.warnings) json.value(line);
-  json.end_array().key("outages").begin_array();
-  for (const std::string& line : verdict.outages) json.value(line);
-  json.end_array().key("remains").value(verdict.remains).end_object();
+  json.key("warnings").array(verdict.warnings);
+  json.key("outages").array(verdict.outages);
+  json.key("remains").value(verdict.remains).end_object();
 }
 
 void add_footprint(Json& json, const LoadOutcome& outcome) {
@@ -217,9 +215,8 @@ std::string report_json(const LoadOutcome& outcome, const std::string& controlle
   json.key("time_ms").value(ring::system_wall_ms());
   json.key("brokers").value(options.brokers).key("threads").value(threads).key("problem");
   outcome.problem.empty() ? json.null() : json.value(outcome.problem);
-  json.key("missed").begin_array();
-  for (const std::string& line : outcome.missed) json.value(line);
-  json.end_array().key("failures").value(failures(outcome)).key("phases").begin_array();
+  json.key("missed").array(outcome.missed);
+  json.key("failures").value(failures(outcome)).key("phases").begin_array();
   for (const PhaseResult& result : outcome.phases) add_phase(json, result);
   json.end_array().end_object();
   return printable(json.text());

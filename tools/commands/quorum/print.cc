@@ -9,6 +9,7 @@
 #include "engine/base/json.h"
 #include "tools/lib/base/columns.h"
 #include "tools/lib/base/time_text.h"
+#include "tools/server/monitor/topics/phrases.h"
 #include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
@@ -25,12 +26,6 @@ std::string time_text(std::int64_t ms) {
 }
 
 std::string ago_text(const std::optional<std::int64_t>& ms) { return ms ? duration_text(*ms) + " ago" : "never"; }
-
-std::string list(const std::vector<NodeId>& ids) {
-  std::string text;
-  for (const NodeId id : ids) text += fmt::format("{}{}", text.empty() ? "" : ", ", id.value);
-  return text;
-}
 
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
 
@@ -72,7 +67,8 @@ std::string leader_lines(const QuorumView& view, const std::vector<LeaderChange>
   const LeaderChange& now = history[0];
   text += fmt::format(", for {}, since {}", duration_text(std::max<std::int64_t>(0, view.now_ms - now.time_ms)),
                       time_text(now.time_ms));
-  text = labelled("leader", now.elected_by.empty() ? text : text + "; elected by " + list(now.elected_by), "; ");
+  text = labelled("leader", now.elected_by.empty() ? text : text + "; elected by " + joined_ids(now.elected_by, ", "),
+                  "; ");
   if (const std::string why = why_changed(view, history); !why.empty()) text += labelled("", why);
   for (std::size_t i = 1; i < history.size(); ++i)
     text += fmt::format("           before: {} in epoch {} from {}\n", history[i].leader.value, history[i].epoch.value,
@@ -117,7 +113,7 @@ std::string stopping_lines(const QuorumView& view, const ControllerAccess& acces
       if (is_known_controller(r)) by_reason[verdict_text(may_stop(view, r))].push_back(r.node());
   std::string text;
   for (const auto& [reason, nodes] : by_reason)
-    text += labelled(text.empty() ? "stopping" : "", list(nodes) + ": " + reason);
+    text += labelled(text.empty() ? "stopping" : "", joined_ids(nodes, ", ") + ": " + reason);
   const auto broker = std::ranges::find_if_not(view.observers, is_known_controller);
   if (broker == view.observers.end()) return text;
   return text + broker_advice(broker->node(), access);
@@ -159,9 +155,8 @@ void add_history(Json& json, const std::vector<LeaderChange>& history) {
   for (const auto& change : history) {
     json.begin_object().key("leader").value(change.leader.value).key("epoch").value(change.epoch.value);
     json.key("offset").value(change.offset).key("time_ms").value(change.time_ms).key("quiet_ms").value(change.quiet_ms);
-    json.key("elected_by").begin_array();
-    for (const NodeId id : change.elected_by) json.value(id.value);
-    json.end_array().end_object();
+    json.key("elected_by").array(change.elected_by);
+    json.end_object();
   }
   json.end_array();
 }
@@ -191,9 +186,7 @@ std::string status_json(const QuorumView& view, const std::vector<LeaderChange>&
       .key("up_to_date")
       .value(view.up_to_date());
   json.key("spare").value(view.spare()).key("why").value(why_changed(view, history));
-  json.key("alarms").begin_array();
-  for (const std::string& alarm : alarms) json.value(alarm);
-  json.end_array();
+  json.key("alarms").array(alarms);
   add_history(json, history);
   add_replicas(json, view);
   json.end_object();

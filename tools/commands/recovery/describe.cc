@@ -72,11 +72,9 @@ std::string plan_json(const Plan& plan, bool done) {
   json.end_array().key("topics").value(plan.topics).key("dynamic").value(plan.dynamic);
   json.key("epoch").value(plan.epoch.value).key("old_log").value(plan.old_log).key("voters").begin_array();
   for (const auto& voter : plan.voters) json.value(voter.id.value);
-  json.end_array().key("adopted").begin_array();
-  for (const auto& topic : plan.adopted) json.value(topic);
-  json.end_array().key("warnings").begin_array();
-  for (const auto& warning : plan.warnings) json.value(warning);
-  return json.end_array().key("next_step").value(next_step(plan)).end_object().take();
+  json.end_array().key("adopted").array(plan.adopted);
+  json.key("warnings").array(plan.warnings);
+  return json.key("next_step").value(next_step(plan)).end_object().take();
 }
 
 std::string next_step(const Plan& plan) {

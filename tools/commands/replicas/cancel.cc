@@ -104,7 +104,7 @@ void cancel(Session& session) {
   session.json.key("plan").begin_object().key("moves").begin_array();
   for (const Reassignment& move : work.moves) {
     add_name(session.json.begin_object(), move);
-    add_nodes(session.json, "to", move.partition->origin());
+    session.json.key("to").array(move.partition->origin());
     session.json.end_object();
     topics.insert(move.topic->name);
   }

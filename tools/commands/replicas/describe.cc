@@ -10,17 +10,12 @@
 
 #include "engine/base/counted.h"
 #include "tools/commands/replicas/plan/pace.h"
+#include "tools/server/monitor/topics/phrases.h"
 
 namespace hayward::tools::replicas {
 namespace {
 
 constexpr std::size_t named_items = 5, shown_moves = 10;
-
-std::string join(const Nodes& nodes, std::string_view separator) {
-  std::string text;
-  for (const NodeId node : nodes) text += fmt::format("{}{}", text.empty() ? "" : separator, node.value);
-  return text;
-}
 
 std::string goal_text(const Goal& goal) {
   switch (goal.kind) {
@@ -170,9 +165,9 @@ std::string duration_text(double seconds) {
   return fmt::format("{} h {} min", whole / 3600, whole / 60 % 60);
 }
 
-std::string ids_text(const Nodes& nodes) { return join(nodes, ","); }
+std::string ids_text(const Nodes& nodes) { return joined_ids(nodes, ","); }
 std::string brokers_text(const Nodes& nodes) {
-  return (nodes.size() == 1 ? "broker " : "brokers ") + join(nodes, ", ");
+  return (nodes.size() == 1 ? "broker " : "brokers ") + joined_ids(nodes, ", ");
 }
 
 std::string some_of(const std::vector<std::string>& items) {
@@ -243,12 +238,6 @@ std::string reached_text(const Goal& goal) {
   return fmt::format("Each partition of {} has {}.", goal.topic, counted(goal.factor, "replica"));
 }
 
-void add_nodes(Json& json, std::string_view key, const Nodes& nodes) {
-  json.key(key).begin_array();
-  for (const NodeId node : nodes) json.value(node.value);
-  json.end_array();
-}
-
 void add_name(Json& json, const PartitionRef& partition) {
   json.key("topic").value(partition.topic->name).key("partition").value(partition.partition->index.value);
 }
@@ -261,8 +250,8 @@ void add_plan(Json& json, const Cluster& cluster, const Plan& plan, std::int64_t
   json.key("moves").begin_array();
   for (const Move& move : plan.moves) {
     add_name(json.begin_object(), move);
-    add_nodes(json, "from", move.partition->target());
-    add_nodes(json, "to", move.target);
+    json.key("from").array(move.partition->target());
+    json.key("to").array(move.target);
     json.key("bytes").value(move.partition->bytes()).key("pauses_clients").value(move.risks.pauses_clients);
     json.key("weaker").value(move.risks.is_weaker || move.risks.has_no_spare);
     json.key("new_replicas").begin_array();

@@ -32,7 +32,6 @@ std::vector<std::string> plan_lines(const Cluster& cluster, const Goal& goal, co
 std::string obstacles_text(const std::vector<Obstacle>& obstacles, const Goal& goal);
 std::string reached_text(const Goal& goal);
 
-void add_nodes(Json& json, std::string_view key, const Nodes& nodes);
 // Adds the keys "topic" and "partition".
 void add_name(Json& json, const PartitionRef& partition);
 void add_plan(Json& json, const Cluster& cluster, const Plan& plan, std::int64_t rate, int places);

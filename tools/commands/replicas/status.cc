@@ -28,8 +28,8 @@ void show_moves(Session& session, const Cluster& cluster) {
                                 bytes_text(now.bytes() * std::ssize(now.adding)),
                                 is_own_move(cluster, move) ? "" : "  (not throttled by this command)"));
     add_name(json.begin_object(), move);
-    add_nodes(json, "from", now.origin());
-    add_nodes(json, "to", now.target());
+    json.key("from").array(now.origin());
+    json.key("to").array(now.target());
     json.key("bytes")
         .value(now.bytes())
         .key("bytes_left")
@@ -107,9 +107,8 @@ class Throttles {
     lines.push_back(fmt::format("  topic {}: {}={}{}{}", topic.name, key, some_of(entries),
                                 is_own ? "" : "  (of another tool)",
                                 idle == 0 ? "" : "  " + counted(idle, "entry has", "entries have") + " no move"));
-    json_.begin_object().key("config").value(key).key("topic").value(topic.name).key("entries").begin_array();
-    for (const std::string& entry : entries) json_.value(entry);
-    json_.end_array().key("own").value(is_own).key("forgotten").value(idle).end_object();
+    json_.begin_object().key("config").value(key).key("topic").value(topic.name).key("entries").array(entries);
+    json_.key("own").value(is_own).key("forgotten").value(idle).end_object();
   }
 
   std::vector<std::string> lines;

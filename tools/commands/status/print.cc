@@ -247,9 +247,8 @@ void add_metadata(Json& json, const Report& report) {
   json.key("metadata").begin_object().key("version").value(s.metadata_version);
   json.key("version_name").value(core::metadata_version_text(s.metadata_version)).key("topics").value(s.topic_count);
   json.key("partitions").value(s.partition_count).key("known").value(report.why_no_metadata.empty());
-  json.key("offline").value(s.offline_count).key("offline_partitions").begin_array();
-  for (const auto& partition : s.offline_partitions) json.value(partition);
-  json.end_array().end_object();
+  json.key("offline").value(s.offline_count).key("offline_partitions").array(s.offline_partitions);
+  json.end_object();
 }
 
 }  // namespace
@@ -283,9 +282,7 @@ void add_keys(Json& json, const Report& report) {
   for (const auto& [feature, level] : report.features) json.key(feature).value(level);
   json.end_object();
   add_metadata(json, report);
-  json.key("problems").begin_array();
-  for (const auto& problem : s.problems) json.value(problem);
-  json.end_array();
+  json.key("problems").array(s.problems);
   const Model model = model_of(report);
   json.key("verdict").value(model.verdict);
   add_problems(json, "all_problems", model.problems);

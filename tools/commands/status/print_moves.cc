@@ -90,12 +90,6 @@ std::vector<std::string> old_tool_lines(const Values& s) {
       "(\"All sensitive broker config entries must be specified\"); use kafka-configs 4.0 or newer"};
 }
 
-void add_ids(Json& json, std::string_view key, std::span<const NodeId> ids) {
-  json.key(key).begin_array();
-  for (const NodeId id : ids) json.value(id.value);
-  json.end_array();
-}
-
 }  // namespace
 
 std::string moves_and_rules_text(const Report& report) {
@@ -112,8 +106,8 @@ void add_moves_and_rules_keys(Json& json, const Report& report) {
   json.key("moves").begin_object().key("moving").value(values.moving_count).key("partitions").begin_array();
   for (const auto& move : values.moves) {
     json.begin_object().key("topic").value(move.topic).key("index").value(move.partition_index.value);
-    add_ids(json, "adding", move.adding_replicas);
-    add_ids(json, "removing", move.removing_replicas);
+    json.key("adding").array(move.adding_replicas);
+    json.key("removing").array(move.removing_replicas);
     json.end_object();
   }
   json.end_array().key("marked_brokers").begin_array();
@@ -123,9 +117,11 @@ void add_moves_and_rules_keys(Json& json, const Report& report) {
     json.key("replicas").value(broker.replica_count).key("leaders").value(broker.leader_count).end_object();
   }
   json.end_array().key("moving_mark").value(values.has_moving_mark);
-  json.key("forgotten_throttles").value(values.forgotten_throttle_count).key("throttled_topics").begin_array();
-  for (const auto& topic : values.throttled_topics) json.value(topic);
-  json.end_array().end_object().key("topic_rules").begin_array();
+  json.key("forgotten_throttles")
+      .value(values.forgotten_throttle_count)
+      .key("throttled_topics")
+      .array(values.throttled_topics);
+  json.end_object().key("topic_rules").begin_array();
   for (const auto& rule : values.topic_rules) {
     json.begin_object().key("name").value(rule.name).key("value").value(rule.value);
     json.key("source").value(rule.source).key("problem").value(rule.problem);
@@ -133,9 +129,7 @@ void add_moves_and_rules_keys(Json& json, const Report& report) {
       json.key("matched_topics").value(count->matched).key("checked_topics").value(count->checked);
     json.end_object();
   }
-  json.end_array().key("own_cluster_configs").begin_array();
-  for (const auto& name : values.own_cluster_configs) json.value(name);
-  json.end_array();
+  json.end_array().key("own_cluster_configs").array(values.own_cluster_configs);
 }
 
 }  // namespace hayward::tools::status

@@ -1,6 +1,5 @@
 #include "tools/server/config/authorizer_config.h"
 
-#include <algorithm>
 #include <string_view>
 
 #include "tools/server/config/settings.h"
@@ -20,16 +19,11 @@ std::string value_of(const Properties& properties, std::string_view key) {
 }
 
 std::vector<std::string> read_super_users(const std::string& value, Faults& faults) {
-  std::vector<std::string> users;
-  for (std::size_t from = 0; from <= value.size();) {
-    const std::size_t end = std::min(value.find(';', from), value.size());
-    const std::string user(trim(std::string_view(value).substr(from, end - from)));
-    from = end + 1;
-    if (user.empty()) continue;
+  std::vector<std::string> users = split_list(value, ';');
+  for (const std::string& user : users) {
     if (user.find(':') == std::string::npos) {
       faults.push_back(std::string(super_users_key) + ": expected Type:name;Type:name, found \"" + user + "\"");
     }
-    users.push_back(user);
   }
   return users;
 }

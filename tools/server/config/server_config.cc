@@ -14,10 +14,10 @@
 #include "tools/server/config/own_settings.h"
 #include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/security/jvm_checks.h"
+#include "tools/server/config/security/plugins.h"
 #include "tools/server/config/settings.h"
 #include "tools/server/config/stricter_in_kafka.h"
 #include "tools/server/config/text.h"
-#include "tools/server/config/vendor_classes.h"
 #include "tools/server/process/read_error.h"
 #include "tools/server/process/read_file.h"
 

@@ -9,18 +9,12 @@
 namespace hayward::tools {
 namespace {
 
-void add_node_ids(Json& json, std::string_view key, const std::vector<NodeId>& ids) {
-  json.key(key).begin_array();
-  for (const NodeId id : ids) json.value(id.value);
-  json.end_array();
-}
-
 void add_moves(const core::MovesReport& moves, bool shows_topics, Json& json) {
   json.key("moves").begin_object().key("moving").value(moves.moving).key("partitions").begin_array();
   for (const core::MovesReport::Move& move : std::span(moves.moves).first(shows_topics ? moves.moves.size() : 0)) {
     json.begin_object().key("topic").value(move.topic).key("index").value(move.index.value);
-    add_node_ids(json, "adding", move.adding);
-    add_node_ids(json, "removing", move.removing);
+    json.key("adding").array(move.adding);
+    json.key("removing").array(move.removing);
     json.end_object();
   }
   json.end_array().key("marked_brokers").begin_array();

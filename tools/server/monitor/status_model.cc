@@ -177,11 +177,9 @@ void add_crash_detection(Json& json, const core::Report& report) {
 
 void add_min_isr(Json& json, const core::Report& report) {
   json.key("min_isr").begin_object().key("below").value(report.min_isr.below).key("at").value(report.min_isr.at);
-  json.key("assumed").value(report.min_isr.assumed).key("topics_below").begin_array();
-  for (const std::string& topic : report.topics_below_min_isr) json.value(topic);
-  json.end_array().key("topics_at").begin_array();
-  for (const std::string& topic : report.topics_at_min_isr) json.value(topic);
-  json.end_array().end_object();
+  json.key("assumed").value(report.min_isr.assumed).key("topics_below").array(report.topics_below_min_isr);
+  json.key("topics_at").array(report.topics_at_min_isr);
+  json.end_object();
 }
 
 }  // namespace hayward::tools

@@ -19,18 +19,6 @@ using TopicPage = std::expected<SurveyRequest, HttpResponse>;
 
 HttpResponse json_response(const Json& json) { return {.type = "application/json", .body = json.text()}; }
 
-void add_ids(std::string_view key, std::span<const NodeId> ids, Json& json) {
-  json.key(key).begin_array();
-  for (const NodeId id : ids) json.value(id.value);
-  json.end_array();
-}
-
-void add_texts(std::string_view key, const std::vector<std::string>& texts, Json& json) {
-  json.key(key).begin_array();
-  for (const std::string& text : texts) json.value(text);
-  json.end_array();
-}
-
 void add_counts(const PartitionCounts& counts, Json& json) {
   json.key("partitions").value(counts.all).key("offline").value(counts.offline);
   json.key("under_replicated").value(counts.under_replicated).key("reassigning").value(counts.reassigning);
@@ -45,9 +33,9 @@ void add_causes(const OfflineCauses& causes, const MayName& may_name, Json& json
     std::erase_if(names, [&](const std::string& topic) { return !may_name(topic); });
     json.begin_object().key("text").value(cause.text());
     json.key("partitions").value(cause.partitions).key("topics").value(cause.topics.size());
-    add_ids("brokers", std::vector(cause.brokers.begin(), cause.brokers.end()), json);
-    add_texts("some_topics", names, json);
-    add_texts("advice", cause.advice(), json);
+    json.key("brokers").array(cause.brokers);
+    json.key("some_topics").array(names);
+    json.key("advice").array(cause.advice());
     json.end_object();
   }
   json.end_array();
@@ -75,13 +63,13 @@ HttpResponse details_json(const TopicDetails& details) {
   json.key("page_size").value(TopicDetails::page_size).key("rows").begin_array();
   for (const TopicDetails::Row& row : details.rows()) {
     json.begin_object().key("index").value(row.index.value).key("leader").value(row.leader.value);
-    add_ids("replicas", row.replicas, json);
-    add_ids("isr", row.isr, json);
-    add_ids("elr", row.elr, json);
-    add_ids("adding", row.adding, json);
-    add_ids("removing", row.removing, json);
+    json.key("replicas").array(row.replicas);
+    json.key("isr").array(row.isr);
+    json.key("elr").array(row.elr);
+    json.key("adding").array(row.adding);
+    json.key("removing").array(row.removing);
     json.key("below_min_isr").value(row.diagnosis.min_isr.level == core::IsrLevel::below_minimum);
-    add_texts("advice", advice_of(row.diagnosis), json);
+    json.key("advice").array(advice_of(row.diagnosis));
     json.end_object();
   }
   return json_response(json.end_array().end_object());

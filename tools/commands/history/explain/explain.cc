@@ -19,12 +19,6 @@ namespace {
 using core::Image;
 using core::Partition;
 
-std::string list_of(std::span<const NodeId> nodes) {
-  std::string text;
-  for (const NodeId node : nodes) text += (text.empty() ? "" : ",") + std::to_string(node.value);
-  return text.empty() ? "none" : text;
-}
-
 std::string name_of(NodeId broker) { return fmt::format("broker {}", broker.value); }
 std::string name_of(const Image& image, const Partition& p) {
   return fmt::format("{}-{}", image.topics().topic_of(p).name, p.index.value);
@@ -33,10 +27,10 @@ std::string name_of(const Image& image, const Partition& p) {
 std::string state_of(const Partition& p) {
   std::string text =
       fmt::format("{}, replicas {}, ISR {}", p.has_leader() ? fmt::format("leader {}", p.leader.value) : "offline",
-                  list_of(p.replicas()), list_of(p.isr()));
-  if (!p.elr().empty()) text += ", eligible " + list_of(p.elr());
+                  ids_or_none(p.replicas()), ids_or_none(p.isr()));
+  if (!p.elr().empty()) text += ", eligible " + ids_or_none(p.elr());
   if (p.is_reassigning())
-    text += ", adding " + list_of(p.adding_replicas()) + ", removing " + list_of(p.removing_replicas());
+    text += ", adding " + ids_or_none(p.adding_replicas()) + ", removing " + ids_or_none(p.removing_replicas());
   if (p.leader_recovery_state == core::LeaderRecoveryState::recovering) text += ", after an unclean election";
   return text;
 }

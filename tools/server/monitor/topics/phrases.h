@@ -28,6 +28,13 @@ inline std::string enumeration(std::vector<std::string> names, std::size_t total
   return text;
 }
 
+inline std::string joined_ids(std::span<const NodeId> ids, std::string_view separator) {
+  std::string text;
+  for (const NodeId id : ids) text.append(text.empty() ? "" : separator).append(std::to_string(id.value));
+  return text;
+}
+inline std::string ids_or_none(std::span<const NodeId> ids) { return ids.empty() ? "none" : joined_ids(ids, ","); }
+
 // Returns "broker 1" or "brokers 1, 2 and 3". A long list is cut.
 inline std::string broker_names(std::span<const NodeId> ids, std::size_t most = 10) {
   std::vector<std::string> names;
