@@ -60,7 +60,7 @@ Value value_of(const Metadata& metadata, const QuotaItem& item) {
 Value value_of(const Metadata& metadata, const core::ScramKey& key) {
   const core::ScramCredential* credential = metadata.image.scram().find(key.user, key.mechanism);
   if (credential == nullptr) return {};
-  return Words{fmt::format("{} with {}", core::hidden_value, counted(credential->iterations, "iteration")),
+  return Words{fmt::format("{} with {}", hidden_text, counted(credential->iterations, "iteration")),
                std::string(as_text(credential->stored_key))};
 }
 
@@ -118,7 +118,7 @@ Value config_value(const ConfigItem& item, std::string_view text) {
   const bool is_public = type == core::ConfigResourceType::topic || core::resembles_mark(item.key) ||
                          !core::is_secret_config(static_cast<std::int8_t>(type), item.key, text);
   if (is_public) return std::string(text);
-  return Words{std::string(core::hidden_value), std::string(text)};
+  return Words{std::string(hidden_text), std::string(text)};
 }
 
 Value read(const Metadata& metadata, const Item& item) {

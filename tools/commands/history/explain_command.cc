@@ -54,13 +54,8 @@ void add_min_isr(const core::MinIsr& minimum, const IsrRemedy& remedy, Json& jso
 
 std::string answer_json(const recovery::Copy& copy, const explain::Answer& answer) {
   Json json;
-  json.begin_object()
-      .key("end_offset")
-      .value(copy.end.value)
-      .key("time_ms")
-      .value(copy.time_ms)
-      .key("findings")
-      .begin_array();
+  json.begin_object().key("end_offset").value(copy.end.value).key("time_ms").value(copy.time_ms);
+  json.key("findings").begin_array();
   for (const auto& finding : answer.findings) {
     json.begin_object().key("subject").value(finding.subject).key("state").value(finding.state);
     json.key("offline").value(finding.offline).key("start").array(finding.remedy.start);

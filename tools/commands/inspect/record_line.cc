@@ -19,7 +19,7 @@ constexpr std::int16_t first_control_type = static_cast<std::int16_t>(ControlTyp
 DecodedRecord undecoded(RecordLine line, Bytes value, std::string_view fault) {
   const bool may_be_secret = line.type == "ConfigRecord" || line.type == "UserScramCredentialRecord";
   line.decoded = false;
-  line.data = Json().value(may_be_secret ? std::string(core::hidden_value) : to_base64(value)).take();
+  line.data = Json().value(may_be_secret ? std::string(hidden_text) : to_base64(value)).take();
   return {std::move(line), std::string(fault)};
 }
 
@@ -30,7 +30,7 @@ RecordText config_json(const records::Frame& frame, Arena& arena) {
   auto record = records::decode_body<records::ConfigRecord>(frame, arena);
   if (!record) return std::unexpected(record.error());
   if (record->value && core::is_secret_config(record->resource_type, record->name, *record->value))
-    record->value = core::hidden_value;
+    record->value = hidden_text;
   Json json;
   write_json(json, *record, frame.version);
   return json.take();
@@ -45,7 +45,7 @@ RecordText credential_json(const records::Frame& frame, Arena& arena) {
   write_json(json, *record, frame.version);
   std::string text = json.take();
   for (const std::string_view field : {R"("storedKey":")", R"("serverKey":")"})
-    text.insert(text.rfind(field) + field.size(), core::hidden_value);
+    text.insert(text.rfind(field) + field.size(), hidden_text);
   return text;
 }
 

@@ -32,13 +32,6 @@ void inspect_text(Printer& printer, const std::string& path, std::string_view ki
   printer.end_file(facts);
 }
 
-std::string list_of(const auto& items, auto write_item) {
-  Json json;
-  json.begin_array();
-  for (const auto& item : items) write_item(json, item);
-  return json.end_array().take();
-}
-
 }  // namespace
 
 std::optional<Buffer> read_whole(Printer& printer, const std::string& path) {
@@ -70,32 +63,29 @@ void inspect_meta_properties(Printer& printer, const std::string& path) {
 }
 
 void inspect_quorum_state(Printer& printer, const std::string& path) {
-  inspect_text(
-      printer, path, "quorum state", log::parse_quorum_state, [](Facts& facts, const core::QuorumState& state) {
-        facts.add("data_version", state.kraft_version)
-            .add("leader", state.leader.value)
-            .add("epoch", state.epoch.value);
-        facts.add("voted", state.voted.value);
-        if (state.kraft_version == 0)
-          facts.add_json("voters", list_of(state.voters, [](Json& json, NodeId voter) { json.value(voter.value); }));
-        else facts.add("voted_directory", state.voted_directory.to_string());
-      });
+  inspect_text(printer, path, "quorum state", log::parse_quorum_state,
+               [](Facts& facts, const core::QuorumState& state) {
+                 facts.add("data_version", state.kraft_version)
+                     .add("leader", state.leader.value)
+                     .add("epoch", state.epoch.value);
+                 facts.add("voted", state.voted.value);
+                 if (state.kraft_version == 0) facts.add_json("voters", Json().array(state.voters).take());
+                 else facts.add("voted_directory", state.voted_directory.to_string());
+               });
 }
 
 std::vector<core::EpochStart> inspect_epoch_checkpoint(Printer& printer, const std::string& path) {
   std::vector<core::EpochStart> epochs;
-  inspect_text(printer, path, "epochs", log::parse_epoch_checkpoint,
-               [&](Facts& facts, const std::vector<core::EpochStart>& found) {
-                 epochs = found;
-                 facts.add_json("epochs", list_of(found, [](Json& json, const core::EpochStart& entry) {
-                                  json.begin_object()
-                                      .key("epoch")
-                                      .value(entry.epoch.value)
-                                      .key("start")
-                                      .value(entry.start.value)
-                                      .end_object();
-                                }));
-               });
+  inspect_text(
+      printer, path, "epochs", log::parse_epoch_checkpoint,
+      [&](Facts& facts, const std::vector<core::EpochStart>& found) {
+        epochs = found;
+        Json json;
+        json.begin_array();
+        for (const core::EpochStart& entry : found)
+          json.begin_object().key("epoch").value(entry.epoch.value).key("start").value(entry.start.value).end_object();
+        facts.add_json("epochs", json.end_array().take());
+      });
   return epochs;
 }
 

@@ -12,12 +12,6 @@ constexpr std::string_view standard_authorizer = "org.apache.kafka.metadata.auth
 constexpr std::string_view super_users_key = "super.users";
 constexpr std::string_view allow_everyone_key = "allow.everyone.if.no.acl.found";
 
-// Returns the value of a setting, or "" if the key is not given.
-std::string value_of(const Properties& properties, std::string_view key) {
-  const auto at = properties.find(std::string(key));
-  return at == properties.end() ? "" : std::string(trim(at->second));
-}
-
 std::vector<std::string> read_super_users(const std::string& value, Faults& faults) {
   std::vector<std::string> users = split_list(value, ';');
   for (const std::string& user : users) {
@@ -30,7 +24,7 @@ std::vector<std::string> read_super_users(const std::string& value, Faults& faul
 
 void read_authorizer(const Properties& properties, core::AuthorizerConfig& authorizer, Faults& faults,
                      std::vector<std::string>& notes) {
-  const std::string name = value_of(properties, "authorizer.class.name");
+  const std::string name = Settings(properties).text("authorizer.class.name");
   if (name.empty()) {
     for (const std::string_view key : {super_users_key, allow_everyone_key}) {
       if (properties.contains(std::string(key)))
@@ -44,15 +38,15 @@ void read_authorizer(const Properties& properties, core::AuthorizerConfig& autho
     return;
   }
   authorizer.enabled = true;
-  authorizer.super_users = read_super_users(value_of(properties, super_users_key), faults);
-  authorizer.allow_everyone_if_no_acl_found = lower(value_of(properties, allow_everyone_key)) == "true";
+  authorizer.super_users = read_super_users(Settings(properties).text(super_users_key), faults);
+  authorizer.allow_everyone_if_no_acl_found = lower(Settings(properties).text(allow_everyone_key)) == "true";
 }
 
 void read_tokens(const Properties& properties, core::NodeConfig& node) {
   // Like Kafka 3.9, accept the old name of the key.
   const bool has_new_name = properties.contains("delegation.token.secret.key");
   const std::string secret_key =
-      value_of(properties, has_new_name ? "delegation.token.secret.key" : "delegation.token.master.key");
+      Settings(properties).text(has_new_name ? "delegation.token.secret.key" : "delegation.token.master.key");
   if (!secret_key.empty()) node.delegation_token_secret_key = secret_key;
   const Settings settings(properties);
   settings.integer("delegation.token.max.lifetime.ms", node.delegation_token_max_lifetime_ms);

@@ -13,47 +13,39 @@
 namespace hayward::config {
 namespace {
 
-// Translates the type names in the table of keys, broker_config_keys.inc. engine/core also uses this table, but with
-// its own types.
-namespace type_of {
-constexpr Type boolean = Type::boolean, integer = Type::int32, short_integer = Type::int16, long_integer = Type::int64,
-               floating = Type::number, list = Type::list, string = Type::text, class_name = Type::text,
-               password = Type::password;
-}  // namespace type_of
-
 constexpr std::string_view none{};
 
 // Sorted by name.
 #define KEY(name, type, value, kind, valid, use) \
-  {name, type_of::type, *core::default_in_hayward(name, value), valid, Use::use},
+  {name, Type::type, *core::default_in_hayward(name, value), valid, Use::use},
 constexpr Key keys[] = {
 #include "engine/core/control/configs/broker_config_keys.inc"
 };
 
 constexpr Key own_keys[] = {
-    {"hayward.broker.crash.detection", Type::text, "refused", "[off, refused, disconnected, silent, observe]",
+    {"hayward.broker.crash.detection", Type::string, "refused", "[off, refused, disconnected, silent, observe]",
      Use::honoured},
-    {"hayward.history.bytes", Type::int64, "1073741824", "[0,...]", Use::honoured},
-    {"hayward.history.ms", Type::int64, "172800000", "[0,...]", Use::honoured},
-    {"hayward.http.events", Type::text, "auto", "[auto, all]", Use::honoured},
-    {"hayward.http.listener", Type::text, "", "", Use::honoured},
-    {"hayward.http.topics", Type::text, "auto", "[auto, all, off]", Use::honoured},
-    {"hayward.io.backend", Type::text, "auto", "[auto, io_uring, epoll]", Use::honoured},
+    {"hayward.history.bytes", Type::long_integer, "1073741824", "[0,...]", Use::honoured},
+    {"hayward.history.ms", Type::long_integer, "172800000", "[0,...]", Use::honoured},
+    {"hayward.http.events", Type::string, "auto", "[auto, all]", Use::honoured},
+    {"hayward.http.listener", Type::string, "", "", Use::honoured},
+    {"hayward.http.topics", Type::string, "auto", "[auto, all, off]", Use::honoured},
+    {"hayward.io.backend", Type::string, "auto", "[auto, io_uring, epoll]", Use::honoured},
     {"hayward.jmx.enable", Type::boolean, "false", "", Use::honoured},
     {"hayward.jvm.options.ignore", Type::list, "", "", Use::honoured},
     {"hayward.leader.election.spread", Type::boolean, "false", "", Use::honoured},
-    {"hayward.leader.moves.per.step", Type::int32, "0", "[0,...]", Use::honoured},
-    {"hayward.log.format", Type::text, "text", "[text, json]", Use::honoured},
+    {"hayward.leader.moves.per.step", Type::integer, "0", "[0,...]", Use::honoured},
+    {"hayward.log.format", Type::string, "text", "[text, json]", Use::honoured},
     {"hayward.quorum.fast.failover", Type::boolean, "true", "", Use::honoured},
-    {"hayward.set.aside.bytes", Type::int64, "2147483648", "[0,...]", Use::honoured},
-    {"hayward.set.aside.ms", Type::int64, "604800000", "[-1,...]", Use::honoured},
-    {"hayward.shards", Type::int32, "0", "[0,...,64]", Use::honoured},
+    {"hayward.set.aside.bytes", Type::long_integer, "2147483648", "[0,...]", Use::honoured},
+    {"hayward.set.aside.ms", Type::long_integer, "604800000", "[-1,...]", Use::honoured},
+    {"hayward.shards", Type::integer, "0", "[0,...,64]", Use::honoured},
     {"hayward.shards.pin", Type::boolean, "false", "", Use::honoured},
-    {"hayward.ssl.crl.location", Type::text, "", "", Use::security},
-    {"hayward.topics.max.partitions", Type::int32, "0", "[0,...]", Use::honoured},
-    {"hayward.topics.min.replication.factor", Type::int16, "0", "[0,...]", Use::honoured},
-    {"hayward.topics.name.pattern", Type::text, "", "", Use::honoured},
-    {"hayward.topics.protected", Type::text, "", "", Use::honoured},
+    {"hayward.ssl.crl.location", Type::string, "", "", Use::security},
+    {"hayward.topics.max.partitions", Type::integer, "0", "[0,...]", Use::honoured},
+    {"hayward.topics.min.replication.factor", Type::short_integer, "0", "[0,...]", Use::honoured},
+    {"hayward.topics.name.pattern", Type::string, "", "", Use::honoured},
+    {"hayward.topics.protected", Type::string, "", "", Use::honoured},
 };
 
 // Each unknown key is compared with hundreds of others, so this gives up as soon as the distance must reach `limit`.
@@ -79,9 +71,9 @@ std::optional<double> parse_number(Type type, std::string_view value) {
     return parsed ? std::optional(static_cast<double>(*parsed)) : std::nullopt;
   };
   switch (type) {
-    case Type::int16: return within(std::numeric_limits<std::int16_t>{});
-    case Type::int32: return within(std::numeric_limits<std::int32_t>{});
-    case Type::int64: return within(std::numeric_limits<std::int64_t>{});
+    case Type::short_integer: return within(std::numeric_limits<std::int16_t>{});
+    case Type::integer: return within(std::numeric_limits<std::int32_t>{});
+    case Type::long_integer: return within(std::numeric_limits<std::int64_t>{});
     default: break;
   }
   return parse_double(value);
@@ -90,9 +82,9 @@ std::optional<double> parse_number(Type type, std::string_view value) {
 // Java's name of a number type, as Kafka's error texts use it.
 const char* type_name(Type type) {
   switch (type) {
-    case Type::int16: return "SHORT";
-    case Type::int32: return "INT";
-    case Type::int64: return "LONG";
+    case Type::short_integer: return "SHORT";
+    case Type::integer: return "INT";
+    case Type::long_integer: return "LONG";
     default: return "DOUBLE";
   }
 }
@@ -169,16 +161,15 @@ std::optional<std::string> check_value(const Key& key, std::string_view value, s
     case Type::boolean:
       if (lower(value) != "true" && lower(value) != "false") reason = "Expected value to be either true or false";
       break;
-    case Type::int16:
-    case Type::int32:
-    case Type::int64:
-    case Type::number: reason = check_number(key, value); break;
+    case Type::short_integer:
+    case Type::integer:
+    case Type::long_integer:
+    case Type::floating: reason = check_number(key, value); break;
     case Type::list:
       reason = check_list(key, value);
       if (reason.starts_with("values")) return "Configuration '" + std::string(key.name) + "' " + reason;
       break;
-    case Type::text:
-    case Type::password:
+    default:
       if (!key.valid.empty()) reason = check_choice(key.valid, value);
       break;
   }

@@ -7,9 +7,11 @@
 #include <string>
 #include <string_view>
 
+#include "engine/core/control/configs/config_definition.h"
+
 namespace hayward::config {
 
-enum class Type { boolean, int16, int32, int64, number, list, text, password };
+using Type = core::ConfigType;
 
 enum class Use {
   honoured,  // has the same effect as in Kafka

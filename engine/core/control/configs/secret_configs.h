@@ -9,8 +9,6 @@
 
 namespace hayward::core {
 
-inline constexpr std::string_view hidden_value = hidden_text;
-
 // True for passwords, for URLs, which can contain one, and for every key that Kafka does not define, because it can be
 // the password of a plug-in. `resource_type` is Kafka's id of the type.
 // It is also true if another config of a broker has a secret in its `value` (see secret_parts.h).

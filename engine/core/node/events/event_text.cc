@@ -122,7 +122,7 @@ std::string sentence(const ConfigRecord& r) {
   const std::string subject = "config " + quote(r.name) + " of " + owner;
   if (!r.value) return subject + " was deleted";
   return subject + " was set to " +
-         (is_secret_config(r.resource_type, r.name, *r.value) ? std::string(hidden_value) : quote(*r.value));
+         (is_secret_config(r.resource_type, r.name, *r.value) ? std::string(hidden_text) : quote(*r.value));
 }
 
 template <class Record>

@@ -21,7 +21,7 @@ std::string replaced_by(const records::ConfigRecord& record, const Image& image)
   const auto type = static_cast<ConfigResourceType>(record.resource_type);
   const std::string* value = image.configs().value(type, record.resource_name, record.name);
   if (value == nullptr) return not_set;
-  return is_secret_config(record.resource_type, record.name, *value) ? std::string(hidden_value) : quote(*value);
+  return is_secret_config(record.resource_type, record.name, *value) ? std::string(hidden_text) : quote(*value);
 }
 
 std::string replaced_by(const records::ClientQuotaRecord& record, const Image& image) {
@@ -40,7 +40,7 @@ std::string replaced_by(const records::FeatureLevelRecord& record, const Image& 
 }
 
 std::string replaced_by(const records::UserScramCredentialRecord& record, const Image& image) {
-  return image.scram().find(record.name, record.mechanism) == nullptr ? not_set : std::string(hidden_value);
+  return image.scram().find(record.name, record.mechanism) == nullptr ? not_set : std::string(hidden_text);
 }
 
 // The first new partition of a topic stands for all.

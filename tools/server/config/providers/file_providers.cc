@@ -93,75 +93,68 @@ std::string escape_non_ascii(std::string_view utf8) {
   return escaped;
 }
 
-ProvidedValues not_allowed(const std::string& path) {
-  return {{}, {"The path " + path + " is not allowed to be accessed"}};
+using Provided = std::expected<ProvidedValues, std::string>;
+
+// `path` is the text in the variable, which messages quote.
+Provided read_properties(const fs::path& file, const std::string& path, const std::set<std::string>& keys) {
+  const auto text = read_text(file);
+  const auto properties = text ? parse_properties(escape_non_ascii(*text)) : std::unexpected(PropertiesError{});
+  if (!properties) return std::unexpected("Could not read properties from file " + path);
+  ProvidedValues provided;
+  for (const auto& key : keys)
+    if (const auto at = properties->find(key); at != properties->end()) provided.values[key] = at->second;
+  return provided;
 }
 
-class FileProvider : public ConfigProvider {
- public:
-  explicit FileProvider(AllowedPaths allowed) : allowed_(std::move(allowed)) {}
+Provided read_directory(const fs::path& directory, const std::string& path, const std::set<std::string>& keys) {
+  std::error_code error;
+  if (!fs::exists(directory / ".", error) && error)
+    return ProvidedValues{{}, {"Could not enter the directory " + path + ": " + error.message()}};
+  if (!fs::is_directory(directory, error)) return ProvidedValues{{}, {"The path " + path + " is not a directory"}};
+  ProvidedValues provided;
+  for (const auto& key : keys) {
+    // A key is the name of a file in this directory, never a path.
+    if (key.empty() || key.contains('/') || !fs::is_regular_file(directory / key, error)) continue;
+    auto text = read_text(directory / key);
+    if (!text) return std::unexpected("Could not read file " + (directory / key).string() + " for property " + key);
+    provided.values[key] = std::move(*text);
+  }
+  return provided;
+}
 
-  std::expected<ProvidedValues, std::string> get(const std::string& path,
-                                                 const std::set<std::string>& keys) const override {
-    ProvidedValues provided;
-    if (path.empty()) return provided;
+// Kafka's providers for files and for directories differ only in how they read an allowed path.
+class PathProvider : public ConfigProvider {
+ public:
+  using Read = decltype(&read_properties);
+  PathProvider(AllowedPaths allowed, Read read) : allowed_(std::move(allowed)), read_(read) {}
+
+  Provided get(const std::string& path, const std::set<std::string>& keys) const override {
+    if (path.empty()) return ProvidedValues{};
     const auto allowed = allowed_.find(path);
-    if (!allowed) return not_allowed(path);
-    const auto text = read_text(*allowed);
-    const auto properties = text ? parse_properties(escape_non_ascii(*text)) : std::unexpected(PropertiesError{});
-    if (!properties) return std::unexpected("Could not read properties from file " + path);
-    for (const auto& key : keys)
-      if (const auto at = properties->find(key); at != properties->end()) provided.values[key] = at->second;
-    return provided;
+    if (!allowed) return ProvidedValues{{}, {"The path " + path + " is not allowed to be accessed"}};
+    return read_(*allowed, path, keys);
   }
 
  private:
   AllowedPaths allowed_;
+  Read read_;
 };
 
-class DirectoryProvider : public ConfigProvider {
- public:
-  explicit DirectoryProvider(AllowedPaths allowed) : allowed_(std::move(allowed)) {}
-
-  std::expected<ProvidedValues, std::string> get(const std::string& path,
-                                                 const std::set<std::string>& keys) const override {
-    ProvidedValues provided;
-    if (path.empty()) return provided;
-    const auto directory = allowed_.find(path);
-    if (!directory) return not_allowed(path);
-    std::error_code error;
-    if (!fs::exists(*directory / ".", error) && error)
-      return ProvidedValues{{}, {"Could not enter the directory " + path + ": " + error.message()}};
-    if (!fs::is_directory(*directory, error)) return ProvidedValues{{}, {"The path " + path + " is not a directory"}};
-    for (const auto& key : keys) {
-      // A key is the name of a file in this directory, never a path.
-      if (key.empty() || key.contains('/') || !fs::is_regular_file(*directory / key, error)) continue;
-      auto text = read_text(*directory / key);
-      if (!text) return std::unexpected("Could not read file " + (*directory / key).string() + " for property " + key);
-      provided.values[key] = std::move(*text);
-    }
-    return provided;
-  }
-
- private:
-  AllowedPaths allowed_;
-};
-
-template <class Provider>
-std::expected<std::unique_ptr<ConfigProvider>, std::string> make_with_allowed_paths(const Properties& parameters) {
+std::expected<std::unique_ptr<ConfigProvider>, std::string> make_provider(const Properties& parameters,
+                                                                          PathProvider::Read read) {
   auto allowed = AllowedPaths::parse(parameters);
   if (!allowed) return std::unexpected(allowed.error());
-  return std::make_unique<Provider>(std::move(*allowed));
+  return std::make_unique<PathProvider>(std::move(*allowed), read);
 }
 
 }  // namespace
 
 std::expected<std::unique_ptr<ConfigProvider>, std::string> make_file_provider(const Properties& parameters) {
-  return make_with_allowed_paths<FileProvider>(parameters);
+  return make_provider(parameters, read_properties);
 }
 
 std::expected<std::unique_ptr<ConfigProvider>, std::string> make_directory_provider(const Properties& parameters) {
-  return make_with_allowed_paths<DirectoryProvider>(parameters);
+  return make_provider(parameters, read_directory);
 }
 
 }  // namespace hayward::config
