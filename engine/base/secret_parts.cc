@@ -9,6 +9,7 @@ namespace hayward {
 namespace {
 
 constexpr std::size_t none = std::string_view::npos;
+constexpr std::string_view digits = "0123456789";
 
 // Returns where the word ends that makes `name` the name of a secret, or 0. Each password setting of Kafka has one.
 std::size_t end_of_secret_word(std::string_view name) {
@@ -21,26 +22,39 @@ std::size_t end_of_secret_word(std::string_view name) {
 }
 
 std::size_t end_of_word(std::string_view text, std::size_t at) {
-  while (at < text.size() && (is_letter(text[at]) || std::string_view("0123456789._-").contains(text[at]))) ++at;
+  while (at < text.size() &&
+         (is_letter(text[at]) || digits.contains(text[at]) || std::string_view("._-").contains(text[at])))
+    ++at;
   return at;
 }
 
-bool has_at(std::string_view text, std::size_t at, char sign) { return at < text.size() && text[at] == sign; }
+bool has_at(std::string_view text, std::size_t at, std::string_view signs) {
+  return at < text.size() && signs.contains(text[at]);
+}
 
-// Returns where the credentials before the "@" at `end` begin, or none. Without a scheme, they need the form
-// name:password@host:port, which voters (1@host:port) and principals (User:alice@EXAMPLE.COM) do not have.
+// People forget to escape "/", "#" and "@" in a password, so the last "@" counts, except that of a voter (1@host:port).
+std::size_t end_of_credentials(std::string_view text, bool is_url) {
+  const bool has_voters = has_at(text, text.find_first_not_of(digits), "@");  // their list can lack a comma
+  std::size_t at = text.rfind('@');
+  for (; at != none && !is_url; at = text.substr(0, at).rfind('@')) {
+    const std::size_t before = text.substr(0, at).find_last_not_of(digits);
+    if (before != none && (before + 1 == at || !has_at(text, before, has_voters ? ",; :" : ",; \"'/"))) break;
+  }
+  return text.starts_with("file:") || text.starts_with('/') || text.contains("RULE:") ? none : at;
+}
+
+// Without a scheme, a port or a path must follow, because a principal such as User:alice@EXAMPLE.COM has none.
 std::size_t begin_of_credentials(std::string_view text, std::size_t end, bool is_url) {
-  const std::size_t colon = text.find(':'), scheme = text.find("://");
-  if (end == none || text.starts_with("file:") || (!is_url && text.find('@') < colon)) return none;
-  if (scheme < end) return scheme + 3;
+  if (end == none) return none;
+  if (const std::size_t scheme = text.find("://"); scheme < end) return scheme + 3;
   if (is_url) return 0;
-  return has_at(text, end_of_word(text, end + 1), ':') || has_at(text, end + 1, '[') ? colon + 1 : none;
+  return text.contains(':') && has_at(text, end_of_word(text, end + 1), ":/[") ? text.find(':') + 1 : none;
 }
 
 // A sign within the credentials begins a query only if a parameter follows, as in "?mail=a@b&key=c".
 std::size_t begin_of_query(std::string_view text, std::size_t end_of_credentials) {
   for (std::size_t at = text.find_first_of("?#&"); at != none; at = text.find_first_of("?#&", at + 1)) {
-    if (at >= end_of_credentials || has_at(text, end_of_word(text, at + 1), '=')) return at + 1;
+    if (at >= end_of_credentials || has_at(text, end_of_word(text, at + 1), "=")) return at + 1;
   }
   return none;
 }
@@ -49,7 +63,8 @@ std::size_t begin_of_secret_option(std::string_view text) {
   for (std::size_t at = 0, end = 0; at < text.size(); at = end + 1) {
     end = end_of_word(text, at);
     if (!is_name_of_secret(text.substr(at, end - at))) continue;
-    if (const std::size_t sign = text.find_first_not_of(' ', end); has_at(text, sign, '=')) return sign + 1;
+    const std::size_t sign = text.find_first_not_of(" \"", end);
+    if (has_at(text, sign, has_at(text, end, "\"") ? ":=" : "=")) return sign + 1;
   }
   return none;
 }
@@ -72,14 +87,15 @@ std::vector<std::string_view> secret_parts(std::string_view key, std::string_vie
     at = text.find("-----END", content);
     mark(content, at);
   }
+  mark(text.find("LS0tLS1CRUdJTi"), none);  // "-----BEGIN" in base64, as in a Secret of Kubernetes
   // A password can contain spaces and quotes, so nobody knows where it ends.
   mark(begin_of_secret_option(text), none);
-  // People forget to escape "/", "#" and "@" in a password, so the last "@" counts.
   const bool is_url = key.ends_with(".url");
-  const std::size_t last_at = text.rfind('@'), credentials = begin_of_credentials(text, last_at, is_url);
-  mark(credentials, last_at);
-  if (is_url || text.contains("http://") || text.contains("https://"))
-    mark(begin_of_query(text, credentials == none ? 0 : last_at), none);
+  const std::string_view address = text.substr(0, is_url ? none : text.find(" #"));  // the rest was meant as a comment
+  const std::size_t at_sign = end_of_credentials(address, is_url);
+  const std::size_t credentials = begin_of_credentials(address, at_sign, is_url);
+  mark(credentials, at_sign);
+  if (is_url || address.contains("://")) mark(begin_of_query(address, credentials == none ? 0 : at_sign), none);
 
   std::vector<std::string_view> parts;
   for (std::size_t begin = 0, end = 0; begin < text.size(); begin = ++end) {

@@ -160,6 +160,8 @@ def test_mistyped_lines(sweep):
     strays = [PEM, JAAS.replace(" ", "\n"), f"{BASE64} {BASE64}", f"{MARK}B== -----END", f'{MARK} {MARK}";', f"{MARK}.x:{MARK}"]
     for end in ("\n", "\r\n", " \\ \n"):
         assert "did you mean ssl.key.password?" in sweep.check({}, more="\n".join(typed + strays).replace("\n", end))
+    for start in ("plugin.key=" + PEM.replace("\n", " ") + " ", '"'):
+        assert "without a known key" in sweep.check({}, more=f"{start}-----BEGIN KEY-----\n{BASE64} {BASE64}\n")
     sweep.check({}, more=f"ssl.keystore.location={sweep.store}\\\nssl.key.password={PASSWORD}")
     for words in ([f"ssl.key.password{sign}{PASSWORD}"] for sign in (":", " ", "")):
         assert "expected key=value" in sweep.check({}, "--override", *words)
@@ -309,6 +311,8 @@ def test_harmless_values_are_shown(sweep):
     assert "in capitals, such as PLAIN, found plain" in sweep.ask({"sasl.mechanism": "plain"}, "status")
     for key in ("KAFKA_NODE_ID", "listners", "plugin.s3.secret.access.key", "Node.Id", "log4j.rootLogger", "maxConnections", "Plugin.apiKey"):
         assert f"unknown key {key} " in sweep.check({key: PASSWORD})
+    assert "rsm.config.s3.url" in sweep.check({"rsm.config.s3.url": ""})
+    assert 'found "node.id:3"' in sweep.check({}, "--override", "node.id:3")
     sweep.assert_no_leaks()
 
 

@@ -34,11 +34,8 @@ std::string command_after_check(const CheckArguments& arguments, const check::Fi
                                   (arguments.options.kafka.empty() ? "KAFKA" : as_shell_word(arguments.options.kafka)) +
                                   "/bin/kafka-server-start.sh ";
   command += as_shell_word(arguments.options.config);
-  for (const std::string& setting : arguments.overrides) {
-    const std::size_t equals = setting.find('=');
-    command += " --override " +
-               as_shell_word(config::shown_key(setting.substr(0, equals), setting.substr(equals + 1)) + "=...");
-  }
+  for (const std::string& setting : arguments.overrides)
+    command += " --override " + as_shell_word(config::shown_override(setting) + "=...");
   return command;
 }
 

@@ -114,7 +114,9 @@ std::optional<std::string> check_topic_pattern(const Key& key, std::string_view 
 
 bool has_part_of_pem(const Properties::value_type& setting) {
   const auto& [name, value] = setting;
-  return name == "-----BEGIN" || (value.contains("-----BEGIN") && !value.contains("-----END"));
+  const std::size_t last = value.rfind("-----BEGIN");
+  return name.contains("-----BEGIN") ||
+         (last != std::string::npos && value.find("-----END", last) == std::string::npos);
 }
 
 class KeyChecks {

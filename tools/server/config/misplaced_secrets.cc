@@ -58,8 +58,14 @@ bool may_be_rest_of_value(std::string_view name, std::string_view value, bool in
 }
 
 std::string shown_key(std::string_view name, std::string_view value) {
-  if (type_of_setting(name)) return std::string(name);
-  return may_be_rest_of_value(name, value) ? std::string(hidden_text) : shown_name(name, value);
+  return type_of_setting(name) ? std::string(name) : shown_name(name, value);
+}
+
+std::string shown_override(std::string_view item) {
+  const std::string_view key = item.substr(0, item.find('=')),
+                         value = item.substr(std::min(key.size() + 1, item.size()));
+  const bool is_key = type_of_setting(key) || !may_be_rest_of_value(key.substr(0, key.find(':')), value);
+  return is_key && !key.empty() ? shown_key(key, value) : std::string(hidden_text);
 }
 
 }  // namespace hayward::config

@@ -21,16 +21,10 @@ void note_mistakes_in_patterns(const Settings& s, const Properties& raw, std::ve
     if (value.empty()) continue;
     const auto read = TopicPattern::read(value);
     if (!read || read->mistake.empty()) continue;
-    if (!secret_parts(key, value).empty()) {
-      notes.push_back(std::string(key) +
-                      " is probably a mistake: expected a pattern of topics, found what looks like a secret");
-      continue;
-    }
-    // The reason quotes the value, and the value of a config provider stays out of the log.
-    const bool from_provider = Settings(raw).text(key) != value;
-    notes.push_back(std::string(key) +
-                    " is probably a mistake: " + (from_provider ? "`hayward status` shows the reason" : read->mistake) +
-                    " (docs/operating/topics.md)");
+    // The reason quotes the value, but secrets and the values of config providers stay out of the log.
+    const bool is_hidden = Settings(raw).text(key) != value || !secret_parts(key, value).empty();
+    notes.push_back(std::string(key) + " is probably a mistake: " +
+                    (is_hidden ? "`hayward status` shows the reason" : read->mistake) + " (docs/operating/topics.md)");
   }
 }
 

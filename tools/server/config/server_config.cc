@@ -245,10 +245,8 @@ std::expected<Properties, Faults> load_properties(const std::string& path, const
         Faults{path + ", line " + std::to_string(properties.error().line) + ": " + properties.error().what});
   for (const auto& item : overrides) {
     const auto equals = item.find('=');
-    // Anything but a known key may be the rest of a password with a space.
-    const std::string shown = type_of_setting(item) ? item : std::string(hidden_text);
     if (equals == std::string::npos || equals == 0)
-      return std::unexpected(Faults{"--override: expected key=value, found \"" + shown + "\""});
+      return std::unexpected(Faults{"--override: expected key=value, found \"" + shown_override(item) + "\""});
     (*properties)[item.substr(0, equals)] = item.substr(equals + 1);
   }
   hide_misplaced_secrets(*properties);
