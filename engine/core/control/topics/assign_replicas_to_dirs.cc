@@ -20,8 +20,18 @@ bool has_lost_directory(const HandlerContext& context, NodeId broker, DirectoryI
          !std::ranges::binary_search(context.copied_directories, LostDirectory{broker, stored});
 }
 
+// An empty broker has no logs to load, so it tends to be ready before one that has the records. That one is elected
+// when it is unfenced.
+bool has_starting_replica(const Partition& partition, const HandlerContext& context, const HasSession& has_session) {
+  return std::ranges::any_of(partition.replicas(), [&](NodeId id) {
+    const BrokerRegistration* broker = context.image.cluster().broker(id);
+    return broker != nullptr && broker->fenced && !broker->in_controlled_shutdown &&
+           broker->has_online_dir(*partition.directory_of(id)) && has_session && has_session({id, broker->epoch});
+  });
+}
+
 ErrorCode assign(NodeId broker, DirectoryId directory, const Topic* topic, const Partition* partition,
-                 PartitionChanges& changes) {
+                 const HasSession& has_session, PartitionChanges& changes) {
   if (topic == nullptr) return ErrorCode::unknown_topic_id;
   if (partition == nullptr) return ErrorCode::unknown_topic_or_partition;
   if (!changes.now(*partition).is_replica(broker)) return ErrorCode::not_leader_or_follower;
@@ -30,9 +40,10 @@ ErrorCode assign(NodeId broker, DirectoryId directory, const Topic* topic, const
   if (has_lost_directory(changes.context(), broker, *changes.now(*partition).directory_of(broker), directory))
     builder.directory_after_loss(broker, directory);
   else builder.directory(broker, directory);
-  // Until this report, the replica could not lead, so the election that came with its broker's return has passed it
-  // over.
-  if (!changes.now(*partition).has_leader()) builder.election(changes.election_of(*topic));
+  // The election at the broker's return had to pass this replica over.
+  const Partition& now = changes.now(*partition);
+  if (!now.has_leader() && !has_starting_replica(now, changes.context(), has_session))
+    builder.election(changes.election_of(*topic));
   changes.add(*partition, builder);
   return ErrorCode::none;
 }
@@ -40,7 +51,8 @@ ErrorCode assign(NodeId broker, DirectoryId directory, const Topic* topic, const
 }  // namespace
 
 AssignReplicasToDirsResponse assign_replicas_to_dirs(const HandlerContext& context,
-                                                     const AssignReplicasToDirsRequest& request, RecordList& records) {
+                                                     const AssignReplicasToDirsRequest& request, RecordList& records,
+                                                     const HasSession& has_session) {
   AssignReplicasToDirsResponse response;
   const Cluster& cluster = context.image.cluster();
   if (!records.metadata_version().directory_assignment()) {
@@ -66,7 +78,7 @@ AssignReplicasToDirsResponse assign_replicas_to_dirs(const HandlerContext& conte
         answer.partition_index = data.partition_index;
         const Partition* partition =
             topic == nullptr ? nullptr : changes.topics().partition(*topic, data.partition_index);
-        answer.error_code = assign(request.broker_id, directory.id, topic, partition, changes);
+        answer.error_code = assign(request.broker_id, directory.id, topic, partition, has_session, changes);
         if (answer.error_code == ErrorCode::none && !online) offline.push_back(partition);
       }
     }

@@ -203,7 +203,13 @@ Outcome handle_allocate_producer_ids(HandlerCall& call) {
   return change_metadata<AllocateProducerIdsRequest>(call, allocate_producer_ids, broker_change);
 }
 Outcome handle_assign_replicas_to_dirs(HandlerCall& call) {
-  return change_metadata<AssignReplicasToDirsRequest>(call, assign_replicas_to_dirs, broker_change);
+  const auto decide = [&](const HandlerContext& context, const auto& request, RecordList& records) {
+    return assign_replicas_to_dirs(context, request, records, [&](BrokerIncarnation broker) {
+      const BrokerState state = call.node.brokers.states.of(broker);
+      return state.leased && !state.fenced_early();
+    });
+  };
+  return change_metadata<AssignReplicasToDirsRequest>(call, decide, broker_change);
 }
 Outcome handle_alter_partition(HandlerCall& call) {
   AlterPartitionRequest request;

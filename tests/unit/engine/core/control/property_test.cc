@@ -33,10 +33,7 @@ class RandomOperator {
       case 8: elect(); break;
       default: alter(); break;
     }
-    cluster_.run([](const HandlerContext& c, RecordList& r) {
-      PartitionChanges changes(c, r);
-      return elect_unclean_leaders(0, SIZE_MAX, changes);
-    });
+    scan();
     EXPECT_TRUE(cluster_.lines.empty()) << "an election has waited for the periodic scan: " << cluster_.lines[0];
   }
   std::uint64_t state() const { return cluster_.image.hash(); }
@@ -58,6 +55,12 @@ class RandomOperator {
   }
   std::string name() { return "t" + std::to_string(prng_.below(8)); }
 
+  void scan() {
+    cluster_.run([](const HandlerContext& c, RecordList& r) {
+      PartitionChanges changes(c, r);
+      return elect_unclean_leaders(0, SIZE_MAX, changes);
+    });
+  }
   void create() {
     messages::CreateTopicsRequest request;
     auto& topic = request.topics.push_back(cluster_.arena);
@@ -118,6 +121,7 @@ class RandomOperator {
       config.value = prng_.chance(1, 2) ? "true" : "false";
     }
     cluster_.run([&](const HandlerContext& c, RecordList& r) { return incremental_alter_configs(c, request, r); });
+    scan();  // as in Java, a changed config waits for it
   }
   void assign() {
     const Partition* partition = any_partition();

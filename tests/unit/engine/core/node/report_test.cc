@@ -7,6 +7,8 @@
 
 #include "engine/core/node/append.h"
 #include "engine/core/node/node_state.h"
+#include "schemas/messages/assign_replicas_to_dirs_request.h"
+#include "schemas/messages/assign_replicas_to_dirs_response.h"
 #include "schemas/records/frame.h"
 #include "schemas/records/partition_change_record.h"
 #include "schemas/records/partition_record.h"
@@ -126,6 +128,39 @@ TEST_F(UncleanElections, TheWarningAboutSeveralReplicasLastsAsLongAsTheAlert) {
   restart_after_crash(2);
   EXPECT_EQ(report_after(599).recent_unclean_elections, 2u);
   EXPECT_EQ(report_after(1).recent_unclean_elections, 0u);
+}
+
+TEST_F(UncleanElections, AnEmptyDiskDoesNotOvertakeABrokerThatLoadsItsLogs) {
+  machine.config.static_configs["unclean.leader.election.enable"] = "true";
+  machine.restart_and_start();
+  for (const bool is_starting : {true, false}) {
+    const std::string topic_name = is_starting ? "kept" : "lost";
+    create_topic(topic_name, 1, {2, 1});
+    lose(1);
+    lose(2);
+    if (is_starting) {
+      ASSERT_EQ(register_broker(2, ++incarnation).error_code, ErrorCode::none);
+      finish();
+      BrokerHeartbeatRequest loading = heartbeat(2);
+      loading.want_fence = true;
+      machine.asked<BrokerHeartbeatResponse>(loading);
+    }
+    BrokerRegistrationRequest emptied = registration(1, ++incarnation);
+    emptied.log_dirs[0] = DirectoryId{Uuid{78, incarnation}};
+    ASSERT_EQ(machine.asked<BrokerRegistrationResponse>(emptied).error_code, ErrorCode::none);
+    finish();
+    beat(1);
+    finish();
+    AssignReplicasToDirsRequest report{NodeId{1}, broker(1).epoch};
+    auto& listed = report.directories.push_back(arena, {emptied.log_dirs[0], {}});
+    listed.topics.push_back(arena, {image().topics().find(topic_name)->id, {}}).partitions.push_back(arena);
+    ASSERT_EQ(machine.asked<AssignReplicasToDirsResponse>(report).error_code, ErrorCode::none);
+    EXPECT_EQ(partition(topic_name, 0).leader, is_starting ? no_node : NodeId{1});
+    if (!is_starting) break;
+    beat(2);
+    finish();
+    EXPECT_EQ(partition(topic_name, 0).leader, NodeId{2});
+  }
 }
 
 using CatchingUp = ScriptedVoter;
