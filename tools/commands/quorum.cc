@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cstdio>
 
 #include "tools/commands/access_flags.h"
@@ -210,8 +212,8 @@ int remove(const QuorumOptions& options) {
 
 int transfer(const QuorumOptions& options) {
   const auto wanted = options.node < 0 ? std::nullopt : std::optional(NodeId{options.node});
-  // A person who gives no argument at all may only be trying the command.
-  const bool asks = !options.has_arguments && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
+  // A person who gives no argument at all may only be trying the command. Any redirection is the sign of a script.
+  const bool asks = !options.has_arguments && std::ranges::all_of(std::array{0, 1, 2}, ::isatty);
   const auto done = transfer_leadership(options.change, wanted, asks);
   if (!done) return report_error(done.error().exit_code, done.error().line);
   return finish(options, done->view, fmt::format("{} is the leader", done->leader.value));

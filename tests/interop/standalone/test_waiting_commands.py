@@ -1,6 +1,8 @@
 """No command waits in silence for an address at which nobody answers."""
 import contextlib
+import os
 import pathlib
+import pty
 import select
 import socket
 import subprocess
@@ -45,24 +47,30 @@ def test_each_command_names_the_address_long_before_its_timeout(tmp_path: pathli
         waiting = [name.removeprefix("hayward ") for name, text in reference.help_texts() if "\n  --timeout-ms " in text]
         assert waiting and [name for name in waiting if not any(command.startswith(name) for command in commands)] == []
 
-        processes = {}
+        processes, errors = {}, {}
         for command in commands:
+            ours, theirs = os.pipe() if command.startswith("replicas") else pty.openpty()
+            errors[command] = cleanup.enter_context(open(ours))
+            cleanup.callback(os.close, theirs)
             processes[command] = cleanup.enter_context(subprocess.Popen(
                 [HAYWARD, *command.split(), "--timeout-ms", "600000"], cwd=tmp_path, text=True,
-                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=theirs))
             cleanup.callback(processes[command].kill)
         for command, process in processes.items():
-            assert process.stdout and process.stderr
+            assert process.stdout
             if not accepts and command.startswith(("status --controller", "status --json", "load", "check")):  # they try only once
-                assert address in "".join(process.communicate(timeout=60)) and process.returncode == 4, command
+                assert address in process.communicate(timeout=60)[0] or address in errors[command].readline(), command
+                assert process.returncode == 4, command
             elif not accepts and "--watch" in command:
                 assert select.select([process.stdout], [], [], 60)[0], f"{command} is silent"
             else:
-                assert select.select([process.stderr], [], [], 60)[0], f"{command} is silent"
-                assert "127.0.0.1:" in process.stderr.readline() and process.poll() is None, command
+                assert select.select([errors[command]], [], [], 60)[0], f"{command} is silent"
+                assert "127.0.0.1:" in errors[command].readline() and process.poll() is None, command
                 assert "--json" not in command or not select.select([process.stdout], [], [], 0)[0]
 
 
-def test_a_broker_that_answers_causes_no_notice() -> None:
+def test_a_broker_that_answers_causes_no_warning_and_a_script_gets_only_the_error_of_a_slow_search() -> None:
     with MockBrokers([1], {}) as brokers:
-        assert any(run("replicas", "status", "--bootstrap-server", brokers.bootstrap).stderr == "" for _ in range(3))  # a machine can stall
+        done = run("replicas", "status", "--bootstrap-server", brokers.bootstrap)
+        assert done.returncode == 0 and "Trying again" not in done.stderr
+    assert run("quorum", "status", "--controller", f"127.0.0.1:{free_port()}", "--timeout-ms", 1500).stderr.count("\n") == 1

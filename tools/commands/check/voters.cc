@@ -31,7 +31,7 @@ std::vector<std::string> other_controllers(const config::ServerConfig& settings,
 // Any response to this request shows that the other side has accepted our certificate and our login.
 std::expected<ErrorCode, std::string> log_in(const std::string& address, const ClientSecurity& security,
                                              int timeout_ms) {
-  const auto notice = say_if_slow("still looking for a controller at " + address);
+  const auto notice = announce_search("a controller", address);
   auto client = Client::connect(address, timeout_ms, security);
   if (!client) return std::unexpected(client.error().line);
   Arena arena;

@@ -2,9 +2,9 @@
 #include "tools/lib/client/controller_access.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cctype>
 #include <condition_variable>
 
@@ -62,8 +62,7 @@ std::jthread say_if_slow(const std::string& line) {
 }
 
 std::jthread announce_search(const std::string& what, const std::string& addresses) {
-  static std::atomic_flag has_searched;
-  return has_searched.test_and_set() ? std::jthread() : say_if_slow("still looking for " + what + " at " + addresses);
+  return ::isatty(STDERR_FILENO) == 1 ? say_if_slow("still looking for " + what + " at " + addresses) : std::jthread();
 }
 
 std::string as_shell_word(const std::string& text) {

@@ -43,7 +43,7 @@ void announce_cluster(const ControllerAccess& access, const std::string& cluster
 
 // Prints `line` on standard error if the result still exists after a second. The caller can block meanwhile.
 [[nodiscard]] std::jthread say_if_slow(const std::string& line);
-// The same for the first search of a command. A later one can wait for an election that the command has caused.
+// The same, but only on a terminal. An election can take a second, and scripts may take any line for an error.
 [[nodiscard]] std::jthread announce_search(const std::string& what, const std::string& addresses);
 
 // Quotes `text` if a shell would not take it as one literal word.

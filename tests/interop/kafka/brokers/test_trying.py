@@ -31,13 +31,13 @@ def all_commands():
 
 
 def at_a_terminal(command, answer, **options):
-    """Types the answer ahead. The result's `stderr` is what the terminal has shown."""
+    """Types the answer ahead. Both outputs of the result are what the terminal has shown."""
     screen, terminal = pty.openpty()
     with open(screen, "r+b", buffering=0) as device, open(terminal, "rb"):
         device.write(f"{answer}\n".encode())
-        done = subprocess.run(command, stdin=terminal, stderr=terminal, stdout=subprocess.PIPE, text=True, timeout=120, **options)
+        done = subprocess.run(command, stdin=terminal, stderr=terminal, stdout=terminal, timeout=120, **options)
         os.write(terminal, b"\0")
-        done.stderr = b"".join(iter(lambda: device.read(1), b"\0")).decode()
+        done.stdout = done.stderr = b"".join(iter(lambda: device.read(1), b"\0")).decode()
     return done
 
 
@@ -91,9 +91,10 @@ def test_no_command_without_arguments_changes_a_cluster(cluster, tmp_path_factor
                               (False, lambda: run("quorum", "transfer", inside=inside)),
                               (False, lambda: run("quorum", "transfer", inside=inside, HAYWARD_CONTROLLER=ADDRESSES)),
                               (False, lambda: at_a_terminal([*bare, "--controller", ADDRESSES], "")),
-                              (False, lambda: at_a_terminal(["sh", "-c", 'exec "$@" 2> /dev/null', "sh", *bare], ""))):
+                              (False, lambda: at_a_terminal(["sh", "-c", 'exec "$@" 2> /dev/null', "sh", *bare], "")),
+                              (False, lambda: at_a_terminal(["sh", "-ec", 'told=$("$@"); echo "$told"', "sh", *bare], ""))):
             before = json.loads(run_until(0, "", "quorum", "status", "--json", inside=inside).stdout)["leader"]
             done = transfer()
-            assert done.returncode == 0 and re.match(rf"(?!{before})\d+ is the leader", done.stdout), done
+            assert done.returncode == 0 and re.search(rf"\b(?!{before})\d+ is the leader", done.stdout), done
             assert (f"lead instead of {before}: " in done.stderr) == ask, done
         assert run("load", "--phases", "register", inside=inside).returncode == 0, "a script with arguments still works"

@@ -41,7 +41,7 @@ Connection& Connections::any() {
   if (any_) return *any_;
   constexpr int one_of_several_ms = 2000;
   constexpr std::size_t most_errors = 3;
-  const auto notice = announce_search("a broker", fmt::format("{}", fmt::join(candidates_, ",")));
+  const auto notice = say_if_slow(fmt::format("still looking for a broker at {}", fmt::join(candidates_, ",")));
   std::vector<std::string> errors;
   std::ptrdiff_t refusals = 0;  // they come first in `errors`
   bool is_second_pass = false;
