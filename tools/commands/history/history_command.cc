@@ -109,11 +109,11 @@ int run_history(HistoryArguments& arguments) {
     const history::Bound& since = question.window.since;
     arguments.source.options.older_records = {most_older_bytes, since.time_ms, since.offset};
     copy = read_logs(arguments);
-    question.may_allow_everyone = arguments.allow_everyone != "false";
+    question.may_allow_everyone = arguments.allow_everyone == "true";
+    question.assumes_denial = !arguments.allow_everyone;
     if (!arguments.undo || arguments.source.temporary == nullptr) return;
     auto& target = quorum.emplace(arguments.source.options, *arguments.source.temporary, copy.cluster_id);
-    question.relies_on_controller = !arguments.allow_everyone && !target.may_allow_everyone();
-    if (question.relies_on_controller) question.may_allow_everyone = false;
+    if (!arguments.allow_everyone) question.may_allow_everyone = target.may_allow_everyone();
     if (!arguments.apply) return;
     target.announce();
     const std::function<void()> confirm = [&] {
@@ -195,7 +195,7 @@ void add_history(CLI::App& app, Command& chosen) {
       ->needs("--apply");
   add_optional(*command, "--allow-everyone", arguments->allow_everyone,
                "the value of allow.everyone.if.no.acl.found on the nodes;\n"
-               "default: true, unless the controller shows that it is false")
+               "default: the controller's, or false with --from alone")
       ->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case))
       ->needs("--undo");
   arguments->source.add_flags(*command);

@@ -24,9 +24,9 @@ struct Question {
   View view = View::changes;
   bool json = false;
   ToolAccess tools{};
-  bool is_live = false;               // the copy was just fetched from a leader, which may have older records
-  bool may_allow_everyone = true;     // see OrderRules
-  bool relies_on_controller = false;  // only the controller's settings have said that this is false
+  bool is_live = false;            // the copy was just fetched from a leader, which may have older records
+  bool may_allow_everyone = true;  // see OrderRules
+  bool assumes_denial = false;     // if it is false, the user has not said so
   const Applying* applying = nullptr;
   std::vector<std::string> warnings{};  // about the arguments
 };
