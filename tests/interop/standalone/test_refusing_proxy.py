@@ -9,6 +9,7 @@ import time
 import pytest
 
 from tests.harness import scrape, wire
+from tests.harness.commands import run
 from tests.harness.model_brokers import ModelBrokers, heartbeat, registration
 from tests.harness.ports import close_in_order
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until, write_properties
@@ -122,6 +123,8 @@ def test_a_proxy_that_resets_and_refuses_fences_no_broker(quorum, brokers, refus
         leader = watched_by(quorum, brokers, told)
         brokers.refuse(*refused)
         wait_in_epoch(quorum, told, leader.log, lambda: metric(leader, "hayward_unwatched_brokers") == len(refused))
+        shown = " ".join(run("status", "--controller", leader.bootstrap).stdout.split())
+        assert shown.count("not watched") == 1 and ", ".join(f"127.0.0.1:{brokers.ports[node]}" for node in refused) in shown, shown
         time.sleep(1)  # longer than the other brokers need to fetch again
         watched_by(quorum, brokers, told)
         assert metric(leader, "hayward_early_fences_total") == 0

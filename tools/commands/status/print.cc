@@ -176,10 +176,10 @@ std::string crash_lines(const core::Report& report) {
     for (const core::Report::Broker& broker : report.brokers) {
       if (!broker.unwatched_at || broker.unwatched_at->empty() == was_tried) continue;
       ids.push_back(broker.id);
-      if (was_tried && std::ranges::count(addresses, *broker.unwatched_at) == 0)
-        addresses.push_back(*broker.unwatched_at);
+      addresses.push_back(*broker.unwatched_at);
     }
     if (ids.empty()) continue;
+    if (std::ranges::count(addresses, addresses[0]) == std::ssize(addresses)) addresses.resize(1);
     text += list_lines(terminal::format("           {} {} {}", broker_names(ids, ids.size()),
                                         ids.size() == 1 ? "is" : "are",
                                         unwatched_text(ids.size(), fmt::to_string(fmt::join(addresses, ", ")))));
