@@ -38,7 +38,9 @@ std::size_t end_of_credentials(std::string_view text, bool is_url) {
   std::size_t at = text.rfind('@');
   for (; at != none && !is_url; at = text.substr(0, at).rfind('@')) {
     const std::size_t before = text.substr(0, at).find_last_not_of(digits);
-    if (before != none && (before + 1 == at || !has_at(text, before, has_voters ? ",; :" : ",; \"'/"))) break;
+    const bool begins_item = before == none || has_at(text, before, has_voters ? ",; :" : ",; \"'") ||
+                             text.substr(0, before + 1).ends_with("://");
+    if (!begins_item || before + 1 == at) break;
   }
   return text.starts_with("file:") || text.starts_with('/') || text.contains("RULE:") ? none : at;
 }

@@ -18,6 +18,7 @@ TEST(SecretParts, WhatHasTheSyntaxOfASecretIsHidden) {
            {"https://host/?key=a@b", "https://[hidden]"},
            {"me@corp.com:123@host:9093", "me@corp.com:[hidden]@host:9093"},
            {"1@me:abc@host:9093,2@b:9093", "1@me:[hidden]@host:9093,2@b:9093"},
+           {"https://me:a/12@host", "https://[hidden]@host"},
            {"me:abc@host/path", "me:[hidden]@host/path"},
            {"HTTPS://host/?key=a # a comment", "HTTPS://host/?[hidden]"},
            {R"({"client_secret": "abc"})", R"({"client_secret":[hidden])"},
