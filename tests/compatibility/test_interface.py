@@ -24,6 +24,11 @@ def test_nothing_that_was_released_is_missing(observed):
     assert sorted(interface.released() - observed) == []
 
 
+def test_no_flag_has_a_digit(observed):
+    """An error message would hide the rest of its name, as if that were a value (tools/commands/arguments.cc)."""
+    assert matches(r"flag hayward.* (-\S*\d\S*)", observed) == set()
+
+
 def test_the_json_of_each_command_is_observed(observed):
     """The keys `done` and `error` do not count, because a command also prints them if it fails at once."""
     commands = matches(r"flag hayward (.+) --json", observed)

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <cmath>
 #include <csignal>
 #include <cstdio>
 #include <expected>
@@ -37,13 +38,21 @@ namespace hayward::tools {
 namespace {
 
 // Why these options contradict each other; empty if they do not.
-std::string conflict(const LoadOptions& load, std::size_t threads) {
+std::string conflict(const LoadCommandOptions& options) {
+  const LoadOptions& load = options.run.load;
   const auto has = [&](PhaseKind phase) { return std::ranges::find(load.phases, phase) != load.phases.end(); };
   if (load.kill > load.brokers) return "--kill: expected at most the value of --brokers";
   if (has(PhaseKind::kill) && load.kill == 0) return "--phases: the phase kill needs --kill N";
   if (load.survivors_percent >= 0 && load.kill == 0) return "--survivors needs --kill N";
   if (load.crash && !has(PhaseKind::kill)) return "--crash needs the phase kill in --phases";
-  if (threads > load.brokers) return "--threads: expected at most the value of --brokers";
+  if (options.run.threads > load.brokers) return "--threads: expected at most the value of --brokers";
+  if (load.sweep.empty()) return {};
+  if (!has(PhaseKind::unfence) || load.kill == load.brokers)
+    return "--sweep needs the phase unfence, and a living broker";
+  if (!(load.sweep.front() * load.duration_s >= 100)) return "--sweep: a p99 needs 100 heartbeats within --duration";
+  if (std::isnan(options.p99_limit_ms)) return "--latency-limit-ms: expected a number";
+  if (std::ranges::adjacent_find(load.sweep, std::greater_equal()) != load.sweep.end())
+    return "--sweep: expected each rate to be higher than the one before it";
   return {};
 }
 
@@ -288,8 +297,7 @@ int run_load_command(LoadCommandOptions options) {
     if (!threshold) return report_error(exit_usage, "--fail-if " + threshold.error());
     thresholds.push_back(std::move(*threshold));
   }
-  if (const std::string wrong = conflict(load, options.run.threads); !wrong.empty())
-    return report_error(exit_usage, wrong);
+  if (const std::string wrong = conflict(options); !wrong.empty()) return report_error(exit_usage, wrong);
   if (!options.remove_topics.empty() && !is_topic_prefix_of_run(options.remove_topics))
     return report_error(exit_usage, "--remove-topics: expected the prefix of one run, such as load-0123abcd-, found " +
                                         options.remove_topics);
@@ -351,6 +359,7 @@ int run_load_command(LoadCommandOptions options) {
       outcome->cautions.push_back(std::move(warning));
   }
   outcome->controller = found->identity;
+  outcome->p99_limit_ns = static_cast<std::int64_t>(options.p99_limit_ms * 1e6);
   if (!options.name.empty()) outcome->controller.name = options.name;
   outcome->missed = describe_missed_thresholds(thresholds, outcome->phases, outcome->false_fences);
   const int code = report(*outcome, options, found->address, earlier);

@@ -273,7 +273,9 @@ def test_thresholds_decide_the_exit_code(cluster, tmp_path):
     assert "steady:" in missed.stdout
     assert len(json.loads(path.read_text())["missed"]) == 1
     for wrong in (["--fail-if", "p99.9>5"], ["--phases", "steady"], ["--phases", "register,unfence,kill"],
-                  ["--threads", 30], ["--crash"], ["--compare-name", "old"], ["--fail-if", "steady.outage>1s"]):
+                  ["--threads", 30], ["--crash"], ["--compare-name", "old"], ["--fail-if", "steady.outage>1s"],
+                  ["--sweep", "200,100"], ["--sweep", 100, "--phases", "register"], ["--sweep", 100, "--duration", 0.5],
+                  ["--sweep", 100, "--latency-limit-ms", "nan"], ["--sweep", 100, "--fail-if", "sweep.p99>5ms"]):
         refused = run_load(controller, *wrong)
         assert refused.returncode == 2 and len(refused.stderr.splitlines()) == 1, refused.stderr
 
@@ -358,6 +360,26 @@ def test_the_page_has_names_ratios_and_the_warnings_of_both_runs(cluster, tmp_pa
     shown = compare()
     assert f"compared with controller at {controller.bootstrap}" in shown and "from an older release" in shown
     assert "from the end of the session" in shown and "faster" not in shown.split('id="result"')[0]
+
+
+def test_a_sweep_ends_at_saturation_and_its_page_has_the_curves_of_both_runs(cluster, jvm, tmp_path):
+    """No machine answers ten million heartbeats a second. Three voters with default settings fence nobody meanwhile."""
+    quorum, old, page = Quorum(cluster, jvm, ["hayward"] * 3), tmp_path / "old.json", tmp_path / "page.html"
+    quorum.wait_caught_up()
+    load = ("--phases", "register,unfence", "--observers", BROKERS, "--from-end", "--duration", 0.3, "--threads", 2, "--clean-up")
+    found = report(quorum, *load, "--sweep", "400,500,9000000,10000000", "--latency-limit-ms", 60_000)
+    points = {phase["name"]: phase for phase in found["phases"][2:]}
+    assert list(points) == ["sweep/400", "sweep/500", "sweep/9000000"] and points["sweep/9000000"]["unanswered"] > 0
+    assert found["failures"] == found["false_fences"] == 0 and found["sweep"]["highest_rate_per_s"] == 500
+    old.write_text(json.dumps(found))
+    done = run_load(quorum, *load, "--sweep", "400,450", "--latency-limit-ms", 0.001, "--compare", old, "--report", page)
+    assert done.returncode == 0 and "Highest rate with a p99 below 1 us: none" in done.stdout and found["sweep"]["summary"] in done.stdout
+    assert re.findall(r"^ +(\d+) +\d+(?: +[\d.]+ [um]?s){5}$", done.stdout, re.M) == ["400", "450"]
+    if shutil.which("chromium") is None:
+        pytest.skip("LEFT OUT: chromium is not installed")
+    shown, table = scrape.browse(page.as_uri(), "--dump-dom").split('id="sweep"')[1].split("</section>")[:2]
+    assert re.findall(r"sweep/(\d+)", table) == ["400", "450", "500", "9000000"]
+    assert shown.count("<path") == 8 and shown.count("Highest rate") == 2 and "NaN" not in shown and "undefined" not in shown
 
 
 def test_progress_in_a_terminal_is_one_line(cluster):

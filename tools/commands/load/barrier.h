@@ -58,6 +58,10 @@ class LoadBarrier {
   std::int64_t first_heartbeat_ns() const { return first_heartbeat_ns_; }
   std::int64_t last_heartbeat_ns() const { return last_heartbeat_ns_; }
 
+  // A sweep ends for all threads after the same rate.
+  void end_sweep_at(std::uint32_t rate) { last_rate_ = rate; }
+  bool sweep_ends_at(std::uint32_t rate) const { return last_rate_ == rate; }
+
  private:
   const std::size_t threads_;
   std::mutex mutex_;
@@ -65,6 +69,7 @@ class LoadBarrier {
   bool failed_ = false;
   bool shared_failure_ = false;
   std::atomic<std::uint64_t> openings_ = 0;
+  std::atomic<std::uint32_t> last_rate_ = 0;
   std::int64_t first_heartbeat_ns_ = INT64_MAX;
   std::int64_t last_heartbeat_ns_ = 0;
 };

@@ -142,6 +142,7 @@ LoadComparison compare_reports(const std::string& json, const std::string& earli
   if (names[0] == names[1]) names = {names[0] + " (this run)", names[1] + " (earlier run)"};
 
   for (const std::string& trouble : troubles_of(theirs)) comparison.doubts.push_back(names[1] + ": " + trouble);
+  comparison.earlier_sweep = text_in(theirs["sweep"]["summary"]);
   const auto their_flags = flags_of(theirs);
   for (const auto& [flag, value] : flags_of(ours)) {
     const auto other = their_flags.find(flag);
@@ -174,6 +175,8 @@ std::string comparison_text(const LoadComparison& comparison) {
     if (!line.empty()) lines += fmt::format("    {}:{}\n", ratios.phase, line);
   }
   if (lines.empty()) lines = "    No phase has a ratio. It needs enough requests in both runs, and no failure.\n";
+  if (!comparison.earlier_sweep.empty())
+    lines += fmt::format("    {}: {}.\n", printable(comparison.names[1]), printable(comparison.earlier_sweep));
   for (const std::string& doubt : comparison.doubts) lines += "    Compare with care: " + printable(doubt) + '\n';
   return fmt::format("\n{}, compared with {}:\n{}", printable(comparison.names[0]), printable(comparison.names[1]),
                      lines);

@@ -18,6 +18,7 @@ struct LoadComparison {
   std::array<std::string, 2> names;  // of this run and of the earlier one; they differ
   std::vector<Ratios> phases;        // one for each phase of this run
   std::vector<std::string> doubts;   // the troubles of the earlier run, and differences in the work
+  std::string earlier_sweep;         // its summary, if it had one
 };
 
 // fault_in_report_json() must have accepted both reports. `earlier_name` replaces the name in the earlier one, unless

@@ -50,7 +50,8 @@ class LoadConnection final : private BulkBuffers::Borrower {
   // Closes the connection until open() is called again. Its ConnectionUser gets no more events.
   void close();
   bool closed() const { return state_ == State::closed; }
-  bool ready() const { return state_ == State::open && !busy_; }
+  bool is_open() const { return state_ == State::open; }
+  bool ready() const { return is_open() && !busy_; }
   // The address from which the controller sees this connection come, unless there is NAT. Returns 0 or -errno.
   int local_address(sockaddr_storage& out) const { return port_.local_address(fd_, out); }
   // Sends a copy of `frame` with `correlation_id` in its header. The frame must begin with its size. Call this only

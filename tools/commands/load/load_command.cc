@@ -29,6 +29,11 @@ also keeps its lease. The verdict says how often the controller has fenced a liv
 With --rate (open loop), latency is measured from the time at which a request was due, even if the response before it
 was late. Without --rate (closed loop), each broker sends its next heartbeat when it has the last response.
 
+With --sweep, the brokers then send heartbeats at each of its rates, for --duration seconds. The report has each rate's
+latencies, and the highest rate with a p99 below --latency-limit-ms. The sweep ends when requests fail, or at the first
+rate that the brokers cannot keep up, which is no failure. Each has one heartbeat at a time, so high rates need many
+brokers. Each rate is a phase with a name such as sweep/5000, and a threshold without PHASE applies to all of them.
+
 A threshold has the form [PHASE.]METRIC>VALUE or [PHASE.]METRIC<VALUE; without PHASE it applies to every phase.
 METRIC: p50 p90 p99 p99.9 p99.99 max mean (with unit us, ms or s), errors unanswered ok sent rate.
 The phase kill also has outage (with unit) and leaderless. Its other times count from the end of the brokers' sessions.
@@ -40,6 +45,8 @@ cluster, and it prints the command that removes them. It warns if the cluster ha
 cluster if it has no arguments, or if the address is from HAYWARD_CONTROLLER or from the file of --command-config.
 
 Examples:
+  The latency curve of 1,000 brokers that also fetch the log. The phase steady before it warms the controller up:
+    hayward load --brokers 1000 --observers 1000 --sweep 5000,10000,20000,40000,80000,160000 --report curve.html
   300 brokers send 10,000 heartbeats per second for 30 s; fails if more than 1 of 1,000 takes longer than 5 ms:
     hayward load --controller 127.0.0.1:9093 --brokers 300 --rate 10000 --duration 30 --fail-if 'steady.p99.9>5ms'
   16 clients create 1,000 topics with 10 partitions each, while 3 brokers send heartbeats:
@@ -76,6 +83,7 @@ void add_broker_options(CLI::App& command, LoadCommandOptions& options) {
                   "how many of the brokers also fetch the metadata log, each on a second connection")
       ->check(CLI::Range(0, 100000))
       ->capture_default_str();
+  command.add_flag("--from-end", load.from_end, "the brokers fetch only new records, as if they had run for a while");
   command.add_option("--threads", options.run.threads, "number of threads of the load generator")
       ->check(CLI::Range(1, 256))
       ->capture_default_str();
@@ -83,7 +91,17 @@ void add_broker_options(CLI::App& command, LoadCommandOptions& options) {
       .add_option("--rate", load.rate_per_s, "steady: heartbeats per second of all brokers together; 0: closed loop")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
-  command.add_option("--duration", load.duration_s, "steady: duration in seconds")
+  auto* sweep =
+      command.add_option("--sweep", load.sweep, "comma-separated rates of heartbeats, to draw a latency curve")
+          ->delimiter(',')
+          ->check(CLI::Range(1, 10'000'000));
+  command
+      .add_option("--latency-limit-ms", options.p99_limit_ms,
+                  "sweep: the report names the highest rate with a lower p99")
+      ->check(CLI::Range(0.001, 3'600'000.0))
+      ->needs(sweep)
+      ->capture_default_str();
+  command.add_option("--duration", load.duration_s, "steady, and each rate of a sweep: duration in seconds")
       ->check(CLI::Range(0.0, 86400.0))
       ->capture_default_str();
   command

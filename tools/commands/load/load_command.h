@@ -20,6 +20,7 @@ struct LoadCommandOptions {
   std::string compare;  // file with the JSON report of an earlier run
   std::string name;     // of the controller in the report; empty: what the controller says about itself
   std::string compare_name;
+  double p99_limit_ms = 5;
   bool clean_up = false;
   bool remove_brokers = false;  // instead of a run
   std::string remove_topics;    // their prefix

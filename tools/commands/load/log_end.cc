@@ -28,8 +28,10 @@ std::optional<ErrorCode> LogEndWork::handle_response(std::size_t, Bytes body) {
   if (!decode(reader, describe_quorum_version, arena_, response)) return std::nullopt;
   if (response.error_code != ErrorCode::none) return response.error_code;
   if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1) return std::nullopt;
-  high_watermark_ = response.topics[0].partitions[0].high_watermark;
-  return response.topics[0].partitions[0].error_code;
+  const auto& partition = response.topics[0].partitions[0];
+  high_watermark_ = partition.high_watermark;
+  leader_epoch_ = partition.leader_epoch;
+  return partition.error_code;
 }
 
 }  // namespace hayward::tools

@@ -19,11 +19,13 @@ class LogEndWork final : public Work {
   bool finished() const override { return answered_; }
   // Returns no_offset if there was no valid response.
   Offset high_watermark() const { return high_watermark_; }
+  Epoch leader_epoch() const { return leader_epoch_; }
 
  private:
   bool sent_ = false;
   bool answered_ = false;
   Offset high_watermark_ = no_offset;
+  Epoch leader_epoch_{0};
   Buffer frame_;
   Arena arena_;
 };

@@ -13,7 +13,9 @@ namespace {
 
 constexpr std::int16_t high_watermark_since = 18;
 constexpr std::int16_t snapshot_version = 1;
-constexpr std::int32_t max_wait_ms = 100;
+constexpr std::int32_t broker_wait_ms = 500;  // as in KafkaRaftClient
+constexpr std::int32_t sink_wait_ms = 100;    // a sink waits for an empty response, which shows that it has caught up
+constexpr std::size_t fetches_per_iteration = 4;
 constexpr std::int64_t pause_ns = 50'000'000;
 
 // An arena keeps 64 KiB, which is too much for each of thousands of observers. No message outlives a call from the
@@ -41,14 +43,33 @@ Whole whole_batches(Bytes bytes) {
 
 }  // namespace
 
+FetchQueue::FetchQueue(ring::Port& port) : port_(port) {
+  next_iteration_.owner = this;
+  next_iteration_.handler = [](ring::Operation& o, const ring::Completion&) {
+    static_cast<FetchQueue*>(o.owner)->send_some();
+  };
+}
+
+void FetchQueue::add(Observer& observer) {
+  waiting_.push_back(&observer);
+  if (!next_iteration_.in_flight) port_.nop(next_iteration_);
+}
+
+void FetchQueue::send_some() {
+  for (std::size_t sent = 0; sent < fetches_per_iteration && !waiting_.empty(); ++sent, waiting_.pop_front())
+    waiting_.front()->fetch();
+  if (!waiting_.empty()) port_.nop(next_iteration_);
+}
+
 Observer::Observer(ring::Port& port, LoadConnection& connection, NodeId id, const FetchSettings& terms,
-                   ObserverSink* sink)
+                   ObserverSink* sink, FetchQueue* queue)
     : port_(port),
       connection_(connection),
       id_(id),
       cluster_id_(terms.cluster_id),
       version_(terms.version),
-      sink_(sink) {
+      sink_(sink),
+      queue_(queue) {
   pause_.owner = this;
   pause_.handler = [](ring::Operation& o, const ring::Completion&) { static_cast<Observer*>(o.owner)->fetch(); };
 }
@@ -75,7 +96,7 @@ void Observer::fetch_log() {
   auto request = metadata_fetch(leader_epoch_, next_, last_epoch_, empty_arena());
   request.cluster_id = cluster_id_;
   request.replica_state.replica_id = id_;
-  request.max_wait_ms = max_wait_ms;
+  request.max_wait_ms = sink_ == nullptr ? broker_wait_ms : sink_wait_ms;
   if (version_ >= high_watermark_since) request.topics[0].partitions[0].high_watermark = high_watermark_;
   send(load_frame(request, version_), Skimmer::Kind::fetch);
 }
@@ -119,7 +140,8 @@ void Observer::on_response(LoadConnection&, Bytes payload) {
     }
   }
   const auto fetched = std::exchange(fetched_, std::nullopt);
-  fetch();  // before the sink handles the batches, so that the controller does not wait for the sink
+  if (queue_ != nullptr) queue_->add(*this);
+  else fetch();  // before the sink handles the batches, so that the controller does not wait for the sink
   if (sink_ == nullptr || !fetched) return;
   sink_->on_batches(fetched_batches_);
   sink_->on_fetched(*fetched);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 
@@ -40,13 +41,35 @@ struct FetchSettings {
   std::int16_t version = 17;
 };
 
+class Observer;
+
+// Real brokers have machines of their own, but these share a thread. So when a commit has woken a thousand observers,
+// only a few of them fetch again in each iteration of the loop, and heartbeats do not wait for the others.
+class FetchQueue {
+ public:
+  explicit FetchQueue(ring::Port& port);
+  void add(Observer& observer);
+
+ private:
+  void send_some();
+
+  ring::Port& port_;
+  std::deque<Observer*> waiting_;
+  ring::Operation next_iteration_;
+};
+
 class Observer final : private ConnectionUser {
  public:
-  // `sink` may be nullptr.
-  Observer(ring::Port& port, LoadConnection& connection, NodeId id, const FetchSettings& terms, ObserverSink* sink);
+  // `sink` and `queue` may be nullptr.
+  Observer(ring::Port& port, LoadConnection& connection, NodeId id, const FetchSettings& terms, ObserverSink* sink,
+           FetchQueue* queue = nullptr);
   // Starts to fetch, or continues at the last position. Fetches whenever the connection is ready.
   void start();
   void stop();
+  // Does nothing unless the observer runs and its connection is free.
+  void fetch();
+  // `epoch` is that of the record before `next`.
+  void skip_to(Offset next, Epoch epoch) { next_ = next, last_epoch_ = leader_epoch_ = epoch; }
   // The last offset that was read; no_offset if there is none.
   Offset last_read() const { return Offset{next_.value - 1}; }
   std::uint64_t fetches() const { return fetches_; }
@@ -59,7 +82,6 @@ class Observer final : private ConnectionUser {
   void on_ready(LoadConnection&) override { fetch(); }
   void on_response(LoadConnection& connection, Bytes payload) override;
   void on_lost(LoadConnection&, int) override {}
-  void fetch();
   void fetch_log();
   void fetch_snapshot();
   void handle(const messages::FetchResponse& response);
@@ -75,6 +97,7 @@ class Observer final : private ConnectionUser {
   std::string cluster_id_;
   std::int16_t version_;
   ObserverSink* sink_;
+  FetchQueue* queue_;
   bool running_ = false;
   bool in_snapshot_ = false;
   Offset next_{0};

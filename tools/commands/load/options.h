@@ -27,8 +27,10 @@ struct LoadOptions {
   std::size_t brokers = 20;
   double rate_per_s = 0;  // in the phase `steady`: heartbeats per second of all brokers together; 0: closed loop
   double duration_s = 10;
-  double heartbeat_interval_s = 2;  // of each broker, in all phases but `steady`
-  std::size_t observers = 0;        // how many of the brokers fetch the metadata log
+  std::vector<std::uint32_t> sweep;  // after all phases: heartbeats per second, in ascending order
+  double heartbeat_interval_s = 2;   // of each broker, in all phases but `steady`
+  std::size_t observers = 0;         // how many of the brokers fetch the metadata log
+  bool from_end = false;             // they skip what the log already has
   std::int16_t fetch_version = 17;
   // create
   std::string topic_prefix = "load-";

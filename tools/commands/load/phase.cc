@@ -89,7 +89,7 @@ void Phase::stop() {
 std::optional<std::int64_t> Phase::next_intended_ns(const Slot& slot, std::size_t index) const {
   const std::int64_t now_ns = port_.now_ns();
   if (!schedule_) return now_ns >= slot.pause_end_ns && now_ns < stop_ns_ ? std::optional(now_ns) : std::nullopt;
-  if (slot.sent >= schedule_->due_on(index, schedule_->due(now_ns))) return std::nullopt;
+  if (slot.sent >= schedule_->due_on(index, schedule_->due(now_ns)) || has_given_up()) return std::nullopt;
   return schedule_->intended_ns(schedule_->index(index, slot.sent));
 }
 
@@ -185,7 +185,7 @@ void Phase::set_timer() {
 void Phase::check_done() {
   if (done_ || in_progress_ > 0) return;
   const bool over = port_.now_ns() >= stop_ns_;
-  if (work_.finished() || (over && (!schedule_ || completed_ >= schedule_->total()))) end();
+  if (work_.finished() || (over && (!schedule_ || completed_ >= schedule_->total() || has_given_up()))) end();
 }
 
 // Ends the phase. A request without a response counts with the time that it has waited so far.

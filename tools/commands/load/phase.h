@@ -45,7 +45,11 @@ struct Pace {
   std::int64_t drain_ns = 10'000'000'000;  // how long the phase waits for the last responses
   std::int64_t offset_ns = 0;              // open loop: the time from the start until the first request is due
   std::int64_t pause_ns = 0;               // closed loop: the time from a response until the next request
+  std::int64_t catch_up_ns = drain_ns;     // open loop: how long after its duration the phase sends overdue requests
 };
+
+// The name of each point of a sweep begins like this, and ends with its rate.
+inline constexpr std::string_view sweep_prefix = "sweep/";
 
 // The responses of one second of a phase.
 struct LoadSecond {
@@ -79,6 +83,12 @@ struct PhaseResult {
   double rate_per_s() const;
   // The part of their time in which the load generator's threads were busy, from 0 to 1.
   double cpu_share() const;
+  // If one of these is true, the figures describe the load generator rather than the controller.
+  bool generator_was_busy() const { return cpu_share() > 0.9 && seconds() > 0.5; }
+  bool generator_was_late() const { return late.percentile_ns(99) > latency.percentile_ns(99) / 2; }
+  bool generator_was_limit() const { return generator_was_busy() || generator_was_late(); }
+  bool is_flawless() const { return ok == latency.count(); }  // no error, and no request without a response
+  bool is_of_sweep() const { return name.starts_with(sweep_prefix); }
   // 0 if the phase does not have this detail.
   double detail(const std::string& key) const { return details.contains(key) ? details.at(key) : 0; }
   // The time from the kill until every killed broker was fenced and led no partition; 0 in other phases.
@@ -123,6 +133,7 @@ class Phase final : private ConnectionUser {
   void send_due();
   void end_pauses();
   void set_timer();
+  bool has_given_up() const { return port_.now_ns() >= stop_ns_ + pace_.catch_up_ns; }
   void check_done();
   void end();
 

@@ -54,7 +54,8 @@ void add_timeline(Json& json, const PhaseResult& r) {
 }
 
 void add_generator(Json& json, const PhaseResult& r) {
-  json.key("generator").begin_object().key("cpu_share").value(r.cpu_share()).key("late_us").begin_object();
+  json.key("generator").begin_object().key("cpu_share").value(r.cpu_share());
+  json.key("is_limit").value(r.generator_was_limit()).key("late_us").begin_object();
   for (const Percentile& p : percentiles) json.key(p.json_name).value(us(r.late.percentile_ns(p.percent)));
   json.key("max").value(us(r.late.max_ns())).end_object().end_object();
 }
@@ -93,14 +94,18 @@ void add_settings(Json& json, const LoadOptions& o) {
   json.key("partitions").value(o.partitions).key("replication_factor").value(o.replication_factor);
   json.key("clients").value(o.clients).key("alter_partitions").value(o.alter_partitions);
   json.key("survivors").value(o.survivors_percent).key("kill").value(o.kill).key("crash").value(o.crash);
-  json.key("session_timeout").value(o.session_timeout_s).end_object();
+  json.key("from_end").value(o.from_end).key("session_timeout").value(o.session_timeout_s).end_object();
 }
 
-void add_verdict(Json& json, const LoadVerdict& verdict) {
+void add_verdict(Json& json, const LoadOutcome& outcome) {
+  const LoadVerdict verdict = judge(outcome);
   json.key("verdict").begin_object().key("level").value(verdict.level).key("headline").value(verdict.headline);
   json.key("warnings").array(verdict.warnings);
   json.key("outages").array(verdict.outages);
-  json.key("remains").value(verdict.remains).end_object();
+  json.key("remains").value(verdict.remains).end_object().key("sweep");
+  if (verdict.sweep.empty()) return void(json.null());
+  json.begin_object().key("p99_limit_us").value(us(outcome.p99_limit_ns));
+  json.key("highest_rate_per_s").value(verdict.highest_rate).key("summary").value(verdict.sweep).end_object();
 }
 
 void add_footprint(Json& json, const LoadOutcome& outcome) {
@@ -167,6 +172,19 @@ std::string phase_text(const PhaseResult& r) {
   return text + errors_text(r) + "   " + latency_text(r.latency) + '\n';
 }
 
+std::string sweep_heading() {
+  std::string text = "sweep: heartbeats per second, and their latency\n    intended  answered";
+  for (const Percentile& p : percentiles) text += fmt::format("{:>11}", p.name);
+  return text + '\n';
+}
+
+std::string sweep_line(const PhaseResult& r) {
+  std::string text = fmt::format("{:12.0f}{:10.0f}", r.offered_per_s, r.rate_per_s());
+  for (const Percentile& p : percentiles)
+    text += fmt::format("{:>11}", load_duration_text(r.latency.percentile_ns(p.percent)));
+  return text + (r.ok < r.sent ? "  failed\n" : r.unanswered > 0 ? "  saturated\n" : "\n") + errors_text(r);
+}
+
 // Whether the page finds all that it needs in a phase.
 bool is_phase_json(simdjson::dom::element phase) {
   return phase["name"].is_string() && phase["errors"].is_object() && phase["latency_us"].is_object() &&
@@ -191,12 +209,16 @@ std::string progress_text(const PhaseResult& now, const PhaseResult& before, dou
 
 std::string report_text(const LoadOutcome& outcome, const std::string& comparison) {
   std::string text;
-  for (const PhaseResult& result : outcome.phases) text += phase_text(result);
+  for (bool has_heading = false; const PhaseResult& result : outcome.phases) {
+    if (result.is_of_sweep() && !std::exchange(has_heading, true)) text += sweep_heading();
+    text += result.is_of_sweep() ? sweep_line(result) : phase_text(result);
+  }
   const LoadVerdict verdict = judge(outcome);
   text += comparison + '\n';
   if (!verdict.remains.empty()) text += verdict.remains + ".\n";
   for (const std::string& line : verdict.warnings) text += "warning: " + printable(line) + '\n';
   for (const std::string& line : verdict.outages) text += line + ".\n";
+  if (!verdict.sweep.empty()) text += verdict.sweep + ".\n";
   return text + printable(outcome.controller.name) + ": " + verdict.headline + ".\n";
 }
 
@@ -208,7 +230,7 @@ std::string report_json(const LoadOutcome& outcome, const std::string& controlle
   json.key("version");
   outcome.controller.version.empty() ? json.null() : json.value(outcome.controller.version);
   add_settings(json, options);
-  add_verdict(json, judge(outcome));
+  add_verdict(json, outcome);
   add_footprint(json, outcome);
   json.key("false_fences");
   outcome.false_fences ? json.value(*outcome.false_fences) : json.null();
@@ -253,7 +275,8 @@ std::string report_page(const std::string& json, const std::string& other_json, 
 
 std::uint64_t failures(const LoadOutcome& outcome) {
   std::uint64_t sum = 0;
-  for (const PhaseResult& result : outcome.phases) sum += result.error_count() + result.unanswered;
+  for (const PhaseResult& result : outcome.phases)
+    sum += result.is_of_sweep() ? result.sent - result.ok : result.error_count() + result.unanswered;
   return sum;
 }
 

@@ -22,6 +22,7 @@ struct LoadOutcome {
   Footprint footprint{};
   std::optional<Removed> removed{};             // nullopt: there was no clean-up
   std::optional<std::uint64_t> false_fences{};  // how often a living model broker was fenced; nullopt: not counted
+  std::int64_t p99_limit_ns = 0;                // for the highest rate of a sweep
 };
 
 std::string load_duration_text(std::int64_t ns);
@@ -35,11 +36,12 @@ std::string report_text(const LoadOutcome& outcome, const std::string& compariso
 // null), missed[], failures (see below) and phases[].
 // Each phase has the members name, sent, ok, unanswered, errors{}, seconds, rate_per_s, offered_per_s,
 // latency_us{p50 p90 p99 p99_9 p99_99 max mean}, curve_us [[percent, us]...], begin_ms, timeline[],
-// generator{cpu_share, late_us{}} and details{}.
+// generator{cpu_share, is_limit, late_us{}} and details{}.
 // The timeline has one entry for each second: [responses, errors, p50, p99, max], with times in us.
 // The phase `kill` also has since_kill{latency_us{}, curve_us[]}. The object also has name, implementation, version (or
-// null), settings{}, verdict{level, headline, warnings[], outages[], remains}, added{brokers, topics}, and
-// removed{brokers, topics} (or null), and false_fences (or null).
+// null), settings{}, verdict{level, headline, warnings[], outages[], remains}, added{brokers, topics},
+// removed{brokers, topics} (or null), false_fences (or null), and
+// sweep{p99_limit_us, highest_rate_per_s (or null), summary} (or null).
 std::string report_json(const LoadOutcome& outcome, const std::string& controller, const LoadOptions& options,
                         std::size_t threads);
 // What `text` is instead of one JSON object with a controller and phases; empty if it is such an object.
@@ -47,7 +49,8 @@ std::string fault_in_report_json(const std::string& text);
 // A web page with plots, which needs no other files. `other_json` is the report of a run to compare with, or empty.
 // `other_name` replaces the name in that report, unless it is empty.
 std::string report_page(const std::string& json, const std::string& other_json, const std::string& other_name);
-// The number of errors and of requests without a response, in all phases.
+// The number of errors and of requests without a response, in all phases. A sweep is meant to reach saturation, so
+// the requests that it could not send do not count.
 std::uint64_t failures(const LoadOutcome& outcome);
 
 }  // namespace hayward::tools

@@ -80,6 +80,7 @@ std::expected<Threshold, std::string> parse_threshold(std::string_view text) {
   Threshold result{
       .text = std::string(text), .phase = {}, .metric = std::string(metric->name), .above = text[at] == '>'};
   if (at > metric->name.size()) result.phase = text.substr(0, at - metric->name.size() - 1);
+  if (result.phase == "sweep") return refuse("each rate of a sweep is a phase of its own, such as sweep/5000");
   if (metric->only_of_kill && result.phase.empty()) result.phase = "kill";
   if (metric->only_of_kill && result.phase != "kill") return refuse("only the phase kill has this metric");
   if (metric->name == false_fences_metric && !result.phase.empty())

@@ -3,6 +3,9 @@
 
 #include <fmt/format.h>
 
+#include <cmath>
+#include <utility>
+
 #include "engine/base/counted.h"
 
 namespace hayward::tools {
@@ -14,15 +17,42 @@ std::uint64_t count_of(const PhaseResult& r, const std::string& detail) {
 
 // Warns if the load generator itself was the bottleneck. Then the figures do not describe the controller.
 void warn_about_generator(const PhaseResult& r, std::vector<std::string>& warnings) {
-  constexpr double much = 0.9;
-  const std::int64_t late_ns = r.late.percentile_ns(99);
-  if (r.cpu_share() > much && r.seconds() > 0.5)
+  if (r.generator_was_busy())
     warnings.push_back(
         fmt::format("{}: the load generator was busy {:.0f} % of the time", r.name, 100 * r.cpu_share()));
-  if (r.latency.count() > 0 && late_ns > r.latency.percentile_ns(99) / 2) {
+  if (r.generator_was_late()) {
     warnings.push_back(fmt::format("{}: the load generator sent requests late, by {} (p99); the latencies are its own",
-                                   r.name, load_duration_text(late_ns)));
+                                   r.name, load_duration_text(r.late.percentile_ns(99))));
   }
+}
+
+// `r` is the first rate after the highest one.
+std::string why_no_higher_rate(const PhaseResult& r) {
+  if (r.ok < r.sent) return "requests failed";
+  if (r.generator_was_limit()) return "the load generator was the limit";
+  if (r.unanswered > 0) return fmt::format("only {:.0f}/s were answered", r.rate_per_s());
+  return "it was " + load_duration_text(r.latency.percentile_ns(99));
+}
+
+void judge_sweep(const LoadOutcome& outcome, LoadVerdict& verdict) {
+  const PhaseResult* next = nullptr;
+  for (double earlier_per_s = 0; const PhaseResult& r : outcome.phases) {
+    if (!r.is_of_sweep()) continue;
+    if (r.rate_per_s() < std::exchange(earlier_per_s, r.rate_per_s()) / 2)
+      verdict.warnings.push_back(r.name + ": far fewer heartbeats were answered than before, so something has stalled");
+    if (r.is_flawless() && r.latency.percentile_ns(99) < outcome.p99_limit_ns) {
+      verdict.highest_rate = std::llround(r.offered_per_s);
+      next = nullptr;
+    } else if (next == nullptr) {
+      next = &r;
+    }
+  }
+  if (!verdict.highest_rate && next == nullptr) return;
+  verdict.sweep =
+      fmt::format("Highest rate with a p99 below {}: {}. {}", load_duration_text(outcome.p99_limit_ns),
+                  verdict.highest_rate ? fmt::format("{}/s", *verdict.highest_rate) : "none",
+                  next == nullptr ? "No higher rate was tried"
+                                  : fmt::format("At {:.0f}/s, {}", next->offered_per_s, why_no_higher_rate(*next)));
 }
 
 std::string why_not_fenced_early(const PhaseResult& r) {
@@ -75,12 +105,13 @@ LoadVerdict judge(const LoadOutcome& outcome) {
   LoadVerdict verdict{"warning", {}, outcome.cautions, {}, remains_sentence(outcome)};
   std::uint64_t leaderless = 0;
   for (const PhaseResult& r : outcome.phases) {
-    warn_about_generator(r, verdict.warnings);
+    if (!r.is_of_sweep()) warn_about_generator(r, verdict.warnings);
     if (!r.since_kill) continue;
     warn_about_kill(r, outcome.controller, verdict.warnings);
     verdict.outages.push_back(outage_sentence(r));
     leaderless = std::max(leaderless, count_of(r, "leaderless"));
   }
+  if (outcome.problem.empty()) judge_sweep(outcome, verdict);
   const std::uint64_t fences = outcome.false_fences.value_or(0);
   const std::string fenced = "fenced a living broker " + (fences == 1 ? "once" : counted(fences, "time"));
   if (fences > 0) {

@@ -62,6 +62,7 @@ void LoadWorker::run() {
     run_phase(phase);
     if (interrupted()) fail(interruption);
   }
+  if (!barrier_.failed()) run_sweep();
   for (const auto& observer : observers_) observer->stop();
   second_.set(INT64_MAX);
 }
@@ -150,12 +151,16 @@ void LoadWorker::connect_observers() {
     if (std::ranges::count(options_.controller_ids, brokers_[i].id.value) > 0) continue;
     add_connections(observer_connections_, observers_.size() + 1, &bulk_buffers_);
     observers_.push_back(std::make_unique<Observer>(port_, *observer_connections_.back(), brokers_[i].id,
-                                                    FetchSettings{options_.cluster_id, options_.fetch_version},
-                                                    nullptr));
+                                                    FetchSettings{options_.cluster_id, options_.fetch_version}, nullptr,
+                                                    &fetch_queue_));
     brokers_[i].observer = observers_.back().get();
     if (i < survivors) ++surviving_observers_;
   }
   connect(observer_connections_);
+  if (options_.from_end) {
+    const LogEndWork& end = read_log_end(range(0, brokers_.size()));
+    for (const auto& observer : observers_) observer->skip_to(end.high_watermark(), end.leader_epoch());
+  }
   for (const auto& observer : observers_) observer->start();
 }
 

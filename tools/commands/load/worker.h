@@ -15,6 +15,7 @@
 #include "tools/commands/load/brokers.h"
 #include "tools/commands/load/footprint.h"
 #include "tools/commands/load/keep_alive.h"
+#include "tools/commands/load/log_end.h"
 #include "tools/commands/load/log_watcher.h"
 #include "tools/commands/load/observer.h"
 #include "tools/commands/load/options.h"
@@ -57,13 +58,14 @@ class LoadWorker {
   void run_phase(PhaseKind phase);
   void run_register();
   void run_unfence();
-  void run_steady();
+  const PhaseResult& send_heartbeats(const std::string& name, double rate_per_s, std::int64_t catch_up_ns);
+  void run_sweep();
   void run_create();
   void run_alter_partition();
   void run_kill();
   void restart_killed_brokers();
   void register_and_unfence(const char* register_name, const char* unfence_name, BrokerRange brokers);
-  void read_log_end(BrokerRange brokers);
+  const LogEndWork& read_log_end(BrokerRange brokers);
   void send_last_heartbeats(BrokerRange killed);
   void open_ports();
   void wait_for_probes();
@@ -127,6 +129,7 @@ class LoadWorker {
   KeepAlive keep_alive_;
   std::vector<Footprint::Life> ended_lives_;  // by the phase `kill`
   BulkBuffers bulk_buffers_;                  // for observer_connections_
+  FetchQueue fetch_queue_{port_};
   OwnedConnections client_connections_;
   OwnedConnections observer_connections_;  // for observers_
   std::size_t surviving_observers_ =

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "tools/commands/load/alter_partition.h"
-#include "tools/commands/load/log_end.h"
 #include "tools/commands/load/worker.h"
 
 namespace hayward::tools {
@@ -13,6 +12,7 @@ constexpr std::int64_t requests_limit_ns = ms_to_ns(3'600'000);
 constexpr std::int64_t last_heartbeats_limit_ns = ms_to_ns(2'000);
 constexpr std::int64_t probes_limit_ns = ms_to_ns(1'000);
 constexpr std::int64_t starting_pause_ns = ms_to_ns(10);  // as in Kafka's BrokerLifecycleManager
+constexpr std::int64_t sweep_catch_up_ns = ms_to_ns(1'000);
 constexpr std::size_t most_partitions_altered = 20'000;
 
 double ms(std::int64_t ns) { return static_cast<double>(ns) / 1e6; }
@@ -27,7 +27,7 @@ void LoadWorker::run_phase(PhaseKind phase) {
   switch (phase) {
     case PhaseKind::register_: return run_register();
     case PhaseKind::unfence: return run_unfence();
-    case PhaseKind::steady: return run_steady();
+    case PhaseKind::steady: return void(send_heartbeats("steady", options_.rate_per_s, options_.drain_ns));
     case PhaseKind::create: return run_create();
     case PhaseKind::alter_partition: return run_alter_partition();
     case PhaseKind::kill: return run_kill();
@@ -71,7 +71,9 @@ void LoadWorker::register_and_unfence(const char* register_name, const char* unf
           "expected every broker to be registered, found errors (DUPLICATE_BROKER_REGISTRATION: brokers of an earlier "
           "load are still alive; choose another --first-id, or wait until their sessions have ended)");
     }
-    read_log_end(brokers);
+    const Offset last{read_log_end(brokers).high_watermark().value - 1};
+    for (LoadBroker& broker : std::span(brokers.all).subspan(brokers.first, brokers.count))
+      set_metadata_offset(broker, last);
   }
   if (unfence_name == nullptr) return;
   auto& unfence = make_work<HeartbeatWork>(brokers, HeartbeatWork::Until::unfenced);
@@ -81,29 +83,44 @@ void LoadWorker::register_and_unfence(const char* register_name, const char* unf
   if (!unfence.finished()) fail("expected every broker to be unfenced, found some fenced");
 }
 
-void LoadWorker::read_log_end(BrokerRange brokers) {
+const LogEndWork& LoadWorker::read_log_end(BrokerRange brokers) {
   auto& end = make_work<LogEndWork>();
   measure("", connections_of(brokers), end, {.duration_ns = give_up_ns(options_), .drain_ns = options_.drain_ns});
   if (brokers.count > 0 && end.high_watermark() <= Offset{0})
-    return fail("expected the end offset of the metadata log, found no valid response");
-  for (std::size_t i = brokers.first; i < brokers.first + brokers.count; ++i) {
-    set_metadata_offset(brokers.all[i], Offset{end.high_watermark().value - 1});
-  }
+    fail("expected the end offset of the metadata log, found no valid response");
+  return end;
 }
 
-void LoadWorker::run_steady() {
+const PhaseResult& LoadWorker::send_heartbeats(const std::string& name, double rate_per_s, std::int64_t catch_up_ns) {
   const BrokerRange alive = range(0, alive_);
   const double share =
       static_cast<double>(alive_) / static_cast<double>(std::max<std::size_t>(1, alive_in_all_threads()));
-  Pace pace{.rate_per_s = options_.rate_per_s * share,
+  Pace pace{.rate_per_s = rate_per_s * share,
             .duration_ns = static_cast<std::int64_t>(options_.duration_s * 1e9),
-            .drain_ns = options_.drain_ns};
+            .drain_ns = options_.drain_ns,
+            .catch_up_ns = catch_up_ns};
   // Spreads the requests of the threads evenly over time.
-  if (options_.rate_per_s > 0)
-    pace.offset_ns = static_cast<std::int64_t>(static_cast<double>(share_.thread) * 1e9 / options_.rate_per_s);
+  if (rate_per_s > 0) pace.offset_ns = static_cast<std::int64_t>(static_cast<double>(share_.thread) * 1e9 / rate_per_s);
   keep_alive_.leave_to_phase(pace.rate_per_s > 0 ? static_cast<double>(alive_) / pace.rate_per_s : 0);
-  measure("steady", connections_of(alive), make_work<HeartbeatWork>(alive, HeartbeatWork::Until::stopped), pace);
+  const PhaseResult& result =
+      measure(name, connections_of(alive), make_work<HeartbeatWork>(alive, HeartbeatWork::Until::stopped), pace);
   keep_alive_.take_back();
+  return result;
+}
+
+// Higher rates would show nothing new once the brokers cannot catch up with their schedule, or requests fail.
+void LoadWorker::run_sweep() {
+  if (options_.sweep.empty()) return;
+  wait_for([] { return false; }, port_.now_ns() + sweep_catch_up_ns);  // the brokers still fetch what the phases wrote
+  std::uint32_t previous = UINT32_MAX;
+  for (const std::uint32_t rate : options_.sweep) {
+    wait_for_all_threads();
+    if (barrier_.failed() || barrier_.sweep_ends_at(std::exchange(previous, rate))) return;
+    if (!send_heartbeats(std::string(sweep_prefix) + std::to_string(rate), rate, sweep_catch_up_ns).is_flawless())
+      barrier_.end_sweep_at(rate);
+    if (interrupted() || !std::ranges::all_of(connections_of(range(0, alive_)), &LoadConnection::is_open))
+      fail("expected a connection for each broker, found that one has broken");
+  }
 }
 
 void LoadWorker::run_create() {

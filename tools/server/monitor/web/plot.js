@@ -25,8 +25,8 @@ function axisValues(smallest, largest, linear) {
 }
 
 // Draws `lines`, [{name, color, values}], over `times` into `element`; a value that is not positive leaves a gap. The numbers
-// below the plot are the last ones, or those at the pointer. `axis` has: format(value), label(time), optional `linear`, and
-// `ticks`: the times that get a label, by default the first, the middle and the last.
+// below the plot are the last ones, or those at the pointer. `axis` has: format(value), label(time), optional `linear`,
+// `joined` (no gaps), and `ticks`: the times that get a label, by default the first, the middle and the last.
 function drawPlot(element, times, lines, axis) {
   const width = element.clientWidth || 560, height = 190, left = 50, right = 8, top = 8, bottom = 24;
   const all = lines.flatMap(line => line.values).filter(value => value > 0);
@@ -52,7 +52,7 @@ function drawPlot(element, times, lines, axis) {
   for (const line of lines) {
     let path = '', pen = 'M';
     line.values.forEach((value, i) => {
-      if (!(value > 0)) { pen = 'M'; return; }
+      if (!(value > 0)) { if (!axis.joined) pen = 'M'; return; }
       path += `${pen}${x(times[i]).toFixed(1)},${y(value).toFixed(1)}`;
       if (pen === 'M' && !(line.values[i + 1] > 0)) {  // a single value is a dot
         svg += `<circle cx="${x(times[i]).toFixed(1)}" cy="${y(value).toFixed(1)}" r="2.5" fill="${line.color}"/>`;

@@ -164,6 +164,7 @@ void FakeController::answer_fetch(Reader& reader, std::int16_t version, Peer& pe
     }
   }
   partition.records = Bytes(records);
+  fetched_bytes += records.size();
   append_response(peer.out, correlation_id, response, version);
 }
 

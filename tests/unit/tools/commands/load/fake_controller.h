@@ -52,6 +52,7 @@ class FakeController {
   std::uint64_t requests = 0;
   std::map<std::int32_t, messages::BrokerHeartbeatRequest> last_heartbeat;
   std::map<std::int32_t, std::uint64_t> heartbeats;
+  std::size_t fetched_bytes = 0;  // of records
   std::uint64_t topics = 0;
   std::int32_t last_partitions = 0;
   std::vector<std::vector<NodeId>> assignments;  // the replica assignments of CreateTopics requests
