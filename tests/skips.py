@@ -5,6 +5,7 @@ import re
 ALLOWED = (
     (r"tests\.interop\.kafka\.quorum\.test_move\..*_while_real_brokers_run", "in the long form only"),
     (r"tests\.interop\.kafka\.quorum\.test_quorum\.test_each_controller_of_a_mixed_quorum_leads\[.*", "in the long form only"),
+    (r"tests\.interop\.kafka\.quorum\.test_steady_leader\..*", "in the long form only"),
     (r"tests\.interop\.kafka\.brokers\.test_topic_rules\..*_kafka_configs_3_9", "in the long form only"),
     (r"tests\.interop\.kafka\.brokers\.test_crowded_shard\..*_are_paced", "in the long form only"),
     (r"tests\.interop\.kafka\.brokers\.test_untidy_moves\..*", "in the long form only"),

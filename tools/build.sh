@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Installs a set of packages (see install_dependencies.sh), and builds the program build/hayward, for run.sh and demo.sh.
+# With the argument `bench`, it also builds the floor, a minimal server that the benchmarks compare Hayward with.
 # If HAYWARD_BUILD names the folder of a finished build, nothing is built.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -9,5 +10,9 @@ if [ -z "${HAYWARD_BUILD:-}" ] && [ -e build ] && [ ! -w build ]; then
 fi
 tools/install_dependencies.sh "${1:-build}"
 [ -z "${HAYWARD_BUILD:-}" ] || exit 0
+if [ "${1:-}" = bench ]; then
+  cmake --preset release -DHAYWARD_TESTS=ON
+  exec cmake --build build --target hayward floor
+fi
 [ -f build/build.ninja ] || cmake --preset release -DHAYWARD_TESTS=OFF
 cmake --build build --target hayward

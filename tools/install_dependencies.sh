@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the packages that Hayward needs on Debian 12 or 13. The argument `build` (default) installs what is needed to build
 # and run Hayward. `demo` adds what real brokers need, `quick` what the quick form of the tests needs, and `test` what all
-# tests need. `arm64` adds the cross compiler and the emulator for the builds for arm64.
+# tests need. `bench` is for the benchmarks. `arm64` adds the cross compiler and the emulator for the builds for arm64.
 # `package` adds a JDK, which the archive, the Debian package and the image need for hayward.jar. `arm64` includes it.
 # If all packages are installed, the script does nothing and needs neither root nor a network.
 set -euo pipefail
@@ -18,9 +18,10 @@ has_jdk() { [[ $(javac -version 2>&1) =~ javac\ ([0-9]+) ]] && ((BASH_REMATCH[1]
 demo=(maven kcat "${jdk[@]}")
 quick=(lld-19 libgtest-dev libbenchmark-dev python3-pytest python3-pytest-xdist python3-cryptography python3-fusepy python3-yaml
        "${demo[@]}")
+bench=(iproute2 iptables haproxy python3-confluent-kafka)
 test=(clang-19 clang-format-19 libclang-rt-19-dev python3-autopep8 openssl procps strace krb5-kdc krb5-admin-server podman runc
-      iproute2 iptables haproxy prometheus chromium systemd patch llvm-19 clang-tidy-22 libclang-rt-22-dev flake8 mypy shellcheck
-      zsh groff-base logrotate lintian zstd checkstyle python3-confluent-kafka python3-pip librdkafka-dev)
+      "${bench[@]}" prometheus chromium systemd patch llvm-19 clang-tidy-22 libclang-rt-22-dev flake8 mypy shellcheck
+      zsh groff-base logrotate lintian zstd checkstyle python3-pip librdkafka-dev)
 [ -n "${HAYWARD_OTHER_SYSTEMS:-}" ] && test+=(debootstrap)
 [ -n "${HAYWARD_LONG:-}" ] && ! command -v npm >/dev/null && test+=(nodejs npm) # for the application with KafkaJS
 
@@ -30,8 +31,9 @@ case "${1:-build}" in
   arm64) packages=("${build[@]}" "${jdk[@]}" "${arm64[@]}") ;;
   demo) packages=("${build[@]}" "${demo[@]}") ;;
   quick) packages=("${build[@]}" "${quick[@]}") ;;
+  bench) packages=("${build[@]}" "${quick[@]}" "${bench[@]}") ;;
   test) packages=("${build[@]}" "${quick[@]}" "${test[@]}") ;;
-  *) echo "usage: $0 [build | package | arm64 | demo | quick | test]" >&2; exit 2 ;;
+  *) echo "usage: $0 [build | package | arm64 | demo | quick | bench | test]" >&2; exit 2 ;;
 esac
 
 if ! command -v apt-get >/dev/null; then

@@ -5,7 +5,7 @@ import sys
 import time
 from collections.abc import Callable
 
-from bench.crash_trial import INTERVAL_MS, Kill, Producer, Run, crash, now_ms
+from bench.common.crash_trial import INTERVAL_MS, Kill, Producer, Run, crash, now_ms
 from tests.harness.trio import Trio
 
 NAMES = {"hayward": "Hayward's", "java": "Java's"}

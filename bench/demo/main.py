@@ -15,7 +15,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 # Ctrl+C can come during the imports, and is no error.
 sys.excepthook = lambda kind, *details: None if kind is KeyboardInterrupt else sys.__excepthook__(kind, *details)
 
-from bench import crash_trial  # noqa: E402
+from bench.common import crash_trial  # noqa: E402
 from bench.demo import display, guard, playground  # noqa: E402
 from tests.harness import children, kafka_jars, processes  # noqa: E402
 from tests.harness.cluster import Cluster  # noqa: E402

@@ -12,7 +12,7 @@ import sys
 import time
 from typing import Any, NoReturn
 
-from bench.crash_trial import TOPIC, restore
+from bench.common.crash_trial import TOPIC, restore
 from bench.demo import display, remote
 from tests.harness import kafka_jars, processes, quorum
 from tests.harness.jvm import SOURCES, TOOLS

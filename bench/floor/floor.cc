@@ -1,4 +1,4 @@
-// A minimal server on io_uring: one thread, constant responses, almost no state. bench/side_by_side.py compares Hayward
+// A minimal server on io_uring: one thread, constant responses, almost no state. The benchmarks compare Hayward
 // with it, to show what the network and the kernel cost.
 //
 // A response to a change waits until its bytes are durable in the server's own log, and in that of one follower if
@@ -12,6 +12,7 @@
 #include <charconv>
 #include <cstdio>
 #include <cstdlib>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -21,8 +22,10 @@
 #include "bench/floor/fail.h"
 #include "bench/floor/responses.h"
 #include "bench/floor/transfer.h"
+#include "engine/host/ring/deadline_timer.h"
 #include "engine/host/ring/uring.h"
 #include "net/wire/frame.h"
+#include "schemas/runtime/reader.h"
 #include "schemas/runtime/writer.h"
 
 namespace hayward::bench {
@@ -30,7 +33,9 @@ namespace {
 
 constexpr ring::RingOptions ring_options{.entries = 2048, .recv_buffers = 1024, .recv_buffer_bytes = 4096};
 constexpr std::int32_t max_frame_bytes = 2 << 20;
-constexpr Buffer::value_type tls_handshake{22};  // the first byte of a client with TLS; that of a frame is 0
+constexpr Buffer::value_type tls_handshake{22};          // the first byte of a client with TLS; that of a frame is 0
+constexpr std::int64_t no_op_interval_ns = 500'000'000;  // the default of metadata.max.idle.interval.ms
+constexpr std::size_t fetches_per_iteration = 4;         // so that heartbeats do not wait for a thousand responses
 
 constexpr const char* usage = R"(usage: floor PORT [--log FILE] [--follower PORT]... [--keystore PEM --truststore PEM]
          Runs a server with constant responses on 127.0.0.1. Followers must already listen. With certificates, it
@@ -55,6 +60,7 @@ struct Server {
   std::vector<Connection*> followers;
   std::vector<Connection*> waiting;  // for a commit
   std::uint64_t committed = 0;
+  std::deque<Connection*> fetching{};  // in the order of their fetches
 };
 
 // One connection of a client, or to a follower. Deletes itself when it has ended and no operation is in progress.
@@ -97,6 +103,16 @@ class Connection {
     release();
   }
 
+  // Returns false if the broker already has all committed bytes.
+  bool answer_fetch() {
+    if (*fetched_ == server_.committed) return false;
+    const Bytes records = filler(server_.committed - *fetched_);
+    *fetched_ += records.size();
+    append_fetched(next_, fetch_id_, records);
+    release();
+    return true;
+  }
+
   std::uint64_t acknowledged() const { return acknowledged_; }
 
  private:
@@ -127,6 +143,11 @@ class Connection {
       if (frame.status == net::FrameStatus::bad_size) return refuse();
       if (to_follower_) {
         acknowledged_ = offered_;
+      } else if (Reader request(frame.payload); request.read_i16() == fetch_key) {
+        request.read_i16();
+        fetch_id_ = request.read_i32();
+        fetched_ = fetched_.value_or(server_.committed);
+        server_.fetching.push_back(this);
       } else if (!server_.responses.append(next_, frame.payload)) {
         return refuse();
       }
@@ -181,6 +202,7 @@ class Connection {
     if (!ended_ || recv_.in_flight || send_.in_flight || refuse_.in_flight || close_.in_flight) return;
     if (to_follower_) fail("a follower has ended");
     std::erase(server_.waiting, this);
+    std::erase(server_.fetching, this);
     port_.close(close_, fd_);
   }
 
@@ -190,6 +212,8 @@ class Connection {
   bool to_follower_, is_new_, ended_ = false;
   std::optional<BareTls> tls_;
   std::uint64_t needed_ = 0, offered_ = 0, acknowledged_ = 0;  // positions in the log
+  std::optional<std::uint64_t> fetched_;                       // a broker begins at the end of the log
+  std::int32_t fetch_id_ = 0;
   Buffer rest_, next_, encrypted_, out_;
   std::size_t sent_ = 0;
   iovec part_{};
@@ -224,6 +248,26 @@ void commit(Server& server) {
   if (std::exchange(server.committed, committed) < committed)
     std::erase_if(server.waiting, [](Connection* connection) { return connection->release(); });
 }
+
+// Returns whether more fetches may be ready.
+bool answer_fetches(Server& server) {
+  for (std::size_t i = 0; i < fetches_per_iteration; ++i) {
+    if (server.fetching.empty() || !server.fetching.front()->answer_fetch()) return false;
+    server.fetching.pop_front();
+  }
+  return true;
+}
+
+// A controller commits a no-op record twice a second, and every broker fetches it.
+struct NoOps {
+  Server& server;
+  ring::DeadlineTimer timer{server.port, [](void* owner) { static_cast<NoOps*>(owner)->append(); }, this};
+
+  void append() {
+    if (!server.fetching.empty()) server.log.append(no_op_bytes);
+    timer.set(server.port.now_ns() + no_op_interval_ns);
+  }
+};
 
 sockaddr_in loopback(std::uint16_t port_number) {
   sockaddr_in address{};
@@ -261,8 +305,10 @@ ring::Fd connect_to(ring::Port& port, std::uint16_t port_number) {
   if (listener < 0) fail("port " + std::to_string(options.port), -listener);
   Acceptor acceptor{server, listener, {}};
   acceptor.start();
+  NoOps no_ops{server};
+  no_ops.append();
   for (;;) {
-    (*port)->run_once(true);
+    (*port)->run_once(!answer_fetches(server));
     commit(server);
   }
 }

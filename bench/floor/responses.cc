@@ -13,6 +13,7 @@
 #include "schemas/messages/create_topics_response.h"
 #include "schemas/messages/describe_cluster_response.h"
 #include "schemas/messages/describe_quorum_response.h"
+#include "schemas/messages/fetch_response.h"
 #include "schemas/messages/request_header.h"
 #include "schemas/messages/response_header.h"
 #include "schemas/runtime/reader.h"
@@ -39,8 +40,8 @@ template <std::int16_t api_key>
 constexpr std::int16_t version_of = std::ranges::find(versions, api_key, &Version::first)->second;
 
 template <class Response>
-void append_frame(Buffer& out, std::int32_t correlation_id, const Response& response) {
-  constexpr std::int16_t version = version_of<Response::api_key>;
+void append_frame(Buffer& out, std::int32_t correlation_id, const Response& response,
+                  std::int16_t version = version_of<Response::api_key>) {
   // The header of an ApiVersions response never has tagged fields.
   const std::int16_t header_version = Response::api_key == api_versions ? 0 : 1;
   messages::ResponseHeader header;
@@ -69,6 +70,15 @@ messages::ApiVersionsResponse supported_versions(Arena& arena) {
 }
 
 }  // namespace
+
+// `versions` does not list Fetch, because the load tool would then look for fences in a log that has no records.
+void append_fetched(Buffer& out, std::int32_t correlation_id, Bytes records) {
+  static Arena arena;
+  arena.reset();
+  messages::FetchResponse response;
+  response.responses.push_back(arena).partitions.push_back(arena).records = records;
+  append_frame(out, correlation_id, response, 17);
+}
 
 Responses::Responses(std::uint16_t port, DurableLog& log) : port_(port), log_(log) {
   messages::BrokerHeartbeatResponse response;

@@ -13,6 +13,11 @@ namespace hayward::bench {
 // The key of the request with which a leader gives bytes to a follower. They follow the key, the version and the
 // correlation id.
 inline constexpr std::int16_t replicate_key = -1;
+// A Fetch waits for a commit, so Responses::append() does not answer it.
+inline constexpr std::int16_t fetch_key = 1;
+inline constexpr std::uint64_t no_op_bytes = 72;
+
+void append_fetched(Buffer& out, std::int32_t correlation_id, Bytes records);
 
 class Responses {
  public:

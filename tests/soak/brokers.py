@@ -3,7 +3,7 @@ import struct
 import threading
 from collections.abc import Iterable
 
-from bench.scaling import messages
+from bench.common import messages
 from tests.harness import model_brokers, wire
 from tests.harness.processes import CLUSTER_ID, free_port
 

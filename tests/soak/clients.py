@@ -4,7 +4,7 @@ import ssl
 import threading
 from collections.abc import Callable, Iterable
 
-from bench.scaling import messages
+from bench.common import messages
 from tests.harness import wire
 from tests.harness.processes import wait_until
 

@@ -10,7 +10,7 @@ import urllib.request
 
 import pytest
 
-from bench import crash_trial
+from bench.common import crash_trial
 from bench.demo import display
 from tests.harness.demo import Demo
 from tests.harness.processes import ROOT, wait_until
@@ -106,5 +106,5 @@ def test_the_result_of_a_kill_is_the_highest_row_also_if_records_were_slow_befor
 
 
 def test_the_benchmark_needs_only_the_standard_library_of_python():
-    done = subprocess.run([sys.executable, "-S", ROOT / "bench/broker_crash.py", "--help"], capture_output=True, text=True)
+    done = subprocess.run([sys.executable, "-S", ROOT / "bench/run.py", "--help"], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr

@@ -1,14 +1,17 @@
-"""bench/bad_days.py counts what a mishap has cost, and marks the rows in which Hayward is worse. The mishaps themselves need
+"""The bad days count what a mishap has cost, and mark the rows in which Hayward is worse. The mishaps themselves need
 eleven JVMs and a quiet machine, so they do not run here."""
+import dataclasses
 import types
+import unittest.mock
 
 import pytest
 
-from bench import bad_days
-from bench.mishaps import outcome, report
-from bench.mishaps.catalogue import CATALOGUE
-from bench.mishaps.cluster import batches_since
-from bench.mishaps.outcome import Outcome
+from bench.bad_days import outcome, parts, report
+from bench.bad_days.catalogue import CATALOGUE
+from bench.bad_days.cluster import batches_since
+from bench.bad_days.outcome import Outcome
+from bench.common import results
+from bench.common.session import Session
 from tests.harness import wire
 
 HARMLESS, REAL = CATALOGUE[:2]
@@ -108,46 +111,48 @@ def test_what_was_not_measured_does_not_look_good():
     assert (topics_not_read[3], topics_not_read[-1]) == ("? / 0", "incomplete")
 
 
-def test_the_manual_gets_a_row_for_each_mishap_and_keeps_its_text():
-    page = bad_days.MANUAL.read_text()
-    filled = report.fill(page, report.tables(CATALOGUE, {}))
-    assert all(filled.count(f"(`{mishap.name}`) |") == 1 for mishap in CATALOGUE)
-    assert report.fill(filled, "other") == report.fill(page, "other")
-    assert filled.startswith(page.partition(report.BEGIN)[0]) and filled.endswith(page.partition(report.END)[2])
+def test_each_mishap_has_a_row():
+    text = report.tables(CATALOGUE, {})
+    assert all(text.count(f"(`{mishap.name}`) |") == 1 for mishap in CATALOGUE)
 
 
-def test_a_resumed_run_takes_the_missing_samples_and_repeats_only_the_rows_that_differ(monkeypatch, tmp_path):
-    def begin(*more):
-        monkeypatch.setattr("sys.argv", ["bad_days.py", "--out", str(tmp_path / "days"), "--if-different", "3", *more])
-        return bad_days.Results(bad_days.parse_options())
+@pytest.fixture
+def begin(monkeypatch, tmp_path):
+    monkeypatch.setattr(results, "conditions", dict)
+    options = dict(benchmark="bad-days", out=tmp_path, logs=tmp_path, set=[], threads=1, baseline=None, repeats=None, short_timeouts=False)
+    return lambda resume=False: Session(types.SimpleNamespace(**options, resume=resume), tmp_path)
 
+
+def test_a_resumed_run_takes_the_missing_samples_and_repeats_only_the_rows_that_differ(begin):
     def due(kind, number):
-        return [mishap for mishap in CATALOGUE[:3] if resumed.is_due(mishap, kind, number)]
+        return [mishap for mishap in CATALOGUE[:3] if parts.is_due(resumed, mishap, kind, number)]
 
-    monkeypatch.setattr(bad_days.results, "conditions", lambda *arguments, **more: {})
-    monkeypatch.setattr(bad_days.results, "conditions_text", lambda *arguments: "")
     first = begin()
     for mishap, kind, wait_ms in ((HARMLESS, "hayward", 100), (HARMLESS, "java", 900),
                                   (REAL, "hayward", 300), (REAL, "java", 9000), (REAL, "hayward", 18_000)):
-        first.add(mishap, kind, sample(producer_wait_ms=wait_ms))
-    resumed = begin("--resume")
+        with first.step(mishap.name, kind) as part:
+            part.note(kind, {"outcome": dataclasses.asdict(sample(producer_wait_ms=wait_ms))})
+    resumed = begin(resume=True)
     assert [due("hayward", number) for number in (1, 2, 3)] == [[CATALOGUE[2]], [], [REAL]]
     assert due("java", 2) == [REAL]
-    assert f"(`{REAL.name}`) | 2 / 1 |" in resumed.text()
+    assert f"(`{REAL.name}`) | 2 / 1 |" in report.days(resumed.parts)
 
 
-def test_a_mishap_that_fails_costs_only_its_cluster(monkeypatch, tmp_path):
+def test_a_mishap_that_fails_costs_only_its_cluster(begin, monkeypatch):
     clusters, tried = [], []
 
-    def measure(mishap, cluster, found, is_last):
-        tried.append((mishap, cluster))
-        assert mishap is not CATALOGUE[1]
-        return True
+    def observation(cluster, cleanup):
+        tried.append(cluster.number)
+        assert len(tried) != 2
+        return unittest.mock.Mock(outcome=sample())
 
-    monkeypatch.setattr(bad_days, "RunningCluster", lambda *arguments: clusters.append(arguments) or len(clusters))
-    monkeypatch.setattr(bad_days, "measure", measure)
-    monkeypatch.setattr(bad_days.results, "conditions", lambda *arguments, **more: {})
-    found = bad_days.Results(types.SimpleNamespace(out=tmp_path / "results", note="", update=False, resume=False, short_timeouts=False))
-    bad_days.run_catalogue("hayward", CATALOGUE[:4], None, found)
-    assert tried == list(zip(CATALOGUE, (1, 1, 2, 2)))
-    assert len(found.problems) == 1
+    def start(*arguments):
+        clusters.append(unittest.mock.Mock(kind="hayward", number=len(clusters) + 1))
+        return clusters[-1]
+
+    monkeypatch.setattr(parts, "RunningCluster", start)
+    monkeypatch.setattr(parts, "Observation", observation)
+    session = begin()
+    parts.run_catalogue("hayward", [dataclasses.replace(mishap, happen=lambda day: None) for mishap in CATALOGUE[:4]], None, session)
+    assert tried == [1, 1, 2, 2]
+    assert [len(part.problems) for part in session.parts.values()] == [0, 1, 0, 0] and session.has_failed

@@ -7,7 +7,7 @@ import struct
 
 import pytest
 
-from bench import watch
+from bench.common import watch
 from tests.harness import wire
 from tests.harness.model_brokers import ModelBrokers, heartbeat
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until

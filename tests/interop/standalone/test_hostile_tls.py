@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from bench import watch
+from bench.common import watch
 from tests.harness import certificates, wire
 from tests.harness.cpu_waits import CpuWaits
 from tests.harness.processes import wait_until

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 from cryptography import x509
 
-from bench.watch import resident_mb
+from bench.common.watch import resident_mb
 from tests.differential.listeners import answers
 from tests.harness import certificates
 from tests.harness.pki import hosts

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from bench.mishaps import requests
+from bench.bad_days import requests
 from tests.harness import certificates, security, wire
 from tests.harness.data_center import BROKER_PORT, BROKERS, DETECTION, RESTORE_S, VOTERS, DataCenter, name_of
 from tests.harness.machine import Machine

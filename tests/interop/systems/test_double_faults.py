@@ -1,12 +1,9 @@
-"""A broker that fails around a failover loses its partitions after one session of the new leader. bench/bad_days.py does the work."""
-import json
+"""A broker that fails around a failover loses its partitions after one session of the new leader. The bad days do the work."""
 import os
-import subprocess
-import sys
 
 import pytest
 
-from tests.harness.processes import ROOT
+from tests.harness import benchmarks
 
 pytestmark = [pytest.mark.skipif(os.geteuid() != 0 or not os.access("/dev/loop-control", os.W_OK), reason="LEFT OUT: cannot mount a loop device"),
               pytest.mark.alone]
@@ -17,10 +14,8 @@ FAILOVER_AT_MS = {"leader-and-broker-frozen": 0, "leader-and-proxied-broker-kill
 
 
 def test_a_failed_broker_is_fenced_one_session_after_the_failover(jvm, tmp_path, tell):
-    done = subprocess.run([sys.executable, ROOT / "bench/bad_days.py", "--kinds", "hayward", "--only", ",".join(FAILOVER_AT_MS),
-                           "--out", tmp_path / "days"], capture_output=True, text=True, timeout=3600)
-    assert done.returncode == 0, done.stderr[-8000:]
-    outcomes = {name: kinds["hayward"][0] for name, kinds in json.loads((tmp_path / "days.json").read_text())["outcomes"].items()}
+    text, parts = benchmarks.run(tmp_path, f"bad-days --kinds hayward --only {','.join(FAILOVER_AT_MS)}")
+    outcomes = {name: part.values("outcome", "hayward")[0] for name, part in parts.items()}
     tell(longest_fence_wait_ms=max(outcome["fence_wait_ms"] for outcome in outcomes.values()))
     for name, failover_ms in FAILOVER_AT_MS.items():
-        assert outcomes[name]["recovered"] and outcomes[name]["fence_wait_ms"] < failover_ms + SESSION_AND_MARGIN_MS, done.stdout
+        assert outcomes[name]["recovered"] and outcomes[name]["fence_wait_ms"] < failover_ms + SESSION_AND_MARGIN_MS, text

@@ -1,10 +1,9 @@
-"""Rolls docs/examples/statefulset.yaml under a real kubelet, with real brokers. bench/kubernetes_rolls.py does the work."""
+"""Rolls docs/examples/statefulset.yaml under a real kubelet, with real brokers."""
 import pytest
 import yaml
 
-from bench import kubernetes_rolls
 from tests.harness.processes import LONG, ROOT
-from tests.harness.real_platforms import kubernetes_node
+from tests.harness.real_platforms import kubernetes_node, kubernetes_rolls
 
 pytestmark = [pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only"), pytest.mark.alone]
 

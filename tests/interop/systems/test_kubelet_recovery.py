@@ -11,12 +11,11 @@ from typing import Any
 
 import pytest
 
-from bench import kubernetes_rolls
-from bench.crash_trial import TOPIC, now_ms
+from bench.common.crash_trial import TOPIC, now_ms
 from tests.harness import kafka_jars, new_leaders
 from tests.harness.jvm import TOOLS, Jvm
 from tests.harness.processes import LONG
-from tests.harness.real_platforms import kafka_pods, kubernetes_node
+from tests.harness.real_platforms import kafka_pods, kubernetes_node, kubernetes_rolls
 from tests.harness.real_platforms.kafka_pods import BROKERS
 from tests.harness.recovery_guide import script_of
 

@@ -4,17 +4,16 @@ import time
 
 import pytest
 
-from bench import watch
-from bench.scaling import crowd, lab, messages
+from bench.common import crowd, messages, servers, watch
 from tests.harness import model_brokers
 from tests.harness.processes import LONG, wait_until
 
 
 def test_a_broker_among_many_gets_the_snapshot_and_every_later_topic(cluster):
-    controller = cluster.hayward(settings={"hayward.shards": 2, lab.SESSION: 86_400_000,
+    controller = cluster.hayward(settings={"hayward.shards": 2, servers.SESSION: 86_400_000,
                                            "metadata.log.max.record.bytes.between.snapshots": 10_000})
     watch.wait_active(controller.port, controller.alive, 120)
-    lab.add_brokers(controller.port, range(100, 200))
+    servers.add_brokers(controller.port, range(100, 200))
     wait_until("there is a snapshot", lambda: list(controller.metadata_log.glob("*[1-9]*-*.checkpoint")), 120)
     broker = cluster.broker(controller)
     assert list(broker.metadata_log.glob("*[1-9]*-*.checkpoint"))

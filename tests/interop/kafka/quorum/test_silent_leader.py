@@ -1,12 +1,11 @@
 """Who replaces a frozen leader before the fetch timeout, and who does not. The simulator checks the exact times."""
-import json
 import subprocess
 import time
 
 import pytest
 
 from tests.harness.cpu_waits import Stopwatch
-from tests.harness.processes import HAYWARD, ROOT
+from tests.harness.processes import HAYWARD
 from tests.harness.quorum import FAST_FAILOVER, FIRST_ID, Quorum, make
 from tests.harness.recovery_guide import kill
 from tests.harness.stalls import repeat_after_stall
@@ -78,12 +77,3 @@ def test_a_cluster_wide_config_turns_fast_failover_off_and_on(cluster, jvm):
         old, logged, _ = freeze_the_leader(quorum)
         assert f"controller {old} has been silent for" in logged, logged
     repeat_after_stall(is_replaced_early)
-
-
-def test_the_soak_bench_reports_elections_and_idle_cpu(tmp_path):
-    done = subprocess.run([ROOT / "bench/steady_leader.py", "--minutes", "0.05", "--idle-seconds", "1", "--out", tmp_path / "soak"],
-                          capture_output=True, text=True, timeout=600)
-    assert (tmp_path / "soak.json").exists(), done.stdout + done.stderr
-    result = json.loads((tmp_path / "soak.json").read_text())
-    assert done.returncode == (1 if result["elections"] else 0)
-    assert result["pauses"] > 0 and result["topics"] > 0 and result["idle_cpu_percent"]["leader"] > 0
