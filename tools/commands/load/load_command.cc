@@ -31,8 +31,9 @@ was late. Without --rate (closed loop), each broker sends its next heartbeat whe
 
 With --sweep, the brokers then send heartbeats at each of its rates, for --duration seconds. The report has each rate's
 latencies, and the highest rate with a p99 below --latency-limit-ms. The sweep ends when requests fail, or at the first
-rate that the brokers cannot keep up, which is no failure. Each has one heartbeat at a time, so high rates need many
-brokers. Each rate is a phase with a name such as sweep/5000, and a threshold without PHASE applies to all of them.
+rate at which the brokers fall a second behind. That is no failure, but the heartbeats that they did not send count as
+unanswered. Each broker has one heartbeat at a time, so high rates need many brokers. Each rate is a phase with a name
+such as sweep/5000, and a threshold without PHASE applies to all of them.
 
 A threshold has the form [PHASE.]METRIC>VALUE or [PHASE.]METRIC<VALUE; without PHASE it applies to every phase.
 METRIC: p50 p90 p99 p99.9 p99.99 max mean (with unit us, ms or s), errors unanswered ok sent rate.

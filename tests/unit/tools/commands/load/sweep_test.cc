@@ -103,8 +103,17 @@ TEST(LoadSweep, ARateWithAnErrorIsNeverTheHighest) {
 }
 
 TEST(LoadSweep, AStallAtALowRateDoesNotHideAHigherOne) {
-  EXPECT_EQ(judge(with_limit({sweep_point(100, 9 * ms), sweep_point(200, ms), sweep_point(300, 5 * ms)})).sweep,
-            "Highest rate with a p99 below 5.00 ms: 200/s. At 300/s, it was 5.00 ms");
+  const auto verdict = judge(with_limit({sweep_point(100, 9 * ms), sweep_point(200, ms), sweep_point(300, 5 * ms)}));
+  EXPECT_EQ(verdict.sweep, "Highest rate with a p99 below 5.00 ms: 200/s. At 300/s, it was 5.00 ms");
+  EXPECT_EQ(verdict.warnings, std::vector<std::string>{"sweep/100: it missed the limit, unlike a higher rate"});
+}
+
+TEST(LoadSweep, ARateThatWasNotReachedIsNeverTheHighest) {
+  PhaseResult behind = sweep_point(200, 800 * ms);
+  behind.end_ns = 1600 * ms;
+  LoadOutcome outcome = with_limit({sweep_point(100, ms), behind});
+  outcome.p99_limit_ns = 1000 * ms;
+  EXPECT_TRUE(judge(outcome).sweep.ends_with("100/s. At 200/s, only 125/s were answered"));
 }
 
 TEST(LoadSweep, TheVerdictSaysWhenTheGeneratorWasTheLimit) {
