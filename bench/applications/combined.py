@@ -57,7 +57,6 @@ def measure(kind: str, cluster: Cluster, rounds: int, note: Note) -> None:
             time.sleep(10)
             note({"frozen_s": nodes.freeze_leader(f"frozen-{number}")})
     finally:
-        producer.process.kill()
-        producer.process.wait()
-    lost = {*range(len(producer.records)), *producer.ahead} - set(map(int, consume(nodes, TOPIC)))
+        producer.stop()
+    lost = producer.acknowledged() - set(map(int, consume(nodes, TOPIC)))
     assert not lost, f"expected every acknowledged record, found that {len(lost)} are lost"

@@ -38,8 +38,7 @@ class RunningCluster:
         for acks, topic in self.topics.items():
             self.producers[acks] = Producer(self.kafka, topic, folder / f"producer-{acks}.out", acks,
                                             advised_for("Java producer") if short_timeouts else {})
-            cleanup.callback(self.producers[acks].process.wait)
-            cleanup.callback(self.producers[acks].process.kill)
+            cleanup.callback(self.producers[acks].stop)
 
     def make_voter(self, kind: str, folder: pathlib.Path, settings: dict[str, Any], **options: Any) -> Any:
         servers = "controller.quorum.bootstrap.servers"

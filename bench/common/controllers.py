@@ -4,8 +4,11 @@ import functools
 import json
 import pathlib
 import shutil
+import ssl
 import subprocess
 import time
+import types
+from collections.abc import Iterator
 
 from bench.common import watch
 from tests.harness import certificates, kafka_jars, processes, quorum
@@ -29,8 +32,10 @@ class Build(processes.Hayward):
         return [str(self.binary), "run", "-c", str(self.config)]
 
 
-def format_standalone(program: pathlib.Path, server: processes.Controller) -> None:
-    subprocess.run([program, "format", "-t", processes.CLUSTER_ID, "-c", server.config, "--standalone"], check=True, capture_output=True)
+def format_directory(server: processes.Controller, *flags: str) -> None:
+    """Hayward also formats Java's directories, which saves a JVM."""
+    program = server.binary if isinstance(server, Build) else processes.HAYWARD
+    subprocess.run([program, "format", "-t", processes.CLUSTER_ID, "-c", server.config, *flags], check=True, capture_output=True)
 
 
 class BenchJava(processes.JavaController):
@@ -114,17 +119,28 @@ class Bench:
     @contextlib.contextmanager
     def server(self, kind, settings=None):
         """A new server: formatted, but not started. At the end of the `with` block, it is killed and its folder is
-        deleted. Hayward also formats Java's folder, which saves a JVM."""
+        deleted."""
         folder = self.new_folder(kind)
         server = Floor(folder) if kind == "floor" else self.make(kind, folder, settings or {})
         if kind != "floor":
-            format_standalone(server.binary if isinstance(server, Build) else processes.HAYWARD, server)
+            format_directory(server, "--standalone")
         server.kind, server.follower_pids = kind, []
         try:
             yield server
         finally:
             server.kill()
             shutil.rmtree(folder, ignore_errors=True)
+
+    @contextlib.contextmanager
+    def cluster(self, kind: str) -> Iterator[types.SimpleNamespace]:
+        """At the end of the `with` block, the processes in `started` are killed, and `folder` is deleted."""
+        cluster = types.SimpleNamespace(folder=self.new_folder(kind), started=[])
+        try:
+            yield cluster
+        finally:
+            for process in cluster.started:
+                process.kill()
+            shutil.rmtree(cluster.folder, ignore_errors=True)
 
     @functools.cached_property
     def certificates(self):
@@ -134,6 +150,11 @@ class Bench:
         self.admin = authority.sign("admin")
         self.client_file = certificates.client_file(authority.folder / "client.properties", self.admin, authority.trust)
         return certificates.node(authority.sign("node"), authority.trust)
+
+    def client_tls(self) -> ssl.SSLContext:
+        tls = certificates.context(self.admin)
+        tls.set_ecdh_curve("prime256v1")  # some systems prefer P-384, which is much slower and not what Java's brokers choose
+        return tls
 
     def start(self, server, timeout_s=120):
         """Starts a server. Returns the seconds until it listens, and until it answers as the active controller."""

@@ -41,9 +41,6 @@ class Run:
     acknowledged: int
     lost: int
 
-    def median_kill(self) -> Kill:
-        return sorted(self.kills, key=lambda kill: kill.longest_wait_ms)[len(self.kills) // 2]
-
 
 def now_ms() -> int:
     return round(time.time() * 1000)
@@ -72,6 +69,13 @@ class Producer:
             self.ahead[number] = (due, wait)
         while len(self.records) in self.ahead:
             self.records.append(self.ahead.pop(len(self.records)))
+
+    def stop(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def acknowledged(self) -> set[int]:
+        return {*range(len(self.records)), *self.ahead}
 
     def is_calm(self, since_ms: int) -> bool:
         self.read()
@@ -128,9 +132,8 @@ def measure(trio: Trio, count: int, crash_one: Callable[[Trio, Producer, int], K
             time.sleep(chance.uniform(0, 2))  # so that the kill comes at any time between two heartbeats
             kills.append(crash_one(trio, producer, node))
     finally:
-        producer.process.kill()
-        producer.process.wait()
-    acknowledged = {*range(len(producer.records)), *producer.ahead}
+        producer.stop()
+    acknowledged = producer.acknowledged()
     return Run(kills, len(acknowledged), len(acknowledged - set(map(int, consume(trio, topic)))))
 
 

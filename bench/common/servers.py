@@ -1,6 +1,5 @@
 """Asks running controllers about themselves, and gives them brokers."""
 import pathlib
-import subprocess
 from collections.abc import Iterable
 from typing import Any
 
@@ -14,9 +13,7 @@ LONG_S = 3600  # the command ends a measurement that takes too long, so single w
 
 class Voters(quorum.Quorum):
     def format(self, process: Any, *flags: str) -> None:
-        """Hayward also formats Java's directories, which saves a JVM."""
-        binary = process.binary if isinstance(process, controllers.Build) else processes.HAYWARD
-        subprocess.run([binary, "format", "-t", processes.CLUSTER_ID, "-c", process.config], check=True, capture_output=True)
+        controllers.format_directory(process)
 
     def active(self) -> Any:
         leader = self.leader(LONG_S)

@@ -8,7 +8,6 @@ from bench.requests import warm_up
 from bench.requests.sizes import Sizes
 from bench.requests.trios import Trio
 from bench.requests.warm_up import Figures
-from tests.harness import certificates
 
 ISR_BROKERS, FIRST_ID = range(3), 1000
 LEAST_SECONDS, MOST_LOADS = 1.5, 25
@@ -58,8 +57,7 @@ def alter_repeatedly(port: int, topic: bytes, partitions: int, isr: list[tuple[i
 
 def alter(bench: controllers.Bench, trio: Trio, sizes: Sizes) -> Figures:
     """The first requests are a warm-up. The CPU time includes one handshake."""
-    name, tls = f"bulk-{time.monotonic_ns()}", certificates.context(bench.admin)
-    tls.set_ecdh_curve("prime256v1")  # some systems prefer P-384, which is much slower
+    name, tls = f"bulk-{time.monotonic_ns()}", bench.client_tls()
     warm, measured = range(10), range(10, 60)
     with warm_up.removing(trio, ISR_BROKERS):
         isr = list(servers.add_brokers(trio.port, ISR_BROKERS).items())

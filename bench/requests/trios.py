@@ -4,8 +4,6 @@ Only the voters' certificate is a super user there. `hayward load` has one certi
 principal has the ACLs of both. The benchmark's own housekeeping uses a second listener without TLS, and is never measured."""
 import contextlib
 import pathlib
-import shutil
-import types
 from collections.abc import Iterator
 from typing import Any
 
@@ -75,9 +73,8 @@ def grant(trio: Trio, bench: controllers.Bench) -> None:
 @contextlib.contextmanager
 def running(bench: controllers.Bench, kind: str) -> Iterator[Trio]:
     """Starts the three servers. At the end of the `with` block, they are killed and their folders are deleted."""
-    cluster = types.SimpleNamespace(folder=bench.new_folder(kind), started=[])
     tls = bench.certificates
-    try:
+    with bench.cluster(kind) as cluster:
         if kind == "floor":
             for number in range(3):  # the leader comes last
                 cluster.started.insert(0, controllers.Floor(cluster.folder / str(number), tls, cluster.started if number == 2 else ()).start())
@@ -88,7 +85,3 @@ def running(bench: controllers.Bench, kind: str) -> Iterator[Trio]:
             trio = Trio(kind, cluster.started, bench.client_file, voters)
             grant(trio, bench)
             yield trio
-    finally:
-        for process in cluster.started:
-            process.kill()
-        shutil.rmtree(cluster.folder, ignore_errors=True)

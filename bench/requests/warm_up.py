@@ -57,8 +57,8 @@ def create(bench: controllers.Bench, server: Any, topics: int, partitions: int, 
 
 
 def create_and_delete(bench: controllers.Bench, server: Any, topics: int, partitions: int, clients: int, trace_s: float = 0.005) -> dict[str, Any]:
-    """Afterwards, the server has the same metadata as before. Returns the phase `create`, with the server's `cpu_s` in it,
-    and `all_cpu_s` with its followers. Their clocks are read every `trace_s`."""
+    """Afterwards, the server has the same metadata as before. Returns the phase `create`, with `all_cpu_s` of the server
+    and its followers in it. Their clocks are read every `trace_s`."""
     since = None if server.kind == "floor" else servers.describe(server.port)["high_watermark"]
     with watch.CpuTrace(server.process.pid, trace_s, server.follower_pids) as cpu:
         report = create(bench, server, topics, partitions, clients)
@@ -72,7 +72,7 @@ def create_and_delete(bench: controllers.Bench, server: Any, topics: int, partit
         for pid in (server.process.pid, *server.follower_pids):
             watch.wait_idle(pid, 5, 0.2 if server.kind == "java" else 0.02)
         assert len(names) == topics, f"expected {topics} new topics in the log, found {len(names)}; errors: {phase['errors']}"
-    return {**phase, "cpu_s": cpu.during(phase), "all_cpu_s": cpu.during(phase, with_others=True), "failures": report.failures}
+    return {**phase, "all_cpu_s": cpu.during(phase, with_others=True), "failures": report.failures}
 
 
 def create_topics(bench: controllers.Bench, server: Any, topics: int) -> None:

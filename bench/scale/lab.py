@@ -3,9 +3,7 @@ import contextlib
 import dataclasses
 import itertools
 import math
-import shutil
 import time
-import types
 from collections.abc import Iterator
 from typing import Any
 
@@ -39,14 +37,9 @@ class Lab:
     @contextlib.contextmanager
     def voters(self, count: int, settings: dict[str, Any] | None = None, encrypted: bool = False) -> Iterator[servers.Voters]:
         """A running quorum. Unless `settings` say otherwise, leases do not end, and an idle log does not grow."""
-        cluster = types.SimpleNamespace(folder=self.bench.new_folder(self.kind), started=[])
         chosen = {**servers.ENDLESS_LEASES, "metadata.max.idle.interval.ms": 0, **(settings or {})}
-        try:
+        with self.bench.cluster(self.kind) as cluster:
             yield servers.Voters(cluster, None, [self.kind] * count, settings=chosen, make=self.bench.make, encrypted=encrypted)
-        finally:
-            for process in cluster.started:
-                process.kill()
-            shutil.rmtree(cluster.folder, ignore_errors=True)
 
     @contextlib.contextmanager
     def server(self, settings: dict[str, Any] | None = None) -> Iterator[Any]:

@@ -4,7 +4,7 @@ import time
 
 from bench.common import crowd, messages, servers
 from bench.scale.lab import Lab
-from tests.harness import certificates, model_brokers
+from tests.harness import model_brokers
 
 HEARTBEAT_S = 2.0
 
@@ -46,7 +46,5 @@ def tls_failover(at: Lab, size: int) -> None:
         for number, (broker, epoch) in enumerate(epochs.items()):
             start = begun + HEARTBEAT_S * number / size
             scripts += [heartbeats(broker, epoch, start), fetch(broker, start)]
-        tls = certificates.context(at.bench.admin)
-        tls.set_ecdh_curve("prime256v1")  # some systems prefer P-384, which is much slower and not what Java's brokers choose
-        crowd.run(leader.port, scripts, tls=tls)
+        crowd.run(leader.port, scripts, tls=at.bench.client_tls())
         at.note(fences=len(fenced), connected_s=max(connected) - begun, peak_mb=servers.peak_mb(leader))
