@@ -1,6 +1,7 @@
 """The same clients connect to Java's controller and to Hayward, with TLS and with limits for connections. They must get
 the same results from both."""
 import re
+import socket
 import subprocess
 import threading
 import time
@@ -31,6 +32,8 @@ BETTER = {
     "a trust store without its password": ("closed", "refused"),
     "a replaced file": ("old", "new"),
 }
+# No other client connects from this address, so the limits for one address count only the connections of the test.
+OWN_ADDRESS = "127.0.0.9"
 
 
 @pytest.fixture(scope="module")
@@ -217,29 +220,29 @@ def test_an_unusable_dynamic_key_store_setting_is_ignored_at_the_start(own_sides
 def count_served(at, connections, seconds=2):
     clients = []
     for _ in range(connections):
-        clients.append(at.plain())
+        clients.append(socket.create_connection(("127.0.0.1", at.port), timeout=60, source_address=(OWN_ADDRESS, 0)))
     served_now = [s for s in clients if listeners.answers(s, seconds)]
     return clients, served_now
 
 
 def test_connection_limits_can_change_at_run_time(own_sides, jvm):
     """The limits for connections change while the controllers run. Java's controller sometimes has a connection to
-    itself. The limit includes this connection, so Java's controller then serves one client less."""
+    itself. max.connections includes this connection, so Java's controller then serves one client less."""
     for name, at in own_sides.items():
         wait_until_registered(Side(name, at.process, jvm))
         clients, open_before = count_served(at, 11, 60)
         assert len(open_before) == 11
-        configure(jvm, at, "--add-config", "max.connections=6")
+        assert configure(jvm, at, "--add-config", "max.connections=6") == 0, name
         wait_until(f"{name} closes connections", lambda: sum(listeners.answers(s, 60) for s in open_before) <= 6, 60)
         assert sum(listeners.answers(s, 60) for s in open_before) >= 4, name
         for s in clients:
             s.close()
-        configure(jvm, at, "--delete-config", "max.connections")
-        configure(jvm, at, "--add-config", "max.connections.per.ip=5")
-        wait_until(f"{name} has the limit", lambda: limited(at) in (4, 5), 60, 0.5)
-        configure(jvm, at, "--delete-config", "max.connections.per.ip")
+        assert configure(jvm, at, "--delete-config", "max.connections") == 0, name
+        assert configure(jvm, at, "--add-config", "max.connections.per.ip=5") == 0, name
+        wait_until(f"{name} has the limit", lambda: limited(at) == 5, 60, 0.5)
+        assert configure(jvm, at, "--delete-config", "max.connections.per.ip") == 0, name
         wait_until(f"{name} has no limit", lambda: limited(at) == 8, 60, 0.5)
-        jvm.rpc(at.port, ALTER_QUOTAS, 1, {"entries": [{"entity": [{"entityType": "ip", "entityName": "127.0.0.1"}], "ops": [
+        jvm.rpc(at.port, ALTER_QUOTAS, 1, {"entries": [{"entity": [{"entityType": "ip", "entityName": OWN_ADDRESS}], "ops": [
             {"key": "connection_creation_rate", "value": 2.0, "remove": False}]}], "validateOnly": False})
         wait_until(f"{name} limits the rate", lambda: limited(at, 40) < 40, 60, 1)
 
