@@ -15,16 +15,10 @@ add_compile_options(${HAYWARD_NO_COVERAGE})
 hayward_headers(test HEADERS ${HAYWARD_STANDARD_HEADERS} <gtest/gtest.h> LINKS GTest::gtest)
 set(HAYWARD_TEST_HEADERS test)
 
-# hayward_register_test(NAME): makes a GoogleTest program known to ctest and to tests/runner. The runner reads the sources, so that
-# it builds only the programs with the selected tests.
-function(hayward_register_test name)
-  add_test(NAME ${name} COMMAND ${name})
-  set_property(GLOBAL APPEND_STRING PROPERTY HAYWARD_PROGRAMS
-    "$<TARGET_FILE:${name}>;${CMAKE_CURRENT_SOURCE_DIR};$<TARGET_PROPERTY:${name},SOURCES>\n")
-endfunction()
+include(AddTest)
 
-# hayward_test(NAME [BOTH_BACKENDS] [DIRS dir...] LINKS lib...): builds a test program from the *.cc in DIRS
-# (default: this folder), and registers it with ctest. With BOTH_BACKENDS, ctest runs it once with io_uring and once
+# hayward_test(NAME [BOTH_BACKENDS] [options of hayward_add_googletest] [DIRS dir...] LINKS lib...): builds a test program from the
+# *.cc in DIRS (default: this folder), and registers it with ctest. With BOTH_BACKENDS, ctest runs it once with io_uring and once
 # with epoll.
 function(hayward_test name)
   cmake_parse_arguments(arg "BOTH_BACKENDS" "" "DIRS;LINKS" ${ARGN})
@@ -33,10 +27,9 @@ function(hayward_test name)
   hayward_group_sources(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${arg_LINKS} GTest::gtest GTest::gtest_main)
   hayward_compile_as(${name} ${HAYWARD_TEST_HEADERS})
-  hayward_register_test(${name})
+  hayward_add_googletest(${name} ${arg_UNPARSED_ARGUMENTS})
   if(arg_BOTH_BACKENDS)
-    add_test(NAME ${name}_epoll COMMAND ${name})
-    set_tests_properties(${name}_epoll PROPERTIES ENVIRONMENT HAYWARD_TEST_BACKEND=epoll)
+    hayward_add_googletest(${name}.epoll ${arg_UNPARSED_ARGUMENTS} ENVIRONMENT HAYWARD_TEST_BACKEND=epoll)
   endif()
 endfunction()
 
@@ -56,6 +49,10 @@ foreach(folder unit sim fuzz hostile conformance)
     add_subdirectory(${folder})
   endif()
 endforeach()
+
+if(NOT HAYWARD_SANITIZE)
+  include(PythonTests)
+endif()
 
 get_property(programs GLOBAL PROPERTY HAYWARD_PROGRAMS)
 file(GENERATE OUTPUT programs.txt CONTENT "${programs}")

@@ -14,8 +14,6 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from tests.harness import jvm as jvm_module  # noqa: E402
 from tests.harness import children, kafka_jars, processes, stalls  # noqa: E402
 from tests.harness.cluster import Cluster  # noqa: E402
-from tests.runner import long_only  # noqa: E402
-from tests.runner.usage import Usage  # noqa: E402
 
 _left_out = []
 
@@ -23,6 +21,13 @@ _left_out = []
 def pytest_addoption(parser):
     parser.addoption("--shuffle", metavar="SEED", help="run the tests of each file in a random order")
     parser.addoption("--chosen", metavar="FILE", type=pathlib.Path, help="run only the tests in this JSON list of names")
+    parser.addoption("--shard", metavar="I/N", default="1/1", help="run only every Nth test, beginning with the Ith")
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_auto_num_workers():
+    """Most tests with Kafka wait most of the time, so there are more processes than cores."""
+    return len(os.sched_getaffinity(0)) + 1
 
 
 def pytest_collection_modifyitems(config, items):
@@ -30,9 +35,13 @@ def pytest_collection_modifyitems(config, items):
     if file := config.getoption("--chosen"):
         chosen = set(json.loads(file.read_text()))
         items[:] = [item for item in items if item.nodeid in chosen]
-    if os.environ.get(long_only.VARIABLE):
-        config.hook.pytest_deselected(items=[item for item in items if long_only.has(item.nodeid)])
-        items[:] = [item for item in items if not long_only.has(item.nodeid)]
+    if not processes.LONG:
+        config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("long")])
+        items[:] = [item for item in items if not item.get_closest_marker("long")]
+    for item in items:  # The runner reads these properties in the JUnit report.
+        item.user_properties += [("may_skip", marker.args[0]) for marker in item.iter_markers("may_skip")]
+    shard, shards = map(int, config.getoption("--shard").split("/"))
+    items[:] = items[shard - 1::shards]
     if seed := config.getoption("--shuffle"):
         random.Random(seed).shuffle(items)
         items.sort(key=lambda item: item.path)
@@ -46,10 +55,10 @@ def let_children_get_signals():
 
 
 def pytest_configure(config):
+    if file := config.getoption("--chosen"):  # collecting the other files would only take time
+        config.args = sorted({name.partition("::")[0] for name in json.loads(file.read_text())})
     atexit.unregister(children.fail_script)
     let_children_get_signals()
-    config.pluginmanager.register(Usage())
-    config.addinivalue_line("markers", "alone: a busy machine disturbs this test, so the long form does not run it at the same time as others")
 
 
 @pytest.hookimpl(hookwrapper=True)

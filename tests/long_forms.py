@@ -3,7 +3,7 @@
 took.
 
     HAYWARD_LONG=1 python3 -m pytest --junitxml=build/pytest-long.xml -o junit_family=xunit1 tests/interop/kafka/quorum/test_quorum.py ...
-    tests/long_forms.py build/pytest-*.xml
+    tests/long_forms.py build/pytest-*.xml build/test-reports/tests_*.xml
 
 The table has a row for each test that reports figures with `tell` (tests/interop/conftest.py), and for each test that failed. If
 several reports contain the same test, the newest run counts.
@@ -14,9 +14,6 @@ import sys
 import xml.etree.ElementTree
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(ROOT))
-
-from tests.runner import usage  # noqa: E402
 
 HEAD = """# {title}
 
@@ -35,7 +32,7 @@ def cases(report):
         begun = suite.get("timestamp")[:16].replace("T", " ")
         for case in suite.iter("testcase"):
             failed = case.find("failure") is not None or case.find("error") is not None
-            figures = [f"{p.get('name').replace('_', ' ')} {p.get('value')}" for p in case.iter("property") if p.get("name") not in usage.PROPERTIES]
+            figures = [f"{p.get('name').replace('_', ' ')} {p.get('value')}" for p in case.iter("property") if p.get("name") != "may_skip"]
             if not figures and not failed:
                 continue
             name = f"{case.get('classname').rpartition('.')[2]}::{case.get('name')}"

@@ -1,4 +1,4 @@
-# Runs the quick form of the tests for each pull request. See docs/internals/testing.md.
+# Runs CI for each pull request. See docs/internals/testing.md.
 name: Test
 
 on: pull_request
@@ -11,17 +11,19 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  quick:
+  test:
     strategy:
       fail-fast: false
       matrix:
-        debian: [12, 13]
+        include:
+          - {debian: 12, command: .ci/run}
+          - {debian: 13, command: tools/test.sh} # all stages have only been tried on Debian 12
     runs-on: ubuntu-24.04
     container:
       image: debian:${{ matrix.debian }}
-      # The tests need io_uring, which Docker's default profile forbids, and a first process that reaps orphans.
-      options: --security-opt seccomp=unconfined --init
-    timeout-minutes: 60
+      # The tests need io_uring, namespaces and mounts, which Docker forbids by default, and a first process that reaps orphans.
+      options: --privileged --init
+    timeout-minutes: 90
     steps:
       # Some tests ask git for the list of files, and without git the checkout is not a repository.
       - name: Install git
@@ -34,7 +36,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: tools/test.sh
+      - run: ${{ matrix.command }}
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

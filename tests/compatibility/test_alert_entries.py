@@ -1,9 +1,12 @@
 """Each alert has one entry in the manual, and its rule leads there."""
 import re
 
+import pytest
+
 from tests.harness.alert_model import ALERTS
 from tests.harness.processes import ROOT
 
+pytestmark = pytest.mark.quick
 PAGE = "docs/operating/alerts.md"
 TEXT = (ROOT / PAGE).read_text()
 ENTRIES = re.findall(r"^### (\w+)\n(.*?)(?=^#|\Z)", TEXT, re.M | re.S)

@@ -8,6 +8,8 @@ from tests.compatibility.directories import STORED
 from tests.harness.recovery_guide import check_that_java_starts
 from tests.harness.single_voter import end_of, succeed
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize("name", ["format-6"])
 def test_the_history_opens_whole(cluster, name):

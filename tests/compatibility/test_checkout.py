@@ -2,8 +2,12 @@
 import pathlib
 import shutil
 
+import pytest
+
 from tests.harness.other_systems import run
 from tests.harness.processes import ROOT
+
+pytestmark = pytest.mark.quick
 
 
 def test_a_checkout_with_autocrlf_has_the_committed_bytes(tmp_path: pathlib.Path) -> None:

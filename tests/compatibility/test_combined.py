@@ -9,6 +9,8 @@ from tests.harness.combined import CombinedNode
 from tests.harness.processes import wait_until
 from tests.harness.trio import consume
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize("name", ["format-6"])
 def test_the_directory_of_a_combined_node_opens_whole(cluster, name):

@@ -11,7 +11,7 @@ from tests.harness.processes import HAYWARD, ROOT, Hayward, JavaController
 # The stored formats (docs/reference/formats.md), each with the record types that its release did not know.
 FORMATS = {"format-1": {"UnregisterControllerRecord"}, "format-2": set(), "format-3": set(), "format-4": set(), "format-5": set(),
            "format-6": set()}
-pytestmark = pytest.mark.parametrize("name", FORMATS)
+pytestmark = [pytest.mark.quick, pytest.mark.parametrize("name", FORMATS)]
 
 
 def test_the_stored_log_has_every_record_type(jvm, name):

@@ -11,6 +11,8 @@ from bench.common.session import Session
 from bench.requests import report
 from tests.harness.processes import ROOT
 
+pytestmark = pytest.mark.quick
+
 
 def test_the_tables_and_plots_of_the_manual_are_current():
     assert docs.update(only_check=True) == 0

@@ -8,6 +8,8 @@ from tests.compatibility import interface
 from tests.harness.processes import ROOT, Hayward
 from tools import reference
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.fixture(scope="module")
 def observed(tmp_path_factory):

@@ -11,10 +11,11 @@ from tests.harness.links import Target
 from tests.harness.processes import ROOT
 from tools import reference
 
+pytestmark = pytest.mark.quick
 FILES = [name for name in subprocess.check_output(["git", "ls-files"], cwd=ROOT, text=True).splitlines() if (ROOT / name).is_file()]
 PAGES = [name for name in FILES if name.endswith(".md")]
 # These files have examples, and the list of old paths.
-ABOUT_LINKS = ("tests/compatibility/test_manual.py", "tests/harness/links.py", "tests/runner/test_record.py", "tests/runner/test_runner.py")
+ABOUT_LINKS = ("tests/compatibility/test_manual.py", "tests/harness/links.py")
 # Scripts write these reports into the build folder.
 REPORTS = ("hostile-requests.md", "long-forms.md")
 

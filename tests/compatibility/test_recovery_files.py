@@ -9,6 +9,8 @@ from tests.compatibility.directories import (LISTED_DIRECTORY_ID, LISTED_TOPIC_I
                                              run_until_snapshot, state)
 from tests.harness.processes import Hayward
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.fixture(params=["format-3", "format-4", "format-5", "format-6"])
 def stored(request, tmp_path):

@@ -7,6 +7,8 @@ from tests.compatibility.directories import MANY_SNAPSHOTS, SETTINGS, STORED, VO
 from tests.compatibility.refilled import REFILLED, SECOND, started, voter
 from tests.harness.processes import Hayward, JavaController, free_port
 
+pytestmark = pytest.mark.quick
+
 
 def old_log(directory):
     return {path.relative_to(directory): path.read_bytes() for path in directory.glob("replaced.1/**/*") if path.is_file()}

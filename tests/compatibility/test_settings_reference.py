@@ -1,8 +1,12 @@
 """The reference of settings explains each of Hayward's own keys, and its defaults are those that the server uses."""
 import re
 
+import pytest
+
 from tests.harness.processes import ROOT
 from tools import settings_reference as reference
+
+pytestmark = pytest.mark.quick
 
 # The code looks these keys up without the table of keys, and behaves as if they had these defaults.
 ASSUMED_DEFAULTS = {

@@ -7,6 +7,7 @@ from tests.compatibility.directories import SETTINGS, STORED, SWITCHES, aside_ag
 from tests.harness import model_brokers, wire
 from tests.harness.processes import CLUSTER_ID, active, wait_until
 
+pytestmark = pytest.mark.quick
 POLICY_VIOLATION = 44
 
 

@@ -1,14 +1,14 @@
 """Compares Hayward's codec with Kafka's, byte for byte and in both directions: every message and record in every version,
 and record batches."""
-import os
 import subprocess
 
 import pytest
 
 from tests.conformance import kafka_schemas as schemas
 from tests.harness import kafka_jars
+from tests.harness.processes import LONG
 
-ROUNDS = 2000 if os.environ.get("HAYWARD_LONG") else 40
+ROUNDS = 2000 if LONG else 40
 SEED = 1
 
 
@@ -67,6 +67,7 @@ def test_invalid_utf8_in_messages_is_decoded_as_in_kafka(java, tmp_path):
     assert entries(java("rewrite", corpus)) == ROUNDS * versions_in_all()
 
 
+@pytest.mark.slow
 def test_invalid_utf8_sequences_are_decoded_as_in_kafka(java):
     """Covers all sequences of up to three bytes, and many longer ones."""
     check = schemas.codec_check().with_name("text_check")

@@ -14,9 +14,10 @@ from tests.conformance import token_cases as cases
 from tests.harness import certificates, kafka_jars, login, processes
 from tests.harness.identity_provider import SigningKey, unsecured
 from tests.harness.kubernetes_api import KubernetesApi
+from tests.harness.processes import LONG
 from tests.harness.web_server import WebServer
 
-ROUNDS = 5000 if os.environ.get("HAYWARD_LONG") else 150
+ROUNDS = 5000 if LONG else 150
 OAUTH = login.MODULES + "oauthbearer.OAuthBearer"
 UNSECURED = login.MODULES + "oauthbearer.internals.unsecured.OAuthBearerUnsecured"
 ALLOWED = "org.apache.kafka.sasl.oauthbearer.allowed.urls"
@@ -133,6 +134,7 @@ def compare(results, stricter):
     assert [True, True] in results.values() and [False, False] in results.values()
 
 
+@pytest.mark.slow
 def test_keys_and_signed_tokens(listeners, tmp_path):
     file, results = tmp_path / "keys", {}
     ports = listeners.both(signed(write_keys(file, [])))

@@ -2,7 +2,6 @@
 kinds: a whole file (F), a text in the properties format (P), and the name of a variable (E). ServerFiles.java and
 server_file_check.cc answer each with a list of facts. Questions and facts travel as hexadecimal words, one line for each
 question. Generated addresses, also those of --initial-controllers (I), go to Kafka and to `hayward format`."""
-import os
 import random
 import re
 import subprocess
@@ -12,9 +11,9 @@ import pytest
 from tests.conformance import kafka_schemas
 from tests.harness import kafka_jars
 from tests.harness.jvm import SOURCES
-from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT
+from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, ROOT
 
-ROUNDS = 20_000 if os.environ.get("HAYWARD_LONG") else 600
+ROUNDS = 20_000 if LONG else 600
 KEYS = re.findall(r'^KEY\("([^"]+)", (\w+),.*, (\w+)\)$',
                   (ROOT / "engine/core/control/configs/broker_config_keys.inc").read_text(), re.M)
 BASE = {"process.roles": "controller", "node.id": "1", "controller.listener.names": "C", "listeners": "C://h:1",
@@ -210,6 +209,7 @@ def format_with(folder, key, value):
                            f"{key}={value}" if key.startswith("--") else "-N"], capture_output=True, text=True, timeout=120)
 
 
+@pytest.mark.slow
 def test_format_refuses_the_addresses_that_kafka_refuses(answers, tmp_path):
     """Kafka's format takes any text as a host of --initial-controllers. Hayward demands the characters of a host there, too."""
     differences, refused = [], 0

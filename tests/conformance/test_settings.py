@@ -1,14 +1,14 @@
 """Hayward must read JAAS lines, principal mapping rules, variables in values (${...}), and the values of all keys as
 Kafka's own classes do."""
-import os
 import subprocess
 
 import pytest
 
 from tests.conformance import kafka_schemas as schemas
 from tests.harness import kafka_jars
+from tests.harness.processes import LONG
 
-ROUNDS = 100_000 if os.environ.get("HAYWARD_LONG") else 3000
+ROUNDS = 100_000 if LONG else 3000
 
 
 @pytest.fixture(scope="module")

@@ -1,8 +1,6 @@
 """Runs the scenarios of test_differential.py with Java's controller of Kafka 4.3.1, in clusters with the
 metadata.version of Kafka 4.3. By default, it runs two scenarios whose responses changed in Kafka 4.4. With
 HAYWARD_LONG=1, it runs all scenarios."""
-import os
-
 import pytest
 
 from tests.differential import scenarios, scenarios_partitions, scenarios_restart
@@ -11,6 +9,7 @@ from tests.differential.hosted import Host
 from tests.harness import kafka_jars
 from tests.harness.jvm import Jvm
 
+pytestmark = pytest.mark.slow(reason="CI keeps brokers of two releases, and a quorum with the oldest and the newest")
 OLDER = "4.3.1"
 # Topic settings that Kafka 4.3.1 does not list.
 NEW_KEYS = {"errors.deadletterqueue.group.enable", "max.decompressed.message.bytes", "remote.copy.lag.bytes", "remote.copy.lag.ms"}
@@ -46,7 +45,7 @@ def without_new_keys(value):
     return value
 
 
-@pytest.mark.parametrize("scenario", ALL if os.environ.get("HAYWARD_LONG") else CHANGED, ids=lambda s: s.__name__)
+@pytest.mark.parametrize("scenario", [s if s in CHANGED else pytest.param(s, marks=pytest.mark.long) for s in ALL], ids=lambda s: s.__name__)
 def test_scenarios_have_the_same_results_as_in_an_older_kafka_release(cluster, older, scenario):
     ours = cluster.hayward(format=False, start=False, settings=PATIENT)
     ours.format("--release-version", "4.3")

@@ -1,19 +1,19 @@
 """Java's metadata loader reads the logs of simulated clusters, and gets the state that their snapshots have."""
-import os
 import pathlib
 import subprocess
 
 import pytest
 
 from tests.harness import kafka_jars
-from tests.harness.processes import HAYWARD
+from tests.harness.processes import HAYWARD, LONG
 
 SIMULATOR = HAYWARD.parent / "tests/sim/cluster/hayward-sim"
 # Short-lived clusters in which administrators send all requests.
-SEEDS = [seed for seed in range(1, 100 if os.environ.get("HAYWARD_LONG") else 7) if seed % 5 != 0 and seed % 7 != 0]
+SEEDS = [seed for seed in range(1, 100 if LONG else 7) if seed % 5 != 0 and seed % 7 != 0]
 
 
-@pytest.mark.parametrize("release, newest_metadata_version", [(kafka_jars.RELEASES[0], 25), (kafka_jars.RELEASES[-1], 33)])
+@pytest.mark.parametrize("release, newest_metadata_version", [pytest.param(kafka_jars.RELEASES[0], 25, marks=pytest.mark.slow),
+                                                              (kafka_jars.RELEASES[-1], 33)])
 def test_java_gets_the_same_state_from_the_log(jvm, tmp_path, release, newest_metadata_version):
     folders = [tmp_path / str(seed) for seed in SEEDS]
     for folder in folders:

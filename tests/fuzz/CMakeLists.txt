@@ -2,11 +2,11 @@
 # (preset fuzz). In the preset asan they see no coverage, so they only read their initial inputs.
 # A file names the libraries that it needs in a line like this:
 #   // links: hayward_net hayward_messages
-# The folder corpus/<name>/ may contain initial inputs. ctest runs each target for a short time.
+# The folder corpus/<name>/ may contain initial inputs.
 if(NOT HAYWARD_FUZZ AND NOT (HAYWARD_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"))
   return()
 endif()
-set(HAYWARD_FUZZ_SECONDS 5 CACHE STRING "seconds for which ctest runs each fuzz target")
+set(HAYWARD_FUZZ_SECONDS 600 CACHE STRING "seconds for which ctest runs each fuzz target")
 file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc")
 foreach(source ${sources})
   get_filename_component(name ${source} NAME_WE)
@@ -25,6 +25,8 @@ foreach(source ${sources})
   if(IS_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
     set(corpus "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
   endif()
-  add_test(NAME fuzz_${name} COMMAND fuzz_${name} $<IF:$<BOOL:${HAYWARD_FUZZ}>,-max_total_time=${HAYWARD_FUZZ_SECONDS},-runs=0>
-    -max_len=100000 -timeout=5 -rss_limit_mb=1024 -malloc_limit_mb=256 -artifact_prefix=${found_dir}/ ${found_dir} ${corpus})
+  # An input has room for three of the longest strings in Kafka's protocol (32,767 bytes).
+  hayward_add_test(fuzz_${name} LABELS sanitize all long real_time
+    COMMAND fuzz_${name} $<IF:$<BOOL:${HAYWARD_FUZZ}>,-max_total_time=${HAYWARD_FUZZ_SECONDS},-runs=0> -max_len=100000 -timeout=10
+            -rss_limit_mb=2048 -print_final_stats=0 -verbosity=0 -artifact_prefix=${found_dir}/ ${found_dir} ${corpus})
 endforeach()

@@ -14,7 +14,7 @@ namespace {
 
 using namespace hayward;
 
-constexpr std::int32_t max_frame_bytes = 90'000;  // less than FUZZ_BYTES (tests/runner), so a frame fits into an input
+constexpr std::int32_t max_frame_bytes = 90'000;  // less than -max_len (CMakeLists.txt), so a frame fits into an input
 constexpr core::ServedApi apis[] = {{1, 4, 18, 12, true}, {18, 0, 4, 3, true}, {63, 0, 2, 0, true}};
 
 void parse_header(Bytes payload) {

@@ -127,6 +127,7 @@ def main():
     parser.add_argument("--jvms", type=int, default=1, help="how many classes run at the same time")
     parser.add_argument("--java", action="store_true", help="use Java's own controller, to see whether a case fails with it, too")
     parser.add_argument("--output", type=pathlib.Path, default=OUTPUT, help="the folder for the results and the logs")
+    parser.add_argument("--junitxml", type=pathlib.Path, metavar="FILE", help="also write the cases that count to this JUnit report")
     arguments = parser.parse_args()
     signal.signal(signal.SIGINT, signal.SIG_DFL)  # the JVMs get it too, and threads that went on would record their ends as failures
     selected = select(arguments.names or (CLASSES if arguments.all else lines_of("closest.txt")))
@@ -144,6 +145,8 @@ def main():
     finally:
         for launcher in launchers:
             launcher.stop()
+    if arguments.junitxml:
+        record.write_junit(arguments.junitxml)
     for case in record.repeated():
         print(f"{results.title(case)} passed only after it had failed")
     print(f"Kafka {classpath.VERSION}, {len(record.finished)} classes: {results.counts(record.cases.values())}. The logs are in {arguments.output}.")

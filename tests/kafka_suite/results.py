@@ -2,6 +2,7 @@
 import collections
 import json
 import threading
+from xml.etree import ElementTree
 
 PASSED, WITHOUT_PLUGIN, FAILED = "passed", "passed without their Java plug-in", "failed"
 NOT_ACTIVE, EXCLUDED, DISABLED = "passed, but had no active controller, and do not count", "excluded", "disabled by Kafka"
@@ -63,3 +64,22 @@ class Results:
     def repeated(self):
         """The cases that passed only after they had failed."""
         return [case for case in self.cases.values() if case["status"] == "passed" and case["id"] in self.failed_tries]
+
+    def write_junit(self, file):
+        suite = ElementTree.Element("testsuite")
+        for case in self.cases.values():
+            if kind(case) in (PASSED, WITHOUT_PLUGIN, FAILED):
+                element = ElementTree.SubElement(suite, "testcase", classname="", name=title(case))
+                properties = ElementTree.SubElement(element, "properties")
+                texts = [printable(text) for text in self.failed_tries.get(case["id"], ())]
+                if kind(case) == FAILED:
+                    ElementTree.SubElement(element, "failure", message=texts.pop())
+                for text in texts:
+                    ElementTree.SubElement(properties, "property", name="repeated", value=text[:150])
+        file.parent.mkdir(exist_ok=True)
+        ElementTree.ElementTree(suite).write(file)
+
+
+def printable(text):
+    """XML has no control characters."""
+    return "".join(character if character.isprintable() else " " for character in text)

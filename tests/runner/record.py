@@ -1,156 +1,111 @@
-"""The record of the long form: what each job has found for one source, so that a later run can go on with the rest.
-
-A job is done when it has run to its end without a failure, has skipped only what tests/skips.py allows, and the pages that it has
-read are unchanged. Only a build knows the jobs that need it. So its entry lists them, and it runs again while any of them is missing.
-"""
+"""What is remembered between runs: the failures that are still open, and the commit at which each test of the long form has passed."""
+import collections
 import dataclasses
-import fcntl
 import json
 import os
 import pathlib
-import sys
+import shlex
+import subprocess
 import textwrap
-from collections.abc import Collection, Sequence
 
-from tests.runner.job import Job
-from tests.runner.schedule import Schedule, duration, show_status
-from tests.runner.selection import STAGES, contains
-from tests.runner.source import Source
+from tests.runner.ctest import ROOT, STAGES, Test
+from tests.runner.reports import Result
 
-ON_REQUEST = "HAYWARD_OTHER_SYSTEMS"
+FORMS = ("quick", "all", "long")
+# the beginnings of the variables that change what a test does
+VARIABLES = ("HAYWARD_SEED", "HAYWARD_ROUNDS", "HAYWARD_TEST_", "HAYWARD_SOAK_", "HAYWARD_UPDATE", "GTEST_", "PYTEST_ADDOPTS")
+
+
+def variables_of_this_run() -> dict[str, str]:
+    return {name: value for name, value in os.environ.items() if name.startswith(VARIABLES)}
 
 
 @dataclasses.dataclass
-class Entry:
-    lack: str | None = ""  # why the job is not done; "" if it has not run, and None if it is done
-    passed: int = 0
-    skips: list[str] = dataclasses.field(default_factory=list)
-    repeated: list[str] = dataclasses.field(default_factory=list)
-    failures: list[str] = dataclasses.field(default_factory=list)  # of all runs, so that a second try cannot hide one
-    pages: list[str] = dataclasses.field(default_factory=list)
-    manual: str = ""  # the fingerprint of these pages
-    followers: list[str] | None = None  # the titles of the jobs that need this build
-    cases: str = ""  # see Job.earlier_cases
+class Repeat:
+    """A run that repeats one failure. `variables` are those of the run that failed, and `seed` is the seed that failed in it."""
+    form: str
+    stage: str
+    name: str
+    variables: dict[str, str]
+    seed: dict[str, str]
+
+    def command(self) -> str:
+        flags = {"quick": [], "all": ["--only", self.stage], "long": ["--long", "--only", self.stage]}[self.form]
+        variables = [f"{name}={shlex.quote(value)}" for name, value in (self.variables | self.seed).items()]
+        return " ".join([*variables, "tools/test.sh", *flags, shlex.quote(self.name)])
+
+    def is_settled_by(self, form: str, variables: dict[str, str], result: Result, is_whole: bool) -> bool:
+        """A smaller form, or another seed, may not contain what has failed."""
+        if FORMS.index(form) < FORMS.index(self.form) or variables not in (self.variables, self.variables | self.seed):
+            return False
+        names = {name for case in (*result.passed, *result.skipped) for name in (case, case.partition("::")[0])}
+        if is_whole and result.is_complete and not result.failures:
+            names.add(result.test.name)
+        return result.test.stage == self.stage and self.name in names
 
 
-def lack_of(job: Job) -> str | None:
-    if job.failures:
-        return "failed"
-    if job.stopped:
-        return f"stopped after {duration(job.seconds)}"
-    return "tests/skips.py does not allow its skips" if job.has_unlisted_skip else None
+def load_repeats(file: pathlib.Path) -> list[Repeat]:
+    try:
+        return [Repeat(**fields) for fields in json.loads(file.read_text())]
+    except (FileNotFoundError, ValueError, TypeError):
+        return []
 
 
-def whole_lines(file: pathlib.Path) -> str:
-    """The job may have been stopped before its first line, or within its last."""
-    text = file.read_text() if file.exists() else ""
-    return text[:text.rfind("\n") + 1]
+def save_repeats(file: pathlib.Path, repeats: list[Repeat]) -> None:
+    file.write_text(json.dumps([dataclasses.asdict(repeat) for index, repeat in enumerate(repeats) if repeat not in repeats[:index]]))
 
 
-class Record:
-    def __init__(self, records: pathlib.Path, source: Source) -> None:
-        self.source, self.folder = source, records / source.code
-        self.file = self.folder / "jobs.json"
-        self.entries: dict[str, Entry] = {}
-        self.first_jobs: list[Job] = []
+def present_commit() -> str:
+    described = subprocess.run(["git", "describe", "--always", "--dirty", "--exclude=*"], cwd=ROOT, capture_output=True, text=True)
+    return described.stdout.strip() or "unknown"
 
-    def lock(self) -> None:
-        """Two runs would overwrite each other's results. The lock ends with this object."""
-        self.folder.mkdir(parents=True, exist_ok=True)
-        self.lock_file = open(self.folder / "lock", "w")
+
+class LongRecord:
+    """The file has a line of JSON for each run of a whole test. The last run of a test counts, but its earlier failures stay visible."""
+
+    def __init__(self, file: pathlib.Path, commit: str) -> None:
+        self.file, self.commit = file, commit
+
+    def add(self, result: Result) -> None:
+        failures = [" ".join([failure.name, failure.reason, *map("=".join, failure.seed.items())]) for failure in result.failures]
+        entry = {"test": result.test.title, "commit": self.commit, "passed": result.is_complete and not failures,
+                 "skips": [": ".join(skip) for skip in result.skipped.items()], "failures": failures + result.repeated}
+        self.file.parent.mkdir(parents=True, exist_ok=True)
+        with open(self.file, "a") as file:
+            file.write(json.dumps(entry) + "\n")
+
+    def entries(self) -> list[dict]:
         try:
-            fcntl.flock(self.lock_file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            sys.exit("error: the long form is already running for this source; `tools/test.sh --long --missing` shows how far it is")
+            return [json.loads(line) for line in self.file.read_text().splitlines()] if self.file.exists() else []
+        except ValueError as error:
+            raise SystemExit(f"error: {self.file} is damaged ({error}); `tools/test.sh --long --again` begins a new record") from None
 
-    def discard(self) -> None:
-        self.file.unlink(missing_ok=True)
+    def commits(self) -> dict[str, str]:
+        last = {entry["test"]: entry for entry in self.entries()}
+        return {title: entry["commit"] for title, entry in last.items() if entry["passed"]}
 
-    def load(self, first_jobs: list[Job]) -> None:
-        """`first_jobs` are those of all stages."""
-        self.first_jobs = first_jobs
-        try:
-            self.entries = {title: Entry(**fields) for title, fields in json.loads(self.file.read_bytes()).items()}
-            self.summary()  # it fails on a value of the wrong type
-        except FileNotFoundError:
-            self.entries = {}
-        except (ValueError, TypeError, AttributeError) as error:
-            sys.exit(f"error: {self.file} is damaged ({error}); `tools/test.sh --long --again` begins a new record")
+    def missing(self, tests: list[Test]) -> list[Test]:
+        commits = self.commits()
+        return [test for test in tests if test.title not in commits]
 
-    def add(self, job: Job, followers: list[Job]) -> None:
-        if job.is_preparation:
-            return
-        if changed := self.source.changes(job.pages):
-            show_status("")
-            print(f"NOT RECORDED: {job.title}, because {changed[0]} has changed during this run", flush=True)
-            return
-        before, lack = self.entries.get(job.title, Entry()), lack_of(job)
-        failures = [" ".join(f"{failure.name or ''} {failure.reason} {failure.seed}".split()) for failure in job.failures]
-        titles = [follower.title for follower in followers] if job.stage == "build" and lack is None else before.followers
-        cases = whole_lines(job.file_of_cases) if job.file_of_cases else before.cases
-        self.entries[job.title] = Entry(lack, len(job.passed), job.skip_reasons, job.repeated, before.failures + failures,
-                                        sorted(job.pages), self.source.manual(job.pages), titles, cases)
-        with open(self.file.with_suffix(".new"), "w") as new:
-            json.dump({title: dataclasses.asdict(entry) for title, entry in self.entries.items()}, new, indent=1)
-            new.flush()
-            os.fsync(new.fileno())
-        os.replace(new.name, self.file)
+    def to_run(self, tests: list[Test]) -> list[Test]:
+        """The tests that are missing. If there are none, those that have not passed with the present source."""
+        commits, is_known = self.commits(), not self.commit.endswith(("-dirty", "unknown"))
+        return self.missing(tests) or [test for test in tests if not is_known or commits[test.title] != self.commit]
 
-    # What is missing.
-
-    def of_present_source(self) -> "Record":
-        """The source may have changed after the end of a job."""
-        record = Record(self.folder.parent, Source(self.source.root))
-        record.load(self.first_jobs)
-        return record
-
-    def lack(self, title: str) -> str | None:
-        entry = self.entries.get(title, Entry())
-        if entry.lack is None and entry.manual != self.source.manual(entry.pages):
-            return "the manual has changed"
-        if entry.lack is None and os.environ.get(ON_REQUEST) and any(ON_REQUEST in skip for skip in entry.skips):
-            return f"ran without {ON_REQUEST}"
-        return entry.lack
-
-    def titles_of(self, job: Job) -> list[str]:
-        """The jobs with tests that `job` stands for."""
-        if job.stage != "build":
-            return [] if job.is_preparation else [job.title]
-        followers = self.entries.get(job.title, Entry()).followers
-        return [f"{stage}: all jobs, which the build {job.name} has yet to list" for stage in job.whole] if followers is None else followers
-
-    def missing(self, stages: Collection[str] = STAGES, jobs: list[Job] | None = None) -> list[str]:
-        return [title for job in jobs or self.first_jobs for title in self.titles_of(job)
-                if title.partition(":")[0] in stages and self.lack(title) is not None]
-
-    def to_run(self, jobs: list[Job], stages: Collection[str]) -> list[Job]:
-        return [job for job in jobs if (self.missing({job.stage} & set(stages)) if job.is_preparation else self.missing(stages, [job]))]
-
-    def schedule(self, stages: Collection[str], logs: pathlib.Path, fail_fast: bool, deadline: float, first: Sequence[str] = ()) -> Schedule:
-        """A schedule that runs what is missing in these stages, and records it. Among the jobs of a build, those named in `first` begin first."""
-        def rank(job: Job) -> int:
-            return next((index for index, name in enumerate(first) if contains(job.title, name)), len(first))
-
-        def after(job: Job, followers: list[Job]) -> list[Job]:
-            self.add(job, followers)
-            for follower in followers:
-                follower.earlier_cases = self.entries.get(follower.title, Entry()).cases
-            return sorted(self.to_run(followers, stages), key=rank)
-        return Schedule(self.to_run(self.first_jobs, stages), logs, fail_fast, deadline, after)
-
-    def summary(self) -> list[str]:
-        done = [self.entries[title] for job in self.first_jobs for title in self.titles_of(job) if self.lack(title) is None]
-        lines = [f"The record of this source is in {self.folder}. Jobs that are done: {len(done)}; "
-                 f"their passed tests: {sum(entry.passed for entry in done)}."]
-        entries = sorted(self.entries.items())
-        for heading, found in (
-                ("Skipped tests", [f"{title.partition(':')[0]}: {line}" for title, entry in entries for line in entry.skips]),
-                ("Failures, also those that passed in a later try",
-                 [f"{title}: {line}" for title, entry in entries for line in (*entry.failures, *entry.repeated)])):
+    def summary(self, tests: list[Test]) -> list[str]:
+        entries, commits, missing = self.entries(), self.commits(), self.missing(tests)
+        groups = collections.defaultdict(list)
+        for test in sorted(tests, key=lambda test: STAGES.index(test.stage)):
+            verdict = f"Passed at {commits[test.title]}" if test.title in commits else "Missing"
+            groups[f"{verdict} in {test.stage}"].append(test.name)
+        lines = [f"The record of the long form is {self.file}."]
+        for heading, names in sorted(groups.items(), key=lambda group: group[0].startswith("Missing")):
+            lines += textwrap.wrap(f"{heading}: {', '.join(names)}", 150, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False)
+        last = {entry["test"]: entry for entry in entries}.values()
+        for heading, found in (("Skipped tests", [line for entry in last for line in entry["skips"]]),
+                               ("Failures, also those that passed in a later try",
+                                [f"{entry['test']} at {entry['commit']}: {line}" for entry in entries for line in entry["failures"]])):
             lines += [f"{heading}: {len(found)}", *(f"  {line}" for line in found)]
-        for stage in STAGES:
-            if names := [title.partition(": ")[2] + (f" ({lack})" if (lack := self.lack(title)) else "") for title in self.missing([stage])]:
-                lines += textwrap.wrap(f"Missing in {stage}: {'; '.join(names)}", 150, subsequent_indent="  ",
-                                       break_long_words=False, break_on_hyphens=False)
-        return [*lines, "The long form is NOT COMPLETE. `tools/test.sh --long` goes on with what is missing." if self.missing()
-                else "The long form is complete."]
+        return [*lines, "The long form is NOT COMPLETE. `tools/test.sh --long` goes on with what is missing." if missing
+                else "Each test of the long form has passed."]

@@ -6,8 +6,9 @@ import xml.etree.ElementTree
 import pytest
 
 from tests.harness.processes import ROOT
-from tests.runner import example_ends, python_tests
+from tests.runner import example_ends, names
 
+pytestmark = pytest.mark.quick
 EXAMPLES = [name for name in vars(example_ends) if name.startswith("test_")]
 WITHOUT_CORE_FILES = ("prlimit", "--core=0")
 SCRIPT = """
@@ -25,7 +26,7 @@ cluster.end()
 def problems(tmp_path_factory):
     """What pytest says about each example. The text is empty if the example has passed."""
     folder = tmp_path_factory.mktemp("examples")
-    done = subprocess.run([*WITHOUT_CORE_FILES, *python_tests.PYTEST, f"--junitxml={folder}/report.xml", f"--basetemp={folder}/files",
+    done = subprocess.run([*WITHOUT_CORE_FILES, *names.PYTEST, f"--junitxml={folder}/report.xml", f"--basetemp={folder}/files",
                            example_ends.__file__], cwd=ROOT, capture_output=True, text=True, timeout=600)
     assert done.returncode == 1, done
     return {case.get("name"): "".join(case.itertext()) for case in xml.etree.ElementTree.parse(folder / "report.xml").iter("testcase")}

@@ -3,6 +3,8 @@ import pytest
 
 from tests.tidy import tidy
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize("path, included, is_allowed", [
     ("commands/status/a.cc", '"tools/lib/log_copy/b.h"', True),

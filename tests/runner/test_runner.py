@@ -1,62 +1,131 @@
-"""The test command selects the right tests, loses no failure, and says how to repeat each one."""
+"""The test command selects the right tests, loses no failure, and says how to repeat each one. It runs here in a small project that has
+the real runner, CMake functions and pytest settings."""
+import json
+import os
 import pathlib
+import shutil
+import signal
 import subprocess
+import sys
 
 import pytest
 
 from tests.harness.children import Child
-from tests.harness.processes import wait_until
-from tests.runner import googletest, python_tests
-from tests.runner.job import ROOT, Failure, Job
-from tests.runner.repeats import FailedTests, Repeat, selection_of
-from tests.runner.schedule import Schedule, costliest
-from tests.runner.selection import ALL, LONG, QUICK, Selection
+from tests.harness.processes import ROOT, wait_until
+from tests.runner import commands, record
 
-EXAMPLE = """
-#include <gtest/gtest.h>
-#include <cstdlib>
+pytestmark = pytest.mark.quick
+COPIED = ("setup.cfg", "cmake", "tests/__init__.py", "tests/run.py", "tests/conftest.py", "tests/harness", "tests/runner")
+FILES = {
+    "CMakePresets.json": json.dumps({"version": 6, "configurePresets": [{"name": "release", "generator": "Ninja", "binaryDir": "build"}]}),
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
+project(example CXX)
+list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
+enable_testing()
+foreach(target hayward hayward-sim hostile_requests sleeper)
+  add_custom_target(${target})
+endforeach()
+add_subdirectory(bench)
+add_subdirectory(tests)
+""",
+    "tests/CMakeLists.txt": """include(AddTest)
+add_subdirectory(conformance)
+add_executable(test_example example.cc)
+target_link_libraries(test_example gtest gtest_main)
+hayward_add_googletest(test_example)
+hayward_add_test(sleeper LABELS unit long real_time COMMAND sh sleeper.sh)
+include(PythonTests)
+get_property(programs GLOBAL PROPERTY HAYWARD_PROGRAMS)
+file(GENERATE OUTPUT programs.txt CONTENT "${programs}")
+""",
+    "sleeper.sh": """test -z "$SLEEP" || sh -c 'echo $$ > child.new; mv child.new child; exec sleep 600'\n""",
+    "tests/example.cc": """#include <gtest/gtest.h>
+bool is_set(const char* name) { return std::getenv(name) != nullptr; }
 TEST(Lease, Ends) { std::puts("a line of a passing test"); }
 TEST(Lease, EndsLate) {
   SCOPED_TRACE("HAYWARD_SEED=17");
-  EXPECT_EQ(1 + 1, 3);
+  EXPECT_FALSE(is_set("BUG"));
 }
-TEST(Lease, IsRenewed) {}
-TEST(Log, Crashes) { std::abort(); }
-TEST(Net, HasIpv6) { GTEST_SKIP() << "not on this machine"; }
+TEST(Lease, IsRenewed) { std::puts("REPEATED Lease.IsRenewed: it was late"); }
+TEST(Log, Crashes) { if (is_set("CRASH")) std::abort(); }
+TEST(Net, HasIpv6) {
+  RecordProperty("may_skip", "no IPv6 here");
+  GTEST_SKIP() << (is_set("SKIP") ? "for no reason" : "no IPv6 here");
+}
 class Disk : public testing::TestWithParam<int> {};
 TEST_P(Disk, Syncs) {}
 INSTANTIATE_TEST_SUITE_P(Sizes, Disk, testing::Values(1, 2));
-"""
+""",
+    "tests/interop/test_values.py": """import os, pytest
+@pytest.mark.quick
+@pytest.mark.parametrize("value", ["good", "bad 4.4", "new"])
+def test_value(value): assert value == "good" or "BUG" not in os.environ, "HAYWARD_SEEDS=5 differs"
+@pytest.mark.may_skip("no loop device")
+def test_left_out(): pytest.skip("for no reason" if "SKIP" in os.environ else "no loop device here")
+@pytest.mark.slow
+def test_slow(): pass
+@pytest.mark.long
+def test_long(): pass
+""",
+    "tests/interop/test_kubelet.py": "import pytest\n@pytest.mark.long\n@pytest.mark.parametrize('n', range(7))\ndef test_roll(n): pass\n",
+    "tests/soak/test_soak.py": "def test_soak(): pass\n",
+    **dict.fromkeys(("bench/CMakeLists.txt", "tests/conformance/CMakeLists.txt", "tests/compatibility/empty", "tests/differential/empty",
+                     "tests/kafka_suite/all.txt", "tests/kafka_suite/__main__.py", "tests/harness/prepare.py", "tests/tidy/tidy.py",
+                     "tests/tidy/linters.py"), ""),
+    "tools/install_dependencies.sh": "#!/bin/sh\n"}
+
+
+class Project:
+    def __init__(self, folder):
+        self.folder = folder
+
+    def start(self, *arguments, **variables):
+        """The command and its programs fail on purpose, so the harness must not watch them."""
+        return Child.__base__([sys.executable, "tests/run.py", *arguments], cwd=self.folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True, env={"PATH": os.environ["PATH"], "HOME": str(self.folder / "home"), **variables})
+
+    def run(self, expected_exit, *arguments, **variables):
+        with self.start(*arguments, **variables) as process:
+            output = process.communicate(timeout=600)[0]
+        assert process.returncode == expected_exit, output
+        return output
+
+    def last_line(self, *arguments, **variables):
+        return self.run(0, *arguments, **variables).splitlines()[-1]
+
+    def commit(self):
+        subprocess.run("git -c user.name=test -c user.email=test@example.invalid commit -q --allow-empty -m next", shell=True, cwd=self.folder,
+                       check=True)
+        return subprocess.check_output(["git", "describe", "--always"], cwd=self.folder, text=True).strip()
 
 
 @pytest.fixture(scope="module")
-def example(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("example")
-    (folder / "example.cc").write_text(EXAMPLE)
-    subprocess.run(["g++", "example.cc", "-o", "test_example", "-lgtest", "-lgtest_main"], cwd=folder, check=True)
-    return googletest.Program(folder / "test_example", [folder / "example.cc"])
+def built(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("project")
+    (folder / "tests").mkdir()
+    for name in COPIED:
+        if (ROOT / name).is_dir():
+            shutil.copytree(ROOT / name, folder / name, ignore=shutil.ignore_patterns("test_*"))
+        else:
+            shutil.copy(ROOT / name, folder / name)
+    for name, text in FILES.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+    (folder / "tools/install_dependencies.sh").chmod(0o755)
+    subprocess.run(["git", "init", "-q"], cwd=folder, check=True)
+    return Project(folder)
 
 
-@pytest.fixture(autouse=True)
-def no_variables(monkeypatch):
-    monkeypatch.setattr("os.environ", {"PATH": "/usr/bin:/bin"})
+@pytest.fixture
+def project(built):
+    shutil.rmtree(built.folder / "home", ignore_errors=True)
+    for name in "build/failed-tests.json", "child", "tests/interop/test_broken.py":
+        (built.folder / name).unlink(missing_ok=True)
+    return built
 
 
-@pytest.fixture(autouse=True)
-def unwatched_children(monkeypatch):
-    """The example programs crash on purpose, and it is the job that must notice."""
-    monkeypatch.setattr("subprocess.Popen", Child.__base__)
-
-
-def run_example(example, logs, *names, fail_fast=False):
-    job, = googletest.jobs_of("unit", example, Selection(QUICK, {"unit": list(names)}), fail_fast)
-    job.patient = False
-    Schedule([job], logs).run()
-    return job
-
-
-def shell_job(name, script):
-    return Job("unit", name, lambda job: job.count(job.run(["sh", "-c", script], 600)), cores=0)
+def commands_in(output):
+    return [line.strip() for line in output.splitlines() if line.startswith("       ") and "tools/test.sh" in line]
 
 
 def has_ended(pid_file):
@@ -66,178 +135,109 @@ def has_ended(pid_file):
         return True
 
 
-@pytest.mark.parametrize("name, expected", [
-    ("is_renewed", ["Lease.IsRenewed"]),
-    ("test_example:Lease.Ends", ["Lease.Ends"]),
-    ("Sizes/Disk", ["Sizes/Disk.Syncs/0", "Sizes/Disk.Syncs/1"]),
-    ("disk", ["Sizes/Disk.Syncs/0", "Sizes/Disk.Syncs/1"]),
-    ("test_example:Sizes/Disk.Syncs/1", ["Sizes/Disk.Syncs/1"])])
-def test_a_name_selects_its_tests(example, tmp_path, name, expected):
-    assert example.may_have(name)
-    job = run_example(example, tmp_path, name)
-    assert job.passed == [f"test_example:{test}" for test in expected] and not job.failures
+@pytest.mark.parametrize("arguments, expected", [
+    ([], "9 passed, 0 failed, 1 skipped"),
+    (["--only", "interop"], "5 passed, 0 failed, 1 skipped"),
+    (["--long", "--only", "interop", "tests/interop"], "12 passed, 0 failed, 1 skipped"),
+    (["tests/interop"], "4 passed, 0 failed, 1 skipped"),
+    (["--only", "unit", "is_renewed", "Sizes/Disk"], "3 passed, 0 failed, 0 skipped"),
+    (["--only", "unit", "test_example:Lease.Ends"], "1 passed, 0 failed, 0 skipped"),
+    (["--only", "unit", "test_example:Sizes/Disk.Syncs/1"], "1 passed, 0 failed, 0 skipped"),
+    (["linters"], "1 passed, 0 failed, 0 skipped")], ids=str)
+def test_forms_and_names_select_their_tests(project, arguments, expected):
+    assert project.last_line(*arguments, CI="true") == expected
 
 
-def test_a_name_that_selects_nothing_is_reported_and_builds_nothing(example):
-    selection = Selection(QUICK, {"unit": ["Lease", "Snapshot"]})
-    assert len(selection.tests("unit", example.tests())) == 3
-    assert selection.not_found() == ["Snapshot"]
-    assert not example.may_have("Snapshot")
+def test_a_name_that_selects_nothing_is_reported_and_builds_nothing(project):
+    output = project.run(1, "Snapshot")
+    assert "No test has 'Snapshot' in its name." in output and "build:" not in output
 
 
-def test_only_a_failure_has_details_and_its_command_has_the_seed(example, tmp_path, capsys):
-    job = run_example(example, tmp_path, "Lease")
-    shown = capsys.readouterr().out
-    assert "2 passed, 1 failed" in shown and "1 + 1" in shown and "a line of a passing test" not in shown
-    assert Repeat.of(QUICK, job, job.failures[0]).command() == "HAYWARD_SEED=17 tools/test.sh test_example:Lease.EndsLate"
-    run_example(example, tmp_path, "IsRenewed")
-    assert len(capsys.readouterr().out.splitlines()) == 1
+def test_a_build_that_fails_counts_as_a_failure(project):
+    program = project.folder / "tests/CMakeLists.txt"
+    program.write_text(FILES["tests/CMakeLists.txt"] + "hayward_add_test(unknown LABELS unit all COMMAND true)\n")
+    output = project.run(1, "unknown")
+    program.write_text(FILES["tests/CMakeLists.txt"])
+    assert output.endswith("FAILED build: build\n0 passed, 1 failed, 0 skipped\n")
 
 
-def test_a_crash_names_its_test_and_loses_no_earlier_failure(example, tmp_path):
-    job = run_example(example, tmp_path)
-    assert [failure.name for failure in job.failures] == ["test_example:Lease.EndsLate", "test_example:Log.Crashes"]
-    assert job.failures[1].reason == "ended with signal 6" and len(job.passed) == 2
+def test_only_a_failure_has_details_and_the_summary_has_its_command_and_the_repeats(project):
+    output = project.run(1, "--only", "unit", "Lease", BUG="1")
+    assert 'is_set("BUG")' in output and "a line of a passing test" not in output
+    assert commands_in(output) == ["HAYWARD_SEED=17 tools/test.sh --only unit test_example:Lease.EndsLate"]
+    assert "repeated or excused: 1\n  unit: test_example: Lease.IsRenewed: it was late\n" in output
 
 
-def test_a_program_stops_at_its_first_failure(example, tmp_path):
-    job = run_example(example, tmp_path, fail_fast=True)
-    assert (len(job.passed), len(job.failures), job.skipped) == (1, 1, [])
+def test_a_crash_names_its_case_and_loses_no_earlier_failure(project):
+    output = project.run(1, "--only", "unit", "test_example", BUG="1", CRASH="1")
+    assert [command.split()[-1] for command in commands_in(output)] == ["test_example:Lease.EndsLate", "test_example:Log.Crashes"]
+    assert output.endswith("2 passed, 2 failed, 0 skipped\n")
 
 
-def test_the_first_failure_stops_all_jobs_and_their_processes(tmp_path):
-    child = tmp_path / "child"
-    slow = shell_job("slow", f"sleep 600 & echo $! > {child}.new; mv {child}.new {child}; wait")
-    failing = shell_job("failing", f"until [ -e {child} ]; do sleep 0.05; done; exit 3")
-    later = shell_job("later", "true")
-    failing.cores = later.cores = 1000
-    schedule = Schedule([slow, failing, later], tmp_path, fail_fast=True)
-    schedule.run()
-    assert failing.failures == [Failure("failing", "ended with exit code 3")]
-    assert slow.stopped and not slow.failures and not slow.passed
-    assert schedule.waiting == [later]
-    wait_until("the child of the stopped job has ended", lambda: has_ended(child))
+def test_failures_of_pytest_have_commands_that_select_them(project):
+    (project.folder / "tests/interop/test_broken.py").write_text("import no_such_module\n")
+    assert commands_in(project.run(1, "tests/interop", BUG="1")) == [
+        "tools/test.sh tests/interop/test_broken.py",
+        "HAYWARD_SEEDS=5 tools/test.sh 'tests/interop/test_values.py::test_value[bad 4.4]'",
+        "HAYWARD_SEEDS=5 tools/test.sh 'tests/interop/test_values.py::test_value[5]'"]
 
 
-def test_a_skip_in_cpp_has_its_reason(example, tmp_path):
-    job = run_example(example, tmp_path, "HasIpv6")
-    assert job.skip_reasons == ["test_example:Net.HasIpv6: not on this machine"] and job.has_unlisted_skip
+def test_a_skip_that_its_test_has_not_declared_fails_in_ci(project):
+    assert project.last_line("left_out", "Net.", "Ends_Late", SKIP="1") == "1 passed, 0 failed, 2 skipped"
+    assert project.run(1, "left_out", "HasIpv6", SKIP="1", CI="true").endswith("0 passed, 2 failed, 0 skipped\n")
 
 
-def test_without_a_terminal_a_line_says_what_is_running_once_a_minute(tmp_path, capsys):
-    job = shell_job("release", "echo '[12/405] Building'")
-    job(tmp_path)
-    schedule = Schedule([], tmp_path)
-    schedule.running = {None: job}
-    schedule.show_running()
-    assert capsys.readouterr().out == ""
-    schedule.shown_at -= 60
-    schedule.show_running()
-    schedule.show_running()
-    line, = capsys.readouterr().out.splitlines()
-    assert line.startswith("running ") and line.endswith("release 12/405")
+def test_the_first_failure_ends_the_run(project):
+    output = project.run(1, "--long", "-x", "test_example", "sleeper", "--only", "unit", BUG="1", SLEEP="1", CI="true")
+    assert output.endswith("The run was stopped at the first failure.\n1 passed, 1 failed, 0 skipped\n")
 
 
-def test_the_summary_names_the_costliest_jobs_and_files():
-    jobs = [Job("interop", name, None) for name in ("cheap", "one.py", "pytest")]
-    for job, files in zip(jobs, ({"cheap.py": 1}, {"one.py": 20}, {"a.py": 30, "b.py": 40})):
-        job.cpu_seconds_of_files.update(files)
-        job.cpu_seconds = sum(files.values())
-    assert [line.strip() for line in costliest(jobs)] == [
-        "The jobs with the most CPU time:", "70 s  interop: pytest", "20 s  interop: one.py",
-        "The Python files with the most CPU time:", "40 s  b.py", "30 s  a.py"]
+def test_a_failure_is_remembered_until_it_passes_in_its_form_with_its_seed(project):
+    project.run(1, "--only", "unit", "Lease", BUG="1")
+    project.run(0, "EndsLate")
+    project.run(0, "--only", "unit", "EndsLate", HAYWARD_SEED="1")
+    assert project.run(1, "--failed", BUG="1").endswith("0 passed, 1 failed, 0 skipped\n")
+    assert project.last_line("--failed") == "1 passed, 0 failed, 0 skipped"
+    assert "No test has failed." in project.run(0, "--failed")
 
 
-def test_the_report_of_pytest_has_the_pages_and_the_cpu_time_of_running_children(tmp_path):
-    (tmp_path / "conftest.py").write_text(
-        "from tests.runner.usage import Usage\n"
-        "def pytest_configure(config): config.pluginmanager.register(Usage())\n")
-    (tmp_path / "busy.py").write_text("import sys, time\nwhile time.process_time() < 0.3: pass\nprint(flush=True)\nsys.stdin.read()\n")
-    (tmp_path / "test_guide.py").write_text(
-        "import pathlib, subprocess, sys\n"
-        "kept = [pathlib.Path('imported.md').read_text()]\n"
-        "def test_steps():\n"
-        "    kept.append(subprocess.Popen([sys.executable, 'busy.py'], stdin=subprocess.PIPE, stdout=subprocess.PIPE))\n"
-        "    assert kept[-1].stdout.readline() and open('followed.md')\n")
-    for page in ("imported.md", "followed.md", "other.md"):
-        (tmp_path / page).touch()
-    subprocess.run([*python_tests.PYTEST, "--junitxml=report.xml"], cwd=tmp_path, env={"PYTHONPATH": str(ROOT)}, check=True)
-    job = Job("interop", "pytest", None)
-    python_tests.count_report(job, tmp_path / "report.xml")
-    assert job.pages == {"imported.md", "followed.md"} and job.cpu_seconds_of_files["test_guide.py"] > 0.2
+def test_the_long_form_goes_on_with_what_is_missing_and_names_the_commits(project):
+    long, first = ("--long", "--only", "unit"), project.commit()
+    with project.start(*long, SLEEP="1") as process:
+        wait_until("the last test runs", lambda: (project.folder / "child").exists() or process.poll() is not None, 600)
+        process.send_signal(signal.SIGINT)
+        output = process.communicate(timeout=60)[0]
+    assert process.returncode == 1 and "The run was interrupted." in output and "Missing in unit: sleeper\n" in output
+    wait_until("the child of the stopped test has ended", lambda: has_ended(project.folder / "child"))
+    second = project.commit()
+    output = project.run(0, *long)
+    assert f"Passed at {second} in unit: sleeper\n" in output and f"Passed at {first} in unit: " in output
+    assert output.endswith("1 passed, 0 failed, 0 skipped\n")
+    assert project.last_line(*long) == "7 passed, 0 failed, 1 skipped", "now those run that have passed at an earlier commit"
+    assert project.last_line(*long) == "0 passed, 0 failed, 0 skipped"
 
 
-def test_a_command_that_hangs_fails(tmp_path):
-    job = Job("unit", "hanging", lambda job: job.count(job.run(["sleep", "600"], 0.1)))
-    Schedule([job], tmp_path).run()
-    assert job.failures == [Failure("hanging", "did not end in time")]
+def test_the_record_keeps_a_failure_and_counts_neither_a_part_nor_an_unexpected_skip(project):
+    long = "--long", "--only", "unit"
+    project.run(1, *long, "test_example", BUG="1")
+    project.run(0, *long, "test_example", HAYWARD_SEED="1")
+    project.run(0, *long, "Lease")
+    output = project.run(3, *long, SKIP="1")
+    assert "Missing in unit: test_example\n" in output
+    assert "test_example:Lease.EndsLate failed HAYWARD_SEED=17" in project.run(0, *long)
 
 
-@pytest.mark.parametrize("in_ci", [False, True])
-def test_the_report_of_pytest_gives_names_that_select_its_tests(tmp_path, monkeypatch, in_ci):
-    (tmp_path / "tests").mkdir()
-    (tmp_path / "tests/test_broken.py").write_text("import no_such_module\n")
-    (tmp_path / "tests/test_values.py").write_text(
-        "import pytest\n"
-        "@pytest.mark.parametrize('value', ['good', 'bad 4.4', 'new'])\n"
-        "def test_value(value): assert value == 'good', 'HAYWARD_SEEDS=5 differs'\n"
-        "def test_left_out(): pytest.skip('for no reason')\n")
-    subprocess.run([*python_tests.PYTEST, "--continue-on-collection-errors", "--junitxml=report.xml"], cwd=tmp_path, capture_output=True)
-    monkeypatch.setenv("CI", "true" if in_ci else "")
-    job = Job("interop", "pytest", None)
-    python_tests.count_report(job, tmp_path / "report.xml")
-    assert job.passed == ["tests/test_values.py::test_value[good]"]
-    assert [Repeat.of(ALL, job, failure).command() for failure in job.failures] == [
-        "tools/test.sh --only interop tests/test_broken.py",
-        "HAYWARD_SEEDS=5 tools/test.sh --only interop 'tests/test_values.py::test_value[bad 4.4]'",
-        "HAYWARD_SEEDS=5 tools/test.sh --only interop 'tests/test_values.py::test_value[5]'",
-        *(["tools/test.sh --only interop tests/test_values.py::test_left_out"] if in_ci else [])]
+def test_a_run_whose_time_is_up_has_not_failed(project):
+    assert "its time was up" in project.run(3, "--long", "--only", "unit", "--minutes", "0.02", SLEEP="1")
 
 
-@pytest.mark.parametrize("reason, fails", [("in the long form only", True), ("only with HAYWARD_OTHER_SYSTEMS=1", True), ("no IPv6 here", False)])
-def test_an_unlisted_skip_that_ci_would_repeat_fails_everywhere(monkeypatch, reason, fails):
-    monkeypatch.setenv("CI", "")
-    job = Job("interop", "pytest", None)
-    job.skip("test_new", "tests.test_new", f"LEFT OUT: {reason}")
-    assert (len(job.failures), len(job.skipped)) == (fails, not fails)
+def test_a_damaged_record_is_not_overwritten(tmp_path):
+    (tmp_path / "record").write_text("{")
+    with pytest.raises(SystemExit, match="--again"):
+        record.LongRecord(tmp_path / "record", "unknown").missing([])
 
 
-def commands_after(folder, form, passed=(), failures=(), whole=("test_example:",)):
-    """The commands that --failed stands for after a run with one job."""
-    job = Job("unit", "test_example", None, whole={"unit": list(whole)})
-    job.passed, job.failures = list(passed), list(failures)
-    FailedTests(folder / "failed.json").update(form, [job])
-    return [repeat.command() for repeat in FailedTests(folder / "failed.json").repeats]
-
-
-def test_a_failed_test_is_remembered_until_it_passes_in_its_form(tmp_path):
-    both = ["tools/test.sh --only unit one", "tools/test.sh --only unit two"]
-    assert commands_after(tmp_path, ALL, failures=[Failure("one"), Failure("two")]) == both
-    assert selection_of(*FailedTests(tmp_path / "failed.json").groups()).names == {"unit": ["one", "two"]}
-    assert commands_after(tmp_path, QUICK, passed=["one"]) == both, "the quick form may lack the seed that failed"
-    assert commands_after(tmp_path, ALL, passed=["one"]) == both[1:]
-    assert commands_after(tmp_path, LONG, passed=["two"]) == []
-
-
-def test_another_seed_does_not_settle_a_failure(tmp_path, monkeypatch):
-    remembered = commands_after(tmp_path, QUICK, failures=[Failure("one", seed="HAYWARD_SEED=9")])
-    assert remembered == ["HAYWARD_SEED=9 tools/test.sh one"]
-    monkeypatch.setenv("HAYWARD_SEED", "1")
-    assert commands_after(tmp_path, QUICK, passed=["one"]) == remembered
-    monkeypatch.setenv("HAYWARD_SEED", "9")
-    assert commands_after(tmp_path, QUICK, passed=["one"]) == []
-
-
-def test_one_test_does_not_settle_the_failure_of_a_whole_program(tmp_path):
-    assert commands_after(tmp_path, QUICK, failures=[Failure(None, "has a leak")]) == ["tools/test.sh test_example:"]
-    assert commands_after(tmp_path, QUICK, passed=["test_example:A.B"], whole=["test_example:A.B"]) == ["tools/test.sh test_example:"]
-    assert commands_after(tmp_path, QUICK, passed=["test_example:A.B", "test_example:A.C"]) == []
-
-
-def test_the_long_form_can_run_each_test_of_a_program_as_a_job(example, tmp_path, monkeypatch):
-    monkeypatch.setattr(googletest, "TEST_BY_TEST", (example.name,))
-    jobs = googletest.jobs_of("unit", example, Selection(LONG, {"unit": []}), False)
-    for job in jobs:
-        job.patient = False
-    Schedule(list(jobs), tmp_path).run()
-    assert [[*job.passed, *job.skipped, *(failure.name for failure in job.failures)] for job in jobs] == [[test] for test in example.tests()]
+def test_the_progress_says_what_is_running(tmp_path):
+    running = commands.Commands(tmp_path, print)
+    running.steps["build: build"] = ["[11/405] Building\n", "[12/405] Building\n"]
+    assert running.status().endswith("  build: build 12/405")

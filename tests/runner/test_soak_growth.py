@@ -3,6 +3,8 @@ import pytest
 
 from tests.soak.growth import Life
 
+pytestmark = pytest.mark.quick
+
 
 @pytest.mark.parametrize("mib, files, has_grown", [
     ([10, 30, 50, 50, 50, 50, 50, 50], [40] * 8, False),

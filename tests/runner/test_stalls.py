@@ -5,14 +5,13 @@ import time
 
 import pytest
 
-from tests import run
 from tests.harness import stalls
 from tests.harness.cluster import Cluster
 from tests.harness.processes import ROOT, Process, wait_until
 from tests.harness.quorum import Quorum
-from tests.runner import python_tests
-from tests.runner.job import Job
+from tests.runner import ctest, names, reports
 
+pytestmark = pytest.mark.quick
 REPEATED_TEST = """
 from tests.harness.stalls import Stalls, repeat_after_stall
 Stalls.longest_wait_s = lambda _: 1
@@ -85,17 +84,11 @@ def test_short_waits_do_not_add_up_to_a_stall():
     assert 0.04 < measured.longest_wait_s() < 0.07
 
 
-def test_the_summary_counts_the_repeats_and_names_their_tests(tmp_path, capsys):
+def test_the_summary_counts_the_repeats_and_names_their_tests(tmp_path):
     (tmp_path / "test_example.py").write_text(REPEATED_TEST)
-    subprocess.run([*python_tests.PYTEST, "-p", "tests.conftest", "--junitxml=report.xml"], cwd=tmp_path, check=True,
+    test = ctest.Test(tmp_path, "pytest.all", frozenset(["interop"]))
+    subprocess.run([*names.PYTEST, "-p", "tests.conftest", f"--junitxml={test.report}"], cwd=tmp_path, check=True,
                    env={**os.environ, "PYTHONPATH": str(ROOT)})
-    runs = run.Runs(fail_fast=False)
-    runs.jobs = [Job("interop", "pytest", lambda job: python_tests.count_report(job, tmp_path / "report.xml")),
-                 Job("unit", "program", lambda job: job.count(job.run(["echo", "REPEATED Lease.Ends: it was late"], 60)))]
-    for job in runs.jobs:
-        job(tmp_path)
-    assert runs.report() == 0
-    _, count, first, second, third, last = capsys.readouterr().out.splitlines()
-    assert count == "Failures that were repeated or excused: 3"
-    assert all(line.startswith("  interop: pytest: test_example.py::test_late: ") and "too late" in line for line in (first, second))
-    assert (third, last) == ("  unit: program: Lease.Ends: it was late", "3 passed, 0 failed, 0 skipped")
+    result = reports.result_of(test, "Passed", "")
+    assert len(result.passed) == len(result.repeated) == 2 and not result.failures
+    assert all(line.startswith("test_example.py::test_late: ") and "too late" in line for line in result.repeated)

@@ -1,5 +1,8 @@
 # The simulator: a simulated kernel (ring/), model brokers (brokers/), whole clusters (cluster/), and on such clusters the tests
 # of leases (broker_life/) and of the quorum (quorum/). log/ has the crash tests of the log.
+if(HAYWARD_SANITIZE)
+  set(HAYWARD_FORMS)  # simulations are slow with a sanitizer, so only those of cluster/ run with one, which covers the code of the others
+endif()
 add_subdirectory(advice)
 add_subdirectory(ring)
 add_subdirectory(brokers)

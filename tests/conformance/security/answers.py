@@ -10,7 +10,6 @@ from tests.conformance import kafka_schemas
 from tests.harness import kafka_jars
 from tests.harness.processes import HAYWARD
 
-LONG = bool(os.environ.get("HAYWARD_LONG"))
 REFUSED = ("refused",)
 
 

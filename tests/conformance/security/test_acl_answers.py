@@ -12,9 +12,9 @@ import unicodedata
 import pytest
 
 from tests.conformance import kafka_schemas
-from tests.conformance.security.answers import LONG, Program, compare
+from tests.conformance.security.answers import Program, compare
 from tests.harness import kafka_jars
-from tests.harness.processes import HAYWARD
+from tests.harness.processes import HAYWARD, LONG
 
 ROUNDS = 100_000 if LONG else 2500
 CLIENTS = ["127.0.0.1", "10.0.0.8", "10.9.0.255", "0.0.0.0", "::1", "::", "::a00:8", "2001:db8::a00:8", "2001:db8:0:1:2:3:4:5",

@@ -5,7 +5,8 @@ import random
 
 import pytest
 
-from tests.conformance.security.answers import LONG, REFUSED, compare, compile_java, programs
+from tests.conformance.security.answers import REFUSED, compare, compile_java, programs
+from tests.harness.processes import LONG
 
 ROUNDS = 20_000 if LONG else 1500
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule"

@@ -5,8 +5,9 @@ import subprocess
 
 import pytest
 
-from tests.conformance.security.answers import LONG, REFUSED, as_file, compile_java, programs
+from tests.conformance.security.answers import REFUSED, as_file, compile_java, programs
 from tests.harness.certificates import tls, trusting
+from tests.harness.processes import LONG
 from tests.harness.revocation_lists import authority, bundle, der, make_list, pem
 
 ROUNDS = 5000 if LONG else 400

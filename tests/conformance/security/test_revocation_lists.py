@@ -5,9 +5,10 @@ import random
 import pytest
 from cryptography import x509
 
-from tests.conformance.security.answers import LONG, REFUSED, compile_java, programs, shake_hands
+from tests.conformance.security.answers import REFUSED, compile_java, programs, shake_hands
 from tests.harness.certificates import tls
 from tests.harness.pki import AUTHORITY, usage
+from tests.harness.processes import LONG
 from tests.harness.revocation_lists import MINUTE, Entry, Reason, authority, issue, lists_at, make_list, pem, scope
 
 FIRST, SECOND = "http://lists.invalid/1.crl", "http://lists.invalid/2.crl"  # nobody downloads them
@@ -54,6 +55,7 @@ def check(verdicts, cases):
     assert not wrong, "\n".join(f"{name}: Java and Hayward accept: {found}" for name, found in wrong.items())
 
 
+@pytest.mark.slow
 def test_random_chains_and_lists(verdicts, tmp_path):
     def sometimes(usual, *others):
         return usual if rng.random() < 0.7 else rng.choice(others)

@@ -13,10 +13,11 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 
 from tests.conformance.security import generators
-from tests.conformance.security.answers import LONG, REFUSED, as_file, compare, compare_handshakes, compile_java, programs, shake_hands
+from tests.conformance.security.answers import REFUSED, as_file, compare, compare_handshakes, compile_java, programs, shake_hands
 from tests.harness.certificates import tls
 from tests.harness.crypto_policies import POLICIES, policy_text
 from tests.harness.pki import AUTHORITY, Certificate, hosts, purposes, rsa_key, usage
+from tests.harness.processes import LONG
 
 ROUNDS = 50_000 if LONG else 2500
 VERSIONS = "TLSv1.2", "TLSv1.3"
@@ -54,6 +55,7 @@ def list_at(url):
     return x509.CRLDistributionPoints([x509.DistributionPoint([x509.UniformResourceIdentifier(url)], None, None, None)])
 
 
+@pytest.mark.slow
 def test_extensions_in_each_place_of_a_chain(both, root, tmp_path):
     extensions = {
         **{name: usage(name) for name in ("digital_signature", "key_agreement", "key_encipherment", "key_cert_sign")},
@@ -161,7 +163,8 @@ RESTRICTIONS = [
     "jdk.tls.disabledAlgorithms=RSA"]
 
 
-@pytest.mark.parametrize("number", range(len(RESTRICTIONS) if LONG else 2))
+@pytest.mark.slow
+@pytest.mark.parametrize("number", [0, 1, *(pytest.param(number, marks=pytest.mark.long) for number in range(2, len(RESTRICTIONS)))])
 def test_disabled_algorithms(jars, root, tmp_path, number):
     (tmp_path / "security").write_text(RESTRICTIONS[number])
     rsa, cases = root.sign("localhost", key=rsa_key()), {"plain": case(root)}
@@ -196,7 +199,8 @@ def policy_cases(root, folder):
     return cases
 
 
-@pytest.mark.parametrize("form, name", list(itertools.product(("older", "newer"), POLICIES)) if LONG else [("older", "FUTURE")])
+@pytest.mark.parametrize("form, name", [pair if pair == ("older", "FUTURE") else pytest.param(*pair, marks=pytest.mark.long)
+                                        for pair in itertools.product(("older", "newer"), POLICIES)])
 def test_crypto_policies(jars, root, tmp_path, form, name):
     (tmp_path / "security").write_text(policy_text(form, name))
     with programs(jars, JDK_JAVA_OPTIONS=f"-Djava.security.properties={tmp_path}/security") as restricted:

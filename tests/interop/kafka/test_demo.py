@@ -29,6 +29,7 @@ def check_the_figures(output):
     assert re.search(r"acknowledged records lost +0 of [1-9][\d,]+ +0 of [1-9][\d,]+\n", results), results
 
 
+@pytest.mark.slow
 def test_the_demo_compares_both_controllers_and_its_cluster_serves_the_tutorial(tmp_path, jvm):
     with Demo(tmp_path, "--keep") as demo:
         demo.wait_for("Press Ctrl+C")
@@ -68,6 +69,7 @@ def test_the_demo_compares_both_controllers_and_its_cluster_serves_the_tutorial(
         assert demo.remains() == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL], ids=lambda ending: ending.name)
 def test_nothing_remains_if_the_demo_is_ended_while_it_starts_servers(tmp_path, jvm, ending):
     with Demo(tmp_path) as demo:

@@ -1,6 +1,10 @@
 """The one real cluster of the quick form: three voters and an unmodified broker, all with their default settings."""
+import pytest
+
 from tests.harness.processes import wait_until
 from tests.harness.quorum import Quorum, fencings
+
+pytestmark = pytest.mark.quick
 
 
 def produce(jvm, broker, topic, record):

@@ -14,6 +14,7 @@ from tests.harness.large_cluster import (DELETE_ACLS, DESCRIBE_ACLS, LONGEST_STE
 from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG
 from tests.harness.stalls import no_needless_election
 
+pytestmark = pytest.mark.slow(reason="CI keeps hostile_requests, and test_greedy_requests.py with a real broker")
 SCALE = 3 if LONG else 1
 ACLS, PARTITIONS, TOPICS, USERS, TOKENS = (SCALE * count for count in (150_000, 200_000, 20_000, 50_000, 5000))
 DESCRIBE_CONFIGS, RENEW_TOKEN, ELECT_LEADERS, LIST_REASSIGNMENTS, DESCRIBE_CLUSTER = (32, 4), (39, 2), (43, 2), (46, 0), (60, 1)

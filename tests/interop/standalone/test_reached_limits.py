@@ -10,7 +10,7 @@ from tests.harness import admin, login, scrape, security, wire
 from tests.harness.large_cluster import (ALLOW, ALTER_QUOTAS, CREATE_ACLS, DELETE_ACLS, LITERAL, READ, TIMEOUT, TOPIC, acl_filter, array,
                                          request)
 from tests.harness.model_brokers import REGISTER, ModelBrokers
-from tests.harness.processes import CLUSTER_ID, LONG, ROOT, free_port, wait_until
+from tests.harness.processes import CLUSTER_ID, ROOT, free_port, wait_until
 
 DELETE_TOPICS = (20, 5)
 CASES = {}
@@ -180,7 +180,7 @@ def http_time(clients):
         wait_until("the slow client is disconnected", lambda: client.sendall(b"G") or clients.count("http_time"), 120, 1)
 
 
-@pytest.mark.parametrize("limit", [name for name in CASES if LONG or name != "http_time"])
+@pytest.mark.parametrize("limit", [pytest.param(name, marks=pytest.mark.long) if name == "http_time" else name for name in CASES])
 def test_a_limit_is_counted_and_logged_once(cluster, limit):
     provoke, settings, inside = CASES[limit]
     http = free_port()

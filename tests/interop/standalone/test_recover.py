@@ -324,6 +324,7 @@ def test_the_plan_says_which_configs_an_adopted_topic_lacks(cluster, tmp_path, e
     assert "dopted" not in str(succeed(*recover, listing(tmp_path, 2))["warnings"])
 
 
+@pytest.mark.slow(reason="CI keeps the unit tests that cut the power before each sync")
 @pytest.mark.parametrize("survivor", [True, False], ids=["survivor", "new-voter-with-listing"])
 def test_recover_can_be_repeated_after_a_crash_at_any_step(node, tmp_path, survivor):
     extra = () if survivor else ("--standalone", "--replicas", listing(tmp_path, 1, found=directory_id()))
@@ -380,6 +381,7 @@ def test_backup_keeps_its_history(cluster, node, tmp_path):
     refuse(backup, "is damaged", *command)
 
 
+@pytest.mark.slow(reason="CI keeps the unit tests that cut the power before each sync")
 def test_backup_can_be_repeated_after_a_crash_at_any_step(node, tmp_path):
     """The backup appends a segment, and then replaces its old segment by a snapshot."""
     backup, earlier = tmp_path / "backup", tmp_path / "earlier"

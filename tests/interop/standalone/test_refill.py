@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from tests.harness import certificates, commands, incidents, model_brokers, wire
-from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, free_port, wait_until, write_properties
+from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import contents, flip_bit, follow_guide, hayward, interruptions, kill, log_bytes, lose, set_epoch
 from tests.harness.single_voter import SNAPSHOTS, end_of, grow_until_next_snapshot, refuse, register_broker, restore, snapshots, succeed
@@ -17,7 +17,6 @@ from tests.harness.topic_writer import TopicWriter
 
 # A leader stays although no follower fetches, and a broker that has registered stays unfenced.
 PATIENT = {"controller.quorum.fetch.timeout.ms": 600000, "broker.session.timeout.ms": 600000}
-long_form_only = pytest.mark.skipif(not LONG, reason="LEFT OUT, in the long form only")
 
 
 def refill(node, *options):
@@ -166,7 +165,7 @@ def test_the_other_voters_must_confirm_the_leader_and_its_whole_log(cluster):
     is_refused(node, "two histories")
 
 
-@long_form_only
+@pytest.mark.long
 def test_two_of_five_disks_are_replaced_one_after_the_other(cluster):
     quorum = Quorum(cluster, None, ["hayward"] * 5, settings=PATIENT)
     *_, first, second = in_roles(quorum)
@@ -180,7 +179,7 @@ def test_two_of_five_disks_are_replaced_one_after_the_other(cluster):
     commands.run_until(0, "5 of 5 up to date", "quorum", "status", "--controller", quorum.bootstrap)
 
 
-@long_form_only
+@pytest.mark.long
 def test_a_log_beyond_the_leaders_epoch_is_not_replaced(cluster):
     """The others have begun again with empty disks, while the only good log was stopped."""
     quorum = Quorum(cluster, None, ["hayward"] * 3, start=False)
@@ -238,7 +237,7 @@ def test_other_quorums_get_their_own_advice(cluster):
     is_refused(single, "Use `hayward recover`")
 
 
-@long_form_only
+@pytest.mark.long
 def test_a_dynamic_quorum_with_static_settings_is_refused(cluster):
     """This is the state after an upgrade of kraft.version."""
     quorum = Quorum(cluster, None, ["hayward"] * 3, dynamic=True, settings=PATIENT)
@@ -249,7 +248,7 @@ def test_a_dynamic_quorum_with_static_settings_is_refused(cluster):
     refuse(node.data, "A dynamic quorum tells a new disk from the old one", *refill(node))
 
 
-@long_form_only
+@pytest.mark.long
 @pytest.mark.parametrize("has_old_log", [False, True], ids=["empty", "old log"])
 def test_an_interrupted_refill_leaves_a_whole_log_and_can_be_repeated(cluster, has_old_log):
     quorum = Quorum(cluster, None, ["hayward"] * 3, settings={**PATIENT, "metadata.max.idle.interval.ms": 0})

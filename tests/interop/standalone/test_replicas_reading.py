@@ -12,7 +12,6 @@ LARGEST_RESPONSE = 64 << 20
 # Many replicas make a large response with few partitions, which is faster.
 FACTOR, TOPICS, PARTITIONS = (3, 2000, 1000) if LONG else (100, 300, 300)
 NODES = list(range(1, FACTOR + 1))
-long_form_only = pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
 
 
 def command(brokers, folder):
@@ -66,7 +65,7 @@ def test_brokers_that_cannot_list_topics_are_named_as_the_limit(tmp_path):
         assert "needs brokers of Kafka 4.1 or later" in command(brokers, tmp_path)("status --timeout-ms 3000", 4)
 
 
-@long_form_only
+@pytest.mark.long
 def test_moves_that_exceed_one_response_are_read_in_parts(tmp_path):
     with MockBrokers([1, 2, 3, 4, 5, 6], large_topics(target=[4, 5, 6])) as brokers:
         refusal = command(brokers, tmp_path)("drain 1 --dry-run", 1)
@@ -140,7 +139,7 @@ def test_a_disk_that_fills_ends_the_move_at_once(tmp_path):
     assert drain.brokers.topics["moving"].replicas == [1, 2]
 
 
-@long_form_only
+@pytest.mark.long
 def test_all_sizes_are_read_again_during_a_long_move(tmp_path):
     drain = Drain(tmp_path, lambda readings: len(drain.brokers.asked(LOG_DIRS, broker=4, asks_for_all=True)) == 2)
     assert drain()["moved_partitions"] == 1

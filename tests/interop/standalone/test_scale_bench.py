@@ -1,8 +1,12 @@
 """The benchmark `scale` measures its parts at tiny sizes."""
 import shutil
 
+import pytest
+
 from bench.scale import report
 from tests.harness import benchmarks
+
+pytestmark = pytest.mark.slow
 
 
 def test_each_row_has_its_figure(tmp_path):

@@ -38,6 +38,7 @@ def create(port, name, **options):
     return answer and wire.created(answer)
 
 
+@pytest.mark.may_skip("cachestat cannot show it here")
 def test_no_page_of_the_log_is_unwritten_after_an_acknowledgement(cluster, tmp_path, backend):
     (tmp_path / "probe").write_text("not synced")
     if not unwritten_pages(tmp_path / "probe"):
@@ -66,6 +67,7 @@ def mounted(image, folder, cluster, may_skip):
         unmount(folder)
 
 
+@pytest.mark.may_skip("cannot mount a loop device")
 def test_each_acknowledged_topic_survives_a_power_failure(cluster, tmp_path, backend):
     image, disk, acknowledged, numbers = tmp_path / "image", tmp_path / "disk", [], itertools.count()
     disk.mkdir()

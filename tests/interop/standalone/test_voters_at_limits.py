@@ -11,7 +11,7 @@ import time
 import pytest
 
 from tests.harness import certificates, login, quorum, scrape, wire
-from tests.harness.processes import LONG, free_port, wait_until
+from tests.harness.processes import free_port, wait_until
 from tests.harness.stalls import repeat_after_stall
 
 CLIENTS = 150
@@ -66,7 +66,8 @@ def settings_of(protocol, folder):
     return login.login_settings("node") if protocol == "SASL" else {}
 
 
-@pytest.mark.parametrize("case", CASES if LONG else ["complete requests", "unfinished handshakes", "unfinished logins"])
+@pytest.mark.parametrize("case", [name if name in ("complete requests", "unfinished handshakes", "unfinished logins")
+                                  else pytest.param(name, marks=pytest.mark.long) for name in CASES])
 def test_the_quorum_elects_and_a_voter_returns_while_clients_fill_a_limit(cluster, tmp_path, case):
     limit, settings, protocol, first_bytes = CASES[case]
     voters = Voters(cluster, {**settings, **settings_of(protocol, tmp_path)})
@@ -149,7 +150,7 @@ def test_a_voter_that_fetches_can_open_another_connection(cluster):
         assert wire.receive(further, 4)
 
 
-@pytest.mark.parametrize("protocol", ["PLAINTEXT", "SSL", "SASL"] if LONG else ["SSL"])
+@pytest.mark.parametrize("protocol", [pytest.param("PLAINTEXT", marks=pytest.mark.long), "SSL", pytest.param("SASL", marks=pytest.mark.long)])
 def test_a_voter_returns_while_clients_keep_connecting(cluster, tmp_path, protocol):
     voters = Voters(cluster, settings_of(protocol, tmp_path))
     leader, ended = voters.wait_for_commits(), threading.Event()

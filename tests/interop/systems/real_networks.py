@@ -122,6 +122,7 @@ def drill(story):
     return test
 
 
+@pytest.mark.slow
 @drill
 def test_a_firewall_that_resets_the_links_of_a_broker_fences_nobody(day):
     for seconds in (0.2, 4):  # with the broker's last and next heartbeat, a longer time could outlast its session
@@ -137,6 +138,7 @@ def test_three_killed_brokers_are_fenced_early(day):
     assert day.wait_counted("hayward_early_fences_total", len(RACK)) == len(RACK)
 
 
+@pytest.mark.slow
 @drill
 def test_a_broker_that_is_killed_with_the_active_controller_is_fenced_early(day):
     day.leader.signal(signal.SIGKILL)
@@ -145,6 +147,7 @@ def test_a_broker_that_is_killed_with_the_active_controller_is_fenced_early(day)
     day.wait_fenced_early(LONE_BROKER)
 
 
+@pytest.mark.slow
 @drill
 def test_a_killed_broker_whose_address_vanishes_is_fenced_early(day):
     day.center.kill_with_address(LONE_BROKER)
@@ -158,6 +161,7 @@ def test_a_dead_machine_is_fenced_early_when_silence_counts(day):
     day.wait_fenced_early(LONE_BROKER)
 
 
+@pytest.mark.slow
 @drill
 def test_the_lease_decides_about_a_dead_machine_by_default(day):
     day.center.power_off(LONE_BROKER)
@@ -199,6 +203,7 @@ def test_the_observing_mode_tells_what_it_would_have_done(day):
 
 
 @pytest.mark.skipif(not HAS_DISKS, reason="LEFT OUT: cannot mount a loop device")
+@pytest.mark.may_skip("cannot mount a loop device")
 @drill
 def test_a_broker_whose_disk_hangs_is_named_and_killing_it_frees_its_partitions(day):
     with contextlib.ExitStack() as cleanup, day.center.disks[LONE_BROKER].hanging():

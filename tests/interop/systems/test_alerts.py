@@ -174,6 +174,7 @@ def test_clusters_in_one_job(tmp_path, situation):
     check_situation(tmp_path, situation, "no_labels")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("situation", SITUATIONS)
 @pytest.mark.parametrize("layout", list(LAYOUTS)[1:])
 def test_other_layouts(tmp_path, situation, layout):

@@ -29,8 +29,9 @@ def unpacked(tmp_path_factory):
     return next(path for path in folder.iterdir() if path.is_dir())
 
 
-@pytest.fixture(scope="module", params=["empty", *(pytest.param(name, marks=on_request) for name in (
-    "debian-13-archive", "debian-13-package", "debian-12-package"))])
+@pytest.fixture(scope="module", params=["empty", *(
+    pytest.param(name, marks=[on_request, pytest.mark.may_skip("only with HAYWARD_OTHER_SYSTEMS=1")])
+    for name in ("debian-13-archive", "debian-13-package", "debian-12-package"))])
 def root(request, unpacked, tmp_path_factory):
     root = tmp_path_factory.mktemp("root")
     if request.param != "empty":

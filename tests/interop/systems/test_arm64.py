@@ -11,12 +11,12 @@ import pytest
 from tests.harness import commands
 from tests.harness.mixed_builds import builds_in, let_each_voter_lead, quorum_of
 from tests.harness.other_systems import run
-from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, ROOT
+from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT
 from tests.harness.quorum import fencings
-from tests.runner import googletest
+from tests.runner import names
 
-pytestmark = [pytest.mark.skipif(not LONG or platform.machine() != "x86_64", reason="LEFT OUT: in the long form only, on x86-64"),
-              pytest.mark.alone]
+pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.may_skip("only on x86-64"),
+              pytest.mark.skipif(platform.machine() != "x86_64", reason="LEFT OUT: only on x86-64")]
 BUILD = ROOT / "build-arm64"
 # The kernel then starts each program for arm64 with qemu, but only in this namespace. The pattern is the header of such a program.
 WITH_QEMU = ("unshare", "--map-root-user", "--mount", "sh", "-ec", r"""
@@ -87,7 +87,7 @@ def test_the_image_serves_and_its_symbols_name_a_crash(release, cluster, tmp_pat
 
 def test_the_unit_tests_pass(release, tell):
     run("cmake", "-B", BUILD, "-S", ROOT, "-DHAYWARD_TESTS=ON")
-    programs = [program for program in googletest.programs_of(BUILD) if program.path.is_relative_to(BUILD / "tests/unit")]
+    programs = [program for program in names.programs_of(BUILD) if program.path.is_relative_to(BUILD / "tests/unit")]
     run("cmake", "--build", BUILD, "--target", *(program.name for program in programs), timeout=7200)
     variables = {**os.environ, "QEMU_LD_PREFIX": str(BUILD / "debian"), "HAYWARD_TEST_BACKEND": "epoll", "HAYWARD_LONG": ""}
     passed, failures = 0, []

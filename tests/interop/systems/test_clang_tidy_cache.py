@@ -5,6 +5,7 @@ import pytest
 
 from tests.tidy import clang_tidy
 
+pytestmark = pytest.mark.slow
 FILES = {
     ".clang-tidy": "Checks: '-*,modernize-use-nullptr'\nWarningsAsErrors: '*'\n",
     "main.cc": '#include "new.h"\n#include "old.h"\ntypedef int Number;\nValue value = 0;\n#ifdef MORE\nint* more = 0;\n#endif\n',

@@ -8,6 +8,7 @@ import pytest
 from tests.harness.other_systems import run
 from tests.harness.processes import ROOT
 
+pytestmark = pytest.mark.slow
 SMALL_PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(small CXX)
 include(cmake/CompilerCache.cmake)

@@ -15,7 +15,7 @@ from tests.harness.processes import HAYWARD, ROOT
 from tests.harness.real_platforms import downloads
 from tests.harness.recovery_guide import script_of
 
-pytestmark = [pytest.mark.skipif(os.geteuid() != 0, reason="LEFT OUT: this needs root"), pytest.mark.alone]
+pytestmark = [pytest.mark.skipif(os.geteuid() != 0, reason="LEFT OUT: this needs root"), pytest.mark.alone, pytest.mark.slow]
 IMAGE, ARCHIVE, DEMO = (line.split() for line in re.findall(r"^#   docker build (.*? \.)  ", (ROOT / "Dockerfile").read_text(), re.M))
 
 

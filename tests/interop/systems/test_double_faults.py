@@ -6,7 +6,8 @@ import pytest
 from tests.harness import benchmarks
 
 pytestmark = [pytest.mark.skipif(os.geteuid() != 0 or not os.access("/dev/loop-control", os.W_OK), reason="LEFT OUT: cannot mount a loop device"),
-              pytest.mark.alone]
+              pytest.mark.may_skip("cannot mount a loop device"), pytest.mark.alone,
+              pytest.mark.slow(reason="CI keeps the late broker and the rolls of real_networks.py, and test_who_probes.py")]
 
 SESSION_AND_MARGIN_MS = 16_000
 FAILOVER_AT_MS = {"leader-and-broker-frozen": 0, "leader-and-proxied-broker-killed": 0, "rack-dies-with-closed-ports": 0,

@@ -66,6 +66,7 @@ class Engine:
         wait_until(f"{address}{path} succeeds", lambda: scrape.get(self.ports[address], path)[0] == 200, 120, 0.1)
 
 
+@pytest.mark.slow
 def test_the_compose_file_makes_a_working_cluster(cluster, jvm):
     services = yaml.safe_load((EXAMPLES / "compose.yaml").read_text())["services"]
     engine, brokers = Engine(cluster, services), []
@@ -163,6 +164,7 @@ def test_the_commands_work_in_the_read_only_root_of_the_examples(cluster):
 
 
 @on_request
+@pytest.mark.may_skip("only with HAYWARD_OTHER_SYSTEMS=1")
 def test_compose_accepts_the_file(tmp_path):
     services = run(cluster_tools() / "docker-compose", "-f", EXAMPLES / "compose.yaml", "config", "--services",
                    env={"HOME": str(tmp_path), "DOCKER_HOST": f"unix://{tmp_path}/no-engine"})
@@ -200,6 +202,7 @@ def create(cluster, tmp_path):
 
 
 @on_request
+@pytest.mark.may_skip("only with HAYWARD_OTHER_SYSTEMS=1")
 def test_kubernetes_accepts_the_manifests(create):
     labels = {"pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/warn": "restricted"}
     assert create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "kafka", "labels": labels}}, "")[0] == 201

@@ -95,6 +95,7 @@ def test_a_configuration_with_only_the_legacy_provider_is_no_fips_mode(cluster, 
 
 
 @on_request
+@pytest.mark.may_skip("only with HAYWARD_OTHER_SYSTEMS=1")
 @pytest.mark.parametrize("kind, selects", [("PKCS12", False), ("JKS", True)])
 def test_with_a_provider_only_approved_algorithms_are_offered(cluster, jvm, root, secure, provider, tmp_path, kind, selects):
     own, client = root.sign("node", hosts("127.0.0.1"), key=rsa_key()), root.sign("client")
@@ -114,6 +115,7 @@ def test_with_a_provider_only_approved_algorithms_are_offered(cluster, jvm, root
 
 
 @on_request
+@pytest.mark.may_skip("only with HAYWARD_OTHER_SYSTEMS=1")
 def test_with_a_provider_forbidden_settings_are_named_and_the_mode_can_be_turned_off(cluster, root, secure, provider, tmp_path):
     inside = [*FIPS_HOST, "env", configuration(tmp_path, provider)]
     weak = {"ssl.keystore.location": root.sign("node", hosts("127.0.0.1"), key=rsa_key(1024)).store}
@@ -130,6 +132,7 @@ def test_with_a_provider_forbidden_settings_are_named_and_the_mode_can_be_turned
 
 
 @on_request
+@pytest.mark.may_skip("only with HAYWARD_OTHER_SYSTEMS=1")
 def test_with_a_provider_short_secrets_still_work(cluster, provider, tmp_path):
     settings = {**login.login_settings("node", "SCRAM-SHA-256"), "delegation.token.secret.key": "short"}
     controller = cluster.hayward(start=False, format=False, settings=settings, inside=[*FIPS_HOST, "env", configuration(tmp_path, provider)])

@@ -21,6 +21,7 @@ def test_the_jar_has_only_our_classes_and_they_are_for_java_8():
         assert {(name.split("/")[0], jar.read(name)[7]) for name in classes} == {("hayward", 52)}
 
 
+@pytest.mark.slow
 def test_a_jdk_that_is_installed_later_makes_the_same_jar_in_another_folder(tmp_path):
     shutil.copytree(ROOT / "tools/java", tmp_path / "java")
     (tmp_path / "CMakeLists.txt").write_text(PROJECT)

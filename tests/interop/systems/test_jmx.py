@@ -81,7 +81,8 @@ class Node(CombinedNode):
                    lambda: all(str(self.value(CONTROLLER + name)) == str(value) for name, value in gauges.items()), 90, 0.2)
 
 
-@pytest.mark.parametrize("version", [kafka_jars.OLDEST, *kafka_jars.RELEASES])
+@pytest.mark.parametrize("version", [*(pytest.param(older, marks=pytest.mark.slow) for older in (kafka_jars.OLDEST, *kafka_jars.RELEASES[:-1])),
+                                     kafka_jars.DEFAULT_VERSION])
 @pytest.mark.parametrize("kind", MISSING)
 def test_names_attributes_and_types_are_those_of_java(cluster, client, kind, version):
     node = Node(cluster, client, kind, version)
@@ -116,8 +117,8 @@ def reporter(node, port):
                                     kafka_jars.DEPENDENCY.format("io.strimzi", "metrics-reporter", "0.2.0")) / "*"
 
 
-@pytest.mark.parametrize("serve_metrics", [exporter, reporter])
-@pytest.mark.parametrize("kind", MISSING)
+@pytest.mark.parametrize("serve_metrics", [exporter, pytest.param(reporter, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("kind", ["combined", pytest.param("pure", marks=pytest.mark.slow)])
 def test_all_readers_see_the_gauges_unless_the_controller_is_stuck(cluster, client, kind, serve_metrics):
     node, http, jolokia = Node(cluster, client, kind, settings={"metrics.jmx.exclude": "kafka[.](network|log):.*"}), free_port(), free_port()
     serve_metrics(node, http)
@@ -152,6 +153,7 @@ def test_a_faulty_reporter_stops_a_pure_controller_as_in_java(cluster, client):
     assert "ClassNotFoundException: example.MissingReporter" in node.log() and "Java gets this node" not in node.log()
 
 
+@pytest.mark.slow
 def test_the_values_follow_the_cluster(cluster, client):
     node = Node(cluster, client, "pure", settings={"broker.session.timeout.ms": 3000, "broker.heartbeat.interval.ms": 500,
                                                    "unclean.leader.election.enable": "true"}).lead()
@@ -191,6 +193,7 @@ def test_a_voter_that_stops_leading_shows_a_follower(cluster, client):
                == ["follower", str(other.node_id), None], 60, 0.2)
 
 
+@pytest.mark.slow
 def test_a_long_pause_of_the_jvm_removes_nothing(cluster, client):
     node = Node(cluster, client, "pure").lead()
     node.pause()

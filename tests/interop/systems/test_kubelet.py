@@ -2,10 +2,10 @@
 import pytest
 import yaml
 
-from tests.harness.processes import LONG, ROOT
+from tests.harness.processes import ROOT
 from tests.harness.real_platforms import kubernetes_node, kubernetes_rolls
 
-pytestmark = [pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only"), pytest.mark.alone]
+pytestmark = [pytest.mark.long, pytest.mark.alone]
 
 
 @pytest.fixture

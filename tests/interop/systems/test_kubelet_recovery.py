@@ -14,12 +14,11 @@ import pytest
 from bench.common.crash_trial import TOPIC, now_ms
 from tests.harness import kafka_jars, new_leaders
 from tests.harness.jvm import TOOLS, Jvm
-from tests.harness.processes import LONG
 from tests.harness.real_platforms import kafka_pods, kubernetes_node, kubernetes_rolls
 from tests.harness.real_platforms.kafka_pods import BROKERS
 from tests.harness.recovery_guide import script_of
 
-pytestmark = [pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only"), pytest.mark.alone]
+pytestmark = [pytest.mark.long, pytest.mark.alone]
 
 VOTERS = (0, 1, 2)
 LOST_QUORUM, LOST_VOLUME = "Recover a lost quorum", "Replace one lost volume"

@@ -4,10 +4,10 @@ import pytest
 from tests.harness import commands, last_release
 from tests.harness.mixed_builds import builds_in, let_each_voter_lead, quorum_of
 from tests.harness.other_systems import run
-from tests.harness.processes import HAYWARD, LONG
+from tests.harness.processes import HAYWARD
 from tests.harness.quorum import fencings
 
-pytestmark = pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
+pytestmark = pytest.mark.long
 
 
 @pytest.mark.parametrize("dynamic", [False, True], ids=["static", "dynamic"])

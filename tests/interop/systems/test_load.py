@@ -65,7 +65,7 @@ def start(cluster, kind):
     return cluster.hayward() if kind == "hayward" else cluster.java(settings={"broker.heartbeat.interval.ms": 8000})
 
 
-@pytest.mark.parametrize("kind", ["hayward", "java"])
+@pytest.mark.parametrize("kind", ["hayward", pytest.param("java", marks=pytest.mark.slow)])
 def test_brokers_are_unfenced_and_every_request_is_answered(cluster, jvm, kind):
     controller = start(cluster, kind)
     found = report(controller, "--phases", "register,unfence,steady,create,alter-partition", "--threads", 2,
@@ -116,7 +116,7 @@ def test_brokers_are_unfenced_and_every_request_is_answered(cluster, jvm, kind):
         assert "If broker 7 is stopped, a model broker" in run_load(controller, "--first-id", 7, "--brokers", 1, "--phases", "register").stderr
 
 
-@pytest.mark.parametrize("kind", ["hayward", "java"])
+@pytest.mark.parametrize("kind", ["hayward", pytest.param("java", marks=pytest.mark.slow)])
 def test_the_report_of_killed_brokers_agrees_with_the_log(cluster, jvm, kind):
     """The report of the phase `kill` has the right number of partitions that got a new leader, and shows that the
     killed brokers were fenced only after their sessions had ended. The log shows that no other broker was fenced.
@@ -158,7 +158,7 @@ def test_the_report_of_killed_brokers_agrees_with_the_log(cluster, jvm, kind):
     assert {p["data"]["leader"] for p in controller.records(jvm, "PartitionRecord")} == doomed | {2002}
 
 
-@pytest.mark.parametrize("kind", ["hayward", "java"])
+@pytest.mark.parametrize("kind", ["hayward", pytest.param("java", marks=pytest.mark.slow)])
 def test_the_verdict_counts_the_fences_of_living_brokers(cluster, jvm, kind):
     """Each broker sends a heartbeat only every 2 s. So the controller fences it, and the next heartbeat undoes that."""
     settings = {"broker.session.timeout.ms": 500}
@@ -225,7 +225,7 @@ def test_the_clean_up_waits_for_a_new_leader(cluster, jvm):
     assert "Removed 3 model brokers and 100 topics." in out and "incomplete" not in err, err
 
 
-@pytest.mark.skipif(not processes.LONG, reason="LEFT OUT: in the long form only")
+@pytest.mark.long
 def test_a_new_leader_is_asked_for_false_fences(cluster, jvm):
     quorum = Quorum(cluster, jvm, ["hayward"] * 3, settings={"broker.session.timeout.ms": 600_000})
     leader = quorum.leader()

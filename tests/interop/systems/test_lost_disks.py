@@ -1,5 +1,4 @@
 """Three voters start on empty or old disks, while a real broker runs. All its connections use TLS with client certificates."""
-import os
 import shutil
 
 import pytest
@@ -9,7 +8,7 @@ from tests.harness.processes import free_port, wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import hayward, kill, log_bytes, lose
 
-CASES = [(False, "4.4.0"), (True, "4.4.0"), (False, "4.0.2")] if os.environ.get("HAYWARD_LONG") else [(False, "4.4.0")]
+CASES = [(False, "4.4.0"), pytest.param(True, "4.4.0", marks=pytest.mark.long), pytest.param(False, "4.0.2", marks=pytest.mark.long)]
 
 
 class SecureCluster:

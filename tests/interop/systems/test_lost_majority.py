@@ -46,7 +46,7 @@ def wait_for_alarm(text, controllers):
     wait_until(f"quorum status says {text!r}", fails, 120, 0.3)
 
 
-@pytest.mark.parametrize("kind", ["hayward", "java"])
+@pytest.mark.parametrize("kind", ["hayward", pytest.param("java", marks=pytest.mark.slow)])
 def test_empty_voters_yield_to_the_survivor(cluster, kind):
     quorum = stopped_quorum(cluster)
     # The empty voters wait for the survivor's answer only for this time, and a JVM that has just started is slow.

@@ -2,10 +2,12 @@
 import shutil
 import sys
 
+import pytest
+
 from tests.harness.other_systems import on_request, run
 from tests.harness.processes import CLUSTER_ID, ROOT
 
-pytestmark = on_request
+pytestmark = [on_request, pytest.mark.may_skip("only with HAYWARD_OTHER_SYSTEMS=1")]
 
 
 def test_a_clone_is_built_and_installed_and_serves_a_broker(cluster, jvm, tmp_path):

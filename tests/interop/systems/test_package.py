@@ -126,6 +126,7 @@ def package(tmp_path_factory):
     return next(folder.glob("hayward_*.deb"))
 
 
+@pytest.mark.slow
 def test_the_package_has_its_files_and_dependencies(package):
     files = subprocess.run(["dpkg-deb", "-c", package], check=True, capture_output=True, text=True).stdout
     for name in ("/usr/bin/hayward", "/usr/bin/kafka-storage.sh -> hayward", "/etc/hayward/server.properties",
@@ -145,16 +146,19 @@ def test_the_package_has_its_files_and_dependencies(package):
     assert "libcurl4" in recommends and "libgssapi-krb5-2" in recommends, recommends
 
 
+@pytest.mark.slow
 def test_lintian_has_no_error_and_no_warning(package):
     done = subprocess.run(["lintian", "--fail-on", "error,warning", package], capture_output=True, text=True, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.slow
 def test_the_links_of_the_installed_manual_work(package, tmp_path):
     subprocess.run(["dpkg-deb", "-x", package, tmp_path], check=True)
     assert links.faults_of_installed_manual(tmp_path / "usr/share/doc/hayward") == []
 
 
+@pytest.mark.slow
 def test_systemd_accepts_the_units(package, tmp_path):
     subprocess.run(["dpkg-deb", "-x", package, tmp_path], check=True)
     units = list(tmp_path.glob("usr/lib/systemd/system/*.service"))
@@ -171,6 +175,7 @@ def test_the_configuration_file_is_that_of_the_releases():
     assert hashlib.sha256(content).hexdigest() == "e7d67ff790508846871c340bc85dce1dcc38ebbe7710213f73fc6f5d9c635edd"
 
 
+@pytest.mark.slow
 def test_install_upgrade_and_remove(package, tmp_path):
     unpacked, newer = tmp_path / "unpacked", tmp_path / "newer.deb"
     subprocess.run(["dpkg-deb", "-R", package, unpacked], check=True)

@@ -29,11 +29,13 @@ def test_a_cluster_with_addresses_and_names_of_its_own(jvm, record_property):
     run_tests_of("real_networks", record_property)
 
 
+@pytest.mark.slow(reason="CI keeps the late broker and the rolls of real_networks.py, and test_who_probes.py")
 @pytest.mark.alone
 def test_late_brokers_with_each_kind_of_listener(jvm, record_property):
     run_tests_of("late_brokers", record_property)
 
 
+@pytest.mark.slow
 @pytest.mark.alone
 def test_the_container_of_the_leading_combined_node_ends(jvm, record_property):
     run_tests_of("ended_containers", record_property)

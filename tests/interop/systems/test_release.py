@@ -8,7 +8,8 @@ import pytest
 from tests.harness.other_systems import run
 from tests.harness.processes import HAYWARD, ROOT
 
-pytestmark = pytest.mark.skipif(platform.freedesktop_os_release().get("VERSION_CODENAME") != "bookworm", reason="releases are built on Debian 12")
+pytestmark = [pytest.mark.skipif(platform.freedesktop_os_release().get("VERSION_CODENAME") != "bookworm", reason="releases are built on Debian 12"),
+              pytest.mark.may_skip("releases are built on Debian 12"), pytest.mark.slow]
 
 
 def build_release(tag, folder, *options):

@@ -10,7 +10,7 @@ import pytest
 from tests.harness.other_systems import from_conda_forge, run
 from tests.harness.processes import HAYWARD, ROOT
 
-pytestmark = pytest.mark.skipif(not shutil.which("micromamba"), reason="LEFT OUT: this needs micromamba")
+pytestmark = [pytest.mark.skipif(not shutil.which("micromamba"), reason="LEFT OUT: this needs micromamba"), pytest.mark.slow]
 
 
 @pytest.fixture(scope="module")

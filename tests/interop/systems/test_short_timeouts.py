@@ -5,7 +5,6 @@ import pytest
 
 from bench.bad_days.short_timeouts import advised_for
 from tests.harness import benchmarks
-from tests.harness.processes import LONG
 
 DEFAULT_REQUEST_TIMEOUT_MS = 30_000
 
@@ -16,7 +15,7 @@ def test_the_settings_of_the_manual_can_be_read():
 
 
 @pytest.mark.alone
-@pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
+@pytest.mark.long
 def test_with_them_no_producer_waits_for_the_default_timeout(jvm, tmp_path):
     if os.geteuid() != 0:
         pytest.skip("LEFT OUT: the bad days need root")

@@ -7,11 +7,11 @@ import pytest
 
 from tests.harness import last_release
 from tests.harness.other_systems import run
-from tests.harness.processes import HAYWARD, LONG, ROOT
+from tests.harness.processes import HAYWARD, ROOT
 from tests.harness.real_platforms import sandbox, systemd_machine
 from tests.harness.recovery_guide import script_of
 
-pytestmark = pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
+pytestmark = pytest.mark.long
 CLUSTER_ID = "grep cluster.id /var/lib/hayward/meta.properties"
 DATA = "/var/lib/hayward"
 

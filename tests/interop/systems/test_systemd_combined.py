@@ -8,10 +8,10 @@ import pytest
 
 from tests.harness import kafka_jars
 from tests.harness.other_systems import run
-from tests.harness.processes import CLUSTER_ID, HAYWARD, LOG4J, LONG, ROOT, write_properties
+from tests.harness.processes import CLUSTER_ID, HAYWARD, LOG4J, ROOT, write_properties
 from tests.harness.real_platforms import sandbox, systemd_machine
 
-pytestmark = pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
+pytestmark = pytest.mark.long
 OPTIONS = "-Xmx512m -XX:TieredStopAtLevel=1 -cp '/opt/kafka/libs/*'"
 # Maven Central does not have Kafka's scripts. This one chooses its Java in the same way.
 SCRIPT = f"""#!/bin/sh

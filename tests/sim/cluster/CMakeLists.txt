@@ -47,4 +47,9 @@ if(HAYWARD_MUTANTS)  # the simulator of the log finds one of the deliberate bugs
   hayward_group_sources(test_sim_cluster)
 endif()
 target_link_libraries(test_sim_cluster PRIVATE hayward_sim_cluster GTest::gtest GTest::gtest_main)
-hayward_register_test(test_sim_cluster)
+# In the long form, this program can take hours, and a stopped test begins anew. So it is divided into shards.
+list(REMOVE_ITEM HAYWARD_FORMS long)
+hayward_add_googletest(test_sim_cluster)
+foreach(shard RANGE 12)
+  hayward_add_googletest(test_sim_cluster.part_${shard} FORMS long ENVIRONMENT GTEST_TOTAL_SHARDS=13 GTEST_SHARD_INDEX=${shard})
+endforeach()

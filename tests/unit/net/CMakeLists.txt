@@ -1,1 +1,1 @@
-hayward_test(test_net BOTH_BACKENDS LINKS hayward_net hayward_certificates)
+hayward_test(test_net BOTH_BACKENDS THREADS LINKS hayward_net hayward_certificates)

@@ -119,6 +119,7 @@ TEST(Listener, AcceptsHostNamesAndWildcards) {
 TEST(Listener, AllWildcardsAcceptIpv6) {
   const ListenerSpec probe{.name = "C", .host = "::1"};
   const Opened found = open_listeners({&probe, 1});
+  RecordProperty("may_skip", "no IPv6 here");
   if (!found) GTEST_SKIP() << "no IPv6 here";
   close_all(found);
   for (const char* host : {"", "::", "0.0.0.0"}) {
@@ -141,6 +142,7 @@ TEST(Listener, AnUnknownHostNameIsReportedInOneLine) {
 TEST(Listener, AnIpv4AndAnIpv6ListenerCanUseTheSamePort) {
   const ReservedPort reserved("::");  // this wildcard also reserves the port for IPv4
   const std::uint16_t port = reserved.number();
+  RecordProperty("may_skip", "no IPv6 here");
   if (port == 0) GTEST_SKIP() << "no IPv6 here";
   const ListenerSpec pair[] = {{.name = "A", .host = "0.0.0.0", .port = port},
                                {.name = "B", .host = "::", .port = port}};

@@ -4,6 +4,8 @@ import pytest
 from bench.applications.phases import PHASES
 from tests.harness import benchmarks
 
+pytestmark = pytest.mark.slow
+
 
 def test_each_event_has_waits_whose_phases_add_up(tmp_path):
     text, parts = benchmarks.run(tmp_path, "applications --tiny --kinds hayward --repeats 1 --only crash,restart")

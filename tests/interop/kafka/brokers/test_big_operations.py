@@ -4,6 +4,8 @@ import contextlib
 import random
 import shutil
 
+import pytest
+
 from tests.differential.side import Side, create, running, topic
 from tests.harness import wire
 from tests.harness.processes import active, wait_until
@@ -44,6 +46,7 @@ def test_a_large_operation_is_atomic_if_the_controller_is_killed(cluster, jvm):
     assert set(written) == set(names.values()), "no topic without its partitions"
 
 
+@pytest.mark.slow
 def test_no_snapshot_ends_within_a_large_batch(with_brokers, jvm):
     """cases.md row 55: An atomic operation is written as one batch; if it is too large for a batch, it is refused. This
     test writes such a large batch that the controller then writes a snapshot. The snapshot must have the whole

@@ -2,6 +2,8 @@
 directory."""
 import subprocess
 
+import pytest
+
 from tests.harness.leases import check_fence_after_session
 from tests.harness.processes import wait_until
 from tests.harness.single_voter import succeed
@@ -10,6 +12,7 @@ from tests.harness.trio import Load
 EVERYWHERE = [(1, 2, 3), (2, 3, 1), (3, 1, 2)]
 
 
+@pytest.mark.slow(reason="CI keeps the simulators, the soak, test_leaderships.py and test_leases.py")
 def test_a_killed_broker_is_fenced_and_returns(trio):
     """cases.md row 17: The broker is fenced after its session and not earlier. The other brokers lead its partitions.
     It returns and is in sync again."""
@@ -49,6 +52,7 @@ def check_who_cannot_write(trio, accepted_by):
         assert succeed("explain", topic, *where)["findings"][0]["min_isr"]["below"] != accepted
 
 
+@pytest.mark.slow
 def test_two_brokers_killed_together_do_not_become_leaders(trio):
     """cases.md row 8: When the controller fences one of the two brokers, it must not elect the other one, which is dead
     too (KAFKA-13173)."""
@@ -92,6 +96,7 @@ def follow_the_advice_of_explain(trio, topic):
     wait_until("the partition has a leader", lambda: not finding()["offline"], 60, 0.2)
 
 
+@pytest.mark.slow
 def test_all_brokers_are_killed_and_return(trio):
     """Every partition has a leader again, and that leader has all acknowledged records."""
     topic = trio.create(EVERYWHERE, "min.insync.replicas=2")

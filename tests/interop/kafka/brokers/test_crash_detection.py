@@ -175,6 +175,7 @@ def test_a_firewall_that_resets_and_refuses_fences_nobody(site):
     assert not site.fenced(since) and site.logged(SUSPICION) == suspicions
 
 
+@pytest.mark.slow
 def test_a_proxy_that_ends_like_a_broker_loses_no_record_and_the_broker_returns(site):
     with producers(site.trio) as load:
         since, mistakes = site.wait_watched(), site.total("hayward_mistaken_fences_total")

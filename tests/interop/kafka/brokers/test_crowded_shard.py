@@ -6,7 +6,7 @@ import pytest
 
 from bench.common import crowd, messages, servers, watch
 from tests.harness import model_brokers
-from tests.harness.processes import LONG, wait_until
+from tests.harness.processes import wait_until
 
 
 def test_a_broker_among_many_gets_the_snapshot_and_every_later_topic(cluster):
@@ -23,7 +23,7 @@ def test_a_broker_among_many_gets_the_snapshot_and_every_later_topic(cluster):
     wait_until("the broker has all partitions", lambda: all((broker.data / f"{name}-0").exists() for name in names), 120)
 
 
-@pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
+@pytest.mark.long
 def test_a_broker_starts_while_the_heartbeats_of_starting_brokers_are_paced(cluster):
     """The model brokers never catch up, and ask again at once. So the real broker's first responses wait behind theirs."""
     def never_catches_up(broker, epoch):

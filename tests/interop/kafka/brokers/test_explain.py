@@ -1,6 +1,5 @@
 """`hayward explain` shows as much history of a running quorum as of its directory, also what lies before a snapshot."""
 import itertools
-import os
 
 import pytest
 
@@ -12,7 +11,7 @@ from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import flip_bit, hayward, kill, log_bytes, lose
 from tests.harness.single_voter import QUIET, SNAPSHOTS, create, end_of, grow_until_next_snapshot, register_broker, single_voter, succeed
 
-KINDS = ["hayward", "java"] if os.environ.get("HAYWARD_LONG") else ["hayward"]
+KINDS = ["hayward", pytest.param("java", marks=pytest.mark.long)]
 
 
 def histories(node, topic):

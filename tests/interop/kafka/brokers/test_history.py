@@ -138,7 +138,7 @@ def call_tool(jvm, script, locale, text, *arguments):
     assert done.returncode == 0, done
 
 
-@pytest.mark.parametrize("kind", ["hayward", "java"])
+@pytest.mark.parametrize("kind", ["hayward", pytest.param("java", marks=pytest.mark.slow)])
 def test_the_printed_commands_restore_what_was_wiped(cluster, jvm, tmp_path, kind):
     controller = getattr(cluster, kind)(settings={**AUTHORIZER, "broker.session.timeout.ms": 600000})
     broker = cluster.broker(controller, settings=AUTHORIZER)
@@ -192,7 +192,7 @@ def test_the_printed_commands_restore_what_was_wiped(cluster, jvm, tmp_path, kin
     check_that_a_default_which_brokers_reject_is_not_sent(admin, address)
 
 
-@pytest.mark.parametrize("kind", ["hayward", "java"])
+@pytest.mark.parametrize("kind", ["hayward", pytest.param("java", marks=pytest.mark.slow)])
 def test_an_undo_does_not_lock_out_a_broker_that_is_no_super_user(cluster, jvm, tmp_path, kind):
     rules = {"allow.everyone.if.no.acl.found": "true", "super.users": "User:node;User:ANONYMOUS"}
     controller = getattr(cluster, kind)(settings={**login_settings("node"), **rules, "broker.session.timeout.ms": 600000})

@@ -11,6 +11,7 @@ from tests.harness.cluster import Cluster
 from tests.harness.quorum import Quorum
 from tests.harness.trio import Trio
 
+pytestmark = pytest.mark.slow(reason="CI keeps the simulators, the soak, test_leaderships.py and test_leases.py")
 PARTITIONS = 3000
 
 

@@ -15,6 +15,9 @@ SESSION_MS = 3000  # shorter than Kafka's 9000 to make the tests faster; the bro
 SETTINGS = {"broker.session.timeout.ms": SESSION_MS}
 LEASE_ONLY = {**SETTINGS, "hayward.broker.crash.detection": "off"}
 LONG_LEASE = {"broker.session.timeout.ms": 600000}  # for tests in which no lease may end
+with_each_number_of_shards = pytest.mark.parametrize("shards", [
+    pytest.param((1, "io_uring"), marks=pytest.mark.slow), pytest.param((2, "epoll"), marks=pytest.mark.slow), (4, "io_uring")],
+    ids=["1-io_uring", "2-epoll", "4-io_uring"], indirect=True)
 
 
 def changes(controller, jvm, broker_id=1):
@@ -65,6 +68,7 @@ def restart(shared, settings):
     return controller, shared.broker_1
 
 
+@with_each_number_of_shards
 @pytest.mark.usefixtures("shards")
 def test_a_killed_broker_is_fenced_after_its_session_and_not_before(shared, jvm):
     controller, broker = restart(shared, LEASE_ONLY)
@@ -77,6 +81,7 @@ def test_a_killed_broker_is_fenced_after_its_session_and_not_before(shared, jvm)
     wait_unfenced(controller, jvm)
 
 
+@with_each_number_of_shards
 @pytest.mark.usefixtures("shards")
 def test_a_pause_of_the_controller_fences_no_running_broker(shared, jvm):
     controller, broker = restart(shared, SETTINGS)
@@ -95,6 +100,7 @@ def test_a_pause_of_the_controller_fences_no_running_broker(shared, jvm):
     assert broker.alive()
 
 
+@with_each_number_of_shards
 @pytest.mark.usefixtures("shards")
 def test_a_second_broker_with_the_same_id_is_refused(shared, cluster, jvm):
     """cases.md row 20."""
@@ -111,6 +117,7 @@ def test_a_second_broker_with_the_same_id_is_refused(shared, cluster, jvm):
     assert not fences_after(controller, jvm, 1, begun_ms)
 
 
+@with_each_number_of_shards
 @pytest.mark.usefixtures("shards")
 def test_quick_restart_with_the_same_id(shared, jvm):
     """The broker is killed and started again immediately. The controller refuses it until the old session has ended,
@@ -123,6 +130,7 @@ def test_quick_restart_with_the_same_id(shared, jvm):
     wait_unfenced(controller, jvm)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["hayward"])
 def test_controlled_shutdown_is_not_slower_than_with_java(cluster, jvm, kind):
     """The broker leads partitions, asks to shut down, gets permission, and exits. The test counts the heartbeats that
@@ -144,6 +152,7 @@ def test_controlled_shutdown_is_not_slower_than_with_java(cluster, jvm, kind):
     assert in_vain[kind] <= in_vain["java"] + 2, in_vain
 
 
+@with_each_number_of_shards
 @pytest.mark.usefixtures("shards")
 def test_a_stopped_broker_registers_again_after_a_controller_restart(shared):
     """cases.md row 5 (KAFKA-19130): When the controller starts, a fenced broker gets no session. So the broker's first

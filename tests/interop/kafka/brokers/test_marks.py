@@ -2,12 +2,16 @@
 import json
 import subprocess
 
+import pytest
+
 from tests.harness.commands import run_until
 from tests.harness.processes import wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.replicas import Replicas
 from tests.harness.reports import logged
 from tests.harness.trio import BROKER, Trio, consume, knows
+
+pytestmark = pytest.mark.slow(reason="CI keeps test_replicas.py, which drains, demotes and restores real brokers under load")
 
 
 def partitions(trio):

@@ -14,7 +14,7 @@ from tests.harness.trio import PATIENT_CONTROLLER, Trio, consume
 VALUES = [f"{number:01000}" for number in range(1000)]
 
 
-@pytest.fixture(params=["with_elr", "without_elr"])
+@pytest.fixture(params=["with_elr", pytest.param("without_elr", marks=pytest.mark.slow)])
 def site(request, cluster, jvm):
     """The brokers describe one partition in each response, so that `replicas elect` must follow their cursors."""
     trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER), {"max.request.partition.size.limit": 1})
@@ -93,6 +93,7 @@ def test_an_empty_disk_waits_for_an_unclean_election_unless_no_replica_has_recor
     expect_whole(site, "orders", 1, VALUES)
 
 
+@pytest.mark.slow
 def test_logs_that_were_copied_to_a_new_disk_lead_again(site, cluster, jvm):
     """After a clean shutdown, the copy proves itself. After a crash, the logs must be compared."""
     filled(site, "orders", (1, 2))
@@ -112,6 +113,7 @@ def test_logs_that_were_copied_to_a_new_disk_lead_again(site, cluster, jvm):
     expect_whole(site, "orders", 1, [*VALUES, "last"])
 
 
+@pytest.mark.slow
 def test_the_old_disk_can_return_after_a_start_without_it(cluster, jvm):
     trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER))
     filled(trio, "orders", (1, 2))
@@ -127,6 +129,7 @@ def test_the_old_disk_can_return_after_a_start_without_it(cluster, jvm):
     expect_whole(trio, "orders", 1, VALUES)
 
 
+@pytest.mark.slow
 def test_javas_controller_takes_over_a_partition_that_waits(site, cluster, jvm):
     """After a reassignment, Java stores the new directory of the last leader, and its next election takes that empty replica."""
     topics = ("orders", "reassigned")

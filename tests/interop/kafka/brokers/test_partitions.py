@@ -1,12 +1,13 @@
 """Elections, reassignments and new partitions with Kafka's tools and three brokers."""
 import json
-import os
 import re
 
-from tests.harness.processes import wait_until
+import pytest
+
+from tests.harness.processes import LONG, wait_until
 from tests.harness.trio import Load, consume
 
-MANY = 1000 if os.environ.get("HAYWARD_LONG") else 100
+MANY = 1000 if LONG else 100
 
 
 def elect(trio, kind, *args, **options):
@@ -81,6 +82,7 @@ def reassign(trio, plan, *args):
     return trio.tool("reassign-partitions", "--reassignment-json-file", file, *args)
 
 
+@pytest.mark.slow(reason="CI keeps test_replicas.py, which moves the replicas of real brokers under load")
 def test_reassignment_under_load(trio):
     topic = trio.create([(1, 2)] * MANY)
     with Load(trio, topic) as load:

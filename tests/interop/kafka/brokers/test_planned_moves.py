@@ -4,12 +4,15 @@ import concurrent.futures
 import socket
 import struct
 
+import pytest
+
 from tests.harness import wire
 from tests.harness.processes import wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import hayward
 from tests.harness.trio import PATIENT_CONTROLLER, Load, Trio
 
+pytestmark = pytest.mark.slow(reason="CI keeps the simulators, the soak and test_leaderships.py")
 PARTITIONS, HAYWARD, JAVA = 210, 3001, 3003
 
 

@@ -46,7 +46,7 @@ def expect_sixty_records(trio: Trio, topic: str, replicas: list[int]) -> None:
     wait_until(lambda: f"{topic}: {consume(trio, topic)}", lambda: set(map(int, consume(trio, topic))) == set(range(60)), 60, 0.2)
 
 
-@pytest.mark.parametrize("kind", ["hayward", "java"])
+@pytest.mark.parametrize("kind", ["hayward", pytest.param("java", marks=pytest.mark.slow)])
 def test_the_most_complete_replica_is_elected(cluster: Cluster, jvm: Any, kind: str) -> None:
     controller = getattr(cluster, kind)(settings=PATIENT_CONTROLLER)
     trio = Trio(cluster, jvm, controller, {"replica.fetch.wait.max.ms": 100})
@@ -89,6 +89,7 @@ def test_the_most_complete_replica_is_elected(cluster: Cluster, jvm: Any, kind: 
     assert "No partition is offline" in replicas("elect")
 
 
+@pytest.mark.slow
 def test_an_empty_disk_is_not_elected_after_a_power_cut(cluster: Cluster, jvm: Any) -> None:
     trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER), {"log.flush.start.offset.checkpoint.interval.ms": 100})
     for topic, nodes in (("orders", (1, 2, 3)), ("expired", (1, 2, 3)), ("pair", (1, 2))):

@@ -7,11 +7,12 @@ import pytest
 
 from tests.harness import security, wire
 from tests.harness.commands import run_until, unregister_broker
-from tests.harness.processes import LONG, free_port, wait_until, write_properties
+from tests.harness.processes import free_port, wait_until, write_properties
 from tests.harness.relay import copy, shut
 from tests.harness.replicas import Replicas
 from tests.harness.trio import PATIENT_CONTROLLER, Trio
 
+pytestmark = pytest.mark.slow
 METADATA, LIST_MOVES, LIST_CONFIG_RESOURCES = 3, 46, 74
 
 
@@ -117,7 +118,7 @@ def an_unregistered_broker_is_replaced(brokers):
     wait_until(brokers.third, lambda: not brokers.third())
 
 
-@pytest.mark.parametrize("kind", ["hayward", "java"] if LONG else ["hayward"])
+@pytest.mark.parametrize("kind", ["hayward", pytest.param("java", marks=pytest.mark.long)])
 def test_only_a_broker_that_is_proved_to_be_unregistered_counts_as_such(cluster, jvm, kind):
     brokers = Untidy(cluster, jvm, getattr(cluster, kind)(settings={**PATIENT_CONTROLLER, **security.SETTINGS}))
     for step in (a_running_broker_keeps_its_replicas, a_reading_in_parts_finds_the_same, a_fenced_broker_is_still_registered,

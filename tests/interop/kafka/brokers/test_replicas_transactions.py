@@ -38,7 +38,7 @@ def write(producer: confluent_kafka.Producer, topic: str, value: str) -> None:
     assert producer.flush(PATIENCE_S) == 0
 
 
-@pytest.mark.parametrize("version", [kafka_jars.DEFAULT_VERSION, REPEATS_MARKERS])
+@pytest.mark.parametrize("version", [kafka_jars.DEFAULT_VERSION, pytest.param(REPEATS_MARKERS, marks=pytest.mark.slow)])
 def test_the_advice_ends_only_transactions_that_hang(cluster: Cluster, jvm: Any, version: str) -> None:
     controller = cluster.hayward(start=False, format=False, settings=PATIENT_CONTROLLER)
     jvm.tool("storage", "format", "-t", CLUSTER_ID, "-c", controller.config, "--standalone", "--release-version", "4.2")
@@ -105,6 +105,7 @@ def test_the_advice_ends_only_transactions_that_hang(cluster: Cluster, jvm: Any,
         expect(topic, *([] if topic in hanging - {"continued"} else ["first"]), "last")
 
 
+@pytest.mark.slow
 def test_find_hanging_lists_a_healthy_transaction_while_its_coordinator_is_offline(cluster: Cluster, jvm: Any) -> None:
     """This is why the advice begins with __transaction_state."""
     trio = Trio(cluster, jvm, cluster.hayward(settings=PATIENT_CONTROLLER), {"transaction.state.log.num.partitions": 1})

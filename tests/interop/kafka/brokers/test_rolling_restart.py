@@ -1,7 +1,11 @@
 """Three brokers restart one after the other, and every topic has a replica on each of them, as in most clusters. At
 the same time clients create topics, consumer groups and transactions."""
+import pytest
+
 from tests.harness.client_work import ClientWork
 from tests.harness.trio import REPLICAS_EVERYWHERE, Trio
+
+pytestmark = pytest.mark.slow(reason="CI keeps an orderly restart in test_versions.py")
 
 # Sessions last ten minutes, so the test fails if a new process has to wait for the end of the old session.
 CONTROLLER = {"broker.session.timeout.ms": 600000}

@@ -6,6 +6,7 @@ from tests.harness import kafka_jars, wire
 from tests.harness.processes import CLUSTER_ID, wait_until
 from tests.harness.trio import consume, knows
 
+pytestmark = pytest.mark.slow(reason="it shows a fault of Kafka's brokers, of which the manual warns")
 LAST_SOUND, FIRST_FAULTY = "4.2.2", "4.3.1"
 PATIENCE_S = 120
 

@@ -1,9 +1,13 @@
 """Real brokers and clients show that those whom `hayward status` names below the minimum ISR are really stopped."""
 import subprocess
 
+import pytest
+
 from tests.harness.commands import run_until
 from tests.harness.processes import wait_until
 from tests.harness.trio import BROKER, PATIENT_CONTROLLER
+
+pytestmark = pytest.mark.slow
 
 
 def test_consumers_groups_and_transactions_stop_below_the_minimum_isr(cluster, jvm):

@@ -1,7 +1,6 @@
 """Protected topics and the rules for topics with unmodified brokers, by the commands of docs/operating/topics.md. Also what
 `hayward status`, the page and the metrics say about moves, marks and throttles, and that Java accepts all these configs."""
 import json
-import os
 import re
 import shlex
 import shutil
@@ -143,7 +142,7 @@ def test_the_guide_with_two_brokers(cluster, jvm, tmp_path):
     assert "does not know this key" not in controller.log()
 
 
-@pytest.mark.skipif(not os.environ.get("HAYWARD_LONG"), reason="LEFT OUT: in the long form only")
+@pytest.mark.long
 def test_each_advice_of_the_guide_helps_with_kafka_configs_3_9(cluster):
     controller = cluster.hayward(settings={**PATIENT, "hayward.topics.max.partitions": 100})
     broker = cluster.broker(controller, 1)
@@ -176,6 +175,7 @@ def test_each_advice_of_the_guide_helps_with_kafka_configs_3_9(cluster):
     assert OLD_TOOL_ERROR not in told and "max.partitions=100 (file)" in told
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("fetched")
 def test_javas_controllers_of_each_release_accept_all_marks_and_rules(cluster, jvm):
     """test_versions.py gives the same configs to the brokers of each release."""

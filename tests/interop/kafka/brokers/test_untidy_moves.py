@@ -3,11 +3,11 @@ import subprocess
 
 import pytest
 
-from tests.harness.processes import LONG, wait_until, write_properties
+from tests.harness.processes import wait_until, write_properties
 from tests.harness.replicas import Replicas
 from tests.harness.trio import BROKER, PATIENT_CONTROLLER, Trio
 
-pytestmark = pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
+pytestmark = pytest.mark.long
 SITES = {1: "a", 2: "a", 3: "b", 4: "b", 5: "a", 6: "b"}
 
 

@@ -2,12 +2,15 @@
 then the finalized features. A Java controller replaces one of the Hayward controllers."""
 import re
 
+import pytest
+
 from tests.harness.jvm import ToolFailed
 from tests.harness.mixed_releases import Mixed
 from tests.harness.processes import wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.trio import PATIENT_CONTROLLER, Load
 
+pytestmark = pytest.mark.slow(reason="CI keeps a new metadata.version in test_versions.py, and Kafka's test of features")
 OLD, NEW = "4.3.1", "4.4.0"
 
 

@@ -35,6 +35,7 @@ def check_restarts_under_load(cluster):
     assert cluster.registered() == set(nodes)
 
 
+@pytest.mark.slow
 def test_brokers_of_several_releases_work_in_one_cluster(cluster, jvm):
     """Their log also has all marks of brokers, and all rules for topics."""
     mixed = Mixed(cluster, jvm, "4.0", VERSIONS)

@@ -10,6 +10,7 @@ from tests.harness.combined import CombinedNodes
 from tests.harness.processes import wait_until
 from tests.harness.trio import consume
 
+pytestmark = pytest.mark.slow
 PREFIX = "listener.name.controller.ssl"
 
 

@@ -16,6 +16,7 @@ from tests.harness.trio import consume
 ONLY_A_BACKUP = "Only a backup is left"
 
 
+@pytest.mark.slow
 def test_an_archive_has_the_records_that_only_the_broker_of_a_node_has_fetched(cluster, jvm):
     nodes = CombinedNodes(cluster, ["hayward"] * 3)
     leader = nodes.describe()["leader"]
@@ -73,6 +74,7 @@ def test_listings_keep_the_topics_that_are_newer_than_the_backup(cluster, tmp_pa
     assert [consume(nodes, topic) for topic in topics] == [["kept"]] * 3
 
 
+@pytest.mark.slow
 def test_the_advice_works_if_a_copy_seems_outdated_because_of_a_deleted_topic(cluster, tmp_path):
     nodes = CombinedNodes(cluster, ["hayward"] * 3)
     kept, deleted = nodes.write((1, 2, 3)), nodes.write((1, 2, 3))

@@ -10,6 +10,8 @@ from tests.harness.combined import CombinedNode, CombinedNodes
 from tests.harness.processes import wait_until
 from tests.harness.trio import consume
 
+pytestmark = pytest.mark.slow(reason="CI keeps the simulator, and the empty disk with ELR in brokers/test_new_disks.py")
+
 
 def with_separate_metadata(node: CombinedNode) -> None:
     node.configure({"metadata.log.dir": node.data, "log.dirs": node.folder / "partitions"})

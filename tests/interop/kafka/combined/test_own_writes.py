@@ -76,8 +76,9 @@ def start(cluster, shape, kind, version):
     return [cluster.broker(controller, name=f"broker-of-{kind}", settings=OPEN, version=version)]
 
 
-@pytest.mark.parametrize("shape, version", [("1", kafka_jars.DEFAULT_VERSION), ("1", kafka_jars.OLDEST), ("3", kafka_jars.DEFAULT_VERSION),
-                                            ("dedicated", kafka_jars.DEFAULT_VERSION)])
+@pytest.mark.parametrize("shape, version", [("1", kafka_jars.DEFAULT_VERSION), pytest.param("1", kafka_jars.OLDEST, marks=pytest.mark.slow),
+                                            pytest.param("3", kafka_jars.DEFAULT_VERSION, marks=pytest.mark.slow),
+                                            pytest.param("dedicated", kafka_jars.DEFAULT_VERSION, marks=pytest.mark.slow)])
 def test_a_client_reads_its_own_changes_as_often_as_under_java(cluster, tell, shape, version):
     stale = {}
     for kind in ("java", "hayward"):

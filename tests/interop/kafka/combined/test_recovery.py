@@ -35,7 +35,8 @@ def recover_from_own_broker(node):
     return commands.run(*shlex.split(GUIDE["own-copy"].replace("DIRECTORY", str(node.data)))[1:], "--yes", cwd=node.folder)
 
 
-@pytest.mark.parametrize("quorum, fault", [("static", damage), ("static", lose), ("dynamic", lose)])
+@pytest.mark.parametrize("quorum, fault", [pytest.param("static", damage, marks=pytest.mark.slow),
+                                           pytest.param("static", lose, marks=pytest.mark.slow), ("dynamic", lose)])
 def test_the_only_voter_gets_its_log_back_from_its_broker(cluster, quorum, fault):
     nodes = CombinedNodes(cluster, ["hayward"], dynamic=quorum == "dynamic")
     node, topic = nodes.nodes[1], nodes.write((1,))
@@ -52,7 +53,8 @@ def test_the_only_voter_gets_its_log_back_from_its_broker(cluster, quorum, fault
         nodes.stop(1)
 
 
-@pytest.mark.parametrize("quorum, voter", [("dynamic", "empty"), ("static", "empty"), ("static", "old")])
+@pytest.mark.parametrize("quorum, voter", [("dynamic", "empty"), pytest.param("static", "empty", marks=pytest.mark.slow),
+                                           pytest.param("static", "old", marks=pytest.mark.slow)])
 def test_a_damaged_copy_stops_the_only_voter_just_if_that_has_lost_records(cluster, tmp_path, quorum, voter):
     nodes = CombinedNodes(cluster, ["hayward"], dynamic=quorum == "dynamic")
     follow_guide(tmp_path, "Make a backup", controllers=nodes.controllers)
@@ -83,6 +85,7 @@ def test_a_damaged_copy_stops_the_only_voter_just_if_that_has_lost_records(clust
     assert consume(nodes, topic) == ["kept"]
 
 
+@pytest.mark.slow
 def test_two_voters_refill_a_third_that_sets_its_damaged_copy_aside(cluster):
     nodes = CombinedNodes(cluster, ["hayward"] * 3)
     node, topic = nodes.nodes[1], nodes.write((1,))
@@ -108,6 +111,7 @@ def test_a_copy_from_before_a_rollback_is_refused(cluster):
     assert "the voter's log has reached epoch" in recover_from_own_broker(node).stderr
 
 
+@pytest.mark.slow
 def test_two_voters_take_back_a_third_that_has_kept_only_its_partitions(cluster, tmp_path):
     nodes = CombinedNodes(cluster, ["hayward"] * 3, dynamic=True)
     node, topic = nodes.nodes[1], nodes.write((1,))
@@ -136,6 +140,7 @@ def test_one_voter_is_repaired_and_refilled(cluster):
     assert consume(nodes, topic) == ["kept"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("quorum", ["static", "dynamic"])
 @pytest.mark.parametrize("partition_leader", ["kept", "lost"])
 def test_two_disks_are_lost_while_the_last_voter_is_behind_its_broker(cluster, jvm, tmp_path, quorum, partition_leader):
@@ -171,6 +176,7 @@ def test_two_disks_are_lost_while_the_last_voter_is_behind_its_broker(cluster, j
     assert consume(nodes, topic) == ["kept"]
 
 
+@pytest.mark.slow
 def test_two_nodes_with_empty_disks_do_not_outvote_the_one_that_has_the_log(cluster, jvm):
     """Start scripts often format an empty disk by themselves."""
     nodes = CombinedNodes(cluster, ["hayward"] * 3)

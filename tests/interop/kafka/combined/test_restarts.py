@@ -50,6 +50,7 @@ def assert_nothing_is_lost(nodes, topic):
     assert not [alarm for node in nodes.nodes.values() for alarm in ALARMS if alarm in node.log()]
 
 
+@pytest.mark.slow(reason="CI keeps the simulator, the drill with applications, and the first switch on the newest release")
 def test_all_nodes_stop_and_one_starts_early(cluster, links):
     authority = certificates.Authority(cluster.folder / "keys")
     nodes = CombinedNodes(cluster, ["hayward"] * 3, prepare=links.prepare,
@@ -68,7 +69,8 @@ def test_all_nodes_stop_and_one_starts_early(cluster, links):
     assert links.received < 1_000_000, "as under Java, a restart downloads nothing again"
 
 
-@pytest.mark.parametrize("version", [kafka_jars.OLDEST, *kafka_jars.RELEASES])
+@pytest.mark.parametrize("version", [*(pytest.param(older, marks=pytest.mark.slow) for older in (kafka_jars.OLDEST, *kafka_jars.RELEASES[:-1])),
+                                     kafka_jars.DEFAULT_VERSION])
 def test_the_first_switch(cluster, links, version):
     nodes = CombinedNodes(cluster, ["java"], version=version, prepare=links.prepare)
     topic = write_recent_topic(nodes, links, (1,))
@@ -78,6 +80,7 @@ def test_the_first_switch(cluster, links, version):
     assert_nothing_is_lost(nodes, topic)
 
 
+@pytest.mark.slow
 def test_the_way_back_and_forth_leaves_an_outdated_copy(cluster, links):
     nodes = CombinedNodes(cluster, ["hayward"], prepare=links.prepare)
     nodes.stop(1)
@@ -116,6 +119,7 @@ def recover(node):
     assert done.returncode == 0 and not node.broker_copy.exists(), done
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mishap", [cut_the_power, damage_the_copy, crash_while_the_copy_is_rebuilt, recover])
 def test_the_copy_of_a_single_node_is_spoiled(cluster, links, mishap):
     nodes = CombinedNodes(cluster, ["hayward"], prepare=links.prepare)
@@ -164,6 +168,7 @@ def go_back_to_java(node):
     node.kind = "java"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mishap", [cut_the_power, damage_the_copy, damage_the_small_files_of_the_copy, refill,
                                     remove_both_logs, upgrade_to_an_unknown_kafka, go_back_to_java])
 def test_the_voter_is_behind_its_broker(cluster, jvm, links, mishap):
@@ -179,6 +184,7 @@ def test_the_voter_is_behind_its_broker(cluster, jvm, links, mishap):
     assert_nothing_is_lost(nodes, topic)
 
 
+@pytest.mark.slow
 def test_an_uncommitted_tail_of_the_voter_does_not_reach_its_broker(cluster, links):
     nodes = CombinedNodes(cluster, ["hayward"] * 3, prepare=links.prepare)
     topic = write_recent_topic(nodes, links, (1, 2, 3))
@@ -196,7 +202,7 @@ def test_an_uncommitted_tail_of_the_voter_does_not_reach_its_broker(cluster, lin
     assert list(leader.metadata_log.glob("*.aside")) and b"uncommitted" not in max(leader.broker_copy.glob("*.log")).read_bytes()
 
 
-@pytest.mark.parametrize("version", [kafka_jars.OLDEST, kafka_jars.DEFAULT_VERSION])
+@pytest.mark.parametrize("version", [pytest.param(kafka_jars.OLDEST, marks=pytest.mark.slow), kafka_jars.DEFAULT_VERSION])
 def test_a_pure_broker_gets_a_new_metadata_log(cluster, links, version):
     nodes = CombinedNodes(cluster, ["hayward"], version=version, prepare=links.prepare)
     quorum = {key: nodes.controller.settings.get(key, "") for key in nodes.quorum_properties}

@@ -11,7 +11,7 @@ from tests.harness.identity_provider import IdentityProvider, SigningKey, oauth_
 from tests.harness.processes import CLUSTER_ID, HAYWARD, wait_until, write_properties
 from tests.harness.trio import consume
 
-pytestmark = pytest.mark.parametrize("kind", ["java", "hayward"])
+pytestmark = pytest.mark.parametrize("kind", [pytest.param("java", marks=pytest.mark.slow), "hayward"])
 LEVELS = {"3.6": 14, "3.9": 21, "4.0": 25}
 
 
@@ -40,7 +40,8 @@ def files_below(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-@pytest.mark.parametrize("version, protocol, level", [(kafka_jars.OLDEST, None, "3.9"), (kafka_jars.OLDEST, "3.6", "3.6"), ("4.0.2", None, "4.0")])
+@pytest.mark.parametrize("version, protocol, level", [(kafka_jars.OLDEST, None, "3.9"), (kafka_jars.OLDEST, "3.6", "3.6"),
+                                                      pytest.param("4.0.2", None, "4.0", marks=pytest.mark.slow)])
 def test_a_directory_with_only_meta_properties_begins_at_the_level_of_its_kafka(make, jvm, version, protocol, level):
     node = make(version=version, settings={"inter.broker.protocol.version": protocol})
     node.data.mkdir()

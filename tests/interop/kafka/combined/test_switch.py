@@ -37,7 +37,8 @@ def start_java_nodes(cluster, count, version, **options):
     return CombinedNodes(cluster, ["java"] * count, version=version, settings=SNAPSHOTS, **options)
 
 
-@pytest.mark.parametrize("version", [kafka_jars.OLDEST, *kafka_jars.RELEASES])
+@pytest.mark.parametrize("version", [kafka_jars.OLDEST, *(pytest.param(older, marks=pytest.mark.slow) for older in kafka_jars.RELEASES[:-1]),
+                                     kafka_jars.DEFAULT_VERSION])
 def test_one_node_switches_and_goes_back(cluster, version):
     nodes = start_java_nodes(cluster, 1, version, dynamic=version in kafka_jars.RELEASES[::2])
     node = nodes.nodes[1]
@@ -91,6 +92,7 @@ def silent_servers(log):
     return list(map(int, re.findall(r"RaftManager id=\d+] Disconnecting from node (-?\d+) due to request timeout", log)))
 
 
+@pytest.mark.slow
 @pytest.mark.alone
 @pytest.mark.parametrize("version", [kafka_jars.OLDEST, NEWEST])
 def test_a_broker_does_not_go_on_asking_its_hanging_voter(cluster, version):
@@ -106,6 +108,7 @@ def test_a_broker_does_not_go_on_asking_its_hanging_voter(cluster, version):
         assert 1 <= sum(server < 0 for server in silent_servers(leader.log()[since:])) <= 2
 
 
+@pytest.mark.slow
 @pytest.mark.alone
 def test_a_broker_does_not_ask_a_frozen_leader_for_its_successor(cluster):
     """By chance alone, one of nine freezes would lead to that."""

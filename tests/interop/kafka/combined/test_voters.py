@@ -15,6 +15,7 @@ from tests.harness.trio import Load, consume
 DEFAULT_SESSION_S, DEFAULT_PATIENCE_S = 9, 3
 
 
+@pytest.mark.slow
 def test_may_stop_counts_the_voter_of_a_frozen_jvm_but_not_its_broker(cluster):
     """The frozen broker stays in the ISR, because its lease and the allowed lag outlast the test."""
     nodes = CombinedNodes(cluster, ["hayward"] * 3, settings={"broker.session.timeout.ms": 600_000, "replica.lag.time.max.ms": 600_000})
@@ -39,6 +40,7 @@ def pause_for_a_second(pid):
     os.kill(pid, signal.SIGCONT)
 
 
+@pytest.mark.slow
 @pytest.mark.alone
 @pytest.mark.parametrize("version, quorum", [(kafka_jars.DEFAULT_VERSION, "dynamic"), (kafka_jars.OLDEST, "static")])
 def test_harmless_events_fence_no_healthy_broker_with_the_default_timeouts(cluster, jvm, version, quorum):

@@ -110,6 +110,7 @@ def test_a_dedicated_controller_runs_hayward(cluster: Any, image: pathlib.Path, 
     assert "Hayward" in container.wait_until_healthy(f"{recipe.steps}verify", node.bootstrap)
 
 
+@pytest.mark.slow(reason="CI keeps each recipe with a dedicated controller, and checks its folder for combined nodes")
 @pytest.mark.parametrize("platform", ["compose", "helm", "strimzi"])
 def test_a_combined_node_switches_and_goes_back(cluster: Any, jvm: Any, image: pathlib.Path, platform: str) -> None:
     recipe, node = recipe_of(platform, "combined"), CombinedNode(cluster.folder / "node", kind="java")
@@ -161,6 +162,7 @@ def test_the_compose_example_has_the_recipe_and_keeps_its_data() -> None:
         assert service["environment"].items() > recipe["environment"].items() and service["stop_grace_period"] == recipe["stop_grace_period"]
 
 
+@pytest.mark.slow
 def test_the_compose_example_stores_a_record(cluster: Any, jvm: Any, image: pathlib.Path) -> None:
     services, nodes = example(), []
     ports = {f"{name}:{port}": free_port() for name in services for port in (9091, 9092, 9093)}

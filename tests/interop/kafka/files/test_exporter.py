@@ -1,5 +1,4 @@
 """The port of the JMX exporter under the launcher, and the probes that operators for Kubernetes apply to it."""
-import os
 import re
 import shutil
 import subprocess
@@ -9,9 +8,8 @@ import pytest
 
 from tests.harness import kafka_jars, scrape
 from tests.harness.http_quorum import Http
-from tests.harness.processes import HAYWARD, free_port, listening, wait_until
+from tests.harness.processes import HAYWARD, LONG, free_port, listening, wait_until
 
-LONG = bool(os.environ.get("HAYWARD_LONG"))
 THREADS = "httpServer:\n  threads:\n    minimum: 5  # no ssl\n    maximum: 10\n    keepAliveTime: 120\n"
 PASSWORD = "  authentication:\n    basic: {username: a, password: s3cret}\n"
 OPEN_FILES = ["{}", "ssl: false\n" + THREADS + "rules: []\n", "# httpServer:\n#   ssl: {}\nrules: []\n", THREADS.replace("\n", "\r\n"),

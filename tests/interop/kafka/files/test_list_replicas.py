@@ -13,13 +13,13 @@ import pytest
 
 from tests.harness import kafka_jars
 from tests.harness.jvm import SOURCES
-from tests.harness.processes import CLUSTER_ID, write_properties
+from tests.harness.processes import CLUSTER_ID, LONG, write_properties
 from tests.harness.quorum import directory_id
 from tests.harness.recovery_guide import contents, flip_bit, hayward, stop_after_bootstrap
 from tests.harness.single_voter import QUIET, succeed
 
 DISKS = 200  # for each seed
-SEEDS = [int(os.environ["HAYWARD_SEED"])] if "HAYWARD_SEED" in os.environ else range(1, 11 if os.environ.get("HAYWARD_LONG") else 2)
+SEEDS = [int(os.environ["HAYWARD_SEED"])] if "HAYWARD_SEED" in os.environ else range(1, 11 if LONG else 2)
 CLEAN_SHUTDOWN, RECOVERY_POINTS, LOG_STARTS = ".kafka_cleanshutdown", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint"
 ROLL = {"do": "roll"}
 
@@ -179,6 +179,7 @@ def list_and_follow_advice(disk):
     raise AssertionError(f"the advice does not help: {done.stderr}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_listings_agree_with_kafka(start_broker, tmp_path, seed):
     dice, seen, differences = random.Random(seed), collections.Counter(), []

@@ -3,6 +3,8 @@ import json
 import shutil
 import subprocess
 
+import pytest
+
 from tests.harness import one_step
 from tests.harness.processes import wait_until
 from tests.harness.quorum import Quorum
@@ -255,6 +257,7 @@ def test_dynamic_quorum(cluster, jvm):
     go_back_to_the_backup(site, voter)
 
 
+@pytest.mark.slow
 def test_static_quorum_without_eligible_leader_replicas(cluster, jvm):
     site = Site(cluster, jvm, 1, format_flags=("--feature", "eligible.leader.replicas.version=0"))
     follow_guide(site.folder, "Make a backup", controllers=site.quorum.bootstrap)  # it has no producer ids yet

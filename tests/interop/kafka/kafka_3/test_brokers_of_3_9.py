@@ -56,7 +56,7 @@ def test_old_requests_configs_and_settings_work_as_under_java(cluster, old_jvm):
     assert "unknown key" not in node.log()
 
 
-@pytest.mark.parametrize("release, level", [(kafka_jars.DEFAULT_VERSION, "3.9"), (kafka_jars.RELEASES[0], "3.3")])
+@pytest.mark.parametrize("release, level", [(kafka_jars.DEFAULT_VERSION, "3.9"), pytest.param(kafka_jars.RELEASES[0], "3.3", marks=pytest.mark.slow)])
 def test_the_brokers_are_upgraded_under_load(cluster, jvm, old_jvm, release, level):
     quorum = single(cluster, jvm, format_flags=("--release-version", level))
     brokers = OldBrokers(cluster, old_jvm, quorum, 2)
@@ -87,6 +87,7 @@ def test_the_brokers_are_upgraded_under_load(cluster, jvm, old_jvm, release, lev
     assert old_jvm.rpc(quorum.leader().port, 19, 0, creation(), forward=True)["envelope_error"] == 35
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["hayward", JAVA])
 def test_replicas_moves_and_elects(cluster, old_jvm, kind):
     brokers = OldBrokers(cluster, old_jvm, single(cluster, old_jvm, kind), 3)
@@ -112,6 +113,7 @@ def test_replicas_moves_and_elects(cluster, old_jvm, kind):
     assert consume(brokers, topic) == ["kept"]
 
 
+@pytest.mark.slow
 def test_a_lost_controller_is_recovered_from_a_broker_and_from_an_old_backup(cluster, old_jvm):
     quorum = single(cluster, old_jvm)
     brokers, node = OldBrokers(cluster, old_jvm, quorum), quorum.nodes[3001]

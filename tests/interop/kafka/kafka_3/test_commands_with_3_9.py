@@ -13,6 +13,8 @@ from tests.harness.processes import CLUSTER_ID, Broker, free_port, write_propert
 from tests.harness.quorum import Quorum, fencings
 from tests.harness.trio import PATIENT_CONTROLLER
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.alone
 @pytest.mark.parametrize("kind", ["static", "dynamic"])

@@ -25,7 +25,7 @@ def check_commands(quorum, topic, backup):
     assert topic in hayward("inspect", "--records", backup)
 
 
-@pytest.mark.parametrize("kind", ["static", "dynamic"])
+@pytest.mark.parametrize("kind", ["static", pytest.param("dynamic", marks=pytest.mark.slow)])
 def test_the_migration_and_the_way_back(cluster, old_jvm, kind):
     quorum = Quorum(cluster, old_jvm, [JAVA] * 3, dynamic=kind == "dynamic", settings={**PATIENT_CONTROLLER, **MANY_SNAPSHOTS})
     brokers, creator = OldBrokers(cluster, old_jvm, quorum), quorum.creator()
@@ -48,6 +48,7 @@ def test_the_migration_and_the_way_back(cluster, old_jvm, kind):
         assert quorum.check_logs(creator.acknowledged) > 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("first, second", [(JAVA, "hayward"), ("hayward", JAVA)])
 def test_a_new_voter_loads_a_snapshot_and_takes_over(cluster, old_jvm, first, second):
     quorum = Quorum(cluster, old_jvm, [first], dynamic=True, settings={**PATIENT_CONTROLLER, **MANY_SNAPSHOTS}, format_flags=FORMAT)
@@ -69,6 +70,7 @@ def test_a_new_voter_loads_a_snapshot_and_takes_over(cluster, old_jvm, first, se
     assert own_configs(old_jvm, new, topic) == set(OLD_CONFIGS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["static", "dynamic"])
 def test_java_takes_a_directory_that_hayward_has_formatted(cluster, old_jvm, kind):
     quorum = Quorum(cluster, old_jvm, ["hayward"] * 3, dynamic=kind == "dynamic", settings=PATIENT_CONTROLLER, format_flags=FORMAT)
@@ -99,6 +101,7 @@ def test_a_candidate_that_cannot_win_does_not_keep_hayward_from_leading(cluster,
     assert quorum.start(3001).leader() is node
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["SSL", "SASL_SSL"])
 def test_each_kind_leads_with_tls_and_the_authorizer(cluster, old_jvm, tmp_path, protocol):
     root = pki.Certificate(tmp_path, "root", critical=[pki.AUTHORITY])
@@ -127,6 +130,7 @@ def without_advertised_listeners(*arguments, **options):
     return node
 
 
+@pytest.mark.slow
 def test_the_commands_name_a_release_that_is_too_old(cluster, jvm):
     try:
         kafka_jars.lib("3.7.2")

@@ -8,6 +8,7 @@ from tests.harness.kafka_3 import FORMAT, OLD_CONFIGS, hayward, own_configs, wai
 from tests.harness.processes import Broker, Hayward, JavaController, Process, free_port, listening, wait_until, write_properties
 from tests.harness.trio import BROKER, consume
 
+pytestmark = pytest.mark.slow
 UNFINISHED = "the migration from ZooKeeper is not finished"
 DERIVED_FILES = (".lock", "index", "flush-mark", "quorum-state-copy")  # a start writes them when it opens the log
 ENABLE = "zookeeper.metadata.migration.enable"

@@ -13,6 +13,7 @@ from bench.requests.sizes import TINY
 from bench.scale import cold_start, lab
 from tests.harness import benchmarks, certificates, processes, wire
 
+pytestmark = pytest.mark.slow
 MICRO = processes.HAYWARD.parent / "bench/micro"
 
 

@@ -118,7 +118,7 @@ def test_java_controllers_are_replaced_in_place(cluster, jvm, path, tell):
     moved_with_model_brokers(Quorum(cluster, jvm, ["java"] * 3), path, Reader.move_in_place, ["hayward", "java"], tell)
 
 
-@pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
+@pytest.mark.long
 def test_java_controllers_are_replaced_in_place_while_real_brokers_run(cluster, jvm, path, tell):
     """Like test_java_controllers_are_replaced_in_place, but with dynamic voters, three real brokers and a producer with
     acks=all."""
@@ -133,7 +133,7 @@ def test_java_controllers_are_replaced_in_place_while_real_brokers_run(cluster, 
     tell(acknowledged_records=len(load.acknowledged()), fences_expected=0, fences_seen=len(fences))
 
 
-@pytest.mark.skipif(not LONG, reason="LEFT OUT: in the long form only")
+@pytest.mark.long
 def test_java_controllers_are_replaced_by_new_nodes_while_real_brokers_run(cluster, jvm, path, tell):
     """Java to Hayward and back with new ids, three real brokers and a producer with acks=all. Before the last old
     controller is removed, the brokers get the new addresses and restart one by one, as step 4 of the document

@@ -28,12 +28,13 @@ def kill_the_leader(quorum, creator):
     return watch
 
 
-@pytest.mark.parametrize("kinds", [["hayward", "hayward", "java"], ["hayward", "java", "java"]], ids=["2+1", "1+2"])
-@pytest.mark.parametrize("dynamic", [False, True], ids=["static", "dynamic"])
+@pytest.mark.parametrize("dynamic, kinds", [
+    pytest.param(False, ["hayward", "hayward", "java"], id="static-2+1", marks=pytest.mark.long),
+    pytest.param(False, ["hayward", "java", "java"], id="static-1+2"),
+    pytest.param(True, ["hayward", "hayward", "java"], id="dynamic-2+1"),
+    pytest.param(True, ["hayward", "java", "java"], id="dynamic-1+2", marks=pytest.mark.long)])
 def test_each_controller_of_a_mixed_quorum_leads(with_brokers, tell, kinds, dynamic):
     """A client creates topics all the time. At the end the leader is killed a few more times."""
-    if dynamic == (kinds.count("java") == 2) and not LONG:
-        pytest.skip("LEFT OUT, in the long form only: the other two of these four are much the same")
     quorum = with_brokers(kinds, dynamic=dynamic)
     writer = TopicWriter(quorum, "written", 0.05 if LONG else 0.2)
     creator = quorum.creator("made")

@@ -8,7 +8,7 @@ import pytest
 from tests.harness import kafka_jars, wire
 from tests.harness.processes import CLUSTER_ID, wait_until
 
-PAIRS = [("java-4.0.2", "java-4.4.0"), ("java-4.1.2", "java-4.2.2")]
+PAIRS = [("java-4.0.2", "java-4.4.0"), pytest.param(("java-4.1.2", "java-4.2.2"), marks=pytest.mark.slow)]
 TOPICS_PER_SNAPSHOT = 40
 
 

@@ -13,7 +13,7 @@ from tests.harness import quorum as quorums
 from tests.harness.model_brokers import ModelBrokers
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 
-KINDS = ["hayward", "java"]
+KINDS = ["hayward", pytest.param("java", marks=pytest.mark.slow)]
 VOTERS_CHANGE = KINDS
 SETTLED_S = 3.5  # `hayward quorum` considers a voter silent if it has not fetched for 3 s
 # The tests check the tool's account of who has led and why it no longer does. So a leader must stay while the machine

@@ -8,9 +8,9 @@ import uuid
 
 import pytest
 
-from tests.harness.processes import wait_until, write_properties
+from tests.harness.processes import LONG, wait_until, write_properties
 
-KILLS = 30 if os.environ.get("HAYWARD_LONG") else 10
+KILLS = 30 if LONG else 10
 
 
 class Creator(threading.Thread):

@@ -54,7 +54,7 @@ def soak(folder: pathlib.Path, minutes: float, busy_cores: int) -> dict[str, int
 
 
 @pytest.mark.alone
-@pytest.mark.skipif(not processes.LONG, reason="LEFT OUT: in the long form only")
+@pytest.mark.long
 def test_a_bad_machine_causes_no_election(tmp_path, tell):
     counts = soak(tmp_path, 3, len(os.sched_getaffinity(0)))
     tell(**counts)

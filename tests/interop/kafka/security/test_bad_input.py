@@ -10,7 +10,7 @@ import subprocess
 import pytest
 
 from tests.harness import hostile_raft, wire
-from tests.harness.processes import HAYWARD, Hayward, wait_until
+from tests.harness.processes import HAYWARD, LONG, Hayward, wait_until
 from tests.harness.wire import batch_of_one
 
 
@@ -123,7 +123,7 @@ def test_incomplete_frames_do_not_delay_other_clients(unharmed):
 def test_invalid_frames_leak_no_memory(unharmed):
     """cases.md row 52 (KAFKA-20302): many invalid frames over many connections do not increase the resident memory."""
     rng = random.Random(20302)
-    count = 20000 if os.environ.get("HAYWARD_LONG") else 2000
+    count = 20000 if LONG else 2000
 
     def storm():
         for number in range(count // 2):
@@ -143,17 +143,18 @@ def altered(name, value, resource="", operation={"configOperation": 0}):
     return {"validateOnly": False, "resources": [{"resourceType": 4, "resourceName": resource, "configs": [{"name": name, "value": value, **operation}]}]}
 
 
-LONG = "n" * 32767  # the longest text in the protocol; error texts quote it
+LONGEST_TEXT = "n" * 32767  # the longest text in the protocol; error texts quote it
 
 
 @pytest.mark.parametrize("forward", [False, True], ids=["direct", "forwarded"])
 @pytest.mark.parametrize("key,version,body", [
-    (19, 4, {"topics": [{"name": "t", "numPartitions": 1, "replicationFactor": 1, "assignments": [], "configs": [{"name": LONG, "value": ""}]}],
+    (19, 4, {"topics": [{"name": "t", "numPartitions": 1, "replicationFactor": 1, "assignments": [],
+                         "configs": [{"name": LONGEST_TEXT, "value": ""}]}],
              "timeoutMs": 5000, "validateOnly": False}),
-    (32, 1, {"resources": [{"resourceType": 4, "resourceName": LONG, "configurationKeys": None}], "includeSynonyms": False}),
-    (33, 0, altered(LONG, "v", operation={})), (33, 1, altered("k", "v", LONG, operation={})),
-    (44, 0, altered(LONG, "v")), (44, 0, altered("log.retention.ms", LONG)),
-    (49, 0, {"entries": [{"entity": [{"entityType": LONG, "entityName": "a"}], "ops": []}], "validateOnly": False}),
+    (32, 1, {"resources": [{"resourceType": 4, "resourceName": LONGEST_TEXT, "configurationKeys": None}], "includeSynonyms": False}),
+    (33, 0, altered(LONGEST_TEXT, "v", operation={})), (33, 1, altered("k", "v", LONGEST_TEXT, operation={})),
+    (44, 0, altered(LONGEST_TEXT, "v")), (44, 0, altered("log.retention.ms", LONGEST_TEXT)),
+    (49, 0, {"entries": [{"entity": [{"entityType": LONGEST_TEXT, "entityName": "a"}], "ops": []}], "validateOnly": False}),
 ], ids=lambda v: str(v) if isinstance(v, int) else "")
 def test_requests_with_the_longest_names_get_a_response(unharmed, jvm, key, version, body, forward):
     assert not jvm.rpc(unharmed.port, key, version, body, forward=forward).get("closed")

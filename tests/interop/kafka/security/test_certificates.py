@@ -112,7 +112,7 @@ def test_certificate_settings_in_the_metadata_have_priority(jvm, authority, secu
     assert ask(secure, secure.admin) is None
 
 
-@pytest.mark.parametrize("kind", ["java", "hayward"])
+@pytest.mark.parametrize("kind", [pytest.param("java", marks=pytest.mark.slow), "hayward"])
 def test_all_certificates_of_a_kubernetes_secret_are_trusted(cluster, authority, monkeypatch, kind):
     """Strimzi writes the certificates that a listener trusts into one secret, and selects them by a pattern."""
     second = certificates.Authority(authority.folder / "second", "second authority")

@@ -1,17 +1,16 @@
 """Controllers and brokers that encrypt their connections and identify each other by certificates."""
 import functools
 import json
-import os
 import subprocess
 
 import pytest
 
 from tests.harness.login import login_settings
-from tests.harness.processes import HAYWARD, wait_until
+from tests.harness.processes import HAYWARD, LONG, wait_until
 from tests.harness.quorum import Quorum
 
 PASSWORD = "secret"
-KILLS = 10 if os.environ.get("HAYWARD_LONG") else 1
+KILLS = 10 if LONG else 1
 
 
 class Authority:
@@ -69,7 +68,7 @@ def leader(quorum):
     return quorum.nodes[wait_until(lambda: f"the quorum is healthy; {quorum.logs()}", ask, 60, 0.2)]
 
 
-@pytest.mark.parametrize("settings", [with_certificates, with_passwords])
+@pytest.mark.parametrize("settings", [with_certificates, pytest.param(with_passwords, marks=pytest.mark.slow)])
 def test_an_encrypted_quorum_of_hayward_and_java_serves_a_broker(cluster, jvm, authority, settings):
     """Starts with one Hayward controller and two Java controllers. Later, Hayward replaces one of the Java controllers.
     The broker can create topics while any one of the three nodes is down, also if it was the leader."""

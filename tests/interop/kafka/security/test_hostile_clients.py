@@ -20,6 +20,7 @@ from tests.harness.topic_writer import TopicWriter
 from tests.harness.trio import Load, Trio
 from tests.interop.kafka.security import big_requests, hostile_clients
 
+pytestmark = pytest.mark.slow(reason="CI keeps hostile_requests, and test_greedy_requests.py with a real broker")
 TIMEOUT_MS = 60000
 MB = 1 << 20
 MEMORY = 64 * MB  # how much the controller's memory may grow in a test, in addition to three times the largest request

@@ -94,6 +94,7 @@ def test_one_controller_changes_to_scram(cluster, jvm):
     assert commits(quorum)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind, mechanisms", [("java", ("SCRAM-SHA-256", "PLAIN")),
                                               ("hayward", ("SCRAM-SHA-256", "PLAIN", "SCRAM-SHA-256"))])
 def test_two_controllers_start_with_scram(cluster, jvm, kind, mechanisms):

@@ -1,1 +1,1 @@
-hayward_test(test_driver LINKS hayward_driver)
+hayward_test(test_driver THREADS LINKS hayward_driver)

@@ -109,6 +109,7 @@ TEST_F(Lines, ALineThatHasEndedKeepsItsDescriptor) {
 
 TEST_F(Lines, ReachAnIpv6Port) {
   const ReservedPort listener("::1");
+  RecordProperty("may_skip", "no IPv6 here");
   if (listener.number() == 0) GTEST_SKIP() << "no IPv6 here";
   core::ClientAddress address{{}, sizeof in6addr_loopback};
   std::memcpy(address.bytes.data(), &in6addr_loopback, sizeof in6addr_loopback);

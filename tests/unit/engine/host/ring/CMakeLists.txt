@@ -1,1 +1,1 @@
-hayward_test(test_ring LINKS hayward_ring hayward_sim)
+hayward_test(test_ring THREADS LINKS hayward_ring hayward_sim)

@@ -1,1 +1,1 @@
-hayward_test(test_oauth LINKS hayward_oauth)
+hayward_test(test_oauth THREADS LINKS hayward_oauth)

@@ -264,6 +264,7 @@ TEST(ServerConfig, AListenerOnEveryAddressAdvertisesItsAddressInControllerQuorum
 TEST(ServerConfig, AListenerOnEveryAddressDoesNotAdvertiseLocalhost) {
   char own_name[256] = {};
   gethostname(own_name, sizeof own_name - 1);
+  RecordProperty("may_skip", "this machine has no other name");
   if (std::string_view(own_name).starts_with("localhost")) GTEST_SKIP() << "this machine has no other name";
   Properties p = with("listeners", "CONTROLLER://:9093");
   for (const char* voters : {"", "3000@localhost:9093", "3000@0.0.0.0:9093"}) {

@@ -1,1 +1,1 @@
-hayward_test(test_http LINKS hayward_http hayward_node_machine)
+hayward_test(test_http REAL_TIME LINKS hayward_http hayward_node_machine)

@@ -1,1 +1,1 @@
-hayward_test(test_shards BOTH_BACKENDS LINKS hayward_server hayward_format hayward_load hayward_model_broker hayward_node_machine)
+hayward_test(test_shards BOTH_BACKENDS THREADS LINKS hayward_server hayward_format hayward_load hayward_model_broker hayward_node_machine)
