@@ -142,7 +142,7 @@ class Site(kubernetes_rolls.Cluster):
             self.box.wait_until(f"{address} has all topics", lambda: sorted(self.topics) == sorted(
                 topic["topic"] for topic in json.loads(self.box.run("kcat", "-L", "-J", "-m", 60, "-b", address))["topics"]))
         self.producer.read()
-        acknowledged = {*range(len(self.producer.records)), *self.producer.ahead}
+        acknowledged = self.producer.acknowledged()
         stored = self.box.run("kcat", "-C", "-b", self.bootstrap, "-m", 60, "-t", TOPIC, "-o", "beginning", "-o", f"e@{now_ms() + 1}", "-q").split()
         assert acknowledged and acknowledged - set(map(int, stored)) == set()
         assert self.lives("broker") == self.first_brokers
