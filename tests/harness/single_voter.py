@@ -3,10 +3,11 @@ import json
 import shutil
 
 from tests.harness import model_brokers, wire
-from tests.harness.processes import CLUSTER_ID, wait_until
+from tests.harness.processes import CLUSTER_ID, wait_until, write_properties
 from tests.harness.recovery_guide import contents, hayward
 
 QUIET = {"metadata.max.idle.interval.ms": 0, "broker.session.timeout.ms": 600000}
+SEGMENT = "__cluster_metadata-0/00000000000000000000.log"
 SNAPSHOTS = {"metadata.log.max.record.bytes.between.snapshots": 500}
 
 
@@ -59,3 +60,14 @@ def single_voter(cluster, settings):
 def grow_until_next_snapshot(node, prefix):
     before, names = snapshots(node), (f"{prefix}-{number}" for number in range(10000))
     wait_until(node.log, lambda: create(node, next(names)) or snapshots(node) != before, 60, 0.1)
+
+
+def listing(folder, broker, **topics):
+    disk = folder / f"disk-{broker}"
+    for topic, topic_id in topics.items():
+        (disk / f"{topic}-1").mkdir(parents=True)
+        (disk / f"{topic}-1/partition.metadata").write_text(f"version: 0\ntopic_id: {topic_id}")
+    write_properties(disk / "meta.properties", {"version": 1, "cluster.id": CLUSTER_ID, "node.id": broker})
+    path = folder / f"listing-{broker}"
+    path.write_text(hayward("list-replicas", disk, check=True).stdout)
+    return path
