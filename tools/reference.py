@@ -130,7 +130,7 @@ def metrics_page() -> str:
     return "\n".join(["# Metrics", "", f"{NOTE} It lists what `/metrics` of an active controller has.",
                       "Many of Kafka's metrics have several names, one for each kind of dashboard.",
                       "[Monitoring](../operating/monitoring.md) sets up Prometheus. [The HTTP port](http.md#labels-of-metrics) explains the labels.",
-                      "", "A *line* is the idle connection by which a controller notices the crash of a broker. A *mark* is a cluster-wide config",
+                      "", "A *mark* is a cluster-wide config",
                       "that `hayward replicas` sets, for example to drain a broker.", "",
                       *metrics_table(text), "", "## Backup", "", "`hayward backup --follow --http-listener HOST:PORT` serves these.", "",
                       *metrics_table(of_backup)]) + "\n"

@@ -32,7 +32,7 @@ class Broker:
         self.heartbeat = model_brokers.heartbeat(node, epoch, epoch)
         processes.wait_until("the broker is unfenced", lambda: not messages.is_fenced(crowd.ask_all(controller, [self.heartbeat])[0]))
         self.heartbeats, self.fetches = (socket.create_connection(("127.0.0.1", controller)) for _ in range(2))
-        self.lines: list[socket.socket] = []
+        self.watch_connections: list[socket.socket] = []
         self.fetch(servers.describe(controller))
         self.has_ended = threading.Event()
         threading.Thread(target=self.send_heartbeats, daemon=True).start()
@@ -50,15 +50,15 @@ class Broker:
 
     def wait_probed(self) -> None:
         """The kernel resets a connection that was never accepted, and only a FIN is evidence of a crash."""
-        assert select.select([self.listener], [], [], 20)[0], "expected a line to the broker's port within 20 s, found none"
+        assert select.select([self.listener], [], [], 20)[0], "expected a connection to the broker's port within 20 s, found none"
         while select.select([self.listener], [], [], 0.5)[0]:
-            self.lines.append(self.listener.accept()[0])
+            self.watch_connections.append(self.listener.accept()[0])
 
     def fetch(self, told: dict[str, Any]) -> None:
         self.fetches.sendall(wire.fetch(self.node, told["epoch"], told["high_watermark"], 0))
 
     def close(self) -> None:
-        for each in (self.listener, *self.lines, self.heartbeats, self.fetches):
+        for each in (self.listener, *self.watch_connections, self.heartbeats, self.fetches):
             each.close()
         self.has_ended.set()
 

@@ -115,15 +115,16 @@ struct ConnectionNews {
   ClientAddress address{};
 };
 
-// The state of the line that a WatchBroker effect has asked for. The host sends this event when the state changes.
-// While the state is `closed` or `silent`, it also sends it after each attempt to open a new line that has failed.
-struct LineNews {
+// The state of the watch connection that a WatchBroker effect has asked for. The host sends this event when the state
+// changes. While the state is `closed` or `silent`, it also sends it after each attempt to open a new connection that
+// has failed.
+struct WatchNews {
   enum class State : std::uint8_t {
-    none,    // no port has accepted a line yet
+    none,    // no port has accepted a connection yet
     open,    // the broker's kernel answers
-    closed,  // the line has ended with FIN, which is what the end of a process does
-    silent,  // the line has not answered its keepalives
-    lost,    // the line was reset, or it ended more than a session ago; this proves nothing
+    closed,  // the connection has ended with FIN, which is what the end of a process does
+    silent,  // the connection has not answered its keepalives
+    lost,    // the connection was reset, or it ended more than a session ago; this proves nothing
   };
   BrokerIncarnation broker{no_node, BrokerEpoch{-1}};
   State state = State::none;
@@ -186,6 +187,6 @@ struct Stop {};
 
 using Event = std::variant<Tick, Request, ConnectionClosed, Flushed, QuorumStatePersisted, SnapshotChunkWritten,
                            SnapshotWritten, SnapshotDamaged, SnapshotPartWritten, LogStartMoved, LeasesExpired,
-                           BrokerContacts, ObserverContacts, PeerReply, Stop, ConnectionNews, LineNews, ProbeAnswered>;
+                           BrokerContacts, ObserverContacts, PeerReply, Stop, ConnectionNews, WatchNews, ProbeAnswered>;
 
 }  // namespace hayward::core

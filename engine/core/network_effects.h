@@ -66,13 +66,13 @@ struct SendToPeer {
   Buffer body;
 };
 
-// Keep one idle connection, a line, to one of these ports of a broker, and report its state with LineNews. Replaces the
-// previous WatchBroker for this broker id. Without ports, the line is closed.
+// Keep one idle watch connection to one of these ports of a broker, and report its state with WatchNews. Replaces the
+// previous WatchBroker for this broker id. Without ports, the connection is closed.
 struct WatchBroker {
   BrokerIncarnation broker;
   ClientAddress address{};
   std::vector<std::uint16_t> ports{};
-  bool silence_matters = false;  // a single keepalive without an answer ends the line
+  bool silence_matters = false;  // a single keepalive without an answer ends the connection
   friend bool operator==(const WatchBroker&, const WatchBroker&) = default;
 };
 

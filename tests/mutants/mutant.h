@@ -66,36 +66,37 @@ enum class Mutant : std::uint8_t {
   repeats_producer_ids,         // blocks of producer ids overlap
   stops_brokers_early,          // a broker may stop before the other brokers know the new leaders of its partitions
   leaks_input,                  // received data still counts as buffered after its connection has closed
-  trusts_reset,                 // a line that a firewall has reset counts like one that a dying process has closed
-  fences_after_failover,        // a new leader fences brokers that have not sent it a heartbeat yet
-  loses_responses,              // if two responses can be sent at the same time, only the second one is sent
-  drops_batches_early,          // a shard forgets committed batches before it has sent them to the waiting brokers
-  confirms_lost_parts,          // a replaced leader reports success for a request that it has handled in parts
-  overlooks_old_tokens,         // a new leader does not find a delegation token that another leader has created
-  refuses_huge_isr_change,      // an AlterPartition request with very many partitions is refused
-  postpones_logins,             // a changed login is not used as long as further changes are uncommitted
-  clears_needed_elr,            // a change of min.insync.replicas clears the ELR of a partition without a leader
-  keeps_outdated_elr,           // disabling ELR keeps the ELRs, which are wrong when it is enabled again
-  keeps_added_replicas,         // cancelling a reassignment with a second target keeps the replicas of the first one
-  counts_removed_replicas,      // new partitions also get as many replicas as a reassignment is removing
-  writes_transactions,          // an atomic operation that does not fit into a batch becomes a transaction
-  trusts_unclean_replica,       // a broker stays in the ELR after an unclean shutdown
-  loses_log_behind_snapshot,    // damage below the end of the newest snapshot also loses the records behind it
-  leads_in_failed_directory,    // a broker keeps leading its partitions in a log directory that has failed
-  fences_a_crowd,               // an early fence needs no witness, so all brokers behind one proxy are fenced
-  keeps_first_topics_setting,   // the decision on an early fence takes the setting of the first topic for all topics
-  ignores_late_brokers,         // a broker that answers probes gets no more time to find the new leader
-  trusts_open_line,          // an open line counts as a sign of life, although a frozen broker or a proxy keeps it open
-  trusts_second_process,     // the fetches of a restarted broker extend the lease of its previous process
-  forgets_earlier_changes,   // a probe counts, although the broker has missed a change under an earlier leader
-  lets_partitions_wait,      // a late broker keeps its lease, although a partition has changed and waits for it
-  trusts_new_disk,           // a replica that was created anew on another disk is elected like the old one
-  trusts_returned_proxy,     // the first broker whose proxy is back is a witness against the others
-  keeps_old_connection,      // a connection of a broker's earlier life hides its crash
-  lists_acls_at_once,        // DescribeAcls sorts and lists all ACLs in one step
-  follows_outsider,          // a voter takes the epoch of a leader outside its voters without a comparison
-  believes_one_fetch,        // one Fetch beyond the end of the log raises the alarm that a broker is ahead
-  ignores_start_of_epoch,    // a broker's last record may have an epoch that begins later in the leader's log
+  trusts_reset,                // a connection that a firewall has reset counts like one that a dying process has closed
+  fences_after_failover,       // a new leader fences brokers that have not sent it a heartbeat yet
+  loses_responses,             // if two responses can be sent at the same time, only the second one is sent
+  drops_batches_early,         // a shard forgets committed batches before it has sent them to the waiting brokers
+  confirms_lost_parts,         // a replaced leader reports success for a request that it has handled in parts
+  overlooks_old_tokens,        // a new leader does not find a delegation token that another leader has created
+  refuses_huge_isr_change,     // an AlterPartition request with very many partitions is refused
+  postpones_logins,            // a changed login is not used as long as further changes are uncommitted
+  clears_needed_elr,           // a change of min.insync.replicas clears the ELR of a partition without a leader
+  keeps_outdated_elr,          // disabling ELR keeps the ELRs, which are wrong when it is enabled again
+  keeps_added_replicas,        // cancelling a reassignment with a second target keeps the replicas of the first one
+  counts_removed_replicas,     // new partitions also get as many replicas as a reassignment is removing
+  writes_transactions,         // an atomic operation that does not fit into a batch becomes a transaction
+  trusts_unclean_replica,      // a broker stays in the ELR after an unclean shutdown
+  loses_log_behind_snapshot,   // damage below the end of the newest snapshot also loses the records behind it
+  leads_in_failed_directory,   // a broker keeps leading its partitions in a log directory that has failed
+  fences_a_crowd,              // an early fence needs no witness, so all brokers behind one proxy are fenced
+  keeps_first_topics_setting,  // the decision on an early fence takes the setting of the first topic for all topics
+  ignores_late_brokers,        // a broker that answers probes gets no more time to find the new leader
+  trusts_open_connection,   // an open connection counts as a sign of life, although a frozen broker or a proxy keeps it
+                            // open
+  trusts_second_process,    // the fetches of a restarted broker extend the lease of its previous process
+  forgets_earlier_changes,  // a probe counts, although the broker has missed a change under an earlier leader
+  lets_partitions_wait,     // a late broker keeps its lease, although a partition has changed and waits for it
+  trusts_new_disk,          // a replica that was created anew on another disk is elected like the old one
+  trusts_returned_proxy,    // the first broker whose proxy is back is a witness against the others
+  keeps_old_connection,     // a connection of a broker's earlier life hides its crash
+  lists_acls_at_once,       // DescribeAcls sorts and lists all ACLs in one step
+  follows_outsider,         // a voter takes the epoch of a leader outside its voters without a comparison
+  believes_one_fetch,       // one Fetch beyond the end of the log raises the alarm that a broker is ahead
+  ignores_start_of_epoch,   // a broker's last record may have an epoch that begins later in the leader's log
   keeps_broker_at_follower,  // a follower does not send on a broker that knows a higher epoch
   names_second_leader,       // a follower tells a broker that is ahead of another leader of its epoch
   grows_past_broker,         // a leader that reuses a broker's epoch writes no-ops past its offset

@@ -179,7 +179,7 @@ struct DescribeEffect {
     return text;
   }
   std::string operator()(const WatchBroker& e) const {
-    return (e.ports.empty() ? "close the line to broker " : "keep a line to broker ") +
+    return (e.ports.empty() ? "close the watch connection to broker " : "keep a watch connection to broker ") +
            std::to_string(e.broker.id.value);
   }
 };

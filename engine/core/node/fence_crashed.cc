@@ -84,13 +84,13 @@ void act_on(NodeState& node, const CrashEvidence& evidence, const EarlyFence& de
 
 }  // namespace
 
-void note_line(NodeState& node, const LineNews& news, const Time& now, Effects& out) {
+void note_watch_news(NodeState& node, const WatchNews& news, const Time& now, Effects& out) {
   if (!node.brokers.watch.note(news, now.mono) || !node.active) return;
   // A commit answers all waiting fetches, so the living brokers fetch again at once, and are witnesses.
-  if (news.failures == 1 && (news.state == LineNews::State::closed || node.brokers.watch.counts_silence()))
+  if (news.failures == 1 && (news.state == WatchNews::State::closed || node.brokers.watch.counts_silence()))
     node.jobs.due.set(Job::no_op);
   const bool is_awaited = node.brokers.states.awaited().has(news.broker.id);
-  if (const auto evidence = node.brokers.watch.evidence_of_line(news.broker.id, is_awaited, now.mono)) {
+  if (const auto evidence = node.brokers.watch.evidence_of_watch(news.broker.id, is_awaited, now.mono)) {
     suspect(node, *evidence);
     start_job(Job::early_fences, node, now, out);
   }

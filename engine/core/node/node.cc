@@ -98,7 +98,7 @@ class EventHandler {
     fence_expired(node_, node_.brokers.late.review(node_, expired, now_.mono, out_), now_, out_);
   }
   void operator()(const ConnectionNews& news) { note_connection(node_, news, now_.mono, out_); }
-  void operator()(const LineNews& news) { note_line(node_, news, now_, out_); }
+  void operator()(const WatchNews& news) { note_watch_news(node_, news, now_, out_); }
   void operator()(const ProbeAnswered& answer) { node_.brokers.late.note(answer, now_.mono); }
   void operator()(const BrokerContacts& contacts) {
     node_.brokers.states.note_contacts(contacts);

@@ -114,13 +114,13 @@ void add_leases(const NodeState& node, const Time& now, Report& report) {
 }
 
 // Returns for example "10.0.0.7:9091,9092".
-std::string tried_address(const WatchBroker* line) {
+std::string tried_address(const WatchBroker* watch) {
   constexpr std::size_t most_ports = 8;
-  if (line == nullptr || line->ports.empty()) return "";
-  const std::string host = to_host_text(line->address);
+  if (watch == nullptr || watch->ports.empty()) return "";
+  const std::string host = to_host_text(watch->address);
   std::string text = host.contains(':') ? "[" + host + "]" : host;
-  for (std::size_t i = 0; i < std::min(line->ports.size(), most_ports); ++i)
-    text += (i == 0 ? ":" : ",") + std::to_string(line->ports[i]);
+  for (std::size_t i = 0; i < std::min(watch->ports.size(), most_ports); ++i)
+    text += (i == 0 ? ":" : ",") + std::to_string(watch->ports[i]);
   return text;
 }
 
@@ -133,9 +133,9 @@ void add_crash_detection(const NodeState& node, Report& report) {
   report.observed_silent = brokers.observed.counts(CrashEvidence::Kind::silent);
   for (Report::Broker& broker : report.brokers) {
     if (broker.fenced) continue;
-    if (brokers.watch.line_of(broker.id) == LineNews::State::open) ++report.watched_brokers;
+    if (brokers.watch.state_of(broker.id) == WatchNews::State::open) ++report.watched_brokers;
     else if (node.active && brokers.watch.mode() != CrashDetection::off)
-      broker.unwatched_at = tried_address(brokers.watch.wanted_line(broker.id));
+      broker.unwatched_at = tried_address(brokers.watch.wanted_watch(broker.id));
     if (broker.unwatched_at) ++report.unwatched_brokers;
     if (brokers.stalled.is_stalled(broker.id)) ++report.stalled_brokers;
   }

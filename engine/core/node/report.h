@@ -101,8 +101,8 @@ struct Report {
   std::uint64_t early_fences = 0;                   // on evidence of a crash
   std::uint64_t mistaken_fences = 0;                // early fences after which the same process came back
   ObservedCounts observed_closed, observed_silent;  // what the mode `observe` has found, for each kind of evidence
-  std::size_t watched_brokers = 0;                  // their lines are open
-  std::size_t unwatched_brokers = 0;  // the other unfenced ones; only on the active controller, if it wants lines
+  std::size_t watched_brokers = 0;                  // their watch connections are open
+  std::size_t unwatched_brokers = 0;  // the other unfenced ones; only on an active controller that watches
   std::size_t stalled_brokers = 0;
   std::size_t topics = 0;
   std::size_t partitions = 0;

@@ -7,8 +7,8 @@
 
 #include "engine/core/shards/lease_updates.h"
 #include "engine/core/shards/shard_of_broker.h"
-#include "engine/host/driver/broker_lines.h"
 #include "engine/host/driver/route.h"
+#include "engine/host/driver/watch_connections.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/runtime/assert.h"
 
@@ -52,7 +52,7 @@ NetEvents BrokerShard::net_events() {
       .handed_over = [this](Handover&& handover) { outbox_.send(std::move(handover)); },
       .moved_connection_closed =
           [this](const core::ClientAddress& address) { outbox_.send(HandedOverEnded{address}); }};
-  if (settings_.max_lines == 0) return events;
+  if (settings_.max_watch_connections == 0) return events;
   return with_connection_news(
       std::move(events), [this](const core::Request& request) { return leases_.allows(request); },
       [this](const core::ConnectionNews& news) { outbox_.send(news); });

@@ -21,7 +21,7 @@ Driver::Driver(ring::Port& port, const Settings& settings, Offset log_end, Contr
       controller_metrics_(settings.controller_metrics),
       leases_(settings.session_timeout_ms, settings.fetch_timeout_ms, MonoTime{port.now_ns()}),
       heartbeat_pace_(port, settings),
-      lines_(port, settings),
+      watch_connections_(port, settings),
       deaf_time_(settings.session_timeout_ms),
       reads_(port, settings),
       log_end_(log_end),
@@ -61,10 +61,10 @@ NetEvents Driver::net_events() {
       .closed = [this](core::ConnectionId connection) { post(core::ConnectionClosed{.connection = connection}); },
       .postponed = [this](const core::Request& request, bool others_wait) { return must_wait(request, others_wait); }};
   events.crowded = [this] { deaf_time_.handshakes_queue({port_.now_ns()}); };
-  if (shard_count_ == 1) return lines_.watch(std::move(events));
+  if (shard_count_ == 1) return watch_connections_.watch(std::move(events));
   events.owner = [this](const core::Request& request) { return shards_->owner_of(request); };
   events.handed_over = [this](Handover&& handover) { shards_->hand_over(std::move(handover)); };
-  return lines_.watch(std::move(events));
+  return watch_connections_.watch(std::move(events));
 }
 
 PeerEvents Driver::peer_events() {
@@ -131,10 +131,11 @@ void Driver::begin_iteration() {
 // memory that the request refers to is valid only during the call of post_mailed().
 void Driver::receive() {
   HAYWARD_ASSERT(!handling_event_, "mail is not received while an event is being handled");
-  shards_->receive({port_.now_ns()}, {.event = [this](core::Event event) { post(std::move(event)); },
-                                      .request = [this](const core::Request& request) { post_mailed(request); },
-                                      .paused = [this](core::Pause pause) { deaf_time_.add(pause); },
-                                      .connection = [this](const core::ConnectionNews& news) { lines_.note(news); }});
+  shards_->receive({port_.now_ns()},
+                   {.event = [this](core::Event event) { post(std::move(event)); },
+                    .request = [this](const core::Request& request) { post_mailed(request); },
+                    .paused = [this](core::Pause pause) { deaf_time_.add(pause); },
+                    .connection = [this](const core::ConnectionNews& news) { watch_connections_.note(news); }});
 }
 
 // While this node shuts down, it closes the connection instead of handling the request. Otherwise, the other shard
@@ -151,11 +152,11 @@ void Driver::end_iteration(unsigned completions) {
   core::ShardLeases::Mail mail = leases_.end_iteration(completions, now);
   if (mail.contacts) post(std::move(*mail.contacts));
   if (mail.expired) report_expired(mail.expired->controller_epoch);
-  for (core::Event& news : lines_.take_news()) post(std::move(news));
+  for (core::Event& news : watch_connections_.take_news()) post(std::move(news));
   if (shards_ != nullptr) {
     for (core::LeasesExpired& expired : shards_->take_expired(completions, now, deaf_time_)) post(std::move(expired));
   }
-  lines_.begin_attempts();
+  watch_connections_.begin_attempts();
   if (outcome_ == Outcome::running) retry_timer_.set_if_earlier(reads_.end_iteration());
   if (shards_ != nullptr && !shards_->flush()) retry_timer_.set_if_earlier(port_.now_ns() + mailbox_retry_ns);
   // While the shard still reads queued input, the loop never sleeps, so it needs no timer. A timer would even do harm,
@@ -272,7 +273,7 @@ void Driver::carry_out() {
 
 void Driver::carry_out(core::Effect& effect) {
   if (batch_times_) batch_times_->note(effect, port_.now_ns());
-  if (const auto* access = std::get_if<core::PublishClusterAccess>(&effect)) lines_.set_access(*access);
+  if (const auto* access = std::get_if<core::PublishClusterAccess>(&effect)) watch_connections_.set_access(*access);
   if (const auto* reset = std::get_if<core::ResetLeases>(&effect)) deaf_time_.leases_reset(*reset, {port_.now_ns()});
   if (shards_ != nullptr ? shards_->send(effect) : leases_.apply(effect)) return;
   std::visit(core::Overloaded{
@@ -290,7 +291,7 @@ void Driver::carry_out(core::Effect& effect) {
                  [&](core::ReplyWithSnapshotBytes& reply) { reads_.add(std::move(reply)); },
                  [&](core::CloseConnection& close) { net_->close_connection(close.connection, close.reason); },
                  [&](core::SendToPeer& send) { send_to_peer(send); },
-                 [&](core::WatchBroker& watch) { lines_.carry_out(std::move(watch)); },
+                 [&](core::WatchBroker& watch) { watch_connections_.carry_out(std::move(watch)); },
                  [&](core::ProbeBrokers& round) {
                    if (probes_ != nullptr) probes_->probe(std::move(round));
                  },
@@ -334,7 +335,7 @@ void Driver::shut_down() {
   if (std::exchange(shutting_down_, true)) return;
   if (peers_ != nullptr) peers_->stop();
   if (probes_ != nullptr) probes_->stop();
-  lines_.stop();
+  watch_connections_.stop();
   reads_.stop();
   net_->stop([this] {
     log_->close([this] {

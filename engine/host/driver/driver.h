@@ -17,13 +17,13 @@
 #include "engine/core/shards/deaf_time.h"
 #include "engine/core/shards/shard_leases.h"
 #include "engine/host/driver/batch_times.h"
-#include "engine/host/driver/broker_lines.h"
 #include "engine/host/driver/driver_settings.h"
 #include "engine/host/driver/heartbeat_pace.h"
 #include "engine/host/driver/ports.h"
 #include "engine/host/driver/replica_reads.h"
 #include "engine/host/driver/shard_set.h"
 #include "engine/host/driver/step_meter.h"
+#include "engine/host/driver/watch_connections.h"
 #include "engine/host/ring/deadline_timer.h"
 #include "engine/host/ring/ring.h"
 
@@ -115,7 +115,7 @@ class Driver {
 
   core::ShardLeases leases_;  // owns leases only if there are no other shards
   HeartbeatPace heartbeat_pace_;
-  BrokerLines lines_;
+  WatchConnections watch_connections_;
   core::DeafTime deaf_time_;
   ReplicaReads reads_;
   Offset log_end_;

@@ -21,9 +21,9 @@ struct Settings {
   metrics::ShardMetrics* shard_metrics = nullptr;            // an array with an entry for each shard; null: no metrics
   metrics::ControllerMetrics* controller_metrics = nullptr;  // null: no metrics
   core::WorkLimits limits{};
-  // How many lines to brokers the limit of open files allows. With 0, the controller gets no news about brokers, and
-  // the port need not be able to open connections.
-  std::size_t max_lines = 0;
+  // How many watch connections to brokers the limit of open files allows. With 0, the controller gets no news about
+  // brokers, and the port need not be able to open connections.
+  std::size_t max_watch_connections = 0;
 };
 
 // Writes a line to the server's log. Must be safe to call from any thread.

@@ -1,4 +1,4 @@
-"""An operator learns from `hayward check` which ports a firewall must open for the lines to the brokers, and whether they are open."""
+"""An operator learns from `hayward check` which ports a firewall must open for the watch connections, and whether they are open."""
 import contextlib
 import json
 import re

@@ -7,7 +7,7 @@ import subprocess
 from tests.harness.model_brokers import ModelBrokers, registration
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port
 
-ADVERTISED = "127.0.0.2"  # the line goes to 127.0.0.1, from where the heartbeats come, so only a probe arrives here
+ADVERTISED = "127.0.0.2"  # the watch connection goes to 127.0.0.1, from where the heartbeats come, so only a probe arrives here
 
 
 def test_dry_runs_and_offline_commands_do_not_connect_to_a_broker(cluster, tmp_path, request):

@@ -112,7 +112,7 @@ std::optional<std::string> ClusterWorld::check_that_a_crash_is_noticed() {
   };
   for (const std::int64_t end_ns = clock_.now_ns() + max_healing_ms * ms; !is_watching(); run_for(100)) {
     if (has_failed()) return judge_.violation();
-    if (clock_.now_ns() >= end_ns) return "L14: the active controller has no line to a broker";
+    if (clock_.now_ns() >= end_ns) return "L14: the active controller has no watch connection to a broker";
   }
   BrokerHost& victim = *brokers_[brokers_.front().get() == dead_ ? 1 : 0];
   const BrokerView::Broker* known = judge_.committed().broker(victim.broker().id());

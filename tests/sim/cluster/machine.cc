@@ -196,7 +196,7 @@ void Machine::serve() {
                                   .fetch_timeout_ms = config_.fetch_timeout_ms,
                                   .shards = shard_count_,
                                   .limits = config_,
-                                  .max_lines = 100};
+                                  .max_watch_connections = 100};
   driver_ = std::make_unique<driver::Driver>(*port_, settings, log_->state().end, std::move(controller), write_line);
   net_ = std::make_unique<net::Server>(*port_, net::ServerConfig{}, core::served_apis(), net_events(), write_line);
   if (shard_count_ > 1) {

@@ -114,7 +114,7 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::fences_a_crowd, "fences_a_crowd", "H1", 3},
     KnownMutant{Mutant::keeps_first_topics_setting, "keeps_first_topics_setting", "L12", 47},
     KnownMutant{Mutant::ignores_late_brokers, "ignores_late_brokers", "L13", 1},
-    KnownMutant{Mutant::trusts_open_line, "trusts_open_line", "L16", 15},
+    KnownMutant{Mutant::trusts_open_connection, "trusts_open_connection", "L16", 15},
     KnownMutant{Mutant::trusts_second_process, "trusts_second_process", "L16", 20},
     KnownMutant{Mutant::forgets_earlier_changes, "forgets_earlier_changes", "L15", 22},
     KnownMutant{Mutant::lets_partitions_wait, "lets_partitions_wait", "L15", 22},

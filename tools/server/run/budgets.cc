@@ -22,11 +22,11 @@ namespace {
 constexpr int descriptors_of_log = 20 + log::max_files_for_replicas;
 // Other controllers, name servers, identity providers, key stores, systemd, and events for threads.
 constexpr int descriptors_of_services = 60;
-// A broker needs its own connections more than the controller needs a line to it. So a low limit allows only the fewest
-// lines, and a higher one gives them a share of the rest.
-constexpr int fewest_lines = 16;
+// A broker needs its own connections more than the controller needs a watch connection to it. So a low limit allows
+// only the fewest watch connections, and a higher one gives them a share of the rest.
+constexpr int fewest_watch_connections = 16;
 constexpr int low_limit = 1024;
-constexpr int descriptors_per_line = 8;
+constexpr int descriptors_per_watch_connection = 8;
 constexpr int most_probes = 64;          // each can need a thread for its name
 constexpr int descriptors_of_shard = 4;  // with its thread for handshakes
 constexpr int descriptors_of_listener = 1 + ring::max_accepts_at_once;
@@ -43,9 +43,10 @@ int open_descriptors() {
 SocketBudget socket_budget(const config::ServerConfig& config, const net::LogLine& log_line) {
   const std::int32_t limit = descriptor_limit();
   const auto http = read_http_settings(config.node.static_configs);
-  const int lines = fewest_lines + std::max(limit - low_limit, 0) / descriptors_per_line;
-  const int probes = std::min(lines / 2, most_probes);
-  const int reserved = open_descriptors() + descriptors_of_log + descriptors_of_services + lines + probes +
+  const int watch_connections =
+      fewest_watch_connections + std::max(limit - low_limit, 0) / descriptors_per_watch_connection;
+  const int probes = std::min(watch_connections / 2, most_probes);
+  const int reserved = open_descriptors() + descriptors_of_log + descriptors_of_services + watch_connections + probes +
                        descriptors_of_shard * shard_count(config.shards) +
                        descriptors_of_listener * static_cast<int>(config.net.listeners.size()) +
                        static_cast<int>(net::Admission::max_waiting) +
@@ -57,7 +58,7 @@ SocketBudget socket_budget(const config::ServerConfig& config, const net::LogLin
     log_line(core::LogLevel::warn,
              subject + "is too low to keep enough of them for the log; raise it to 1024 or more (ulimit -n)");
   }
-  return {clients, static_cast<std::size_t>(lines), static_cast<std::size_t>(probes)};
+  return {clients, static_cast<std::size_t>(watch_connections), static_cast<std::size_t>(probes)};
 }
 
 void limit_request_memory(const config::ServerConfig& config, net::ServerConfig& server, const net::LogLine& log_line) {

@@ -13,9 +13,9 @@ namespace hayward::tools {
 
 // What the limit of open files allows.
 struct SocketBudget {
-  std::int32_t clients;  // on all listeners together
-  std::size_t lines;     // to brokers
-  std::size_t probes;    // of late brokers
+  std::int32_t clients;           // on all listeners together
+  std::size_t watch_connections;  // to brokers
+  std::size_t probes;             // of late brokers
 };
 SocketBudget socket_budget(const config::ServerConfig& config, const net::LogLine& log_line);
 

@@ -37,7 +37,7 @@ std::expected<PreparedNet, std::string> prepare_net(const config::ServerConfig& 
   PreparedNet prepared;
   const SocketBudget sockets = socket_budget(config, log);
   prepared.most_clients = sockets.clients;
-  prepared.most_lines = sockets.lines;
+  prepared.most_watch_connections = sockets.watch_connections;
   prepared.most_probes = sockets.probes;
   prepared.listeners = listener_specs(config.net);
   prepared.server = net_config(config.net);

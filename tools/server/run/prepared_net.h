@@ -25,7 +25,7 @@ struct PreparedNet {
   std::shared_ptr<const net::sasl::ClientMechanism> login;  // for connections to other controllers; null: no SASL
   Properties file_settings;                                 // for read_connection_limits()
   std::int32_t most_clients = 0;                            // what the limit of open files allows
-  std::size_t most_lines = 0;                               // likewise
+  std::size_t most_watch_connections = 0;                   // likewise
   std::size_t most_probes = 0;
 };
 

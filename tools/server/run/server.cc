@@ -260,7 +260,7 @@ class Controller {
                  .shards = shards_,
                  .shard_metrics = monitor_ ? monitor_->shard_metrics.data() : nullptr,
                  .controller_metrics = monitor_ ? &monitor_->controller_metrics : nullptr,
-                 .max_lines = prepared_.most_lines};
+                 .max_watch_connections = prepared_.most_watch_connections};
     driver_ =
         std::make_unique<driver::Driver>(*port_, settings_, log_->state().end, std::move(controller), write_line());
     return exit_ok;

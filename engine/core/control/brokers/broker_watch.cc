@@ -11,7 +11,7 @@ namespace hayward::core {
 namespace {
 
 using Kind = ConnectionNews::Kind;
-using State = LineNews::State;
+using State = WatchNews::State;
 
 // An outage does not reach all brokers at the same moment. After this time, those behind it are no longer witnesses.
 constexpr std::int64_t settle_ns = ms_to_ns(50);
@@ -29,8 +29,9 @@ std::vector<std::uint16_t> ports_of(const BrokerRegistration& broker) {
 }
 
 // A broker that has not found this controller yet has no connection and sends no request, although it may be healthy.
-// So the line alone must prove more: a full backlog also leaves an attempt unanswered, and so does a lost packet.
-bool is_enough_without_contact(const LineNews& news) {
+// So the watch connection alone must prove more: a full backlog also leaves an attempt unanswered, and so does a lost
+// packet.
+bool is_enough_without_contact(const WatchNews& news) {
   return news.state == State::closed ? news.was_refused : news.failures >= failures_without_contact;
 }
 
@@ -49,7 +50,7 @@ const BrokerWatch::Known* BrokerWatch::find(NodeId id) const {
   return found == brokers_.end() ? nullptr : &found->second;
 }
 
-// --- which lines are wanted
+// --- which watch connections are wanted
 
 void BrokerWatch::follow_all(CrashDetection mode, Effects& out) {
   mode_ = mode;
@@ -77,7 +78,7 @@ void BrokerWatch::follow(NodeId id, Effects& out) {
   else if (without_address_.insert(id).second) ++addresses_missed_;
   if (watch != known.watch) {
     out.push_back(watch.value_or(WatchBroker{.broker = {id, BrokerEpoch{-1}}}));
-    set_line(known, {});
+    set_news(known, {});
     known.watch = std::move(watch);
     known.is_settled = false;
     absent_.erase(id);
@@ -138,40 +139,40 @@ void BrokerWatch::close(Known& known, const ConnectionNews& news, MonoTime now) 
   if (known.watch && news.kind == Kind::closed_by_peer) absent_.insert(news.broker.id);
 }
 
-bool BrokerWatch::note(const LineNews& news, MonoTime now) {
+bool BrokerWatch::note(const WatchNews& news, MonoTime now) {
   const auto found = brokers_.find(news.broker.id);
   if (found == brokers_.end()) return false;
   Known& known = found->second;
   if (!known.watch || known.watch->broker != news.broker) return false;
   // A container's address vanishes soon after its process, often before an election has ended. So a refusal counts
-  // for as long as this end of the line does, also if this voter has got it as a standby.
-  const bool was_refused = news.was_refused || (known.line.was_refused && known.line.ended_at == news.ended_at);
-  set_line(known, news);
-  known.line.was_refused = was_refused;
+  // for as long as this end of the watch connection does, also if this voter has got it as a standby.
+  const bool was_refused = news.was_refused || (known.news.was_refused && known.news.ended_at == news.ended_at);
+  set_news(known, news);
+  known.news.was_refused = was_refused;
   if (news.state == State::open) {
-    known.line_opened_at = now;
+    known.watch_opened_at = now;
     known.is_settled = known.has_doubted = false;
   }
   return true;
 }
 
-void BrokerWatch::set_line(Known& known, const LineNews& line) {
-  if (known.watch && line.port != known.line.port) {
-    const auto old = line_ends_.find({known.watch->address, known.line.port});
-    if (old != line_ends_.end() && --old->second == 0) line_ends_.erase(old);
-    if (line.port != 0) ++line_ends_[{known.watch->address, line.port}];
+void BrokerWatch::set_news(Known& known, const WatchNews& news) {
+  if (known.watch && news.port != known.news.port) {
+    const auto old = watched_endpoints_.find({known.watch->address, known.news.port});
+    if (old != watched_endpoints_.end() && --old->second == 0) watched_endpoints_.erase(old);
+    if (news.port != 0) ++watched_endpoints_[{known.watch->address, news.port}];
   }
-  known.line = line;
+  known.news = news;
 }
 
 // --- what is known
 
 // Behind NAT or a proxy, the heartbeats of several brokers come from one address. If their ports are equal, too, the
-// lines reach the same process, and say nothing about any one of them.
-LineNews::State BrokerWatch::line_of(NodeId id) const {
+// watch connections reach the same process, and say nothing about any one of them.
+WatchNews::State BrokerWatch::state_of(NodeId id) const {
   const Known* known = find(id);
-  if (known == nullptr || !known->watch || known->line.state == State::none) return State::none;
-  return line_ends_.at({known->watch->address, known->line.port}) > 1 ? State::none : known->line.state;
+  if (known == nullptr || !known->watch || known->news.state == State::none) return State::none;
+  return watched_endpoints_.at({known->watch->address, known->news.port}) > 1 ? State::none : known->news.state;
 }
 
 bool BrokerWatch::has_address(BrokerIncarnation broker) const {
@@ -180,32 +181,33 @@ bool BrokerWatch::has_address(BrokerIncarnation broker) const {
 }
 
 // Proxies that stop together do not come back at the same moment, so a broker that is merely back proves nothing. It
-// must have kept its connection for heartbeats all the time. After a failover, it can only have kept its line.
+// must have kept its connection for heartbeats all the time. After a failover, it can only have kept its watch
+// connection.
 bool BrokerWatch::was_spared(NodeId id, const CrashEvidence& evidence) const {
   const Known* known = find(id);
   if (known == nullptr || known->links.empty() || known->links.front().since > evidence.tried_at) return false;
   const Link* heartbeats = known->last(Kind::heartbeats);
   if (heartbeats != nullptr && heartbeats->is_newest && heartbeats->since <= evidence.since) return true;
-  return line_of(id) == State::open && known->line_opened_at <= evidence.since;
+  return state_of(id) == State::open && known->watch_opened_at <= evidence.since;
 }
 
 // --- evidence
 
-std::optional<CrashEvidence> BrokerWatch::evidence_of_line(NodeId id, bool is_awaited, MonoTime now) const {
+std::optional<CrashEvidence> BrokerWatch::evidence_of_watch(NodeId id, bool is_awaited, MonoTime now) const {
   const Known* known = find(id);
   if (known == nullptr || !known->watch) return std::nullopt;
-  const LineNews& line = known->line;
-  if (line.failures == 0 || now - line.ended_at < settle_ns) return std::nullopt;
-  if (is_awaited && !is_enough_without_contact(line)) return std::nullopt;
-  const bool is_silent = line.state == State::silent && counts_silence();
+  const WatchNews& news = known->news;
+  if (news.failures == 0 || now - news.ended_at < settle_ns) return std::nullopt;
+  if (is_awaited && !is_enough_without_contact(news)) return std::nullopt;
+  const bool is_silent = news.state == State::silent && counts_silence();
   const CrashEvidence evidence{
-      .broker = line.broker,
+      .broker = news.broker,
       .kind = is_silent ? CrashEvidence::Kind::silent : CrashEvidence::Kind::closed,
-      .since = line.ended_at,
-      .tried_at = line.tried_at,
-      .quiet_from = is_silent ? now + -without_requests_ns : std::max(line.ended_at, known->gone_at),
+      .since = news.ended_at,
+      .tried_at = news.tried_at,
+      .quiet_from = is_silent ? now + -without_requests_ns : std::max(news.ended_at, known->gone_at),
       .address = known->watch->address,
-      .port = line.port};
+      .port = news.port};
   return still_holds(evidence) ? std::optional(evidence) : std::nullopt;
 }
 
@@ -226,8 +228,8 @@ bool BrokerWatch::still_holds(const CrashEvidence& evidence) const {
   const Known* known = find(id);
   if (known == nullptr || !known->watch || known->watch->broker != evidence.broker || known->is_settled) return false;
   switch (evidence.kind) {
-    case CrashEvidence::Kind::closed: return line_of(id) == State::closed && !known->is_connected();
-    case CrashEvidence::Kind::silent: return line_of(id) == State::silent;
+    case CrashEvidence::Kind::closed: return state_of(id) == State::closed && !known->is_connected();
+    case CrashEvidence::Kind::silent: return state_of(id) == State::silent;
     case CrashEvidence::Kind::absent: return mode_ == CrashDetection::disconnected && absent_.contains(id);
   }
   return false;

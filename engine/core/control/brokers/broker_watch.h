@@ -3,11 +3,11 @@
 // moment.
 //
 // Silence proves nothing, because a paused JVM is silent too. So the voter asks the broker's kernel: it keeps one idle
-// connection to the broker, the line. When a process ends, its kernel closes the line with FIN and accepts no new one.
-// A firewall sends RST or nothing, and a paused JVM keeps the line open.
+// connection to the broker, the watch connection. When a process ends, its kernel closes that connection with FIN and
+// accepts no new one. A firewall sends RST or nothing, and a paused JVM keeps it open.
 //
-// The line goes to the address from which the heartbeats come, with a port of the registration. This needs no DNS, and
-// a registration cannot send the controller to a third host.
+// The watch connection goes to the address from which the heartbeats come, with a port of the registration. This needs
+// no DNS, and a registration cannot send the controller to a third host.
 #pragma once
 
 #include <cstddef>
@@ -29,8 +29,8 @@ class Effects;  // engine/core/effect.h
 
 struct CrashEvidence {
   enum class Kind : std::uint8_t {
-    closed,  // the line has ended with FIN, the port accepts no new one, and the broker has no connection
-    silent,  // neither the line nor a new attempt was answered
+    closed,  // the watch connection has ended with FIN, the port accepts no new one, and the broker has none of its own
+    silent,  // neither the watch connection nor a new attempt was answered
     absent,  // the broker has closed its connections, and has not come back
   };
   BrokerIncarnation broker;
@@ -54,33 +54,34 @@ class BrokerWatch {
   // Call this when the registration of the broker has changed.
   void follow(NodeId id, Effects& out);
   void note(const ConnectionNews& news, MonoTime now, Effects& out);
-  // Returns false if the news is about a line that is no longer wanted.
-  bool note(const LineNews& news, MonoTime now);
+  // Returns false if the news is about a watch connection that is no longer wanted.
+  bool note(const WatchNews& news, MonoTime now);
   // A standby sees no heartbeats, so it learns the addresses from the leader.
   void learn_address(BrokerIncarnation broker, const ClientAddress& address, Effects& out);
   // Brokers that have left a standby are not absent.
   void activate();
 
-  // Returns what the last news of the broker's line proves in the present mode.
+  // Returns what the last news of the broker's watch connection proves in the present mode.
   // A broker `is_awaited` if it has not found this controller yet.
-  std::optional<CrashEvidence> evidence_of_line(NodeId id, bool is_awaited, MonoTime now) const;
+  std::optional<CrashEvidence> evidence_of_watch(NodeId id, bool is_awaited, MonoTime now) const;
   // Returns nullopt unless exactly one broker is absent. If several are, the network is the more likely cause.
   std::optional<CrashEvidence> evidence_of_absence(MonoTime now) const;
   bool still_holds(const CrashEvidence& evidence) const;
-  // The evidence has been used. There is none against this broker until its line is open again, or it has connected.
+  // The evidence has been used. There is none against this broker until its watch connection is open again, or it has
+  // connected.
   void settle(NodeId id);
-  // Returns true only once for each end of a line.
+  // Returns true only once for each end of a watch connection.
   bool take_first_doubt(NodeId id);
 
   // Whether the trouble that has caused this evidence against another broker has spared this one.
   bool was_spared(NodeId id, const CrashEvidence& evidence) const;
-  LineNews::State line_of(NodeId id) const;
-  // The port of the broker's last line, or 0 if it has had none.
-  std::uint16_t port_of_line(NodeId id) const {
-    return line_of(id) == LineNews::State::none ? 0 : brokers_.at(id).line.port;
+  WatchNews::State state_of(NodeId id) const;
+  // The port of the broker's last watch connection, or 0 if it has had none.
+  std::uint16_t watched_port(NodeId id) const {
+    return state_of(id) == WatchNews::State::none ? 0 : brokers_.at(id).news.port;
   }
-  // Where the line should go. Returns nullptr if no line is wanted, or if the broker's address is not known.
-  const WatchBroker* wanted_line(NodeId id) const {
+  // Where the watch connection should go. Returns nullptr if none is wanted, or if the broker's address is not known.
+  const WatchBroker* wanted_watch(NodeId id) const {
     const Known* known = find(id);
     return known != nullptr && known->watch ? &*known->watch : nullptr;
   }
@@ -94,7 +95,7 @@ class BrokerWatch {
   // Counts the unfenced brokers that have been found without an address since the start.
   std::uint64_t addresses_missed() const { return addresses_missed_; }
   bool misses_addresses() const { return !without_address_.empty(); }
-  bool has_lines() const { return !line_ends_.empty(); }
+  bool has_watch_connections() const { return !watched_endpoints_.empty(); }
   bool hears_heartbeats() const { return heartbeat_connections_ > 0; }
 
  private:
@@ -112,26 +113,27 @@ class BrokerWatch {
     BrokerEpoch address_epoch{-1};  // `address` belongs to this incarnation
     ClientAddress address{};
     std::optional<WatchBroker> watch;
-    LineNews line;
-    MonoTime line_opened_at{};
+    WatchNews news;  // the latest
+    MonoTime watch_opened_at{};
     bool is_settled = false;
     bool has_doubted = false;
 
     bool is_connected() const;
     const Link* last(ConnectionNews::Kind kind) const;
   };
-  using LineEnd = std::pair<ClientAddress, std::uint16_t>;
+  using WatchedEndpoint = std::pair<ClientAddress, std::uint16_t>;
 
   const Known* find(NodeId id) const;
   void open(Known& known, const ConnectionNews& news, MonoTime now);
   void forget(Known& known, ConnectionId connection);
   void close(Known& known, const ConnectionNews& news, MonoTime now);
-  void set_line(Known& known, const LineNews& line);
+  void set_news(Known& known, const WatchNews& news);
 
   const Cluster& cluster_;
   CrashDetection mode_ = CrashDetection::off;
   std::map<NodeId, Known> brokers_;
-  std::map<LineEnd, std::size_t> line_ends_;  // how many brokers have, or have had, their line at this address and port
+  // How many brokers are, or have been, watched at this address and port.
+  std::map<WatchedEndpoint, std::size_t> watched_endpoints_;
   std::set<NodeId> without_address_;
   std::set<NodeId> absent_;
   std::uint64_t addresses_missed_ = 0;

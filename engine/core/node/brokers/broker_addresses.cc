@@ -56,7 +56,7 @@ MonoTime AddressRequests::poll(NodeState& node, const Time& now, Effects& out) {
   const BrokerWatch& watch = node.brokers.watch;
   const auto* follower = node.raft.quorum.as<raft::Follower>();
   if (in_flight_ || follower == nullptr || !follower->fetched || node.stopping) return mono_never;
-  if (!watch.misses_addresses() && !watch.has_lines()) return mono_never;
+  if (!watch.misses_addresses() && !watch.has_watch_connections()) return mono_never;
   const bool has_new_leader = std::exchange(epoch_, node.raft.quorum.epoch()) != node.raft.quorum.epoch();
   if (std::exchange(addresses_missed_, watch.addresses_missed()) != watch.addresses_missed() || has_new_leader)
     pause_ns_ = first_address_pause_ns;

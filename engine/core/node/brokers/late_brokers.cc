@@ -46,7 +46,7 @@ std::string not_found_text(const std::vector<NodeId>& brokers) {
 
 const AwaitedBrokers* awaited_brokers_for_elections(const NodeState& node) {
   const AwaitedBrokers& awaited = node.brokers.states.awaited();
-  return !awaited.empty() && (node.has_fetched || node.brokers.watch.has_lines()) ? &awaited : nullptr;
+  return !awaited.empty() && (node.has_fetched || node.brokers.watch.has_watch_connections()) ? &awaited : nullptr;
 }
 
 // --- signs of life
@@ -64,7 +64,7 @@ MonoTime LateBrokers::poll(const NodeState& node, MonoTime now, Effects& out) {
   const ProbedListeners choice(node.image.cluster(), node.config);
   for (const auto& [id, broker] : node.image.cluster().brokers()) {
     if (broker.fenced || !states.awaited().has(id) || last_fetch_of_broker(node, id) > now + -round_ns) continue;
-    const std::vector<const Endpoint*> listeners = choice.of(broker, node.brokers.watch.port_of_line(id));
+    const std::vector<const Endpoint*> listeners = choice.of(broker, node.brokers.watch.watched_port(id));
     if (listeners.empty()) continue;
     Signs& signs = signs_[id];
     if (std::exchange(signs.is_unanswered, true)) ++signs.unanswered;

@@ -7,7 +7,7 @@
 // therefore count like a heartbeat:
 //   - a fetch of metadata, because a broker looks for the leader separately for its fetches and its heartbeats;
 //   - its answer to a probe, unless it may have missed a change of its role in a partition (invariant L15).
-// An open line is no sign of life, because a frozen JVM and a proxy also keep it open.
+// An open watch connection is no sign of life, because a frozen JVM and a proxy also keep it open.
 #pragma once
 
 #include <cstdint>

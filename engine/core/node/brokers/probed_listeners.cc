@@ -22,23 +22,23 @@ ProbedListeners::ProbedListeners(const Cluster& cluster, const NodeConfig& confi
   }
 }
 
-std::vector<const Endpoint*> ProbedListeners::of(const BrokerRegistration& broker, std::uint16_t port_of_line) const {
+std::vector<const Endpoint*> ProbedListeners::of(const BrokerRegistration& broker, std::uint16_t watched_port) const {
   // Without its name, the internal listener is taken to have the lowest port that needs no privileges, unlike 443.
   constexpr std::uint16_t first_unprivileged_port = 1024;
   const auto rank = [this](const Endpoint& listener) {
     return std::tuple(listener.listener != inter_broker_, listener.port < first_unprivileged_port, listener.port);
   };
-  const Endpoint* of_line = nullptr;
+  const Endpoint* watched = nullptr;
   const Endpoint* internal = nullptr;
   for (const Endpoint& listener : broker.endpoints) {
     // An answer from a shared address could come from any of its brokers.
     if (listener.host.empty() || listener.port == 0 || users_.at({listener.host, listener.port}) > 1) continue;
-    if (listener.port == port_of_line && (of_line == nullptr || rank(listener) < rank(*of_line))) of_line = &listener;
+    if (listener.port == watched_port && (watched == nullptr || rank(listener) < rank(*watched))) watched = &listener;
     if (internal == nullptr || rank(listener) < rank(*internal)) internal = &listener;
   }
   std::vector<const Endpoint*> chosen;
-  if (of_line != nullptr) chosen.push_back(of_line);
-  if (internal != of_line) chosen.push_back(internal);
+  if (watched != nullptr) chosen.push_back(watched);
+  if (internal != watched) chosen.push_back(internal);
   return chosen;
 }
 

@@ -22,8 +22,9 @@ class ProbedListeners {
   // The cluster must not change while this object exists.
   ProbedListeners(const Cluster& cluster, const NodeConfig& config);
 
-  // Returns the listener of the broker's line, and then the one for other brokers. `port_of_line` is 0 without a line.
-  std::vector<const Endpoint*> of(const BrokerRegistration& broker, std::uint16_t port_of_line) const;
+  // Returns the listener of the broker's watch connection, and then the one for other brokers. `watched_port` is 0
+  // without a watch connection.
+  std::vector<const Endpoint*> of(const BrokerRegistration& broker, std::uint16_t watched_port) const;
 
  private:
   std::string inter_broker_;  // inter.broker.listener.name, which many controllers are not told

@@ -48,7 +48,7 @@ constexpr std::int64_t longest_stale_address_ms = 40'000;
 void CrashWorld::disturb() {
   using enum core::CrashDetection;
   switch (prng_.below(9)) {
-    case 0: return roll_without_lines();
+    case 0: return roll_without_watch_connections();
     case 1: wait_until_probes_count(); return roll_controllers();
     case 2: return lose_machine_of_leader();
     case 3: return reboot_broker();
@@ -115,7 +115,7 @@ void CrashWorld::roll_controllers() {
 }
 
 // A broker that dies meanwhile looks like one with a stale address, but the wait for it must end.
-void CrashWorld::roll_without_lines() {
+void CrashWorld::roll_without_watch_connections() {
   happens(rolled_blindly);
   const auto set_firewall = [this](void (SimNetwork::*rule)(Host, Host)) {
     for (const Host voter : controller_hosts()) {
@@ -150,7 +150,7 @@ void CrashWorld::keep_from_controllers(const BrokerHost& broker) {
   calm_ns_ = clock_.now_ns() + longest_stale_address_ms * ms;
   for (const auto& voter : machines_) keep_stale_address(broker, *voter, longest_stale_address_ms);
   for (const Host voter : controller_hosts()) network_.reset(broker.host(), voter);
-  run_for(1000);  // the lines are open again
+  run_for(1000);  // the watch connections are open again
 }
 
 void CrashWorld::restart_leader() {
@@ -213,7 +213,8 @@ void CrashWorld::change_beside_late_broker() {
   victim.start();
 }
 
-// In each case, the line stays open. The broker ends shortly before the failover, or while the new leader waits for it.
+// In each case, the watch connection stays open. The broker ends shortly before the failover, or while the new leader
+// waits for it.
 void CrashWorld::end_broker_near_failover() {
   BrokerHost& victim = any_living_broker();
   const bool freezes = prng_.chance(1, 2), ends_first = prng_.chance(1, 2);

@@ -160,7 +160,7 @@ std::optional<std::string> CrashWorld::why_not_whole() const {
   for (const auto& voter : machines_) {
     if (!voter->serves()) return text(voter->id()) + " does not run";
     if (voter->node().report(now).watched_brokers != (mode_ == core::CrashDetection::off ? 0 : living))
-      return text(voter->id()) + " does not have the lines that it should have";
+      return text(voter->id()) + " does not have the watch connections that it should have";
   }
   for (const auto& [key, partition] : judge_.committed().partitions()) {
     const auto is_missing = [&](NodeId id) {

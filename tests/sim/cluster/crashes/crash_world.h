@@ -51,7 +51,7 @@ class CrashWorld final : public SimCluster {
   // Defined in crash_episodes.cc:
   void disturb();
   void roll_controllers();
-  void roll_without_lines();
+  void roll_without_watch_connections();
   void lose_machine_of_leader();
   void change_beside_late_broker();
   void end_broker_near_failover();

@@ -21,7 +21,7 @@ void HarmlessWorld::begin(Mishap mishap) {
     case Mishap::firewall_before_brokers: return refuse_before_brokers();
     case Mishap::firewall_before_controllers: return refuse_before_controllers();
     case Mishap::proxies_before_brokers: return restart_proxies();
-    case Mishap::idle_lines: return close_idle_lines();
+    case Mishap::idle_connections: return close_idle_connections();
     case Mishap::stray_controller: return stop_or_start_stray();
     case Mishap::old_client: return send_as_old_client();
     case Mishap::leftover_connection: return leave_connection();
@@ -182,10 +182,10 @@ void HarmlessWorld::restart_proxies() {
 
 // A broker closes an idle connection with FIN after connections.max.idle.ms. If the next one fails at the same moment,
 // that is a crash as far as anyone can tell.
-void HarmlessWorld::close_idle_lines() {
+void HarmlessWorld::close_idle_connections() {
   if (!has_one_mishap_) return;
   for (const BrokerHost* broker : some_brokers()) network_.close_unaccepted(broker->host());
-  happens(Mishap::idle_lines, "of some brokers");
+  happens(Mishap::idle_connections, "of some brokers");
 }
 
 // --- nodes and clients that do not belong here

@@ -76,7 +76,7 @@ class HarmlessWorld final : public SimCluster {
   void refuse_before_brokers();
   void refuse_before_controllers();
   void restart_proxies();
-  void close_idle_lines();
+  void close_idle_connections();
   void refuse(Host from, Host to, std::int64_t length_ms);
   void stop_or_start_stray();
   void send_as_old_client();

@@ -17,7 +17,7 @@ class BrokerAlias : public WatchedBrokers {
     watch(pure);
     machine.step(ConnectionNews{Kind::heartbeats, heartbeats, incarnation(combined), address_of(combined)});
     machine.step(ConnectionNews{Kind::fetches, fetches, {alias, BrokerEpoch{-1}}, address_of(combined)});
-    set_line(combined, State::open);
+    set_watch_state(combined, State::open);
   }
   void add_broker(std::int32_t id) {
     ASSERT_EQ(register_broker(id, static_cast<std::uint64_t>(id)).error_code, ErrorCode::none);
@@ -33,14 +33,14 @@ class BrokerAlias : public WatchedBrokers {
 };
 
 TEST_F(BrokerAlias, ItsConnectionIsThatOfTheBroker) {
-  const LineNews attempt = end_line(combined, {pure});
+  const WatchNews attempt = end_watch(combined, {pure});
   EXPECT_FALSE(fences(attempt));
   machine.step(ConnectionNews{Kind::closed_by_peer, fetches, {alias, BrokerEpoch{-1}}});
   EXPECT_TRUE(fences(attempt));
 }
 
 TEST_F(BrokerAlias, ItsFetchMakesTheBrokerAWitness) {
-  const LineNews attempt = end_line(pure, {});
+  const WatchNews attempt = end_watch(pure, {});
   EXPECT_FALSE(fences(attempt));
   fetch_under_alias();
   EXPECT_TRUE(fences(attempt));
@@ -48,7 +48,7 @@ TEST_F(BrokerAlias, ItsFetchMakesTheBrokerAWitness) {
 
 TEST_F(BrokerAlias, ABrokerWithSuchALargeIdSpeaksOnlyForItself) {
   add_broker(alias.value);
-  const LineNews attempt = end_line(pure, {});
+  const WatchNews attempt = end_watch(pure, {});
   fetch_under_alias();
   EXPECT_FALSE(fences(attempt));
 }

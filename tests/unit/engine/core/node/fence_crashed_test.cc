@@ -18,10 +18,10 @@ class FenceCrashed : public WatchedBrokers {
     create_topic("t", 12, {1, 2, 3});
     watch_all();
   }
-  LineNews evidence(std::int32_t id) {
+  WatchNews evidence(std::int32_t id) {
     std::vector<std::int32_t> others{1, 2, 3};
     std::erase(others, id);
-    return end_line(id, others);
+    return end_watch(id, others);
   }
   ErrorCode set_config(std::string_view name, std::optional<std::string_view> value, std::string_view of_broker = "") {
     IncrementalAlterConfigsRequest request;
@@ -48,24 +48,24 @@ TEST_F(FenceCrashed, ThePartitionsThatItLedComeFirst) {
 }
 
 TEST_F(FenceCrashed, OutdatedEvidenceIsIgnored) {
-  const LineNews attempt = evidence(1);
-  LineNews other_process = attempt;
+  const WatchNews attempt = evidence(1);
+  WatchNews other_process = attempt;
   --other_process.broker.epoch.value;
   EXPECT_FALSE(fences(other_process));
   beat(1);
   EXPECT_FALSE(fences(attempt));
 }
 
-TEST_F(FenceCrashed, OnlyALineThatHasEndedWithFinIsEvidence) {
+TEST_F(FenceCrashed, OnlyAWatchConnectionThatHasEndedWithFinIsEvidence) {
   machine.advance_time_ms(1000);
   disconnect(1);
-  EXPECT_FALSE(fences(end_line(1, {2, 3}, State::lost)));
-  EXPECT_FALSE(fences(end_line(1, {2, 3}, State::silent)));
-  EXPECT_TRUE(fences(end_line(1, {2, 3}, State::closed)));
+  EXPECT_FALSE(fences(end_watch(1, {2, 3}, State::lost)));
+  EXPECT_FALSE(fences(end_watch(1, {2, 3}, State::silent)));
+  EXPECT_TRUE(fences(end_watch(1, {2, 3}, State::closed)));
 }
 
 TEST_F(FenceCrashed, ABrokerThatIsStillConnectedIsNotFenced) {
-  const LineNews attempt = evidence(1);
+  const WatchNews attempt = evidence(1);
   machine.step(ConnectionNews{Kind::fetches, connection_of(1, Kind::fetches), incarnation(1), address_of(1)});
   EXPECT_FALSE(fences(attempt));
 }
@@ -79,7 +79,7 @@ TEST_F(FenceCrashed, AnOlderConnectionDoesNotHideACrash) {
 
 TEST_F(FenceCrashed, TheFenceWaitsForAWitnessOfEachPartition) {
   create_topic("pair", 1, {1, 3});
-  LineNews attempt = end_line(1, {2});
+  WatchNews attempt = end_watch(1, {2});
   EXPECT_FALSE(fences(attempt));
   machine.advance_time_ms(1000);
   EXPECT_FALSE(fences(attempt));
@@ -93,37 +93,37 @@ TEST_F(FenceCrashed, TheFenceWaitsForAWitnessOfEachPartition) {
 }
 
 TEST_F(FenceCrashed, ABrokerWhoseProxyIsOnlyTheFirstToComeBackIsNoWitness) {
-  for (const State end_of_line : {State::closed, State::lost, State::none}) {
-    LineNews attempt = end_line(1, {});
-    set_line(2, end_of_line);
+  for (const State state_of_witness : {State::closed, State::lost, State::none}) {
+    WatchNews attempt = end_watch(1, {});
+    set_watch_state(2, state_of_witness);
     disconnect(2);
     machine.advance_time_ms(500);
     connect(2, address_of(2));
     hear(2);
     attempt.tried_at = machine.now().mono;
     EXPECT_FALSE(fences(attempt));
-    set_line(2, State::open);
+    set_watch_state(2, State::open);
     EXPECT_FALSE(fences(attempt));
     watch(1);
   }
-  EXPECT_TRUE(fences(end_line(1, {2}))) << "it is a witness of a later crash";
+  EXPECT_TRUE(fences(end_watch(1, {2}))) << "it is a witness of a later crash";
 }
 
-TEST_F(FenceCrashed, AWitnessThatHasStayedConnectedNeedsNoLine) {
-  set_line(2, State::lost);
-  EXPECT_TRUE(fences(end_line(1, {2})));
+TEST_F(FenceCrashed, AWitnessThatHasStayedConnectedNeedsNoWatchConnection) {
+  set_watch_state(2, State::lost);
+  EXPECT_TRUE(fences(end_watch(1, {2})));
 }
 
 TEST_F(FenceCrashed, TheFirstAttemptThatFailsWakesTheWitnesses) {
   const Offset end = machine.disk.end();
-  machine.step(LineNews{incarnation(1), State::closed, 9092, machine.now().mono, machine.now().mono, 1});
+  machine.step(WatchNews{incarnation(1), State::closed, 9092, machine.now().mono, machine.now().mono, 1});
   finish();
   EXPECT_EQ(machine.disk.end().value, end.value + 1) << "a no-op record, whose commit answers all fetches";
 }
 
-TEST_F(FenceCrashed, LinesThatReachTheSameAddressAndPortSayNothing) {
+TEST_F(FenceCrashed, WatchConnectionsToTheSameAddressAndPortSayNothing) {
   connect(2, address_of(1));
-  set_line(2, State::open);
+  set_watch_state(2, State::open);
   EXPECT_EQ(report().unwatched_brokers, 2u);
   EXPECT_FALSE(fences(evidence(1)));
 }
@@ -131,7 +131,7 @@ TEST_F(FenceCrashed, LinesThatReachTheSameAddressAndPortSayNothing) {
 TEST_F(FenceCrashed, SilenceFencesInItsModeIfNoRequestCameForASecond) {
   set_mode("silent");
   hear(1);
-  const LineNews attempt = end_line(1, {2, 3}, State::silent);
+  const WatchNews attempt = end_watch(1, {2, 3}, State::silent);
   EXPECT_FALSE(fences(attempt));
   machine.advance_time_ms(1000);
   EXPECT_TRUE(fences(attempt));
@@ -142,7 +142,7 @@ TEST_F(FenceCrashed, TheObservingModeCountsMistakesAndSavedTime) {
   set_mode("observe");
   EXPECT_FALSE(fences(evidence(1)));
   machine.advance_time_ms(1000);
-  EXPECT_FALSE(fences(end_line(2, {3}, State::silent)));
+  EXPECT_FALSE(fences(end_watch(2, {3}, State::silent)));
   machine.advance_time_ms(6000);
   hear(2);
   expire({1});
@@ -279,7 +279,7 @@ TEST_F(FenceCrashedInSteps, TheDecisionBeginsAgainIfASuccessorLeaves) {
 }
 
 TEST_F(FenceCrashedInSteps, AWitnessThatFailsDuringTheDecisionDoesNotCount) {
-  machine.step(end_line(1, {2}));
+  machine.step(end_watch(1, {2}));
   disconnect(2);
   finish();
   EXPECT_FALSE(broker(1).fenced);

@@ -96,7 +96,7 @@ TEST_F(Jobs, ADeletionTakesManyStepsAndIsOneBatch) {
 
 TEST_F(Jobs, EvidenceOfACrashWaitsForTheEndOfAChange) {
   watch_all();
-  const LineNews crashed = end_line(1, {2});
+  const WatchNews crashed = end_watch(1, {2});
   machine.ask(1, deletion({"a", "b"}));
   machine.step(crashed);
   EXPECT_EQ(machine.node().report(machine.now()).early_fences, 0u);

@@ -53,12 +53,12 @@ class AfterFailover : public WatchedBrokers {
     return ids;
   }
   // Lets broker 2 advertise these listeners. Returns where its first three probes after a failover go.
-  std::string probed_among(const std::vector<BrokerRegistrationRequest::Listener>& listeners, bool has_line = false) {
+  std::string probed_among(const std::vector<BrokerRegistrationRequest::Listener>& listeners, bool is_watched = false) {
     BrokerRegistrationRequest request = registration(2, 2);
     request.listeners = std::span(listeners);
     EXPECT_EQ(machine.asked<BrokerRegistrationResponse>(request).error_code, ErrorCode::none);
     restart();
-    if (has_line) watch(2);
+    if (is_watched) watch(2);
     const std::size_t first = probes.size();
     pass(8500);
     std::string names;
@@ -82,7 +82,7 @@ TEST_F(AfterFailover, ABrokerIsAwaitedWhileItAnswersProbesButNotForEver) {
   EXPECT_TRUE(log.contains("broker 1 has sent no heartbeat within 63 s")) << log;
 }
 
-TEST_F(AfterFailover, AnOpenLineIsNoSignOfLife) {
+TEST_F(AfterFailover, AnOpenWatchConnectionIsNoSignOfLife) {
   watch_all();
   answering = {1, 3};
   EXPECT_EQ(fenced_after(9001), Ids{2});
@@ -129,7 +129,7 @@ TEST_F(AfterFailover, AProbeGoesWhereTheBrokerItselfListens) {
 
 TEST_F(AfterFailover, AnUnansweredAttemptIsNoEvidenceAgainstABrokerThatHasNotArrived) {
   watch_all();
-  LineNews attempt = end_line(1, {2});
+  WatchNews attempt = end_watch(1, {2});
   attempt.was_refused = false;
   EXPECT_FALSE(fences(attempt));
   attempt.was_refused = true;
@@ -138,26 +138,26 @@ TEST_F(AfterFailover, AnUnansweredAttemptIsNoEvidenceAgainstABrokerThatHasNotArr
 
 TEST_F(AfterFailover, ARefusalStillCountsWhenTheAddressHasVanished) {
   watch_all();
-  LineNews attempt = end_line(1, {});
+  WatchNews attempt = end_watch(1, {});
   ASSERT_FALSE(fences(attempt)) << "no witness has arrived yet";
   hear(2);
   attempt.was_refused = false;
   EXPECT_TRUE(fences(attempt));
 }
 
-// A proxy has restarted. Later, the broker closes the idle line, and the next attempt is lost.
-TEST_F(AfterFailover, ARefusalSaysNothingAboutALaterLine) {
+// A proxy has restarted. Later, the broker closes the idle watch connection, and the next attempt is lost.
+TEST_F(AfterFailover, ARefusalSaysNothingAboutALaterConnection) {
   watch_all();
-  ASSERT_FALSE(fences(end_line(1, {})));
-  set_line(1, State::open);
-  LineNews attempt = end_line(1, {2});
+  ASSERT_FALSE(fences(end_watch(1, {})));
+  set_watch_state(1, State::open);
+  WatchNews attempt = end_watch(1, {2});
   attempt.was_refused = false;
   EXPECT_FALSE(fences(attempt));
 }
 
 TEST_F(AfterFailover, ABrokerThatArrivesDisprovesAnEarlierRefusal) {
   watch_all();
-  LineNews attempt = end_line(1, {});
+  WatchNews attempt = end_watch(1, {});
   ASSERT_FALSE(fences(attempt));
   connect(1, address_of(1));
   hear(2);
@@ -169,7 +169,7 @@ TEST_F(AfterFailover, TheSilenceOfABrokerThatHasNotArrivedNeedsMoreAttempts) {
   restart(CrashDetection::silent);
   watch_all();
   machine.advance_time_ms(2000);
-  LineNews attempt = end_line(1, {2}, State::silent);
+  WatchNews attempt = end_watch(1, {2}, State::silent);
   EXPECT_FALSE(fences(attempt));
   ++attempt.failures;
   EXPECT_TRUE(fences(attempt));
@@ -194,7 +194,7 @@ TEST_F(AfterFailover, ASecondProcessEndsTheWaitOnlyForItsOwnId) {
 TEST_F(AfterFailover, AnElectionAvoidsALateBrokerWhichIsThenFenced) {
   watch_all();
   hear(3);
-  ASSERT_TRUE(fences(end_line(1, {3})));
+  ASSERT_TRUE(fences(end_watch(1, {3})));
   EXPECT_EQ(partition("t", 0).leader, NodeId{3});
   EXPECT_EQ(fenced_after(9001, 3), (Ids{1, 2}));
   EXPECT_TRUE(log.contains("broker 2 answers probes, but may have missed a change of its partitions")) << log;
@@ -204,14 +204,14 @@ TEST_F(AfterFailover, ALateLeaderIsFencedIfItsIsrHasShrunk) {
   watch_all();
   hear(2);
   hear(3);
-  ASSERT_TRUE(fences(end_line(2, {3})));
+  ASSERT_TRUE(fences(end_watch(2, {3})));
   EXPECT_EQ(fenced_after(9001, 3), (Ids{1, 2}));
 }
 
 TEST_F(AfterFailover, ALateFollowerIsKeptWhileItsLeaderStays) {
   watch_all();
   hear(1);
-  ASSERT_TRUE(fences(end_line(2, {1})));
+  ASSERT_TRUE(fences(end_watch(2, {1})));
   EXPECT_EQ(fenced_after(9001, 1), Ids{2});
 }
 

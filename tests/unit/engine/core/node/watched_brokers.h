@@ -1,4 +1,4 @@
-// An active controller with brokers that are connected to it, and to which it has lines.
+// An active controller with brokers that are connected to it, and to which it has watch connections.
 // Owner: the test.
 #pragma once
 
@@ -15,7 +15,7 @@ namespace hayward::core {
 class WatchedBrokers : public BrokerSlices {
  protected:
   using Kind = ConnectionNews::Kind;
-  using State = LineNews::State;
+  using State = WatchNews::State;
 
   explicit WatchedBrokers(const MachineOptions& options = {}) : BrokerSlices(options) {
     machine.watch = [this](const Effect& effect) {
@@ -40,12 +40,12 @@ class WatchedBrokers : public BrokerSlices {
     for (const Kind kind : {Kind::fetches, Kind::heartbeats})
       machine.step(ConnectionNews{Kind::closed_by_peer, connection_of(id, kind), incarnation(id)});
   }
-  void set_line(std::int32_t id, State state) {
-    machine.step(LineNews{.broker = incarnation(id), .state = state, .port = 9092, .ended_at = machine.now().mono});
+  void set_watch_state(std::int32_t id, State state) {
+    machine.step(WatchNews{.broker = incarnation(id), .state = state, .port = 9092, .ended_at = machine.now().mono});
   }
   void watch(std::int32_t id) {
     connect(id, address_of(id));
-    set_line(id, State::open);
+    set_watch_state(id, State::open);
   }
   void watch_all() {
     for (const auto& [id, registration] : image().cluster().brokers()) watch(id.value);
@@ -55,16 +55,17 @@ class WatchedBrokers : public BrokerSlices {
     machine.step(BrokerContacts{machine.node().view().epoch, {{incarnation(id), machine.now().mono, applied}}});
   }
 
-  // Ends the broker's line, and lets the `witnesses` be heard. Returns the news of an attempt that fails after that.
-  LineNews end_line(std::int32_t id, const std::vector<std::int32_t>& witnesses, State state = State::closed) {
+  // Ends the broker's watch connection, and lets the `witnesses` be heard. Returns the news of an attempt that fails
+  // after that.
+  WatchNews end_watch(std::int32_t id, const std::vector<std::int32_t>& witnesses, State state = State::closed) {
     const MonoTime ended_at = machine.now().mono;
-    set_line(id, state);
+    set_watch_state(id, state);
     if (state == State::closed) disconnect(id);
     machine.advance_time_ms(50);
     for (const std::int32_t witness : witnesses) hear(witness);
     return {incarnation(id), state, 9092, ended_at, machine.now().mono, 2, state == State::closed};
   }
-  bool fences(const LineNews& attempt) {
+  bool fences(const WatchNews& attempt) {
     machine.step(attempt);
     finish();
     return broker(attempt.broker.id.value).fenced;

@@ -1,5 +1,5 @@
-// See broker_line.h.
-#include "engine/host/driver/broker_line.h"
+// See watch_connection.h.
+#include "engine/host/driver/watch_connection.h"
 
 #include <netinet/in.h>
 
@@ -11,10 +11,10 @@
 namespace hayward::driver {
 namespace {
 
-using State = core::LineNews::State;
+using State = core::WatchNews::State;
 
 // A dying listener can accept once more, and a proxy accepts before it finds out that the broker is gone. So a
-// connection counts as a line only after this time.
+// connection counts as open only after this time.
 constexpr std::int64_t probation_ns = ms_to_ns(200);
 constexpr std::int64_t after_dying_listener_ns = ms_to_ns(5);
 // How long an attempt waits for an answer: after FIN, after silence, and at other times.
@@ -24,7 +24,7 @@ constexpr std::int64_t longest_patience_ns = ms_to_ns(1000);
 // A broker opens its listeners only after it is unfenced. The pause doubles after each round over its ports.
 constexpr std::int64_t shortest_search_pause_ns = ms_to_ns(100);
 constexpr std::int64_t longest_search_pause_ns = ms_to_ns(60'000);
-// If silence fences nobody, the loss of a few packets should not cost the line.
+// If silence fences nobody, the loss of a few packets should not cost the connection.
 constexpr int patient_keepalives = 3;
 
 socklen_t write_socket_address(const core::ClientAddress& address, std::uint16_t port, sockaddr_storage& out) {
@@ -44,7 +44,7 @@ socklen_t write_socket_address(const core::ClientAddress& address, std::uint16_t
   return sizeof v6;
 }
 
-BrokerLine& line_of(ring::Operation& operation) { return *static_cast<BrokerLine*>(operation.owner); }
+WatchConnection& connection_of(ring::Operation& operation) { return *static_cast<WatchConnection*>(operation.owner); }
 
 // When a keepalive times out, the kernel reports the last ICMP error instead of ETIMEDOUT, if there was one.
 State state_after(std::int32_t result) {
@@ -55,29 +55,33 @@ State state_after(std::int32_t result) {
 
 }  // namespace
 
-BrokerLine::BrokerLine(Owner& owner, core::WatchBroker watch)
+WatchConnection::WatchConnection(Owner& owner, core::WatchBroker watch)
     : owner_(owner),
       watch_(std::move(watch)),
       news_{.broker = watch_.broker, .ended_at = now()},
-      timer_(owner.port, [](void* self) { static_cast<BrokerLine*>(self)->on_timer(); }, this) {
+      timer_(owner.port, [](void* self) { static_cast<WatchConnection*>(self)->on_timer(); }, this) {
   for (ring::Operation* operation : {&submitted_, &connect_, &receive_, &cancel_, &close_}) operation->owner = this;
-  submitted_.handler = [](ring::Operation& self, const ring::Completion&) { line_of(self).on_submitted(); };
-  connect_.handler = [](ring::Operation& self, const ring::Completion& c) { line_of(self).on_connected(c.result); };
-  receive_.handler = [](ring::Operation& self, const ring::Completion& c) { line_of(self).on_received(c.result); };
-  cancel_.handler = [](ring::Operation& self, const ring::Completion&) { line_of(self).close_when_unused(); };
+  submitted_.handler = [](ring::Operation& self, const ring::Completion&) { connection_of(self).on_submitted(); };
+  connect_.handler = [](ring::Operation& self, const ring::Completion& c) {
+    connection_of(self).on_connected(c.result);
+  };
+  receive_.handler = [](ring::Operation& self, const ring::Completion& c) {
+    connection_of(self).on_received(c.result);
+  };
+  cancel_.handler = [](ring::Operation& self, const ring::Completion&) { connection_of(self).close_when_unused(); };
   close_.handler = [](ring::Operation& self, const ring::Completion&) {
-    --line_of(self).owner_.sockets;
-    line_of(self).close_when_unused();
+    --connection_of(self).owner_.sockets;
+    connection_of(self).close_when_unused();
   };
 }
 
-bool BrokerLine::is_suspect() const {
+bool WatchConnection::is_suspect() const {
   return news_.state == State::closed || (news_.state == State::silent && watch_.silence_matters);
 }
 
 // --- attempts
 
-void BrokerLine::attempt() {
+void WatchConnection::attempt() {
   if (step_ != Step::due) return;
   tried_at_ = now();
   if (is_suspect() && tried_at_ - news_.ended_at > owner_.session_ns) {
@@ -95,19 +99,19 @@ void BrokerLine::attempt() {
   owner_.port.nop(submitted_);
 }
 
-std::int64_t BrokerLine::patience_ns() const {
+std::int64_t WatchConnection::patience_ns() const {
   if (!is_suspect()) return longest_patience_ns;
   const std::int64_t least_ns = news_.state == State::closed ? patience_after_end_ns : patience_after_silence_ns;
   return std::min(least_ns + 2 * connect_ns_, longest_patience_ns);
 }
 
 // The time runs only when the kernel has the attempt, so a pause of this process is not taken for silence.
-void BrokerLine::on_submitted() {
+void WatchConnection::on_submitted() {
   if (step_ == Step::connecting) timer_.set((now() + patience_ns()).ns);
   else close_when_unused();
 }
 
-void BrokerLine::on_connected(std::int32_t result) {
+void WatchConnection::on_connected(std::int32_t result) {
   if (step_ != Step::connecting) return close_when_unused();
   news_.was_refused = result == -ECONNREFUSED;
   if (result < 0) return fail_attempt();
@@ -117,24 +121,24 @@ void BrokerLine::on_connected(std::int32_t result) {
   owner_.port.recv(receive_, fd_, discarded_);
 }
 
-void BrokerLine::fail_attempt() {
+void WatchConnection::fail_attempt() {
   const MonoTime at = now();
-  const std::int64_t without_line_ns = at - news_.ended_at;
+  const std::int64_t unconnected_ns = at - news_.ended_at;
   if (!is_suspect()) {
     port_index_ = (port_index_ + 1) % watch_.ports.size();
-    const std::int64_t pause_ns = std::clamp(without_line_ns, shortest_search_pause_ns, longest_search_pause_ns);
+    const std::int64_t pause_ns = std::clamp(unconnected_ns, shortest_search_pause_ns, longest_search_pause_ns);
     return close(at + pause_ns / std::ssize(watch_.ports));
   }
-  if (step_ == Step::young && without_line_ns < patience_after_end_ns) return close(at + after_dying_listener_ns);
+  if (step_ == Step::young && unconnected_ns < patience_after_end_ns) return close(at + after_dying_listener_ns);
   if (step_ == Step::connecting) {
     news_.tried_at = tried_at_;
     ++news_.failures;
     owner_.tell(news_);
   }
-  close(tried_at_ + std::max(patience_after_end_ns, without_line_ns / 8));
+  close(tried_at_ + std::max(patience_after_end_ns, unconnected_ns / 8));
 }
 
-void BrokerLine::on_timer() {
+void WatchConnection::on_timer() {
   if (step_ == Step::resting) {
     step_ = Step::due;
     owner_.due(*this);
@@ -151,7 +155,7 @@ void BrokerLine::on_timer() {
 
 // --- the end of a connection
 
-void BrokerLine::on_received(std::int32_t result) {
+void WatchConnection::on_received(std::int32_t result) {
   if (step_ != Step::young && step_ != Step::open) return close_when_unused();
   if (result > 0) return owner_.port.recv(receive_, fd_, discarded_);
   if (step_ == Step::young) return fail_attempt();
@@ -161,20 +165,20 @@ void BrokerLine::on_received(std::int32_t result) {
   close(now());
 }
 
-void BrokerLine::retire() {
+void WatchConnection::retire() {
   step_ = Step::retired;
   timer_.set(owner_.port.now_ns());  // so that no timeout stays in flight
   close_when_unused();
 }
 
-void BrokerLine::close(MonoTime next_attempt) {
+void WatchConnection::close(MonoTime next_attempt) {
   step_ = Step::closing;
   next_attempt_ = next_attempt;
   timer_.set(INT64_MAX);
   close_when_unused();
 }
 
-void BrokerLine::close_when_unused() {
+void WatchConnection::close_when_unused() {
   if ((step_ != Step::closing && step_ != Step::retired) || cancel_.in_flight || close_.in_flight) return;
   if (connect_.in_flight) return owner_.port.cancel(cancel_, connect_);
   if (receive_.in_flight) return owner_.port.cancel(cancel_, receive_);
@@ -185,7 +189,7 @@ void BrokerLine::close_when_unused() {
   timer_.set(next_attempt_.ns);
 }
 
-bool BrokerLine::quiet() const {
+bool WatchConnection::quiet() const {
   return fd_ < 0 && !close_.in_flight && !cancel_.in_flight && !submitted_.in_flight && timer_.quiet();
 }
 

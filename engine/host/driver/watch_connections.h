@@ -1,6 +1,6 @@
-// Tells the controller what the system knows about the processes of brokers: keeps the lines that it asks for, and
-// collects the news of these lines and of the brokers' connections on all shards. Owner: the driver. BrokerLines runs
-// on shard 0, with_connection_news() on any shard.
+// Tells the controller what the system knows about the processes of brokers: keeps the watch connections that it asks
+// for, and collects the news of these and of the brokers' own connections on all shards. Owner: the driver.
+// WatchConnections runs on shard 0, with_connection_news() on any shard.
 #pragma once
 
 #include <cstddef>
@@ -13,9 +13,9 @@
 
 #include "engine/core/effect.h"
 #include "engine/core/shards/cluster_access.h"
-#include "engine/host/driver/broker_line.h"
 #include "engine/host/driver/driver_settings.h"
 #include "engine/host/driver/ports.h"
+#include "engine/host/driver/watch_connection.h"
 
 namespace hayward::driver {
 
@@ -24,9 +24,9 @@ namespace hayward::driver {
 NetEvents with_connection_news(NetEvents events, std::function<bool(const core::Request&)> allows,
                                const std::function<void(const core::ConnectionNews&)>& tell);
 
-class BrokerLines {
+class WatchConnections {
  public:
-  BrokerLines(ring::Port& port, const Settings& settings);
+  WatchConnections(ring::Port& port, const Settings& settings);
 
   // Adds the news to the callbacks for the connections of shard 0.
   NetEvents watch(NetEvents events);
@@ -36,21 +36,21 @@ class BrokerLines {
   // Call these two at the end of each loop iteration. The first returns events for the controller.
   std::vector<core::Event> take_news() { return std::exchange(news_, {}); }
   void begin_attempts();
-  // Closes all lines.
+  // Closes all watch connections.
   void stop();
 
  private:
-  void retire(std::unique_ptr<BrokerLine> line);
-  void note_line(const core::LineNews& news);
+  void retire(std::unique_ptr<WatchConnection> connection);
+  void note_state(const core::WatchNews& news);
   bool may_attempt() const;
 
-  const std::size_t max_lines_;
-  BrokerLine::Owner owner_;
+  const std::size_t max_connections_;
+  WatchConnection::Owner owner_;
   core::ClusterAccess access_;
-  std::map<NodeId, std::unique_ptr<BrokerLine>> lines_;
-  std::deque<std::unique_ptr<BrokerLine>> retired_;  // until their operations have ended
+  std::map<NodeId, std::unique_ptr<WatchConnection>> connections_;
+  std::deque<std::unique_ptr<WatchConnection>> retired_;  // until their operations have ended
   std::deque<NodeId> due_;
-  std::set<NodeId> ended_;  // their lines are closed or silent, so their attempts come first
+  std::set<NodeId> ended_;  // their connections are closed or silent, so their attempts come first
   std::vector<core::Event> news_;
   std::int64_t next_attempts_ns_ = 0;
   ring::DeadlineTimer timer_;  // only wakes the loop

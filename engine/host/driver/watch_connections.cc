@@ -1,5 +1,5 @@
-// See broker_lines.h.
-#include "engine/host/driver/broker_lines.h"
+// See watch_connections.h.
+#include "engine/host/driver/watch_connections.h"
 
 #include <memory>
 #include <utility>
@@ -9,7 +9,7 @@
 namespace hayward::driver {
 namespace {
 
-// A standby that starts wants thousands of lines at once, but no vote should wait for them.
+// A standby that starts wants thousands of connections at once, but no vote should wait for them.
 constexpr int attempts_at_once = 8;
 constexpr std::int64_t between_attempts_ns = ms_to_ns(2);
 
@@ -47,72 +47,72 @@ NetEvents with_connection_news(NetEvents events, std::function<bool(const core::
   return events;
 }
 
-BrokerLines::BrokerLines(ring::Port& port, const Settings& settings)
-    : max_lines_(settings.max_lines),
+WatchConnections::WatchConnections(ring::Port& port, const Settings& settings)
+    : max_connections_(settings.max_watch_connections),
       owner_{.port = port,
              .session_ns = ms_to_ns(settings.session_timeout_ms),
-             .tell = [this](const core::LineNews& news) { note_line(news); },
+             .tell = [this](const core::WatchNews& news) { note_state(news); },
              .due =
-                 [this](BrokerLine& line) {
-                   due_.insert(ended_.contains(line.broker()) ? due_.begin() : due_.end(), line.broker());
+                 [this](WatchConnection& connection) {
+                   due_.insert(ended_.contains(connection.broker()) ? due_.begin() : due_.end(), connection.broker());
                  }},
       timer_(port, [](void*) {}, this) {}
 
-NetEvents BrokerLines::watch(NetEvents events) {
-  if (max_lines_ == 0) return events;
+NetEvents WatchConnections::watch(NetEvents events) {
+  if (max_connections_ == 0) return events;
   return with_connection_news(
       std::move(events), [this](const core::Request& request) { return access_.allows(request); },
       [this](const core::ConnectionNews& news) { note(news); });
 }
 
-void BrokerLines::carry_out(core::WatchBroker&& watch) {
+void WatchConnections::carry_out(core::WatchBroker&& watch) {
   const NodeId id = watch.broker.id;
-  if (auto old = lines_.extract(id)) retire(std::move(old.mapped()));
-  if (watch.ports.empty() || max_lines_ == 0) return;
-  lines_.emplace(id, std::make_unique<BrokerLine>(owner_, std::move(watch)));
+  if (auto old = connections_.extract(id)) retire(std::move(old.mapped()));
+  if (watch.ports.empty() || max_connections_ == 0) return;
+  connections_.emplace(id, std::make_unique<WatchConnection>(owner_, std::move(watch)));
   due_.push_back(id);
 }
 
-void BrokerLines::retire(std::unique_ptr<BrokerLine> line) {
-  std::erase(due_, line->broker());
-  ended_.erase(line->broker());
+void WatchConnections::retire(std::unique_ptr<WatchConnection> connection) {
+  std::erase(due_, connection->broker());
+  ended_.erase(connection->broker());
   std::erase_if(news_, [&](const core::Event& event) {
-    const auto* news = std::get_if<core::LineNews>(&event);
-    return news != nullptr && news->broker.id == line->broker();
+    const auto* news = std::get_if<core::WatchNews>(&event);
+    return news != nullptr && news->broker.id == connection->broker();
   });
-  line->retire();
-  retired_.push_back(std::move(line));
+  connection->retire();
+  retired_.push_back(std::move(connection));
 }
 
-void BrokerLines::note_line(const core::LineNews& news) {
-  using State = core::LineNews::State;
+void WatchConnections::note_state(const core::WatchNews& news) {
+  using State = core::WatchNews::State;
   if (news.state == State::closed || news.state == State::silent) ended_.insert(news.broker.id);
   else ended_.erase(news.broker.id);
   news_.emplace_back(news);
 }
 
-// A line that has ended needs its socket for the next attempt, so no waiting broker may take it.
-bool BrokerLines::may_attempt() const {
-  return !due_.empty() && owner_.sockets + (ended_.contains(due_.front()) ? 0 : ended_.size()) < max_lines_;
+// A connection that has ended needs its socket for the next attempt, so no waiting broker may take it.
+bool WatchConnections::may_attempt() const {
+  return !due_.empty() && owner_.sockets + (ended_.contains(due_.front()) ? 0 : ended_.size()) < max_connections_;
 }
 
-void BrokerLines::begin_attempts() {
+void WatchConnections::begin_attempts() {
   while (!retired_.empty() && retired_.front()->quiet()) retired_.pop_front();
   if (!may_attempt()) return;
   const std::int64_t now_ns = owner_.port.now_ns();
   if (now_ns >= next_attempts_ns_) {
     next_attempts_ns_ = now_ns + between_attempts_ns;
     for (int i = 0; i < attempts_at_once && may_attempt(); ++i) {
-      lines_.at(due_.front())->attempt();
+      connections_.at(due_.front())->attempt();
       due_.pop_front();
     }
   }
   if (!due_.empty()) timer_.set(next_attempts_ns_);
 }
 
-void BrokerLines::stop() {
+void WatchConnections::stop() {
   due_.clear();
-  for (auto& [id, line] : std::exchange(lines_, {})) retire(std::move(line));
+  for (auto& [id, connection] : std::exchange(connections_, {})) retire(std::move(connection));
 }
 
 }  // namespace hayward::driver

@@ -1,6 +1,6 @@
-// The line to one broker (engine/core/control/brokers/broker_watch.h): searches a port that accepts it, keeps it, and
-// opens a new one when it ends. Nothing is sent on it, so it is the same for every security protocol. Owner:
-// BrokerLines, which also decides when the next attempt may begin. Runs on shard 0.
+// The watch connection to one broker (engine/core/control/brokers/broker_watch.h): searches a port that accepts it,
+// keeps it, and opens a new one when it ends. Nothing is sent on it, so it is the same for every security protocol.
+// Owner: WatchConnections, which also decides when the next attempt may begin. Runs on shard 0.
 #pragma once
 
 #include <array>
@@ -15,24 +15,24 @@
 
 namespace hayward::driver {
 
-class BrokerLine {
+class WatchConnection {
  public:
   struct Owner {
     ring::Port& port;
     std::int64_t session_ns;
-    std::function<void(const core::LineNews& news)> tell;
-    std::function<void(BrokerLine& line)> due;  // the line waits for attempt()
-    std::size_t sockets = 0;                    // of all lines
+    std::function<void(const core::WatchNews& news)> tell;
+    std::function<void(WatchConnection& connection)> due;  // the connection waits for attempt()
+    std::size_t sockets = 0;                               // of all connections
   };
-  // The line is due at once, without a call of Owner::due.
-  BrokerLine(Owner& owner, core::WatchBroker watch);
-  BrokerLine(const BrokerLine&) = delete;
-  BrokerLine& operator=(const BrokerLine&) = delete;
+  // The connection is due at once, without a call of Owner::due.
+  WatchConnection(Owner& owner, core::WatchBroker watch);
+  WatchConnection(const WatchConnection&) = delete;
+  WatchConnection& operator=(const WatchConnection&) = delete;
 
   NodeId broker() const { return watch_.broker.id; }
-  // Does nothing unless the line is due.
+  // Does nothing unless the connection is due.
   void attempt();
-  // Closes the line for good. The object may be destroyed when it is quiet.
+  // Closes the connection for good. The object may be destroyed when it is quiet.
   void retire();
   bool quiet() const;
 
@@ -40,7 +40,7 @@ class BrokerLine {
   enum class Step : std::uint8_t { due, connecting, young, open, closing, resting, retired };
 
   MonoTime now() const { return {owner_.port.now_ns()}; }
-  // Whether the last line has ended in a way that can be evidence of a crash.
+  // Whether the last connection has ended in a way that can be evidence of a crash.
   bool is_suspect() const;
   std::int64_t patience_ns() const;
   void on_submitted();
@@ -54,7 +54,7 @@ class BrokerLine {
   Owner& owner_;
   const core::WatchBroker watch_;
   Step step_ = Step::due;
-  core::LineNews news_;
+  core::WatchNews news_;
   std::size_t port_index_ = 0;
   MonoTime tried_at_{};
   MonoTime next_attempt_{};
@@ -63,7 +63,7 @@ class BrokerLine {
   ring::Operation submitted_, connect_, receive_, cancel_, close_;
   ring::Fd fd_ = -1;
   sockaddr_storage address_{};
-  std::array<std::byte, 64> discarded_{};  // a TLS listener may send an alert before it closes the line
+  std::array<std::byte, 64> discarded_{};  // a TLS listener may send an alert before it closes the connection
 };
 
 }  // namespace hayward::driver
