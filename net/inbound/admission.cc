@@ -141,7 +141,7 @@ std::optional<Limit> Admission::obstacle(const std::string& listener, std::uint6
 }
 
 // A client that was pushed out keeps its descriptor for a moment, and is among `connections` until then.
-bool Admission::may_look_for_voter(const OpenListener& listener, std::uint64_t connections, std::int64_t now_ns) const {
+bool Admission::may_poll_for_voter(const OpenListener& listener, std::uint64_t connections, std::int64_t now_ns) const {
   if (has_logins(listener) && is_paused(listener.name, now_ns)) return false;
   return connections + arrivals_.size() <= static_cast<std::uint64_t>(limits_.descriptors) + max_waiting;
 }

@@ -73,7 +73,7 @@ class Admission {
   // The limit for which a new client of this listener would have to wait.
   std::optional<Limit> obstacle(const std::string& listener, std::uint64_t connections, std::int64_t now_ns) const;
   // Whether the listener of the voters may accept in spite of an obstacle.
-  bool may_look_for_voter(const OpenListener& listener, std::uint64_t connections, std::int64_t now_ns) const;
+  bool may_poll_for_voter(const OpenListener& listener, std::uint64_t connections, std::int64_t now_ns) const;
   // Returns the time at which the results of next() and obstacle() can change even if no connection closes.
   // INT64_MAX: never.
   std::int64_t next_change_ns(std::int64_t now_ns) const;

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::int64_t accept_retry_ns =
     ms_to_ns(100);  // pause after an error, for example when no file descriptor is free
-constexpr std::int64_t between_looks_for_voters_ns = ms_to_ns(100);
+constexpr std::int64_t voter_poll_interval_ns = ms_to_ns(100);
 
 }  // namespace
 
@@ -172,9 +172,9 @@ void Server::Impl::update_accepting() {
     note_obstacle(listener.name);
     const bool is_held = obstacles[listener.name].has_value();
     const bool may =
-        !is_held || (expects_voter(listener) && admission.may_look_for_voter(listener, admitted_connections(), now_ns));
+        !is_held || (expects_voter(listener) && admission.may_poll_for_voter(listener, admitted_connections(), now_ns));
     may&& accept_again_ns == 0 ? acceptor->resume() : acceptor->pause();
-    if (is_held && is_guarded(listener)) timer.set_if_earlier(now_ns + between_looks_for_voters_ns);
+    if (is_held && is_guarded(listener)) timer.set_if_earlier(now_ns + voter_poll_interval_ns);
   }
   timer.set_if_earlier(admission.next_change_ns(now_ns));
 }

@@ -18,9 +18,9 @@
 namespace hayward::core {
 namespace {
 
-// An absence counts after this many looks, so that a pause of this controller counts as one, however long it was.
-constexpr int needed_looks = 10;
-constexpr std::int64_t between_looks_ns = ms_to_ns(100);
+// An absence counts after this many polls, so that a pause of this controller counts as one, however long it was.
+constexpr int needed_polls = 10;
+constexpr std::int64_t poll_interval_ns = ms_to_ns(100);
 // Usually the witnesses are only a moment late, which is not worth a line in the log.
 constexpr std::int64_t witnesses_overdue_ns = ms_to_ns(1000);
 
@@ -104,14 +104,14 @@ MonoTime poll_absence(NodeState& node, const Time& now) {
     absence.since = mono_never;
     return mono_never;
   }
-  if (std::exchange(absence.since, evidence->since) != evidence->since) absence.looks = -1;
-  else if (now.mono < absence.look_at) return absence.look_at;
-  if (++absence.looks == needed_looks && now.mono >= absence.allowed_from) {
+  if (std::exchange(absence.since, evidence->since) != evidence->since) absence.polls = -1;
+  else if (now.mono < absence.poll_at) return absence.poll_at;
+  if (++absence.polls == needed_polls && now.mono >= absence.allowed_from) {
     absence.allowed_from = now.mono + ms_to_ns(node.config.broker_session_timeout_ms);
     suspect(node, *evidence);
   }
-  absence.look_at = absence.looks < needed_looks ? now.mono + between_looks_ns : mono_never;
-  return absence.look_at;
+  absence.poll_at = absence.polls < needed_polls ? now.mono + poll_interval_ns : mono_never;
+  return absence.poll_at;
 }
 
 bool can_fence_crashed(const NodeState& node, const Time& /*now*/) {

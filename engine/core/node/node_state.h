@@ -84,11 +84,11 @@ struct RaftState {
   Offset high_watermark() const;
 };
 
-// How long the only absent broker has been looked for (fence_crashed.h).
+// How many polls have found the only absent broker still absent (fence_crashed.h).
 struct Absence {
   MonoTime since = mono_never;
-  int looks = 0;
-  MonoTime look_at = mono_never;
+  int polls = 0;
+  MonoTime poll_at = mono_never;
   MonoTime allowed_from{INT64_MIN};  // this weak evidence fences at most one broker in a session
 };
 

@@ -26,7 +26,7 @@ from tests.harness.real_platforms.kafka_pods import BROKERS
 JVM_DNS_CACHE_S = 30
 LEASE_AND_MARGIN_MS = 12_000
 BROKER_PORT = 9092
-LOOK_EVERY_S = 3  # each look decodes the whole log, and starts kubectl
+POLL_INTERVAL_S = 3  # each poll decodes the whole log, and starts kubectl
 Record = dict[str, Any]
 
 
@@ -151,7 +151,7 @@ class Cluster:
                 return None
             log = self.log()
             return log if is_whole(log) and elections(log)[-1] == last else None
-        return list(self.node.box.wait_until("the cluster has recovered", steady_log, interval=LOOK_EVERY_S))
+        return list(self.node.box.wait_until("the cluster has recovered", steady_log, interval=POLL_INTERVAL_S))
 
     def roll(self, kind: str) -> Roll:
         if (self.kind, kind) == ("java", "hayward") and not self.new_topics_s:

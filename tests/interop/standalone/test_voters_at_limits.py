@@ -109,9 +109,9 @@ def test_only_voters_pass_a_limit_and_other_clients_wait_for_room(cluster):
     assert node.log().count("reached the limit waiting_connections (") == 1
 
 
-def wait_until_the_leader_has_looked_for_voters():
+def wait_until_the_leader_has_polled_for_voters():
     """Even while all voters fetch, the leader accepts connections for the first 1.5 s of every 15 s of the monotonic clock."""
-    wait_until("the next look is at least 8 s away", lambda: 2 < time.monotonic() % 15 < 7, 60, 0.1)
+    wait_until("the next poll is at least 8 s away", lambda: 2 < time.monotonic() % 15 < 7, 60, 0.1)
 
 
 def test_clients_wait_in_the_backlog_of_a_leader_until_a_voter_is_missing(cluster):
@@ -120,7 +120,7 @@ def test_clients_wait_in_the_backlog_of_a_leader_until_a_voter_is_missing(cluste
     voters = Voters(cluster, {"max.connections": 20, "socket.listen.backlog.size": 500})
 
     def fill_the_backlog():  # on a busy machine, a voter can seem to be missing
-        wait_until_the_leader_has_looked_for_voters()
+        wait_until_the_leader_has_polled_for_voters()
         leader = voters.wait_for_commits()
         with contextlib.ExitStack() as stack:
             clients = []

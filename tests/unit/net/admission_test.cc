@@ -130,7 +130,7 @@ TEST_F(AdmissionTest, ANewcomerPushesOutTheOldestClientOfTheBusiestAddressButNoV
   take_place(2);
   const ring::Fd oldest_of_crowd = take_place(1);
   for (std::size_t i = 3; i < Admission::max_waiting; ++i) take_place(1);
-  EXPECT_TRUE(admission_.may_look_for_voter(listener_, 0, now_ns_));
+  EXPECT_TRUE(admission_.may_poll_for_voter(listener_, 0, now_ns_));
   const Arrival pushed_out = arrive(3).value();
   EXPECT_EQ(pushed_out.fd, oldest_of_crowd);
   EXPECT_EQ(pushed_out.refusal, CloseReason::too_many_connections);
@@ -172,14 +172,14 @@ TEST_F(AdmissionTest, OldConnectionsOfVotersDoNotKeepNewOnesOut) {
   EXPECT_EQ(arrive().value().fd, 1);
 }
 
-TEST_F(AdmissionTest, LookingForVotersNeedsNoMoreDescriptorsThanThePlaces) {
+TEST_F(AdmissionTest, PollingForVotersNeedsNoMoreDescriptorsThanThePlaces) {
   admission_.set_limits({.connections = 10, .descriptors = 10});
   EXPECT_EQ(admission_.obstacle(listener_.name, 10, now_ns_), Limit::open_files);
   guarded_ = true;
   open_ = 10;
   for (std::size_t i = 0; i < Admission::max_waiting; ++i) take_place();
-  EXPECT_TRUE(admission_.may_look_for_voter(listener_, 10, now_ns_));
-  EXPECT_FALSE(admission_.may_look_for_voter(listener_, 11, now_ns_)) << "a client that was pushed out is still open";
+  EXPECT_TRUE(admission_.may_poll_for_voter(listener_, 10, now_ns_));
+  EXPECT_FALSE(admission_.may_poll_for_voter(listener_, 11, now_ns_)) << "a client that was pushed out is still open";
 }
 
 TEST_F(AdmissionTest, AboveTheLimitOfItsAddressOnlyAVoterStays) {
@@ -210,7 +210,7 @@ TEST_F(AdmissionTest, WaitingClientsAreAdmittedAtTheConfiguredRate) {
   guarded_ = true;
   admission_.set_limits({.per_second = 5});
   for (int i = 0; i < 51; ++i) EXPECT_TRUE(arrive());
-  EXPECT_TRUE(admission_.may_look_for_voter(listener_, open_, now_ns_));
+  EXPECT_TRUE(admission_.may_poll_for_voter(listener_, open_, now_ns_));
   const ring::Fd first = take_place();
   take_place();
   now_ns_ = admission_.next_change_ns(now_ns_);
@@ -228,7 +228,7 @@ TEST_F(AdmissionTest, PlacesDoNotSpeedUpTheGuessingOfPasswords) {
   EXPECT_FALSE(arrive(2));
   EXPECT_FALSE(admission_.find(fd_)->may_be_voter) << "this address is above its quota";
   for (int i = 0; i < 10; ++i) take_place();
-  EXPECT_FALSE(admission_.may_look_for_voter(listener_, 11, now_ns_));
+  EXPECT_FALSE(admission_.may_poll_for_voter(listener_, 11, now_ns_));
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ using namespace std::chrono_literals;
 
 // Kafka's stop script does not wait, so the next start often comes while the old process is still ending.
 constexpr auto wait_for_old_process = 10s;
-constexpr int between_looks_ms = 100;
+constexpr int poll_interval_ms = 100;
 
 // The thread of the pipes can be blocked until the process ends, so it shares this.
 struct Pipes {
@@ -55,7 +55,7 @@ struct Pipes {
   }
 
   void serve() {
-    for (pollfd input{STDIN_FILENO, POLLIN, 0}; ::poll(&input, 1, between_looks_ms) <= 0;) {
+    for (pollfd input{STDIN_FILENO, POLLIN, 0}; ::poll(&input, 1, poll_interval_ms) <= 0;) {
       std::unique_lock lock(mutex);
       const std::string text = std::exchange(news, {}) + std::exchange(metrics, {});
       lock.unlock();
@@ -89,7 +89,7 @@ class Child final : public ParentJvm {
              find_other_writer(directory);
     };
     const auto deadline = std::chrono::steady_clock::now() + wait_for_old_process;
-    while (is_in_use() && std::chrono::steady_clock::now() < deadline) ::poll(nullptr, 0, between_looks_ms);
+    while (is_in_use() && std::chrono::steady_clock::now() < deadline) ::poll(nullptr, 0, poll_interval_ms);
     if (auto existing = recovery::lock_if_used(directory)) lock_.emplace(std::move(*existing));
     recovery::lock_for_writing(directory, lock_);
   }

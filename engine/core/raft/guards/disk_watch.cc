@@ -13,8 +13,8 @@ namespace {
 constexpr std::int64_t slow_write_ns = ms_to_ns(50);  // faster writes change no timeout
 constexpr std::int64_t between_disk_reports_ms = 30'000;
 // After a pause of the process, a timer can be handled before the end of a write that has finished long ago. So the
-// leader looks a second time before it resigns.
-constexpr std::int64_t second_look_ms = 100;
+// leader checks a second time before it resigns.
+constexpr std::int64_t second_check_ms = 100;
 // One split vote is normal. Each further epoch without a leader adds an election timeout, up to a limit.
 constexpr std::int64_t normal_epochs_without_leader = 2;
 constexpr std::int64_t max_added_election_timeouts = 3;
@@ -128,7 +128,7 @@ MonoTime DiskWatch::resign_if_hanging(Context& context) {
   // The other voters commit without this disk, so there is no hurry. Java's leader also survives a shorter hiccup.
   const MonoTime suspect_at = outrun_since_ + ms_to_ns(context.config.fetch_timeout_ms);
   if (now < suspect_at) return suspect_at;
-  resign_at_ = std::min(resign_at_, context.after_ms(second_look_ms));
+  resign_at_ = std::min(resign_at_, context.after_ms(second_check_ms));
   if (now < resign_at_) return resign_at_;
   if (!others_can_elect(context, leader)) return mono_never;  // only a fetch can change this
   resign(context, "a write to the metadata log has taken " + std::to_string(open_write_ms(now)) +

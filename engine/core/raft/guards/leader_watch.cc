@@ -21,7 +21,7 @@ constexpr std::int64_t least_silence_ns = ms_to_ns(250);
 constexpr std::int64_t silence_after_end_ns = ms_to_ns(40);
 
 constexpr std::int64_t delay_period_ns = ms_to_ns(30'000);
-constexpr std::int64_t between_looks_ns = ms_to_ns(25);  // while a probe is late
+constexpr std::int64_t poll_interval_ns = ms_to_ns(25);  // while a probe is late
 constexpr std::int64_t early_wait_per_rank_ms = 10;
 constexpr std::int64_t give_way_ms = 60;
 constexpr std::size_t fewest_voters_for_failover = 3;
@@ -72,7 +72,7 @@ MonoTime LeaderWatch::probe(Context& context, const Follower& follower) {
   if (now < watched_.probe_at) return watched_.probe_at;
   // If the last probe is still open, although other responses have come, a new wait begins without a new probe.
   if (!wait_ && watched_.consent == Consent::given) {
-    wait_ = Wait{.counted_until = now, .look_at = now + between_probes_ns};
+    wait_ = Wait{.counted_until = now, .poll_at = now + between_probes_ns};
   }
   const MonoTime free_at = context.peer_requests.next_request_time(follower.leader, Lane::probes);
   if (now < free_at) return free_at;
@@ -82,9 +82,9 @@ MonoTime LeaderWatch::probe(Context& context, const Follower& follower) {
 }
 
 void LeaderWatch::count_wait(MonoTime now) {
-  wait_->ns += std::min(now, wait_->look_at) - wait_->counted_until;
+  wait_->ns += std::min(now, wait_->poll_at) - wait_->counted_until;
   wait_->counted_until = now;
-  if (now >= wait_->look_at) wait_->look_at = now + between_looks_ns;
+  if (now >= wait_->poll_at) wait_->poll_at = now + poll_interval_ns;
 }
 
 MonoTime LeaderWatch::judge(Context& context, Follower& follower) {
@@ -92,7 +92,7 @@ MonoTime LeaderWatch::judge(Context& context, Follower& follower) {
   if (wait_->has_asked || now >= follower.fetch_deadline) return mono_never;
   count_wait(now);
   if (!wait_->silent) {
-    if (wait_->ns < (wait_->has_ended ? silence_after_end_ns : delays_.limit_ns())) return wait_->look_at;
+    if (wait_->ns < (wait_->has_ended ? silence_after_end_ns : delays_.limit_ns())) return wait_->poll_at;
     wait_->silent = follower.leader_silent = true;
     const MonoTime since = now + -wait_->ns;
     const std::int64_t timeout_ns = ms_to_ns(context.config.fetch_timeout_ms);
@@ -127,7 +127,7 @@ MonoTime LeaderWatch::poll_early_pre_vote(Context& context) {
   }
   const bool asks_again = now >= ask_again_at_;
   // Java's voters refuse until their fetch timeout, so the questions become rarer.
-  if (asks_again) ask_again_at_ = now + std::max(between_looks_ns, (now - ask_from_) / 4);
+  if (asks_again) ask_again_at_ = now + std::max(poll_interval_ns, (now - ask_from_) / 4);
   for (const Voter* voter : other_voters(context)) {
     // A voter that cannot be asked may still hear the leader.
     if (!knows_pre_vote(context, voter->id)) prospective.election.refused_by(voter->id);
@@ -178,9 +178,9 @@ void LeaderWatch::peer_replied(Context& context, const PeerReply& reply) {
 
 void LeaderWatch::leader_has_ended(MonoTime now) {
   if (watched_.consent != Consent::given) return;
-  if (!wait_) wait_ = Wait{.counted_until = now, .look_at = mono_never};
+  if (!wait_) wait_ = Wait{.counted_until = now, .poll_at = mono_never};
   wait_->has_ended = true;
-  wait_->look_at = std::min(wait_->look_at, now + silence_after_end_ns);
+  wait_->poll_at = std::min(wait_->poll_at, now + silence_after_end_ns);
 }
 
 void LeaderWatch::leader_answered(Context& context) {

@@ -83,7 +83,7 @@ class LeaderWatch {
   // The time since the first probe after the leader's last response.
   struct Wait {
     MonoTime counted_until;
-    MonoTime look_at;  // if this node runs again only after this time, it was paused
+    MonoTime poll_at;  // if this node runs again only after this time, it was paused
     std::int64_t ns = 0;
     bool has_ended = false;  // the leader has closed a connection, and refuses new ones
     bool silent = false;

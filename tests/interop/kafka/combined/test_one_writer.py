@@ -45,7 +45,7 @@ def writes_log(pid, node):
 
 
 class Writers(threading.Thread):
-    """Looks again and again which of all processes that the node has ever had can write to its log."""
+    """Polls which of all processes that the node has ever had can write to its log."""
 
     def __init__(self, node):
         super().__init__(daemon=True)

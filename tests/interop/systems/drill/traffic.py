@@ -124,8 +124,8 @@ class Traffic:
     def expect_new_producer(self, name):
         self.first_values = {key: value for key, value in self.first_values.items() if key[0] != name}
 
-    def look_at_history(self, look):
-        """Returns what `look` makes of the history, with all that the applications have reported."""
+    def inspect_history(self, inspect):
+        """Returns what `inspect` makes of the history, with all that the applications have reported."""
         assert self.thread.is_alive()
         for name, application in self.applications.items():
             if not application.alive():
@@ -134,13 +134,13 @@ class Traffic:
                 self.restart(name)
         self.take_lines()
         with self.lock:
-            return look(self.history)
+            return inspect(self.history)
 
     def listen(self):
-        return self.look_at_history(History.copy)
+        return self.inspect_history(History.copy)
 
     def stalls_since(self, first):
-        return self.look_at_history(lambda history: list(judge_progress(history, first)))
+        return self.inspect_history(lambda history: list(judge_progress(history, first)))
 
     def restart(self, name):
         """The records that were on their way will get no answer."""

@@ -10,7 +10,7 @@ namespace hayward::sim {
 namespace {
 
 constexpr int episodes = 10;
-constexpr std::int64_t between_looks_ms = 50;
+constexpr std::int64_t poll_interval_ms = 50;
 // After the last mishap of an episode, Java's controllers need at most a fetch timeout and two election timeouts.
 constexpr std::int64_t leader_limit_ms = 4000;
 constexpr std::int64_t whole_limit_ms = 20'000;
@@ -67,7 +67,7 @@ void HarmlessWorld::watch_status() {
   for (const auto& voter : machines_) {
     if (voter->serves()) judge_.check_status(*voter);
   }
-  plan(between_looks_ms, [this] { watch_status(); });
+  plan(poll_interval_ms, [this] { watch_status(); });
 }
 
 // --- the state of the cluster
@@ -126,7 +126,7 @@ void HarmlessWorld::run_until(std::int64_t limit_ms, const std::function<std::op
     const auto why = why_not();
     if (!why) return;
     if (clock_.now_ns() >= until_ns) return judge_.report("H5: after " + std::to_string(limit_ms) + " ms, " + *why);
-    run_for(between_looks_ms);
+    run_for(poll_interval_ms);
   }
 }
 

@@ -90,7 +90,7 @@ void LostWorld::check_alarm() {
   for (const auto& broker : observers_) broker->start();
   run_for(alarm_limit_ms);
   std::string_view seen = "no alarm needed";
-  for (int look = 0; look < 50 && !violation_; ++look) {
+  for (int poll = 0; poll < 50 && !violation_; ++poll) {
     const Machine* leader = active_controller();
     bool has_alarm = false, has_conflict = false;
     for (const auto& voter : machines_) {

@@ -9,7 +9,7 @@ namespace {
 
 // The longest faults end after 11 s, and an alarm about a stopped broker after 10 s.
 constexpr std::int64_t longest_wait_ms = 60'000;
-constexpr std::int64_t between_looks_ms = 250;
+constexpr std::int64_t poll_interval_ms = 250;
 
 }  // namespace
 
@@ -94,9 +94,9 @@ std::string ProcedureWorld::what_is_amiss(Offset end) const {
 
 void ProcedureWorld::await(const std::function<std::string()>& obstacle) {
   std::string last = obstacle();
-  for (std::int64_t waited_ms = 0; !last.empty() && !violation_; waited_ms += between_looks_ms) {
+  for (std::int64_t waited_ms = 0; !last.empty() && !violation_; waited_ms += poll_interval_ms) {
     if (waited_ms > longest_wait_ms) return report("G4: " + last);
-    run_for(between_looks_ms);
+    run_for(poll_interval_ms);
     last = obstacle();
   }
 }
