@@ -46,7 +46,7 @@ def chosen_program(parser: argparse.ArgumentParser, options: argparse.Namespace)
 
 
 def made_by(*command: object) -> bytes:
-    """The name of the output file becomes the last word of the command."""
+    """The name of the output file becomes the last argument of the command."""
     with tempfile.TemporaryDirectory() as folder:
         systems.output_of(*command, f"{folder}/result")
         return pathlib.Path(folder, "result").read_bytes()

@@ -46,11 +46,11 @@ class Command(NamedTuple):
         return [flag for term, _ in self.section("Options") if re.match(pattern, term) for flag in re.sub(r"\{.*?\}", "", term).split()[0].split(",")]
 
 
-def read_commands(program: pathlib.Path, *words: str) -> Iterator[Command]:
-    command = Command(" ".join(["hayward", *words]), ask(program, *words, "--help"))
+def read_commands(program: pathlib.Path, *arguments: str) -> Iterator[Command]:
+    command = Command(" ".join(["hayward", *arguments]), ask(program, *arguments, "--help"))
     yield command
-    for word in command.below():
-        yield from read_commands(program, *words, word)
+    for argument in command.below():
+        yield from read_commands(program, *arguments, argument)
 
 
 def completion(template: str, commands: list[Command]) -> str:

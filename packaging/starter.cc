@@ -26,13 +26,13 @@ int main(int argc, char** argv) {
   for (int level = 0; level < 2 && !folder.empty(); ++level) folder.resize(folder.rfind('/'));
   const std::string loader = folder + "/lib/hayward", program = folder + "/libexec/hayward";
   // Unlike LD_LIBRARY_PATH, the option does not reach other programs. With $ORIGIN, the folder may contain a colon.
-  std::vector<const char*> words{argv[0], "--library-path", "$ORIGIN/../lib", "--argv0", argv[0], program.c_str()};
-  words.insert(words.end(), argv + 1, argv + argc + 1);
+  std::vector<const char*> arguments{argv[0], "--library-path", "$ORIGIN/../lib", "--argv0", argv[0], program.c_str()};
+  arguments.insert(arguments.end(), argv + 1, argv + argc + 1);
   ::setenv("HAYWARD_ARCHIVE", folder.c_str(), 1);
   // The host's libraries need the host's C library, and those that they depend on.
   if (const char* libraries = std::getenv("LD_PRELOAD")) ::setenv("HAYWARD_JAVA_PRELOAD", libraries, 1);
   ::unsetenv("LD_PRELOAD");
-  ::execv(loader.c_str(), const_cast<char* const*>(words.data()));
+  ::execv(loader.c_str(), const_cast<char* const*>(arguments.data()));
   std::fprintf(stderr,
                "hayward: cannot run %s: %s. Keep the folder of the archive whole, and link to its bin/hayward\n",
                loader.c_str(), std::strerror(errno));

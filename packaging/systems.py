@@ -16,7 +16,7 @@ ARM64_PACKAGES = ("libstdc++-12-dev liburing-dev libmimalloc-dev libsimdjson-dev
 
 
 def output_of(*command: object) -> str:
-    return subprocess.check_output([str(word) for word in command], text=True)
+    return subprocess.check_output([str(argument) for argument in command], text=True)
 
 
 def require_supported() -> None:
@@ -73,9 +73,9 @@ def of_program(program: pathlib.Path) -> System:
     return for_machine(ELF_MACHINES.get(int.from_bytes(header[18:], "little"), "another machine"))
 
 
-def ask(program: pathlib.Path, *words: str) -> str:
+def ask(program: pathlib.Path, *arguments: str) -> str:
     """Runs the program, under the emulator if it needs one."""
-    return output_of(*of_program(program).emulator, program, *words)
+    return output_of(*of_program(program).emulator, program, *arguments)
 
 
 def unpack_arm64_packages(root: pathlib.Path) -> None:

@@ -96,10 +96,10 @@ int run_hayward(const std::vector<std::string>& given) {
 }
 
 // As in Kafka, every error has exit code 1.
-int run_as_java(const std::string& called, const std::vector<std::string>& words) {
-  auto command = launcher::take_java_command(words);
-  if (!command) return launcher::become_real_java(words);
-  if (command->needs_jvm) return launcher::become_jvm_of_node(called, *command, words);
+int run_as_java(const std::string& called, const std::vector<std::string>& arguments) {
+  auto command = launcher::take_java_command(arguments);
+  if (!command) return launcher::become_real_java(arguments);
+  if (command->needs_jvm) return launcher::become_jvm_of_node(called, *command, arguments);
   launcher::find_files_for_archive();
   hayward::key_store::fips_mode();
   if (command->is_server) launcher::keep_metrics_port(command->settings);

@@ -65,7 +65,7 @@ class Floor(processes.Process):
         self.client_file = None  # no TLS, so clients need no settings file
         self.port = processes.free_port()
         self.bootstrap = f"127.0.0.1:{self.port}"
-        self.arguments = ["--log", folder / "appended", *(word for follower in followers for word in ("--follower", follower.port))]
+        self.arguments = ["--log", folder / "appended", *(argument for follower in followers for argument in ("--follower", follower.port))]
         if tls:
             self.arguments += ["--keystore", tls["ssl.keystore.location"], "--truststore", tls["ssl.truststore.location"]]
 

@@ -38,12 +38,12 @@ def run_until(exit_code, case, *arguments, **options):
 
 
 class Command(Process):
-    def __init__(self, folder, words):
+    def __init__(self, folder, arguments):
         super().__init__("command", folder)
-        self.words = words
+        self.arguments = arguments
 
     def command(self):
-        return [str(HAYWARD), *map(str, self.words)]
+        return [str(HAYWARD), *map(str, self.arguments)]
 
     def keys_of_line(self, text, path):
         """Waits for a whole line of JSON with this text."""
@@ -52,9 +52,9 @@ class Command(Process):
 
 
 @contextlib.contextmanager
-def running(folder, *words, **variables):
+def running(folder, *arguments, **variables):
     """Starts a command that runs until it gets a signal."""
-    command = Command(folder, words).start(env={**os.environ, **variables})
+    command = Command(folder, arguments).start(env={**os.environ, **variables})
     try:
         yield command
     finally:

@@ -70,11 +70,11 @@ class Child(subprocess.Popen):
         return code
 
     @property
-    def words(self):
-        return [os.fsdecode(word) for word in (self.args if isinstance(self.args, (list, tuple)) else [self.args])]
+    def arguments(self):
+        return [os.fsdecode(argument) for argument in (self.args if isinstance(self.args, (list, tuple)) else [self.args])]
 
     def names_hayward(self):
-        return any(word.endswith("/hayward") for word in self.words)
+        return any(argument.endswith("/hayward") for argument in self.arguments)
 
     def has_ended_as_asked(self):
         code = self.returncode
@@ -91,7 +91,7 @@ class Child(subprocess.Popen):
         code, said = self.returncode, (self.last_words or "")[-3000:]
         how = f"exit code {code}" if code >= 0 else f"signal {-code} ({signal.strsignal(-code)})"
         text = said.decode(errors="replace") if isinstance(said, bytes) else said
-        return f"Nobody has asked process {self.pid} to end with {how}: {shlex.join(self.words)[:1000]}\n{text}"
+        return f"Nobody has asked process {self.pid} to end with {how}: {shlex.join(self.arguments)[:1000]}\n{text}"
 
 
 def pids_of_hayward():

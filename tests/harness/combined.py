@@ -17,11 +17,11 @@ from tests.harness.trio import BROKER, Trio, knows
 ALIAS = 1_000_000_000
 
 
-def write_start_script(kafka, words):
+def write_start_script(kafka, arguments):
     """Like Kafka's own script, this runs $JAVA_HOME/bin/java with options, a class, and its own arguments."""
     script = kafka / "bin/kafka-server-start.sh"
     script.parent.mkdir(parents=True, exist_ok=True)
-    script.write_text(f'#!/bin/sh\nexec "${{JAVA_HOME:+$JAVA_HOME/bin/}}java" {shlex.join(map(str, words))} "$@"\n')
+    script.write_text(f'#!/bin/sh\nexec "${{JAVA_HOME:+$JAVA_HOME/bin/}}java" {shlex.join(map(str, arguments))} "$@"\n')
     script.chmod(0o755)
 
 
@@ -65,18 +65,18 @@ class CombinedNode(Broker):
 
     def format(self, jvm, *flags):
         """With the tool of the node's release, because older ones do not find all that a newer one writes."""
-        words = ["format", "-t", CLUSTER_ID, "-c", self.config, *flags]
+        arguments = ["format", "-t", CLUSTER_ID, "-c", self.config, *flags]
         if jvm.version == self.version:
-            jvm.tool("storage", *words)
+            jvm.tool("storage", *arguments)
         else:
-            subprocess.run(kafka_jars.java(jvm.tools["storage"], *words, version=self.version), check=True, timeout=120)
+            subprocess.run(kafka_jars.java(jvm.tools["storage"], *arguments, version=self.version), check=True, timeout=120)
         return self
 
     def command(self):
-        words = [*self.options, *super().command()[1:-1]]
+        arguments = [*self.options, *super().command()[1:-1]]
         if self.overlay:
-            words[words.index("-cp") + 1] = f"{self.overlay}:{words[words.index('-cp') + 1]}"
-        write_start_script(self.folder, words)
+            arguments[arguments.index("-cp") + 1] = f"{self.overlay}:{arguments[arguments.index('-cp') + 1]}"
+        write_start_script(self.folder, arguments)
         step = "start-combined" if self.kind == "hayward" else "start-java"
         return command_of_step(step, ARCHIVE=self.archive, KAFKA=self.folder, CONFIG=self.config)
 

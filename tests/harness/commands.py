@@ -27,7 +27,7 @@ def warnings_in(log: str) -> list[str]:
 
 @contextlib.contextmanager
 def network_namespace() -> Iterator[list[str]]:
-    """The words that run a command in a network namespace, where the default address belongs to the test."""
+    """The arguments that run a command in a network namespace, where the default address belongs to the test."""
     keeper = subprocess.Popen(["unshare", "--map-root-user", "--net", "sh", "-c", "ip link set lo up && echo ready && exec cat"],
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     with keeper:
@@ -36,7 +36,7 @@ def network_namespace() -> Iterator[list[str]]:
 
 
 def on_small_disk(folder: pathlib.Path) -> list[str]:
-    """The words before a command that gets a copy of `folder` on a file system of 64 MiB, in a mount namespace of its own."""
+    """The arguments before a command that gets a copy of `folder` on a file system of 64 MiB, in a mount namespace of its own."""
     folder.mkdir(parents=True, exist_ok=True)
     return ["unshare", "-rm", "sh", "-ec", 'cd "$0"; mount -t tmpfs -o size=64m none "$0"; cp -r . "$0"; cd /; exec "$@"', str(folder)]
 
@@ -47,7 +47,7 @@ def container_variables(settings: dict[str, Any]) -> dict[str, str]:
 
 
 def run(*arguments: Any, inside: Sequence[str] = (), cwd: pathlib.Path | None = None, **variables: Any) -> subprocess.CompletedProcess[str]:
-    """The words of `inside` are put before the command, and `variables` are added to its environment."""
+    """The arguments of `inside` are put before the command, and `variables` are added to its environment."""
     environment = {**os.environ, **{name: str(value) for name, value in variables.items()}}
     done = subprocess.run([*inside, str(HAYWARD), *map(str, arguments)], env=environment, cwd=cwd, stdin=subprocess.DEVNULL,
                           capture_output=True, text=True, timeout=180)

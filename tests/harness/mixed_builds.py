@@ -6,7 +6,7 @@ from tests.harness.topic_writer import TopicWriter
 
 
 def quorum_of(cluster, jvm, kinds, programs, **options):
-    """`programs` has the words that start each kind other than "hayward" and Java's."""
+    """`programs` has the arguments that start each kind other than "hayward" and Java's."""
     def make(kind, folder, **more):
         node = quorum.make("hayward" if kind in programs else kind, folder, **more)
         if kind in programs:

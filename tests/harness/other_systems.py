@@ -15,7 +15,7 @@ CONTAINER_LIMITS = ("--ulimit", "nofile=4096:4096", "--ulimit", "nproc=4096:4096
 
 
 def run(*command, timeout=3600, **options):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=timeout, **options)
+    done = subprocess.run([str(argument) for argument in command], capture_output=True, text=True, timeout=timeout, **options)
     assert done.returncode == 0, f"{command}: exit {done.returncode}\n{done.stdout[-4000:]}{done.stderr[-4000:]}"
     return done.stdout
 

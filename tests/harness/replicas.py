@@ -17,10 +17,10 @@ GOALS = ("drain", "fill", "racks", "factor")
 CHANGING_REQUESTS = (34, 43, 44, 45)  # AlterReplicaLogDirs, ElectLeaders, IncrementalAlterConfigs, AlterPartitionReassignments
 
 
-def disk_flags(folder, words):
+def disk_flags(folder, arguments):
     """Real brokers report the disk of the machine, and the tests must also pass where that is nearly full."""
     disk = shutil.disk_usage(folder)
-    return ["--max-disk-percent", "100"] if words[0] in GOALS and "--max-disk-percent" not in words and disk.free < disk.total / 4 else []
+    return ["--max-disk-percent", "100"] if arguments[0] in GOALS and "--max-disk-percent" not in arguments and disk.free < disk.total / 4 else []
 
 
 class Replicas:
@@ -28,9 +28,9 @@ class Replicas:
         self.jvm, self.bootstrap, self.folder = jvm, bootstrap, folder
 
     def arguments(self, command):
-        words = shlex.split(command)
-        address = [] if "--bootstrap-server" in words else ["--bootstrap-server", self.bootstrap]
-        return ["replicas", *words, *disk_flags(self.folder, words), *address, *([] if words[0] == "status" else ["--yes"])]
+        arguments = shlex.split(command)
+        address = [] if "--bootstrap-server" in arguments else ["--bootstrap-server", self.bootstrap]
+        return ["replicas", *arguments, *disk_flags(self.folder, arguments), *address, *([] if arguments[0] == "status" else ["--yes"])]
 
     def __call__(self, command, code=0):
         """Returns all that the command prints."""
@@ -50,11 +50,11 @@ class Replicas:
         """Runs a step of the guide at a terminal, where the operator types yes. Returns what Hayward's commands print."""
         script = re.sub(r"\$(\w+)", lambda name: str({"BROKERS": self.bootstrap, **variables}[name[1]]), STEPS[step].replace("\\\n", ""))
         printed = ""
-        for program, *words in map(shlex.split, script.splitlines()):
+        for program, *arguments in map(shlex.split, script.splitlines()):
             if program != "hayward":
-                self.jvm.tool(program.removeprefix("kafka-").removesuffix(".sh"), *words)
+                self.jvm.tool(program.removeprefix("kafka-").removesuffix(".sh"), *arguments)
                 continue
-            done = at_terminal(self.folder, shlex.join([program, *words, *disk_flags(self.folder, words[1:])]), "yes")
+            done = at_terminal(self.folder, shlex.join([program, *arguments, *disk_flags(self.folder, arguments[1:])]), "yes")
             assert done.returncode == 0, done
             printed += done.stdout
         assert_plain_words(printed)

@@ -28,7 +28,7 @@ def fingerprint(folder):
 
 
 class Trial(Hayward):
-    """`folder` is one that all users may enter. The words of `inside` are put before `check` and before `run`. `tls` is the
+    """`folder` is one that all users may enter. The arguments of `inside` are put before `check` and before `run`. `tls` is the
     ssl.SSLContext of the client."""
 
     def __init__(self, folder):

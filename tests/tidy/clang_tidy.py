@@ -22,8 +22,8 @@ def fingerprint(root, unit, options, reported):
     if expanded.returncode != 0:
         return None
     included = b"\n".join(set(LINE_MARKER.findall(expanded.stdout)))  # the whole text is too large to search for each path
-    words = [*COMMAND, pathlib.Path(__file__).read_text(), *options, *(path for path in reported if path.encode() in included)]
-    parts = [subprocess.check_output([PROGRAM, "--version"]), (root / CONFIGURATION).read_bytes(), *map(str.encode, words), expanded.stdout]
+    arguments = [*COMMAND, pathlib.Path(__file__).read_text(), *options, *(path for path in reported if path.encode() in included)]
+    parts = [subprocess.check_output([PROGRAM, "--version"]), (root / CONFIGURATION).read_bytes(), *map(str.encode, arguments), expanded.stdout]
     return hashlib.sha256(b"\0".join(parts).replace(bytes(root), b"")).hexdigest()
 
 

@@ -64,7 +64,8 @@ def translation_units(build, files):
     """Yields (files, compiler options). The files stay in the groups of the build, because the headers take most of the time."""
     left, folders = {path for path in files if path.endswith(".cc")}, set()
     for entry in json.loads((build / "compile_commands.json").read_text()):
-        options = [word for word in shlex.split(entry["command"].replace("-isystem ", "-isystem")) if word.startswith(("-I", "-D", "-isystem"))]
+        options = [argument for argument in shlex.split(entry["command"].replace("-isystem ", "-isystem"))
+                   if argument.startswith(("-I", "-D", "-isystem"))]
         folders.update(option for option in options if not option.startswith("-D"))
         unit = pathlib.Path(entry["file"])
         sources = re.findall(r'#include "(.+)"', unit.read_text()) if unit.parent.name == "Unity" else [unit]

@@ -11,15 +11,15 @@
 namespace hayward::tools {
 namespace {
 
-int print_help(const CLI::App& app, const std::vector<std::string>& words) {
+int print_help(const CLI::App& app, const std::vector<std::string>& arguments) {
   const CLI::App* command = &app;
   std::string path;
-  for (const std::string& word : words) {
-    command = find_command(*command, word);
+  for (const std::string& argument : arguments) {
+    command = find_command(*command, argument);
     if (command == nullptr)
       return report_error(exit_usage,
-                          "expected a command (`hayward help" + path + "` lists them), found \"" + word + "\"");
-    path += " " + word;
+                          "expected a command (`hayward help" + path + "` lists them), found \"" + argument + "\"");
+    path += " " + argument;
   }
   // App::help() would print the help of the command that runs, which is this one.
   const std::string text = command->get_formatter()->make_help(command, "hayward" + path, CLI::AppFormatMode::Normal);
@@ -31,9 +31,9 @@ int print_help(const CLI::App& app, const std::vector<std::string>& words) {
 
 void add_help(CLI::App& app, Command& chosen) {
   auto* command = app.add_subcommand("help", "Explain a command, for example `hayward help quorum add`");
-  auto words = std::make_shared<std::vector<std::string>>();
-  command->add_option("command", *words, "the command to explain; without it, all commands are listed");
-  command->callback([&app, &chosen, words] { chosen = [&app, words] { return print_help(app, *words); }; });
+  auto arguments = std::make_shared<std::vector<std::string>>();
+  command->add_option("command", *arguments, "the command to explain; without it, all commands are listed");
+  command->callback([&app, &chosen, arguments] { chosen = [&app, arguments] { return print_help(app, *arguments); }; });
 }
 
 void add_version(CLI::App& app, Command& chosen) {

@@ -21,7 +21,7 @@
 #include "engine/base/secret_parts.h"
 #include "tools/server/config/server_config.h"
 #include "tools/server/launcher/archive.h"
-#include "tools/server/launcher/java_words.h"
+#include "tools/server/launcher/java_arguments.h"
 #include "tools/server/launcher/own_files.h"
 #include "tools/server/process/other_processes.h"
 
@@ -109,26 +109,26 @@ bool continue_in_background() {
   return true;
 }
 
-// Kafka's stop script, like many others, finds a server by these words in the output of `ps`.
-const Arguments words_for_ps = {"java", launcher::server_class};
+// Kafka's stop script, like many others, finds a server by these arguments in the output of `ps`.
+const Arguments arguments_for_ps = {"java", launcher::server_class};
 
-// Removes those words from the front of the arguments, and returns whether they were there.
-bool take_words_for_ps(Arguments& arguments) {
-  if (std::ranges::mismatch(words_for_ps, arguments).in1 != words_for_ps.end()) return false;
-  arguments.erase(arguments.begin(), arguments.begin() + std::ssize(words_for_ps));
+// Removes them from the front of the arguments, and returns whether they were there.
+bool take_arguments_for_ps(Arguments& arguments) {
+  if (std::ranges::mismatch(arguments_for_ps, arguments).in1 != arguments_for_ps.end()) return false;
+  arguments.erase(arguments.begin(), arguments.begin() + std::ssize(arguments_for_ps));
   return true;
 }
 
 // If this fails, the controller still runs, and our own stop script finds it.
-void restart_with_words_for_ps(const std::string& called, Arguments arguments) {
-  arguments.insert(arguments.begin(), words_for_ps.begin(), words_for_ps.end());
+void restart_with_arguments_for_ps(const std::string& called, Arguments arguments) {
+  arguments.insert(arguments.begin(), arguments_for_ps.begin(), arguments_for_ps.end());
   arguments.insert(arguments.begin(), called);
   const bool is_archive = std::getenv(launcher::archive_variable) != nullptr;
   launcher::replace_process(is_archive ? launcher::own_program() : started_path(), std::move(arguments));
 }
 
 int server_start(const std::string& called, Arguments arguments, const RunHayward& run) {
-  if (!take_words_for_ps(arguments)) restart_with_words_for_ps(called, arguments);
+  if (!take_arguments_for_ps(arguments)) restart_with_arguments_for_ps(called, arguments);
   const bool background = !arguments.empty() && arguments[0] == "-daemon";
   if (background) arguments.erase(arguments.begin());
   if (arguments.empty()) return fail("USAGE: " + called + " [-daemon] server.properties [--override property=value]*");
@@ -142,7 +142,7 @@ int server_start(const std::string& called, Arguments arguments, const RunHaywar
 // --- kafka-server-stop
 
 Arguments command_line(const fs::path& process) {
-  Arguments words = words_in_proc(process / "cmdline");
+  Arguments words = arguments_in_proc(process / "cmdline");
   // The movable archive runs the program through a loader, whose five arguments come first (packaging/starter.cc).
   if (words.size() > 5 && words[1] == "--library-path") words.erase(words.begin() + 1, words.begin() + 6);
   return words;
@@ -156,11 +156,13 @@ std::optional<fs::path> config_of_controller(const fs::path& process, const std:
   Arguments words = command_line(process);
   if (error || words.size() < 2) return std::nullopt;
   Arguments arguments(words.begin() + 1, words.end());
-  const launcher::JavaWords java = launcher::read_java_words(arguments);
+  const launcher::JavaArguments java = launcher::parse_java_arguments(arguments);
   const bool is_launched = running == program || (running == "java" && java.has_own_class);
-  if (is_launched && java.main_class == launcher::server_class && !java.arguments.empty()) return java.arguments[0];
+  if (is_launched && java.main_class == launcher::server_class && !java.class_arguments.empty())
+    return java.class_arguments[0];
   if (running != program) return std::nullopt;
-  if (take_words_for_ps(arguments)) words.erase(words.begin() + 1, words.begin() + 1 + std::ssize(words_for_ps));
+  if (take_arguments_for_ps(arguments))
+    words.erase(words.begin() + 1, words.begin() + 1 + std::ssize(arguments_for_ps));
   const bool start = fs::path(words[0]).filename().string().starts_with(start_name);
   if (!start && words[1] == "container") return fs::path();
   if (!start && words[1] != "run") return std::nullopt;

@@ -58,10 +58,10 @@ def java(version):
 def librdkafka(version):
     def build(folder):
         run("gcc", "-O1", "-Wall", "-pthread", "-o", folder / "application", SOURCES / "librdkafka/application.c", "-lrdkafka")
-    words = ["env", f"LD_LIBRARY_PATH={old_consumers.library_path(version)}", str(built("librdkafka", build) / "application")]
-    loaded = run(*words).strip()
-    assert loaded == version, f"expected librdkafka {version}, but {words} loads {loaded}"
-    return words
+    arguments = ["env", f"LD_LIBRARY_PATH={old_consumers.library_path(version)}", str(built("librdkafka", build) / "application")]
+    loaded = run(*arguments).strip()
+    assert loaded == version, f"expected librdkafka {version}, but {arguments} loads {loaded}"
+    return arguments
 
 
 def go_compiler():
@@ -102,5 +102,5 @@ NAMES = tuple(COMMANDS)
 
 
 def command(name: str) -> list[str]:
-    """The words that start an application. The first call downloads and builds it. Later calls need no network."""
+    """The arguments that start an application. The first call downloads and builds it. Later calls need no network."""
     return COMMANDS[name]()

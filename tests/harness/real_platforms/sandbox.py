@@ -93,12 +93,12 @@ def remove_cgroup(cgroup):
 class Daemon(Process):
     is_hayward = False
 
-    def __init__(self, name, folder, words):
+    def __init__(self, name, folder, arguments):
         super().__init__(name, folder)
-        self.words = [str(word) for word in words]
+        self.arguments = [str(argument) for argument in arguments]
 
     def command(self):
-        return self.words
+        return self.arguments
 
 
 class Sandbox(contextlib.ExitStack):
@@ -153,7 +153,7 @@ class Sandbox(contextlib.ExitStack):
         return ["sh", "-e", str(script)]
 
     def inside(self, pid=None):
-        """The words before a command that runs in the sandbox, or in the namespaces of the process `pid` there."""
+        """The arguments before a command that runs in the sandbox, or in the namespaces of the process `pid` there."""
         # In cgroup v2, a cgroup whose children have controllers cannot have processes. So a guest's cgroup is left to the guest.
         hierarchies = [name for name in self.cgroups if name or not pid]
         return [*self._in_cgroups(hierarchies), *self.clean_environment, "nsenter", f"--target={pid or self.pid}", "--all"]

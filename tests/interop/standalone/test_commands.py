@@ -36,12 +36,12 @@ NAME_THEIR_CLUSTER = ("quorum may-stop", "quorum add", "quorum remove", "quorum 
 SHORT_SESSIONS = {"broker.session.timeout.ms": 100}
 
 
-def words(command):
+def arguments_of(command):
     return (*command.split(), *COMMANDS[command][0])
 
 
 def reach(command, *flags, **options):
-    return run_until(*COMMANDS[command][1:], *words(command), *flags, **options)
+    return run_until(*COMMANDS[command][1:], *arguments_of(command), *flags, **options)
 
 
 def with_login(cluster, settings):
@@ -59,8 +59,8 @@ def with_login(cluster, settings):
 
 @pytest.fixture
 def own_network():
-    with network_namespace() as words:
-        yield words
+    with network_namespace() as arguments:
+        yield arguments
 
 
 def test_the_help_of_all_commands_has_the_same_flags_for_the_address():
@@ -118,8 +118,9 @@ def test_the_variables_count_unless_a_flag_is_given(cluster, tmp_path):
         given = reach(command, "--bootstrap-controller", address, "--command-config", config, cwd=tmp_path,
                       HAYWARD_CONTROLLER=dead, HAYWARD_COMMAND_CONFIG="missing")
         assert "HAYWARD_" not in given.stderr, given
-        run_until(4, "The address is from HAYWARD_CONTROLLER", *words(command), "--timeout-ms", 50, cwd=tmp_path, HAYWARD_CONTROLLER=dead)
-        run_until(2, "HAYWARD_COMMAND_CONFIG missing", *words(command), cwd=tmp_path, HAYWARD_CONTROLLER=dead, HAYWARD_COMMAND_CONFIG="missing")
+        run_until(4, "The address is from HAYWARD_CONTROLLER", *arguments_of(command), "--timeout-ms", 50, cwd=tmp_path, HAYWARD_CONTROLLER=dead)
+        run_until(2, "HAYWARD_COMMAND_CONFIG missing", *arguments_of(command),
+                  cwd=tmp_path, HAYWARD_CONTROLLER=dead, HAYWARD_COMMAND_CONFIG="missing")
 
 
 def test_a_dead_and_a_hanging_address_are_skipped(cluster, tmp_path):
@@ -133,13 +134,13 @@ def test_a_dead_and_a_hanging_address_are_skipped(cluster, tmp_path):
 def test_all_commands_have_the_same_default_address(cluster, tmp_path, own_network):
     options = {"inside": own_network, "cwd": tmp_path, "HAYWARD_CONTROLLER": "", "HAYWARD_COMMAND_CONFIG": ""}
     for command in COMMANDS:
-        failed = run_until(4, "127.0.0.1:9093: ", *words(command), "--timeout-ms", 50, **options)
+        failed = run_until(4, "127.0.0.1:9093: ", *arguments_of(command), "--timeout-ms", 50, **options)
         assert "The address is the default; name another with --controller or HAYWARD_CONTROLLER" in failed.stderr
     cluster.hayward(start=False, port=9093, inside=own_network, settings=SHORT_SESSIONS).start()
     for command in COMMANDS:
         assert ("The address is the default" in reach(command, **options).stderr) == (command in NAME_THEIR_CLUSTER)
         # The variable of a script is not set.
-        run_until(2, "--controller: expected host:port", *words(command), "--controller", "", **options)
+        run_until(2, "--controller: expected host:port", *arguments_of(command), "--controller", "", **options)
     run_until(2, "--from: expected a directory", "explain", "orders", "--from", "", **options)
 
 
@@ -173,7 +174,7 @@ def test_load_refuses_a_real_cluster_whose_address_is_from_a_file(cluster, own_n
     assert node.stop() == 0
     node.inside = own_network
     node.start()
-    run_until(2, f"expected a test cluster in {node.config}, found one with broker 1", *words("load"), "--command-config", node.config,
+    run_until(2, f"expected a test cluster in {node.config}, found one with broker 1", *arguments_of("load"), "--command-config", node.config,
               inside=own_network)
 
 
@@ -199,7 +200,7 @@ def test_an_inherited_address_does_no_harm(cluster):
         run_until(0, "3000 (directory", "quorum", "add", flag, node.config, **inherited)
     run_until(2, "--command-config missing", "quorum", "status", "--co", "missing", **inherited)
 
-    run_until(2, "expected a test cluster in HAYWARD_CONTROLLER, found one with broker 1", *words("load"), **inherited)
+    run_until(2, "expected a test cluster in HAYWARD_CONTROLLER, found one with broker 1", *arguments_of("load"), **inherited)
     run_until(0, "brokers:   1\n", "status", **inherited)
     assert "warning: the cluster has 1 real broker" in reach("load", "--controller", node.bootstrap, **inherited).stderr
 

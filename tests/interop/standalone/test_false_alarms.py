@@ -96,8 +96,8 @@ class Fetchers(threading.Thread):
 def test_fetches_beyond_the_end_of_the_log_do_not_block_healthy_brokers(with_brokers):
     quorum = with_brokers(["hayward"] * 3)
 
-    def command(*words):
-        return hayward("quorum", *words, "--bootstrap-controller", quorum.bootstrap)
+    def command(*arguments):
+        return hayward("quorum", *arguments, "--bootstrap-controller", quorum.bootstrap)
 
     def may_stop(broker):
         return command("may-stop", broker, "--broker", "--cluster-id", CLUSTER_ID)

@@ -60,23 +60,23 @@ class Sweep:
         self.leaks += [f"{source}: {line}" for line in text.splitlines() if MARK.lower() in line.lower()]
         return text
 
-    def run(self, *words, program=HAYWARD, **variables):
+    def run(self, *arguments, program=HAYWARD, **variables):
         environment = {**os.environ, "HAYWARD_CONTROLLER": self.closed, "HAYWARD_BOOTSTRAP_SERVER": self.closed, **variables}
-        done = subprocess.run([program, *map(str, words)], env=environment, cwd=self.folder, stdin=subprocess.DEVNULL,
+        done = subprocess.run([program, *map(str, arguments)], env=environment, cwd=self.folder, stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=120)
         assert 0 <= done.returncode <= 4, done
-        return self.search(words[0], done.stdout + done.stderr)
+        return self.search(arguments[0], done.stdout + done.stderr)
 
     def file(self, settings, more=""):
         path = self.folder / "sweep.properties"
         path.write_text(lines(settings) + more)
         return path
 
-    def check(self, settings, *words, more="", **variables):
-        return self.run("check", "--skip-voters", "-c", self.file({**self.node.settings, **settings}, more), *words, **variables)
+    def check(self, settings, *arguments, more="", **variables):
+        return self.run("check", "--skip-voters", "-c", self.file({**self.node.settings, **settings}, more), *arguments, **variables)
 
-    def ask(self, settings, *words, **variables):
-        return self.run(*words, "--command-config", self.file({**self.client, **settings}), **variables)
+    def ask(self, settings, *arguments, **variables):
+        return self.run(*arguments, "--command-config", self.file({**self.client, **settings}), **variables)
 
     def assert_no_leaks(self):
         assert not self.leaks, "\n".join(self.leaks)
@@ -163,8 +163,8 @@ def test_mistyped_lines(sweep):
     for start in ("plugin.key=" + PEM.replace("\n", " ") + " ", '"'):
         assert "without a known key" in sweep.check({}, more=f"{start}-----BEGIN KEY-----\n{BASE64} {BASE64}\n")
     sweep.check({}, more=f"ssl.keystore.location={sweep.store}\\\nssl.key.password={PASSWORD}")
-    for words in ([f"ssl.key.password{sign}{PASSWORD}"] for sign in (":", " ", "")):
-        assert "expected key=value" in sweep.check({}, "--override", *words)
+    for arguments in ([f"ssl.key.password{sign}{PASSWORD}"] for sign in (":", " ", "")):
+        assert "expected key=value" in sweep.check({}, "--override", *arguments)
     for rest in (PASSWORD, f"={PASSWORD}", f"{MARK}.x", f"{MARK}=", f"{MARK}=="):
         sweep.check({}, "--override", "ssl.key.password=", rest)
     sweep.assert_no_leaks()
@@ -209,11 +209,11 @@ def test_the_options_of_a_kerberos_login(sweep):
 def test_kafkas_scripts(sweep):
     for form in sweep.forms:
         wrong = sweep.file({**sweep.node.settings, "node.id": form, "ssl.keystore.location": form})
-        for script, *words in (["kafka-server-start.sh", wrong], ["kafka-server-start.sh", sweep.node.config, "--override", f"node.id={form}"],
-                               ["kafka-server-start.sh", sweep.node.config, "--overide", f"ssl.key.password={PASSWORD}"],
-                               ["kafka-server-start.sh", form], ["kafka-storage.sh", "info", "-c", wrong],
-                               ["kafka-storage.sh", "format", "-t", CLUSTER_ID, "-c", sweep.node.config, "-s", "-S", form]):
-            assert "[hidden]" in sweep.run(*words, program=HAYWARD.with_name(script)), words
+        for script, *arguments in (["kafka-server-start.sh", wrong], ["kafka-server-start.sh", sweep.node.config, "--override", f"node.id={form}"],
+                                   ["kafka-server-start.sh", sweep.node.config, "--overide", f"ssl.key.password={PASSWORD}"],
+                                   ["kafka-server-start.sh", form], ["kafka-storage.sh", "info", "-c", wrong],
+                                   ["kafka-storage.sh", "format", "-t", CLUSTER_ID, "-c", sweep.node.config, "-s", "-S", form]):
+            assert "[hidden]" in sweep.run(*arguments, program=HAYWARD.with_name(script)), arguments
     sweep.assert_no_leaks()
 
 
@@ -236,7 +236,7 @@ def test_every_flag(sweep):
         if "Subcommands:" in text:
             continue
         flags = re.findall(r"^  (?:-\w,)?(--[\w-]+)\S* (?!Excludes|Needs)[^ \n]", text, re.M)
-        operands = ["1" for word in re.search(r"Usage: .*\[OPTIONS\](.*)", text)[1].split() if "[" not in word]
+        operands = ["1" for argument in re.search(r"Usage: .*\[OPTIONS\](.*)", text)[1].split() if "[" not in argument]
         usual = {"--config": sweep.node.config, "--timeout-ms": 1, **({"--cluster-id": CLUSTER_ID} if command == ["format"] else {})}
         switches = [flag for flag in ("--json", "--dry-run", "--skip-voters") if f"  {flag}  " in text]
         assert "[hidden]" in sweep.run(*command, *operands, "--pasword", PASSWORD, f"--pw={MARK}a", *(

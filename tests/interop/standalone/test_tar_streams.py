@@ -66,8 +66,8 @@ def pack(directory):
     return subprocess.check_output([HAYWARD, "pack", directory], timeout=120)
 
 
-def tar(folder, *words):
-    return subprocess.check_output(["tar", "-cf", "-", "-C", folder, *words], timeout=120)
+def tar(folder, *arguments):
+    return subprocess.check_output(["tar", "-cf", "-", "-C", folder, *arguments], timeout=120)
 
 
 def entries(archive):

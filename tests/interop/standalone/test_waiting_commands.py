@@ -39,8 +39,8 @@ def test_each_command_names_the_address_long_before_its_timeout(tmp_path: pathli
         checked = voter_file(tmp_path / "checked.properties", closed[0], [address, closed[1]])
         assert run("format", "-t", CLUSTER_ID, "-c", checked).returncode == 0
         commands = [
-            *(f"replicas {words} --bootstrap-server {address}" for words in OF_BROKERS),
-            *(f"{words} --controller {address}" for words in OF_CONTROLLERS),
+            *(f"replicas {arguments} --bootstrap-server {address}" for arguments in OF_BROKERS),
+            *(f"{arguments} --controller {address}" for arguments in OF_CONTROLLERS),
             f"check -c {checked}",
             f"quorum refill -c {voter_file(tmp_path / 'stopped.properties', closed[2], [address, closed[1]])}",
             f"quorum refill -c {voter_file(tmp_path / 'running.properties', address, closed[:2])}"]

@@ -24,20 +24,20 @@ def expect(done, code, *texts):
 def test_a_new_node_is_refused_and_a_formatted_one_is_warned(cluster, key, value, cure):
     node = cluster.hayward(start=False, format=False, settings={"controller.quorum.voters": "3000@127.0.0.1:9093"})
     right, wrong = node.settings, {**node.settings, key: value}
-    words = ["format", "--ignore-formatted", "-t", CLUSTER_ID, "-c", node.config]
+    arguments = ["format", "--ignore-formatted", "-t", CLUSTER_ID, "-c", node.config]
     storage, container = HAYWARD.with_name("kafka-storage.sh"), ["env", *variables(node.port, wrong), HAYWARD, "container"]
     write_properties(node.config, wrong)
-    expect(run(HAYWARD, *words), 2, key, f'"{value}"', cure)
-    expect(run(storage, *words), 1, cure)
+    expect(run(HAYWARD, *arguments), 2, key, f'"{value}"', cure)
+    expect(run(storage, *arguments), 1, cure)
     expect(run(*container), 2, cure)
     assert not node.data.exists()
 
     write_properties(node.config, right)
-    expect(run(HAYWARD, *words), 0)
+    expect(run(HAYWARD, *arguments), 0)
     write_properties(node.config, wrong)
     expect(run(HAYWARD, "check", "-c", node.config), 2, f'"{value}"', cure)
     for program in HAYWARD, storage:
-        expect(run(program, *words), 0, "warning", cure)
+        expect(run(program, *arguments), 0, "warning", cure)
     for command in node.command(), container:
         node.command, since = lambda: command, len(node.log())
         node.start().wait_for_log("active controller", since=since)
@@ -46,11 +46,11 @@ def test_a_new_node_is_refused_and_a_formatted_one_is_warned(cluster, key, value
 
 def test_the_hosts_of_the_first_voters_and_of_the_status_page(tmp_path):
     node = Hayward(tmp_path)
-    words = [HAYWARD, "format", "--ignore-formatted", "-t", CLUSTER_ID, "-c", node.config]
+    arguments = [HAYWARD, "format", "--ignore-formatted", "-t", CLUSTER_ID, "-c", node.config]
     for listener in "${HOST}:9404", "9404", "a:1,b:2":
         write_properties(node.config, {**node.settings, "hayward.http.listener": listener})
-        expect(run(*words, "--standalone"), 2, "hayward.http.listener", listener)
+        expect(run(*arguments, "--standalone"), 2, "hayward.http.listener", listener)
     write_properties(node.config, {**node.settings, "hayward.http.listener": "[::]:9404"})
-    expect(run(*words, "-I", f"3000@::1:9093:{DIRECTORY}"), 2, "in brackets")
-    expect(run(*words, "-I", f"3000@not_yet.invalid:9093:{DIRECTORY}"), 0)
-    expect(run(*words, "-I", f"3000@$HOST:9093:{DIRECTORY}"), 0, "warning", "variable")
+    expect(run(*arguments, "-I", f"3000@::1:9093:{DIRECTORY}"), 2, "in brackets")
+    expect(run(*arguments, "-I", f"3000@not_yet.invalid:9093:{DIRECTORY}"), 0)
+    expect(run(*arguments, "-I", f"3000@$HOST:9093:{DIRECTORY}"), 0, "warning", "variable")

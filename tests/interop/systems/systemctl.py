@@ -13,7 +13,7 @@ import subprocess
 import sys
 import time
 
-command, *names = [word.removesuffix(".service") for word in sys.argv[1:] if not word.startswith("-")]
+command, *names = [argument.removesuffix(".service") for argument in sys.argv[1:] if not argument.startswith("-")]
 for other in names[1:]:
     subprocess.run([sys.argv[0], command, other], check=True)
 NAME = names[0] if names else "hayward"
@@ -32,14 +32,14 @@ def active():
     return PID.exists() and pathlib.Path("/proc", PID.read_text()).exists()
 
 
-def supervise(words, **options):
+def supervise(arguments, **options):
     """Starts a service below a process that waits for it, and adds its exit code to ENDS. Returns the id of the service."""
     ours, theirs = os.pipe()
     if os.fork() == 0:
         os.setsid()
         for stream in range(3):
             os.dup2(LOG.fileno(), stream)
-        service = subprocess.Popen(words, stdin=subprocess.DEVNULL, **options)
+        service = subprocess.Popen(arguments, stdin=subprocess.DEVNULL, **options)
         os.write(theirs, str(service.pid).encode())
         os.closerange(3, 1024)
         end = os.waitid(os.P_PID, service.pid, os.WEXITED | os.WNOWAIT)  # it counts as active until the line is written
@@ -62,8 +62,8 @@ def start():
     options = {"user": user.pw_uid, "group": user.pw_gid, "extra_groups": [], "stdout": LOG, "stderr": LOG, "start_new_session": True}
     if unit["Type"] == "exec":
         variables = settings(pathlib.Path(unit["EnvironmentFile"]))
-        words = [string.Template(word).substitute(variables) for word in shlex.split(unit["ExecStart"])]
-        PID.write_text(str(supervise(words, **options, env=variables)))
+        arguments = [string.Template(argument).substitute(variables) for argument in shlex.split(unit["ExecStart"])]
+        PID.write_text(str(supervise(arguments, **options, env=variables)))
         return
     pid = supervise(shlex.split(unit["ExecStart"]), **options, env={
         **os.environ, "NOTIFY_SOCKET": "@hayward-test", "WATCHDOG_USEC": "200000"})

@@ -210,21 +210,21 @@ def test_the_links_of_the_installed_manual_work(unpacked):
     assert links.faults_of_installed_manual(unpacked / "share/doc/hayward") == []
 
 
-def complete(unpacked, shell, *words):
+def complete(unpacked, shell, *arguments):
     if shell == "bash":
         return run("bash", "-c", '. "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _hayward; echo "${COMPREPLY[@]}"',
-                   unpacked / "share/bash-completion/completions/hayward", *words).split()
+                   unpacked / "share/bash-completion/completions/hayward", *arguments).split()
     return run("zsh", "-fc", 'fpath=($0); words=("$@"); CURRENT=$#; compadd() { print "$@" }; _files() { : }; autoload _hayward; _hayward',
-               unpacked / "share/zsh/vendor-completions", *words).split()
+               unpacked / "share/zsh/vendor-completions", *arguments).split()
 
 
 @pytest.mark.parametrize("shell", ["bash", "zsh"])
 def test_every_command_and_flag_is_completed(unpacked, shell):
     for command, text in reference.help_texts():
-        words = command.split()
-        assert len(words) == 1 or words[-1] in complete(unpacked, shell, *words[:-1], words[-1][:2])
+        arguments = command.split()
+        assert len(arguments) == 1 or arguments[-1] in complete(unpacked, shell, *arguments[:-1], arguments[-1][:2])
         flags = ",".join(re.findall(r"^  (-[\w,-]+)", text.partition("Options:\n")[2].partition("\n\n")[0], re.M)).split(",")
-        assert set(flags) <= set(complete(unpacked, shell, *words, "-")), command
+        assert set(flags) <= set(complete(unpacked, shell, *arguments, "-")), command
     assert complete(unpacked, shell, "hayward", "run", "-c", "") == [], "the shell offers files"
 
 

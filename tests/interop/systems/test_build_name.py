@@ -21,8 +21,8 @@ target_link_libraries(small hayward_build_name)
 HEADER = "tools/server/process/build_name.h"
 
 
-def git(folder, *words):
-    return run("git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false", *words, cwd=folder).strip()
+def git(folder, *arguments):
+    return run("git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false", *arguments, cwd=folder).strip()
 
 
 def commit(folder):

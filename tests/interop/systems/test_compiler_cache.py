@@ -77,5 +77,6 @@ def commands(build, *options):
 def test_the_tests_change_no_command_of_the_product_and_only_one_file_knows_the_folder(tmp_path):
     product, everything = commands(tmp_path, "-DHAYWARD_TESTS=OFF"), commands(tmp_path, "-DHAYWARD_TESTS=ON")
     assert product < everything
-    knowing = [words[-1] for words in map(str.split, everything) if any(word.startswith("-D") and str(ROOT) in word for word in words)]
+    knowing = [arguments[-1] for arguments in map(str.split, everything)
+               if any(argument.startswith("-D") and str(ROOT) in argument for argument in arguments)]
     assert knowing == [str(ROOT / "tests/source_folder.cc")]

@@ -96,7 +96,7 @@ def test_the_files_can_be_copied_out_without_the_option_output(engine, exported,
     build, *others = (line.split()[1:] for line in script_of("Build with Docker or Podman", 1, "installing.md").splitlines())
     engine.build(build[1:])
     for command in others:
-        engine(*(tmp_path if word == "." else word for word in command))
+        engine(*(tmp_path if argument == "." else argument for argument in command))
     run("diff", "-r", exported, tmp_path / "dist")
 
 

@@ -22,7 +22,7 @@ SERVICE, BUDGET, STATEFUL_SET, BACKUP_SERVICE, BACKUP_SET = yaml.safe_load_all((
 
 def start(cluster, name, *command):
     process = Process(name, cluster.folder)
-    process.command = lambda: [str(word) for word in command]
+    process.command = lambda: [str(argument) for argument in command]
     cluster.started.append(process)
     return process.start()
 
@@ -45,7 +45,7 @@ class Engine:
     def backup(self, host, command, variables, volume):
         """Returns the directory of the backup."""
         assert command[0] == "hayward" and command[2].startswith(volume), "the data must outlive the container"
-        arguments = [self.map_text(host, word, volume) for word in command[1:]]
+        arguments = [self.map_text(host, argument, volume) for argument in command[1:]]
         start(self.cluster, host, "env", "-i", *(f"{name}={self.map_text(host, value, volume)}" for name, value in variables.items()),
               HAYWARD, *arguments)
         return pathlib.Path(arguments[1])
@@ -136,7 +136,7 @@ def test_a_rolling_restart_waits_until_the_brokers_have_forgotten_the_old_addres
 
 
 def in_read_only_root(data, mounts):
-    """Returns the words before a command that can write only to `data` and to new file systems at `mounts` (path: size)."""
+    """Returns the arguments before a command that can write only to `data` and to new file systems at `mounts` (path: size)."""
     script = [f"mount --bind {data} {data}"]
     script += [f"mount --rbind {folder} {folder}; mount -o remount,bind,ro {folder}" for folder in ("/tmp", "/var/tmp", "/dev/shm")]
     script += [f"mount -t tmpfs -o size={size} none {folder}" for folder, size in mounts.items()]

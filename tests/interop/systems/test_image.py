@@ -61,7 +61,7 @@ def running(loaded, port, settings, *options):
     """Runs a controller in a container, and yields the name of the container."""
     name = f"hayward-{uuid.uuid4().hex[:8]}"
     settings = {"controller.quorum.voters": f"1@127.0.0.1:{port}", "log.dirs": "/var/lib/kafka/data", **settings}
-    environment = [word for variable in variables(port, settings) for word in ("-e", variable)]
+    environment = [argument for variable in variables(port, settings) for argument in ("-e", variable)]
     try:
         podman(*RUN[1:], "-d", "--name", name, "-v", f"{name}-data:/var/lib/kafka/data", *options, *environment, loaded)
         wait_until(lambda: log_of(name), lambda: listening(port), timeout=60)
@@ -118,7 +118,7 @@ def test_the_container_image_is_small_and_complete(image):
 def test_a_time_is_read_in_the_zone_of_the_container(loaded):
     """Noon in Tokyo is 03:00 UTC. The refusal of a future time shows how it was read."""
     def history(zone):
-        return podman(*("none" if word == "host" else word for word in RUN[1:]), "--rm", "-e", f"TZ={zone}", loaded, "hayward", "history",
+        return podman(*("none" if argument == "host" else argument for argument in RUN[1:]), "--rm", "-e", f"TZ={zone}", loaded, "hayward", "history",
                       "--since", "2099-03-01 12:00", check=False)
     assert "2099-03-01 03:00:00 UTC" in history("Asia/Tokyo").stderr
     mistyped = history("Asia/Tokio")
@@ -147,11 +147,11 @@ def test_the_image_runs_with_the_settings_of_the_image_apache_kafka(loaded, tmp_
 
 def test_any_user_can_use_the_data_folder(loaded):
     """podman gives a new volume to the container's user, and other engines do not. So this uses the folder of the image."""
-    environment = [word for variable in variables(9093, {"controller.quorum.voters": "1@127.0.0.1:9093", "log.dirs": "/var/lib/kafka/data"})
-                   for word in ("-e", variable)]
+    environment = [argument for variable in variables(9093, {"controller.quorum.voters": "1@127.0.0.1:9093", "log.dirs": "/var/lib/kafka/data"})
+                   for argument in ("-e", variable)]
     name = f"hayward-{uuid.uuid4().hex[:8]}"
     try:
-        podman(*("none" if word == "host" else word for word in RUN[1:] if word != "--read-only"), "-d", "--name", name,
+        podman(*("none" if argument == "host" else argument for argument in RUN[1:] if argument != "--read-only"), "-d", "--name", name,
                "--image-volume=ignore", "--user", "23456:34567", *environment, loaded)
         wait_until(lambda: log_of(name), lambda: "active controller" in log_of(name), 60, 0.5)
     finally:
@@ -176,9 +176,9 @@ def test_the_broker_of_the_start_page_joins_the_container_of_the_manual(loaded, 
     command = re.search(r"^podman run (.*)", (ROOT / "docs/operating/installing.md").read_text().replace("\\\n", ""), re.M)[1]
     properties = re.search(r"^process.roles=broker\n[^`]*", (ROOT / "docs/start.md").read_text(), re.M)[0]
     assert "-p 9093:9093 " in command
-    words = shlex.split(re.sub(r"-p \S+", "", command).replace("-v hayward:", f"-v {name}:"))
+    arguments = shlex.split(re.sub(r"-p \S+", "", command).replace("-v hayward:", f"-v {name}:"))
     try:
-        podman(*("none" if word == "host" else word for word in RUN[1:]), "--pull=never", "-d", "--name", name, *words)
+        podman(*("none" if argument == "host" else argument for argument in RUN[1:]), "--pull=never", "-d", "--name", name, *arguments)
         wait_until(lambda: log_of(name), lambda: "ready on" in log_of(name), 60, 0.5)
         broker = BrokerBesideContainer(cluster.folder / "broker", name, properties)
         cluster.started.append(broker)
@@ -233,7 +233,7 @@ def test_kerberos(loaded, tmp_path):
 def test_the_backup_of_the_compose_file_restores_a_controller_while_it_runs(loaded):
     service = yaml.safe_load((ROOT / "docs/examples/compose.yaml").read_text())["services"]["backup"]
     port, http, name = free_port(), free_port(), f"hayward-{uuid.uuid4().hex[:8]}"
-    command = [word.replace("0.0.0.0:9404", f"127.0.0.1:{http}") for word in service["command"]]
+    command = [argument.replace("0.0.0.0:9404", f"127.0.0.1:{http}") for argument in service["command"]]
     settings = {"controller.quorum.voters": f"1@127.0.0.1:{port}", "log.dirs": "/var/lib/kafka/data"}
     try:
         podman(*RUN[1:], "-d", "--name", name, "-v", service["volumes"][0].replace("backup", name), "-e", f"HAYWARD_CONTROLLER=127.0.0.1:{port}",
@@ -241,7 +241,7 @@ def test_the_backup_of_the_compose_file_restores_a_controller_while_it_runs(load
         with running(loaded, port, {}):
             wait_until(lambda: log_of(name), lambda: scrape.metrics(http)["hayward_backup_end_offset"] > 0)
         wait_until("the port is closed", lambda: not listening(port))
-        environment = [word for variable in variables(port, settings) for word in ("-e", variable)]
+        environment = [argument for variable in variables(port, settings) for argument in ("-e", variable)]
         podman(*RUN[1:], "--rm", "-v", f"{name}:/copy:ro", *environment, loaded,
                "hayward", "recover", "--container", "--from", "/copy/backup", "--yes")
         stop(name)
@@ -253,7 +253,7 @@ def test_recover_fills_an_empty_volume(loaded):
     """The volume of the first container stands for a copy. No step needs a shell."""
     port, volume = free_port(), f"hayward-{uuid.uuid4().hex[:8]}"
     settings = {"controller.quorum.voters": f"1@127.0.0.1:{port}", "log.dirs": "/var/lib/kafka/data"}
-    options = ["-v", f"{volume}:/var/lib/kafka/data", *(word for variable in variables(port, settings) for word in ("-e", variable))]
+    options = ["-v", f"{volume}:/var/lib/kafka/data", *(argument for variable in variables(port, settings) for argument in ("-e", variable))]
     try:
         with running(loaded, port, {}) as old:
             ModelBrokers([("127.0.0.1", port)], [7], "hAywardTestsCluster000").start_and_wait().stop()
@@ -275,10 +275,10 @@ class ContainerCommand(Process):
         super().__init__(f"controller-{node}", folder)
         settings = {"node.id": node, "log.dirs": folder / f"data-{node}", "controller.quorum.bootstrap.servers": bootstrap,
                     "controller.quorum.auto.join.enable": "true"}
-        self.words = ["env", *variables(port, settings), str(HAYWARD), "container", *options]
+        self.arguments = ["env", *variables(port, settings), str(HAYWARD), "container", *options]
 
     def command(self):
-        return self.words
+        return self.arguments
 
 
 def test_a_dynamic_quorum(tmp_path):

@@ -9,8 +9,8 @@
 
 #include "tools/lib/log_copy/private_copy.h"
 #include "tools/server/config/text.h"
+#include "tools/server/launcher/java_arguments.h"
 #include "tools/server/launcher/java_command.h"
-#include "tools/server/launcher/java_words.h"
 #include "tools/server/launcher/own_files.h"
 #include "tools/server/process/other_processes.h"
 #include "tools/server/process/read_file.h"
@@ -32,11 +32,12 @@ struct Installation {
 std::optional<Installation> installation_of(const RunningController& running) {
   if (!running.process || running.process->user.id != ::geteuid()) return std::nullopt;
   const fs::path& jvm = running.process->jvm;
-  std::vector<std::string> words = words_in_proc(jvm / "cmdline");
-  if (!words.empty()) words.erase(words.begin());
-  const auto at = launcher::read_java_words(words).class_path_at;
+  std::vector<std::string> arguments = arguments_in_proc(jvm / "cmdline");
+  if (!arguments.empty()) arguments.erase(arguments.begin());
+  const auto at = launcher::parse_java_arguments(arguments).class_path_at;
   if (!at) return std::nullopt;
-  Installation found{words[*at].substr(words[*at].starts_with('-') ? words[*at].find('=') + 1 : 0), jvm / "cwd"};
+  Installation found{arguments[*at].substr(arguments[*at].starts_with('-') ? arguments[*at].find('=') + 1 : 0),
+                     jvm / "cwd"};
   std::error_code ignored;
   if (const fs::path program = fs::read_symlink(jvm / "exe", ignored); program.filename() == "java")
     found.java_home = program.parent_path().parent_path();

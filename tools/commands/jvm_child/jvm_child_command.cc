@@ -136,9 +136,9 @@ void leave_signals_to_jvm() {
 }
 
 std::expected<Properties, config::Faults> read_settings_of(const std::string& parent) {
-  std::vector<std::string> words = words_in_proc("/proc/" + parent + "/cmdline");
-  if (!words.empty()) words.erase(words.begin());
-  const auto command = launcher::take_java_command(words);
+  std::vector<std::string> arguments = arguments_in_proc("/proc/" + parent + "/cmdline");
+  if (!arguments.empty()) arguments.erase(arguments.begin());
+  const auto command = launcher::take_java_command(arguments);
   if (!command) return std::unexpected(config::Faults{"the command line of the JVM names no file of a controller"});
   key_store::fips_mode();
   return command->settings;

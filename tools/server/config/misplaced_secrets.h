@@ -19,7 +19,7 @@ bool may_be_rest_of_value(std::string_view name, std::string_view value, bool in
 
 // Returns a key as a message may show it.
 std::string shown_key(std::string_view name, std::string_view value);
-// The same for the word after --override, which can be the rest of a password with a space.
+// The same for the argument after --override, which can be the rest of a password with a space.
 std::string shown_override(std::string_view item);
 
 }  // namespace hayward::config

@@ -13,7 +13,7 @@
 #include "tools/server/config/settings.h"
 #include "tools/server/config/used_settings.h"
 #include "tools/server/launcher/archive.h"
-#include "tools/server/launcher/java_words.h"
+#include "tools/server/launcher/java_arguments.h"
 #include "tools/server/launcher/own_files.h"
 #include "tools/server/process/read_file.h"
 #include "tools/server/process/report_error.h"
@@ -22,36 +22,36 @@ namespace hayward::tools::launcher {
 namespace {
 
 namespace fs = std::filesystem;
-using Words = std::vector<std::string>;
+using Arguments = std::vector<std::string>;
 
 void tell_why_java(const std::string& reason) { report_error(exit_ok, "Java gets this node, because " + reason); }
 
-// Removes each "NAME VALUE" and "NAME=VALUE" from the words, and returns the values.
-Words take_values(Words& words, const std::string& name) {
-  Words values, rest;
-  for (std::size_t at = 0; at < words.size(); ++at) {
-    if (words[at] == name && at + 1 < words.size()) values.push_back(words[++at]);
-    else if (words[at].starts_with(name + "=")) values.push_back(words[at].substr(name.size() + 1));
-    else rest.push_back(words[at]);
+// Removes each "NAME VALUE" and "NAME=VALUE" from the arguments, and returns the values.
+Arguments take_values(Arguments& arguments, const std::string& name) {
+  Arguments values, rest;
+  for (std::size_t at = 0; at < arguments.size(); ++at) {
+    if (arguments[at] == name && at + 1 < arguments.size()) values.push_back(arguments[++at]);
+    else if (arguments[at].starts_with(name + "=")) values.push_back(arguments[at].substr(name.size() + 1));
+    else rest.push_back(arguments[at]);
   }
-  words = std::move(rest);
+  arguments = std::move(rest);
   return values;
 }
 
 // The result is empty if the command is no server, `format` or `info`, or if its arguments are wrong.
-std::string settings_file(JavaWords java) {
-  Words& arguments = java.arguments;
+std::string settings_file(JavaArguments java) {
+  Arguments& arguments = java.class_arguments;
   take_values(arguments, "--override");
   if (arguments.empty() || arguments[0].starts_with('-')) return "";
   if (java.main_class == server_class) return arguments[0];
   if (java.main_class != "kafka.tools.StorageTool" || (arguments[0] != "format" && arguments[0] != "info")) return "";
-  Words files = take_values(arguments, "--config");
+  Arguments files = take_values(arguments, "--config");
   if (files.empty()) files = take_values(arguments, "-c");
   return files.size() == 1 ? files[0] : "";
 }
 
 // The result is empty if the arguments or the file are wrong. Java then reports the mistake.
-Properties settings_of_server(const std::string& file, Words arguments) {
+Properties settings_of_server(const std::string& file, Arguments arguments) {
   const auto settings = config::load_properties(file, take_values(arguments, "--override"));
   if (settings && arguments.size() == 1) return *settings;
   tell_why_java(settings ? "Hayward knows no other arguments than a file and --override"
@@ -71,32 +71,32 @@ std::string variable_or_empty(const char* name) {
 }
 
 // Puts Hayward's class in the place of Kafka's. The error says why that is not possible.
-std::expected<Words, std::string> with_own_class(Words words, bool has_broker) {
-  const JavaWords java = read_java_words(words);
-  if (java.has_own_class) return words;
+std::expected<Arguments, std::string> with_own_class(Arguments arguments, bool has_broker) {
+  const JavaArguments java = parse_java_arguments(arguments);
+  if (java.has_own_class) return arguments;
   const auto jar = find_own_jar();
   if (!jar) return std::unexpected(missing_jar);
   if (jar->string().contains(':')) return std::unexpected("a class path cannot contain the colon in " + jar->string());
-  Words own{"-Dhayward.program=" + own_program().string(), own_class};
+  Arguments own{"-Dhayward.program=" + own_program().string(), own_class};
   if (has_broker) own.insert(own.begin(), with_broker);
   const std::string variable = variable_or_empty("CLASSPATH");
-  if (java.class_path_at) words[*java.class_path_at] += ":" + jar->string();
+  if (java.class_path_at) arguments[*java.class_path_at] += ":" + jar->string();
   else if (!variable.empty()) own.insert(own.begin(), {"-cp", variable + ":" + jar->string()});
   else return std::unexpected("Kafka's class path is neither on the command line nor in CLASSPATH");
-  words.insert(words.begin() + static_cast<std::ptrdiff_t>(java.class_at), own.begin(), own.end());
-  return words;
+  arguments.insert(arguments.begin() + static_cast<std::ptrdiff_t>(java.class_at), own.begin(), own.end());
+  return arguments;
 }
 
 }  // namespace
 
-std::optional<ControllerCommand> take_java_command(const Words& words) {
-  JavaWords java = read_java_words(words);
+std::optional<ControllerCommand> take_java_command(const Arguments& arguments) {
+  JavaArguments java = parse_java_arguments(arguments);
   ControllerCommand command;
   command.is_server = java.main_class == server_class;
   const std::string file = settings_file(java);
   if (file.empty()) return std::nullopt;
   config::JvmOptions::set_command_line(std::move(java.options));
-  command.arguments = std::move(java.arguments);
+  command.arguments = std::move(java.class_arguments);
   command.settings = command.is_server ? settings_of_server(file, command.arguments)
                                        : config::load_properties(file, {}).value_or(Properties{});
   // Only the roles are resolved, because the other settings of a broker may need providers that only Java has.
@@ -108,38 +108,41 @@ std::optional<ControllerCommand> take_java_command(const Words& words) {
   return command;
 }
 
-Words keep_piped_settings(Words words) {
-  const std::string pipe = settings_file(read_java_words(words));
+Arguments keep_piped_settings(Arguments arguments) {
+  const std::string pipe = settings_file(parse_java_arguments(arguments));
   std::error_code ignored;
   const int memory = fs::is_fifo(pipe, ignored) ? ::memfd_create("server.properties", 0) : -1;
-  if (memory < 0) return words;
+  if (memory < 0) return arguments;
   const std::string text = read_file(pipe).value_or("");
-  if (::write(memory, text.data(), text.size()) != std::ssize(text)) return words;  // Java finds no settings, and stops
+  if (::write(memory, text.data(), text.size()) != std::ssize(text))
+    return arguments;  // Java finds no settings, and stops
   const std::string file = fs::canonical("/proc/self/fd", ignored) / std::to_string(memory);
-  for (std::string& word : words) {
-    if (word == pipe || word.ends_with("=" + pipe)) word.replace(word.size() - pipe.size(), pipe.size(), file);
+  for (std::string& argument : arguments) {
+    if (argument == pipe || argument.ends_with("=" + pipe))
+      argument.replace(argument.size() - pipe.size(), pipe.size(), file);
   }
-  return words;
+  return arguments;
 }
 
-int become_jvm_of_node(const std::string& called, const ControllerCommand& command, const Words& words) {
+int become_jvm_of_node(const std::string& called, const ControllerCommand& command, const Arguments& arguments) {
   if (!command.is_server) {
     report_error(exit_ok, "Java runs this command, because the directories of a combined node are also its broker's");
-    return become_real_java(words);
+    return become_real_java(arguments);
   }
   const fs::path home =
       called.contains('/') ? fs::path(called).parent_path() / ".." : fs::path(variable_or_empty("JAVA_HOME"));
-  auto changed = with_own_class(words, command.has_broker);
+  auto changed = with_own_class(arguments, command.has_broker);
   if (command.has_broker && !is_combined_home(home))
     changed = std::unexpected("it also has a broker. To switch it, set JAVA_HOME to " + combined_home() +
                               "; see docs/operating/migrate.md#combined-nodes");
   if (!changed) tell_why_java(changed.error());
-  return become_real_java(changed.value_or(words));
+  return become_real_java(changed.value_or(arguments));
 }
 
-int become_real_java(Words words) {
+int become_real_java(Arguments arguments) {
   const std::string home = variable_or_empty("HAYWARD_JAVA_HOME");
-  const Words folders = home.empty() ? config::split_list(variable_or_empty("PATH"), ':') : Words{home + "/bin"};
+  const std::vector<std::string> folders =
+      home.empty() ? config::split_list(variable_or_empty("PATH"), ':') : std::vector{home + "/bin"};
   const auto folder =
       std::ranges::find_if(folders, [](const std::string& each) { return is_real_java(each + "/java"); });
   if (folder == folders.end()) {
@@ -154,8 +157,8 @@ int become_real_java(Words words) {
   if (const char* libraries = std::getenv(preload_variable)) ::setenv("LD_PRELOAD", libraries, 1);
   ::unsetenv(preload_variable);
   const std::string java = *folder + "/java";
-  words.insert(words.begin(), java);
-  replace_process(java, std::move(words));
+  arguments.insert(arguments.begin(), java);
+  replace_process(java, std::move(arguments));
   const char* reason = std::strerror(errno);
   return report_error(exit_failed, java + ": cannot run: " + reason);
 }

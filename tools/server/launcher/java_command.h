@@ -23,19 +23,19 @@ struct ControllerCommand {
   bool needs_jvm = false;  // for its broker, or for hayward.jmx.enable
 };
 
-// Returns nullopt if `words`, the arguments of `java`, are for the real Java. Otherwise, their options are now those of
+// Returns nullopt if these arguments of `java` are for the real Java. Otherwise, their options are now those of
 // config::JvmOptions::of_process().
-std::optional<ControllerCommand> take_java_command(const std::vector<std::string>& words);
+std::optional<ControllerCommand> take_java_command(const std::vector<std::string>& arguments);
 
 // A pipe such as <(sed ...) can be read only once, but the JVM and its child need the settings too. So this returns the
-// words with a file in memory in its place, which stays open in the JVM.
-std::vector<std::string> keep_piped_settings(std::vector<std::string> words);
+// arguments with a file in memory in its place, which stays open in the JVM.
+std::vector<std::string> keep_piped_settings(std::vector<std::string> arguments);
 
 // Replaces this process. Returns an exit code only if that fails.
-int become_real_java(std::vector<std::string> words);
+int become_real_java(std::vector<std::string> arguments);
 // The same for a command that needs a JVM. `called` is the path of this `java`, which says whether combined nodes
 // switch.
 int become_jvm_of_node(const std::string& called, const ControllerCommand& command,
-                       const std::vector<std::string>& words);
+                       const std::vector<std::string>& arguments);
 
 }  // namespace hayward::tools::launcher

@@ -39,10 +39,10 @@ std::string combined_home() {
   return "ARCHIVE/combined";
 }
 
-void replace_process(const fs::path& program, std::vector<std::string> words) {
+void replace_process(const fs::path& program, std::vector<std::string> arguments) {
   std::vector<char*> pointers;
-  pointers.reserve(words.size() + 1);
-  for (std::string& word : words) pointers.push_back(word.data());
+  pointers.reserve(arguments.size() + 1);
+  for (std::string& argument : arguments) pointers.push_back(argument.data());
   pointers.push_back(nullptr);
   ::execv(program.c_str(), pointers.data());
 }

@@ -20,7 +20,7 @@ inline constexpr const char* missing_jar = "hayward.jar is missing; build Haywar
 std::string combined_home();
 bool is_combined_home(const std::filesystem::path& home);
 
-// Replaces this process; `words` begin with its new name. Returns only after an error, which errno describes.
-void replace_process(const std::filesystem::path& program, std::vector<std::string> words);
+// Replaces this process; `arguments` begin with its new name. Returns only after an error, which errno describes.
+void replace_process(const std::filesystem::path& program, std::vector<std::string> arguments);
 
 }  // namespace hayward::tools::launcher

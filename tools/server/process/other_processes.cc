@@ -31,11 +31,11 @@ std::vector<fs::path> entries_in_proc(const fs::path& folder) {
   return entries;
 }
 
-std::vector<std::string> words_in_proc(const fs::path& file) {
+std::vector<std::string> arguments_in_proc(const fs::path& file) {
   std::ifstream stream(file);
-  std::vector<std::string> words;
-  for (std::string word; std::getline(stream, word, '\0');) words.push_back(word);
-  return words;
+  std::vector<std::string> arguments;
+  for (std::string argument; std::getline(stream, argument, '\0');) arguments.push_back(argument);
+  return arguments;
 }
 
 std::optional<std::string> find_other_writer(const fs::path& directory) {

@@ -16,8 +16,8 @@ bool has_lock_holder(const std::filesystem::path& path);
 // A process can end while its folder in /proc is read, so an error only ends the list.
 std::vector<std::filesystem::path> entries_in_proc(const std::filesystem::path& folder);
 
-// The words of a file such as /proc/PID/cmdline.
-std::vector<std::string> words_in_proc(const std::filesystem::path& file);
+// The arguments of a file such as /proc/PID/cmdline.
+std::vector<std::string> arguments_in_proc(const std::filesystem::path& file);
 
 // The id of another process that has a segment of the metadata log in `directory` open for writing. Java's combined
 // node has no lock while its broker is not running, but its controller starts earlier and stops later.

@@ -28,9 +28,9 @@ case "$1 $2" in
   "exec -i") shift 4 ;;
   *) exit 2 ;;
 esac
-words=()
-for word; do words+=("$(sed -E "s#(^| )/(opt|mnt|tmp)#\1$CONTAINER/\2#g" <<< "$word")"); done
-exec "${words[@]}"
+arguments=()
+for argument; do arguments+=("$(sed -E "s#(^| )/(opt|mnt|tmp)#\1$CONTAINER/\2#g" <<< "$argument")"); done
+exec "${arguments[@]}"
 """
 
 

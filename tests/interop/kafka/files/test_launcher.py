@@ -96,13 +96,13 @@ def test_everything_else_goes_unchanged_to_the_real_java(java, tmp_path):
     controller, broker, both, variable = (str(Hayward(tmp_path / str(number), {"process.roles": roles, **provider}).config)
                                           for number, roles in enumerate(("controller", "broker", "controller,broker", "${env:ROLES}")))
     pod = ["env", "-i", f"PATH={java.parent}:{real.parent}", f"JAVA_HOME={java.parents[1]}"]
-    for words in ([], ["-version"], ["-cp"], ["-jar", SERVER, controller], [SERVER], [SERVER, broker], [SERVER, both], [SERVER, variable],
-                  [SERVER, f"{tmp_path}/missing"], [SERVER, controller, "--override", "process.roles=broker"],
-                  [STORAGE, "format", f"-c={broker}"], [STORAGE, "version-mapping"], ["a.Tool", SERVER, controller, "two words", "", "*"]):
-        done = run(*pod, "ROLES=broker", java, *OPTIONS, *words)
-        assert (done.returncode, done.stdout.splitlines()) == (42, ["", *OPTIONS, *words]), done
-    for words in ([variable], [broker, "--override=process.roles=controller"]):
-        done = run(*pod, "ROLES=controller", java, *OPTIONS, SERVER, *words)
+    for arguments in ([], ["-version"], ["-cp"], ["-jar", SERVER, controller], [SERVER], [SERVER, broker], [SERVER, both], [SERVER, variable],
+                      [SERVER, f"{tmp_path}/missing"], [SERVER, controller, "--override", "process.roles=broker"],
+                      [STORAGE, "format", f"-c={broker}"], [STORAGE, "version-mapping"], ["a.Tool", SERVER, controller, "two words", "", "*"]):
+        done = run(*pod, "ROLES=broker", java, *OPTIONS, *arguments)
+        assert (done.returncode, done.stdout.splitlines()) == (42, ["", *OPTIONS, *arguments]), done
+    for arguments in ([variable], [broker, "--override=process.roles=controller"]):
+        done = run(*pod, "ROLES=controller", java, *OPTIONS, SERVER, *arguments)
         assert done.returncode == 1 and "expected a formatted directory" in done.stderr, done
     assert run(java, "-version", HAYWARD_JAVA_HOME=str(tmp_path)).returncode == 42
     alone = run(java, "-version", PATH=str(java.parent))

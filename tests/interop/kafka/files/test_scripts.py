@@ -26,7 +26,7 @@ def run(*command, **variables):
 
 
 def is_found_by_kafkas_stop_script(node):
-    """That script looks for these words in the output of `ps`, and takes the last word for the file."""
+    """That script looks for these arguments in the output of `ps`, and takes the last argument for the file."""
     with open(f"/proc/{node.process.pid}/cmdline") as file:
         line = file.read().replace("\0", " ")
     return " kafka.Kafka " in line and "java" in line and line.split()[-1] == str(node.config)
@@ -44,8 +44,8 @@ def test_the_commands_for_directories_need_no_secret(cluster, launcher, tmp_path
         **dict.fromkeys(secrets, f"${{file:{tmp_path}/missing:secret}}")})
     formatting = ("format", "-t", CLUSTER_ID, "--standalone", "--ignore-formatted")
     storage_tools = ([launcher / "bin/kafka-storage.sh"], [launcher / "bin/java", "kafka.tools.StorageTool"])
-    for words in (*([*tool, *verb] for tool in storage_tools for verb in (formatting, ["info"])), [HAYWARD, "recover", "--dry-run"]):
-        done = run(*words, "-c", node.config, KAFKA_OPTS=f"@{tmp_path}/missing")
+    for arguments in (*([*tool, *verb] for tool in storage_tools for verb in (formatting, ["info"])), [HAYWARD, "recover", "--dry-run"]):
+        done = run(*arguments, "-c", node.config, KAFKA_OPTS=f"@{tmp_path}/missing")
         assert done.returncode == 0, done
     assert run(HAYWARD, "run", "-c", node.config).returncode == 2
 
@@ -98,12 +98,12 @@ def test_the_launcher_says_why_java_gets_a_controller(launcher, tmp_path):
     real.write_text('#!/bin/sh\necho "$@"\n')
     real.chmod(0o755)
     both, combined = CombinedNode(tmp_path / "node").config, HAYWARD.parent / "combined"
-    for home, words, reason in (
+    for home, arguments, reason in (
             (launcher, ["-cp", "libs", "kafka.Kafka", both], f"set JAVA_HOME to {combined}"),
             (combined, ["kafka.Kafka", both], "class path is neither"),
             (combined, ["kafka.Kafka", both, "--other"], "no other arguments"),
             (combined, ["kafka.Kafka", tmp_path / "missing"], "roles are not known"),
             (combined, ["kafka.tools.StorageTool", "info", "-c", both], "also its broker's"),
             (combined, ["-cp", "libs", "kafka.Kafka", both, "--override", "process.roles=broker"], "")):
-        done = run(home / "bin/java", *words, HAYWARD_JAVA_HOME=str(real.parents[1]), CLASSPATH="")
-        assert done.stdout.split() == list(map(str, words)) and reason in done.stderr and bool(reason) == bool(done.stderr), done
+        done = run(home / "bin/java", *arguments, HAYWARD_JAVA_HOME=str(real.parents[1]), CLASSPATH="")
+        assert done.stdout.split() == list(map(str, arguments)) and reason in done.stderr and bool(reason) == bool(done.stderr), done

@@ -16,15 +16,15 @@ KUBECTL = """#!/bin/bash
 if [ "$2" = -i ]; then shift; else exec < /dev/null; fi
 pod=$PODS/${2/my-cluster-controller/strimzi}
 shift 3
-words=()
-for word; do
-  case $word in
-    hayward | /mnt/hayward/usr/bin/hayward) words+=("$PROGRAM") ;;
-    /tmp/strimzi.properties | /opt/kafka/custom-config/server.config) words+=("$pod/server.properties") ;;
-    *) words+=("${word/\\/var\\/lib\\/kafka/$pod/var/lib/kafka}") ;;
+arguments=()
+for argument; do
+  case $argument in
+    hayward | /mnt/hayward/usr/bin/hayward) arguments+=("$PROGRAM") ;;
+    /tmp/strimzi.properties | /opt/kafka/custom-config/server.config) arguments+=("$pod/server.properties") ;;
+    *) arguments+=("${argument/\\/var\\/lib\\/kafka/$pod/var/lib/kafka}") ;;
   esac
 done
-exec "${words[@]}"
+exec "${arguments[@]}"
 """
 
 
@@ -56,8 +56,8 @@ class Pods:
         (backup.folder / "var/lib/kafka/data").mkdir(parents=True)
         shutil.copy(self.controllers[3].config, backup.folder)
         container, = MANIFESTS["backup"]["spec"]["template"]["spec"]["containers"]
-        words = [f"127.0.0.1:{free_port()}" if word == "0.0.0.0:9404" else word for word in container["command"]]
-        backup.command = lambda: [*self.env, self.kubectl, "exec", "hayward-backup-0", "--", *words]
+        arguments = [f"127.0.0.1:{free_port()}" if argument == "0.0.0.0:9404" else argument for argument in container["command"]]
+        backup.command = lambda: [*self.env, self.kubectl, "exec", "hayward-backup-0", "--", *arguments]
         self.machine.started.append(backup.start())
         return backup.folder / "var/lib/kafka/data/backup"
 

@@ -70,7 +70,7 @@ def test_only_a_finished_migration_is_taken_over(cluster, old_jvm, snapshot_ms):
     classic = {key: value for key, value in broker.settings.items() if not key.startswith(("process.", "controller.", "node."))}
     classic |= {**connect, "broker.id": 1, "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer"}
     restart(broker, classic, "[KafkaServer id=1] started")
-    tool("topics", "--create", "--topic", "old", *(word for config in OLD_CONFIGS for word in ("--config", config)))
+    tool("topics", "--create", "--topic", "old", *(argument for config in OLD_CONFIGS for argument in ("--config", config)))
     tool("console-producer", "--topic", "old", stdin="zookeeper\n")
     tool("acls", "--add", "--allow-principal", "User:alice", "--operation", "Read", "--topic", "old")
     for config in ("producer_byte_rate=1000", "SCRAM-SHA-256=[password=secret]"):

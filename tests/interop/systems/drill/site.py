@@ -145,20 +145,20 @@ class Site:
         self.jvm.tool("storage", "format", "-t", CLUSTER_ID, "-c", node.config, *flags)
         run("sync", "--file-system", node.data)
 
-    def hayward(self, *words):
+    def hayward(self, *arguments):
         variables = {"HAYWARD_CONTROLLER": self.controllers, "HAYWARD_BOOTSTRAP_SERVER": self.bootstrap,
                      "HAYWARD_COMMAND_CONFIG": str(self.client_file)}
-        return subprocess.run([HAYWARD, *map(str, words)], env={**os.environ, **variables}, stdin=subprocess.DEVNULL,
+        return subprocess.run([HAYWARD, *map(str, arguments)], env={**os.environ, **variables}, stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=900)
 
-    def follow(self, *words):
+    def follow(self, *arguments):
         """Runs a command of the manual, which must succeed at the first try."""
-        done = self.hayward(*words)
-        assert done.returncode == 0, f"hayward {' '.join(map(str, words))}: {done.stdout[-2000:]}{done.stderr[-2000:]}"
+        done = self.hayward(*arguments)
+        assert done.returncode == 0, f"hayward {' '.join(map(str, arguments))}: {done.stdout[-2000:]}{done.stderr[-2000:]}"
 
-    def tool(self, name, *words):
+    def tool(self, name, *arguments):
         flag = "--admin.config" if name == "leader-election" and self.plan.kafka == kafka_jars.OLDEST else "--command-config"
-        return self.jvm.tool(name, "--bootstrap-server", self.bootstrap, flag, self.client_file, *words)
+        return self.jvm.tool(name, "--bootstrap-server", self.bootstrap, flag, self.client_file, *arguments)
 
     # State.
 

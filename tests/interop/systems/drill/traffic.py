@@ -21,12 +21,12 @@ class Application(Process):
 
     def __init__(self, name, site):
         super().__init__(name, site.folder / "applications")
-        self.words = [*applications.command(name), site.bootstrap, name, *([str(site.trust)] if site.trust else [])]
+        self.arguments = [*applications.command(name), site.bootstrap, name, *([str(site.trust)] if site.trust else [])]
         self.output, self.taken = self.folder / f"{name}.out", 0
         self.errors, self.log_taken = [], 0
 
     def command(self):
-        return self.words
+        return self.arguments
 
     def start(self):
         lines, self.input = os.pipe()

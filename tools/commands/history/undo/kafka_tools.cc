@@ -116,7 +116,7 @@ std::string operation_argument(std::int8_t operation) {
 }
 
 void append(Strings& to, std::initializer_list<std::string_view> more) {
-  for (const std::string_view word : more) to.emplace_back(word);
+  for (const std::string_view argument : more) to.emplace_back(argument);
 }
 
 // kafka-acls.sh sends one request for each resource, in which each principal gets each operation.
@@ -144,14 +144,14 @@ auto request_of(const Restoration* each) {
 
 JavaCommand start_of_acls(const AclProduct& acls, bool adds, const ToolAccess& access) {
   JavaCommand command = start_of("kafka-acls.sh", access);
-  Strings& words = command.arguments;
-  if (adds) append(words, {"--add"});
-  else append(words, {"--remove", "--force"});
+  Strings& arguments = command.arguments;
+  if (adds) append(arguments, {"--add"});
+  else append(arguments, {"--remove", "--force"});
   for (const std::string_view principal : acls.principals)
-    append(words, {acls.allowing ? "--allow-principal" : "--deny-principal", principal});
-  if (acls.host != core::acl_wildcard) append(words, {acls.allowing ? "--allow-host" : "--deny-host", acls.host});
-  if (acls.prefixed) append(words, {"--resource-pattern-type", "prefixed"});
-  for (const std::int8_t operation : acls.operations) append(words, {"--operation", operation_argument(operation)});
+    append(arguments, {acls.allowing ? "--allow-principal" : "--deny-principal", principal});
+  if (acls.host != core::acl_wildcard) append(arguments, {acls.allowing ? "--allow-host" : "--deny-host", acls.host});
+  if (acls.prefixed) append(arguments, {"--resource-pattern-type", "prefixed"});
+  for (const std::int8_t operation : acls.operations) append(arguments, {"--operation", operation_argument(operation)});
   return command;
 }
 

@@ -49,7 +49,7 @@ std::string shell_word(std::string_view text) {
 
 std::string command_line(const JavaCommand& command) {
   std::string line;
-  if (std::ranges::any_of(command.arguments, [](const std::string& word) { return word.ends_with('\n'); }))
+  if (std::ranges::any_of(command.arguments, [](const std::string& argument) { return argument.ends_with('\n'); }))
     line += set_line_end;
   if (!command.input.empty()) {
     line += R"(printf '%s\n')";
@@ -59,11 +59,11 @@ std::string command_line(const JavaCommand& command) {
   // Java decodes its arguments by the locale. Without one, as in many containers, it would name another principal.
   if (!std::ranges::all_of(command.arguments, is_ascii)) line += "LC_ALL=C.UTF-8 ";
   line += command.start;
-  for (const std::string& word : command.arguments) {
-    HAYWARD_ASSERT(can_be_argument(word), "the caller has left out what it cannot pass");
+  for (const std::string& argument : command.arguments) {
+    HAYWARD_ASSERT(can_be_argument(argument), "the caller has left out what it cannot pass");
     line += ' ';
-    if (is_plain_word(word)) line += word;
-    else line += shell_word(word);
+    if (is_plain_word(argument)) line += argument;
+    else line += shell_word(argument);
   }
   return line;
 }

@@ -165,8 +165,8 @@ class JvmChecks {
 
   void add_notes(bool has_jvm, std::vector<std::string>& notes) {
     const auto exporters = find_jmx_exporters(jvm_.options);  // these have notes of their own
-    for (const JvmOption& word : jvm_.options.others) {
-      const std::string agent = word.value.substr(0, word.value.find('='));
+    for (const JvmOption& option : jvm_.options.others) {
+      const std::string agent = option.value.substr(0, option.value.find('='));
       if (!has_jvm && matches_any_pattern("-javaagent:* -agentlib:* -agentpath:*", agent) &&
           std::ranges::count(exporters, agent, &JmxExporter::agent) == 0)
         without_effect_.push_back(agent);

@@ -13,12 +13,12 @@
 namespace hayward::config {
 namespace {
 
-using OptionWords = std::vector<std::string>;
+using JvmArguments = std::vector<std::string>;
 
 constexpr std::string_view option_separators = " \t\n\r\f";
 constexpr std::size_t most_option_file_bytes = std::size_t{16} << 20;
 
-std::optional<OptionWords> java_command_line;
+std::optional<JvmArguments> java_command_line;
 
 std::string variable_text(const char* name) {
   const char* text = std::getenv(name);
@@ -26,93 +26,93 @@ std::string variable_text(const char* name) {
 }
 
 // The shell splits a variable at white space. Quotes in its value are ordinary characters.
-OptionWords split_like_shell(const std::string& text) {
-  OptionWords words;
+JvmArguments split_like_shell(const std::string& text) {
+  JvmArguments arguments;
   std::istringstream stream(text);
-  for (std::string word; stream >> word;) words.push_back(word);
-  return words;
+  for (std::string argument; stream >> argument;) arguments.push_back(argument);
+  return arguments;
 }
 
 // In the JVM's own variables, quotes protect white space. Returns nullopt if a quote is not closed.
-std::optional<OptionWords> split_like_jvm(std::string_view text) {
-  OptionWords words(1);
+std::optional<JvmArguments> split_like_jvm(std::string_view text) {
+  JvmArguments arguments(1);
   char quote = 0;
   for (const char c : text) {
     if (quote != 0 && c == quote) quote = 0;
     else if (quote == 0 && (c == '"' || c == '\'')) quote = c;
-    else if (quote == 0 && option_separators.contains(c)) words.emplace_back();
-    else words.back() += c;
+    else if (quote == 0 && option_separators.contains(c)) arguments.emplace_back();
+    else arguments.back() += c;
   }
   if (quote != 0) return std::nullopt;
-  return words;
+  return arguments;
 }
 
 // A file that is named by @FILE also has comments. Between quotes, a backslash begins an escape or continues the line.
 // Otherwise, the end of a line closes a quote.
-OptionWords split_argument_file(std::string_view text) {
-  OptionWords words(1);
+JvmArguments split_argument_file(std::string_view text) {
+  JvmArguments arguments(1);
   char quote = 0;
-  std::size_t quoted_bytes = 0;  // the size of the last word at its latest quote
+  std::size_t quoted_bytes = 0;  // the size of the last argument at its latest quote
   for (std::size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
     if (c == '\n' || c == '\r' || (quote == 0 && option_separators.contains(c))) {
       quote = 0;
       quoted_bytes = 0;
-      words.emplace_back();
+      arguments.emplace_back();
     } else if (quote == 0 && c == '#') {
-      words.back().resize(quoted_bytes);  // Java drops the characters that touch a comment
+      arguments.back().resize(quoted_bytes);  // Java drops the characters that touch a comment
       i = std::min(text.find_first_not_of(option_separators, text.find_first_of("\r\n", i)), text.size()) - 1;
     } else if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
       quote = quote == 0 ? c : '\0';
-      quoted_bytes = words.back().size();
+      quoted_bytes = arguments.back().size();
     } else if (quote == 0 || c != '\\' || i + 1 == text.size()) {
-      words.back() += c;
+      arguments.back() += c;
     } else if (text[i + 1] == '\n' || text[i + 1] == '\r') {
       i = std::min(text.find_first_not_of(option_separators, i + 1), text.size()) - 1;
     } else {
       const std::size_t known = std::string_view("nrtf").find(text[++i]);
-      words.back() += known == std::string_view::npos ? text[i] : std::string_view("\n\r\t\f")[known];
+      arguments.back() += known == std::string_view::npos ? text[i] : std::string_view("\n\r\t\f")[known];
     }
   }
-  return words;
+  return arguments;
 }
 
 class OptionReader {
  public:
   void read_script_variable(const char* name) {
     source_ = name;
-    for (const std::string& word : split_like_shell(variable_text(name))) add_launcher_word(word);
+    for (const std::string& argument : split_like_shell(variable_text(name))) add_launcher_argument(argument);
   }
   void read_launcher_variable(const char* name) {
     source_ = name;
-    for (const std::string& word : split(variable_text(name))) add_launcher_word(word);
+    for (const std::string& argument : split(variable_text(name))) add_launcher_argument(argument);
   }
   void read_jvm_variable(const char* name) {
     source_ = name;
-    for (const std::string& word : split(variable_text(name))) add_jvm_word(word);
+    for (const std::string& argument : split(variable_text(name))) add_jvm_argument(argument);
   }
-  void read_command_line(const OptionWords& words) {
+  void read_command_line(const JvmArguments& arguments) {
     source_ = "the command line of java";
-    for (const std::string& word : words) add_launcher_word(word);
+    for (const std::string& argument : arguments) add_launcher_argument(argument);
   }
   JvmOptions take() { return std::move(options_); }
 
  private:
-  void add_launcher_word(const std::string& word) {
-    if (!word.starts_with('@') || word.starts_with("@@")) return add_jvm_word(word);
-    for (const std::string& inner : split_argument_file(read(word.substr(1)))) add_jvm_word(inner);
+  void add_launcher_argument(const std::string& argument) {
+    if (!argument.starts_with('@') || argument.starts_with("@@")) return add_jvm_argument(argument);
+    for (const std::string& inner : split_argument_file(read(argument.substr(1)))) add_jvm_argument(inner);
   }
 
-  void add_jvm_word(const std::string& word) {
+  void add_jvm_argument(const std::string& argument) {
     constexpr std::string_view file_option = "-XX:VMOptionsFile=";
-    if (!word.starts_with(file_option)) return add_option(word);
-    for (const std::string& inner : split(read(word.substr(file_option.size())))) add_option(inner);
+    if (!argument.starts_with(file_option)) return add_option(argument);
+    for (const std::string& inner : split(read(argument.substr(file_option.size())))) add_option(inner);
   }
 
-  void add_option(const std::string& word) {
-    if (word.starts_with("-D")) {
-      const std::size_t end = std::min(word.find('='), word.size());
-      const std::string name = word.substr(2, end - 2), value = word.substr(std::min(end + 1, word.size()));
+  void add_option(const std::string& argument) {
+    if (argument.starts_with("-D")) {
+      const std::size_t end = std::min(argument.find('='), argument.size());
+      const std::string name = argument.substr(2, end - 2), value = argument.substr(std::min(end + 1, argument.size()));
       if (const std::string shown = shown_name(name, value); shown != name)
         tools::HiddenTexts::of_process().add(name, shown);
       // The options of agents can rightly have secrets, and no message quotes their values.
@@ -120,15 +120,15 @@ class OptionReader {
       if (std::ranges::any_of(of_java, [&](const char* start) { return name.starts_with(start); }))
         hide_misplaced_secret(name, value);
       options_.properties[name] = {value, source_};
-    } else if (!word.empty()) {
-      options_.others.push_back({word, source_});
+    } else if (!argument.empty()) {
+      options_.others.push_back({argument, source_});
     }
   }
 
-  OptionWords split(const std::string& text) {
-    const auto words = split_like_jvm(text);
-    if (!words) options_.faults.push_back(source_ + ": expected a closing quote, found the end of the options");
-    return words.value_or(OptionWords{});
+  JvmArguments split(const std::string& text) {
+    const auto arguments = split_like_jvm(text);
+    if (!arguments) options_.faults.push_back(source_ + ": expected a closing quote, found the end of the options");
+    return arguments.value_or(JvmArguments{});
   }
 
   std::string read(const std::string& path) {

@@ -31,7 +31,7 @@ struct JvmOptions {
   std::optional<std::string> find(std::string_view name) const;
 
   std::map<std::string, JvmOption, std::less<>> properties;  // by name; the last option with a name counts
-  std::vector<JvmOption> others;                             // the words that do not begin with -D
+  std::vector<JvmOption> others;                             // the arguments that do not begin with -D
   std::vector<std::string> faults;                           // the reasons why Java would not start
 };
 

@@ -18,9 +18,9 @@ public final class Kafka {
 
   private Kafka() {}
 
-  // The first word is "kafka.Kafka", by which scripts find the process.
-  public static void main(String[] words) throws Exception {
-    String[] arguments = Arrays.copyOfRange(words, 1, words.length);
+  // The first argument is "kafka.Kafka", by which scripts find the process.
+  public static void main(String[] argv) throws Exception {
+    String[] arguments = Arrays.copyOfRange(argv, 1, argv.length);
     try {
       new Kafka().run(arguments);
     } catch (Unsupported reason) {

@@ -1,5 +1,5 @@
-// See java_words.h.
-#include "tools/server/launcher/java_words.h"
+// See java_arguments.h.
+#include "tools/server/launcher/java_arguments.h"
 
 #include <algorithm>
 #include <string_view>
@@ -16,24 +16,24 @@ constexpr std::string_view options_without_class[] = {"-jar",      "-m", "--modu
 
 }  // namespace
 
-JavaWords read_java_words(const std::vector<std::string>& words) {
-  JavaWords java;
-  auto word = words.begin();
-  for (; word != words.end() && (word->starts_with('-') || word->starts_with('@')); ++word) {
-    const std::string& option = *word;
+JavaArguments parse_java_arguments(const std::vector<std::string>& arguments) {
+  JavaArguments java;
+  auto argument = arguments.begin();
+  for (; argument != arguments.end() && (argument->starts_with('-') || argument->starts_with('@')); ++argument) {
+    const std::string& option = *argument;
     if (std::ranges::count(options_without_class, option) > 0) return {};
     if (std::ranges::count(options_with_value, option) == 0) java.options.push_back(option);
-    else if (++word == words.end()) return {};
+    else if (++argument == arguments.end()) return {};
     if (option == "-cp" || option == "-classpath" || option == "--class-path" || option.starts_with("--class-path=") ||
         option.starts_with("-Djava.class.path="))
-      java.class_path_at = static_cast<std::size_t>(word - words.begin());
+      java.class_path_at = static_cast<std::size_t>(argument - arguments.begin());
   }
-  java.class_at = static_cast<std::size_t>(word - words.begin());
-  java.has_own_class = word != words.end() && *word == own_class;
-  if (java.has_own_class) ++word;
-  if (word == words.end()) return {};
-  java.main_class = *word;
-  java.arguments.assign(word + 1, words.end());
+  java.class_at = static_cast<std::size_t>(argument - arguments.begin());
+  java.has_own_class = argument != arguments.end() && *argument == own_class;
+  if (java.has_own_class) ++argument;
+  if (argument == arguments.end()) return {};
+  java.main_class = *argument;
+  java.class_arguments.assign(argument + 1, arguments.end());
   return java;
 }
 
