@@ -48,7 +48,7 @@ class Broker:
             while not self.has_ended.wait(1):
                 self.heartbeats.sendall(self.heartbeat)
 
-    def wait_probed(self) -> None:
+    def wait_until_watched(self) -> None:
         """The kernel resets a connection that was never accepted, and only a FIN is evidence of a crash."""
         assert select.select([self.listener], [], [], 20)[0], "expected a connection to the broker's port within 20 s, found none"
         while select.select([self.listener], [], [], 0.5)[0]:
@@ -112,7 +112,7 @@ def crash_once(at: Lab, voters: servers.Voters, survivors: list[Broker], victim:
         for answer in crowd.ask_all(leader.port, (messages.topic_with(victim, SURVIVORS, name, TOPIC_PARTITIONS) for name in names), 8):
             messages.created_id(answer)
         if at.kind != "java":
-            broker.wait_probed()
+            broker.wait_until_watched()
         voters.wait_caught_up(timeout=servers.LONG_S)
         for process in voters.nodes.values():
             watch.wait_idle(process.process.pid, 5, 0.1)

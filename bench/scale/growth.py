@@ -5,7 +5,7 @@ import time
 from typing import Any
 
 from bench.common import crowd, messages, servers, watch
-from bench.scale.lab import Lab, Probe, percentile
+from bench.scale.lab import Lab, Sampler, percentile
 from tests.harness import wire
 
 TOPIC_PARTITIONS, BROKERS = 100, 40
@@ -26,7 +26,7 @@ def restart_and_fence(at: Lab, server: Any, partitions: int) -> None:
     expected = servers.describe(server.port)["high_watermark"] + partitions
     at.restart(server, session_ms=1500)
     servers.reset_peak(server)
-    probe = Probe(server.port)
+    sampler = Sampler(server.port)
     readings: list[tuple[float, float, int]] = []  # the time, the CPU time and the high watermark
 
     def is_quiet(seconds: float, most_cpu_s: float) -> bool:
@@ -35,15 +35,15 @@ def restart_and_fence(at: Lab, server: Any, partitions: int) -> None:
         return later > 0 and readings[later - 1][2] == end >= expected and cpu_s - readings[later - 1][1] < most_cpu_s
 
     def observe() -> crowd.Script:
-        while not readings or not (is_quiet(0.5, 0.35) or is_quiet(10, math.inf)) or not probe.samples:
+        while not readings or not (is_quiet(0.5, 0.35) or is_quiet(10, math.inf)) or not sampler.samples:
             end = wire.described((yield wire.describe_quorum()))["high_watermark"]
             readings.append((time.monotonic(), servers.cpu_s(server), end))
             yield time.monotonic() + 0.01
 
-    crowd.run(server.port, [observe()], probe.scripts())
+    crowd.run(server.port, [observe()], sampler.scripts())
     last = next(reading for reading in readings if reading[2] == readings[-1][2])
     first = max(reading for reading in readings if reading[2] == readings[0][2] and reading <= last)
-    at.note(fence_s=last[0] - first[0], peak_mb=servers.peak_mb(server), heartbeats_p99_9_ms=percentile(probe.ms(first[0], last[0]), 99.9))
+    at.note(fence_s=last[0] - first[0], peak_mb=servers.peak_mb(server), heartbeats_p99_9_ms=percentile(sampler.ms(first[0], last[0]), 99.9))
 
 
 def partitions(at: Lab, size: int) -> None:

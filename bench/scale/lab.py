@@ -78,9 +78,9 @@ def percentile(values: list[float], percent: float) -> float:
     return sorted(values)[math.ceil(len(values) * percent / 100) - 1]
 
 
-class Probe:
+class Sampler:
     """20 more brokers that send 1,000 heartbeats per second together. Latency counts from when a heartbeat was due.
-    A response with an error ends the measurement, unless the probe `counts_errors`."""
+    A response with an error ends the measurement, unless the sampler `counts_errors`."""
 
     def __init__(self, port: int, counts_errors: bool = False) -> None:
         self.counts_errors, self.errors = counts_errors, 0

@@ -40,8 +40,8 @@ def create(port, name, **options):
 
 @pytest.mark.may_skip("cachestat cannot show it here")
 def test_no_page_of_the_log_is_unwritten_after_an_acknowledgement(cluster, tmp_path, backend):
-    (tmp_path / "probe").write_text("not synced")
-    if not unwritten_pages(tmp_path / "probe"):
+    (tmp_path / "sample").write_text("not synced")
+    if not unwritten_pages(tmp_path / "sample"):
         pytest.skip("cachestat cannot show it here")
     controller = cluster.hayward(settings={**QUIET, "hayward.io.backend": backend})
     wait_until("the controller has registered itself", lambda: any(b"kraft.version" in file.read_bytes() for file in controller.segments()))

@@ -12,7 +12,7 @@ from tests.interop.systems.drill.plan import SEEDS
 
 HERE = pathlib.Path(__file__).parent
 ALONE = ["unshare", "--map-root-user", "--net", "--mount"]
-PROBE = """ip link add br9 type bridge && ip link add veth9 type veth peer name peer9 && unshare -n true &&
+CHECK_SUPPORT = """ip link add br9 type bridge && ip link add veth9 type veth peer name peer9 && unshare -n true &&
 iptables -A INPUT -m statistic --mode random --probability 0.5 -j DROP && tc qdisc add dev veth9 root tbf rate 1mbit burst 5000 latency 9ms &&
 mount -t tmpfs none /mnt"""
 # The drill makes its own namespaces. In the long form, each seed takes about half an hour.
@@ -23,7 +23,7 @@ PARTS = {"network_partitions": (ALONE, "network_partitions.py"),
 
 @pytest.mark.parametrize("part", PARTS)
 def test_the_tests_in_a_network_namespace_pass(jvm, part, record_property):
-    tried = subprocess.run([*ALONE, "sh", "-c", PROBE], capture_output=True, text=True)
+    tried = subprocess.run([*ALONE, "sh", "-c", CHECK_SUPPORT], capture_output=True, text=True)
     if tried.returncode != 0:
         pytest.skip(f"LEFT OUT, no network namespaces here: {tried.stderr.strip()}")
     report = HAYWARD.parent / f"pytest-{part}.xml"

@@ -8,12 +8,12 @@ import pytest
 from tests.harness.machine import AS_ROOT
 from tests.harness.processes import HAYWARD, ROOT
 
-PROBE = """ip link add br9 type bridge && ip link add veth9 type veth peer name peer9 && mount --bind /etc/hosts /etc/hosts &&
+CHECK_SUPPORT = """ip link add br9 type bridge && ip link add veth9 type veth peer name peer9 && mount --bind /etc/hosts /etc/hosts &&
 iptables -A INPUT -p tcp --syn -j REJECT --reject-with tcp-reset"""
 
 
 def run_tests_of(name, record_property):
-    tried = subprocess.run([*AS_ROOT, "unshare", "--net", "--mount", "sh", "-c", PROBE], capture_output=True, text=True)
+    tried = subprocess.run([*AS_ROOT, "unshare", "--net", "--mount", "sh", "-c", CHECK_SUPPORT], capture_output=True, text=True)
     if tried.returncode != 0:
         pytest.skip(f"LEFT OUT, no network namespaces here: {tried.stderr.strip()}")
     report = HAYWARD.parent / f"pytest-{name}.xml"

@@ -11,7 +11,7 @@
 namespace hayward::tools {
 namespace {
 
-constexpr int probe_backlog = 16;
+constexpr int backlog = 16;
 constexpr std::int64_t trusted_after_ns = 300'000'000;
 
 in_port_t& port_field(sockaddr_storage& address) {
@@ -22,12 +22,12 @@ in_port_t& port_field(sockaddr_storage& address) {
 }  // namespace
 
 BrokerPort::BrokerPort(ring::Port& ring) : ring_(ring) {
-  accept_.owner = close_listener_.owner = close_probe_.owner = this;
+  accept_.owner = close_listener_.owner = close_connection_.owner = this;
   accept_.handler = [](ring::Operation& o, const ring::Completion& c) {
     static_cast<BrokerPort*>(o.owner)->on_accept(c);
   };
-  close_listener_.handler = close_probe_.handler = [](ring::Operation& o, const ring::Completion&) {
-    static_cast<BrokerPort*>(o.owner)->close_next_probe();
+  close_listener_.handler = close_connection_.handler = [](ring::Operation& o, const ring::Completion&) {
+    static_cast<BrokerPort*>(o.owner)->close_next_connection();
   };
   cancel_.handler = [](ring::Operation&, const ring::Completion&) {};
 }
@@ -36,18 +36,20 @@ std::expected<std::uint16_t, std::string> BrokerPort::open(sockaddr_storage addr
   HAYWARD_ASSERT(closed(), "a broker has one port");
   port_field(address) = 0;
   const socklen_t length = address.ss_family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
-  const ring::Fd listener = ring_.make_listener(reinterpret_cast<const sockaddr*>(&address), length, probe_backlog);
+  const ring::Fd listener = ring_.make_listener(reinterpret_cast<const sockaddr*>(&address), length, backlog);
   if (listener < 0) return std::unexpected(std::generic_category().message(-listener));
   listener_ = listener;
   closing_ = false;
-  first_probe_ns_.reset();
+  first_connection_ns_.reset();
   ring_.accept_multishot(accept_, listener_);
   if (const int error = ring_.local_address(listener_, address); error < 0)
     return std::unexpected(std::generic_category().message(-error));
   return ntohs(port_field(address));
 }
 
-bool BrokerPort::probed() const { return first_probe_ns_ && ring_.now_ns() - *first_probe_ns_ >= trusted_after_ns; }
+bool BrokerPort::is_watched() const {
+  return first_connection_ns_ && ring_.now_ns() - *first_connection_ns_ >= trusted_after_ns;
+}
 
 void BrokerPort::close() {
   if (listener_ < 0 || std::exchange(closing_, true)) return;
@@ -57,21 +59,21 @@ void BrokerPort::close() {
 
 void BrokerPort::on_accept(const ring::Completion& completion) {
   if (completion.result >= 0) {
-    if (!first_probe_ns_) first_probe_ns_ = ring_.now_ns();
-    probes_.push_back(completion.result);
-    close_next_probe();
+    if (!first_connection_ns_) first_connection_ns_ = ring_.now_ns();
+    connections_.push_back(completion.result);
+    close_next_connection();
   }
   if (completion.more) return;
-  // An error such as EMFILE would repeat at once. Without accept(), the kernel still completes the probes' connections.
+  // An error such as EMFILE would repeat at once. Without accept(), the kernel still completes new connections.
   if (closing_) ring_.close(close_listener_, std::exchange(listener_, -1));
   else if (completion.result >= 0) ring_.accept_multishot(accept_, listener_);
 }
 
-// While the port listens, only the newest connections are kept, because older releases open a new one for each probe.
-void BrokerPort::close_next_probe() {
-  if (std::ssize(probes_) <= (listener_ < 0 ? 0 : probe_backlog) || close_probe_.in_flight) return;
-  ring_.close(close_probe_, probes_.front());
-  probes_.pop_front();
+// While the port listens, only the newest connections are kept, because older releases open a new one for each check.
+void BrokerPort::close_next_connection() {
+  if (std::ssize(connections_) <= (listener_ < 0 ? 0 : backlog) || close_connection_.in_flight) return;
+  ring_.close(close_connection_, connections_.front());
+  connections_.pop_front();
 }
 
 }  // namespace hayward::tools

@@ -24,21 +24,21 @@ class BrokerPort {
   void close();
   // Whether the kernel refuses connections.
   bool closed() const {
-    return listener_ < 0 && !close_listener_.in_flight && probes_.empty() && !close_probe_.in_flight;
+    return listener_ < 0 && !close_listener_.in_flight && connections_.empty() && !close_connection_.in_flight;
   }
   // Whether a connection has come since open(), and is old enough for the controller to trust it.
-  bool probed() const;
+  bool is_watched() const;
 
  private:
   void on_accept(const ring::Completion& completion);
-  void close_next_probe();
+  void close_next_connection();
 
   ring::Port& ring_;
   ring::Fd listener_ = -1;
   bool closing_ = false;
-  std::optional<std::int64_t> first_probe_ns_;
-  std::deque<ring::Fd> probes_;  // accepted, and not closed yet
-  ring::Operation accept_, cancel_, close_listener_, close_probe_;
+  std::optional<std::int64_t> first_connection_ns_;
+  std::deque<ring::Fd> connections_;  // accepted, and not closed yet
+  ring::Operation accept_, cancel_, close_listener_, close_connection_;
 };
 
 }  // namespace hayward::tools

@@ -62,7 +62,8 @@ Bytes RegisterWork::request(std::size_t slot) {
   request.broker_id = broker.id;
   request.cluster_id = cluster_id_;
   request.incarnation_id = broker.incarnation;
-  // Only a port that is really ours is registered. Otherwise the controller would probe a port of some other program.
+  // Only a port that is really ours is registered. Otherwise the controller would connect to a port of some other
+  // program.
   if (broker.port != 0) request.listeners.push_back(arena_, {"LOAD", model_broker_host, broker.port, 0});
   const auto add_feature = [&](std::string_view name) {
     const core::FeatureInfo range = core::supported_feature(name, false);

@@ -18,9 +18,9 @@ namespace hayward::tools {
 
 class Observer;
 
-// The host that a model broker registers if it has a port. Hayward probes the address from which the heartbeats come,
-// but after a failover also this host. An unusual loopback address needs no name server, leads to no other machine,
-// and tells model brokers from real ones.
+// The host that a model broker registers if it has a port. Hayward connects to the address from which the heartbeats
+// come, but after a failover it also probes this host. An unusual loopback address needs no name server, leads to no
+// other machine, and tells model brokers from real ones.
 inline constexpr std::string_view model_broker_host = "127.76.79.68";
 // A cluster can still have model brokers of release 0.2.0 or older.
 inline constexpr std::string_view former_model_broker_host = "hayward-load.invalid";

@@ -68,7 +68,7 @@ class LoadWorker {
   const LogEndWork& read_log_end(BrokerRange brokers);
   void send_last_heartbeats(BrokerRange killed);
   void open_ports();
-  void wait_for_probes();
+  void wait_until_watched();
   void expect_failover();
   void close_sockets(BrokerRange killed);
   void measure_failover();

@@ -10,7 +10,7 @@ namespace {
 // A time limit that is long enough for any number of requests. The phase ends earlier, when all requests are done.
 constexpr std::int64_t requests_limit_ns = ms_to_ns(3'600'000);
 constexpr std::int64_t last_heartbeats_limit_ns = ms_to_ns(2'000);
-constexpr std::int64_t probes_limit_ns = ms_to_ns(1'000);
+constexpr std::int64_t watch_limit_ns = ms_to_ns(1'000);
 constexpr std::int64_t starting_pause_ns = ms_to_ns(10);  // as in Kafka's BrokerLifecycleManager
 constexpr std::int64_t sweep_catch_up_ns = ms_to_ns(1'000);
 constexpr std::size_t most_partitions_altered = 20'000;
@@ -45,7 +45,8 @@ void LoadWorker::run_register() {
   register_and_unfence("register", nullptr, range(0, brokers_.size()));
 }
 
-// The brokers that will crash listen only at the address from which their heartbeats come, because the probes go there.
+// The brokers that will crash listen only at the address from which their heartbeats come, because the watch
+// connections go there.
 void LoadWorker::open_ports() {
   for (std::size_t i = 0; options_.crash && problem_.empty() && i < killed_; ++i) {
     const std::size_t broker = brokers_.size() - killed_ + i;
@@ -176,7 +177,7 @@ void LoadWorker::run_kill() {
         fail("expected to read the metadata log to its end, found that fetches failed");
       }
     }
-    wait_for_probes();
+    wait_until_watched();
     wait_for_all_threads();
     send_last_heartbeats(range(alive_, killed_));
     wait_for_all_threads();
@@ -187,11 +188,11 @@ void LoadWorker::run_kill() {
   });
 }
 
-// A real broker has run for a while when it crashes, so the controller knows its port. Java never probes, so the
+// A real broker has run for a while when it crashes, so the controller knows its port. Java never connects, so the
 // wait is short.
-void LoadWorker::wait_for_probes() {
-  wait_for([&] { return std::ranges::all_of(ports_, &BrokerPort::probed); },
-           port_.now_ns() + std::min(probes_limit_ns, session_ns(options_) / 4));
+void LoadWorker::wait_until_watched() {
+  wait_for([&] { return std::ranges::all_of(ports_, &BrokerPort::is_watched); },
+           port_.now_ns() + std::min(watch_limit_ns, session_ns(options_) / 4));
 }
 
 // The brokers in `killed` send their last heartbeats at the same time, so that their sessions end together.
@@ -270,7 +271,7 @@ void LoadWorker::measure_failover() {
   }
   if (options_.crash) {  // merge() adds up the threads
     result.details["crashed"] = static_cast<double>(ports_.size());
-    result.details["probed"] = static_cast<double>(std::ranges::count_if(ports_, &BrokerPort::probed));
+    result.details["probed"] = static_cast<double>(std::ranges::count_if(ports_, &BrokerPort::is_watched));
   }
   results_.push_back(std::move(result));
 }
