@@ -108,7 +108,7 @@ def make_layer(program) -> bytes:
 
 def write_image(path, layer: bytes, program: pathlib.Path):
     version, _, commit = systems.ask(program, "version").strip().partition("+")
-    write_archive(path, layer, [f"hayward:{version}", "hayward:latest"], {
+    write_image_tar(path, layer, [f"hayward:{version}", "hayward:latest"], {
         "User": f"{USER}:{USER}", "WorkingDir": "/", "Env": ["PATH=/opt/kafka/bin:/usr/bin"],
         "Cmd": ["/usr/bin/hayward", "container"], "StopSignal": "SIGTERM", "ExposedPorts": {"9093/tcp": {}, "9404/tcp": {}},
         "Volumes": {"/var/lib/kafka/data": {}, "/mnt/shared/config": {}, "/etc/kafka/secrets": {}},
@@ -118,9 +118,9 @@ def write_image(path, layer: bytes, program: pathlib.Path):
     return version
 
 
-def write_archive(path: str | pathlib.Path, layer: bytes, tags: list[str], settings: dict[str, object],
-                  machine: str = platform.machine()) -> None:
-    """Writes the archive format that `docker load` and `podman load` read. `settings` say how a container starts."""
+def write_image_tar(path: str | pathlib.Path, layer: bytes, tags: list[str], settings: dict[str, object],
+                    machine: str = platform.machine()) -> None:
+    """Writes the tar file that `docker load` and `podman load` read. `settings` say how a container starts."""
     digest = hashlib.sha256(layer).hexdigest()
     config = json.dumps({
         "architecture": systems.DEBIAN_NAMES[machine], "os": "linux",

@@ -1,9 +1,9 @@
 // A segment or snapshot as a source for `hayward history`. To know old values, that command needs a snapshot and all
 // records after it, or else the log from offset 0 on.
 //
-// In the archive (log/store/archive.h), such a file has the name ORIGINAL.NUMBER.history. NUMBER is the end offset of a
-// segment, or the time of a snapshot's last record, so nobody has to read the files to choose among them. Kafka ignores
-// files with this suffix.
+// In the history store (log/store/history_store.h), such a file has the name ORIGINAL.NUMBER.history. NUMBER is the end
+// offset of a segment, or the time of a snapshot's last record, so nobody has to read the files to choose among them.
+// Kafka ignores files with this suffix.
 // Owner: the log; plain values. Runs on any thread.
 #pragma once
 

@@ -19,7 +19,7 @@ struct LogOptions : LogLimits {
   std::int64_t delete_delay_ms = 60'000;       // a file that was renamed to NAME.deleted is deleted after this time
   std::int64_t set_aside_bytes = 2LL << 30;    // hayward.set.aside.bytes; see set_aside.h
   std::int64_t set_aside_ms = 604'800'000;     // hayward.set.aside.ms; negative: no limit; see aside_expiry.h
-  std::int64_t history_bytes = 0;              // hayward.history.bytes; see archive.h
+  std::int64_t history_bytes = 0;              // hayward.history.bytes; see history_store.h
   std::int64_t history_ms = 0;                 // hayward.history.ms
   std::function<std::int64_t()> free_bytes{};  // on the volume; it must not wait for the disk
   // Set by `run --accept-data-loss`: start even if acknowledged data is lost or damaged, and set the rest aside.

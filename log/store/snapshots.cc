@@ -132,7 +132,7 @@ void Snapshots::read_history(const std::string& name, std::int64_t position, std
                              driver::LogPort::ReadDone done) {
   std::vector<HistoryFile> files(all_.size());
   std::ranges::transform(all_, files.begin(), &Snapshot::as_history);
-  archive_.read(std::move(files), name, position, length, std::move(done));
+  history_.read(std::move(files), name, position, length, std::move(done));
 }
 
 Task<bool> Snapshots::is_intact(core::SnapshotId id, std::int64_t size) {
@@ -204,7 +204,7 @@ BackgroundTask Snapshots::apply_retention_regularly() {
     go_on = co_await context_.sleep_ms(context_.options.clean_interval_ms);
     if (go_on) go_on = !context_.failed();
     if (go_on) go_on = co_await apply_retention();
-    if (go_on && !all_.empty()) co_await archive_.apply_limits(all_.front().as_history());
+    if (go_on && !all_.empty()) co_await history_.apply_limits(all_.front().as_history());
   }
 }
 
@@ -241,13 +241,13 @@ Task<bool> Snapshots::remove_oldest() {
     state_.advance_epochs(start);
     if (context_.events.log_start_moved) context_.events.log_start_moved(start);
   }
-  co_await archive_.offer(dropped.as_history());  // first, because a start deletes a snapshot before the first segment
+  co_await history_.offer(dropped.as_history());  // first, because a start deletes a snapshot before the first segment
   // Remove one segment at a time, beginning with the oldest, so that a crash leaves no gap.
   while (segments_.all.size() > 1 && segments_.all.front().end <= start) {
     const Offset base = segments_.all.front().base;
     const HistoryFile segment{base, segments_.all.front().end, segments_.all.front().size};
     segments_.all.pop_front();
-    co_await archive_.offer(segment);
+    co_await history_.offer(segment);
     const auto discarded = co_await trash_.discard_segment(base);
     if (!discarded) {
       context_.fail(discarded.error());

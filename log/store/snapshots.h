@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "engine/core/start.h"
-#include "log/store/archive.h"
 #include "log/store/context.h"
+#include "log/store/history_store.h"
 #include "log/store/retention_hold.h"
 #include "log/store/segments.h"
 #include "log/store/shared_pieces.h"
@@ -37,7 +37,7 @@ class Snapshots {
         segments_(segments),
         state_(state),
         trash_(trash),
-        archive_(context, segments, trash),
+        history_(context, segments, trash),
         all_(std::move(found)) {}
 
   TaskScope& tasks() { return context_.tasks(); }
@@ -54,7 +54,7 @@ class Snapshots {
   void loaded(const Snapshot& snapshot);
   // Applies the retention limits every clean_interval_ms, until the log closes.
   void start_retention(const std::vector<std::string>& files_in_folder) {
-    archive_.adopt_files(files_in_folder);
+    history_.adopt_files(files_in_folder);
     apply_retention_regularly();
   }
   // A replica reads from the disk, and needs the log from `offset` on.
@@ -90,7 +90,7 @@ class Snapshots {
   StateFiles& state_;
   RetentionHold hold_;
   Trash& trash_;
-  Archive archive_;
+  HistoryStore history_;
   SharedPieces pieces_;
   std::uint64_t written_ = 0;               // snapshots
   std::vector<Snapshot> all_;               // ascending

@@ -1,4 +1,4 @@
-// Fuzzes the reader of the tar archives that `hayward recover --from -` takes. Each input is read as it is, and again
+// Fuzzes the reader of the tar streams that `hayward recover --from -` takes. Each input is read as it is, and again
 // with correct checksums, because random changes would not get past a header otherwise.
 // links: hayward_recovery
 #include <algorithm>
@@ -20,30 +20,29 @@ namespace recovery = hayward::tools::recovery;
 
 constexpr std::size_t block = 512, checksum_at = 148, checksum_length = 8, magic_at = 257;
 
-// Also adds the end of an archive.
-std::string with_correct_checksums(std::string archive) {
-  archive.resize((archive.size() / block + 3) * block);
-  for (std::size_t at = 0; at < archive.size(); at += block) {
-    if (archive[at + magic_at] != 'u') continue;  // only a header has "ustar" there
-    archive.replace(at + checksum_at, checksum_length, checksum_length, ' ');
+// Also adds the end of a tar stream.
+std::string with_correct_checksums(std::string stream) {
+  stream.resize((stream.size() / block + 3) * block);
+  for (std::size_t at = 0; at < stream.size(); at += block) {
+    if (stream[at + magic_at] != 'u') continue;  // only a header has "ustar" there
+    stream.replace(at + checksum_at, checksum_length, checksum_length, ' ');
     unsigned sum = 0;
-    for (const char byte : std::string_view(archive).substr(at, block)) sum += static_cast<unsigned char>(byte);
-    archive.replace(at + checksum_at, checksum_length, fmt::format("{:07o} ", sum));
+    for (const char byte : std::string_view(stream).substr(at, block)) sum += static_cast<unsigned char>(byte);
+    stream.replace(at + checksum_at, checksum_length, fmt::format("{:07o} ", sum));
   }
-  return archive;
+  return stream;
 }
 
 bool is_within(const fs::path& path, const fs::path& folder) {
   return std::mismatch(path.begin(), path.end(), folder.begin(), folder.end()).second == folder.end();
 }
 
-// Returns whether the archive was accepted. The rules for the files also hold if it was refused.
-bool unpack(std::string archive) {
+// Returns whether the tar stream was accepted. The rules for the files also hold if it was refused.
+bool unpack(std::string stream) {
   const hayward::test::Folder folder;
   const fs::path target = "./around/target";
   fs::create_directories(target);
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> in(::fmemopen(archive.data(), archive.size(), "r"),
-                                                           std::fclose);
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> in(::fmemopen(stream.data(), stream.size(), "r"), std::fclose);
   HAYWARD_ASSERT(in != nullptr, "the input can be opened");
   bool is_accepted = true;
   try {
@@ -60,8 +59,8 @@ bool unpack(std::string archive) {
     HAYWARD_ASSERT(!entry.is_symlink() && (entry.is_directory() || entry.is_regular_file()), "only files and folders");
     if (entry.is_regular_file()) bytes += block + entry.file_size();
   }
-  HAYWARD_ASSERT(bytes <= archive.size(), "the files are no larger than the archive");
-  HAYWARD_ASSERT(bytes > 0 || !is_accepted, "an accepted archive has put a file into the target");
+  HAYWARD_ASSERT(bytes <= stream.size(), "the files are no larger than the stream");
+  HAYWARD_ASSERT(bytes > 0 || !is_accepted, "an accepted stream has put a file into the target");
   return is_accepted;
 }
 
@@ -70,10 +69,10 @@ bool unpack(std::string archive) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string input(reinterpret_cast<const char*>(data), size);
   unpack(input);
-  const std::string archive = with_correct_checksums(input);
-  if (!unpack(archive)) return 0;
-  const std::size_t last_block = archive.find_last_not_of('\0') / block;
-  HAYWARD_ASSERT(!unpack(archive.substr(0, (last_block + 2) * block)), "an archive without its whole end is refused");
-  HAYWARD_ASSERT(!unpack(archive + archive), "a second archive is not dropped without a word");
+  const std::string stream = with_correct_checksums(input);
+  if (!unpack(stream)) return 0;
+  const std::size_t last_block = stream.find_last_not_of('\0') / block;
+  HAYWARD_ASSERT(!unpack(stream.substr(0, (last_block + 2) * block)), "a stream without its whole end is refused");
+  HAYWARD_ASSERT(!unpack(stream + stream), "a second stream is not dropped without a word");
   return 0;
 }

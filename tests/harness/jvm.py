@@ -63,7 +63,7 @@ def for_kafka_3(source, folder):
 def compile_classes(version):
     """Compiles the classes in tests/harness/java if they have changed."""
     jar, sources = kafka_jars.harness(version), sorted(SOURCES.glob("*.java"))
-    # The content counts, not the time, because a new jar makes the archive of classes useless, and every clone has new times.
+    # The content counts, not the time, because a new jar makes the CDS archive useless, and every clone has new times.
     stamp, digest = jar.with_suffix(".sha256"), hashlib.sha256(b"".join(source.read_bytes() for source in sources)).hexdigest()
     if jar.exists() and stamp.exists() and stamp.read_text() == digest:
         return

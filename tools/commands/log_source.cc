@@ -30,7 +30,7 @@ recovery::Copy LogSource::read() {
 
 recovery::Copy LogSource::read_directory() const {
   recovery::Copy copy = recovery::read_copy(options.directory);
-  recovery::add_archive(copy, options.older_records);
+  recovery::add_history_files(copy, options.older_records);
   return copy;
 }
 

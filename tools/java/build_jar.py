@@ -28,10 +28,10 @@ def has_compiler() -> bool:
 
 def write_jar(jar: pathlib.Path, classes: pathlib.Path) -> None:
     unfinished = jar.with_suffix(".part")
-    with zipfile.ZipFile(unfinished, "w") as archive:  # a new ZipInfo has a fixed date
-        archive.writestr(zipfile.ZipInfo("META-INF/MANIFEST.MF"), "Manifest-Version: 1.0\r\n\r\n")
+    with zipfile.ZipFile(unfinished, "w") as jar_file:  # a new ZipInfo has a fixed date
+        jar_file.writestr(zipfile.ZipInfo("META-INF/MANIFEST.MF"), "Manifest-Version: 1.0\r\n\r\n")
         for path in sorted(classes.rglob("*.class")):
-            archive.writestr(zipfile.ZipInfo(str(path.relative_to(classes))), path.read_bytes())
+            jar_file.writestr(zipfile.ZipInfo(str(path.relative_to(classes))), path.read_bytes())
     unfinished.replace(jar)
 
 

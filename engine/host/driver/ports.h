@@ -55,8 +55,9 @@ class LogPort {
   // Whether read() needs neither the disk nor memory of its own for this offset.
   virtual bool has_in_memory(Offset) const { return false; }
   virtual void read_snapshot(core::SnapshotId id, std::int64_t position, std::int32_t length, ReadDone done) = 0;
-  // Reads from the segment or snapshot with this name, also if only the archive has it (log/store/archive.h). The
-  // reader checks the bytes itself, and gets none if the file is gone. An empty name gives the whole list of the files.
+  // Reads from the segment or snapshot with this name, also if only the history store has it
+  // (log/store/history_store.h). The reader checks the bytes itself, and gets none if the file is gone. An empty name
+  // gives the whole list of the files.
   virtual void read_history(const std::string& name, std::int64_t position, std::int32_t length, ReadDone done) = 0;
   // Finishes all writes and then calls `done`. Nothing may be appended after this call.
   virtual void close(std::function<void()> done) = 0;

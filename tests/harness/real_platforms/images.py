@@ -27,5 +27,5 @@ def bare(folder):
     for name in ("bin", "lib", "lib64"):
         layer.link(f"/{name}", f"usr/{name}")
     settings = {"User": "1000:1000", "Cmd": ["/opt/pause"], "Env": ["PATH=/usr/bin"]}
-    build_image.write_archive(folder / "bare-image.tar", layer.finish(), [BARE], settings)
+    build_image.write_image_tar(folder / "bare-image.tar", layer.finish(), [BARE], settings)
     return folder / "bare-image.tar"

@@ -155,8 +155,8 @@ class Node:
     def wait_for_rollout(self, stateful_set):
         self.kubectl("rollout", "status", f"statefulset/{stateful_set}", "--timeout=540s")
 
-    def import_image(self, archive):
-        self.box.run("ctr", "--namespace=k8s.io", "images", "import", archive)
+    def import_image(self, image_tar):
+        self.box.run("ctr", "--namespace=k8s.io", "images", "import", image_tar)
 
     def tag_image(self, name, new_name):
         self.box.run("ctr", "--namespace=k8s.io", "images", "tag", name, new_name)

@@ -28,9 +28,9 @@ def lost(tmp_path_factory):
         node.copies = maker.folder / "copies"
         assert hayward("backup", node.copies / "backup", "--controller", node.bootstrap).returncode == 0
         create(node, "orders")
-        node.archive, node.records = pack(node.data), log_bytes(node.data)
+        node.tarball, node.records = pack(node.data), log_bytes(node.data)
         (node.copies / "voter").mkdir()
-        subprocess.run(["tar", "-xf", "-", "-C", node.copies / "voter"], input=node.archive, check=True)
+        subprocess.run(["tar", "-xf", "-", "-C", node.copies / "voter"], input=node.tarball, check=True)
         lose(node)
     finally:
         maker.end()
@@ -44,9 +44,9 @@ def recover(lost, tmp_path):
     config.write_text(lost.config.read_text().replace(str(lost.data), str(tmp_path / "data")))
     temporary.mkdir()
 
-    def recover(archive, consent=("--yes",)):
+    def recover(tarball, consent=("--yes",)):
         done = subprocess.run([HAYWARD, "recover", "-c", config, "--from", "-", "--without-brokers", "all", "--json", *consent],
-                              input=archive, capture_output=True, timeout=120, env={**os.environ, "TMPDIR": str(temporary)})
+                              input=tarball, capture_output=True, timeout=120, env={**os.environ, "TMPDIR": str(temporary)})
         assert contents(temporary) == {}
         return done.returncode, json.loads(done.stdout)
     return recover
@@ -54,9 +54,9 @@ def recover(lost, tmp_path):
 
 @pytest.fixture
 def refusal(recover, tmp_path):
-    def refusal(archive, code=3, **options):
+    def refusal(tarball, code=3, **options):
         before = contents(tmp_path)
-        found, answer = recover(archive, **options)
+        found, answer = recover(tarball, **options)
         assert found == code and contents(tmp_path) == before, answer
         return answer["error"]
     return refusal
@@ -70,20 +70,20 @@ def tar(folder, *arguments):
     return subprocess.check_output(["tar", "-cf", "-", "-C", folder, *arguments], timeout=120)
 
 
-def entries(archive):
-    with tarfile.open(fileobj=io.BytesIO(archive)) as opened:
+def entries(tarball):
+    with tarfile.open(fileobj=io.BytesIO(tarball)) as opened:
         return {entry.name: entry for entry in opened}
 
 
-def with_entry(archive, name, kind=tarfile.REGTYPE, format=tarfile.PAX_FORMAT):
+def with_entry(tarball, name, kind=tarfile.REGTYPE, format=tarfile.PAX_FORMAT):
     entry = tarfile.TarInfo(name)
     entry.type, entry.linkname = kind, "" if kind == tarfile.REGTYPE else ".."
-    return entry.tobuf(format) + archive
+    return entry.tobuf(format) + tarball
 
 
 def test_a_packed_directory_restores_the_log(lost, recover, tmp_path):
-    assert recover(lost.archive, consent=["--dry-run"])[0] == 0 and not (tmp_path / "data").exists()
-    assert recover(lost.archive)[0] == 0
+    assert recover(lost.tarball, consent=["--dry-run"])[0] == 0 and not (tmp_path / "data").exists()
+    assert recover(lost.tarball)[0] == 0
     assert b"orders" in lost.records and log_bytes(tmp_path / "data") == lost.records
 
 
@@ -92,8 +92,8 @@ def test_a_packed_backup_is_a_copy(lost, recover):
     assert code == 0 and [copy["node"] for copy in plan["copies"]] == [-1]
 
 
-def test_an_archive_is_private_and_has_the_flush_mark_before_the_log(lost):
-    found = entries(lost.archive)
+def test_a_tarball_is_private_and_has_the_flush_mark_before_the_log(lost):
+    found = entries(lost.tarball)
     assert all(entry.mode & 0o077 == 0 and not name.endswith("index") for name, entry in found.items())
     assert found["__cluster_metadata-0/flush-mark"].offset < found[SEGMENT].offset
 
@@ -115,7 +115,7 @@ def test_a_file_that_grows_is_packed_as_it_was(lost, tmp_path):
         begun = process.stdout.read(1 << 20)
         os.truncate(copy / SEGMENT, 2 * size)
         found = entries(begun + process.stdout.read())
-    assert process.returncode == 0 and found[SEGMENT].size == size and found.keys() == entries(lost.archive).keys()
+    assert process.returncode == 0 and found[SEGMENT].size == size and found.keys() == entries(lost.tarball).keys()
 
 
 def test_a_file_that_shrinks_fails_both_ends(lost, refusal, tmp_path):
@@ -124,9 +124,9 @@ def test_a_file_that_shrinks_fails_both_ends(lost, refusal, tmp_path):
     with subprocess.Popen([HAYWARD, "pack", copy], stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
         begun = process.stdout.read(1 << 20)
         os.truncate(copy / SEGMENT, 0)
-        archive, error = begun + process.stdout.read(), process.stderr.read()
+        tarball, error = begun + process.stdout.read(), process.stderr.read()
     assert process.returncode == 1 and b"it has shrunk" in error
-    assert "it is cut" in refusal(archive)
+    assert "it is cut" in refusal(tarball)
 
 
 def test_a_segment_that_was_read_in_the_middle_of_a_write_is_refused(lost, refusal, tmp_path):
@@ -136,41 +136,41 @@ def test_a_segment_that_was_read_in_the_middle_of_a_write_is_refused(lost, refus
     assert "incomplete batch" in refusal(tar(copy, "meta.properties", "__cluster_metadata-0"))
 
 
-def test_a_cut_archive_changes_nothing(lost, recover, refusal):
+def test_a_cut_tarball_changes_nothing(lost, recover, refusal):
     assert recover(pack(lost.copies / "backup"))[0] == 0
     assert "needs -i" in refusal(b"")
-    for length in (1, *range(BLOCK, len(lost.archive), BLOCK), len(lost.archive) - 1):
-        assert f"cut at byte {length}." in refusal(lost.archive[:length])
+    for length in (1, *range(BLOCK, len(lost.tarball), BLOCK), len(lost.tarball) - 1):
+        assert f"cut at byte {length}." in refusal(lost.tarball[:length])
 
 
-def test_a_damaged_archive_changes_nothing(lost, refusal):
+def test_a_damaged_tarball_changes_nothing(lost, refusal):
     def changed(position, new):
-        return lost.archive[:position] + new + lost.archive[position + len(new):]
-    segment = entries(lost.archive)[SEGMENT]
+        return lost.tarball[:position] + new + lost.tarball[position + len(new):]
+    segment = entries(lost.tarball)[SEGMENT]
     assert "expected an intact tar header" in refusal(changed(segment.offset, b"?"))
     assert "nothing after the end" in refusal(changed(segment.offset, bytes(2 * BLOCK)))
     assert "is damaged" in refusal(changed(segment.offset_data + 30, b"?" * 8))
-    assert "is damaged" in refusal(lost.archive.replace(b"\n", b"\r\n"))  # as a terminal does
-    assert "nothing after the end" in refusal(lost.archive + lost.archive)
+    assert "is damaged" in refusal(lost.tarball.replace(b"\n", b"\r\n"))  # as a terminal does
+    assert "nothing after the end" in refusal(lost.tarball + lost.tarball)
     assert "without compression" in refusal(tar(lost.copies, "--gzip", ".") + bytes(BLOCK))
     assert "found no file" in refusal(bytes(2 * BLOCK))
-    assert "expected each file once" in refusal(with_entry(lost.archive, "./meta.properties"))
-    assert "expected an intact tar header" in refusal(with_entry(lost.archive, "x" * 101).replace(b"111 path=", b"999 path="))
+    assert "expected each file once" in refusal(with_entry(lost.tarball, "./meta.properties"))
+    assert "expected an intact tar header" in refusal(with_entry(lost.tarball, "x" * 101).replace(b"111 path=", b"999 path="))
 
 
 @pytest.mark.parametrize("format", [tarfile.GNU_FORMAT, tarfile.PAX_FORMAT])
 def test_no_entry_leaves_the_temporary_folder(lost, refusal, tmp_path, format):
     for name in ("../../outside", "a/../../../outside", f"{tmp_path}/outside", "../../" + "x" * 100):
-        assert "expected a relative name" in refusal(with_entry(lost.archive, name, format=format))
+        assert "expected a relative name" in refusal(with_entry(lost.tarball, name, format=format))
     for kind in (tarfile.SYMTYPE, tarfile.LNKTYPE, tarfile.FIFOTYPE):
-        assert "expected only folders and regular files" in refusal(with_entry(lost.archive, "link", kind, format))
+        assert "expected only folders and regular files" in refusal(with_entry(lost.tarball, "link", kind, format))
 
 
-def test_the_archive_cannot_confirm_the_plan(lost, refusal):
-    assert "--dry-run, and then repeat the command with --yes" in refusal(lost.archive + b"yes\n", code=2, consent=[])
+def test_the_tarball_cannot_confirm_the_plan(lost, refusal):
+    assert "--dry-run, and then repeat the command with --yes" in refusal(lost.tarball + b"yes\n", code=2, consent=[])
 
 
-def test_a_terminal_neither_gets_nor_gives_an_archive(lost):
+def test_a_terminal_neither_gets_nor_gives_a_tarball(lost):
     keyboard, terminal = pty.openpty()
     with open(keyboard), open(terminal):
         for command in (["pack", lost.copies / "voter"], ["recover", "-c", lost.config, "--from", "-", "--yes"]):
@@ -189,7 +189,7 @@ def test_pack_says_what_went_wrong(lost, tmp_path):
 def test_an_interrupted_recovery_leaves_no_credentials(lost, tmp_path):
     with subprocess.Popen([HAYWARD, "recover", "-c", lost.config, "--from", "-", "--yes"], stdin=subprocess.PIPE,
                           env={**os.environ, "TMPDIR": str(tmp_path)}) as process:
-        process.stdin.write(lost.archive)
+        process.stdin.write(lost.tarball)
         process.stdin.flush()
         wait_until("the segment is unpacked", lambda: any(tmp_path.glob(f"*/{SEGMENT}")))
         process.terminate()

@@ -72,10 +72,10 @@ def running(loaded, port, settings, *options):
 
 @pytest.fixture(scope="module")
 def image(tmp_path_factory):
-    archive = tmp_path_factory.mktemp("image") / "hayward-image.tar"
-    subprocess.run([sys.executable, str(ROOT / "packaging/build_image.py"), "--program", str(HAYWARD), "--output", str(archive)],
+    image_tar = tmp_path_factory.mktemp("image") / "hayward-image.tar"
+    subprocess.run([sys.executable, str(ROOT / "packaging/build_image.py"), "--program", str(HAYWARD), "--output", str(image_tar)],
                    check=True, timeout=600)
-    return archive
+    return image_tar
 
 
 def why_no_containers(root):

@@ -40,7 +40,7 @@ struct RecoverArguments {
   bool container = false, yes = false, dry_run = false, json = false;
 };
 
-// Unpacks the archive of `--from -`, and puts its folder in the place of the "-". The result owns that folder.
+// Unpacks the tar stream of `--from -`, and puts its folder in the place of the "-". The result owns that folder.
 std::unique_ptr<recovery::PrivateCopy> receive_copies(RecoverArguments& arguments) {
   auto& copies = arguments.options.copies;
   if (std::erase(copies, "-") == 0) return nullptr;

@@ -21,7 +21,7 @@
 namespace hayward::tools::recovery {
 namespace {
 
-// An archive is a row of blocks. Each entry has a header block and its content, and two blocks of zeros end the row.
+// A tar stream is a row of blocks. Each entry has a header block and its content, and two blocks of zeros end the row.
 constexpr std::size_t tar_block = 512;
 constexpr std::size_t tar_step_bytes = 1 << 20;
 
@@ -238,10 +238,10 @@ std::optional<fs::path> only_folder_in(const fs::path& folder) {
   return entries.front();
 }
 
-void add_log(TarWriter& archive, const fs::path& directory, const fs::path& folder) {
-  archive.add_folder(folder);
+void add_log(TarWriter& tar, const fs::path& directory, const fs::path& folder) {
+  tar.add_folder(folder);
   // A log that ends before its flush mark counts as damaged. So the mark is read before the log, which may grow.
-  if (fs::exists(directory / folder / log::flush_mark_name)) archive.add_file(folder / log::flush_mark_name);
+  if (fs::exists(directory / folder / log::flush_mark_name)) tar.add_file(folder / log::flush_mark_name);
   std::set<fs::path> names;
   for (const auto& entry : fs::directory_iterator(directory / folder)) {
     const fs::path name = entry.path().filename();
@@ -251,7 +251,7 @@ void add_log(TarWriter& archive, const fs::path& directory, const fs::path& fold
                            name.extension() != log::history_suffix;
     if (is_needed && entry.is_regular_file()) names.insert(folder / name);
   }
-  for (const fs::path& name : names) archive.add_file(name);
+  for (const fs::path& name : names) tar.add_file(name);
 }
 
 }  // namespace
@@ -263,14 +263,14 @@ void pack_copy(const fs::path& directory, std::FILE* out) {
   if (!fs::exists(directory / identity) || !fs::is_directory(directory / folder))
     refuse("{}: expected a backup, or a log directory with {} and {}, found neither", directory.string(),
            log::meta_properties_name, folder.string());
-  TarWriter archive(directory, out);
-  archive.add_file(identity);
-  add_log(archive, directory, folder);
+  TarWriter tar(directory, out);
+  tar.add_file(identity);
+  add_log(tar, directory, folder);
   if (const fs::path of_broker = log::combined_directory_name / folder; fs::is_directory(directory / of_broker)) {
-    archive.add_folder(log::combined_directory_name);
-    add_log(archive, directory, of_broker);
+    tar.add_folder(log::combined_directory_name);
+    add_log(tar, directory, of_broker);
   }
-  archive.finish();
+  tar.finish();
 }
 
 fs::path unpack_copies(std::FILE* in, const fs::path& target) {

@@ -63,7 +63,7 @@ HistoryFiles use_intact_files(HistoryFiles all, const auto& choose, const auto& 
 
 Bytes read_more(const ReadLeadersFile& read, const HistoryFile& file, std::int64_t& position) {
   Bytes bytes = read(file.original_name(), position);
-  if (bytes.empty()) {  // the file may be on its way to the archive
+  if (bytes.empty()) {  // the file may be on its way to the history store
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
     bytes = read(file.original_name(), position);
   }
@@ -115,7 +115,7 @@ void OlderRecords::check_size(std::int64_t copied_bytes) const {
              fmt::format("they have more than {} MiB. Use --from with a controller's directory", most_bytes >> 20));
 }
 
-void add_archive(Copy& copy, OlderRecords wanted) {
+void add_history_files(Copy& copy, OlderRecords wanted) {
   HistoryFiles all;
   for (const auto& entry : fs::directory_iterator(copy.folder)) {
     std::error_code is_gone;  // the size is then -1

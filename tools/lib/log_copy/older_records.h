@@ -1,5 +1,5 @@
-// Lets a copy of the log reach further back, with the old files of a Hayward controller (log/store/archive.h). They can
-// be large, so only those are read that the question needs.
+// Lets a copy of the log reach further back, with the old files of a Hayward controller (log/store/history_store.h).
+// They can be large, so only those are read that the question needs.
 // Owner: tools. Runs on the main thread.
 #pragma once
 
@@ -24,8 +24,8 @@ struct OlderRecords {
   void check_size(std::int64_t copied_bytes) const;
 };
 
-// Adds files of the archive in the copy's own folder. A damaged one gives a warning, and a shorter history.
-void add_archive(Copy& copy, OlderRecords wanted);
+// Adds files of the history store in the copy's own folder. A damaged one gives a warning, and a shorter history.
+void add_history_files(Copy& copy, OlderRecords wanted);
 
 // Returns bytes of a file of the leader, as LogPort::read_history() does. They are valid until the next call.
 using ReadLeadersFile = std::function<Bytes(const std::string& name, std::int64_t position)>;

@@ -1,4 +1,4 @@
-"""`hayward recover` works with the archives, listings and copies of combined nodes, whose directories also hold partitions."""
+"""`hayward recover` works with the tarballs, listings and copies of combined nodes, whose directories also hold partitions."""
 import contextlib
 import shutil
 import signal
@@ -17,7 +17,7 @@ ONLY_A_BACKUP = "Only a backup is left"
 
 
 @pytest.mark.slow
-def test_an_archive_has_the_records_that_only_the_broker_of_a_node_has_fetched(cluster, jvm):
+def test_a_tarball_has_the_records_that_only_the_broker_of_a_node_has_fetched(cluster, jvm):
     nodes = CombinedNodes(cluster, ["hayward"] * 3)
     leader = nodes.describe()["leader"]
     last, *lost = sorted(nodes.nodes.values(), key=lambda node: node.node_id == leader)
@@ -27,11 +27,11 @@ def test_an_archive_has_the_records_that_only_the_broker_of_a_node_has_fetched(c
     assert topic not in str(last.records(jvm, "TopicRecord"))
     for node in lost:
         shutil.rmtree(node.data)
-    archive = subprocess.check_output([HAYWARD, "pack", last.data], timeout=120)
-    assert topic.encode() not in subprocess.check_output(["tar", "-t"], input=archive), "the partitions are left out"
+    tarball = subprocess.check_output([HAYWARD, "pack", last.data], timeout=120)
+    assert topic.encode() not in subprocess.check_output(["tar", "-t"], input=tarball), "the partitions are left out"
     for node in nodes.nodes.values():
         subprocess.run([HAYWARD, "recover", "-c", node.config, "--from", "-", "--yes", "--without-brokers", f"{lost[0].node_id},{lost[1].node_id}"],
-                       input=archive, check=True, timeout=120)
+                       input=tarball, check=True, timeout=120)
     nodes.start(1, 2, 3)
     nodes.wait_in_sync(topic)
     assert consume(nodes, topic) == ["kept"]

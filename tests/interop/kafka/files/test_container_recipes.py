@@ -64,8 +64,8 @@ def recipe_of(platform: str, roles: str) -> Recipe:
 def image(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     folder = tmp_path_factory.mktemp("image")
     run(sys.executable, ROOT / "packaging/build_image.py", "--program", HAYWARD, "--output", folder / "image.tar")
-    with tarfile.open(folder / "image.tar") as archive:
-        archive.extractall(folder)
+    with tarfile.open(folder / "image.tar") as image_tar:
+        image_tar.extractall(folder)
     run("tar", "-xf", folder / json.loads((folder / "manifest.json").read_text())[0]["Layers"][0], "--no-same-owner", "-C", folder)
     return folder
 

@@ -17,7 +17,7 @@ def three_megabytes(number):
     return set_config(range(100), "0" * 30000 + str(number), "flush.ms")
 
 
-def archived(node, kind="log"):
+def history_files(node, kind="log"):
     return sorted(node.metadata_log.glob(f"*.{kind}.*.history"))
 
 
@@ -26,7 +26,7 @@ def test_a_change_can_be_undone_after_retention_has_removed_it(cluster, tmp_path
     register_broker(*quorum.addresses)
     for request in (create_topics(range(101)), set_config([100], None), *map(three_megabytes, range(60))):  # a segment is closed
         wire.ask(quorum.leader().port, request, 60)
-    wait_until(quorum.logs, lambda: all(map(archived, quorum.nodes.values())), 180, 0.5)
+    wait_until(quorum.logs, lambda: all(map(history_files, quorum.nodes.values())), 180, 0.5)
     first_leader = quorum.leader().node_id
     quorum.replace(first_leader, "java", 180)
     quorum.replace(first_leader, "hayward")
@@ -38,10 +38,10 @@ def test_a_change_can_be_undone_after_retention_has_removed_it(cluster, tmp_path
         told = succeed(*HISTORY, "--since", "1d", *source)
         assert told["complete"] and [change["old"] for change in told["changes"]] == [None, "-1"]
         assert "retention.ms: -1 -> (none)" in hayward("explain", "topic-of-team-100", *source).stdout
-    base, = archived(quorum.leader(), "checkpoint")
+    base, = history_files(quorum.leader(), "checkpoint")
     assert succeed(*HISTORY, "--since-offset", end_of(base), *live)["log_start"]["offset"] == end_of(base)
     assert succeed(*HISTORY, "--since", "1d", "--undo", "--apply", "--yes", *live)["restored"] == 1
-    assert archived(node)[0].name.encode() not in subprocess.run([HAYWARD, "pack", node.data], capture_output=True, check=True).stdout
+    assert history_files(node)[0].name.encode() not in subprocess.run([HAYWARD, "pack", node.data], capture_output=True, check=True).stdout
     assert hayward("inspect", base).returncode == 0
 
     small = tmp_path / "small"
@@ -49,7 +49,7 @@ def test_a_change_can_be_undone_after_retention_has_removed_it(cluster, tmp_path
     assert told.returncode == 0 and "Set TMPDIR" in told.stderr and "(none) -> -1" in told.stdout and "far enough" in told.stdout, told
 
     for each in nodes:
-        flip_bit(archived(each)[0], 70)
+        flip_bit(history_files(each)[0], 70)
     for source in (live, ("--from", node.data)):
         told = hayward(*HISTORY, "--since", "1d", *source)
         assert told.returncode == 0 and "damaged" in told.stderr and "does not reach back far enough" in told.stdout, told

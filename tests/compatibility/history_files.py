@@ -1,6 +1,6 @@
 """Makes a directory in which retention has moved files to the history. This takes a minute. To add it to a stored format:
 
-    HAYWARD_BUILD=BUILD_OF_THE_RELEASE python3 -m tests.compatibility.archived format-N
+    HAYWARD_BUILD=BUILD_OF_THE_RELEASE python3 -m tests.compatibility.history_files format-N
 """
 import pathlib
 import shutil

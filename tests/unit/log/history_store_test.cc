@@ -7,11 +7,11 @@
 namespace hayward::log {
 namespace {
 
-class ArchiveTest : public LogTest {
+class HistoryStoreTest : public LogTest {
  protected:
   static constexpr std::int64_t hour_ms = 3'600'000;
 
-  ArchiveTest() {
+  HistoryStoreTest() {
     options.segment_bytes = 2000;
     options.retention_bytes = 0;                     // each snapshot ends the log before it, as in a large cluster
     options.clean_interval_ms = hour_ms / 2 - 1000;  // so that no file moves while the test reads it
@@ -29,7 +29,7 @@ class ArchiveTest : public LogTest {
       order.batches = make_snapshot_batches(1, clock.wall_ms(), 1000);
       log->write_snapshot(std::move(order));
       run_for_ms(hour_ms);
-      ASSERT_LE(archived_bytes(), options.history_bytes);
+      ASSERT_LE(stored_bytes(), options.history_bytes);
     }
   }
 
@@ -55,16 +55,16 @@ class ArchiveTest : public LogTest {
     return start.value == end ? 0 : hour - hour_at.at(start);
   }
 
-  std::vector<std::string> archived(std::string_view part = ".") const {
+  std::vector<std::string> stored(std::string_view part = ".") const {
     std::vector<std::string> names;
     disk.list(partition, names);
     std::erase_if(names,
                   [&](const std::string& name) { return !name.ends_with(history_suffix) || !name.contains(part); });
     return names;
   }
-  std::int64_t archived_bytes() const {
+  std::int64_t stored_bytes() const {
     std::int64_t bytes = 0;
-    for (const std::string& name : archived()) bytes += std::ssize(disk.content(path(name)));
+    for (const std::string& name : stored()) bytes += std::ssize(disk.content(path(name)));
     return bytes;
   }
 
@@ -72,13 +72,13 @@ class ArchiveTest : public LogTest {
   std::map<Offset, int> hour_at;
 };
 
-TEST_F(ArchiveTest, TwoDaysStayWithAFewSnapshotsAlsoAcrossPowerCuts) {
+TEST_F(HistoryStoreTest, TwoDaysStayWithAFewSnapshotsAlsoAcrossPowerCuts) {
   open_successfully();
   while (hour < 170) {
     work_for_hours(1);
     ASSERT_GE(hours_of_history(), std::min(hour, 47));
     ASSERT_LE(hours_of_history(), 73);
-    ASSERT_LE(archived(".checkpoint").size(), 3U);
+    ASSERT_LE(stored(".checkpoint").size(), 3U);
     if (hour % 17 != 0) continue;
     power_cut();
     open_successfully();
@@ -86,7 +86,7 @@ TEST_F(ArchiveTest, TwoDaysStayWithAFewSnapshotsAlsoAcrossPowerCuts) {
   }
 }
 
-TEST_F(ArchiveTest, AtItsLimitItLosesOnlyTheOldestPart) {
+TEST_F(HistoryStoreTest, AtItsLimitItLosesOnlyTheOldestPart) {
   options.history_bytes = 24'000;  // for about 20 hours
   open_successfully();
   while (hour < 100) {
@@ -95,43 +95,43 @@ TEST_F(ArchiveTest, AtItsLimitItLosesOnlyTheOldestPart) {
   }
 }
 
-TEST_F(ArchiveTest, ItGivesWayWhenOthersFillTheDisk) {
+TEST_F(HistoryStoreTest, ItGivesWayWhenOthersFillTheDisk) {
   std::int64_t room = 1 << 30;
-  options.free_bytes = [&] { return std::max<std::int64_t>(room - archived_bytes(), 0); };
+  options.free_bytes = [&] { return std::max<std::int64_t>(room - stored_bytes(), 0); };
   open_successfully();
   work_for_hours(40);
-  room = archived_bytes();
+  room = stored_bytes();
   run_for_ms(hour_ms);
-  EXPECT_LE(archived_bytes(), room / 2);
+  EXPECT_LE(stored_bytes(), room / 2);
   EXPECT_GT(hours_of_history(), 0);
 }
 
-TEST_F(ArchiveTest, DamagedOrDeletedFilesCostOnlyTheirOwnHistory) {
+TEST_F(HistoryStoreTest, DamagedOrDeletedFilesCostOnlyTheirOwnHistory) {
   open_successfully();
   work_for_hours(10);
   close();
-  for (const std::string& name : archived()) disk.file(path(name))->flip_bit(70, 0);
+  for (const std::string& name : stored()) disk.file(path(name))->flip_bit(70, 0);
   open_successfully();
   EXPECT_TRUE(log->notes().empty());
-  disk.unlink(path(archived(".log").back()));
+  disk.unlink(path(stored(".log").back()));
   work_for_hours(10);
   EXPECT_GE(hours_of_history(), 9);
-  EXPECT_FALSE(archived().front().starts_with("00000000000000000000")) << "nobody can use what lies before a gap";
+  EXPECT_FALSE(stored().front().starts_with("00000000000000000000")) << "nobody can use what lies before a gap";
   EXPECT_TRUE(failures.empty() && notes.empty());
 }
 
-TEST_F(ArchiveTest, ALimitOfZeroDeletesIt) {
+TEST_F(HistoryStoreTest, ALimitOfZeroDeletesIt) {
   open_successfully();
   work_for_hours(10);
-  ASSERT_FALSE(archived().empty());
+  ASSERT_FALSE(stored().empty());
   close();
   options.history_bytes = 0;
   open_successfully();
   work_for_hours(1);
-  EXPECT_TRUE(archived().empty());
+  EXPECT_TRUE(stored().empty());
 }
 
-TEST_F(ArchiveTest, OnlySegmentsAndSnapshotsAreServed) {
+TEST_F(HistoryStoreTest, OnlySegmentsAndSnapshotsAreServed) {
   open_successfully();
   work_for_hours(10);
   const std::string first = segment_file_name(Offset{0}, log_suffix);

@@ -3,7 +3,7 @@ import shutil
 
 import pytest
 
-from tests.compatibility.archived import RETENTIONS, SETTINGS
+from tests.compatibility.history_files import RETENTIONS, SETTINGS
 from tests.compatibility.directories import STORED
 from tests.harness.recovery_guide import check_that_java_starts
 from tests.harness.single_voter import end_of, succeed

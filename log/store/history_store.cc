@@ -1,5 +1,5 @@
-// See archive.h.
-#include "log/store/archive.h"
+// See history_store.h.
+#include "log/store/history_store.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -23,7 +23,7 @@ driver::LogBytes as_log_bytes(Buffer buffer) {
 
 }  // namespace
 
-void Archive::adopt_files(const std::vector<std::string>& files_in_folder) {
+void HistoryStore::adopt_files(const std::vector<std::string>& files_in_folder) {
   for (const std::string& name : files_in_folder) {
     if (!name.ends_with(history_suffix)) continue;
     if (const auto file = parse_history_name(name, context_.port.file_size(context_.path(name).c_str())))
@@ -32,14 +32,14 @@ void Archive::adopt_files(const std::vector<std::string>& files_in_folder) {
   sort_history(files_);
 }
 
-std::int64_t Archive::bytes_after(Offset offset) const {
+std::int64_t HistoryStore::bytes_after(Offset offset) const {
   std::int64_t bytes = 0;
   for (const HistoryFile& file : files_) bytes += file.end > offset ? file.size : 0;
   return bytes;
 }
 
-// Others can fill the disk, so the archive never takes more than it leaves free.
-std::int64_t Archive::most_bytes() const {
+// Others can fill the disk, so the history store never takes more than it leaves free.
+std::int64_t HistoryStore::most_bytes() const {
   const LogOptions& options = context_.options;
   if (options.history_ms == 0) return 0;
   const std::int64_t free = options.free_bytes ? options.free_bytes() : INT64_MAX;
@@ -48,7 +48,7 @@ std::int64_t Archive::most_bytes() const {
 
 // The history can only be cut at a snapshot, but those are large. So one is kept for each half of the time, and for
 // each quarter of the size.
-bool Archive::needs_snapshot(const HistoryFile& snapshot) const {
+bool HistoryStore::needs_snapshot(const HistoryFile& snapshot) const {
   const Offset first = first_offset();
   if (snapshot.end == Offset{0} || snapshot.end < first) return false;
   const auto last =
@@ -58,7 +58,7 @@ bool Archive::needs_snapshot(const HistoryFile& snapshot) const {
          bytes_after(last->end) >= most_bytes() / 4;
 }
 
-Task<bool> Archive::offer(HistoryFile file) {
+Task<bool> HistoryStore::offer(HistoryFile file) {
   if (file.size == 0 || file.size > most_bytes() || (file.snapshot && !needs_snapshot(file))) co_return false;
   const std::string from = context_.path(file.original_name()), to = context_.path(file.name());
   const std::int32_t renamed = co_await rename_file(context_.port, from, to);
@@ -70,7 +70,7 @@ Task<bool> Archive::offer(HistoryFile file) {
 }
 
 // Moves the beginning from one snapshot to the next, while what lies before that one must go.
-std::size_t Archive::surplus_files(const HistoryFile& next) const {
+std::size_t HistoryStore::surplus_files(const HistoryFile& next) const {
   const Offset first = first_offset();
   const std::int64_t most = most_bytes(), oldest_ms = context_.port.wall_ms() - context_.options.history_ms;
   std::size_t surplus = 0;
@@ -85,7 +85,7 @@ std::size_t Archive::surplus_files(const HistoryFile& next) const {
   return surplus;
 }
 
-Task<bool> Archive::forget_missing_files() {
+Task<bool> HistoryStore::forget_missing_files() {
   for (std::size_t i = files_.size(); i-- > 0;) {
     const std::string path = context_.path(files_[i].name());
     const std::int32_t fd = co_await open_file(context_.port, path, O_RDONLY);
@@ -95,7 +95,7 @@ Task<bool> Archive::forget_missing_files() {
   co_return true;
 }
 
-Task<bool> Archive::apply_limits(HistoryFile next) {
+Task<bool> HistoryStore::apply_limits(HistoryFile next) {
   HAYWARD_ASSERT(next.snapshot.has_value(), "the history can be cut there");
   if (files_.empty()) co_return true;
   co_await forget_missing_files();
@@ -107,13 +107,13 @@ Task<bool> Archive::apply_limits(HistoryFile next) {
     else if (renamed != -ENOENT && context_.events.note)
       context_.events.note(io_error(path, "delete this file of the history", renamed).error().to_line());
   }
-  HAYWARD_ASSERT(bytes_after(no_offset) <= context_.options.history_bytes, "the archive is within its limit");
+  HAYWARD_ASSERT(bytes_after(no_offset) <= context_.options.history_bytes, "the history store is within its limit");
   co_return true;
 }
 
 // The name comes from the network, so it is only compared, and never becomes a part of a path.
-void Archive::read(std::vector<HistoryFile> snapshots, const std::string& name, std::int64_t position,
-                   std::int32_t length, driver::LogPort::ReadDone done) {
+void HistoryStore::read(std::vector<HistoryFile> snapshots, const std::string& name, std::int64_t position,
+                        std::int32_t length, driver::LogPort::ReadDone done) {
   std::vector<HistoryFile> all = std::move(snapshots);
   for (const Segment& segment : segments_.all) all.push_back({segment.base, segment.end, segment.size});
   const auto in_log = std::ssize(all);
@@ -126,8 +126,8 @@ void Archive::read(std::vector<HistoryFile> snapshots, const std::string& name, 
              static_cast<std::size_t>(wanted), std::move(done));
 }
 
-BackgroundTask Archive::read_piece(std::string path, std::int64_t position, std::size_t length,
-                                   driver::LogPort::ReadDone done) {
+BackgroundTask HistoryStore::read_piece(std::string path, std::int64_t position, std::size_t length,
+                                        driver::LogPort::ReadDone done) {
   const OpenFilePtr file = co_await context_.open_for_replica(path);
   Buffer bytes(length);
   std::int64_t count = 0;

@@ -4,8 +4,8 @@
 // the log before it. A longer log would slow each start, and a replica that is far behind would replay it instead of
 // fetching a snapshot. So the files leave the log as always, and only get another name (log/formats/history_file.h).
 //
-// No record of the log depends on the archive. A start does not read it, its errors never stop the log, and an operator
-// can delete its files at any time.
+// No record of the log depends on the history store. A start does not read it, its errors never stop the log, and an
+// operator can delete its files at any time.
 // Owner: Snapshots. Runs on shard 0.
 #pragma once
 
@@ -19,9 +19,9 @@
 
 namespace hayward::log {
 
-class Archive {
+class HistoryStore {
  public:
-  Archive(Context& context, const Segments& segments, Trash& trash)
+  HistoryStore(Context& context, const Segments& segments, Trash& trash)
       : context_(context), segments_(segments), trash_(trash) {}
 
   TaskScope& tasks() { return context_.tasks(); }
