@@ -68,6 +68,10 @@ Task<Result<std::unique_ptr<Log>>> Log::recover(ring::Port& port, LogOptions opt
   for (const Snapshot& snapshot : found->snapshots) state.snapshots.push_back({snapshot.id, snapshot.size});
   state.quorum_state = found->quorum_state;
   state.refetch_to = found->refetch_to;
+  const Offset covered = state.snapshots.empty() ? Offset{0} : state.snapshots.back().id.end;
+  HAYWARD_ASSERT(state.start <= covered && covered <= state.end, "S7: the log continues the newest snapshot");
+  HAYWARD_ASSERT(state.epochs.empty() || state.epochs.back().start < state.end, "R13: an epoch begins in the log");
+  HAYWARD_ASSERT(found->mark.end == (state.start < state.end ? state.end : Offset{0}), "S2: every batch is marked");
   auto notes = std::move(found->notes);
   std::unique_ptr<Log> log(new Log(std::make_unique<Parts>(std::move(context), std::move(*found))));
   log->state_ = std::move(state);

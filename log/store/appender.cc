@@ -79,6 +79,7 @@ BackgroundTask Appender::run() {
     }
     if (!ok) break;
   }
+  HAYWARD_ASSERT(context_.failed() || segments_.flushed_end() >= end_, "an idle log has flushed all its batches");
   idle_.release();
 }
 
@@ -121,6 +122,7 @@ Task<bool> Appender::write_group() {
     group.push_back(*next);
     queue_.pop_front();
   }
+  HAYWARD_ASSERT(group.front()->base == active.end, "S1: a write continues the offsets of its segment");
   std::int32_t result =
       co_await context_.write_durably(active.file->fd(), std::move(parts), static_cast<std::uint64_t>(active.size));
   if (!check(result, context_.path(active.file_name()),
@@ -140,6 +142,7 @@ void Appender::on_written(const std::vector<BatchPtr>& group) {
     HAYWARD_ASSERT(parsed.has_value() && parsed->size() == batch->bytes.size(),
                    "an appended batch must be well formed");
     active.add(*parsed);
+    HAYWARD_ASSERT(active.end.value == batch->last.value + 1, "R10: the offsets on disk are those that were appended");
     state_.add_epoch(parsed->epoch, parsed->base_offset);
     cache_.flushed(batch);
   }

@@ -1,5 +1,6 @@
 // The part of Appender that removes data. A follower removes uncommitted batches that differ from its leader's log, and
 // replaces its whole log when the leader sends a snapshot. What leaves the log is set aside first.
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -46,7 +47,8 @@ void report_cut(Context& context, const SetAside& aside) {
 }  // namespace
 
 Task<bool> Appender::truncate_to(Offset end) {
-  if (end >= segments_.flushed_end()) co_return true;
+  HAYWARD_ASSERT(end <= segments_.flushed_end(), "the batches that a truncation keeps are written before it");
+  if (end == segments_.flushed_end()) co_return true;
   const auto kept = co_await last_batch_below(end);
   if (!check(kept)) co_return false;
   // Lower the flush mark first: a log that is shorter than its mark would count as damaged after a crash. The new mark
@@ -68,6 +70,7 @@ Task<bool> Appender::truncate_to(Offset end) {
   // From here on, readers must not use the bytes that are about to be removed. The new generation makes running readers
   // start again.
   active.cut_after(*kept);
+  HAYWARD_ASSERT(active.end == std::max(end, active.base), "R8: a truncation ends at the requested offset");
   ++generation_;
   const auto copied = co_await aside.copy_end(active.file_name(), active.size, end, SetAside::OnFullDisk::fail);
   if (!check(copied)) co_return false;

@@ -5,6 +5,7 @@
 namespace hayward::log {
 
 void FlushMarkWriter::flushed(FlushMark mark) {
+  HAYWARD_ASSERT(mark.end > mark_.end, "S2: a flush raises the flush mark");
   mark.sequence = mark_.sequence + 1;
   mark_ = mark;
   dirty_ = unsynced_ = true;
