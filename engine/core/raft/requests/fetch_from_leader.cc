@@ -11,6 +11,7 @@
 #include "engine/core/raft/state/context.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_response.h"
+#include "schemas/runtime/assert.h"
 
 namespace hayward::core::raft {
 namespace {
@@ -23,6 +24,7 @@ constexpr std::int32_t max_fetch_wait_ms = 500;
 constexpr std::int32_t first_bootstrap_id = -2;  // the ids -2, -3, ... stand for the bootstrap servers
 
 bool send_fetch(Context& context, NodeId peer, std::span<const Endpoint> endpoints, std::int32_t max_wait_ms) {
+  HAYWARD_ASSERT(context.log.flushed() == context.log.end() && !context.log.loading(), "R11: the log is on disk");
   // R24: a leader of another history must not count this node toward its majority.
   const NodeId replica = context.history.conflict().empty() ? context.quorum.self().id : no_node;
   FetchRequest request = make_fetch(context, replica, context.quorum.epoch());
@@ -41,6 +43,7 @@ Offset truncation_offset(const Context& context, const FetchedPartition& p) {
 }
 
 RequestResult truncate(Context& context, const FetchedPartition& p) {
+  HAYWARD_ASSERT(context.quorum.as<Follower>() != nullptr, "R8: only a follower truncates its log");
   const NodeId leader = context.quorum.leader();
   const Offset end = truncation_offset(context, p);
   // R8: never truncate committed records, or a part of a batch.

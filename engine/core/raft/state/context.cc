@@ -5,6 +5,8 @@
 #include <limits>
 #include <variant>
 
+#include "schemas/runtime/assert.h"
+
 namespace hayward::core::raft {
 
 MonoTime Context::after_ms(std::int64_t low, std::int64_t high) {
@@ -104,6 +106,7 @@ void resign(Context& context, const std::string& why) {
 }
 
 void batch_appended(Context& context, BatchPtr batch) {
+  HAYWARD_ASSERT(batch->epoch <= context.quorum.epoch(), "R13: no batch has a later epoch than this node");
   context.log.appended(batch->epoch, batch->base, Offset{batch->last.value + 1});
   Leader* leader = context.quorum.as<Leader>();
   if (leader != nullptr && batch->control) leader->voters_changed(context.voters.last(), context.now.mono);

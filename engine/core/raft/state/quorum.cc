@@ -128,6 +128,7 @@ void Quorum::become_leader(Offset log_end, Offset flushed, const Time& now, Effe
   const auto* candidate = as<Candidate>();
   HAYWARD_ASSERT(candidate != nullptr && durable() && candidate->election.won(voters_.last()),
                  "R1: only a majority of the votes makes a candidate the leader");
+  HAYWARD_ASSERT(flushed <= log_end, "R10: a new leader counts only records that it has");
   std::vector<NodeId> granting(candidate->election.granted().begin(), candidate->election.granted().end());
   role_ = Leader(self_, log_end, flushed, std::move(granting), voters_.last(), now.mono);
   persist(out);
@@ -173,6 +174,9 @@ QuorumState Quorum::current_state() const {
 void Quorum::persist(Effects& out) {
   QuorumState state = current_state();
   if (same_election(state, written_)) return;
+  HAYWARD_ASSERT(state.epoch >= written_.epoch, "R4: the epoch on disk never decreases");
+  const bool may_change_vote = state.epoch != written_.epoch || written_.voted == no_node || state.leader == self_.id;
+  HAYWARD_ASSERT(may_change_vote || state.voted == written_.voted, "R2: a vote stays on disk for its epoch");
   written_ = state;
   ++last_token_;
   // If this event has already caused a write of quorum-state, replace that write: only the last state matters.
