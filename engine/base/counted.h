@@ -1,5 +1,4 @@
 // Writes a number with its noun, for text that people read: "1 topic", "2 topics".
-// Owner: engine/base; pure functions. Runs on any shard.
 #pragma once
 
 #include <concepts>

@@ -1,5 +1,4 @@
 // Parses the floating point numbers of Kafka's configs.
-// Owner: engine/base; pure functions. Runs on any shard.
 #pragma once
 
 #include <cstdlib>

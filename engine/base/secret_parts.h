@@ -1,7 +1,6 @@
 // Finds secrets that stand where nobody expects them: in a URL, in the setting beside the right one, or at the end of a
 // line that lost its line break. Only their syntax counts, so a bare password in a wrong place is not found.
 // These functions decide what is shown, but never what the controller does.
-// Owner: engine/base; pure functions. Runs on any thread.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
 // In combined mode, a broker and a controller have the same node id. Java gives them one Raft client, but beside
 // Hayward the broker needs its own, and Raft must not take it for the voter. So it fetches the log under an alias, as
-// an ordinary observer. It registers and sends heartbeats with its true id. Owner: none; these are pure functions.
+// an ordinary observer. It registers and sends heartbeats with its true id.
 #pragma once
 
 #include <cstdint>

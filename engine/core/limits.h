@@ -1,7 +1,6 @@
 // The limits and sizes of the controller. Clients can notice the constants, so they are the same everywhere. WorkLimits
 // only decides how work is divided into steps: any values give correct results, so the simulators choose tiny ones.
 // The limits of connections and logins are in net/wire/limits.h, and those of the log in log/io/limits.h.
-// Owner: NodeConfig and the settings of the driver. Runs on any shard.
 #pragma once
 
 #include <algorithm>

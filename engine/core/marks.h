@@ -1,7 +1,6 @@
 // The marks that `hayward replicas` leaves in a cluster. Each mark is a cluster-wide broker config, because Java's
 // controllers and brokers store such a config without knowing it. DescribeConfigs hides the value of an unknown config,
 // so only the name has a meaning.
-// Owner: plain values and pure functions. Runs on any shard.
 #pragma once
 
 #include <cstdint>

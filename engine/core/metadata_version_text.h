@@ -1,5 +1,4 @@
 // Writes a level of metadata.version as Kafka's tools do, for text that people read.
-// Owner: engine/core; pure functions. Runs on any shard.
 #pragma once
 
 #include <cstdint>

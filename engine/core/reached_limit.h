@@ -1,6 +1,5 @@
 // Every limit of the process that can turn a client away or make it wait. Code that enforces such a limit reports it to
 // net/inbound/limit_log.h, which counts it, and names it in the log together with its cure.
-// Owner: plain values, on any thread.
 #pragma once
 
 #include <cstddef>

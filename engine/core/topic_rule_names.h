@@ -1,5 +1,4 @@
 // The names of the settings that protect topics and set rules for them (control/configs/topic_rules.h).
-// Owner: constants. Runs on any shard.
 #pragma once
 
 #include <array>

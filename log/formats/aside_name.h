@@ -1,6 +1,5 @@
 // The name of a file that was set aside (see log/store/set_aside.h): ORIGINAL.CUT.aside. ORIGINAL is the name of a
 // segment or snapshot with this content. CUT counts the removals from this log. Kafka ignores files with this suffix.
-// Owner: the log. Runs on any shard.
 #pragma once
 
 #include <cstdint>

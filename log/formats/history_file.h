@@ -4,7 +4,6 @@
 // In the history store (log/store/history_store.h), such a file has the name ORIGINAL.NUMBER.history. NUMBER is the end
 // offset of a segment, or the time of a snapshot's last record, so nobody has to read the files to choose among them.
 // Kafka ignores files with this suffix.
-// Owner: the log; plain values. Runs on any thread.
 #pragma once
 
 #include <cstdint>

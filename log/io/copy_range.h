@@ -1,5 +1,5 @@
 // Copies a part of a file into a new file.
-// Owner: the log. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // The log normally writes and syncs in one operation (RWF_DSYNC). The kernel leaves it to each file system to obey that
 // flag, and reports no error if it is ignored. FUSE with direct_io ignores it. So the log relies on the flag only on
 // file systems that are known to obey it, and calls fsync on all others.
-// Owner: the log. Runs at start-up.
+// Runs at start-up.
 #pragma once
 
 #include <linux/magic.h>

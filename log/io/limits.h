@@ -1,6 +1,5 @@
 // The limits and sizes of the log. LogLimits only decides how disk work is divided: any values give correct results, so
 // the simulators choose tiny ones. The sizes that an operator can set are in log/store/options.h.
-// Owner: the log. Runs on any shard.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // The checksum of a batch does not cover its epoch, so the epoch is checked in two other ways: a new epoch always
 // begins with a control batch of its leader, and the flush mark contains the epoch of the last flushed batch.
-// Owner: the log. Runs on shard 0 and in the tools.
+// Runs on shard 0 and in the tools.
 #pragma once
 
 #include "log/formats/flush_mark.h"

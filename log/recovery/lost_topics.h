@@ -1,5 +1,5 @@
 // The topics that are created in the intact batches after the damage. Offsets tell an operator little about a loss.
-// Owner: the recovery. Runs on shard 0, at start-up only.
+// Runs on shard 0, at start-up only.
 #pragma once
 
 #include <map>

@@ -5,7 +5,7 @@
 // node ran and its log grew, counted with timers. A wrong clock, weeks without power and weeks without a quorum add
 // nothing. The file aside-ages carries the ages over a restart. Whatever it does not list, such as the files of an
 // older release, has the age 0, so losing it only delays the erasure.
-// Owner: the log. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

@@ -6,7 +6,7 @@
 //
 // No record of the log depends on the history store. A start does not read it, its errors never stop the log, and an
 // operator can delete its files at any time.
-// Owner: Snapshots. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
 // Lets retention wait for replicas that catch up. If a snapshot or a segment went away under them, they would have to
 // begin again, and in a busy cluster they might never finish. The wait is limited, because the disk must not fill up.
-// Owner: Snapshots. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

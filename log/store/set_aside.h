@@ -6,7 +6,7 @@
 // One object stands for one cut: a truncation, a replacement by a snapshot, or the repairs of one start. When the files
 // reach their limit, those of the oldest cuts are deleted. aside_expiry.h adds a limit of the age. An operator can
 // delete such files at any time.
-// Owner: the log. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // Finds the pieces of snapshots that are in memory because some replica is receiving them. When hundreds of brokers
 // start together, they ask for the same pieces at about the same time, and each piece is read only once. Nothing is
 // kept for later: a piece is freed with its last response.
-// Owner: Snapshots. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 // A name may stand for all controllers, including this one, and may still list an address that belongs to another
 // process now. Name servers also change the order with each answer, so a position in the list means nothing. Therefore
 // the addresses wait in a queue: the first one is used until it is given up, and then goes to the end.
-// Owner: one PeerLink. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <vector>

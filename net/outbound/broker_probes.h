@@ -1,5 +1,5 @@
 // Asks late brokers for a sign of life (engine/core/node/brokers/late_brokers.h). Implements driver::ProbePort.
-// Owner: the server. All calls and callbacks run on the thread of shard 0.
+// All calls and callbacks run on the thread of shard 0.
 //
 // A kernel or a proxy also accepts a connection for a frozen or dead broker, but only a running one answers. So a probe
 // sends what a broker answers before any login: ApiVersions, or the first message of TLS. It needs no credentials, and

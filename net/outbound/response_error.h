@@ -1,6 +1,6 @@
 // Finds errors in the responses of other controllers. A connection that brings nothing but errors may lead to the wrong
 // process: to a node of another cluster, or to another node than the one that the name stands for.
-// Owner: no state. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

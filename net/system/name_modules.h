@@ -2,7 +2,7 @@
 // library, which cannot load the modules of a newer system. It then skips them without a word, and reports the error of
 // the next source, usually DNS. So Hayward answers for the module myhostname itself, and names the others in its
 // errors.
-// Owner: the process. The functions block, and may be called on any thread.
+// The functions block, and may be called on any thread.
 #pragma once
 
 #include <string>

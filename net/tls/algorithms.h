@@ -1,6 +1,5 @@
 // Chooses the versions, cipher suites, groups and signatures that a TLS context offers: those of Java 17 or of the
 // settings, without those that are disabled.
-// Owner: TlsContext. Runs on any thread.
 #pragma once
 
 #include <expected>

@@ -1,6 +1,5 @@
 // Java's rules for the purposes and the hosts for which a certificate may be used. OpenSSL's own rules accept some
 // certificates that Java refuses, and refuse some that Java accepts.
-// Owner: no state. Runs on any thread.
 #pragma once
 
 #include <string>

@@ -3,7 +3,6 @@
 // A store often has one key for the role of the server and one for the client, an RSA key and an EC key, or keys of an
 // old and a new authority. The choice of a client decides its user name, so it follows Java's: only keys of an
 // authority that the server names count, EC is better than RSA, and then the order of the store decides.
-// Owner: TlsContext. Runs on any thread.
 #pragma once
 
 #include <vector>

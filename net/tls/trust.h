@@ -3,7 +3,6 @@
 // OpenSSL builds the chain, and checks its signatures, dates and constraints. Some of its objections
 // are overruled, because Java does not have them. Then the finished chain must pass the checks that only Java has,
 // and that of the revocation lists.
-// Owner: TlsContext. Runs on any thread.
 #pragma once
 
 #include <expected>

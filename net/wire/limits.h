@@ -1,6 +1,5 @@
 // The fixed limits of the network code. Those that an operator can set are in ServerConfig, ListenerSpec and the
 // options of logins and peers, with the names of their settings. The controller's limits are in engine/core/limits.h.
-// Owner: net. Runs on any thread.
 #pragma once
 
 #include <cstddef>

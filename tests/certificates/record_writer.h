@@ -1,5 +1,4 @@
 // Encrypts records of TLS 1.3 with any content. OpenSSL writes only correct messages, and never splits a short one.
-// Owner: tests.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // Finds out how slow the machine is at this moment. CPU time does not include waiting for a core, but it still grows on
 // an older processor, and when other processes or virtual machines use the same caches and memory.
-// Owner: the test.
 #pragma once
 
 namespace hayward::hostile {

@@ -166,12 +166,9 @@ def check_python_format(files, findings):
 def check_head(path, text, findings):
     first = text.lstrip("\ufeff").split("\n", 2)
     if path.endswith((".h", ".cc")):
-        head = "\n".join(text.splitlines()[:12])
         is_pair = path.endswith(".cc") and (ROOT / path[:-3]).with_suffix(".h").exists()
         if not is_pair and not first[0].startswith("//"):
             findings.append(f"{path}:1: the file must begin with a comment that says what it is for")
-        if path.endswith(".h") and not path.startswith(("tests/", "bench/")) and "Owner:" not in head:
-            findings.append(f"{path}:1: the comment at the beginning must have the line // Owner: ...")
     if path.endswith(".py") and path.split("/")[-1] != "__init__.py" and '"""' not in text[:200]:
         findings.append(f"{path}:1: the file must begin with a comment that says what it is for")
 

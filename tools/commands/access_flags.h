@@ -1,5 +1,5 @@
 // The flags and environment variables with which every command finds the controllers. A flag wins over its variable,
-// and a variable that is empty counts as not set. Owner: tools. Runs on the main thread.
+// and a variable that is empty counts as not set.
 #pragma once
 
 #include <CLI/CLI.hpp>

@@ -2,7 +2,7 @@
 //
 // A container formats without being asked, and with a cluster id that the brokers accept. If it overlooks existing
 // metadata, it leads an empty cluster, and the brokers delete the partitions that this cluster does not know. So it
-// first looks where the usual images of Kafka keep their data. Owner: tools. Runs on the main thread.
+// first looks where the usual images of Kafka keep their data.
 #pragma once
 
 #include <expected>

@@ -1,5 +1,4 @@
 // `hayward help` and `hayward version`. The flag --version prints the version without the commit, for scripts.
-// Owner: tools. Runs on the main thread.
 #include <cstdio>
 
 #include "tools/commands/arguments.h"

@@ -1,5 +1,4 @@
 // The flags with which `explain` and `history` choose a metadata log: that of a running quorum, or one in a directory.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <memory>

@@ -1,5 +1,4 @@
 // Says in plain words which values a flag takes, in the help and in usage errors. CLI11 would print its own types.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <CLI/CLI.hpp>

@@ -2,7 +2,7 @@
 //
 // PCRE2 can limit one match, but it does not tell how much work a match took. One request has thousands of names, so
 // the work is counted here, in steps. The count depends only on the pattern and the text, never on a clock.
-// Owner: the setting that contains the expression. Only one thread may use an object.
+// Only one thread may use an object.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,4 @@
 // The named classes of characters in Java's regular expressions, such as \p{Alpha}, in the syntax of PCRE2.
-// Owner: no state.
 #pragma once
 
 #include <optional>

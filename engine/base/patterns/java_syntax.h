@@ -3,7 +3,6 @@
 // Both look alike, but the same text can mean different things: [a-z&&[^x]] is an intersection only in Java, and (?i)s
 // matches U+017F only in PCRE2. Such a difference can give a client the name of another user. So no text is passed on
 // unread. Each character is written as its number, and each flag is applied here.
-// Owner: no state.
 #pragma once
 
 #include <cstddef>

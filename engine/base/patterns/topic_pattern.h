@@ -4,7 +4,7 @@
 // the surrounding quotes. Kafka does this blindly, which breaks a{1,3} and [a, b]. Here it happens only in an
 // alternative that no topic name can match as it is written. So a pattern never loses a name that it matches as a plain
 // regular expression, and a pattern without such an alternative keeps its meaning.
-// Owner: the setting that contains the pattern. Only one thread may use an object.
+// Only one thread may use an object.
 #pragma once
 
 #include <expected>

@@ -4,7 +4,6 @@
 // A part that Hayward cannot interpret never gives access. In a DENY it matches everything, while the other parts still
 // narrow the rule. A host that Java compares and never finds equal, such as a host name, is different: its meaning is
 // known, and it matches nobody.
-// Owner: plain values. Runs on any shard.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // Reads IP addresses as Java's InetAddress.getByName() does, but without name resolution. inet_pton() and
 // getaddrinfo() do not fit: they refuse spellings that Kafka stores, and take 010 for an octal number.
-// Owner: plain values. Runs on any shard.
 #pragma once
 
 #include <optional>

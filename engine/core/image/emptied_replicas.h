@@ -1,5 +1,4 @@
 // How the metadata remembers that a replica has lost its records with its directory (invariant C29).
-// Owner: engine/core/image; pure functions. Runs on any shard.
 //
 // A broker with a new disk creates an empty log for each of its replicas, and reports their new directory. With that
 // report in the log, nothing would show the loss, so the empty replica could be elected, and the others would truncate

@@ -1,6 +1,6 @@
 // Containers that are no longer needed. Freeing millions of entries takes too long for one step, so they wait here and
 // are freed a few at a time. The newest go first, which lets the heap shrink gradually.
-// Owner: the UndoLog of an image. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // Remembers where the values of a map are, so that a lookup takes one multiplication and one comparison. A tree needs
 // many branches, and std::unordered_map a division. Each key has only one possible place here. If another key has taken
 // it, the map answers.
-// Owner: the owner of the map, which must call forget() before it erases a key. Runs on shard 0.
+// The owner of the map must call forget() before it erases a key. Runs on shard 0.
 #pragma once
 
 #include <bit>

@@ -2,7 +2,7 @@
 // so the entries are in flat arrays (linear probing), and each has the hash of its key: a lookup then needs one cache
 // line, and reads an object only if the hashes are equal. To grow without a long pause, the table consists of many
 // arrays, so that one insertion moves only a small share of the entries.
-// It cannot be iterated, because its order is not deterministic. Owner: engine/core/image. Runs on shard 0.
+// It cannot be iterated, because its order is not deterministic. Runs on shard 0.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // See min_isr.h.
-// Owner: engine/core/image. Runs on shard 0.
+// Runs on shard 0.
 #include "engine/core/image/min_isr.h"
 
 #include <algorithm>

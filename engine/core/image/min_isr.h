@@ -5,7 +5,7 @@
 // only on the topic's own minimum, the leader and the size of the ISR. So the index counts groups of partitions that
 // agree in these, and a new config only judges the groups again. A partition with a full ISR is in no group, because
 // Kafka never asks for more replicas than there are. Neither is an offline partition, which has its own count.
-// Owner: engine/core/image. The class Topics updates it with each change. Runs on shard 0.
+// The class Topics updates it with each change. Runs on shard 0.
 #pragma once
 
 #include <cstdint>

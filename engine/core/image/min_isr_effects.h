@@ -1,7 +1,6 @@
 // Says who is stopped by a partition that is below its minimum ISR. Its leader refuses acks=all, and does not advance
 // the high watermark, so consumers do not even get the records that it still accepts with acks=0 or acks=1. The brokers
 // write to their internal topics with acks=all, so one of those also stops the clients of healthy topics.
-// Owner: engine/core/image. It has no state, so any thread may use it.
 #pragma once
 
 #include <array>

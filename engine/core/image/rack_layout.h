@@ -1,6 +1,6 @@
 // The brokers that can get new replicas, by rack. Cluster keeps this between requests, so that placing a topic does not
 // visit every broker.
-// Owner: Cluster, or a ReplicaPlacer while brokers are leaving. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstddef>

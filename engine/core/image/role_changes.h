@@ -1,6 +1,6 @@
 // For each broker, the offset of the last record that it must know, or else writes to one of its partitions wait for
-// it: it does not know that it leads, whom it must follow, or that a replica has left its ISR (invariant L15). Owner:
-// Image. Runs on shard 0.
+// it: it does not know that it leads, whom it must follow, or that a replica has left its ISR (invariant L15). Runs on
+// shard 0.
 //
 // This is not a part of the metadata, and an offset may be too high. A snapshot counts as a change of all partitions.
 #pragma once

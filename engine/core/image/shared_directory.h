@@ -1,7 +1,7 @@
 // A cluster has millions of replicas, but only a few thousand log directories. So a partition does not store the 16
 // bytes of each directory id, but points to a copy that it shares with other partitions. std::shared_ptr would be as
 // large as the id itself.
-// Owner: engine/core/image. Runs on shard 0; the counts are not atomic.
+// Runs on shard 0; the counts are not atomic.
 #pragma once
 
 #include <cstddef>

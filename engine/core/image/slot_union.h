@@ -1,7 +1,7 @@
 // Walks through the slots that are in at least one of several sets, in ascending order and each slot once. A heap of
 // the sets would take several hard to predict branches for each member. So this class marks the members of a window of
 // slots in a bitmap, and then reads the bitmap.
-// Owner: its caller, for one walk. The sets must not change meanwhile. Runs on shard 0.
+// The sets must not change meanwhile. Runs on shard 0.
 #pragma once
 
 #include <algorithm>

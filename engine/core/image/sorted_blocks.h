@@ -1,7 +1,7 @@
 // A sorted sequence of pointers, stored in blocks. In a large std::map, most levels of a search miss the processor's
 // cache. Here the items that a search compares lie side by side, and an insertion moves only the items of one block.
 // The caller defines the order by the positions at which it inserts. Each change invalidates all iterators.
-// Owner: engine/core/image. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,5 @@
 // Binary search for code that runs for each partition. The standard algorithms branch at each step, and the processor
 // guesses half of these branches wrong. This search computes the next position instead.
-// Owner: engine/core/image. Runs on any shard.
 #pragma once
 
 #include <cstddef>

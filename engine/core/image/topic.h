@@ -1,5 +1,5 @@
 // One topic of the image. The class Topics stores its partitions.
-// Owner: engine/core/image. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

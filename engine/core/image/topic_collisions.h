@@ -1,6 +1,6 @@
 // Finds topics that have the same metric name, which has '_' instead of each '.'. Kafka refuses a new topic whose
 // metric name is taken, but one request can create several topics with the same one.
-// Owner: Topics. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstddef>

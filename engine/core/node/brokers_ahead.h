@@ -7,7 +7,7 @@
 //
 // The quorum itself goes on, so a false claim only harms its sender. A broker fetches before it registers, so every
 // observer is protected, but strangers are reported only if no registered broker follows the leader.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <map>

@@ -1,6 +1,6 @@
 // Fences a broker on evidence that its process has ended (control/brokers/broker_watch.h). The records are the same as
 // after an expired lease. The lease itself runs on, and keeps out another broker that has the same id by mistake.
-// Owner: Node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "engine/core/node/node_state.h"

@@ -4,7 +4,7 @@
 // Many changes can give such a partition a successor: a new mark, a removed one, a replica that joins the ISR, a
 // broker that is unfenced. None of them has to remember that. Instead, the partitions of the demoted brokers are
 // scanned again after any record other than a no-op, and after a failover. A pause between two scans limits their cost.
-// Owner: NodeState. Runs on shard 0 of the active controller.
+// Runs on shard 0 of the active controller.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Changes of the image that have begun in an earlier step. At most one of the three is in progress. See replay.h.
-// Owner: NodeState. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <memory>

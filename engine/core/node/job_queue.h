@@ -1,6 +1,6 @@
 // Decides which job gets the next step, and counts the work of a step. It knows nothing about the jobs themselves; see
 // jobs.h for them.
-// Owner: NodeState. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <algorithm>

@@ -6,7 +6,7 @@
 // A job is in the queue for as long as the node's state has work for it. So there is no second list that could disagree
 // with this state, and dropping the work cancels the job. To add a job, give it a place in the enum Job, which is its
 // priority, and a row in the table in jobs.cc.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "engine/base/time.h"

@@ -1,6 +1,6 @@
 // What operators want to know while replicas are moved, and afterwards: the moves, the marks (engine/core/marks.h), and
 // the throttles that were left behind. The report is made in one step, so all its lists and searches are limited.
-// Owner: the caller. Runs on the thread that owns the image.
+// Runs on the thread that owns the image.
 #pragma once
 
 #include <cstddef>

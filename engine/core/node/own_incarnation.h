@@ -1,7 +1,6 @@
 // Tells the registrations of Hayward's controllers from those of Java's. An incarnation id is a UUID. Java's have
 // version 4 (random), and Hayward's version 8 (custom). Kafka only compares these ids, but earlier
 // releases of Hayward in the same quorum read the version.
-// Owner: none; these are pure functions.
 #pragma once
 
 #include "schemas/runtime/ids.h"

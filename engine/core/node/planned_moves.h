@@ -3,7 +3,7 @@
 //
 // Moves are only in memory, because each has a cause that the next active controller finds, also one of Java: a
 // stopping broker asks again, a client repeats its refused request, and marks and preferred leaders are in the log.
-// Owner: NodeState. Runs on shard 0 of the active controller.
+// Runs on shard 0 of the active controller.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,4 @@
 // What is wrong with the quorum, in the words of both `hayward status` and the status page.
-// Owner: the host. A pure function, which runs on any thread.
 #pragma once
 
 #include "engine/core/node/report.h"

@@ -1,7 +1,7 @@
 // The jobs that make the image follow the log: replay and undo. They can stop in the middle of a batch, and even of a
 // record. Nobody may see half of a change, so everything that decides from the image waits for image_is_ready(). Raft
 // does not need the image and continues: a node can fetch, vote and be elected while its image is behind its log.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "engine/base/time.h"

@@ -4,7 +4,7 @@
 // the next commit may need a voter that waits for this very snapshot. A leader that cannot commit therefore resigns,
 // which takes the uncommitted records out of its image. It then writes the committed state, even if it is elected again
 // in the meantime. That snapshot can have the same id as the damaged one.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "engine/core/node/node_state.h"

@@ -1,5 +1,5 @@
 // The orderly stop of a node (SIGTERM), so that a rolling restart harms no broker.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 //
 // In Kubernetes, a restarted controller has a new address, and the old one falls silent. A broker that tries the old
 // address loses many seconds, and its JVM keeps that address for 30 s. So a leader proposes the voter that has run

@@ -3,7 +3,7 @@
 //
 // Anybody can open the page, so a survey holds nothing: the image goes on changing between its steps, and can even be
 // replaced by a snapshot. A survey therefore keeps only numbers and copies, and its result does not show one moment.
-// Owner: the host makes a survey and gives it to Node. advance() runs on shard 0.
+// advance() runs on shard 0.
 #pragma once
 
 namespace hayward::core {

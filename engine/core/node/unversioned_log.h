@@ -1,7 +1,7 @@
 // A cluster that was created with Kafka 3.2 or older has no metadata.version in its log until an operator sets one. A
 // new cluster has none either, and gets the level of its bootstrap records. The two must not be confused: the old
 // brokers and controllers cannot read a new level, and a committed level cannot be taken back.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,7 @@
 // During a migration from ZooKeeper, the active controller also writes to ZooKeeper and serves its brokers. Hayward
 // cannot do that, so it takes no part in a quorum whose last ZkMigrationStateRecord says that the migration goes on.
 // Earlier records do not count, because the log of a finished migration still has them.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "schemas/runtime/bytes.h"

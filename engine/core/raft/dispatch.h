@@ -5,7 +5,7 @@
 //   requests/  the requests between replicas
 //   voters/    the voter set and its changes
 //   guards/    what Hayward adds to Kafka's Raft
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "engine/core/raft/state/context.h"

@@ -1,7 +1,6 @@
 // Finds out which connections of one shard belong to brokers. A connection belongs to the broker that its first
 // heartbeat or fetch names. Only the first request and the end of a connection are news, so steady traffic causes no
 // mail between shards.
-// Owner: the shard that has the connections. Runs on any shard.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 //   - This node was elected early, and the brokers still wait for its silent predecessor.
 //   - After the activation, the brokers queue for their handshakes. Nobody knows who a client is before its handshake
 //     has ended, so this counts for all brokers, too.
-// Owner: the driver. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 // shard that answers as fast as it can is always busy. So it rests between slices, and each broker gets several commits
 // at once. It never rests while a broker lacks a record that clients may be waiting for, such as a fencing or a new
 // leader, or while the responses are large anyway. A commit after a quiet time is not held back either.
-// Owner: ObserverFetches. Any shard except shard 0.
+// Runs on any shard except shard 0.
 #pragma once
 
 #include <cstddef>

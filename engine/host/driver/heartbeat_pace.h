@@ -5,7 +5,7 @@
 // their heartbeats are answered at a fixed rate. That rate delays nobody while up to a hundred brokers start, and it
 // never applies to a broker that has caught up. The lease was renewed when the heartbeat arrived, and no response
 // waits for more than a sixteenth of a session.
-// Owner: Driver or BrokerShard. Runs on the shard that has the leases.
+// Runs on the shard that has the leases.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 //
 // Voters never wait. Batches that are in memory anyway need no budget, but only a few such responses are sent in each
 // iteration of the loop, so that heartbeats are handled in between.
-// Owner: Driver. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // Measures the CPU time of the controller's long steps. Unlike their duration, it does not grow when other processes
 // use the same core. Reading the CPU clock is a system call, so short steps share one reading. A result can therefore
-// be up to half a millisecond too high, but never too low. Owner: the driver. Runs on shard 0.
+// be up to half a millisecond too high, but never too low. Runs on shard 0.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // The watch connection to one broker (engine/core/control/brokers/broker_watch.h): searches a port that accepts it,
 // keeps it, and opens a new one when it ends. Nothing is sent on it, so it is the same for every security protocol.
-// Owner: WatchConnections, which also decides when the next attempt may begin. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <array>

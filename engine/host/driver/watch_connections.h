@@ -1,5 +1,5 @@
 // Tells the controller what the system knows about the processes of brokers: keeps the watch connections that it asks
-// for, and collects the news of these and of the brokers' own connections on all shards. Owner: the driver.
+// for, and collects the news of these and of the brokers' own connections on all shards.
 // WatchConnections runs on shard 0, with_connection_news() on any shard.
 #pragma once
 

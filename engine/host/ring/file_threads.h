@@ -1,5 +1,4 @@
 // How many blocking operations on files run at the same time, with both backends.
-// Owner: a constant. Runs on any shard.
 #pragma once
 
 namespace hayward::ring {

@@ -1,6 +1,6 @@
 // The blocking system calls of Port::shrink_unused(). Deleting a name does no harm to another hard link, or to a
-// program that still reads the file, such as a backup. Shrinking the file would, so both are ruled out first. Owner:
-// the ports. Runs on a thread of a FilePool.
+// program that still reads the file, such as a backup. Shrinking the file would, so both are ruled out first. Runs on a
+// thread of a FilePool.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,4 @@
 // The CPU time that the calling thread has used. It is only for metrics, so the simulator does not replace it.
-// Owner: engine/host/ring. Runs on any thread.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // A second stack for the signal handlers of one thread. Without it, a thread whose stack has overflowed cannot run the
 // handler that reports the crash.
-// Owner: the thread that creates it. That thread must also destroy it.
+// The thread that creates it must also destroy it.
 #pragma once
 
 #include <csignal>

@@ -1,7 +1,7 @@
 // The Kerberos principal of a service on a host, as Java forms it. By default, libkrb5 replaces the host by the name
 // that DNS returns for its address. Java does so only if that name is a longer form of the same name. So the principals
 // of a Kafka cluster often contain aliases.
-// Owner: net/sasl/kerberos. Runs on any thread that may wait for DNS.
+// Runs on any thread that may wait for DNS.
 #pragma once
 
 #include <expected>

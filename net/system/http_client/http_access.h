@@ -1,5 +1,5 @@
 // HttpAccess: how a web server is reached, and how both sides prove who they are.
-// Owner: the settings of those who send requests. Any thread may use a copy.
+// Any thread may use a copy.
 #pragma once
 
 #include <functional>

@@ -4,7 +4,6 @@
 //
 // The model also knows what the controller cannot know: which brokers have crashed, and which have all committed
 // messages.
-// Owner: advice_test.cc.
 #pragma once
 
 #include <cstdint>

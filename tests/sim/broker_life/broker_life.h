@@ -1,7 +1,6 @@
 // A simulated scenario: a controller, several model brokers, and an operator who creates topics. A seed decides when
 // processes pause or crash, disks become slow, brokers fall silent, or a second process uses the id of a running
 // broker. At the end all faults stop, and the cluster must become healthy.
-// Owner: broker_life_test.cc.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // A Judge that also reports each heartbeat, lease and loop iteration to the LeaseOracle, and checks the image of the
 // active controller. The oracle knows only one log, so this judge needs a cluster with one controller.
-// Owner: BrokerLife.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,6 @@
 // metadata does not assign to it. It does so when it has reached its high watermark. But an observer takes the end of
 // its own log for the high watermark if that is lower, so this can happen after any fetch or snapshot. The first such
 // moment has the oldest metadata, so the model always takes that one.
-// Owner: a model broker.
 #pragma once
 
 #include <optional>

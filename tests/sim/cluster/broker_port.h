@@ -1,6 +1,5 @@
 // The advertised port of a model broker. Its kernel accepts connections as long as this object exists, but requests get
 // an answer only while run() is called.
-// Owner: BrokerHost.
 #pragma once
 
 #include <array>

@@ -1,6 +1,5 @@
 // The combined nodes of a ClusterWorld. The broker of such a node starts and ends with its voter, and its copy of the
 // log may be short at any start. It must still not load its partitions from outdated metadata (invariant B1).
-// Owner: ClusterWorld.
 #include <algorithm>
 #include <array>
 #include <string_view>

@@ -1,5 +1,4 @@
 // What an operator and the offline commands do to the disk of a simulated controller.
-// Owner: the worlds and tests that lose disks.
 #pragma once
 
 #include "tests/sim/cluster/machine.h"

@@ -1,6 +1,5 @@
 // The client of a simulated quorum. It does not know the leader, so it sends each request to every controller. It never
 // waits for a response before the next request, and counts the successes in the story.
-// Owner: QuorumWorld.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,6 @@
 // A simulated quorum without brokers, and a client that writes all the time. A test tells its story with the functions
 // of this class: it makes faults, lets time pass, and says what must happen meanwhile. The Judge checks the invariants
 // after every event. A violation or a vain wait fails the test, and ends it with an exception.
-// Owner: the tests in this folder.
 #pragma once
 
 #include <cstdint>

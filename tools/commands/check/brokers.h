@@ -2,7 +2,7 @@
 //
 // A voter connects to an advertised port, at the address from which the broker's heartbeats come. The log does not have
 // that address, so the check takes the host of the listener for other brokers (probed_listeners.h).
-// Owner: tools/commands/check. Runs on the main thread, and on threads that end before it returns.
+// Runs on the main thread, and on threads that end before it returns.
 #pragma once
 
 #include <optional>

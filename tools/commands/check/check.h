@@ -3,7 +3,6 @@
 // The check rehearses a start with the server's own code, and leaves out the steps that would disturb the running
 // controller: it takes no lock, writes no file and listens on no port. It goes on after a problem where it can, so that
 // one run names everything that must be corrected.
-// Owner: tools/commands/check. Runs on the main thread.
 #pragma once
 
 #include <expected>

@@ -1,5 +1,4 @@
 // `hayward check`: says whether this node can switch from Java's controller to Hayward, and what would differ.
-// Owner: tools. Runs on the main thread.
 #include "engine/base/json.h"
 #include "tools/commands/check/check.h"
 #include "tools/commands/commands.h"

@@ -1,5 +1,5 @@
 // Recovers and replays the log directory of a node in memory, with the code of a real start, while its controller may
-// be writing to it. Owner: tools/commands/check. Runs on the main thread.
+// be writing to it.
 #pragma once
 
 #include <optional>

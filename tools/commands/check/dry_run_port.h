@@ -3,7 +3,6 @@
 //
 // A change fails as it would for this user: because of the permissions, the kind of the file, a read-only or a full
 // file system. Otherwise it is kept in memory, where later operations find it. Every lock is granted.
-// Owner: tools/commands/check. Runs on the main thread.
 #pragma once
 
 #include <deque>

@@ -1,5 +1,4 @@
 // What `hayward check` has found out about a node.
-// Owner: tools/commands/check. Runs on the main thread.
 #pragma once
 
 #include <cstdint>

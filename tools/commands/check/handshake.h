@@ -1,6 +1,5 @@
 // A listener starts with any certificate, also with one that no client accepts. So this node connects to each of its
 // TLS listeners in memory, as a client with its own key store and trust store.
-// Owner: tools/commands/check. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/check/findings.h"

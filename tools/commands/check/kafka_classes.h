@@ -1,5 +1,5 @@
 // Finds out whether Hayward can run beside a Kafka: its JVM rehearses the start of a combined node in a temporary
-// folder. Owner: tools/commands/check. Runs on the main thread.
+// folder.
 #pragma once
 
 #include <string>

@@ -1,6 +1,5 @@
 // Finds out whether Hayward could open its listeners after the running controller has stopped. It binds their
 // addresses, but does not listen, so no client can reach it, and a controller can start meanwhile.
-// Owner: tools/commands/check. Runs on the main thread.
 #pragma once
 
 #include <span>

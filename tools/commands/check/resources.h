@@ -1,5 +1,4 @@
 // Finds out whether the limits of this process (ulimit) leave room for a controller.
-// Owner: tools/commands/check. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/check/findings.h"

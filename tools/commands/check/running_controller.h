@@ -1,5 +1,4 @@
 // Finds the controller that uses a log directory now, Java's or Hayward: the process that holds the directory's lock.
-// Owner: tools/commands/check. Runs on the main thread.
 #pragma once
 
 #include <sys/types.h>

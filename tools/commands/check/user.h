@@ -1,6 +1,5 @@
 // Root may read and write every file, so a check with root's rights says nothing about a controller that runs as
 // another user. Therefore root gives up its rights, and checks as that user.
-// Owner: tools/commands/check. Runs on the main thread.
 #pragma once
 
 #include <filesystem>

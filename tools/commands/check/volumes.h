@@ -1,5 +1,5 @@
 // Warns if the data of a node ends with its container. The switch sets a variable, and for that, Docker and Kubernetes
-// replace the container. Owner: tools/commands/check. Runs on the main thread.
+// replace the container.
 #pragma once
 
 #include "tools/commands/check/findings.h"

@@ -1,5 +1,4 @@
 // Logs in to the other voters as this node would, and asks the leader whether the quorum can spare this node now.
-// Owner: tools/commands/check. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/check/directory.h"

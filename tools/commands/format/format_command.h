@@ -1,5 +1,4 @@
 // The parts of `hayward format` that `hayward container` uses for its first start.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <CLI/CLI.hpp>

@@ -1,5 +1,4 @@
 // What all views of the history share: they replay a copy of the log, say how far it reaches, and write text or JSON.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/history/change_json.h"

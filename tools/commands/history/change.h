@@ -1,7 +1,6 @@
 // What `hayward history` talks about. The metadata is a set of items, such as one config of one topic. Each item has a
 // value, and a change replaces that value. The values are read from the controller's own image of the log, so the
 // history follows the controller's rules for records.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include <array>

@@ -1,5 +1,4 @@
 // Describes a change for programs.
-// Owner: `hayward history`; pure functions. Runs on the main thread.
 #pragma once
 
 #include "engine/base/json.h"

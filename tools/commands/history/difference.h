@@ -2,7 +2,6 @@
 //
 // An item's value is saved before the first record that touches it, and is compared at the end. All items of a topic
 // are saved together, because the topic can be deleted later, and its deletion shows what it had at the start.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include <map>

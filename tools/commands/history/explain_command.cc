@@ -1,5 +1,4 @@
 // `hayward explain`: the state and the history of a topic, a partition or a broker.
-// Owner: tools. Runs on the main thread.
 #include <cstdlib>
 
 #include "engine/base/counted.h"

@@ -1,6 +1,5 @@
 // Chooses the changes that concern some topics, principals or brokers, or that are of some kinds. A change must pass
 // each list that is not empty, and one entry of a list is enough.
-// Owner: `hayward history`; pure functions. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/history/change.h"

@@ -1,5 +1,4 @@
 // `hayward history`: what has changed in the metadata, with the old values and the commands that restore them.
-// Owner: tools. Runs on the main thread.
 #include <chrono>
 
 #include "tools/commands/commands.h"

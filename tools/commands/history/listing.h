@@ -3,7 +3,6 @@
 // One request writes a record for each partition and config of a new topic. They are joined into one change, and so are
 // the partitions that one request adds, and the records of a deletion. The changes of a transaction are held back until
 // it ends, and dropped if it is aborted.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/history/walk.h"

@@ -1,6 +1,5 @@
 // Answers a question about a copy of the log, as text, as JSON or as a script. A log can have millions of changes, so
 // they are written while it is read, and what is known only at its end comes last.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/history/filter.h"

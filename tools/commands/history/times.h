@@ -1,7 +1,6 @@
 // Reads a time as people type it, or paste it from a log: "2h", "3 days ago", "yesterday 14:00", "2026-03-01 14:30",
 // "2026-03-01T13:30:00Z" and others. A time without a zone is local, by the variable TZ. What could be read in two ways
 // is refused: 03/01/2026, 3M, or a time in the hour that the clock repeats in autumn.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include <cstdint>

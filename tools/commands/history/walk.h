@@ -3,7 +3,6 @@
 // A window is one unbroken range of offsets, also if its ends are given as times and the leaders' clocks differ. So its
 // changes always lead from one real state of the cluster to another. For the same reason, a transaction lies in the
 // window as a whole if its first record does.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include <optional>

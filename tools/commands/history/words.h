@@ -1,6 +1,5 @@
 // Describes changes for people. Every result is one printable line, and text from users is quoted unless it is one
 // plain word, so that it cannot pass for a part of the sentence.
-// Owner: `hayward history`; pure functions. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/history/change.h"

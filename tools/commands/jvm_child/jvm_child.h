@@ -1,5 +1,5 @@
 // The controller as a child of Kafka's JVM (tools/java): on a combined node, or with hayward.jmx.enable.
-// Owner: tools/commands/jvm_child. Runs on the main thread, and has one thread for the pipes.
+// Runs on the main thread, and has one thread for the pipes.
 //
 // Two writers would destroy the log, so the child writes only while these facts hold:
 // - No other process has the log open for writing. That includes the JVM, after its broker has begun to fetch.

@@ -1,6 +1,6 @@
 // The port of a model broker that will crash. Each Hayward voter keeps an idle connection to it, and believes in a
 // crash only if that connection ends with FIN (see broker_watch.h). Nothing is sent on it, so this port needs neither
-// TLS nor SASL. Owner: `hayward load`. Must outlive its ring. Only one thread may use it.
+// TLS nor SASL. Must outlive its ring. Only one thread may use it.
 #pragma once
 
 #include <cstdint>

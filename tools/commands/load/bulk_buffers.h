@@ -1,7 +1,7 @@
 // A few large receive buffers, which the observers of one thread use in turn. Large reads need few system calls, and
 // few buffers stay in the processor's cache. They also limit the bytes that one iteration of the loop receives, so that
 // heartbeats do not wait behind the downloads of thousands of observers.
-// Owner: LoadWorker. Must outlive its port. Only one thread may use it.
+// Must outlive its port. Only one thread may use it.
 #pragma once
 
 #include <deque>

@@ -1,6 +1,5 @@
 // Removes the topics and brokers that a run has added. It has connections of its own, so it also works after a failed
 // phase, and after a failover of the controller.
-// Owner: `hayward load`. Runs on the main thread.
 #pragma once
 
 #include <cstdint>

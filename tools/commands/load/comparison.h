@@ -1,5 +1,4 @@
 // Compares the reports of two runs of `hayward load`. The terminal and the page show the same ratios and doubts.
-// Owner: `hayward load`. Has only pure functions.
 #pragma once
 
 #include <array>

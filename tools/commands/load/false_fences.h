@@ -1,7 +1,6 @@
 // Counts how often the controller has fenced a model broker that was alive. Heartbeats cannot show this, because the
 // next one unfences the broker again. So the count comes from the metadata log. It is read after the last phase, where
 // it disturbs no measurement.
-// Owner: `hayward load`. Runs on the main thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,4 @@
 // What a run of `hayward load` has added to a cluster.
-// Owner: `hayward load`. Plain data.
 #pragma once
 
 #include <cstdint>

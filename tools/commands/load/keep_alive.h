@@ -1,7 +1,7 @@
 // A phase sends only the heartbeats that it measures. But a running broker must keep its lease also while it waits: for
 // other brokers to be unfenced, for other threads, or for its kill. So a broker that has been silent for too long sends
 // a heartbeat that no phase counts.
-// Owner: LoadWorker. Must outlive its port. Only one thread may use it.
+// Must outlive its port. Only one thread may use it.
 #pragma once
 
 #include <memory>

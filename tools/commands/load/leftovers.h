@@ -1,5 +1,4 @@
 // Removes what an earlier run has left. That run may have been killed, so the metadata log says what it has added.
-// Owner: `hayward load`. Runs on the main thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,4 @@
 // The flags and the help of `hayward load`.
-// Owner: tools. Runs on the main thread.
 #include "tools/commands/load/load_command.h"
 
 #include <memory>

@@ -1,5 +1,4 @@
 // `hayward load`: what its flags (load_command.cc) hand to the run (../load.cc).
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <string>

@@ -1,6 +1,5 @@
 // Reads a response to Fetch or FetchSnapshot piece by piece, and drops its records. Thousands of observers each receive
 // the whole log, but need only to know how far they have come. So no copy of the records is made.
-// Owner: one Observer.
 #pragma once
 
 #include <cstdint>

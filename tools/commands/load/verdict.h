@@ -1,5 +1,4 @@
 // Judges a run of `hayward load`. The terminal and the web page both show these sentences, so they cannot disagree.
-// Owner: `hayward load`. Has only pure functions.
 #pragma once
 
 #include <string>

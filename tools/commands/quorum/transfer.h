@@ -1,5 +1,4 @@
 // Asks the leader to hand over to another voter, and waits for the result of the election.
-// Owner: `hayward quorum`. Runs on the main thread.
 #pragma once
 
 #include <expected>

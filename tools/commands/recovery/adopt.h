@@ -3,7 +3,7 @@
 // Old metadata destroys data in several ways. Brokers set aside replicas that it does not assign to them. A replica
 // that has fallen behind can lead, and the others then cut their logs. A producer id that is given out twice makes new
 // batches look like repeats. So the appended records describe a cluster in which all brokers have stopped, each
-// partition is where its data is, its newest replica was the last leader, and all counters are far ahead. Owner: tools.
+// partition is where its data is, its newest replica was the last leader, and all counters are far ahead.
 // Runs on the main thread.
 #pragma once
 

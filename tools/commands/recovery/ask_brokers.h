@@ -1,6 +1,6 @@
 // Asks running brokers how much of the metadata log they have. A broker does not serve its copy, but its response to
 // ApiVersions names the last offset that it has applied, also without a quorum and before a login. An offset does not
-// prove a common history. Owner: tools. Runs on the main thread, and starts threads that end with the call.
+// prove a common history. Runs on the main thread, and starts threads that end with the call.
 #pragma once
 
 #include <optional>

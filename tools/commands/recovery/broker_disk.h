@@ -3,7 +3,6 @@
 // The other replicas cut their logs to the leader's, so a wrong prediction loses records. The files alone do not tell
 // the end: at its start, a broker finishes an interrupted compaction, checks the segments that a crash may have torn,
 // and drops what follows the first damage. This file follows the rules of Kafka's LogLoader, but changes nothing.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <map>

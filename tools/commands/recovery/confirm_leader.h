@@ -4,7 +4,6 @@
 // the log of the present leader. It has also voted, and a vote can only count for a candidate that is in that epoch. So
 // if no other voter is beyond the leader's epoch, the leader's log is enough: a node that has a record of an epoch
 // never votes in this epoch or an earlier one, because the logs of their candidates are older.
-// Owner: `hayward quorum refill`. Pure functions, which run on the main thread.
 #pragma once
 
 #include <expected>

@@ -1,5 +1,4 @@
 // The plan of `hayward recover`, for people and for programs.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/recovery/plan.h"

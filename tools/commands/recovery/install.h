@@ -1,5 +1,4 @@
 // Carries out the plan of `hayward recover`.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/recovery/plan.h"

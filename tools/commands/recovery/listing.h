@@ -5,7 +5,6 @@
 //   gap OFFSET                                                                     (if the replica above it has one)
 //   end CRC32C                                                                     (of all lines above it)
 // If the cluster id is not printable ASCII, the version is 2, and the id is escaped as in a properties file.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <string>

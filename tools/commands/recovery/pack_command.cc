@@ -1,6 +1,5 @@
 // `hayward pack` and `hayward pause`: what `tar` and `sleep` would do in a recovery, if the container image had them.
 // See docs/operating/kubernetes.md.
-// Owner: tools. Runs on the main thread.
 #include <unistd.h>
 
 #include <csignal>

@@ -3,8 +3,7 @@
 // Every broker has a copy of the metadata log. If the new quorum continues the newest copy, the brokers see only a
 // change of the leader. If it continues an older one, they stop or delete data. So the plan needs an answer or a
 // copy from every broker, and all copies must have one history. The log of this node counts as one more copy. This is
-// why the command can be repeated: the result of an earlier run continues all other copies. Owner: tools. Runs on the
-// main thread.
+// why the command can be repeated: the result of an earlier run continues all other copies.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,4 @@
 // `hayward recover`, `hayward backup` and `hayward list-replicas`: the commands of docs/operating/recovery.md.
-// Owner: tools. Runs on the main thread.
 #include <unistd.h>
 
 #include "engine/base/json.h"

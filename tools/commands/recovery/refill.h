@@ -3,7 +3,7 @@
 // A static quorum knows a voter only by its id. With an empty disk, the node would forget its votes and the records
 // that it has acknowledged, until it has caught up. So it gets them back before it starts: the other voters confirm the
 // leader (tools/commands/recovery/confirm_leader.h), a backup copies the log once it is committed that far, and the
-// copy is installed as `hayward recover` does it. Owner: `hayward quorum refill`. Runs on the main thread.
+// copy is installed as `hayward recover` does it.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,4 @@
 // `hayward quorum refill`: replaces the disk of one voter of a static quorum, while the other voters run.
-// Owner: tools. Runs on the main thread.
 #include <cstdio>
 #include <memory>
 

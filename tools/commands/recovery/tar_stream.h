@@ -3,7 +3,6 @@
 // The container image has no `tar`, so `kubectl cp` does not work with it. A copy is only a few folders and regular
 // files, so this reads no other entries. A tar stream has checksums only for its headers. The log's own checksums cover
 // the rest, when `recover` reads the files. All functions throw on errors; see stop.h.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <cstdio>

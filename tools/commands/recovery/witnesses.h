@@ -1,5 +1,5 @@
 // A broker that knows more than the recovered log stops or loses data. So each registered broker must show that it
-// knows no more: by its answer, or else by its copy or listing. Owner: tools. Runs on the main thread.
+// knows no more: by its answer, or else by its copy or listing.
 #pragma once
 
 #include <vector>

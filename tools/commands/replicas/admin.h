@@ -3,7 +3,6 @@
 //
 // A call throws Unavailable if a later attempt may succeed, and recovery::Stop if it cannot. A change that ends with
 // Unavailable may have been made or not.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // The command `cancel`: it ends the moves of `hayward replicas`, and removes their throttles. With --force, it does the
 // same for those of other tools. The marks of brokers stay.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/replicas/session.h"

@@ -1,5 +1,4 @@
 // Console: the user and the clock, as the work of `hayward replicas` sees them. The tests have their own.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include <cstdint>

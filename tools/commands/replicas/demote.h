@@ -1,5 +1,4 @@
 // The commands `demote` and `restore`, which set and remove the marks of a broker. The controller does the rest.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/replicas/session.h"

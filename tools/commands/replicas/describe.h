@@ -1,5 +1,4 @@
 // Puts plans, obstacles, sizes and durations into words, and plans into JSON.
-// Owner: `hayward replicas`; pure functions.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,6 @@
 // Java's controller leaves a move out of its list as soon as it has decided on the end, without waiting for the commit.
 // Until then, the brokers describe the partition with its old and its new replicas. A plan would take them all for the
 // replication factor, and the mover would take them for the work of another command.
-// Owner: the Mover.
 #pragma once
 
 #include <map>

@@ -3,7 +3,6 @@
 // The order of the changes lets the command die after any of them: first the marks, then the throttle of a move, then
 // its directory, and then the move. The throttle goes after the move has ended, and the mark hayward.moving last. What
 // the mover remembers between rounds only serves to notice what others have changed.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include <cstdint>

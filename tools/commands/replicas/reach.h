@@ -1,6 +1,5 @@
 // The commands `drain`, `fill`, `racks` and `factor`: they check a goal, show its plan, ask the user, and carry it out.
 // All that can be refused is refused before the first change.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/replicas/plan/planner.h"

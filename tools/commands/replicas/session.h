@@ -1,6 +1,5 @@
 // What all commands of `hayward replicas` share: the first reading of the cluster, rounds that outlast an outage, and
 // the result.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // Notices moves that do not get closer to their end, and says why. It changes nothing, because only the user knows how
 // much traffic the cluster can bear.
-// Owner: the Mover.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,4 @@
 // The command `status`: it shows the moves under way, the marks and cordons of brokers, and all throttles.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/replicas/session.h"

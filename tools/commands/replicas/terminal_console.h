@@ -1,6 +1,5 @@
 // The Console of the real command. The plan and the result go to standard output. Warnings and the progress go to
 // standard error, where a terminal gets a bar, and a file gets one line every ten seconds.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include <string>

@@ -7,7 +7,6 @@
 //   entry: hayward.moving.orders-3.to.7.
 // - It sets the cluster's rate together with the mark hayward.moving, and removes both together. If another tool had
 //   set that rate before, a second mark says so, and the rate stays as it is.
-// Owner: `hayward replicas`; pure functions.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // Completes the report about Java's controller. The leader describes the quorum. No request to a controller lists
 // brokers or partitions, so they are read from a temporary copy of the metadata log, as in `hayward explain`.
-// Owner: `hayward status`. Runs on the main thread.
 #pragma once
 
 #include <memory>

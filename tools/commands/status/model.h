@@ -1,6 +1,5 @@
 // Turns a controller's answer back into the report from which the status page is made (status_model.h). So the command
 // finds the same problems as the page, also for Java's controller and for an older Hayward.
-// Owner: `hayward status`. Runs on the main thread.
 #pragma once
 
 #include <vector>

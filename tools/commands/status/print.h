@@ -1,5 +1,4 @@
 // Formats the output of `hayward status`, as text or as JSON. Text says "unknown" where JSON has -1.
-// Owner: `hayward status`. Runs on the main thread.
 #pragma once
 
 #include <string>

@@ -1,5 +1,4 @@
 // The part of `hayward status` about moves of replicas, marks, throttles, and the rules for topics.
-// Owner: `hayward status`. Runs on the main thread.
 #pragma once
 
 #include <string>

@@ -1,6 +1,5 @@
 // Reads the status of a controller. Of several addresses, it prefers the active controller, because only that one knows
 // the leases of the brokers. Addresses that do not answer are skipped.
-// Owner: `hayward status`. Runs on the main thread.
 #pragma once
 
 #include <expected>

@@ -1,6 +1,5 @@
 // Report: what `hayward status` has learned from one controller. For Java's controller, the fields of Hayward's
-// response are filled from Kafka's own requests. A number that Java does not tell is -1. Owner: `hayward status`. Runs
-// on the main thread.
+// response are filled from Kafka's own requests. A number that Java does not tell is -1.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // Asks a controller how many topics each pattern of the rules for topics matches. The controller counts one slice of
-// the topics for each request, so that it can do its other work in between. Owner: `hayward status`. Runs on the main
-// thread.
+// the topics for each request, so that it can do its other work in between.
 #pragma once
 
 #include "tools/commands/status/report.h"

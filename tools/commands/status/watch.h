@@ -1,6 +1,6 @@
 // `hayward status --watch`: shows the status again and again. A terminal is redrawn, and a pipe or a file gets one
 // status after the other. Nothing in the terminal has to be restored, so signals end the command as they end any
-// program. Owner: `hayward status`. Runs on the main thread.
+// program.
 #pragma once
 
 #include "tools/lib/client/find_leader.h"

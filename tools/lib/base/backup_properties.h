@@ -1,5 +1,4 @@
 // A backup has this file in place of meta.properties, so that no controller starts on it by mistake.
-// Owner: tools. Runs on any thread.
 #pragma once
 
 namespace hayward::tools {

@@ -1,5 +1,4 @@
 // Lays out sentences and tables so that they fit a terminal. Nothing is cut off, because people copy names from there.
-// Owner: tools; pure functions. Runs on any thread.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,4 @@
 // The question that a command asks before it changes something.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <unistd.h>

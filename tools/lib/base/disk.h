@@ -1,5 +1,4 @@
 // Durable changes of files, with blocking calls. All functions throw on errors; see stop.h.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <filesystem>

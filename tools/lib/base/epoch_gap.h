@@ -1,5 +1,4 @@
 // The gap in the epochs that `hayward recover` leaves, and by which `hayward quorum status` recognizes a recovery.
-// Owner: tools. Runs on any thread.
 #pragma once
 
 #include <cstdint>

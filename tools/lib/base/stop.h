@@ -1,6 +1,5 @@
 // How `recover`, `backup` and `list-replicas` end early. Each is a long row of steps, and the first problem ends it.
 // They need no cleanup, because they must survive a crash at any step. So they throw, as std::filesystem does.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <fmt/format.h>

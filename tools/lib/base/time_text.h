@@ -1,5 +1,4 @@
 // Times and durations, as the commands print them.
-// Owner: tools. Runs on any thread.
 #pragma once
 
 #include <cstdint>

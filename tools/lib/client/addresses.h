@@ -1,6 +1,5 @@
 // Reads the addresses that a user gives to a command, in the forms that Kafka's tools accept: host:port,
 // PLAINTEXT://host:port, [::1]:port, ::1:port, and :port for this machine.
-// Owner: tools. Pure functions, which run on any thread.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,6 @@
 // ControllerAccess: where a command finds the controllers, and how it connects to them. It also knows where these
 // values came from, so that an error can say so, and so that a command which a message advises reaches the same
-// cluster. Owner: the command that runs. Runs on the main thread.
+// cluster.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,4 @@
 // Finds the controllers in the server.properties that a command has got as --command-config.
-// Owner: tools. Pure functions, which run on any thread.
 #pragma once
 
 #include <string>

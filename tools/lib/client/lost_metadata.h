@@ -1,6 +1,5 @@
 // Looks for signs that a cluster has lost metadata, or has two histories. The leader's own description of the quorum
 // cannot show these, so every known controller is asked.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <string>

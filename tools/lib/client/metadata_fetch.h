@@ -1,5 +1,4 @@
 // The requests with which the tools read the metadata log. They have no replica id, so the leader does not track them.
-// Owner: tools. Runs on any thread.
 #pragma once
 
 #include "schemas/messages/fetch_request.h"

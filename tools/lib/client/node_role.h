@@ -1,6 +1,5 @@
 // Finds out whether an observer is a broker. DescribeCluster lists the controllers, but needs the right ALTER.
 // Hayward's status lists the brokers, and needs only DESCRIBE. Java's controller does not have it.
-// Owner: `hayward quorum may-stop`. Runs on the main thread.
 #pragma once
 
 #include <algorithm>

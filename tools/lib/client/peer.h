@@ -1,5 +1,5 @@
 // Peer: what a server says about itself in its response to ApiVersions. Java logs a stack trace for each request that
-// it does not know, so a Client asks this first. Owner: Client. Pure functions, which run on any thread.
+// it does not know, so a Client asks this first.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,6 @@
 //
 // A backup takes only committed batches, so it never has to cut its log. If a leader disagrees with it, that quorum has
 // lost metadata, and the backup may be the only way back. It then stops and stays as it is.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <optional>

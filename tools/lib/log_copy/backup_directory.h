@@ -1,6 +1,6 @@
 // The files of a backup. Batches are synced before the flush mark names them, so after a crash, everything up to the
 // mark is intact. What follows the mark can be incomplete or have holes, and is fetched again.
-// Owner: the backup. Runs on the main thread. All functions throw on errors; see stop.h.
+// All functions throw on errors; see stop.h.
 #pragma once
 
 #include <optional>

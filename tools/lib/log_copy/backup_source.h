@@ -1,6 +1,5 @@
 // Decides whether a backup may take a leader's log. Controllers that were started on empty or old disks have the right
 // cluster id and look healthy, so the other controllers and the backup itself must be the witnesses.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <string>

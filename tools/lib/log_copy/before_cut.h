@@ -1,6 +1,5 @@
 // Puts a log together as it was before a cut (log/store/set_aside.h). The files of that cut are its end. The records
 // before them are in the files of later cuts, which went further back, or are still in the log.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include "tools/lib/log_copy/copy.h"

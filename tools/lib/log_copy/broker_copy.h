@@ -4,7 +4,6 @@
 // opens a listener. A copy that is missing, damaged or left from an earlier switch must not change that. So each start
 // rebuilds the copy from that snapshot and the batches after it. Only a copy with metadata that the voter lacks stays:
 // it may be the last one. The safety of the partitions does not depend on the copy; see CatchUp.java in tools/java.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <filesystem>

@@ -1,6 +1,5 @@
 // A copy of the metadata log, from a controller, a broker or a backup: reads it, checks it and compares it with others.
 // Nothing here writes. A damaged copy is refused and never cut, because a shorter log can be behind a broker.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <functional>

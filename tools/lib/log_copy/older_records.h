@@ -1,6 +1,5 @@
 // Lets a copy of the log reach further back, with the old files of a Hayward controller (log/store/history_store.h).
 // They can be large, so only those are read that the question needs.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <functional>

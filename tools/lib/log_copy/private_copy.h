@@ -1,5 +1,4 @@
 // A backup of a running quorum in a temporary directory, for commands that answer questions from the metadata log.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
 // Finds the addresses that Hayward's parsers take although Kafka's refuse them, such as "${HOST}:9093". `format` and
 // `check` refuse them. A start only warns, because a node that has run with such a value must keep running.
-// Owner: tools/server/config. Runs at start-up.
+// Runs at start-up.
 #pragma once
 
 #include <optional>

@@ -2,7 +2,7 @@
 //
 // People give its jar any name, so it is known by its argument, [HOST:]PORT:FILE. Hayward's HTTP server has neither TLS
 // nor passwords. So it can take the port only if the exporter's file surely asks for neither.
-// Owner: no state. Runs at start-up.
+// Runs at start-up.
 #pragma once
 
 #include <string>

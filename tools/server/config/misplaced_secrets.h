@@ -1,5 +1,5 @@
 // Keeps secrets that stand in the wrong place out of all later messages (see hidden_texts.h). No value is changed.
-// Owner: tools/server/config. Runs on any thread that reads settings.
+// Runs on any thread that reads settings.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
 // Finds the settings hayward.* that are valid, but do not do what the operator expects. They only get a note, because
 // a file with which an earlier release started must still work.
-// Owner: tools/server/config. Runs at start-up.
+// Runs at start-up.
 #pragma once
 
 #include "tools/server/config/server_config.h"

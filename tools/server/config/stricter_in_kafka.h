@@ -1,6 +1,5 @@
 // Hayward understands some addresses and names that stop the start of Kafka's controller. An operator must not learn
-// this only while going back to Kafka, so a line in the log names each of them. Owner: tools/server/config. Runs at
-// start-up.
+// this only while going back to Kafka, so a line in the log names each of them. Runs at start-up.
 #pragma once
 
 #include "engine/base/properties.h"

@@ -1,6 +1,6 @@
 // Chooses the part of a server.properties that a command uses, before any config provider is asked. So no command needs
 // the secrets, files and plug-ins of another job: `format` has no login, and a controller does not run its broker's
-// code. Owner: tools/server/config. Runs at start-up.
+// code. Runs at start-up.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The libraries of the movable archive look for their files where Debian has them. This points them to the right
-// places. Owner: tools/server/launcher. Runs on the main thread, before any other thread exists.
+// places. Runs on the main thread, before any other thread exists.
 #pragma once
 
 namespace hayward::tools::launcher {

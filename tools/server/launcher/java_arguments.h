@@ -1,5 +1,4 @@
 // The command line of a JVM: its options, its class path, its main class and the arguments of that class.
-// Owner: tools/server/launcher. Runs on the main thread.
 #pragma once
 
 #include <optional>

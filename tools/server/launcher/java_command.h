@@ -4,7 +4,7 @@
 // $JAVA_HOME/bin/java. If that is a link to Hayward, a single variable switches a node, and removing it switches back.
 // Hayward takes the commands that format or run a pure controller. The real Java gets all others unchanged.
 // A combined node needs both, so its JVM gets a main class of ours, which starts Hayward as a child (tools/java).
-// Owner: tools/server/launcher. Runs on the main thread, before any other thread exists.
+// Runs on the main thread, before any other thread exists.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,4 @@
 // Keeps the metrics at the address where Java served them, with Strimzi's Metrics Reporter or with the JMX exporter.
-// Owner: tools/server/launcher. Runs on the main thread.
 #pragma once
 
 #include "engine/base/properties.h"

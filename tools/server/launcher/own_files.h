@@ -1,5 +1,4 @@
 // Finds the files that were installed with this program: in an archive, a package, an image or a build folder.
-// Owner: tools/server/launcher. Runs on the main thread.
 #pragma once
 
 #include <filesystem>

@@ -1,5 +1,5 @@
 // The metrics whose content is mostly in their labels: the build, the lifetimes of certificates, and errors by name.
-// Owner: the thread of the HTTP server.
+// Runs on the thread of the HTTP server.
 #pragma once
 
 #include <span>

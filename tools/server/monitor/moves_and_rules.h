@@ -1,5 +1,5 @@
 // What the status page and the metrics say about moves of replicas, marks, throttles, and the rules for topics.
-// Owner: the thread of the HTTP server.
+// Runs on the thread of the HTTP server.
 #pragma once
 
 #include "engine/base/json.h"

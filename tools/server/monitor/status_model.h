@@ -1,6 +1,5 @@
 // What the status page and `hayward status` both say about a report: its problems, and the words for states. Neither
 // of them judges a report by itself, so they cannot disagree.
-// Owner: pure functions. Runs on any thread.
 #pragma once
 
 #include <cstdint>

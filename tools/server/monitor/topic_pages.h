@@ -1,5 +1,5 @@
 // The routes /offline.json, /topics.json and /topic.json: who may read them, their arguments, and their JSON.
-// Owner: the thread of the HTTP server.
+// Runs on the thread of the HTTP server.
 #pragma once
 
 #include <cstdint>

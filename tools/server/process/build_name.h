@@ -1,5 +1,5 @@
 // Names the source from which this program was built. cmake/BuildName.cmake generates the definitions.
-// Owner: tools. Runs on any thread, also in a signal handler.
+// Runs on any thread, also in a signal handler.
 #pragma once
 
 namespace hayward::tools {

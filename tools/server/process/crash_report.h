@@ -4,7 +4,7 @@
 // The quorum replaces a controller fastest when its process is gone, and its memory may be damaged. So the handler
 // neither allocates nor reads symbols. libgcc's unwinder finds the addresses, and addr2line names them later. Then the
 // process ends by the same signal, so that service managers and core dumps see the real cause.
-// Owner: main(). The handler runs on the thread that gets the signal.
+// The handler runs on the thread that gets the signal.
 #pragma once
 
 namespace hayward::tools {

@@ -1,7 +1,6 @@
 // Hundreds of messages quote a wrong value, or a piece of it, and none of them knows whether that is a secret. So the
 // code that reads settings and arguments notes each misplaced secret here, and errors, findings and lines of the log
 // pass through without_secrets(). Data, such as the names of topics, does not. With correct settings, nothing is noted.
-// Owner: the process. Runs on any thread.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,4 @@
 // The journal of systemd takes the priority of a line from a prefix such as "<4>", and removes the prefix.
-// Owner: tools. Runs on any thread.
 #pragma once
 
 #include <sys/stat.h>

@@ -1,6 +1,5 @@
 // What the kernel tells about other processes, and about their use of a log directory. Locks are visible across users
 // and containers. /proc shows only the processes of this container, and the files only of those of this user.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <filesystem>

@@ -1,6 +1,5 @@
 // Names of hosts, users and certificates come from other people. In a terminal or a log, their control characters could
 // forge lines or send commands to the terminal. So all text for people passes through printable().
-// Owner: tools; pure functions. Runs on any thread.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,4 @@
 // Says why a file cannot be read. A missing file and a file that this user may not read need different advice.
-// Owner: tools. Runs on any thread.
 #pragma once
 
 #include <fcntl.h>

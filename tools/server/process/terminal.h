@@ -1,5 +1,4 @@
 // Formats text for a terminal. Only the format can begin a new line: every text among the values is made printable.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 // Divides what the system gives to the process. Clients get only what is left after the controller's own needs: a log
 // that cannot open its next segment ends the process, and so does a cgroup that runs out of memory.
-// Owner: the server. Runs at start-up.
+// Runs at start-up.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // The limits that control groups of version 1 or 2 set for this process. The limits of all parent groups count, too.
-// Owner: the server. Runs at start-up.
+// Runs at start-up.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Moves the controller's events (engine/core/node/events/event_log.h) to the operator's log. It does so on a timer and
-// in small portions, so a response has left before the text of its event is made. Owner: the server. Runs on shard 0.
+// in small portions, so a response has left before the text of its event is made. Runs on shard 0.
 #pragma once
 
 #include <algorithm>

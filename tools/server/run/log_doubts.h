@@ -4,7 +4,7 @@
 // It reads the records, because the image lacks the configs that replay skips, and because the image is complete only
 // when there is a leader. At a start and for `hayward check`, it names what is still set at the end of the log. Later,
 // it names each such record as it arrives, up to a number of lines for each hour.
-// Owner: the server and `hayward check`. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

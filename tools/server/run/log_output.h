@@ -2,7 +2,6 @@
 //
 // Kafka's log4j writes several files, and starts new ones every hour. Hayward writes one log to standard output. Under
 // Kafka's scripts, that is often a file that nobody has looked at before, and that nothing rotates.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <optional>

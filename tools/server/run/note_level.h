@@ -1,7 +1,6 @@
 // Chooses the level of a note about the settings or the stored metadata. People stop reading warnings that come at
 // each healthy start, so a note is a warning only if somebody should act. The harmless notes are listed by their
 // words, so that a new or changed note is a warning until somebody decides otherwise.
-// Owner: the server; a pure function. Runs on any thread.
 #pragma once
 
 #include <algorithm>

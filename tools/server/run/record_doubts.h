@@ -1,6 +1,5 @@
 // Finds what a record asks for and Hayward does not do as it is written: an ACL that it cannot interpret or that never
 // matches, and a config, quota, credential or token that it cannot use. No text contains the value of a config.
-// Owner: the server and `hayward check`; pure functions. Runs on any thread.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,5 @@
 // What a voter knows about the process of each unfenced broker, and whether this is evidence of its end (invariant
-// L11). Owner: the node. Runs on shard 0 of every voter, so that a new active controller knows it from its first
-// moment.
+// L11). Runs on shard 0 of every voter, so that a new active controller knows it from its first moment.
 //
 // Silence proves nothing, because a paused JVM is silent too. So the voter asks the broker's kernel: it keeps one idle
 // connection to the broker, the watch connection. When a process ends, its kernel closes that connection with FIN and

@@ -6,7 +6,7 @@
 //
 // If the network has failed and not the broker, its partitions would only move to another broker that cannot be
 // reached. So each of them needs a witness: another in-sync replica that has been heard since the evidence began.
-// Owner: engine/core/control. Runs on shard 0 of the active controller.
+// Runs on shard 0 of the active controller.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 // Kafka has a tree of loggers, named after its packages and classes. Scripts and Kubernetes operators set their levels
 // by these names. Hayward keeps the same tree, but writes one log. That log has the most detailed level among the
 // loggers that Kafka's controller writes to, so it hides no line that Kafka would show.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstddef>

@@ -2,7 +2,6 @@
 //
 // Brokers of 3.9 obey them, so the image and the snapshots always keep them. The keys can be set until metadata.version
 // reaches 4.0. Afterwards they can be deleted, and do not stand in the way of other changes.
-// Owner: engine/core/control; constant data and pure functions. Runs on any shard.
 #pragma once
 
 #include <expected>

@@ -1,7 +1,6 @@
 // Decides about every broker config whose name is in Hayward's own namespace. Kafka stores a broker config that it does
 // not know, so a misspelt name, or a setting that only works in the file, would be accepted and do nothing. Therefore
 // only the names that work at run time pass: the rules for topics, the switches and the marks, each cluster-wide.
-// Owner: pure functions. Runs on any thread.
 #pragma once
 
 #include <cstdint>

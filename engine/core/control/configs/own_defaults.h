@@ -1,6 +1,5 @@
 // The keys of Kafka that have another default in Hayward. broker_config_keys.inc is imported from Kafka, so it has
 // Kafka's defaults. The server's settings, DescribeConfigs and docs/reference/settings.md take ours from here.
-// Owner: engine/core/control; constant data. Runs on any shard.
 #pragma once
 
 #include <array>

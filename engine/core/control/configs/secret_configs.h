@@ -1,5 +1,4 @@
 // Decides which values of dynamic configs stay out of logs, pages and terminals.
-// Owner: engine/core/control; constant data. Runs on any shard.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,6 @@
 // The two settings that turn Hayward's early reactions on and off. An operator needs them in the middle of an incident,
 // so a cluster-wide broker config of the same name overrides server.properties at once. Hayward refuses an invalid
 // value, but Java's controller stores any value. Then the value of the file holds.
-// Owner: plain values and pure functions. Runs on any shard.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,7 @@
 // Counts the topics that a pattern matches, so that an operator sees whether a rule does what was meant. Matching a
 // million names would stop the controller for a second. So one call counts only a slice, and the caller keeps the
 // position. Topics that come or go between two slices may be counted or not.
-// Owner: pure functions. Runs on the thread that owns the pattern and the topics.
+// Runs on the thread that owns the pattern and the topics.
 #pragma once
 
 #include <cstddef>

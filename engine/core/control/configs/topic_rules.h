@@ -7,7 +7,7 @@
 //
 // A valid pattern can still be a mistake (base/patterns/topic_pattern.h). It is refused as a new value. If it is in the
 // file or in the log already, it holds and is reported, because its other parts may protect topics.
-// Owner: the node, which keeps the compiled patterns between requests. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // The unfenced brokers that have sent no heartbeat since this controller became active (invariant L15).
-// Owner: BrokerStates. Runs on shard 0.
+// Runs on shard 0.
 //
 // Such a broker may not have found this controller, and then acts on old metadata. That is harmless until one of its
 // partitions changes: it does not know that it leads, whom it must follow, or that a replica has left its ISR. So

@@ -1,5 +1,5 @@
 // Decides which of the brokers that are being drained (marks.h) a placement can do without.
-// Owner: engine/core/control; a pure function. Runs on shard 0.
+// Runs on shard 0.
 //
 // A replica on a draining broker costs one more copy later. A refused topic, or a partition that begins with too few
 // replicas in sync, harms an application at once. So a draining broker is still used in three cases:

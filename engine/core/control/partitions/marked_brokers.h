@@ -1,6 +1,6 @@
 // The brokers that have one of the marks of marks.h. This is a view of the cluster-wide configs, so a failover or an
 // undone record cannot leave it out of date. If no broker has the mark, has() is a single comparison.
-// Owner: engine/core/control; valid until the next replay. Runs on shard 0.
+// Valid until the next replay. Runs on shard 0.
 #pragma once
 
 #include <string_view>

@@ -6,7 +6,7 @@
 // The clock alone sets the pace, so no broker can hold a move up. The steps are larger if the deadline needs that.
 // After a failover, the partitions of an awaited broker (awaited_brokers.h) wait for it, until it is overdue or the
 // last step has come. The others go on meanwhile.
-// Owner: PlannedMoves (node/planned_moves.h). Runs on shard 0 of the active controller.
+// Runs on shard 0 of the active controller.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // Parts for a handler that goes through the list of a request in several steps (node/requests/walk_in_parts.h).
-// Owner: the walk. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // CreateAcls with more ACLs than one change may create. That succeeds if most of them exist already, as when
 // MirrorMaker repeats all ACLs of its source. A walk (node/requests/walk_in_parts.h) answers the existing ones in
 // steps, and its last step gives the others to create_acls(). The image must not change until the response is encoded.
-// Owner: engine/core/control. Runs on shard 0 of the active controller.
+// Runs on shard 0 of the active controller.
 #pragma once
 
 #include <cstddef>

@@ -3,7 +3,7 @@
 // A rule can be younger than a topic that breaks it, and must not stop the repair of that topic. So only a change that
 // makes a topic worse is refused. Kafka's internal topics are exempt from the three rules, because brokers create them
 // when a client first needs them, and that client would only see a timeout.
-// Owner: the handler of one request. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstddef>

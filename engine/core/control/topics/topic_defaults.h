@@ -1,6 +1,6 @@
 // The response to CreateTopics lists every config of the new topic, and looking them all up costs more than creating
 // the topic. Most topics have no configs of their own, so their list is kept until a config of the brokers changes.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "engine/core/image/configs.h"

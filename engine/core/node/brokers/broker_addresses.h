@@ -1,7 +1,7 @@
 // A standby sees no heartbeats, so it asks the leader where the brokers are, and then keeps its own watch connections
 // to them (control/brokers/broker_watch.h). It asks at once when an address is missing, and otherwise rarely. The
 // request is Hayward's own, and is never sent to a leader that does not know it.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Tells which fetches of the metadata log come from which broker. A pure broker fetches with its own id, the broker of
 // Java's combined node through its voter, and the broker beside Hayward under an alias (broker_alias.h).
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <optional>

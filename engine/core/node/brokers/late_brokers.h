@@ -1,5 +1,5 @@
 // After a failover, waits for the first heartbeat of brokers that have not found this controller yet (invariant L13).
-// Owner: the node. Runs on shard 0 of the active controller.
+// Runs on shard 0 of the active controller.
 //
 // A broker cannot be told who leads. It asks the controllers at random, also a dead one, and its JVM keeps the old
 // address of a restarted pod for 30 s. A connection to such an address hangs for up to 30 s more. So a healthy broker

@@ -1,5 +1,5 @@
 // The mode `observe`: remembers which brokers would have been fenced early, and counts how each of these cases ends.
-// Owner: the node. Runs on shard 0 of the active controller.
+// Runs on shard 0 of the active controller.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // Chooses the advertised listeners at which a late broker is probed (late_brokers.h).
-// Owner: one round of probes. Runs on shard 0 of the active controller.
+// Runs on shard 0 of the active controller.
 //
 // A registration lists its listeners in any order, and an ingress in front of an external one can answer for a dead
 // broker. So a probe goes only where the broker itself is likely to listen.

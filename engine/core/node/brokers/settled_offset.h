@@ -1,5 +1,5 @@
 // The offset up to which no unfenced broker has missed a change of its role (invariant L15).
-// Owner: the node. Runs on shard 0 of every voter, because a broker may already be late under an earlier leader.
+// Runs on shard 0 of every voter, because a broker may already be late under an earlier leader.
 //
 // There are two proofs. A Hayward leader tells its standbys how far all brokers have applied the log. Without one, as
 // in a migration or after a restart of all voters, the age of a record is enough, because no broker can be late for

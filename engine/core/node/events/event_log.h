@@ -6,7 +6,7 @@
 //
 // Each kind of event has a number of lines for a period. Further events are only counted, and give one summary. So that
 // the storm of one client cannot hide what others do, some callers then still get one line each.
-// Owner: NodeState. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 // Finds the events (event_log.h) in the records that this node writes. Handlers do not report their changes, so none of
 // them can forget an event, or report an item that was refused or only validated.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "engine/core/node/node_state.h"

@@ -1,5 +1,5 @@
 // The texts of events (event_log.h). They name chosen fields, so a secret in a record cannot appear by accident.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "engine/core/node/node_state.h"

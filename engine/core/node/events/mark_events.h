@@ -1,5 +1,5 @@
 // The events about the marks of brokers (marks.h). Each function is called before its record is replayed.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "engine/core/node/node_state.h"

@@ -1,6 +1,6 @@
 // The value that a record replaces, for the end of its event's line (event_log.h). With it, an operator can undo a
 // change that was made by accident.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <string>

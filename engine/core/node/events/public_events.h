@@ -1,5 +1,5 @@
 // What anybody may know of the event log (event_log.h), even if there are access rules.
-// Owner: the event log. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <optional>

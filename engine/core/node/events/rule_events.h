@@ -1,5 +1,5 @@
 // The events of the protection and the rules for topics: a refused request, and a setting that was replaced or lost.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // Says why a broker does not fit the feature levels of the cluster, and what the operator can do. Kafka's tools and
 // manual speak of releases, so the text names them beside the levels.
-// Owner: the event log. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,4 @@
 // What the host may know of an Envelope (envelope.cc) without unpacking it.
-// Owner: pure functions. Runs on any shard.
 #pragma once
 
 #include <cstdint>

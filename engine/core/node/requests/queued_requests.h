@@ -1,7 +1,7 @@
 // Requests that cannot be handled when they arrive: the image is in the middle of a change, or the host has used up the
 // time of this loop iteration. They wait in the order of their arrival, those of brokers before those of users. Each
 // gets a step of its own, because its cost is not known in advance. The requests of Raft do not wait. If a connection
-// closes, its request is cancelled. Owner: the node. Runs on shard 0.
+// closes, its request is cancelled. Runs on shard 0.
 #pragma once
 
 #include "engine/base/time.h"

@@ -1,6 +1,6 @@
 // Counts the errors in responses, for the metrics. As in Kafka's ErrorsPerSec, each error code counts, so a request for
 // three topics can add three. A response without an error allocates nothing here.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,5 @@
 // The part of the HaywardStatus response about moves, marks, throttles and the rules for topics. `hayward status` fills
 // it by itself for Java's controller, from a copy of the log.
-// Owner: pure functions. Runs on any thread.
 #pragma once
 
 #include <vector>

@@ -5,7 +5,7 @@
 //
 // A walk over the image holds it from the first step to the last. Meanwhile other changes wait, as they do for one
 // event of Kafka's controller, but votes, fetches and probes are answered.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <algorithm>

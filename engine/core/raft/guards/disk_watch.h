@@ -9,7 +9,7 @@
 // A hanging disk. The leader serves new records from memory, so the followers never notice that it stores nothing. The
 // age of a write alone is no reason to resign, because the next leader's disk may be just as slow. The leader resigns
 // if another voter has long stored what it is still writing, and the others can elect a leader without it (R20).
-// Owner: raft/state/quorum.h. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

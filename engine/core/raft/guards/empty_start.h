@@ -8,7 +8,7 @@
 //   that does not answer within the election timeout is left out, so a majority can start a new cluster.
 //
 // A broker of a new cluster has no records, and the leader of a healthy quorum has all of them. So neither is delayed.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstddef>

@@ -5,7 +5,7 @@
 // R24: before a node takes anything from a new leader, it fetches one of its own batches again, and compares the bytes.
 // If this proves another history, the node stays apart: it keeps its log, and takes no part in elections. This lasts
 // until a leader has that batch, or until a restart.
-// Owner: the node. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

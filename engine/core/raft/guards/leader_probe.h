@@ -1,5 +1,5 @@
 // The messages with which a voter checks that its leader runs (leader_watch.h).
-// Owner: engine/core/raft. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Replaces a killed, frozen or cut off leader long before the fetch timeout (invariants R26 and R27).
-// Owner: raft/state/quorum.h. Runs on shard 0.
+// Runs on shard 0.
 //
 // Fetches cannot show this quickly: a follower does not fetch while it writes, and the leader may have to read its disk
 // for the response. So each voter sends the leader small probes on a connection of their own. A probe is an ApiVersions

@@ -6,7 +6,7 @@
 // The other voters are not in the list, so they wait a second before they start an election. A Java voter refuses
 // pre-votes for all of that time, so a chosen Hayward voter does not ask for them. A chosen Java voter does ask, so the
 // others are told first: Hayward's grant pre-votes as soon as they know of the resignation.
-// Owner: the leader. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include "engine/base/time.h"

@@ -1,7 +1,6 @@
 // Simulates three voters with the default timeouts in a network like that of Kubernetes, where addresses change and
 // fall silent. Each episode first disturbs the cluster in a way that must fence no living broker (invariant L13). Then
-// it crashes some brokers, and each must be fenced early exactly if nothing speaks against it (L12 and L14). Owner:
-// cluster_test.cc and the program hayward-sim.
+// it crashes some brokers, and each must be fenced early exactly if nothing speaks against it (L12 and L14).
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Simulates brokers that return with new, missing or copied disks, while the voters restart and write snapshots. No
 // empty replica may lead while another one has its records, and no partition may wait without that reason (invariant
-// C29). Owner: cluster_test.cc and the program hayward-sim.
+// C29).
 #pragma once
 
 #include <cstdint>

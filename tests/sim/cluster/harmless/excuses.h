@@ -1,7 +1,7 @@
 // What the mishaps of one episode have done, as far as it excuses a reaction of the controllers. This is the complete
 // list of exceptions to the invariants H1 to H4. It knows only what the simulation did, and not what a controller has
 // observed. So a silence that a controller causes itself, such as a long step, excuses nothing.
-// Owner: HarmlessJudge. HarmlessWorld fills it in.
+// HarmlessWorld fills it in.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,5 @@
 // Watches the voters of a HarmlessWorld, and reports each fence (H1), election (H2), offline partition (H3) and alarm
 // (H4) that has no excuse. It does not know the kinds of mishaps. It also lets each long step take its time.
-// Owner: HarmlessWorld.
 #pragma once
 
 #include <map>

@@ -1,6 +1,5 @@
 // Simulates a cluster with the default timeouts in which only harmless things happen (mishaps.h). Java's controller
 // would not react to any of them, so Hayward must keep still, too (invariants H1 to H5).
-// Owner: cluster_test.cc and the program hayward-sim.
 //
 // The mishaps come in episodes of one to three at a time. The next episode begins only when the cluster is whole again,
 // because a series of harmless events can add up to a timeout. So no model of Java's controller is needed.

@@ -1,5 +1,4 @@
 // The kinds of harmless events, called mishaps. None of them lasts long enough for a timeout of Java's controller.
-// Owner: HarmlessWorld.
 #pragma once
 
 #include <array>

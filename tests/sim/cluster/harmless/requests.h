@@ -1,5 +1,4 @@
 // The requests of the users and the old clients of a HarmlessWorld, as frames.
-// Owner: HarmlessWorld.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,4 @@
 // Counts the work of a controller's step as time, so that a long step makes the controller silent.
-// Owner: HarmlessJudge.
 //
 // A real clock would make a seed unrepeatable, and the controller's own budgets cannot show work that they forget to
 // count. So the meter counts what it can see from outside: the allocations of a step, and the bytes that it emits. A

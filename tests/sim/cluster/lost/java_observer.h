@@ -1,7 +1,7 @@
 // A broker's Raft client, with the reactions of Kafka's own that matter when controllers have lost records. It stays
 // with the leader that it knows, and asks others only after a failure. It ignores lower epochs, exits if it hears of
 // another leader of its epoch, and believes whatever a successful response says. It also registers and sends
-// heartbeats. Owner: LostWorld or ProcedureWorld.
+// heartbeats.
 #pragma once
 
 #include <functional>

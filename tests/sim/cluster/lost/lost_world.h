@@ -1,7 +1,6 @@
 // Simulates controllers that start on empty or old disks while their brokers keep the newer records. The cluster first
 // lives for a while, and images of its disks are taken. Then any voters are emptied or put back to any image, and any
 // restarts follow. The rules are G1 to G3 of docs/internals/invariants.md. All settings have their defaults.
-// Owner: cluster_test.cc and the program hayward-sim.
 #pragma once
 
 #include <map>

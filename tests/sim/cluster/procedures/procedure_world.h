@@ -2,7 +2,6 @@
 // recoveries and new clusters, in any order. Meanwhile links fail and processes pause. Some clusters have snapshots or
 // high epochs, some brokers send no high watermark, and Java's leaders give brokers uncommitted records. No procedure
 // loses a committed record, so no guard may stand in the way: the rules are G4 and G5 of docs/internals/invariants.md.
-// Owner: cluster_test.cc and the program hayward-sim.
 #pragma once
 
 #include <functional>

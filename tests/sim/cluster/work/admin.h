@@ -1,7 +1,6 @@
 // An administrator who sends all requests that change or read metadata, in random versions, directly or in an Envelope.
 // Each request is chosen from the committed metadata, so most of them succeed. An acknowledged change must be committed
 // (invariant C12), and a valid delegation token must be found (C23).
-// Owner: Workload.
 #pragma once
 
 #include <functional>

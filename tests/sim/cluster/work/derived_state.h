@@ -1,7 +1,6 @@
 // A controller keeps copies of parts of its log: the image with its indexes, the logins, the limits for connections,
 // and the access rules and brokers that it publishes to its shards. Restarts, snapshots and changes of the leader must
 // leave each copy equal to a fresh replay of the committed log (invariant C23).
-// Owner: Workload.
 #pragma once
 
 #include <map>

@@ -1,6 +1,5 @@
 // The committed log, replayed once into an image that is never undone, restarted or loaded from a snapshot. The other
 // checks compare the controllers with this image, and the clients choose their requests from it.
-// Owner: Workload.
 #pragma once
 
 #include <functional>

@@ -2,7 +2,6 @@
 // M1), a demoted broker is not elected if that can be avoided (M2), and in the end it leads nothing that another
 // replica could lead (M3). Nor is it the preferred leader of a new partition (M4). The marks of a broker end with its
 // unregistration, and at no other time (M5).
-// Owner: Workload.
 //
 // The controller avoids a broker as soon as it begins to remove it in slices, but the log shows that only after the
 // last slice. So a decision that passes a broker over is only a suspicion at first. The suspicion is dropped if that

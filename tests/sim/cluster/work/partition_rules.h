@@ -1,7 +1,6 @@
 // Rules about the successive committed states of a partition: a partition without a leader keeps the replicas that can
 // be elected (invariant C24), a reassignment ends with the replicas that its user expects (C25), and no leader is in a
 // failed directory (C27).
-// Owner: Workload.
 #pragma once
 
 #include <map>

@@ -6,7 +6,6 @@
 // Every leader must have all acknowledged records (invariant C26). Kafka's promise ends in three cases: an unclean
 // election that the topic allows, the election of the last known leader after ISR and ELR have become empty, and,
 // without ELR, a loss of data at the last member of the ISR.
-// Owner: Workload.
 #pragma once
 
 #include <map>

@@ -1,6 +1,5 @@
 // Saves the committed log of a simulated cluster, and the snapshots of its controllers, as real files. So Kafka's code
 // can read them (tests/differential/test_simulated_logs.py).
-// Owner: Workload.
 #pragma once
 
 #include <fstream>

@@ -1,6 +1,5 @@
 // No committed record removes a protected topic (invariant T1), or breaks a rule for topics that was in force (T2).
 // The judge reads the settings and their patterns by itself, so that it shares no mistake with the controller.
-// Owner: Workload.
 #pragma once
 
 #include <map>

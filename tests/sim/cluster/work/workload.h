@@ -1,7 +1,6 @@
 // All the work of a busy cluster, and the checks that belong to it: administrators who send every request, brokers that
 // hold data, and a fresh replay of the committed log to compare the controllers with. Its connections are never cut, so
 // its requests also reach a leader that the other controllers cannot reach.
-// Owner: ClusterWorld.
 #pragma once
 
 #include <memory>

@@ -2,7 +2,6 @@
 //
 // The log is replayed, and the subject is described in words after each record that can change it. Each new description
 // is an event. So the history follows the controller's own rules for records, also for aborted transactions.
-// Owner: tools. Runs on the main thread.
 #pragma once
 
 #include <deque>

@@ -1,5 +1,4 @@
 // Whether a broker can be stopped: each partition that has it in the ISR must keep min.insync.replicas without it.
-// Owner: `hayward quorum may-stop`. Runs on the main thread.
 #pragma once
 
 #include "tools/lib/log_copy/backup.h"

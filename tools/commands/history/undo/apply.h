@@ -3,7 +3,6 @@
 // Kafka has no request that compares a value before it replaces it. So the metadata is read again after the user has
 // agreed, and what has changed since the plan is skipped. Every request can be repeated without harm, and every state
 // on the way is safe. Therefore an undo needs no clean-up if it is interrupted.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include <map>

@@ -2,7 +2,6 @@
 //
 // These tools split, trim and reinterpret some arguments. A command that reached another item would do harm, so an item
 // that they cannot name exactly gets a reason instead of a command.
-// Owner: `hayward history`; pure functions. Runs on the main thread.
 #pragma once
 
 #include <optional>

@@ -4,7 +4,6 @@
 // no state on the way deletes records that both ends keep, denies access that both ends allow, or allows access that
 // both ends deny. The rule also holds if an item is left out, for example because the controller has refused it. What
 // would be unsafe without that item is then held back.
-// Owner: `hayward history`; pure functions. Runs on the main thread.
 #pragma once
 
 #include <functional>

@@ -1,6 +1,5 @@
 // Compares what brokers delete under different configs of a topic. The values in the brokers' files are not in the log,
 // so a comparison must hold for any of them.
-// Owner: `hayward history`; pure functions. Runs on the main thread.
 #pragma once
 
 #include <array>

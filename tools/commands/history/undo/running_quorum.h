@@ -1,6 +1,5 @@
 // The UndoTarget of the real command: the active controller of a quorum, which can be Hayward's or Java's. No broker is
 // needed, because wrong ACLs may have locked the brokers out.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/history/undo/apply.h"

@@ -1,6 +1,5 @@
 // Writes text into a script for any POSIX shell, so that it stays text. The script is also shown in a terminal, so it
 // contains no control character, and each command is one line.
-// Owner: `hayward history`; pure functions. Runs on the main thread.
 #pragma once
 
 #include <string>

@@ -3,7 +3,6 @@
 // Each item gets back the value that it had before its first change in the window. For a topic that was created in the
 // window, these are the configs of its creation. An item that was changed again after the window is left alone, because
 // that change may be a deliberate repair.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include <map>

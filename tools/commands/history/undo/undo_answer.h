@@ -1,5 +1,4 @@
 // The view --undo: prints the script, or else shows the plan, asks, carries it out, and tells the result.
-// Owner: `hayward history`. Runs on the main thread.
 #pragma once
 
 #include "tools/commands/history/answer.h"

@@ -1,5 +1,4 @@
 // Asks the brokers what their replicas of offline partitions contain. Each step asks about all partitions at once.
-// Owner: `hayward replicas elect`. Runs on the main thread.
 #pragma once
 
 #include <vector>

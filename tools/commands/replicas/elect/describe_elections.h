@@ -1,5 +1,4 @@
 // Puts the plan of `hayward replicas elect` into words and into JSON.
-// Owner: `hayward replicas elect`. Runs on the main thread.
 #pragma once
 
 #include <string>

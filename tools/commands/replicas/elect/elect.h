@@ -4,7 +4,6 @@
 // these steps, and the user may think for minutes. So directly before each election, the command checks that the
 // confirmed plan still holds. If the chosen broker fails after that, Hayward elects nobody. Java's controller takes
 // the next replica, so the command also checks afterwards who leads.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // The connections of `hayward replicas`: one to each broker, and one to the broker that answers for the whole cluster.
 // A connection is made when it is needed, and made again after it has failed.
-// Owner: KafkaAdmin. Different threads may use different Connections.
+// Different threads may use different Connections.
 #pragma once
 
 #include <cstdint>

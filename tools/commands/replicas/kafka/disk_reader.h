@@ -5,7 +5,7 @@
 // deletes logs a little later, so these stay under watch for some seconds. A broker that has none of them is asked
 // once a second for its free space and the logs under watch. Each broker lists all logs every 30 s, and when it is new,
 // has been away, or has other directories.
-// Owner: ClusterReader. Runs on the main thread, and starts threads that end with the call.
+// Runs on the main thread, and starts threads that end with the call.
 #pragma once
 
 #include <chrono>

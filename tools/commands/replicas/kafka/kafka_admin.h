@@ -1,5 +1,4 @@
 // The Admin that talks to real brokers. They forward the changes to the controller, so it may be Hayward or Java.
-// Owner: `hayward replicas`. Runs on the main thread.
 #pragma once
 
 #include <string>

@@ -3,7 +3,7 @@
 // A follower answers ListOffsets for the replica id -2, which Kafka keeps for debugging. OffsetsForLeaderEpoch needs a
 // leader, whatever the id. But a Fetch beyond the end of the log gets the same answer as its "diverging epoch", also
 // from a follower, and transfers no records.
-// Owner: KafkaAdmin. Runs on the main thread, and starts threads that end with the call.
+// Runs on the main thread, and starts threads that end with the call.
 #pragma once
 
 #include <vector>

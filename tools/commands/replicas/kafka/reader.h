@@ -3,7 +3,7 @@
 // The controller lists the moves, but a broker describes the partitions, and a broker is always a little behind. Read
 // naively, a move that has just ended looks like a partition with one replica too many. So the reader asks for the end
 // of the metadata log, and waits until the broker has applied it.
-// Owner: KafkaAdmin. Runs on the main thread, and starts threads that end with the call.
+// Runs on the main thread, and starts threads that end with the call.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // What the requests of `hayward replicas` have in common.
-// Owner: KafkaAdmin. Any thread may call this with its own Connection.
+// Any thread may call this with its own Connection.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // Asks which replicas a controller would elect before it looks at their order. Metadata has only the ISR, so this needs
 // DescribeTopicPartitions.
-// Owner: KafkaAdmin. Runs on the main thread.
 #pragma once
 
 #include <vector>

@@ -4,7 +4,6 @@
 // fails, the reader lists the names of the topics, which needs Kafka 4.1, and asks for them in parts. Each topic then
 // comes whole from one response, so one that changes meanwhile is never a mix of two states. DescribeTopicPartitions
 // would be slower: a broker sorts all names for every 2,000 partitions.
-// Owner: ClusterReader. Runs on the main thread.
 #pragma once
 
 #include <cstddef>

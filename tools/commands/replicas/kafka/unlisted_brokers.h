@@ -6,7 +6,6 @@
 //
 // No request that only reads tells the other cases apart. But the controller refuses every assignment that names a
 // broker twice, and its reason says whether that broker is registered. This changes nothing, but needs the right Alter.
-// Owner: ClusterReader. Runs on the main thread.
 #pragma once
 
 #include <chrono>

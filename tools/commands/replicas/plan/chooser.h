@@ -3,7 +3,6 @@
 // A new replica goes to the rack that has the fewest replicas of the partition, and there to the emptiest broker. If
 // that makes the partition weaker (safety.h), the chooser tries the rack that the old replica leaves. A partition gets
 // weaker only if neither helps, and only if the user accepts it.
-// Owner: one call of make_plan().
 #pragma once
 
 #include <cstdint>

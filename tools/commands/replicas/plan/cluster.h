@@ -1,6 +1,5 @@
 // The state of a cluster as its brokers report it: brokers, disks, partitions, moves, marks and throttles.
 // `hayward replicas` stores nothing itself, so every decision follows from this state.
-// Owner: `hayward replicas`; plain values and pure functions.
 #pragma once
 
 #include <cstdint>

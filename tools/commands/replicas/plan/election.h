@@ -5,7 +5,6 @@
 //
 // No request names the new leader. An unclean election takes the first living replica, so the plan also says how the
 // order of the replicas must change for the time of the election.
-// Owner: `hayward replicas elect`; plain values and pure functions.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // Plans the goal `fill`. A broker that holds less than its share takes replicas from brokers that hold more than
 // theirs. A share does not depend on where the replicas are, so each move brings the end closer.
-// Owner: `hayward replicas`; pure functions.
 #pragma once
 
 #include "tools/commands/replicas/plan/layout.h"

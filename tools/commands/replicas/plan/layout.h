@@ -1,6 +1,5 @@
 // Layout: the planner's draft of the cluster, as it will be after the moves that are under way or planned. It keeps the
 // counts and the free space of each broker true while the planner changes the replicas of partitions.
-// Owner: one call of make_plan().
 #pragma once
 
 #include <algorithm>

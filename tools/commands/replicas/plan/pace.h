@@ -6,7 +6,6 @@
 //
 // A move also takes some time that does not depend on its size, mostly because a fetch that is waiting must end first.
 // So small partitions share a place, which holds the bytes that the rate allows in that time.
-// Owner: `hayward replicas`; pure functions.
 #pragma once
 
 #include <cstdint>

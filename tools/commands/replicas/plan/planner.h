@@ -3,7 +3,6 @@
 // A move that is under way counts as done. So planning again in the middle of the work gives the rest of the work, and
 // the command needs no memory. A plan makes no copy that its goal does not need, and its cost is linear in the number
 // of partitions.
-// Owner: `hayward replicas`; pure functions.
 #pragma once
 
 #include <cstdint>

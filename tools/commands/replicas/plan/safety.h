@@ -7,7 +7,6 @@
 //   from one and two.
 // Both must hold for all replicas, and for those in sync alone. A broker without a rack can stand in any rack, so they
 // must also hold wherever these brokers are.
-// Owner: `hayward replicas`; pure functions.
 #pragma once
 
 #include <cstdint>

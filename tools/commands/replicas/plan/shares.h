@@ -2,7 +2,6 @@
 //
 // A partition stays spread over its racks, so each rack holds at least a certain number of replicas, and at most
 // another one. The average of all brokers counts only between these limits.
-// Owner: `hayward replicas`; pure functions.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Makes HTTPS requests obey the algorithms that the security properties of the JVM disable. In Java, these hold for
 // every TLS connection of the process, so also for those to an identity provider or to Kubernetes.
-// Owner: no state. Runs at start-up; the restriction runs on the thread of each request.
+// Runs at start-up; the restriction runs on the thread of each request.
 #pragma once
 
 #include <expected>

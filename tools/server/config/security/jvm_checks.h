@@ -4,7 +4,7 @@
 // a few families, such as jdk.tls.*. So an option of such a family stops the start, unless a table says that Hayward
 // obeys it or that nothing is lost with it. An option counts only if the node uses what it protects: an option for
 // Kerberos does not stop a node without Kerberos. Values are never shown, because some are passwords.
-// Owner: no state. Runs at start-up.
+// Runs at start-up.
 #pragma once
 
 #include <string>

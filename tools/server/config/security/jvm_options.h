@@ -4,7 +4,7 @@
 // They reach the JVM through a dozen variables, and through files that these variables name. An operator who replaces
 // the program keeps all of them. This class is the only place that reads them, in the order and with the syntax of
 // Kafka's start scripts and of the JVM.
-// Owner: the caller. Runs at start-up and when certificates are renewed.
+// Runs at start-up and when certificates are renewed.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Reads the names of files as the JDK's security code does: they can contain ${NAME}, and they can be file: URLs.
-// Owner: no state. Runs at start-up and when certificates are renewed.
+// Runs at start-up and when certificates are renewed.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,6 @@
 // What is wrong with a partition, and what an operator can do. `hayward explain` and the status page both give this
 // advice. The facts are separate from the sentences, so that the page can group thousands of partitions by their cause.
-// Owner: pure functions. diagnose() runs on the thread that owns the image.
+// diagnose() runs on the thread that owns the image.
 #pragma once
 
 #include <cstdint>

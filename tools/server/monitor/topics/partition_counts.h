@@ -1,5 +1,5 @@
 // What the surveys of topics have in common: which partitions are in trouble, and what it costs to look at one.
-// Owner: pure functions. Runs on shard 0.
+// Runs on shard 0.
 #pragma once
 
 #include <cstdint>

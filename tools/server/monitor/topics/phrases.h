@@ -1,5 +1,4 @@
 // Numbers and lists in English sentences.
-// Owner: pure functions. Runs on any thread.
 #pragma once
 
 #include <algorithm>

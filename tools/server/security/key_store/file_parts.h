@@ -3,7 +3,6 @@
 //
 // People join such files with `cat`, and save them with any editor. So a file can mix PEM and DER, UTF-8 and UTF-16,
 // and have comments anywhere. Only comments are left out. What is damaged becomes a part too.
-// Owner: tools/server/security/key_store. Runs on any thread.
 #pragma once
 
 #include <cstdint>

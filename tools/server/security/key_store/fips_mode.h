@@ -1,6 +1,6 @@
 // The FIPS mode of the host. Red Hat's Java, which Strimzi uses, enters it by itself if the kernel is in this mode. So
 // does Hayward if OpenSSL has its FIPS provider. Otherwise the operator is told that this protection is missing.
-// Owner: the process. The first call must come before any other use of OpenSSL, and before other threads exist.
+// The first call must come before any other use of OpenSSL, and before other threads exist.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 //
 // Stores often keep expired things that harm nobody. So what a newer one has replaced is left out, and the role tells
 // an alert whether the expiry would break connections.
-// Owner: Certificates. Runs on its thread.
+// Runs on the thread of Certificates.
 #pragma once
 
 #include <cstddef>

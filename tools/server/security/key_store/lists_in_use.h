@@ -4,7 +4,7 @@
 // Without a current list, all certificates of an authority are refused. So an old list stays in use until it expires,
 // unless the new file has a list that can take its place. The lists of the new file are always added: their revocations
 // count at once, and a list whose time has not yet come takes over by itself.
-// Owner: Certificates. Runs on its thread.
+// Runs on the thread of Certificates.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,6 @@
 // Reads the file that hayward.ssl.crl.location names. Each list in it (CRL) is signed by an authority, and names the
 // certificates that this authority has revoked. Hayward never downloads a list, so no handshake waits for another
 // server.
-// Owner: tools/server/security/key_store. Runs on any thread.
 #pragma once
 
 #include <expected>

@@ -3,7 +3,6 @@
 // Old tools encrypt with RC2, RC4 or DES, which OpenSSL 3 has only in its legacy provider. And the FIPS provider cannot
 // even check the password of a new PKCS12 file. Nothing else may use these algorithms, so keep the scope small, and
 // decode keys and certificates outside of it.
-// Owner: tools/server/security/key_store. Runs on any thread.
 #pragma once
 
 #include <openssl/crypto.h>

@@ -1,6 +1,6 @@
 // Finds out how an identity provider is reached. Kafka has no settings for this: the stores are options of the JAAS
 // line, such as ssl.truststore.location, and proxies are options of the JVM, such as -Dhttps.proxyHost.
-// Owner: the OAUTHBEARER mechanism. Runs at start-up, and reads the stores again on the thread of each request.
+// Runs at start-up, and reads the stores again on the thread of each request.
 #pragma once
 
 #include <expected>

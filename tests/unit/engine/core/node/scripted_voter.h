@@ -1,6 +1,5 @@
 // A fixture for tests that use the commands of the transcripts (script.h), but check only some of the effects. The node
 // is voter 1, and starts with an empty log.
-// Owner: the test.
 #pragma once
 
 #include <gtest/gtest.h>

@@ -1,5 +1,4 @@
 // An active controller with brokers that are connected to it, and to which it has watch connections.
-// Owner: the test.
 #pragma once
 
 #include <cstdint>
