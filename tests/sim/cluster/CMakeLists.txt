@@ -1,6 +1,6 @@
 # Simulates whole clusters with the real code of the controllers. The program hayward-sim runs any seed. If a seed
 # fails, it searches for a simpler simulation that also fails, and prints what happens in it.
-set(world wire.cc connections.cc broker_host.cc broker_port.cc topic_client.cc topic_history.cc seen_log.cc
+set(world wire.cc connections.cc broker_host.cc topic_client.cc topic_history.cc seen_log.cc
   stranger.cc judge.cc judge_leases.cc judge_votes.cc producer_ids.cc coverage.cc machine.cc machine_shards.cc offline_disk.cc sim_cluster.cc
   cluster_world.cc cluster_faults.cc cluster_network.cc cluster_disks.cc cluster_combined.cc cluster_health.cc shrink.cc)
 add_library(hayward_sim_cluster STATIC ${world})
@@ -43,7 +43,7 @@ target_link_libraries(hayward-sim PRIVATE hayward_sim_cluster)
 add_executable(test_sim_cluster cluster_test.cc)
 hayward_compile_as(test_sim_cluster test)
 if(HAYWARD_MUTANTS)  # the simulator of the log finds one of the deliberate bugs
-  target_sources(test_sim_cluster PRIVATE ../log/world.cc ../log/damage_pairs.cc ../log/damage_pairs_test.cc)
+  target_sources(test_sim_cluster PRIVATE ../log/world.cc ../log/damage_pairs_test.cc)
   hayward_group_sources(test_sim_cluster)
 endif()
 target_link_libraries(test_sim_cluster PRIVATE hayward_sim_cluster GTest::gtest GTest::gtest_main)

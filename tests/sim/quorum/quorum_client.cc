@@ -1,6 +1,4 @@
-// See quorum_client.h.
-#include "tests/sim/quorum/quorum_client.h"
-
+// The client of a simulated quorum; see QuorumClient.
 #include <utility>
 
 #include "schemas/messages/add_raft_voter_request.h"
@@ -14,6 +12,7 @@
 #include "schemas/messages/remove_raft_voter_response.h"
 #include "tests/sim/brokers/frames.h"
 #include "tests/sim/cluster/sim_cluster.h"
+#include "tests/sim/quorum/quorum_world.h"
 
 namespace hayward::sim {
 

@@ -27,7 +27,7 @@ class Workload {
 
   // Does the work of about 100 ms. If `calm` is set, it does nothing that would keep a cluster from being healthy.
   void run_round(bool calm);
-  // Saves the committed log and the snapshots in this folder (saved_log.h).
+  // Saves the committed log and the snapshots in this folder.
   void save_to(const std::string& folder);
   // From now on, no follower lags.
   void heal();
