@@ -121,6 +121,10 @@ class Run:
             install_all_packages()
         self.selection = selection = Selection.of(form, await self.list_tests(form, stages), wanted)
         tests, self.record = selection.whole, None
+        for name in self.arguments.first:
+            if not any(names.contains(test.title, name) for test in tests):
+                self.problems.append(f"--first: no test has {name!r} in its name.")
+                return
         if form == "long" and self.variables:
             print(f"The record of the long form is not used, because {min(self.variables)} changes what the tests do.")
         elif form == "long":

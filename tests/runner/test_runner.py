@@ -227,6 +227,13 @@ def test_the_record_keeps_a_failure_and_counts_neither_a_part_nor_an_unexpected_
     assert "test_example:Lease.EndsLate failed HAYWARD_SEED=17" in project.run(0, *long)
 
 
+def test_the_named_tests_come_first_and_an_unknown_name_runs_nothing(project):
+    long = "--long", "--only", "interop", "--first"
+    assert project.run(1, *long, "kubelt").endswith("--first: no test has 'kubelt' in its name.\n0 passed, 0 failed, 0 skipped\n")
+    ended = [line for line in project.run(0, *long, "kubelet.py.3").splitlines() if line.startswith("ok      interop")]
+    assert "test_kubelet.py.3" in ended[0] and len(ended) > 1
+
+
 def test_a_run_whose_time_is_up_has_not_failed(project):
     assert "its time was up" in project.run(3, "--long", "--only", "unit", "--minutes", "0.02", SLEEP="1")
 
