@@ -44,4 +44,9 @@ inline DirectoryId reported_directory(const BrokerRegistration* broker, Director
   return directory_lost;
 }
 
+// Whether `stored` is a placeholder, and the broker still has the directory that it has reported.
+inline bool is_emptied(const BrokerRegistration* broker, DirectoryId stored) {
+  return is_placeholder(stored) && reported_directory(broker, stored) != directory_lost;
+}
+
 }  // namespace hayward::core

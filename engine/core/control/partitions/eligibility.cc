@@ -49,6 +49,10 @@ DirectoryId Eligibility::reported_directory(DirectoryId stored, NodeId broker) c
   return core::reported_directory(context_->image.cluster().broker(broker), stored);
 }
 
+bool Eligibility::is_emptied(DirectoryId stored, NodeId broker) const {
+  return core::is_emptied(context_->image.cluster().broker(broker), stored);
+}
+
 DirectoryId Eligibility::default_dir(NodeId broker) const {
   const auto version = context_->image.features().metadata_version();
   if (!version || !version->directory_assignment()) return directory_migrating;

@@ -48,8 +48,9 @@ class Eligibility {
   // Whether the partition has no leader, and these members of its ISR have all lost their directories. Its other
   // replicas may then have the only records, so they must not be removed (invariant C29).
   bool lack_their_directories(const Partition& partition, std::span<const NodeId> members) const;
-  // See image/emptied_replicas.h.
+  // See image/emptied_replicas.h for both.
   DirectoryId reported_directory(DirectoryId stored, NodeId broker) const;
+  bool is_emptied(DirectoryId stored, NodeId broker) const;
   // See awaited_brokers.h for both.
   bool is_awaited(NodeId broker) const {
     return context_->awaited_brokers != nullptr && context_->awaited_brokers->has(broker);

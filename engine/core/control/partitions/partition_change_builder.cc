@@ -169,10 +169,8 @@ DirectoryId PartitionChangeBuilder::directory_of(NodeId node) const {
 
 // A directory that has only failed does not count, because it may have been full, and can return with its records.
 [[gnu::noinline]] bool PartitionChangeBuilder::all_are_emptied() const {
-  return std::ranges::all_of(replicas_, [this](NodeId node) {
-    const DirectoryId stored = directory_of(node);
-    return is_placeholder(stored) && eligibility_.reported_directory(stored, node) != directory_lost;
-  });
+  return std::ranges::all_of(replicas_,
+                             [this](NodeId node) { return eligibility_.is_emptied(directory_of(node), node); });
 }
 
 [[gnu::noinline]] void PartitionChangeBuilder::replace_placeholders() {

@@ -18,8 +18,7 @@ namespace {
 
 bool is_on_new_disk(const core::Image& image, const core::Partition& partition, NodeId node) {
   const DirectoryId* stored = partition.directory_of(node);
-  return stored != nullptr && core::is_placeholder(*stored) &&
-         core::reported_directory(image.cluster().broker(node), *stored) != directory_lost;
+  return stored != nullptr && core::is_emptied(image.cluster().broker(node), *stored);
 }
 
 using Nodes = std::vector<NodeId>;
