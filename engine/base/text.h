@@ -2,6 +2,7 @@
 // Owner: engine/base; pure functions. Runs on any shard.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "schemas/runtime/bytes.h"
@@ -24,6 +25,18 @@ inline std::string_view without_byte_order_mark(std::string_view text) {
 
 // Returns whether `c` is an ASCII letter.
 inline bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
+
+// Both change only ASCII letters. patterns/unicode.h has the functions for all others.
+inline std::string lower(std::string_view text) {
+  std::string out(text);
+  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return out;
+}
+inline std::string upper(std::string_view text) {
+  std::string out(text);
+  for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  return out;
+}
 
 inline Buffer to_buffer(std::string_view text) {
   const Bytes bytes = as_bytes(text);

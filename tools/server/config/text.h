@@ -13,20 +13,10 @@
 
 namespace hayward::config {
 
+using hayward::lower;
 using hayward::parse_integer;
 using hayward::trim;
-
-inline std::string lower(std::string_view s) {
-  std::string out(s);
-  std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return out;
-}
-
-inline std::string upper(std::string_view s) {
-  std::string out(s);
-  std::ranges::transform(out, out.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return out;
-}
+using hayward::upper;
 
 // Splits "a, b" into "a" and "b". Drops empty items, and the white space around each item.
 inline std::vector<std::string> split_list(std::string_view s, char separator = ',') {

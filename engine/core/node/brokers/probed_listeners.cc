@@ -11,8 +11,7 @@ namespace hayward::core {
 
 ProbedListeners::ProbedListeners(const Cluster& cluster, const NodeConfig& config) {
   if (const auto name = config.static_configs.find("inter.broker.listener.name"); name != config.static_configs.end()) {
-    for (const char c : trim(name->second))
-      inter_broker_ += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+    inter_broker_ = upper(trim(name->second));
   }
   for (const auto& [id, broker] : cluster.brokers()) {
     if (broker.fenced) continue;
