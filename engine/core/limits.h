@@ -85,7 +85,7 @@ struct WorkLimits {
   std::size_t fetches_per_slice = 8;
   std::size_t fetch_bytes_per_slice = 256 << 10;
   std::size_t unpaced_brokers = 64;
-  // The pace of routine records, and the time in which all brokers get them at least (shards/fetch_pace.h).
+  // The pace of routine records, and the time in which all brokers get them at least (FetchPace).
   std::int64_t ns_per_paced_fetch = 100'000;
   std::int64_t max_fetch_round_ns = 100'000'000;
   // The pace of the heartbeats of brokers that have not caught up yet (driver/heartbeat_pace.h).

@@ -4,12 +4,16 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "engine/base/batch.h"
 #include "engine/base/prng.h"
+#include "engine/base/time.h"
 #include "engine/core/authorizer/authorizer.h"
 #include "engine/core/control/brokers/broker_states.h"
 #include "engine/core/control/brokers/early_fence.h"
@@ -21,18 +25,16 @@
 #include "engine/core/control/security/delegation_tokens.h"
 #include "engine/core/control/topics/topic_defaults.h"
 #include "engine/core/effect.h"
+#include "engine/core/event.h"
 #include "engine/core/image/election_counts.h"
 #include "engine/core/image/image.h"
+#include "engine/core/image/record_list.h"
 #include "engine/core/node/brokers/broker_addresses.h"
 #include "engine/core/node/brokers/late_brokers.h"
 #include "engine/core/node/brokers/observed_fences.h"
-#include "engine/core/node/brokers/settled_offset.h"
-#include "engine/core/node/brokers/stalled_brokers.h"
 #include "engine/core/node/brokers_ahead.h"
 #include "engine/core/node/download/snapshot_download.h"
 #include "engine/core/node/events/event_log.h"
-#include "engine/core/node/hand_over.h"
-#include "engine/core/node/image_work.h"
 #include "engine/core/node/job_queue.h"
 #include "engine/core/node/leader_history.h"
 #include "engine/core/node/node_timers.h"
@@ -55,9 +57,13 @@
 #include "engine/core/shards/published_log.h"
 #include "engine/core/snapshots/snapshotter.h"
 #include "engine/core/start.h"
+#include "schemas/batch/batch_reader.h"
 #include "schemas/runtime/arena.h"
+#include "schemas/runtime/ids.h"
 
 namespace hayward::core {
+
+struct NodeState;
 
 // raft/: the quorum and the log.
 struct RaftState {
@@ -84,12 +90,59 @@ struct RaftState {
   Offset high_watermark() const;
 };
 
+// A batch of the log that is being replayed.
+struct BatchReplay {
+  BatchPtr batch;
+  RecordIterator records;
+  std::optional<BatchRecord> next;  // nullopt after the last record
+};
+
+// How far the records that this node wants to append are replayed.
+struct OwnReplay {
+  std::size_t next = 0;
+  ElectionCounts elections;
+};
+
+// The records of a request. They are appended when the image has accepted all of them.
+struct LargeChange {
+  RecordList records;
+  std::vector<Bytes> frames;  // these point into `records`
+  OwnReplay progress;
+};
+
+// Changes of the image that have begun in an earlier step. At most one of the three is in progress. See replay.h.
+struct ImageWork {
+  bool undoing = false;  // the records from NodeState::image_end on are being undone
+  std::unique_ptr<BatchReplay> batch;
+  std::unique_ptr<LargeChange> change;
+
+  bool idle() const { return !undoing && !batch && !change; }
+};
+
 // How many polls have found the only absent broker still absent (fence_crashed.h).
 struct Absence {
   MonoTime since = mono_never;
   int polls = 0;
   MonoTime poll_at = mono_never;
   MonoTime allowed_from{INT64_MIN};  // this weak evidence fences at most one broker in a session
+};
+
+// The brokers that send heartbeats, but no longer apply the metadata log (brokers/stalled_brokers.cc).
+class StalledBrokers {
+ public:
+  void note(const NodeState& node, const BrokerContacts& contacts, Effects& out);
+  // Call this when the registration of the broker has changed.
+  void forget(NodeId id) { brokers_.erase(id); }
+  bool is_stalled(NodeId id) const;
+
+ private:
+  struct Progress {
+    Offset offset = no_offset;
+    MonoTime heard_at{};
+    std::int64_t standing_ns = 0;  // for this long, its heartbeats have named `offset` although the log has more
+    bool is_stalled = false;
+  };
+  std::map<NodeId, Progress> brokers_;
 };
 
 // The state of brokers that is not stored in records: their heartbeats, and changes that are in progress.
@@ -108,6 +161,27 @@ struct ActiveBrokers {
   std::vector<CrashSuspect> suspects;  // evidence of crashes that has not been used yet, the oldest first
   PendingBrokerChanges work;           // changes of brokers with many partitions, done in slices
   Offset last_change_end{0};           // end of the last batch that changed a broker's registration
+};
+
+// Takes the leaderships away from demoted brokers (marks.h). Elections avoid such a broker, but it still leads what it
+// led before, and what no other replica could lead at that time.
+//
+// Many changes can give such a partition a successor: a new mark, a removed one, a replica that joins the ISR, a
+// broker that is unfenced. None of them has to remember that. Instead, the partitions of the demoted brokers are
+// scanned again after any record other than a no-op, and after a failover. A pause between two scans limits their cost.
+// Only the active controller does this.
+struct HandOver {
+  static constexpr std::int64_t pause_ms = 1000;
+
+  MonoTime pause_end{INT64_MIN};  // no scan begins before this time
+  Offset known_end = no_offset;   // the records below it need no scan that is not planned yet
+
+  // Returns whether the log has got records since the last call.
+  bool take_news(Offset log_end) { return std::exchange(known_end, log_end) != log_end; }
+  // The records from `begin` to `end` change no partition, no broker and no mark.
+  void ignore(Offset begin, Offset end) {
+    if (known_end == begin) known_end = end;
+  }
 };
 
 // snapshots/

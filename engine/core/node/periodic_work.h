@@ -14,7 +14,7 @@ void note_due_periodic_work(NodeState& node, const Time& now);
 void stop_periodic_work(Timers& timers);
 // Sets the timer of the next automatic election of preferred leaders.
 void plan_preferred_elections(NodeState& node, const Time& now);
-// Sets the timer of the next scan for demoted leaders, if one is needed (hand_over.h).
+// Sets the timer of the next scan for demoted leaders, if one is needed (HandOver in node_state.h).
 void plan_hand_over(NodeState& node, const Time& now);
 
 // The jobs (jobs.h). Each stays due until it has finished, and then sets its timer again.

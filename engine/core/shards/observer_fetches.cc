@@ -5,7 +5,9 @@
 
 #include "engine/core/encode_response.h"
 #include "engine/core/raft/requests/fetch.h"
+#include "schemas/batch/batch_reader.h"
 #include "schemas/messages/fetch_response.h"
+#include "schemas/records/frame.h"
 #include "schemas/runtime/assert.h"
 #include "schemas/runtime/reader.h"
 
@@ -22,6 +24,22 @@ constexpr std::size_t max_decoded_bytes = 4096;  // enough for the one topic and
 const Endpoint* endpoint_on(const LeaderFacts& leader, std::string_view listener) {
   const auto at = std::ranges::find(leader.endpoints, listener, &Endpoint::listener);
   return at == leader.endpoints.end() ? nullptr : &*at;
+}
+
+bool has_only_routine_records(const EncodedBatch& batch) {
+  using records::RecordType;
+  const auto header = parse_batch_header(batch.bytes);
+  if (!header || header->is_control()) return false;
+  RecordIterator all(*header, batch.bytes);
+  while (const auto record = all.next()) {
+    const auto frame = records::parse_frame(record->value.value_or(Bytes{}));
+    if (!frame) return false;
+    if (frame->type != RecordType::topic && frame->type != RecordType::partition && frame->type != RecordType::config &&
+        frame->type != RecordType::no_op) {
+      return false;
+    }
+  }
+  return true;
 }
 
 }  // namespace
@@ -235,6 +253,23 @@ void ObserverFetches::answer(const Call& call, Answers& out) {
     answer.tail = envelope.tail;
   }
   ++answered_;
+}
+
+void FetchPace::committed(const EncodedBatch& batch) {
+  routine_bytes_ += batch.bytes.size();
+  if (routine_bytes_ < limits_.fetch_bytes_per_slice && has_only_routine_records(batch)) return;
+  last_urgent_ = batch.last;
+  routine_bytes_ = 0;
+}
+
+void FetchPace::sent(std::size_t responses, std::size_t brokers, MonoTime now) {
+  last_slice_ = now;
+  if (now < rest_until_) return;  // an urgent slice does not delay the following ones
+  const auto sharing = static_cast<std::int64_t>(std::max({brokers, responses, std::size_t{1}}));
+  const std::int64_t each_ns = std::min(limits_.ns_per_paced_fetch, limits_.max_fetch_round_ns / sharing);
+  // Quiet time is saved up for two rounds.
+  rest_until_ =
+      std::max(rest_until_, now + -2 * limits_.max_fetch_round_ns) + each_ns * static_cast<std::int64_t>(responses);
 }
 
 }  // namespace hayward::core

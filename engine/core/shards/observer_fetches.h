@@ -4,7 +4,7 @@
 // the current leader epoch, and needs no batch older than those in memory. The controller answers all other fetches. It
 // does not matter who answers: the controller would send the same response as this shard.
 // With many brokers, fetches that are due take turns in a queue. Each iteration of the loop answers one slice of it
-// with the newest records, so that a heartbeat never waits for a thousand responses (see also fetch_pace.h). Owner: the
+// with the newest records, so that a heartbeat never waits for a thousand responses (see also FetchPace). Owner: the
 // shard that owns the brokers. Any shard except shard 0.
 #pragma once
 
@@ -20,12 +20,12 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/batch.h"
 #include "engine/base/batch_window.h"
 #include "engine/base/time.h"
 #include "engine/core/event.h"
 #include "engine/core/limits.h"
 #include "engine/core/shard_effects.h"
-#include "engine/core/shards/fetch_pace.h"
 #include "engine/core/shards/lease_table.h"
 #include "engine/core/types.h"
 #include "schemas/messages/fetch_request.h"
@@ -37,6 +37,29 @@ namespace hayward::core {
 // Returns the id of the replica that sends this fetch (negative for a consumer); nullopt if `request` is not a
 // well-formed Fetch.
 std::optional<NodeId> fetching_replica(const Request& request);
+
+// Decides when a shard with many brokers sends its next slice of Fetch responses.
+//
+// A response costs about the same, whether it has one small batch or twenty. If topics are created all the time, a
+// shard that answers as fast as it can is always busy. So it rests between slices, and each broker gets several commits
+// at once. It never rests while a broker lacks a record that clients may be waiting for, such as a fencing or a new
+// leader, or while the responses are large anyway. A commit after a quiet time is not held back either.
+class FetchPace {
+ public:
+  explicit FetchPace(const WorkLimits& limits) : limits_(limits) {}
+
+  void committed(const EncodedBatch& batch);
+  // `lowest` is the lowest offset that a queued fetch asks for. The result may be in the past.
+  MonoTime next_slice(Offset lowest) const { return lowest <= last_urgent_ ? last_slice_ : rest_until_; }
+  void sent(std::size_t responses, std::size_t brokers, MonoTime now);
+
+ private:
+  const WorkLimits limits_;
+  Offset last_urgent_ = no_offset;
+  std::size_t routine_bytes_ = 0;  // committed after last_urgent_
+  MonoTime last_slice_{};
+  MonoTime rest_until_{};
+};
 
 class ObserverFetches {
  public:

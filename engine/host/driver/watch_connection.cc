@@ -1,12 +1,14 @@
-// See watch_connection.h.
-#include "engine/host/driver/watch_connection.h"
-
+// The watch connection to one broker (engine/core/control/brokers/broker_watch.h): searches a port that accepts it,
+// keeps it, and opens a new one when it ends. Nothing is sent on it, so it is the same for every security protocol.
+// Runs on shard 0.
 #include <netinet/in.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
+
+#include "engine/host/driver/watch_connections.h"
 
 namespace hayward::driver {
 namespace {

@@ -1,9 +1,16 @@
-// See draining_brokers.h.
-#include "engine/core/control/partitions/draining_brokers.h"
-
+// Decides which of the brokers that are being drained (marks.h) a placement can do without.
+// Runs on shard 0.
+//
+// A replica on a draining broker costs one more copy later. A refused topic, or a partition that begins with too few
+// replicas in sync, harms an application at once. So a draining broker is still used in three cases:
+// 1. It is active, and a replica would otherwise go to a fenced broker of its rack.
+// 2. It is active, and fewer active brokers than replicas would be left.
+// 3. It is fenced, and fewer brokers than replicas would be left.
+// The number of racks is no reason: if a whole rack is being drained, its replicas have to go to the others anyway.
 #include <algorithm>
 #include <utility>
 
+#include "engine/core/control/partitions/replica_placer.h"
 #include "engine/core/image/sorted_search.h"
 
 namespace hayward::core {

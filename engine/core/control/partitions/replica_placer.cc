@@ -4,7 +4,6 @@
 #include <functional>
 #include <utility>
 
-#include "engine/core/control/partitions/draining_brokers.h"
 #include "engine/core/control/partitions/marked_brokers.h"
 #include "engine/core/image/image.h"
 #include "engine/core/image/sorted_search.h"

@@ -29,7 +29,7 @@ class ReplicaPlacer {
  public:
   // Every registered broker may get replicas, unless all its directories are cordoned or it is being unregistered.
   // Fenced brokers may get replicas too. Otherwise, no topic with a replica on every broker could be created while one
-  // broker restarts. Brokers that are being drained get replicas only if they are needed (draining_brokers.h).
+  // broker restarts. Brokers that are being drained get replicas only if they are needed (draining_brokers.cc).
   // A demoted broker comes last among the replicas, unless no other broker can lead. It stays a follower, because a
   // demotion is usually short, and a placement that avoids the broker could use fewer racks for good.
   explicit ReplicaPlacer(const HandlerContext& context);
@@ -85,5 +85,11 @@ class ReplicaPlacer {
   std::span<const NodeId> unregistering_;
   std::map<std::size_t, std::unique_ptr<ReplicaPlacer>> sparing_placers_;  // by replication factor
 };
+
+// Returns the draining brokers that a placement can do without (draining_brokers.cc).
+// `layout` has at least `replication_factor` brokers, of which one is active. The same is true without the returned
+// brokers. `draining` and the result are in ascending order.
+std::vector<NodeId> spared_brokers(const RackLayout& layout, std::span<const NodeId> draining,
+                                   std::size_t replication_factor);
 
 }  // namespace hayward::core

@@ -19,7 +19,7 @@ struct NodeState;
 messages::HaywardBrokerAddressesResponse broker_addresses(const BrokerWatch& watch, const ClientAddress& standby,
                                                           Arena& arena);
 
-// For the same response (settled_offset.h). Standbys ask every second until it has reached the last change of a role.
+// For the same response (SettledOffset). Standbys ask every second until it has reached the last change of a role.
 Offset confirm_settled_offset(NodeState& node);
 
 class AddressRequests {

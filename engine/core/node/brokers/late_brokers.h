@@ -10,7 +10,9 @@
 // An open watch connection is no sign of life, because a frozen JVM and a proxy also keep it open.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -20,6 +22,7 @@
 #include "engine/core/limits.h"
 #include "engine/core/start.h"
 #include "schemas/messages/broker_registration_request.h"
+#include "schemas/runtime/ids.h"
 
 namespace hayward::core {
 
@@ -58,6 +61,37 @@ class LateBrokers {
 
   std::map<NodeId, Signs> signs_;  // only of brokers that were awaited
   MonoTime next_probes_{INT64_MIN};
+};
+
+// The offset up to which no unfenced broker has missed a change of its role (invariant L15).
+// Runs on shard 0 of every voter, because a broker may already be late under an earlier leader.
+//
+// There are two proofs. A Hayward leader tells its standbys how far all brokers have applied the log. Without one, as
+// in a migration or after a restart of all voters, the age of a record is enough, because no broker can be late for
+// ever. The timestamps in the log are compared only with each other.
+class SettledOffset {
+ public:
+  Offset get() const { return settled_; }
+  void confirm(Offset offset) { settled_ = std::max(settled_, offset); }
+
+  // Call this for each batch or snapshot that the image gets. Records that are `longest_wait_ms` older are settled.
+  void note_batch(Offset last, std::int64_t wall_ms, std::int64_t longest_wait_ms) {
+    constexpr std::int64_t most_steps = 64;
+    const std::int64_t step = wall_ms / (longest_wait_ms / most_steps + 1);
+    while (!recent_.empty() && recent_.back().last >= last) recent_.pop_back();  // they were truncated
+    if (!recent_.empty() && step <= recent_.back().step) recent_.back().last = last;
+    else recent_.push_back({last, std::max<std::int64_t>(step, 0)});
+    for (; recent_.back().step - recent_.front().step >= most_steps; recent_.pop_front()) confirm(recent_.front().last);
+  }
+
+ private:
+  struct Batches {
+    Offset last;
+    std::int64_t step;  // their time, in parts of the longest wait
+  };
+
+  Offset settled_ = no_offset;
+  std::deque<Batches> recent_;
 };
 
 }  // namespace hayward::core

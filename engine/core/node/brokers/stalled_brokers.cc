@@ -1,6 +1,6 @@
-// See stalled_brokers.h.
-#include "engine/core/node/brokers/stalled_brokers.h"
-
+// Names brokers that send heartbeats, but no longer apply the metadata log. This is what a disk that hangs looks like:
+// the broker keeps its lease, while the producers of its partitions wait. A broker that is only slow looks the same, so
+// the controller only warns. Runs on shard 0 of the active controller.
 #include <algorithm>
 #include <string>
 

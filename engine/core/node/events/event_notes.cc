@@ -1,16 +1,182 @@
 // See event_notes.h.
 #include "engine/core/node/events/event_notes.h"
 
+#include <string>
+#include <utility>
+
+#include "engine/base/counted.h"
+#include "engine/core/control/configs/config_definition.h"
+#include "engine/core/control/configs/secret_configs.h"
+#include "engine/core/control/partitions/marked_brokers.h"
+#include "engine/core/image/image.h"
+#include "engine/core/metadata_version_text.h"
 #include "engine/core/node/events/event_text.h"
-#include "engine/core/node/events/mark_events.h"
-#include "engine/core/node/events/old_values.h"
 #include "engine/core/node/events/rule_events.h"
+#include "engine/core/node/node_state.h"
 #include "schemas/messages/api_keys.h"
 #include "schemas/records/broker_registration_change_record.h"
+#include "schemas/records/client_quota_record.h"
+#include "schemas/records/config_record.h"
+#include "schemas/records/feature_level_record.h"
+#include "schemas/records/frame.h"
+#include "schemas/records/partition_record.h"
 #include "schemas/records/unregister_broker_record.h"
+#include "schemas/records/user_scram_credential_record.h"
 
 namespace hayward::core::events {
 namespace {
+
+// --- the marks of brokers (marks.h); each note_ function is called before its record is replayed
+
+struct MarkWords {
+  std::string_view mark;
+  const char* command;  // of `hayward replicas`
+  const char* effect;
+};
+constexpr MarkWords mark_words[] = {
+    {drain_mark, "drain", "gets no new partitions while enough other brokers exist"},
+    {demote_mark, "demote", "leads only where no other replica can"},
+};
+
+constexpr const char* why_marks_get_lost =
+    ", because AlterConfigs deletes all cluster-wide configs that it does not name";
+constexpr const char* why_marks_end = ", because the broker is unregistered, and a new one may get its id";
+
+void add_mark_event(NodeState& node, Kind kind, Offset offset, const Caller& by, std::string text) {
+  node.events.add(kind, offset, by, [&]() -> Text { return [own = std::move(text)](std::size_t) { return own; }; });
+}
+
+// Returns who has asked for the unregistration of `broker`, if that is the cause of the present change. The last of
+// several slices has no caller of its own.
+const Caller* unregistering_caller(const EventLog& log, NodeId broker) {
+  if (log.caller.api_key == static_cast<std::int16_t>(messages::ApiKey::unregister_broker)) return &log.caller;
+  const auto asked = log.unregistering.find(broker);
+  return log.caller.api_key < 0 && asked != log.unregistering.end() ? &asked->second : nullptr;
+}
+
+// An unregistration changes only one config of the broker itself, which is the cordon.
+void note_removed_cordon(NodeState& node, const records::ConfigRecord& record, Offset offset) {
+  const auto id = parse_number<std::int32_t>(record.resource_name);
+  const Caller* by = id ? unregistering_caller(node.events, NodeId{*id}) : nullptr;
+  if (by == nullptr) return;
+  add_mark_event(node, Kind::mark, offset, *by,
+                 "the cordon of the drain of broker " + std::to_string(*id) + " was removed" + why_marks_end);
+}
+
+// For a ConfigRecord. Adds an event if the record sets or removes a mark.
+void note_changed_mark(NodeState& node, const records::Frame& frame, Offset offset) {
+  // All versions begin with the type, so the many configs of topics are not decoded.
+  if (Reader(frame.body).read_i8() != static_cast<std::int8_t>(ConfigResourceType::broker)) return;
+  Arena arena;
+  const auto record = decoded<records::ConfigRecord>(frame, arena);
+  if (!record.resource_name.empty()) return note_removed_cordon(node, record, offset);
+  const bool existed = node.image.configs().value(ConfigResourceType::broker, "", record.name) != nullptr;
+  if (existed == record.value.has_value()) return;
+  const Caller& by = node.events.caller;
+  const bool is_lost = existed && by.api_key == static_cast<std::int16_t>(messages::ApiKey::alter_configs);
+  const auto add = [&](std::string text) {
+    add_mark_event(node, is_lost ? Kind::lost_mark : Kind::mark, offset, by, std::move(text));
+  };
+  const std::string mark = "the mark " + std::string(record.name);
+  if (is_lost && record.name == moving_mark)
+    add("the cluster lost " + mark + why_marks_get_lost + ": look for throttles with `hayward replicas status`");
+  for (const MarkWords& words : mark_words) {
+    const auto broker = marked_broker(words.mark, record.name);
+    if (!broker) continue;
+    const std::string id = std::to_string(broker->value);
+    if (is_lost) {
+      add("broker " + id + " lost " + mark + why_marks_get_lost + ": to set it again, run `hayward replicas " +
+          words.command + " " + id + "`");
+    } else if (existed) {
+      const Caller* unregisters = unregistering_caller(node.events, *broker);
+      add_mark_event(node, Kind::mark, offset, unregisters != nullptr ? *unregisters : by,
+                     mark + " of broker " + id + " was removed" + (unregisters != nullptr ? why_marks_end : ""));
+    } else {
+      add("broker " + id + " got " + mark + ", so it " + words.effect);
+    }
+  }
+}
+
+// For a RegisterBrokerRecord. A mark belongs to an id, so it may have been meant for an earlier broker with this id.
+void note_inherited_marks(NodeState& node, const records::Frame& frame, Offset offset) {
+  const NodeId broker{Reader(frame.body).read_i32()};  // all versions begin with the id
+  for (const MarkWords& words : mark_words) {
+    if (!MarkedBrokers(node.image.configs(), words.mark).has(broker)) continue;
+    const std::string id = std::to_string(broker.value);
+    add_mark_event(node, Kind::inherited_mark, offset, {},
+                   "broker " + id + " registered with the mark " + mark_name(words.mark, broker) + ", so it " +
+                       words.effect + ": if that is not wanted, run `hayward replicas restore " + id + "`");
+  }
+}
+
+// For an UnregisterBrokerRecord. Adds an event for each mark that the records before it have not removed.
+void note_kept_marks(NodeState& node, NodeId broker, Offset offset, const Caller& by) {
+  for (const MarkWords& words : mark_words) {
+    if (!MarkedBrokers(node.image.configs(), words.mark).has(broker)) continue;
+    const std::string id = std::to_string(broker.value);
+    add_mark_event(node, Kind::mark, offset, by,
+                   "broker " + id + " keeps the mark " + mark_name(words.mark, broker) +
+                       ", because it was unregistered while it was active and had replicas: to remove the mark, run "
+                       "`hayward replicas restore " +
+                       id + "`");
+  }
+}
+
+// --- the value that a record replaces
+
+constexpr const char* not_set = "not set";
+
+std::string replaced_by(const records::ConfigRecord& record, const Image& image) {
+  const auto type = static_cast<ConfigResourceType>(record.resource_type);
+  const std::string* value = image.configs().value(type, record.resource_name, record.name);
+  if (value == nullptr) return not_set;
+  return is_secret_config(record.resource_type, record.name, *value) ? std::string(hidden_text) : quote(*value);
+}
+
+std::string replaced_by(const records::ClientQuotaRecord& record, const Image& image) {
+  QuotaEntity entity;
+  for (const auto& part : record.entity)
+    entity[std::string(part.entity_type)] = std::optional<std::string>(part.entity_name);
+  const QuotaMap& quotas = image.client_quotas().of(entity);
+  const auto at = quotas.find(record.key);
+  return at == quotas.end() ? not_set : format_double(at->second);
+}
+
+std::string replaced_by(const records::FeatureLevelRecord& record, const Image& image) {
+  const std::int16_t level = image.features().level(record.name);
+  if (record.name != metadata_version_feature) return "level " + std::to_string(level);
+  return level == 0 ? not_set : metadata_version_text(level);
+}
+
+std::string replaced_by(const records::UserScramCredentialRecord& record, const Image& image) {
+  return image.scram().find(record.name, record.mechanism) == nullptr ? not_set : std::string(hidden_text);
+}
+
+// The first new partition of a topic stands for all.
+std::string replaced_by(const records::PartitionRecord& record, const Image& image) {
+  const Topic* topic = image.topics().find(record.topic_id);
+  return topic == nullptr ? "" : counted(topic->slots.size(), "partition");
+}
+
+// The value that a record replaces, for the end of its event's line (event_log.h). With it, an operator can undo a
+// change that was made by accident.
+// `image` does not have the record yet. Returns "" if the record replaces nothing, or if its text already says what it
+// removes. Secrets are hidden, and long texts are cut.
+std::string old_value(const Image& image, const records::Frame& frame) {
+  using Type = records::RecordType;
+  Arena arena;
+  switch (frame.type) {
+    case Type::config: return replaced_by(decoded<records::ConfigRecord>(frame, arena), image);
+    case Type::client_quota: return replaced_by(decoded<records::ClientQuotaRecord>(frame, arena), image);
+    case Type::feature_level: return replaced_by(decoded<records::FeatureLevelRecord>(frame, arena), image);
+    case Type::user_scram_credential:
+      return replaced_by(decoded<records::UserScramCredentialRecord>(frame, arena), image);
+    case Type::partition: return replaced_by(decoded<records::PartitionRecord>(frame, arena), image);
+    default: return {};
+  }
+}
+
+// --- the event of each record
 
 bool is_caused_by(const NodeState& node, messages::ApiKey key) {
   return node.events.caller.api_key == static_cast<std::int16_t>(key);

@@ -4,7 +4,6 @@
 #include "engine/core/control/security/alter_user_scram_credentials.h"
 #include "engine/core/control/security/create_acls.h"
 #include "engine/core/control/security/create_delegation_token.h"
-#include "engine/core/control/security/create_many_acls.h"
 #include "engine/core/control/security/delete_acls.h"
 #include "engine/core/control/security/describe_acls.h"
 #include "engine/core/node/requests/handlers.h"
