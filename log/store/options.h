@@ -24,7 +24,7 @@ struct LogOptions : LogLimits {
   std::function<std::int64_t()> free_bytes{};  // on the volume; it must not wait for the disk
   // Set by `run --accept-data-loss`: start even if acknowledged data is lost or damaged, and set the rest aside.
   bool accept_data_loss = false;
-  bool separate_sync = false;  // a durable write consists of a write and an fsync; see log/io/file_system.h
+  bool separate_sync = false;  // a durable write consists of a write and an fsync; see needs_separate_sync()
   bool has_own_lock = false;   // lock own_lock_name instead of lock_name; the caller holds that one during the recovery
 };
 

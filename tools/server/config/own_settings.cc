@@ -1,6 +1,6 @@
-// See own_settings.h.
-#include "tools/server/config/own_settings.h"
-
+// Finds the settings hayward.* that are valid, but do not do what the operator expects. They only get a note, because
+// a file with which an earlier release started must still work.
+// Runs at start-up.
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +10,7 @@
 #include "engine/core/control/configs/own_configs.h"
 #include "engine/core/topic_rule_names.h"
 #include "tools/server/config/environment.h"
+#include "tools/server/config/server_config.h"
 #include "tools/server/config/settings.h"
 
 namespace hayward::config {

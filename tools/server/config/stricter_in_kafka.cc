@@ -1,12 +1,12 @@
-// See stricter_in_kafka.h.
-#include "tools/server/config/stricter_in_kafka.h"
-
+// Hayward understands some addresses and names that stop the start of Kafka's controller. An operator must not learn
+// this only while going back to Kafka, so a line in the log names each of them. Runs at start-up.
 #include <algorithm>
 #include <map>
 
 #include "tools/server/config/address_faults.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/config/security/protocols.h"
+#include "tools/server/config/server_config.h"
 #include "tools/server/config/settings.h"
 
 namespace hayward::config {

@@ -8,12 +8,14 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "engine/core/node/report.h"
 #include "engine/host/metrics/metrics.h"
 #include "engine/host/shard/mailbox.h"
 #include "net/inbound/limit_log.h"
@@ -24,10 +26,21 @@
 #include "tools/server/monitor/quorum_watch.h"
 #include "tools/server/monitor/status.h"
 #include "tools/server/monitor/survey_queue.h"
-#include "tools/server/monitor/topic_pages.h"
 #include "tools/server/security/key_store/lifetimes.h"
 
 namespace hayward::tools {
+
+// Unless this is `all`, the routes of topic_pages.cc name only topics that /status.json names as well.
+enum class TopicAccess : std::uint8_t { all, hidden_by_authorizer, off };
+
+// Reads hayward.http.topics from the keys of server.properties.
+TopicAccess topic_access(const std::map<std::string, std::string>& properties, bool has_authorizer);
+
+// Returns the survey that answers the query, or a refusal. Returns nullopt if the path is no route for topics.
+std::optional<std::expected<SurveyRequest, HttpResponse>> topic_page(const HttpQuery& query, TopicAccess access,
+                                                                     const core::Report& report);
+
+HttpResponse json_error(unsigned status, std::string_view text);
 
 class Monitor {
  public:

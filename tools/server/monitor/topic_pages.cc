@@ -1,6 +1,5 @@
-// See topic_pages.h.
-#include "tools/server/monitor/topic_pages.h"
-
+// The routes /offline.json, /topics.json and /topic.json: who may read them, their arguments, and their JSON.
+// Runs on the thread of the HTTP server.
 #include <fmt/format.h>
 
 #include <set>
@@ -8,6 +7,7 @@
 #include "engine/base/json.h"
 #include "engine/base/parse_number.h"
 #include "tools/server/config/settings.h"
+#include "tools/server/monitor/monitor.h"
 #include "tools/server/monitor/topics/offline_causes.h"
 #include "tools/server/monitor/topics/topic_details.h"
 #include "tools/server/monitor/topics/topic_list.h"

@@ -24,7 +24,7 @@ inline std::int32_t descriptor_limit() {
   return static_cast<std::int32_t>(limit.rlim_cur);
 }
 
-// The share of the HTTP server in `limit` descriptors. tools/server/run/budgets.h divides the rest.
+// The share of the HTTP server in `limit` descriptors. tools/server/run/budgets.cc divides the rest.
 inline std::int32_t max_http_connections(std::int32_t limit) { return std::clamp(limit / 16, 8, 200); }
 
 }  // namespace hayward::tools

@@ -1,5 +1,6 @@
-#include "tools/server/run/budgets.h"
-
+// Divides what the system gives to the process. Clients get only what is left after the controller's own needs: a log
+// that cannot open its next segment ends the process, and so does a cgroup that runs out of memory.
+// Runs at start-up.
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
@@ -13,6 +14,7 @@
 #include "tools/server/monitor/http_settings.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/run/cgroup.h"
+#include "tools/server/run/prepared_net.h"
 #include "tools/server/run/shard_count.h"
 
 namespace hayward::tools {

@@ -1,4 +1,4 @@
-// LogDoubts: names everything in the metadata log that Hayward does not obey as it is written (record_doubts.h), so
+// LogDoubts: names everything in the metadata log that Hayward does not obey as it is written (record_doubts.cc), so
 // that no rule is dropped without a word.
 //
 // It reads the records, because the image lacks the configs that replay skips, and because the image is complete only
@@ -11,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -19,11 +20,34 @@
 
 #include "engine/base/time.h"
 #include "engine/core/effect.h"
+#include "schemas/records/access_control_entry_record.h"
+#include "schemas/records/client_quota_record.h"
+#include "schemas/records/config_record.h"
+#include "schemas/records/delegation_token_record.h"
 #include "schemas/records/frame.h"
+#include "schemas/records/user_scram_credential_record.h"
 #include "tools/server/config/server_config.h"
-#include "tools/server/run/record_doubts.h"
 
 namespace hayward::tools {
+
+struct Doubt {
+  std::string subject;     // names the ACL, the topic, the user, ...
+  std::string reason;      // what Hayward does, and the cure. Similar records have the same reason
+  bool locks_out = false;  // Hayward may deny clients that Java lets in
+  bool harmless = false;   // nothing needs to be done
+};
+
+// What decides whether a broker config concerns this controller.
+struct ConfigScope {
+  std::string node_id;
+  std::vector<std::string> listener_prefixes;  // such as "listener.name.controller."
+};
+
+std::optional<Doubt> doubt_about(const records::AccessControlEntryRecord& record);
+std::optional<Doubt> doubt_about(const records::ConfigRecord& record, const ConfigScope& scope);
+std::optional<Doubt> doubt_about(const records::ClientQuotaRecord& record);
+std::optional<Doubt> doubt_about(const records::UserScramCredentialRecord& record);
+std::optional<Doubt> doubt_about(const records::DelegationTokenRecord& record);
 
 class LogDoubts {
  public:

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "tools/server/config/security/listener_values.h"
-#include "tools/server/run/budgets.h"
 #include "tools/server/run/connection_limits.h"
 #include "tools/server/run/shard_count.h"
 

@@ -3,6 +3,8 @@
 // Owner: the server. Runs at start-up.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <expected>
 #include <memory>
 #include <string>
@@ -33,5 +35,19 @@ struct PreparedNet {
 std::expected<PreparedNet, std::string> prepare_net(const config::ServerConfig& config,
                                                     std::shared_ptr<const net::sasl::LoginStore> logins,
                                                     key_store::Certificates::Log log);
+
+// --- the parts of prepare_net() that are in budgets.cc
+
+// What the limit of open files allows.
+struct SocketBudget {
+  std::int32_t clients;           // on all listeners together
+  std::size_t watch_connections;  // to brokers
+  std::size_t probes;             // of late brokers
+};
+SocketBudget socket_budget(const config::ServerConfig& config, const net::LogLine& log_line);
+
+// Lowers the memory for unfinished requests in `server` to queued.max.request.bytes, and to an eighth of the memory of
+// the cgroup. The largest request always fits.
+void limit_request_memory(const config::ServerConfig& config, net::ServerConfig& server, const net::LogLine& log_line);
 
 }  // namespace hayward::tools

@@ -1,6 +1,5 @@
-// See record_doubts.h.
-#include "tools/server/run/record_doubts.h"
-
+// Finds what a record asks for and Hayward does not do as it is written: an ACL that it cannot interpret or that never
+// matches, and a config, quota, credential or token that it cannot use. No text contains the value of a config.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -17,6 +16,7 @@
 #include "tools/server/config/kafka_keys.h"
 #include "tools/server/config/text.h"
 #include "tools/server/process/printable.h"
+#include "tools/server/run/log_doubts.h"
 
 namespace hayward::tools {
 namespace {

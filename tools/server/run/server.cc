@@ -1,16 +1,23 @@
 #include "tools/server/run/server.h"
 
+#include <linux/magic.h>
+#include <sys/vfs.h>
+
 #include <algorithm>
+#include <cstdint>
 #include <memory>
+#include <string>
+#include <string_view>
 
 #include "engine/base/prng.h"
+#include "engine/core/effect.h"
 #include "engine/core/node/node.h"
 #include "engine/core/node/own_incarnation.h"
 #include "engine/core/node/requests/served_apis.h"
 #include "engine/host/driver/driver.h"
 #include "engine/host/ring/backend.h"
+#include "engine/host/ring/deadline_timer.h"
 #include "engine/host/shard/shard_thread.h"
-#include "log/io/file_system.h"
 #include "log/io/names.h"
 #include "log/log.h"
 #include "net/inbound/server.h"
@@ -28,12 +35,10 @@
 #include "tools/server/process/report_error.h"
 #include "tools/server/run/connection_limits.h"
 #include "tools/server/run/directories.h"
-#include "tools/server/run/event_writer.h"
 #include "tools/server/run/log_doubts.h"
 #include "tools/server/run/log_output.h"
 #include "tools/server/run/login_tracker.h"
 #include "tools/server/run/node_settings.h"
-#include "tools/server/run/note_level.h"
 #include "tools/server/run/operator_log.h"
 #include "tools/server/run/prepared_net.h"
 #include "tools/server/run/service_manager.h"
@@ -43,33 +48,86 @@
 
 namespace hayward::tools {
 
-sigset_t ParentJvm::stop_signals() {
-  sigset_t signals;
-  sigemptyset(&signals);
-  sigaddset(&signals, stop_signal);
-  return signals;
-}
-
-log::LogOptions log_options(const config::LogSettings& settings, bool accept_data_loss) {
-  log::LogOptions options;
-  options.directory = settings.metadata_dir;
-  options.segment_bytes = settings.segment_bytes;
-  options.segment_ms = settings.segment_ms;
-  options.retention_bytes = settings.retention_bytes;
-  options.retention_ms = settings.retention_ms;
-  options.delete_delay_ms = settings.delete_delay_ms;
-  options.set_aside_bytes = settings.set_aside_bytes;
-  options.set_aside_ms = settings.set_aside_ms;
-  options.history_bytes = settings.history_bytes;
-  options.history_ms = settings.history_ms;
-  options.accept_data_loss = accept_data_loss;
-  options.separate_sync = log::needs_separate_sync(options.directory);
-  return options;
-}
-
 namespace {
 
 using Level = core::LogLevel;
+
+// The value of LogOptions::separate_sync for this log directory.
+//
+// The log normally writes and syncs in one operation (RWF_DSYNC). The kernel leaves it to each file system to obey that
+// flag, and reports no error if it is ignored. FUSE with direct_io ignores it. So the log relies on the flag only on
+// file systems that are known to obey it, and calls fsync on all others.
+bool needs_separate_sync(const std::string& directory) {
+  constexpr std::uint32_t zfs_magic = 0x2fc12fc1;
+  struct statfs found{};
+  // The folder of the partition can be a link to another file system.
+  const std::string partition = log::join_path(directory, log::partition_directory_name);
+  if (::statfs(partition.c_str(), &found) != 0 && ::statfs(directory.c_str(), &found) != 0) return true;
+  switch (static_cast<std::uint32_t>(found.f_type)) {
+    case EXT4_SUPER_MAGIC:
+    case XFS_SUPER_MAGIC:
+    case BTRFS_SUPER_MAGIC:
+    case F2FS_SUPER_MAGIC:
+    case TMPFS_MAGIC:
+    case zfs_magic: return false;
+    default: return true;
+  }
+}
+
+// Chooses the level of a note about the settings or the stored metadata. People stop reading warnings that come at
+// each healthy start, so a note is a warning only if somebody should act. The harmless notes are listed by their
+// words, so that a new or changed note is a warning until somebody decides otherwise.
+core::LogLevel level_of_note(std::string_view note) {
+  constexpr std::string_view harmless[] = {
+      "these keys have no effect in Hayward: ",
+      "these keys are for brokers and have no effect on a controller: ",
+      "only the broker obeys these keys: ",
+      "these options of the JVM have no effect in Hayward: ",
+      "Hayward does not have this config provider, and no value uses it",
+      "KAFKA_LOG_DIRS is not set; using the metadata in ",
+      "quorum-state is missing; this node has its vote from the copy",  // Strimzi deletes the file at each start
+      ". Nothing needs to be done",
+  };
+  const bool is_harmless = std::ranges::any_of(harmless, [&](std::string_view words) { return note.contains(words); });
+  return is_harmless && !note.contains("did you mean") ? core::LogLevel::info : core::LogLevel::warn;
+}
+
+// Moves the controller's events (engine/core/node/events/event_log.h) to the operator's log. It does so on a timer and
+// in small portions, so a response has left before the text of its event is made. Runs on shard 0.
+class EventWriter {
+ public:
+  EventWriter(ring::Port& port, core::Node& node, OperatorLog& out)
+      : port_(port), node_(node), out_(out), timer_(port, on_timer, this) {}
+
+  // Call this after every loop iteration.
+  void update() {
+    if (timer_.deadline_ns() <= soon_ns_) return;
+    const MonoTime due = node_.events_due();
+    if (due.ns >= timer_.deadline_ns()) return;
+    soon_ns_ = port_.now_ns() + delay_ns;
+    timer_.set_if_earlier(std::max(due.ns, soon_ns_));
+  }
+  // Writes all events and summaries now.
+  void flush() { write(mono_never, SIZE_MAX); }
+
+ private:
+  static constexpr std::int64_t delay_ns = 5'000'000;
+  static constexpr std::size_t lines_per_turn = 32;
+
+  static void on_timer(void* owner) {
+    auto& self = *static_cast<EventWriter*>(owner);
+    self.write(MonoTime{self.port_.now_ns()}, lines_per_turn);
+  }
+  void write(MonoTime now, std::size_t most) {
+    for (const core::events::Line& line : node_.take_events(now, most)) out_.event(line);
+  }
+
+  ring::Port& port_;
+  core::Node& node_;
+  OperatorLog& out_;
+  std::int64_t soon_ns_ = 0;  // no new event can move the timer before this time
+  ring::DeadlineTimer timer_;
+};
 
 // All parts of a running controller, in the order in which they are created. The destructor first stops the threads of
 // the other shards and then the ring, because both still use the other parts.
@@ -396,6 +454,30 @@ class Controller {
 };
 
 }  // namespace
+
+sigset_t ParentJvm::stop_signals() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, stop_signal);
+  return signals;
+}
+
+log::LogOptions log_options(const config::LogSettings& settings, bool accept_data_loss) {
+  log::LogOptions options;
+  options.directory = settings.metadata_dir;
+  options.segment_bytes = settings.segment_bytes;
+  options.segment_ms = settings.segment_ms;
+  options.retention_bytes = settings.retention_bytes;
+  options.retention_ms = settings.retention_ms;
+  options.delete_delay_ms = settings.delete_delay_ms;
+  options.set_aside_bytes = settings.set_aside_bytes;
+  options.set_aside_ms = settings.set_aside_ms;
+  options.history_bytes = settings.history_bytes;
+  options.history_ms = settings.history_ms;
+  options.accept_data_loss = accept_data_loss;
+  options.separate_sync = needs_separate_sync(options.directory);
+  return options;
+}
 
 int run_server(const config::ServerConfig& config, bool accept_data_loss, ParentJvm* jvm) {
   prepare_signals();

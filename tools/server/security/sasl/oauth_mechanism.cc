@@ -12,7 +12,6 @@
 #include "net/sasl/oauth/own_token.h"
 #include "net/sasl/oauth/token_rules.h"
 #include "tools/server/config/text.h"
-#include "tools/server/security/sasl/provider_access.h"
 
 namespace hayward::tools {
 namespace {

@@ -1,5 +1,6 @@
-#include "tools/server/security/sasl/provider_access.h"
-
+// Finds out how an identity provider is reached. Kafka has no settings for this: the stores are options of the JAAS
+// line, such as ssl.truststore.location, and proxies are options of the JVM, such as -Dhttps.proxyHost.
+// Runs at start-up, and reads the stores again on the thread of each request.
 #include <openssl/pem.h>
 #include <spdlog/spdlog.h>
 
@@ -16,6 +17,7 @@
 #include "tools/server/config/security/tls_settings.h"
 #include "tools/server/config/text.h"
 #include "tools/server/security/key_store/identity.h"
+#include "tools/server/security/sasl/oauth_mechanism.h"
 
 namespace hayward::tools {
 namespace {
