@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,9 +13,11 @@
 #include "engine/core/types.h"
 #include "log/formats/flush_mark.h"
 #include "log/io/batch_cursor.h"
-#include "log/recovery/lost_topics.h"
 #include "log/store/context.h"
 #include "log/store/segments.h"
+#include "schemas/batch/format.h"
+#include "schemas/runtime/bytes.h"
+#include "schemas/runtime/ids.h"
 
 namespace hayward::log {
 
@@ -32,6 +35,21 @@ struct ScanFault {
   std::string to_text() const {
     return "damaged at byte " + std::to_string(position) + ": expected " + expected + ", found " + found;
   }
+};
+
+// The topics that are created in the intact batches after the damage. Offsets tell an operator little about a loss.
+class LostTopics {
+ public:
+  void add(const BatchHeader& header, Bytes batch);
+  // Sentences about the topics that were created at or after `from`, and not deleted again.
+  std::string to_text(Offset from) const;
+
+ private:
+  struct Created {
+    std::string name;
+    Offset offset;
+  };
+  std::map<TopicId, Created> topics_;
 };
 
 struct Scan {

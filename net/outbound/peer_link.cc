@@ -2,18 +2,30 @@
 // asking_versions -> open -> closing -> idle.
 #include "net/outbound/peer_link.h"
 
+#include <algorithm>
 #include <cerrno>
+#include <cstdint>
+#include <cstring>
 #include <utility>
 
-#include "net/outbound/response_error.h"
 #include "net/wire/frame.h"
 #include "net/wire/request_frame.h"
+#include "schemas/messages/add_raft_voter_response.h"
 #include "schemas/messages/api_keys.h"
 #include "schemas/messages/api_versions_request.h"
 #include "schemas/messages/api_versions_response.h"
+#include "schemas/messages/begin_quorum_epoch_response.h"
+#include "schemas/messages/controller_registration_response.h"
+#include "schemas/messages/describe_quorum_response.h"
+#include "schemas/messages/end_quorum_epoch_response.h"
+#include "schemas/messages/fetch_response.h"
+#include "schemas/messages/fetch_snapshot_response.h"
 #include "schemas/messages/hayward_broker_addresses_request.h"
+#include "schemas/messages/update_raft_voter_response.h"
+#include "schemas/messages/vote_response.h"
 #include "schemas/runtime/arena.h"
 #include "schemas/runtime/assert.h"
+#include "schemas/runtime/bytes.h"
 #include "schemas/runtime/reader.h"
 #include "schemas/runtime/writer.h"
 
@@ -28,6 +40,46 @@ constexpr std::int64_t name_patience_ns = ms_to_ns(250);  // after this time, th
 constexpr std::int64_t useless_patience_ns = ms_to_ns(1000);
 
 bool same_place(const core::Endpoint& a, const core::Endpoint& b) { return a.host == b.host && a.port == b.port; }
+
+auto is_address(const ResolvedAddress& wanted) {
+  return [&wanted](const ResolvedAddress& other) {
+    return wanted.length == other.length && std::memcmp(&wanted.storage, &other.storage, wanted.length) == 0;
+  };
+}
+
+bool has_partition_error(const auto& topics) {
+  for (const auto& topic : topics) {
+    for (const auto& partition : topic.partitions)
+      if (partition.error_code != ErrorCode::none) return true;
+  }
+  return false;
+}
+
+template <class Response>
+bool has_error(std::int16_t version, Bytes body, Arena& arena) {
+  Response response;
+  Reader reader(body);
+  if (!decode(reader, version, arena, response) || response.error_code != ErrorCode::none) return true;
+  if constexpr (requires { response.topics; }) return has_partition_error(response.topics);
+  if constexpr (requires { response.responses; }) return has_partition_error(response.responses);
+  return false;
+}
+
+template <class... Responses>
+bool has_error_as_one_of(std::int16_t key, std::int16_t version, Bytes body, Arena& arena) {
+  return ((key == Responses::api_key && has_error<Responses>(version, body, arena)) || ...);
+}
+
+// Finds errors in the responses of other controllers. A connection that brings nothing but errors may lead to the wrong
+// process: to a node of another cluster, or to another node than the one that the name stands for.
+// Returns whether the response is malformed, or has an error for the request or for a partition. Resets `arena`.
+bool response_has_error(std::int16_t api_key, std::int16_t api_version, Bytes body, Arena& arena) {
+  using namespace messages;
+  arena.reset();
+  return has_error_as_one_of<AddRaftVoterResponse, BeginQuorumEpochResponse, ControllerRegistrationResponse,
+                             DescribeQuorumResponse, EndQuorumEpochResponse, FetchResponse, FetchSnapshotResponse,
+                             UpdateRaftVoterResponse, VoteResponse>(api_key, api_version, body, arena);
+}
 
 }  // namespace
 
@@ -261,5 +313,37 @@ void PeerLink::stop() {
 }
 
 bool PeerLink::quiet() const { return state_ == State::idle && timeout_.quiet(); }
+
+ResolvedAddress AddressChoice::choose(const Addresses& addresses) {
+  std::erase_if(queue_, [&](const Entry& entry) { return std::ranges::none_of(addresses, is_address(entry.address)); });
+  for (const ResolvedAddress& address : addresses) {
+    if (std::ranges::any_of(queue_, is_address(address), &Entry::address)) continue;
+    const auto has_failed = [](const Entry& entry) { return entry.was_given_up && !entry.in_use; };
+    queue_.insert(std::ranges::find_if(queue_, has_failed), Entry{.address = address});
+  }
+  return queue_.front().address;
+}
+
+void AddressChoice::connected() {
+  for (Entry& entry : queue_) entry.refuses = false;
+  queue_.front().in_use = true;
+}
+
+void AddressChoice::give_up() {
+  queue_.front().in_use = false;
+  queue_.front().was_given_up = true;
+  std::ranges::rotate(queue_, queue_.begin() + 1);
+}
+
+bool AddressChoice::not_connected(bool refused) {
+  queue_.front().refuses = refused;
+  const bool is_down = refused && (queue_.front().in_use || std::ranges::all_of(queue_, &Entry::refuses));
+  give_up();
+  return is_down;
+}
+
+bool AddressChoice::has_untried() const {
+  return !std::ranges::all_of(queue_.begin() + 1, queue_.end(), &Entry::was_given_up);
+}
 
 }  // namespace hayward::net

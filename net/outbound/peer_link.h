@@ -14,13 +14,13 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "engine/core/event.h"
 #include "engine/core/network_effects.h"
 #include "engine/host/metrics/metrics.h"
 #include "engine/host/ring/deadline_timer.h"
 #include "engine/host/ring/ring.h"
-#include "net/outbound/address_choice.h"
 #include "net/outbound/peer_socket.h"
 #include "net/sasl/client_login.h"
 #include "net/system/background.h"
@@ -41,6 +41,34 @@ struct PeersConfig {
   std::function<void(const core::Endpoint& peer, const std::string& what, const std::string& reason)> refused{};
   std::int32_t largest_frame = 104857600;   // largest accepted response; a larger one closes the connection
   metrics::PeerMetrics* metrics = nullptr;  // null: Peers uses counters of its own
+};
+
+// Decides which address of a host name the next connection uses.
+//
+// A name may stand for all controllers, including this one, and may still list an address that belongs to another
+// process now. Name servers also change the order with each answer, so a position in the list means nothing. Therefore
+// the addresses wait in a queue: the first one is used until it is given up, and then goes to the end.
+class AddressChoice {
+ public:
+  // Chooses one of `addresses`, which must not be empty. The other functions are about the chosen address.
+  ResolvedAddress choose(const Addresses& addresses);
+  void connected();
+  void give_up();
+  // Gives up the address, because no connection was possible. Returns whether this proves that the peer is down: the
+  // address that was in use has refused the connection, or all addresses have.
+  bool not_connected(bool refused);
+  // Whether another address has never been given up.
+  bool has_untried() const;
+
+ private:
+  struct Entry {
+    ResolvedAddress address;
+    bool in_use = false;  // it has accepted a connection, and was not given up since
+    bool was_given_up = false;
+    bool refuses = false;
+  };
+
+  std::vector<Entry> queue_;
 };
 
 class PeerLink {

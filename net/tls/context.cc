@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "net/tls/algorithms.h"
-#include "net/tls/key_choice.h"
 #include "net/tls/trust.h"
 #include "schemas/runtime/assert.h"
 

@@ -33,6 +33,18 @@ struct ContextOptions {
   int max_chain_length = 10;          // how many certificates the peer may send
 };
 
+// The keys among which each handshake chooses (key_choice.cc).
+struct KeyChoice {
+  std::vector<KeyEntry> keys;
+  std::vector<CertificatePtr> trusted;  // OpenSSL completes a chain of only one certificate with these
+  bool by_server_name = false;          // a server prefers a certificate for the host that the client asks for
+  // For each key: the certificates to send after its own. If there are none, OpenSSL searches them in each handshake.
+  std::vector<std::vector<CertificatePtr>> issuers{};
+};
+
+// `choice` must live until this is called again with null.
+void use_key_choice(SSL* ssl, KeyChoice* choice);
+
 class TlsContext {
  public:
   // The error says which setting is wrong.

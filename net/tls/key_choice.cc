@@ -1,11 +1,15 @@
-#include "net/tls/key_choice.h"
-
+// Chooses among the keys of a key store, for each handshake.
+//
+// A store often has one key for the role of the server and one for the client, an RSA key and an EC key, or keys of an
+// old and a new authority. The choice of a client decides its user name, so it follows Java's: only keys of an
+// authority that the server names count, EC is better than RSA, and then the order of the store decides.
 #include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <tuple>
 
 #include "net/tls/certificate_checks.h"
+#include "net/tls/context.h"
 
 namespace hayward::net::tls {
 namespace {

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "net/sasl/kerberos/gss_library.h"
-#include "net/sasl/kerberos/service_name.h"
 #include "net/system/resolver.h"
 #include "net/system/shared_library.h"
 

@@ -23,6 +23,10 @@ struct KerberosAccount {
 // The default realm in krb5.conf, for principals without a realm. Empty if there is none.
 std::expected<std::string, std::string> default_kerberos_realm();
 
+// The principal of a service on a host (service_name.cc). This call may wait for DNS.
+// For example "kafka/host1.example.com@REALM". The result has no realm if it is in the default realm.
+std::expected<std::string, std::string> kerberos_service_name(const std::string& service, const std::string& host);
+
 // Makes the name of a user from a Kerberos principal. If the result is an error, the connection is closed at its first
 // request.
 using KerberosMapping = std::function<std::expected<std::string, std::string>(const std::string& principal)>;

@@ -1,5 +1,7 @@
-#include "net/sasl/kerberos/service_name.h"
-
+// The Kerberos principal of a service on a host, as Java forms it. By default, libkrb5 replaces the host by the name
+// that DNS returns for its address. Java does so only if that name is a longer form of the same name. So the principals
+// of a Kafka cluster often contain aliases.
+// Runs on any thread that may wait for DNS.
 #include <krb5.h>
 #include <netdb.h>
 #include <profile.h>
@@ -9,6 +11,7 @@
 #include <array>
 #include <cctype>
 
+#include "net/sasl/kerberos/gssapi.h"
 #include "net/system/shared_library.h"
 
 namespace hayward::net::sasl {

@@ -6,7 +6,6 @@
 #include <map>
 #include <utility>
 
-#include "net/sasl/oauth/key_file.h"
 #include "net/sasl/oauth/key_source.h"
 #include "net/sasl/oauth/oauthbearer.h"
 #include "net/sasl/oauth/own_token.h"
