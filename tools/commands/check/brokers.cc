@@ -1,6 +1,8 @@
-// See brokers.h.
-#include "tools/commands/check/brokers.h"
-
+// Connects to the brokers, as a voter does to notice a crash. It sends nothing, and closes each connection at once.
+//
+// A voter connects to an advertised port, at the address from which the broker's heartbeats come. The log does not have
+// that address, so the check takes the host of the listener for other brokers (probed_listeners.h).
+// Runs on the main thread, and on threads that end before it returns.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -14,6 +16,7 @@
 #include "engine/base/counted.h"
 #include "engine/core/control/configs/switches.h"
 #include "engine/core/node/brokers/probed_listeners.h"
+#include "tools/commands/check/check.h"
 #include "tools/lib/client/addresses.h"
 #include "tools/server/security/channel.h"
 

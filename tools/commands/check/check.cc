@@ -5,18 +5,13 @@
 #include <unistd.h>
 
 #include <ctime>
+#include <fstream>
+#include <set>
 
 #include "net/system/resolver.h"
-#include "tools/commands/check/directory.h"
-#include "tools/commands/check/handshake.h"
-#include "tools/commands/check/kafka_classes.h"
-#include "tools/commands/check/ports.h"
-#include "tools/commands/check/resources.h"
-#include "tools/commands/check/user.h"
-#include "tools/commands/check/volumes.h"
-#include "tools/commands/check/voters.h"
 #include "tools/server/config/address_faults.h"
 #include "tools/server/config/settings.h"
+#include "tools/server/config/text.h"
 #include "tools/server/launcher/metrics_port.h"
 #include "tools/server/launcher/own_files.h"
 #include "tools/server/monitor/http_settings.h"
@@ -27,6 +22,8 @@
 
 namespace hayward::tools::check {
 namespace {
+
+namespace fs = std::filesystem;
 
 // Only the names are shown, because the values can be passwords.
 void check_bitnami_variables(bool container, Findings& findings) {
@@ -63,6 +60,44 @@ void check_system(const config::ServerConfig& settings, Findings& findings) {
                   "To get Kafka's metrics, set hayward.http.listener for Prometheus, or hayward.jmx.enable for JMX");
   if (http && *http) check_host("metrics", (*http)->host, findings);
   for (const auto& listener : settings.net.listeners) check_host("listeners", listener.host, findings);
+}
+
+// Says where the directory is if that place is temporary, or else returns "". proc(5) describes the columns.
+std::string_view temporary_place(const fs::path& directory) {
+  std::error_code ignored;
+  std::string path;
+  for (const char c : fs::weakly_canonical(directory, ignored).string() + "/")
+    path += c == ' ' ? "\\040" : std::string{c};
+  std::string_view place;
+  std::size_t longest = 0;
+  std::ifstream mounts("/proc/self/mountinfo");
+  for (std::string line; std::getline(mounts, line);) {
+    const std::vector<std::string> words = config::split_list(line, ' ');
+    if (words.size() < 9) continue;
+    const std::string point = words[4] == "/" ? "/" : words[4] + "/";
+    if (point.size() < longest || !path.starts_with(point)) continue;
+    longest = point.size();
+    if (words[3].contains("/kubernetes.io~empty-dir/")) place = "an emptyDir";
+    else if (line.contains(" - tmpfs ")) place = "memory (tmpfs)";
+    else if (line.contains(" - overlay ") || line.contains(" - fuse.fuse-overlayfs "))
+      place = "the container's own files";
+    else place = "";
+  }
+  return place;
+}
+
+// Warns if the data of a node ends with its container. The switch sets a variable, and for that, Docker and Kubernetes
+// replace the container.
+void check_volumes(const config::LogSettings& settings, Findings& findings) {
+  std::set<fs::path> directories(settings.log_dirs.begin(), settings.log_dirs.end());
+  directories.insert(settings.metadata_dir);
+  for (const fs::path& directory : directories) {
+    const std::string_view place = temporary_place(directory);
+    if (place.empty()) continue;
+    findings.note("volume", fmt::format("{} is in {}, and not on a persistent volume. A new variable replaces a "
+                                        "container or pod, which erases this data. Move it to a volume first",
+                                        directory.string(), place));
+  }
 }
 
 // Returns what this node would use for its connections to other controllers.
@@ -104,7 +139,7 @@ void check_node(std::expected<Properties, config::Faults> properties, const Opti
   if (settings && become_user_of_controller(options.user, running, settings->log.metadata_dir, findings)) {
     // This user must be able to read the same files: the settings, and those that they name.
     std::error_code ignored;
-    const auto error = std::filesystem::is_other(options.config, ignored) ? std::nullopt : read_error(options.config);
+    const auto error = fs::is_other(options.config, ignored) ? std::nullopt : read_error(options.config);
     if (error) findings.problem(exit_usage, "settings", *error);
     settings = config::read_server_config(*properties);
   }

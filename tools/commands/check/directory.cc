@@ -1,6 +1,5 @@
-// See directory.h.
-#include "tools/commands/check/directory.h"
-
+// Recovers and replays the log directory of a node in memory, with the code of a real start, while its controller may
+// be writing to it.
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,9 +11,8 @@
 #include "log/io/names.h"
 #include "log/log.h"
 #include "schemas/batch/batch_reader.h"
-#include "tools/commands/check/brokers.h"
+#include "tools/commands/check/check.h"
 #include "tools/commands/check/dry_run_port.h"
-#include "tools/commands/check/running_controller.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/client/peer.h"
 #include "tools/lib/log_copy/broker_copy.h"

@@ -1,12 +1,12 @@
-// See handshake.h.
-#include "tools/commands/check/handshake.h"
-
+// A listener starts with any certificate, also with one that no client accepts. So this node connects to each of its
+// TLS listeners in memory, as a client with its own key store and trust store.
 #include <fmt/format.h>
 #include <openssl/x509.h>
 
 #include <algorithm>
 
 #include "net/tls/stream.h"
+#include "tools/commands/check/check.h"
 #include "tools/server/security/key_store/tls_context.h"
 
 namespace hayward::tools::check {

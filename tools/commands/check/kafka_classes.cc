@@ -1,12 +1,12 @@
-// See kafka_classes.h.
-#include "tools/commands/check/kafka_classes.h"
-
+// Finds out whether Hayward can run beside a Kafka: its JVM rehearses the start of a combined node in a temporary
+// folder.
 #include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cstdlib>
 
+#include "tools/commands/check/check.h"
 #include "tools/lib/log_copy/private_copy.h"
 #include "tools/server/config/text.h"
 #include "tools/server/launcher/java_arguments.h"

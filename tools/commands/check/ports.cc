@@ -1,6 +1,5 @@
-// See ports.h.
-#include "tools/commands/check/ports.h"
-
+// Finds out whether Hayward could open its listeners after the running controller has stopped. It binds their
+// addresses, but does not listen, so no client can reach it, and a controller can start meanwhile.
 #include <fmt/format.h>
 #include <netinet/in.h>
 
@@ -9,6 +8,7 @@
 #include <cstring>
 #include <string>
 
+#include "tools/commands/check/check.h"
 #include "tools/server/monitor/http_settings.h"
 
 namespace hayward::tools::check {

@@ -1,6 +1,4 @@
-// See resources.h.
-#include "tools/commands/check/resources.h"
-
+// Finds out whether the limits of this process (ulimit) leave room for a controller.
 #include <fmt/format.h>
 #include <sys/eventfd.h>
 #include <sys/resource.h>
@@ -12,6 +10,7 @@
 
 #include "engine/base/counted.h"
 #include "engine/host/shard/shard_thread.h"
+#include "tools/commands/check/check.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/run/shard_count.h"
 

@@ -1,6 +1,4 @@
-// See running_controller.h.
-#include "tools/commands/check/running_controller.h"
-
+// Finds the controller that uses a log directory now, Java's or Hayward: the process that holds the directory's lock.
 #include <linux/capability.h>
 #include <unistd.h>
 
@@ -11,6 +9,7 @@
 #include <string>
 
 #include "log/io/names.h"
+#include "tools/commands/check/check.h"
 #include "tools/server/process/other_processes.h"
 #include "tools/server/process/read_file.h"
 

@@ -1,6 +1,5 @@
-// See user.h.
-#include "tools/commands/check/user.h"
-
+// Root may read and write every file, so a check with root's rights says nothing about a controller that runs as
+// another user. Therefore root gives up its rights, and checks as that user.
 #include <fmt/format.h>
 #include <grp.h>
 #include <pwd.h>
@@ -9,6 +8,7 @@
 
 #include "engine/base/parse_number.h"
 #include "log/io/names.h"
+#include "tools/commands/check/check.h"
 
 namespace hayward::tools::check {
 namespace {

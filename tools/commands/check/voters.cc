@@ -1,8 +1,7 @@
-// See voters.h.
-#include "tools/commands/check/voters.h"
-
+// Logs in to the other voters as this node would, and asks the leader whether the quorum can spare this node now.
 #include <fmt/format.h>
 
+#include "tools/commands/check/check.h"
 #include "tools/lib/client/addresses.h"
 #include "tools/lib/client/find_leader.h"
 #include "tools/server/config/settings.h"
