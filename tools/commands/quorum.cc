@@ -10,11 +10,10 @@
 
 #include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
-#include "tools/commands/history/explain/stop_broker.h"
+#include "tools/commands/history/explain/explain.h"
 #include "tools/commands/quorum/change_voters.h"
 #include "tools/commands/quorum/history.h"
 #include "tools/commands/quorum/print.h"
-#include "tools/commands/quorum/transfer.h"
 #include "tools/commands/steps.h"
 #include "tools/lib/client/find_leader.h"
 #include "tools/lib/client/lost_metadata.h"

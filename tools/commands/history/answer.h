@@ -41,4 +41,7 @@ class Answer {
   std::FILE* out_;
 };
 
+// The view --undo (undo/undo_answer.cc).
+std::shared_ptr<Answer> undo_answer(recovery::Copy copy, const Question& question, std::FILE* out);
+
 }  // namespace hayward::tools::history

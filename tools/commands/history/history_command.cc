@@ -4,7 +4,7 @@
 #include "tools/commands/commands.h"
 #include "tools/commands/history/report.h"
 #include "tools/commands/history/times.h"
-#include "tools/commands/history/undo/running_quorum.h"
+#include "tools/commands/history/undo/apply.h"
 #include "tools/commands/log_source.h"
 #include "tools/commands/steps.h"
 #include "tools/lib/base/confirm.h"

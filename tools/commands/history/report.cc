@@ -1,16 +1,111 @@
 // See report.h.
 #include "tools/commands/history/report.h"
 
+#include <map>
+#include <memory>
+
 #include "engine/base/counted.h"
 #include "tools/commands/history/answer.h"
-#include "tools/commands/history/difference.h"
-#include "tools/commands/history/undo/undo_answer.h"
 #include "tools/commands/history/words.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/base/time_text.h"
 
 namespace hayward::tools::history {
 namespace {
+
+using recovery::Metadata;
+
+// The image also accepts configs for a name that no topic has. The id is then zero.
+TopicValue topic_named(const Metadata& metadata, const std::string& name) {
+  Value value = read(metadata, TopicItem{name});
+  if (auto* topic = std::get_if<TopicValue>(&value)) return std::move(*topic);
+  return {{}, {}, metadata.image.configs().of(core::ConfigResourceType::topic, name)};
+}
+
+Value value_in(const core::ConfigMap& configs, const std::string& key) {
+  const auto at = configs.find(key);
+  return at == configs.end() ? Value() : Value(at->second);
+}
+
+// The net difference between the two ends of a window: what was changed and changed back does not appear.
+//
+// An item's value is saved before the first record that touches it, and is compared at the end. All items of a topic
+// are saved together, because the topic can be deleted later, and its deletion shows what it had at the start.
+class Difference final : public Listener {
+ public:
+  explicit Difference(Sink sink) : sink_(std::move(sink)) {}
+
+  void before(const recovery::Metadata& metadata, const Step& step) override;
+  void end_window(const recovery::Metadata& metadata) override;
+
+ private:
+  void compare_topic(const std::string& name, TopicValue before, TopicValue after) const;
+  void compare_assignments(const std::string& name, const TopicValue& before, const TopicValue& after) const;
+  void compare_configs(const std::string& name, const TopicValue& before, const TopicValue& after) const;
+
+  Sink sink_;
+  std::map<std::string, std::unique_ptr<TopicValue>> topics_;  // nullptr: nothing had this name
+  std::map<Item, Value> others_;
+};
+
+void Difference::before(const Metadata& metadata, const Step& step) {
+  for (const Item& item : step.items) {
+    if (const std::string* name = topic_of(item)) {
+      const auto [at, is_new] = topics_.try_emplace(*name);
+      if (!is_new) continue;
+      if (TopicValue topic = topic_named(metadata, *name); topic != TopicValue{})
+        at->second = std::make_unique<TopicValue>(std::move(topic));
+    } else if (const auto [at, is_new] = others_.try_emplace(item); is_new) {
+      at->second = read(metadata, item);
+    }
+  }
+}
+
+void Difference::end_window(const Metadata& metadata) {
+  for (auto& [name, before] : topics_)
+    compare_topic(name, before ? std::move(*before) : TopicValue{}, topic_named(metadata, name));
+  for (auto& [item, before] : others_) {
+    const Change change{{}, item, std::move(before), read(metadata, item)};
+    if (change.before != change.after) sink_(change);
+  }
+}
+
+void Difference::compare_topic(const std::string& name, TopicValue before, TopicValue after) const {
+  if (before.id != after.id && before.id != TopicId{}) sink_({{}, TopicItem{name}, std::exchange(before, {}), {}});
+  if (before.id != after.id) return sink_({{}, TopicItem{name}, {}, std::move(after)});
+  compare_assignments(name, before, after);
+  compare_configs(name, before, after);
+}
+
+// A topic never loses a partition.
+void Difference::compare_assignments(const std::string& name, const TopicValue& before, const TopicValue& after) const {
+  std::vector<Assignment> added;
+  auto old = before.assignments.begin();
+  for (const Assignment& now : after.assignments) {
+    if (old == before.assignments.end() || old->partition != now.partition) {
+      added.push_back(now);
+      continue;
+    }
+    if (old->replicas != now.replicas) sink_({{}, AssignmentItem{name, now.partition}, old->replicas, now.replicas});
+    ++old;
+  }
+  if (added.empty()) return;
+  const std::int64_t had = std::ssize(before.assignments), has = std::ssize(after.assignments);
+  sink_({{}, PartitionCountItem{name}, had, has, std::move(added)});
+}
+
+void Difference::compare_configs(const std::string& name, const TopicValue& before, const TopicValue& after) const {
+  if (before.configs == after.configs) return;
+  core::ConfigMap both = before.configs;
+  both.insert(after.configs.begin(), after.configs.end());
+  for (const auto& [key, value] : both) {
+    const Change change{{},
+                        ConfigItem{{core::ConfigResourceType::topic, name}, key},
+                        value_in(before.configs, key),
+                        value_in(after.configs, key)};
+    if (change.before != change.after) sink_(change);
+  }
+}
 
 class ListOfChanges final : public Answer {
  public:

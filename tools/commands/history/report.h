@@ -4,7 +4,7 @@
 
 #include "tools/commands/history/filter.h"
 #include "tools/commands/history/undo/apply.h"
-#include "tools/commands/history/undo/kafka_tools.h"
+#include "tools/commands/history/undo/undo.h"
 #include "tools/commands/history/walk.h"
 
 namespace hayward::tools::history {

@@ -1,6 +1,4 @@
-// See transfer.h.
-#include "tools/commands/quorum/transfer.h"
-
+// Asks the leader to hand over to another voter, and waits for the result of the election.
 #include <fmt/format.h>
 
 #include <chrono>
@@ -9,6 +7,7 @@
 #include "engine/base/counted.h"
 #include "schemas/messages/hayward_transfer_request.h"
 #include "schemas/messages/hayward_transfer_response.h"
+#include "tools/commands/quorum/change_voters.h"
 #include "tools/lib/base/confirm.h"
 #include "tools/server/process/exit_code.h"
 

@@ -1,9 +1,8 @@
-// See stop_broker.h.
-#include "tools/commands/history/explain/stop_broker.h"
-
+// Whether a broker can be stopped: each partition that has it in the ISR must keep min.insync.replicas without it.
 #include "engine/base/counted.h"
 #include "engine/core/image/min_isr_effects.h"
 #include "engine/core/node/own_incarnation.h"
+#include "tools/commands/history/explain/explain.h"
 #include "tools/lib/log_copy/private_copy.h"
 #include "tools/server/monitor/topics/phrases.h"
 

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "tools/commands/history/undo/undo.h"
+#include "tools/lib/log_copy/private_copy.h"
 
 namespace hayward::tools::history {
 
@@ -23,6 +24,31 @@ class UndoTarget {
   virtual Refusals send(const Group& items, bool only_validate) = 0;
   // See Round::needs_pause.
   virtual void pause() = 0;
+};
+
+// The UndoTarget of the real command: the active controller of a quorum, which can be Hayward's or Java's. No broker is
+// needed, because wrong ACLs may have locked the brokers out.
+class RunningQuorum final : public UndoTarget {
+ public:
+  // `copy` has the log that was fetched from `source`.
+  RunningQuorum(recovery::BackupOptions source, const recovery::PrivateCopy& copy, const std::string& cluster_id);
+
+  // See announce_cluster().
+  void announce();
+  // Returns false only if the leader shows that allow.everyone.if.no.acl.found is false or not set. Java hides the
+  // value.
+  bool may_allow_everyone();
+
+  std::unique_ptr<recovery::Metadata> read() override;
+  Refusals send(const Group& items, bool only_validate) override;
+  void pause() override;
+
+ private:
+  Leader& leader();
+
+  recovery::BackupOptions source_;
+  const recovery::PrivateCopy& copy_;
+  std::optional<Leader> leader_;
 };
 
 class Apply {

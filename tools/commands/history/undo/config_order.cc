@@ -7,19 +7,60 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <array>
 #include <map>
+#include <optional>
 #include <set>
+#include <span>
+#include <string_view>
 
+#include "engine/base/parse_number.h"
+#include "engine/base/text.h"
 #include "engine/core/control/configs/topic_configs.h"
 #include "schemas/runtime/assert.h"
 #include "tools/commands/history/undo/order.h"
-#include "tools/commands/history/undo/retention.h"
 #include "tools/commands/history/words.h"
 
 namespace hayward::tools::history {
 namespace {
 
 using core::ConfigResourceType;
+
+// nullopt: the value comes from the next level, and at last from the broker's file.
+using Inherited = std::optional<std::string_view>;
+
+// The configs of a topic that decide together which records are deleted, and their effective values.
+constexpr std::array<std::string_view, 5> retention_keys{"cleanup.policy", "retention.ms", "retention.bytes",
+                                                         "min.compaction.lag.ms", "delete.retention.ms"};
+using Retention = std::array<Inherited, retention_keys.size()>;
+
+enum RetentionKey : std::uint8_t { policy, by_age, by_size, compaction_lag, tombstone_age };
+
+// Returns `unknown` if the log does not tell the number. A negative number is no limit.
+std::int64_t limit_of(Inherited value, std::int64_t unknown) {
+  const std::int64_t number = value ? parse_integer(trim(*value)).value_or(unknown) : unknown;
+  return number < 0 ? INT64_MAX : number;
+}
+
+// Whether brokers may delete a record under the configs `tried` that they keep under each of `others`. The values in
+// the brokers' files are not in the log, so the comparison must hold for any of them.
+bool may_delete_more(const Retention& tried, std::span<const Retention> others) {
+  // With this policy, a record is deleted when it is beyond all of these limits.
+  const auto exceeds = [&](std::string_view name, std::initializer_list<RetentionKey> limits) {
+    if (limit_of(tried[*limits.begin()], 0) == INT64_MAX) return false;
+    if (!tried[policy].value_or(name).contains(name)) return false;
+    return std::ranges::none_of(others, [&](const Retention& other) {
+      const auto keeps_as_long = [&](RetentionKey key) {
+        return tried[key] == other[key] || limit_of(tried[key], 0) >= limit_of(other[key], INT64_MAX);
+      };
+      const bool has_policy = other[policy] == tried[policy] || other[policy].value_or("").contains(name);
+      return has_policy && std::ranges::all_of(limits, keeps_as_long);
+    });
+  };
+  return exceeds("delete", {by_age}) || exceeds("delete", {by_size}) ||
+         exceeds("compact", {compaction_lag, tombstone_age});
+}
 
 const ConfigItem& config_of(const Restoration* each) { return std::get<ConfigItem>(each->item); }
 

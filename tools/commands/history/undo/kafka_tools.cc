@@ -1,6 +1,7 @@
-// See kafka_tools.h.
-#include "tools/commands/history/undo/kafka_tools.h"
-
+// Makes the commands of kafka-configs.sh and kafka-acls.sh that give items their old values.
+//
+// These tools split, trim and reinterpret some arguments. A command that reached another item would do harm, so an item
+// that they cannot name exactly gets a reason instead of a command.
 #include <fmt/format.h>
 
 #include <cmath>
@@ -10,6 +11,7 @@
 #include "engine/base/text.h"
 #include "engine/core/authorizer/acl_codes.h"
 #include "tools/commands/history/undo/shell.h"
+#include "tools/commands/history/undo/undo.h"
 
 namespace hayward::tools::history {
 namespace {

@@ -1,6 +1,4 @@
-// See running_quorum.h.
-#include "tools/commands/history/undo/running_quorum.h"
-
+// Sends the requests of an undo to the active controller; see RunningQuorum in apply.h.
 #include <chrono>
 #include <thread>
 
@@ -16,6 +14,7 @@
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
 #include "schemas/runtime/assert.h"
+#include "tools/commands/history/undo/apply.h"
 #include "tools/commands/history/words.h"
 
 namespace hayward::tools::history {

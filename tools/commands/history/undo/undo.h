@@ -6,6 +6,8 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <span>
 
 #include "tools/commands/history/filter.h"
 #include "tools/commands/history/listing.h"
@@ -72,5 +74,14 @@ class Undo final : public Listener {
   std::map<Item, Span> spans_;
   std::array<Lasting, kind_names.size()> lasting_;
 };
+
+// How Kafka's tools reach the brokers. Without `servers`, the commands take them from the variable BOOTSTRAP.
+struct ToolAccess {
+  std::string servers{}, command_config{};
+};
+
+// Leaves out what Kafka's tools cannot do, or not safely, and returns the lines for the rest (kafka_tools.cc).
+std::vector<std::string> commands_for(const core::Image& present, std::span<Restoration> all, bool may_allow_everyone,
+                                      const ToolAccess& access);
 
 }  // namespace hayward::tools::history

@@ -1,7 +1,6 @@
-// See undo_answer.h.
-#include "tools/commands/history/undo/undo_answer.h"
-
+// The view --undo: prints the script, or else shows the plan, asks, carries it out, and tells the result.
 #include "engine/base/counted.h"
+#include "tools/commands/history/answer.h"
 #include "tools/commands/history/undo/shell.h"
 #include "tools/commands/history/undo/undo.h"
 #include "tools/commands/history/words.h"
