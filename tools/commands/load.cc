@@ -21,7 +21,6 @@
 #include "tools/commands/load/clean_up.h"
 #include "tools/commands/load/comparison.h"
 #include "tools/commands/load/false_fences.h"
-#include "tools/commands/load/leftovers.h"
 #include "tools/commands/load/load_command.h"
 #include "tools/commands/load/report.h"
 #include "tools/commands/load/runner.h"

@@ -4,9 +4,12 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "tools/commands/load/footprint.h"
+#include "tools/commands/load/options.h"
 #include "tools/lib/client/controller_access.h"
+#include "tools/lib/client/find_leader.h"
 
 namespace hayward::tools {
 
@@ -18,5 +21,26 @@ struct Removed {
 
 // `cluster_id` is the cluster in which the run took place. Nothing is removed from another one.
 Removed clean_up(const ControllerAccess& access, const std::string& cluster_id, const Footprint& footprint);
+
+// These find and remove what an earlier run has left (leftovers.cc).
+
+// The prefix has a random part, so that it matches only the topics of one run.
+std::string topic_prefix_of_run(std::uint32_t random);
+bool is_topic_prefix_of_run(std::string_view text);
+
+bool is_model_id(const LoadOptions& load, std::int32_t id);
+// The port is 0 for a broker without a listener.
+bool is_real_listener(std::string_view host, int port);
+
+// A sentence with the command that removes the brokers and topics of this run.
+std::string advice_on_removal(ControllerAccess access, const LoadOptions& load);
+
+// Removes the model brokers among the ids of `load`, and the topics with the prefix unless that is empty. Returns an
+// ExitCode.
+int remove_leftovers(const LeaderSearchOptions& search, const LoadOptions& load, const std::string& topic_prefix);
+
+// Other people's topics keep their replicas on model brokers that were removed. Returns a warning that names them, or
+// "".
+std::string find_stranded_topics(const LeaderSearchOptions& search, const LoadOptions& load);
 
 }  // namespace hayward::tools

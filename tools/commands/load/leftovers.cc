@@ -1,5 +1,4 @@
-// See leftovers.h.
-#include "tools/commands/load/leftovers.h"
+// Removes what an earlier run has left. That run may have been killed, so the metadata log says what it has added.
 
 #include <fmt/format.h>
 
