@@ -1,6 +1,10 @@
-// See adopt.h.
-#include "tools/commands/recovery/adopt.h"
-
+// Makes old metadata agree with the disks of the stopped brokers.
+//
+// Old metadata destroys data in several ways. Brokers set aside replicas that it does not assign to them. A replica
+// that has fallen behind can lead, and the others then cut their logs. A producer id that is given out twice makes new
+// batches look like repeats. So the appended records describe a cluster in which all brokers have stopped, each
+// partition is where its data is, its newest replica was the last leader, and all counters are far ahead.
+// Runs on the main thread.
 #include <algorithm>
 #include <limits>
 #include <map>
@@ -17,6 +21,7 @@
 #include "schemas/records/remove_topic_record.h"
 #include "schemas/records/topic_record.h"
 #include "schemas/runtime/assert.h"
+#include "tools/commands/recovery/plan.h"
 #include "tools/lib/base/stop.h"
 #include "tools/server/config/text.h"
 

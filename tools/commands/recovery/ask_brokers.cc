@@ -1,12 +1,13 @@
-// See ask_brokers.h.
-#include "tools/commands/recovery/ask_brokers.h"
-
+// Asks running brokers how much of the metadata log they have. A broker does not serve its copy, but its response to
+// ApiVersions names the last offset that it has applied, also without a quorum and before a login. An offset does not
+// prove a common history. Runs on the main thread, and starts threads that end with the call.
 #include <algorithm>
 #include <atomic>
 #include <expected>
 #include <mutex>
 #include <thread>
 
+#include "tools/commands/recovery/plan.h"
 #include "tools/lib/client/addresses.h"
 #include "tools/lib/client/client.h"
 #include "tools/server/config/listeners.h"

@@ -1,6 +1,8 @@
-// See broker_disk.h.
-#include "tools/commands/recovery/broker_disk.h"
-
+// Predicts where each replica in a log directory will end when its broker has started.
+//
+// The other replicas cut their logs to the leader's, so a wrong prediction loses records. The files alone do not tell
+// the end: at its start, a broker finishes an interrupted compaction, checks the segments that a crash may have torn,
+// and drops what follows the first damage. This file follows the rules of Kafka's LogLoader, but changes nothing.
 #include <algorithm>
 #include <cstring>
 #include <ranges>
@@ -12,6 +14,7 @@
 #include "schemas/batch/crc32c.h"
 #include "schemas/batch/format.h"
 #include "schemas/runtime/reader.h"
+#include "tools/commands/recovery/listing.h"
 #include "tools/lib/base/file_bytes.h"
 #include "tools/lib/base/stop.h"
 

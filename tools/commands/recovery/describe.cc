@@ -1,10 +1,9 @@
-// See describe.h.
-#include "tools/commands/recovery/describe.h"
-
+// The plan of `hayward recover`, for people and for programs.
 #include <algorithm>
 
 #include "engine/base/counted.h"
 #include "engine/base/json.h"
+#include "tools/commands/recovery/plan.h"
 #include "tools/lib/base/time_text.h"
 #include "tools/server/process/terminal.h"
 

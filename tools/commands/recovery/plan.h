@@ -7,13 +7,29 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <set>
+#include <string>
+#include <vector>
 
-#include "tools/commands/recovery/ask_brokers.h"
+#include "engine/core/image/cluster.h"
+#include "tools/commands/recovery/listing.h"
 #include "tools/lib/log_copy/copy.h"
 #include "tools/server/config/server_config.h"
 
 namespace hayward::tools::recovery {
+
+struct BrokerAnswer {
+  NodeId broker;
+  std::optional<Offset> end;  // after its last applied record; nullopt: it has not answered
+  std::string address;        // that has answered
+  std::string error;          // why no address has
+};
+
+// Asks running brokers how much of the metadata log they have (ask_brokers.cc).
+// Returns one answer for each broker, in the same order. `security_file` is read only if a listener uses TLS.
+std::vector<BrokerAnswer> ask_brokers(const std::vector<const core::BrokerRegistration*>& brokers,
+                                      const std::string& cluster_id, const std::string& security_file);
 
 struct RecoverOptions {
   std::vector<std::string> copies;
@@ -55,5 +71,30 @@ using AskBrokers =
 
 // Changes no file.
 Plan make_plan(const RecoverOptions& options, const config::ServerConfig& config, const AskBrokers& ask);
+
+// The steps of make_plan() that check what the brokers know (witnesses.cc).
+
+// Refuses, or adds warnings to the plan. `image` is that of the newest copy, and `waived` has ids or "all".
+void check_witnesses(const core::Image& image, const std::vector<Listing>& listings,
+                     const std::vector<std::string>& waived, Plan& plan);
+
+// The broker of a combined node is stopped, and its copy is outdated if plain Java has run since. So its disks must
+// show that it knows no more than the newest copy.
+void check_own_broker(const core::Image& image, const config::ServerConfig& config,
+                      const std::vector<std::string>& waived, Plan& plan);
+
+// Java's leaders send uncommitted records to brokers, and every leader has some in its own log. A copy that ends with
+// such records is accepted if nothing shows that they were committed, and a broker or a backup has followed a later
+// leader. Controllers are no witnesses for this, because those on old disks also elect one. Refuses any other fork.
+void check_forks(const core::Image& image, const Comparison& comparison, Plan& plan);
+
+// The step of make_plan() that makes old metadata agree with the disks of the stopped brokers (adopt.cc).
+// Adds batches and warnings to `plan`. `image` is the result of its newest copy; an open transaction in it is aborted.
+void adopt_replicas(const std::vector<Listing>& listings, core::Image& image, bool unclean_by_default, Plan& plan);
+
+// The plan for people and for programs (describe.cc).
+void print_plan(const Plan& plan, const config::ServerConfig& config);
+std::string plan_json(const Plan& plan, bool done);
+std::string next_step(const Plan& plan);
 
 }  // namespace hayward::tools::recovery

@@ -1,12 +1,12 @@
-// See witnesses.h.
-#include "tools/commands/recovery/witnesses.h"
-
+// A broker that knows more than the recovered log stops or loses data. So each registered broker must show that it
+// knows no more: by its answer, or else by its copy or listing.
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "engine/base/counted.h"
 #include "log/io/names.h"
+#include "tools/commands/recovery/plan.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/log_copy/broker_copy.h"
 #include "tools/server/process/read_file.h"
