@@ -1,8 +1,8 @@
-// See ending_moves.h.
-#include "tools/commands/replicas/ending_moves.h"
-
+// Notices a reading in which a move has only half ended; see EndingMoves in mover.h.
 #include <algorithm>
 #include <iterator>
+
+#include "tools/commands/replicas/mover.h"
 
 namespace hayward::tools::replicas {
 namespace {

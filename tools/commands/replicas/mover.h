@@ -10,15 +10,60 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "tools/commands/replicas/ending_moves.h"
 #include "tools/commands/replicas/plan/pace.h"
 #include "tools/commands/replicas/plan/planner.h"
 #include "tools/commands/replicas/session.h"
-#include "tools/commands/replicas/stalls.h"
 
 namespace hayward::tools::replicas {
+
+// Notices a reading in which a move has only half ended.
+//
+// Java's controller leaves a move out of its list as soon as it has decided on the end, without waiting for the commit.
+// Until then, the brokers describe the partition with its old and its new replicas. A plan would take them all for the
+// replication factor, and the mover would take them for the work of another command.
+class EndingMoves {
+ public:
+  // Call this before the request, because a small move can end before any reading has listed it.
+  void expect(const Move& move);
+  // Call this for each reading. If it returns true, the reading must not be used.
+  bool is_half_ended(const Cluster& cluster, double now_s);
+
+ private:
+  struct Known {
+    Nodes replicas;  // the old and the new ones
+    std::optional<double> unlisted_since_s{};
+  };
+
+  std::map<std::pair<std::string, PartitionIndex>, Known> moves_;
+};
+
+// Notices moves that do not get closer to their end, and says why. It changes nothing, because only the user knows how
+// much traffic the cluster can bear.
+class Stalls {
+ public:
+  // Call this in each round. Returns one line for each broker that has held up a move for a minute, once in a minute.
+  std::vector<std::string> check(const Cluster& cluster, const std::vector<PartitionRef>& moves, std::int64_t rate,
+                                 double now_s);
+  // The partitions whose move, of whichever tool, has not gained on its leader in the last minute.
+  const StalledMoves& partitions() const { return partitions_; }
+
+ private:
+  struct Watch {
+    double since_s = 0;
+    std::int64_t lag = 0;          // at that time
+    std::int64_t copied = 0;       // also at that time
+    std::int64_t size = 0;         // of the leader's log, in the last round
+    std::int64_t written = 0;      // to the leader's log since then; retention is not subtracted
+    std::optional<Stall> stall{};  // in the minute before that time
+  };
+
+  std::map<std::pair<NodeId, std::string>, Watch> watches_;
+  std::map<NodeId, double> told_s_;
+  StalledMoves partitions_;
+};
 
 class Mover {
  public:

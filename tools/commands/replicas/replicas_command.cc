@@ -7,12 +7,12 @@
 
 #include "tools/commands/commands.h"
 #include "tools/commands/replicas/cancel.h"
+#include "tools/commands/replicas/console.h"
 #include "tools/commands/replicas/demote.h"
 #include "tools/commands/replicas/elect/elect.h"
 #include "tools/commands/replicas/kafka/kafka_admin.h"
 #include "tools/commands/replicas/reach.h"
 #include "tools/commands/replicas/status.h"
-#include "tools/commands/replicas/terminal_console.h"
 #include "tools/lib/client/addresses.h"
 #include "tools/lib/client/controller_access.h"
 #include "tools/server/config/text.h"

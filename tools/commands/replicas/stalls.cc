@@ -1,12 +1,11 @@
-// See stalls.h.
-#include "tools/commands/replicas/stalls.h"
-
+// Notices moves that do not get closer to their end; see Stalls in mover.h.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <set>
 
 #include "tools/commands/replicas/describe.h"
+#include "tools/commands/replicas/mover.h"
 
 namespace hayward::tools::replicas {
 namespace {

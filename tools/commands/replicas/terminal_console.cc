@@ -1,6 +1,4 @@
-// See terminal_console.h.
-#include "tools/commands/replicas/terminal_console.h"
-
+// Talks to the user of `hayward replicas`; see TerminalConsole in console.h.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -14,6 +12,7 @@
 
 #include "engine/base/counted.h"
 #include "tools/commands/replicas/admin.h"
+#include "tools/commands/replicas/console.h"
 #include "tools/commands/replicas/describe.h"
 #include "tools/lib/base/confirm.h"
 #include "tools/server/process/report_error.h"

@@ -1,9 +1,8 @@
-// See compare_logs.h.
-#include "tools/commands/replicas/elect/compare_logs.h"
-
+// Asks the brokers what their replicas of offline partitions contain. Each step asks about all partitions at once.
 #include <algorithm>
 
 #include "schemas/runtime/assert.h"
+#include "tools/commands/replicas/elect/elect.h"
 
 namespace hayward::tools::replicas {
 namespace {

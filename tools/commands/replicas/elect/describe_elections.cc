@@ -1,6 +1,4 @@
-// See describe_elections.h.
-#include "tools/commands/replicas/elect/describe_elections.h"
-
+// Puts the plan of `hayward replicas elect` into words and into JSON.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -11,6 +9,7 @@
 
 #include "engine/base/counted.h"
 #include "tools/commands/replicas/describe.h"
+#include "tools/commands/replicas/elect/elect.h"
 
 namespace hayward::tools::replicas {
 namespace {

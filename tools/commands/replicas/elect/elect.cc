@@ -11,8 +11,6 @@
 
 #include "engine/base/counted.h"
 #include "tools/commands/replicas/describe.h"
-#include "tools/commands/replicas/elect/compare_logs.h"
-#include "tools/commands/replicas/elect/describe_elections.h"
 
 namespace hayward::tools::replicas {
 namespace {

@@ -1,6 +1,11 @@
-// See disk_reader.h.
-#include "tools/commands/replicas/kafka/disk_reader.h"
-
+// Asks each broker about itself: its directories, the sizes of its logs, and its own configs.
+//
+// Listing all logs costs a large broker much work, so a quick reading repeats most sizes. It asks at once for the
+// partitions that move, or whose replicas, ISR or leader have changed, which includes new ones. A broker creates and
+// deletes logs a little later, so these stay under watch for some seconds. A broker that has none of them is asked
+// once a second for its free space and the logs under watch. Each broker lists all logs every 30 s, and when it is new,
+// has been away, or has other directories.
+// Runs on the main thread, and starts threads that end with the call.
 #include <algorithm>
 #include <atomic>
 #include <exception>
@@ -11,6 +16,7 @@
 #include "engine/core/metadata_version.h"
 #include "schemas/broker_messages/describe_log_dirs_request.h"
 #include "schemas/broker_messages/describe_log_dirs_response.h"
+#include "tools/commands/replicas/kafka/reader.h"
 #include "tools/commands/replicas/kafka/requests.h"
 
 namespace hayward::tools::replicas {

@@ -16,8 +16,7 @@
 #include "schemas/messages/elect_leaders_response.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
-#include "tools/commands/replicas/kafka/log_reader.h"
-#include "tools/commands/replicas/kafka/successor_reader.h"
+#include "tools/commands/replicas/kafka/reader.h"
 
 namespace hayward::tools::replicas {
 namespace {

@@ -1,6 +1,9 @@
-// See log_reader.h.
-#include "tools/commands/replicas/kafka/log_reader.h"
-
+// Asks replicas about their logs, although their partitions have no leader.
+//
+// A follower answers ListOffsets for the replica id -2, which Kafka keeps for debugging. OffsetsForLeaderEpoch needs a
+// leader, whatever the id. But a Fetch beyond the end of the log gets the same answer as its "diverging epoch", also
+// from a follower, and transfers no records.
+// Runs on the main thread, and starts threads that end with the call.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,6 +18,7 @@
 #include "schemas/broker_messages/list_offsets_response.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_response.h"
+#include "tools/commands/replicas/kafka/reader.h"
 
 namespace hayward::tools::replicas {
 namespace {

@@ -1,6 +1,11 @@
-// See unlisted_brokers.h.
-#include "tools/commands/replicas/kafka/unlisted_brokers.h"
-
+// Finds out whether a broker that DescribeCluster leaves out is registered.
+//
+// A broker lists only the brokers that have the listener on which it is asked. So a missing one may be unregistered,
+// or healthy, or fenced, and only the first may lose its replicas. Being in the ISR of a partition with a leader proves
+// a registration. Being an observer of the quorum proves nothing, because an unregistered broker stays one for minutes.
+//
+// No request that only reads tells the other cases apart. But the controller refuses every assignment that names a
+// broker twice, and its reason says whether that broker is registered. This changes nothing, but needs the right Alter.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,6 +15,7 @@
 
 #include "schemas/messages/alter_partition_reassignments_request.h"
 #include "schemas/messages/alter_partition_reassignments_response.h"
+#include "tools/commands/replicas/kafka/reader.h"
 #include "tools/commands/replicas/kafka/requests.h"
 
 namespace hayward::tools::replicas {

@@ -113,4 +113,8 @@ class Layout {
   std::size_t racks_ = 0, racks_in_use_ = 0;
 };
 
+// Plans the goal `fill` (fill.cc).
+// Changes `layout`, and adds the obstacles and the elections to `plan`.
+void plan_fill(Layout& layout, const Goal& goal, Plan& plan);
+
 }  // namespace hayward::tools::replicas
