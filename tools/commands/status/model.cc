@@ -1,12 +1,12 @@
-// See model.h.
-#include "tools/commands/status/model.h"
-
+// Turns a controller's answer back into the report from which the status page is made (status_model.h). So the command
+// finds the same problems as the page, also for Java's controller and for an older Hayward.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <tuple>
 
 #include "engine/base/counted.h"
+#include "tools/commands/status/print.h"
 #include "tools/server/monitor/quorum_watch.h"
 
 namespace hayward::tools::status {

@@ -9,8 +9,6 @@
 #include "engine/base/counted.h"
 #include "engine/core/broker_alias.h"
 #include "engine/core/metadata_version_text.h"
-#include "tools/commands/status/model.h"
-#include "tools/commands/status/print_moves.h"
 #include "tools/lib/base/columns.h"
 #include "tools/lib/base/time_text.h"
 #include "tools/server/monitor/topics/phrases.h"

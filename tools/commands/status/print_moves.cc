@@ -1,12 +1,11 @@
-// See print_moves.h.
-#include "tools/commands/status/print_moves.h"
-
+// The part of `hayward status` about moves of replicas, marks, throttles, and the rules for topics.
 #include <fmt/format.h>
 
 #include <vector>
 
 #include "engine/base/counted.h"
 #include "engine/core/marks.h"
+#include "tools/commands/status/print.h"
 #include "tools/server/monitor/topics/phrases.h"
 #include "tools/server/process/terminal.h"
 

@@ -3,14 +3,28 @@
 #pragma once
 
 #include <expected>
+#include <memory>
 #include <string>
 #include <vector>
 
-#include "tools/commands/status/java_reader.h"
 #include "tools/commands/status/report.h"
 #include "tools/lib/client/find_leader.h"
+#include "tools/lib/log_copy/private_copy.h"
 
 namespace hayward::tools::status {
+
+// Completes the report about Java's controller. The leader describes the quorum. No request to a controller lists
+// brokers or partitions, so they are read from a temporary copy of the metadata log, as in `hayward explain`.
+class JavaReader {
+ public:
+  // What cannot be read stays unknown, and the report says why.
+  void complete(Report& report, const LeaderSearchOptions& options);
+
+ private:
+  void add_metadata(Report& report, const recovery::BackupOptions& source);
+
+  std::unique_ptr<recovery::PrivateCopy> copy_;  // is kept, so that `status --watch` fetches only new records
+};
 
 class StatusReader {
  public:

@@ -10,7 +10,6 @@
 #include "tools/commands/status/print.h"
 #include "tools/commands/status/reader.h"
 #include "tools/commands/status/rule_counts.h"
-#include "tools/commands/status/watch.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"

@@ -1,5 +1,6 @@
-// See watch.h.
-#include "tools/commands/status/watch.h"
+// `hayward status --watch`: shows the status again and again. A terminal is redrawn, and a pipe or a file gets one
+// status after the other. Nothing in the terminal has to be restored, so signals end the command as they end any
+// program.
 
 #include <sys/ioctl.h>
 #include <unistd.h>
