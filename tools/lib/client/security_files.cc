@@ -1,17 +1,31 @@
-// See security_files.h.
-#include "tools/lib/client/security_files.h"
-
+// Implements client_security.h.
+//
+// SecurityFiles: the file of --command-config, and all files that it names. Some tools run for months, and meanwhile
+// certificates and passwords are renewed. So before a new connection, the files are checked for changes, at most once a
+// second. Without a change, the old ClientSecurity stays, because it holds tokens that are still valid.
+// Owner: each ClientSecurity that was made from these files. Runs on any thread.
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include <algorithm>
+#include <chrono>
+#include <expected>
 #include <filesystem>
+#include <mutex>
+#include <string>
 #include <utility>
+#include <vector>
 
-#include "tools/lib/client/file_addresses.h"
+#include "engine/base/properties.h"
+#include "tools/lib/client/addresses.h"
+#include "tools/lib/client/client_security.h"
 #include "tools/lib/client/read_security.h"
+#include "tools/server/config/listeners.h"
 #include "tools/server/config/providers/resolve_variables.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/server_config.h"
+#include "tools/server/config/settings.h"
+#include "tools/server/config/text.h"
 #include "tools/server/config/used_settings.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/security/key_store/identity.h"
@@ -63,7 +77,58 @@ std::expected<ClientSecurity, std::string> make_security(const config::Connectio
   return security;
 }
 
+// The advertised name comes first, because a certificate is valid for it. Empty if the file names no host.
+std::string own_address(const config::Settings& settings) {
+  const auto names = config::split_list(config::upper(settings.text("controller.listener.names")));
+  if (names.empty()) return "";
+  for (const char* key : {"advertised.listeners", "listeners"}) {
+    const auto endpoints = config::parse_listeners(key, settings.text(key)).value_or(std::vector<core::Endpoint>{});
+    const auto own = std::ranges::find(endpoints, names.front(), &core::Endpoint::listener);
+    if (own != endpoints.end() && !config::is_wildcard(own->host) && own->port != 0) return address_of(*own);
+  }
+  return "";
+}
+
+// Finds the controllers in the server.properties that a command has got as --command-config.
+//
+// Returns host:port,...: first the node's own controller listener, and then the quorum. Empty for the file of a client.
+std::string controllers_in(const Properties& properties) {
+  if (!properties.contains("process.roles")) return "";
+  const config::Settings settings(properties);
+  std::string list = own_address(settings);
+  for (const char* key : {"controller.quorum.voters", "controller.quorum.bootstrap.servers"})
+    for (const std::string& item : config::distinct_items(settings.text(key)))
+      list += (list.empty() ? "" : ",") + item.substr(item.find('@') + 1);
+  std::string distinct;
+  for (const std::string& address : split_addresses(list)) distinct += (distinct.empty() ? "" : ",") + address;
+  return distinct;
+}
+
 }  // namespace
+
+class SecurityFiles {
+ public:
+  // `properties` were read from `path`. If that is no regular file, such as a pipe, it is not read again.
+  SecurityFiles(std::string path, Properties properties) : path_(std::move(path)), properties_(std::move(properties)) {}
+
+  // The first reading. The error is one line.
+  std::expected<ClientSecurity, std::string> load();
+  // If the files cannot be used, this warns once, and returns what has worked before.
+  ClientSecurity current();
+
+ private:
+  std::expected<void, std::string> read_again();
+  std::expected<void, std::string> read(const Properties& properties);
+
+  std::mutex mutex_;
+  const std::string path_;
+  Properties properties_;
+  ClientSecurity security_;
+  std::vector<std::string> inputs_;  // all that `security_` was made from; empty before the first reading
+  std::size_t unresolved_ = 0;       // how many variables had no value then
+  std::string last_error_;
+  std::chrono::steady_clock::time_point checked_at_;
+};
 
 std::expected<ClientSecurity, std::string> SecurityFiles::load() {
   const std::scoped_lock lock(mutex_);
@@ -115,6 +180,23 @@ std::expected<void, std::string> SecurityFiles::read(const Properties& propertie
   unresolved_ = resolved->notes.size();
   if (!is_first) report_error(exit_ok, "new connections use the changed settings for TLS and SASL");
   return {};
+}
+
+ClientSecurity ClientSecurity::current() const { return files == nullptr ? *this : files->current(); }
+
+std::expected<ClientSecurity, std::string> load_client_security(const std::string& path, const std::string& source) {
+  if (path.empty()) return ClientSecurity{};
+  const auto properties = config::load_properties(path, {});
+  if (!properties) return std::unexpected(source + " " + properties.error().front());
+  auto files = std::make_shared<SecurityFiles>(path, *properties);
+  auto security = files->load();
+  if (!security) return std::unexpected(source + " " + path + ": " + security.error());
+  security->files = std::move(files);
+  return security;
+}
+
+std::expected<ClientSecurity, std::string> client_security_from(const Properties& properties) {
+  return SecurityFiles("", properties).load();
 }
 
 }  // namespace hayward::tools
