@@ -18,7 +18,6 @@
 #include "schemas/records/frame.h"
 #include "tools/lib/base/file_bytes.h"
 #include "tools/lib/base/stop.h"
-#include "tools/lib/log_copy/before_cut.h"
 #include "tools/server/process/read_file.h"
 
 namespace hayward::tools::recovery {
@@ -184,6 +183,38 @@ bool share_an_epoch_after(Offset offset, const std::vector<Landmark>& first, con
 bool begins_transaction(const BatchRecord& record) {
   const auto frame = records::parse_frame(record.value.value_or(Bytes{}));
   return frame && frame->type == records::RecordType::begin_transaction;
+}
+
+// Puts a log together as it was before a cut (log/store/set_aside.h). The files of that cut are its end. The records
+// before them are in the files of later cuts, which went further back, or are still in the log.
+//
+// Sets only the folder, the snapshot and the segments. Their content is not checked.
+Copy files_before_cut(const fs::path& folder, std::int64_t cut) {
+  constexpr std::int64_t present_log = INT64_MAX;
+  std::map<std::int64_t, std::map<std::string, fs::path>> cuts;
+  for (const auto& entry : fs::directory_iterator(folder)) {
+    const std::string name = entry.path().filename().string();
+    const auto aside = log::parse_aside_name(name).value_or(log::AsideName{name, present_log});
+    if (aside.cut >= cut) cuts[aside.cut][aside.original] = entry.path();
+  }
+  Copy copy;
+  copy.folder = folder;
+  Offset start{INT64_MAX};  // of the records found so far; from here on, later files belong to another history
+  for (const auto& [number, files] : cuts) {
+    if (copy.snapshot && (start <= copy.snapshot->end || number == present_log)) break;
+    const Offset until = start;
+    for (const auto& [name, path] : files) {
+      if (const auto base = log::parse_segment_file_name(name, log::log_suffix); base && *base < until) {
+        copy.segments.push_back({path, *base, static_cast<std::int64_t>(fs::file_size(path)), until});
+        start = std::min(start, *base);
+      } else if (const auto id = log::parse_snapshot_file_name(name); id && id->end <= until && id > copy.snapshot) {
+        copy.snapshot = id;
+        copy.renamed_snapshots[*id] = path;
+      }
+    }
+  }
+  std::ranges::sort(copy.segments, {}, &Segment::base);
+  return copy;
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
-// See older_records.h.
-#include "tools/lib/log_copy/older_records.h"
-
+// Lets a copy of the log reach further back, with the old files of a Hayward controller (log/store/history_store.h).
+// They can be large, so only those are read that the question needs.
 #include <fcntl.h>
 
 #include <cerrno>
@@ -11,6 +10,7 @@
 #include "log/io/batch_check.h"
 #include "log/io/names.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/log_copy/backup.h"
 #include "tools/server/process/report_error.h"
 
 namespace hayward::tools::recovery {
