@@ -149,10 +149,9 @@ void list_moves_in_parts(Connection& broker, const std::vector<Topic>& topics, M
 }
 
 Nodes successors_of(const DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponsePartition& partition) {
-  Nodes found;
-  for (const std::int32_t id : partition.isr_nodes) found.push_back(NodeId{id});
-  if (found.empty()) found.assign(partition.eligible_leader_replicas.begin(), partition.eligible_leader_replicas.end());
-  if (found.empty()) found.assign(partition.last_known_elr.begin(), partition.last_known_elr.end());
+  Nodes found = nodes_of(partition.isr_nodes);
+  if (found.empty()) found = nodes_of(partition.eligible_leader_replicas);
+  if (found.empty()) found = nodes_of(partition.last_known_elr);
   return found;
 }
 
