@@ -106,9 +106,7 @@ MonoTime LeaderWatch::judge(Context& context, Follower& follower) {
                                          " ms; it is replaced if a majority of the voters misses it");
   }
   // A node that is getting a snapshot cannot win, and would lose its download.
-  if (!may_start_election(context) || in_last_epoch(context) || follower.wanted_snapshot || context.log.loading()) {
-    return mono_never;
-  }
+  if (!may_start_election(context) || in_last_epoch(context) || follower.wanted_snapshot) return mono_never;
   if (now < ask_from_) return ask_from_;
   wait_->has_asked = true;
   ask_again_at_ = now;

@@ -90,6 +90,7 @@ bool vote_counts(const Context& context) { return context.quorum.is_only_voter()
 
 bool may_start_election(const Context& context) {
   if (!context.history.conflict().empty()) return false;
+  if (context.log.loading()) return false;  // a leader must append to its log, which a snapshot may be replacing
   return context.quorum.may_become_candidate() && vote_counts(context);
 }
 

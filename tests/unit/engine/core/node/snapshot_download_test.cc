@@ -10,6 +10,7 @@
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/format.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"
+#include "schemas/messages/end_quorum_epoch_request.h"
 #include "schemas/messages/fetch_response.h"
 #include "schemas/messages/fetch_snapshot_response.h"
 #include "schemas/messages/vote_request.h"
@@ -310,6 +311,59 @@ TEST_F(Download, TriesAgainAfterAWriteError) {
   machine.advance_time_ms(100);
   EXPECT_EQ(sent(), Lines{begins_anew(2, 7)});
   EXPECT_EQ(redirected_by(2, id), Lines{asks(2, 0)});
+}
+
+// A leader appends to its log, so a node must not be elected while a snapshot may replace that log.
+class ElectionDuringDownload : public Download {
+ protected:
+  ElectionDuringDownload() {
+    redirected_by(2, id);
+    piece_from(2, 0, size());
+    machine.watch = [this](const Effect& effect) {
+      const auto* send = std::get_if<SendToPeer>(&effect);
+      if (send != nullptr && send->api_key == VoteRequest::api_key) has_asked_for_votes = true;
+    };
+  }
+
+  void expect_election_only_after(const SnapshotPartWritten& written) {
+    constexpr std::int64_t longer_than_all_timeouts_ms = 10'000;
+    machine.advance_time_ms(longer_than_all_timeouts_ms);
+    EXPECT_FALSE(has_asked_for_votes);
+    machine.step(written);
+    machine.advance_time_ms(longer_than_all_timeouts_ms);
+    EXPECT_TRUE(has_asked_for_votes);
+  }
+  void resigned(int leader, int epoch) {
+    EndQuorumEpochRequest request;
+    EndQuorumEpochRequest::PartitionData partition;
+    partition.leader_id = NodeId{leader};
+    partition.leader_epoch = Epoch{epoch};
+    partition.preferred_candidates.push_back(arena, {machine.config.node_id, machine.config.directory_id});
+    raft::add_metadata_partition(request, partition, arena);
+    machine.ask(1, request);
+    machine.finish_all_writes();
+  }
+
+  bool has_asked_for_votes = false;
+};
+
+TEST_F(ElectionDuringDownload, AFollowerOfASilentLeaderWaitsForTheWrite) {
+  expect_election_only_after({.id = id, .ok = true, .installed = true});
+}
+
+TEST_F(ElectionDuringDownload, AFailedWriteEndsTheWait) {
+  expect_election_only_after({.id = id, .ok = false, .installed = false});
+}
+
+TEST_F(ElectionDuringDownload, AChosenSuccessorWaitsForTheWrite) {
+  resigned(2, 7);
+  expect_election_only_after({.id = id, .ok = true, .installed = true});
+}
+
+TEST_F(ElectionDuringDownload, ANodeWithoutALeaderWaitsForTheWrite) {
+  resigned(3, 8);
+  ASSERT_EQ(machine.node().view().leader, no_node);
+  expect_election_only_after({.id = id, .ok = true, .installed = true});
 }
 
 }  // namespace
