@@ -165,6 +165,10 @@ std::optional<std::string> why_not_startable(const NodeState& node) {
     return "expected the log to be loaded up to offset " + std::to_string(node.raft.log.end().value) + ", found " +
            std::to_string(loaded.value);
   }
+  if (loaded.value > raft::max_log_end) {
+    return "expected a log that ends at offset " + std::to_string(raft::max_log_end) + " or before, found " +
+           std::to_string(loaded.value);
+  }
   const raft::VoterSet& voters = node.raft.voters.last();
   if (voters.size() == 0 && node.config.bootstrap_servers.empty()) {
     return "no voters are known: expected controller.quorum.voters, or a directory that was formatted with a voter set";

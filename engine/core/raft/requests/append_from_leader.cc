@@ -40,6 +40,7 @@ std::optional<std::string> apply_control(Context& context, const BatchHeader& he
 std::optional<std::string> find_fault(const Context& context, const std::expected<BatchHeader, BatchError>& header) {
   if (!header) return std::string(name(header.error()));
   if (header->base_offset != context.log.end()) return "base offset " + std::to_string(header->base_offset.value);
+  if (header->last_offset().value >= max_log_end) return "last offset " + std::to_string(header->last_offset().value);
   if (header->is_compressed()) return "compressed records";
   if (header->epoch < context.log.last_epoch() || header->epoch > context.quorum.epoch()) {
     return "leader epoch " + std::to_string(header->epoch.value);

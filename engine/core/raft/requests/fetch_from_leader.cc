@@ -81,6 +81,12 @@ RequestResult want_snapshot(Context& context, const FetchedPartition& p) {
                            std::to_string(context.committed.value));
     return RequestResult::nothing;
   }
+  if (id.end.value > max_log_end) {
+    context.warn_about(leader, FetchRequest::api_key,
+                       "cannot follow " + name_of(leader) + ": it offers an impossible snapshot, with end offset " +
+                           std::to_string(id.end.value) + " and epoch " + std::to_string(id.epoch.value));
+    return RequestResult::nothing;
+  }
   context.quorum.as<Follower>()->wanted_snapshot = id;
   return RequestResult::progress;  // the download may begin without a pause
 }

@@ -127,6 +127,10 @@ bool note_leader(Context& context, Epoch epoch, NodeId leader, std::span<const E
 // Like note_leader(), but without that comparison.
 bool accept_leader(Context& context, Epoch epoch, NodeId leader, std::span<const Endpoint> endpoints);
 
+// The highest end offset of a log that this node accepts from a leader or a disk. No real log gets this far, and a
+// leader can append to such a log without an overflow.
+constexpr std::int64_t max_log_end = std::int64_t{1} << 62;
+
 // Whether the epoch is 2147483647, the highest that Kafka's protocol can express.
 bool in_last_epoch(const Context& context);
 // Whether this node may start an election and ask for votes.

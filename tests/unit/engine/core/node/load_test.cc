@@ -62,6 +62,20 @@ TEST(Load, TheErrorNamesTheEpochsThatDoNotMatch) {  // cases.md row 67
   for (const std::string& told : epochs) EXPECT_NE(booted.error().find(told), std::string::npos) << booted.error();
 }
 
+// No checksum covers the end offset of a snapshot, which is only in the name of its file.
+TEST(Load, ASnapshotAtTheLastOffsetStopsTheStart) {
+  Machine machine({.snapshot_bytes = 1});
+  machine.boot_and_start();
+  machine.advance_time_ms(500);
+  machine.finish_all_writes();
+  machine.disk.batches.clear();
+  machine.disk.start = machine.disk.flushed = machine.disk.snapshots.back().id.end = Offset{INT64_MAX};
+  ASSERT_TRUE(machine.boot());
+  machine.start();
+  EXPECT_EQ(machine.failure(),
+            "expected a log that ends at offset 4611686018427387904 or before, found 9223372036854775807");
+}
+
 // cases.md row 61: the tools of Kafka 4.4 write the bootstrap records into the 0-0 checkpoint, older tools into a
 // separate file. The controller reads both and writes the records into the empty log.
 TEST(Load, BootstrapRecordsAreReadFromTheFirstCheckpoint) {

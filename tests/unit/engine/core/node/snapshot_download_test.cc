@@ -5,9 +5,11 @@
 #include <gtest/gtest.h>
 
 #include "engine/core/image/image.h"
+#include "engine/core/raft/state/context.h"
 #include "engine/core/raft/state/rpc_context.h"
 #include "engine/core/snapshots/snapshot_writer.h"
 #include "schemas/batch/batch_reader.h"
+#include "schemas/batch/batch_writer.h"
 #include "schemas/batch/format.h"
 #include "schemas/messages/begin_quorum_epoch_request.h"
 #include "schemas/messages/end_quorum_epoch_request.h"
@@ -76,11 +78,14 @@ class Download : public testing::Test {
     return sent();
   }
   Lines redirected_by(int leader, SnapshotId snapshot) {
-    FetchResponse response;
     FetchResponse::PartitionData partition;
-    partition.current_leader = {NodeId{leader}, machine.node().view().epoch};
     partition.snapshot_id = {snapshot.end, snapshot.epoch};
     partition.records = Bytes{};
+    return fetched_from(leader, partition);
+  }
+  Lines fetched_from(int leader, FetchResponse::PartitionData partition) {
+    partition.current_leader = {NodeId{leader}, machine.node().view().epoch};
+    FetchResponse response;
     FetchResponse::FetchableTopicResponse topic;
     topic.topic_id = metadata_topic_id;
     topic.partitions.push_back(arena, partition);
@@ -364,6 +369,29 @@ TEST_F(ElectionDuringDownload, ANodeWithoutALeaderWaitsForTheWrite) {
   resigned(3, 8);
   ASSERT_EQ(machine.node().view().leader, no_node);
   expect_election_only_after({.id = id, .ok = true, .installed = true});
+}
+
+// After such a snapshot, the offset of the next batch would overflow.
+TEST_F(Download, RefusesASnapshotAtTheLastOffset) {
+  EXPECT_EQ(redirected_by(2, {Offset{INT64_MAX}, id.epoch}), Lines{begins_anew(3, 7)});
+}
+
+TEST_F(Download, RefusesABatchBeyondTheHighestLogEnd) {
+  id.end = Offset{raft::max_log_end - 1};
+  redirected_by(2, id);
+  piece_from(2, 0, size());
+  machine.disk.start = machine.disk.flushed = id.end;
+  confirm_part_written(true);
+  for (const std::int64_t base : {raft::max_log_end - 1, raft::max_log_end}) {
+    BatchBuilder builder(Offset{base}, Epoch{7}, 1);
+    builder.add(records::FeatureLevelRecord{"metadata.version", 30}, 0);
+    const Buffer batch = builder.finish();
+    FetchResponse::PartitionData partition;
+    partition.records = Bytes(batch);
+    fetched_from(2, partition);
+    EXPECT_EQ(machine.node().view().log_end, Offset{raft::max_log_end});
+    if (machine.disk.flushed < machine.disk.end()) machine.flush();
+  }
 }
 
 }  // namespace
