@@ -193,7 +193,7 @@ RequestResult fetch_answered(Context& context, const PeerReply& reply, const InF
   if (p == nullptr) return RequestResult::nothing;
   if (context.history.has_asked_outsider(request)) return context.history.outsider_answered(context, *p);
   // R28: a bootstrap server need not be a voter, so its epoch counts only together with a leader.
-  if (bootstrap_server(context, reply.peer) != nullptr && p->current_leader.leader_id == no_node)
+  if (bootstrap_server(context, reply.peer) != nullptr && p->current_leader.leader_id < NodeId{0})
     return RequestResult::nothing;
   const Epoch epoch = context.quorum.epoch();
   const bool fits = note_leader(context, p->current_leader.leader_epoch, p->current_leader.leader_id,

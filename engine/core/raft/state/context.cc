@@ -44,6 +44,7 @@ int rank_among_voters_except(const Context& context, NodeId leader) {
 std::string name_of(NodeId node) { return "controller " + std::to_string(node.value); }
 
 bool note_leader(Context& context, Epoch epoch, NodeId leader, std::span<const Endpoint> endpoints) {
+  if (leader < NodeId{0}) leader = no_node;  // as in Kafka; in this node, such ids stand for bootstrap servers
   const Quorum& quorum = context.quorum;
   const bool is_news =
       epoch > quorum.epoch() || (epoch == quorum.epoch() && (quorum.leader() == no_node || quorum.leader() == leader));
