@@ -81,7 +81,8 @@ RequestResult want_snapshot(Context& context, const FetchedPartition& p) {
                            std::to_string(context.committed.value));
     return RequestResult::nothing;
   }
-  if (id.end.value > max_log_end) {
+  // R13: a leader has no record of a later epoch than its own.
+  if (id.end.value > max_log_end || id.epoch > context.quorum.epoch()) {
     context.warn_about(leader, FetchRequest::api_key,
                        "cannot follow " + name_of(leader) + ": it offers an impossible snapshot, with end offset " +
                            std::to_string(id.end.value) + " and epoch " + std::to_string(id.epoch.value));

@@ -394,5 +394,13 @@ TEST_F(Download, RefusesABatchBeyondTheHighestLogEnd) {
   }
 }
 
+// R13: a snapshot has the epoch of a record in the leader's log, so that epoch cannot be later than the leader's.
+TEST_F(Download, RefusesASnapshotOfALaterEpoch) {
+  EXPECT_EQ(redirected_by(2, {id.end, Epoch{8}}), Lines{begins_anew(3, 7)});
+  machine.advance_time_ms(150);
+  id.epoch = Epoch{7};
+  EXPECT_EQ(redirected_by(2, id), Lines{asks(2, 0)});
+}
+
 }  // namespace
 }  // namespace hayward::core
