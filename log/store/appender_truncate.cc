@@ -28,7 +28,9 @@ Task<Cut> locate(ring::Port& port, const Segment& segment, OpenFilePtr file, Off
       if (cut.error < 0) co_return cut;
       continue;
     }
-    if (check.outcome == BatchCheck::Outcome::bad) {
+    // The checksum of a batch does not cover its offset.
+    const bool follows = cut.last.position == 0 || check.header.base_offset == cut.last.end;
+    if (check.outcome == BatchCheck::Outcome::bad || !follows) {
       cut.error = -EBADMSG;
       co_return cut;
     }
@@ -103,6 +105,9 @@ Task<Result<FlushMark>> Appender::last_batch_below(Offset end) {
       file = context_.adopt(fd);
     }
     cut = co_await locate(context_.port, *holder, std::move(file), end);
+    // No checksum covers the epoch, and recovery trusts the one in the flush mark. Epochs are known from the log start.
+    const bool has_known_epoch = cut.error == 0 && cut.last.end > segments_.log_start;
+    if (has_known_epoch && cut.last.epoch != state_.epoch_at(Offset{cut.last.end.value - 1})) cut.error = -EBADMSG;
     if (cut.error < 0)
       co_return io_error(path, "read for a truncation to offset " + std::to_string(end.value), cut.error);
   }
