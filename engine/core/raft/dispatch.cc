@@ -101,7 +101,8 @@ void flushed(Context& context, Offset end) {
   Leader* leader = context.quorum.as<Leader>();
   if (leader == nullptr) return;
   leader->flushed(context.log.flushed(), context.voters.last());
-  if (context.quorum.leading() != nullptr) context.committed = std::max(context.committed, leader->high_watermark());
+  if (context.quorum.leading() != nullptr && leader->high_watermark() != no_offset)
+    commit_up_to(context, leader->high_watermark());
 }
 
 }  // namespace hayward::core::raft

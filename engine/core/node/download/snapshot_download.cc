@@ -89,7 +89,7 @@ void refresh_authorizer(NodeState& node, Effects& out) {
 
 // Called when the snapshot has replaced the log on the disk. Replaces the state in memory by the content of the
 // snapshot.
-void install(NodeState& node, Effects& out) {
+void install(NodeState& node, const Time& now, Effects& out) {
   SnapshotDownload& download = *node.snapshots.download;
   const SnapshotId id = download.id();
   out.push_back(LogLine{LogLevel::info,
@@ -106,7 +106,8 @@ void install(NodeState& node, Effects& out) {
   node.image_end = id.end;
   node.migration = download.migration();
   node.note_timestamp(node.image.last_offset(), download.last_contained_wall_ms());
-  node.raft.committed = std::max(node.raft.committed, id.end);
+  raft::Context context = node.raft_context(now, out);
+  raft::commit_up_to(context, id.end);
   node.snapshots.download.reset();
   cancel_download(node);
 }
@@ -250,7 +251,7 @@ void download_written(NodeState& node, const SnapshotPartWritten& written, const
   if (follower != nullptr)
     follower->fetch_deadline =
         node.raft_context(now, out).fetch_timeout();  // restart the timeout: this node sent no request during the write
-  if (written.ok && written.installed) install(node, out);
+  if (written.ok && written.installed) install(node, now, out);
   else if (!written.ok && follower != nullptr)
     retry_with_fetch(node, follower->leader, "a part could not be written", now, out);
   else if (!written.ok) cancel_download(node);

@@ -110,11 +110,13 @@ void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::
 }
 
 // From the fetch offset, the leader knows which records the replica has.
-void note_progress(RaftState& raft, const FetchParameters& call, const raft::FetchOutcome& outcome, const Time& now) {
+void note_progress(NodeState& node, const FetchParameters& call, const raft::FetchOutcome& outcome, const Time& now,
+                   Effects& out) {
   if (outcome.error != ErrorCode::none || outcome.position.kind != raft::FetchPosition::Kind::valid) return;
-  raft::Leader& leader = *raft.quorum.leading();
-  if (leader.fetched(call.replica, call.fetch_offset, raft.log.end(), raft.voters.last(), now)) {
-    raft.committed = std::max(raft.committed, leader.high_watermark());
+  raft::Leader& leader = *node.raft.quorum.leading();
+  if (leader.fetched(call.replica, call.fetch_offset, node.raft.log.end(), node.raft.voters.last(), now)) {
+    raft::Context context = node.raft_context(now, out);
+    raft::commit_up_to(context, leader.high_watermark());
   }
 }
 
@@ -148,7 +150,7 @@ void handle_fetch(NodeState& node, const Request& request, Decision access, cons
   if (fetches_like_a_broker(node, call)) node.raft.empty_start.note_fetch(call, now.mono);
   node.brokers.ahead.note_fetch(node, call, now.mono, out);
   const bool withheld = node.brokers.ahead.withholds(node, call, outcome);
-  if (!withheld) note_progress(node.raft, call, outcome, now);
+  if (!withheld) note_progress(node, call, outcome, now, out);
   if (!withheld && outcome.error == ErrorCode::none) warn_of_truncation(node, call, now, out);
   // The fetch may have raised the high watermark, so build the response again.
   if (outcome.error == ErrorCode::none) outcome = raft::fetch(node.raft_view(), call);

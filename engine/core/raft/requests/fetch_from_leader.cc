@@ -64,6 +64,7 @@ RequestResult truncate(Context& context, const FetchedPartition& p) {
   context.log_line(LogLevel::info, "truncated the log at offset " + std::to_string(end.value) +
                                        ", where it diverges from the log of " + name_of(leader));
   context.log.truncated(end);
+  HAYWARD_ASSERT(context.committed <= context.log.end(), "R8: a truncation keeps the committed records");
   context.voters.truncated(end);
   context.uncommitted.truncated(end);
   context.out.push_back(Truncate{end});
@@ -103,7 +104,7 @@ RequestResult apply_fetched(Context& context, const FetchedPartition& p, const I
   if (any && !append_from_leader(context, *p.records)) return RequestResult::nothing;
   const Offset committed = std::max(context.committed, std::min(p.high_watermark, context.log.end()));
   const bool has_news = any || committed > context.committed;
-  context.committed = committed;
+  commit_up_to(context, committed);
   if (p.high_watermark >= Offset{0} && p.high_watermark <= context.log.end()) {
     context.empty_start.end();
     context.quorum.as<Follower>()->has_caught_up = true;

@@ -74,6 +74,7 @@ bool Leader::fetched(const ReplicaKey& replica, Offset fetch_offset, Offset log_
                      const Time& now) {
   if (replica.id < NodeId{0} || replica.id == self_.id) return false;  // a consumer has a negative id
   if (voters.has(replica)) {
+    HAYWARD_ASSERT(fetch_offset <= log_end, "R10: a voter counts only with records that the leader has");
     VoterProgress& progress = voters_.at(replica.id);
     progress.last_contact = now.mono;
     note_fetch(progress, fetch_offset, log_end, now);

@@ -107,6 +107,12 @@ void resign(Context& context, const std::string& why) {
   context.quorum.resign(context.election_timeout());
 }
 
+void commit_up_to(Context& context, Offset end) {
+  HAYWARD_ASSERT(end >= context.committed, "R7: the committed offset never decreases");
+  HAYWARD_ASSERT(end <= context.log.end(), "R10: only records in the log are committed");
+  context.committed = end;
+}
+
 void batch_appended(Context& context, BatchPtr batch) {
   HAYWARD_ASSERT(batch->epoch <= context.quorum.epoch(), "R13: no batch has a later epoch than this node");
   context.log.appended(batch->epoch, batch->base, Offset{batch->last.value + 1});

@@ -147,6 +147,9 @@ bool may_raise_epoch(const Context& context, const ReplicaKey& sender, Epoch epo
 // Gives up leadership: the role becomes Resigned.
 void resign(Context& context, const std::string& why);
 
+// Called when this node learns that all records below `end` are committed.
+void commit_up_to(Context& context, Offset end);
+
 // Called when a batch was appended, by this node or from a leader. Its voters and kraft.version count immediately, even
 // before it is committed.
 void batch_appended(Context& context, BatchPtr batch);
