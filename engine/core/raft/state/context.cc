@@ -5,6 +5,7 @@
 #include <limits>
 #include <variant>
 
+#include "engine/core/raft/state/control_records.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core::raft {
