@@ -70,4 +70,4 @@ class Output:
             self.running[found[1]] = self.waiting.pop(found[2]), []
         elif (found := RESULT.fullmatch(line)) and found[1] in self.running:
             test, lines = self.running.pop(found[1])
-            self.ended(test, found[2], float(found[3]), "".join(lines))
+            self.ended(test, found[2].partition("***")[0], float(found[3]), "".join(lines))
