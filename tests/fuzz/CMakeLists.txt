@@ -6,7 +6,6 @@
 if(NOT HAYWARD_FUZZ AND NOT (HAYWARD_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"))
   return()
 endif()
-set(HAYWARD_FUZZ_SECONDS 600 CACHE STRING "seconds for which ctest runs each fuzz target")
 file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc")
 foreach(source ${sources})
   get_filename_component(name ${source} NAME_WE)
@@ -27,6 +26,6 @@ foreach(source ${sources})
   endif()
   # An input has room for three of the longest strings in Kafka's protocol (32,767 bytes).
   hayward_add_test(fuzz_${name} LABELS sanitize all long real_time
-    COMMAND fuzz_${name} $<IF:$<BOOL:${HAYWARD_FUZZ}>,-max_total_time=${HAYWARD_FUZZ_SECONDS},-runs=0> -max_len=100000 -timeout=10
+    COMMAND fuzz_${name} $<IF:$<BOOL:${HAYWARD_FUZZ}>,-max_total_time=600,-runs=0> -max_len=100000 -timeout=10
             -rss_limit_mb=2048 -print_final_stats=0 -verbosity=0 -artifact_prefix=${found_dir}/ ${found_dir} ${corpus})
 endforeach()
