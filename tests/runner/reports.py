@@ -92,7 +92,7 @@ def result_of(test: Test, status: str, output: str) -> Result:
             result.count(test.report)
         elif test.is_googletest:
             result.count_crash(status, output)
-        elif status == "Passed":
+        elif status == "Passed" and not test.is_pytest:
             result.passed.append(test.name)
     except (OSError, ElementTree.ParseError) as error:
         problem = "" if status == STOPPED else f"has a report that cannot be read: {error}"

@@ -182,6 +182,12 @@ def test_failures_of_pytest_have_commands_that_select_them(project):
         "HAYWARD_SEEDS=5 tools/test.sh 'tests/interop/test_values.py::test_value[5]'"]
 
 
+@pytest.mark.parametrize("text", ["", "import os\ndef test_exit(): os._exit(0)\n"], ids=["no test", "no report"])
+def test_a_file_of_the_long_form_fails_without_results(project, text):
+    (project.folder / "tests/interop/test_broken.py").write_text(text)
+    assert project.run(1, "--long", "--only", "interop", "tests/interop/test_broken.py").endswith("0 passed, 1 failed, 0 skipped\n")
+
+
 def test_a_skip_that_its_test_has_not_declared_fails_in_ci(project):
     assert project.last_line("left_out", "Net.", "Ends_Late", SKIP="1") == "1 passed, 0 failed, 2 skipped"
     assert project.run(1, "left_out", "HasIpv6", SKIP="1", CI="true").endswith("0 passed, 2 failed, 0 skipped\n")
