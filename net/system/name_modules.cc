@@ -10,11 +10,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <fstream>
 #include <map>
 #include <memory>
 #include <sstream>
+
+#include "engine/base/text.h"
 
 namespace hayward::net {
 namespace {
@@ -44,8 +45,7 @@ const std::map<std::string, std::string>& unusable_modules() {
 
 std::string comparable_name(std::string name) {
   if (name.ends_with('.')) name.pop_back();
-  std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return name;
+  return lower(name);
 }
 
 bool is_reachable_from_outside(const ifaddrs& entry) {

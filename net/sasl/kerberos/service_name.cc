@@ -9,8 +9,8 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
+#include "engine/base/text.h"
 #include "net/sasl/kerberos/gssapi.h"
 #include "net/system/shared_library.h"
 
@@ -76,7 +76,7 @@ std::expected<std::string, std::string> kerberos_service_name(const std::string&
   if (config.init(&context) != 0) return std::unexpected("krb5.conf cannot be read");
   std::string name = config.allows_longer_name(context) ? with_domain(host) : host;
   if (name.ends_with('.')) name.pop_back();
-  std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  name = lower(name);
   const std::string realm = config.realm_of(context, name);
   config.free_context(context);
   return service + "/" + name + (realm.empty() ? "" : "@" + realm);

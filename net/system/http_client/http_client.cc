@@ -3,13 +3,13 @@
 #include <curl/curl.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <memory>
 #include <string_view>
 #include <utility>
 
 #include "engine/base/counted.h"
+#include "engine/base/text.h"
 #include "net/system/shared_library.h"
 
 namespace hayward::net {
@@ -82,11 +82,6 @@ std::unexpected<HttpError> failure(std::string text, bool is_temporary = false) 
   return std::unexpected(HttpError{std::move(text), is_temporary});
 }
 
-std::string in_lower_case(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
-}
-
 struct Origin {
   std::string scheme, host, port;  // empty if the URL does not have the part, or is malformed
   bool operator==(const Origin&) const = default;
@@ -99,7 +94,7 @@ Origin origin_of(const Curl& curl, const std::string& text) {
     char* value = nullptr;
     if (curl.url_get(url.get(), part, &value, CURLU_DEFAULT_PORT) != CURLUE_OK) return std::string();
     const std::unique_ptr<char, decltype(curl.free)> owner(value, curl.free);
-    return in_lower_case(value);
+    return lower(value);
   };
   return {get(CURLUPART_SCHEME), get(CURLUPART_HOST), get(CURLUPART_PORT)};
 }
@@ -114,7 +109,7 @@ bool matches_host(std::string_view pattern, std::string_view host) {
 
 std::string choose_proxy(const HttpProxies& proxies, const Origin& origin) {
   for (const std::string& pattern : proxies.direct_hosts)
-    if (matches_host(in_lower_case(pattern), origin.host)) return "";
+    if (matches_host(lower(pattern), origin.host)) return "";
   return origin.scheme == "https" ? proxies.for_https : proxies.for_http;
 }
 

@@ -200,8 +200,7 @@ std::optional<std::int64_t> parse_time(std::string_view given, std::int64_t now_
   given = trim(given);
   if (given.starts_with('[') && given.ends_with(']')) given = trim(given.substr(1, given.size() - 2));  // Kafka's log
   if (given.size() > 1 && given.ends_with('M') && is_digit(given[given.size() - 2])) return std::nullopt;  // months?
-  std::string text(given);
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  std::string text = lower(given);
   if (text == "now") return now_ms;
   if (const auto age_ms = parse_age_ms(text)) return now_ms - *age_ms;
   if (const auto time_ms = parse_epoch_ms(text)) return time_ms;

@@ -138,15 +138,7 @@ bool ManyAclCreations::step(const HandlerContext& context, WalkBudget& budget, R
   std::vector<std::size_t> existing;
   for (; response.results.size() < request_.creations.size() && !budget.spent(); budget.charge(1)) {
     const std::size_t position = response.results.size();
-    const auto& wanted = request_.creations[position];
-    Acl acl;
-    acl.resource_type = wanted.resource_type;
-    acl.resource_name = wanted.resource_name;
-    acl.pattern_type = wanted.resource_pattern_type;
-    acl.principal = wanted.principal;
-    acl.host = wanted.host;
-    acl.operation = wanted.operation;
-    acl.permission_type = wanted.permission_type;
+    const Acl acl = acl_of(request_.creations[position]);
     (context.image.acls().contains(acl) ? existing : new_acls_).push_back(position);
     response.results.push_back(kept_.get().arena);
   }
