@@ -1,6 +1,6 @@
 # Alert rules for Prometheus. Each alert has the label hayward_cluster, so several clusters can share a job.
-# docs/operating/alerts.md says how that label is found, and what the rules cannot know. Rules that read only Kafka's
-# metrics also work for Java's controllers if those have the names of Strimzi's JMX rules.
+# docs/reference/controller.md#how-the-alert-rules-work says how that label is found, and what the rules cannot know. Rules that
+# read only Kafka's metrics also work for Java's controllers if those have the names of Strimzi's JMX rules.
 # The annotation `runbook` names the section of the manual that says what to do.
 groups:
   - name: controllers

@@ -26,5 +26,10 @@ def test_each_entry_answers_the_same_questions():
 
 
 def test_the_overview_has_the_severity_and_the_delay_of_each_rule():
-    rows = re.findall(r"^\| \[(\w+)\]\(#\w+\) \| (\w+) \| (.*?) \|$", TEXT, re.M)
+    rows = re.findall(r"^\| [^|]+ \| \[(\w+)\]\(#\w+\) \| (\w+) \| (.*?) \|$", TEXT, re.M)
     assert sorted(rows) == sorted((name, rule["labels"]["severity"], rule.get("for", "none")) for name, rule in ALERTS.items())
+
+
+def test_the_overview_leads_to_each_entry():
+    entries = re.findall(r"^### (.*)", TEXT.split("\n## Report a problem\n")[0], re.M)
+    assert sorted(re.findall(r"^\| [^|]+ \| \[(.*?)\]\(#[\w-]+\) \|", TEXT, re.M)) == sorted([*entries, "Report a problem"])

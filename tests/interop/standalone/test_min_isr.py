@@ -139,8 +139,7 @@ def test_no_text_names_only_the_producers():
                       r"|\bwrites (would |may )?(fail|resume)|minimum ISR would fail", re.I)
     found = []
     for path in (path for folder in ("docs", "engine", "tools") for path in (ROOT / folder).rglob("*")):
-        # commands.md is generated from the messages, and upgrading.md describes old releases.
-        if path.suffix in (".md", ".yml", ".cc", ".h", ".js", ".html") and not str(path).endswith(("reference/commands.md", "upgrading.md")):
+        if path.suffix in (".md", ".yml", ".cc", ".h", ".js", ".html"):
             text = re.sub(r'"\s+"|\s// .*|^// .*', "", path.read_text())
             found += [f"{path}: {match[0]}" for match in stop.finditer(text)
                       if "consumer" not in text[max(0, match.start() - 100):match.end() + 250].lower()]

@@ -202,5 +202,5 @@ def test_no_limit_is_forgotten_and_none_is_reached_without_a_reason(cluster):
     counts = {name.split('"')[1]: value for name, value in scrape.metrics(http).items() if name.startswith("hayward_limit_reached_total")}
     assert counts == dict.fromkeys({*CASES, *NOT_PROVOKED, *IN_A_QUORUM}, 0)
     assert "reached the limit" not in controller.log()
-    manual = (ROOT / "docs/reference/limits.md").read_text().split("## When a limit is reached")[1].split("\n#")[0]
+    manual = (ROOT / "docs/reference/controller.md").read_text().split("## When a limit is reached")[1].split("\n#")[0]
     assert set(counts) == {name for row in re.findall(r"^\| (`.*?) \|", manual, re.M) for name in re.findall(r"`(\w+)`", row)}

@@ -13,7 +13,7 @@ from tests.harness.processes import HAYWARD, ROOT, wait_until
 from tests.harness.real_platforms.sandbox import children_of
 from tests.harness.settings import sasl
 
-STEPS = dict(re.findall(r"<!-- step: (\S+) -->\n```sh\n(.*?)```", (ROOT / "docs/operating/troubleshooting.md").read_text(), re.S))
+STEPS = dict(re.findall(r"<!-- step: (\S+) -->\n```sh\n(.*?)```", (ROOT / "docs/operating/alerts.md").read_text(), re.S))
 NO_CORE = ("prlimit", "--core=0")
 
 

@@ -116,7 +116,7 @@ def wipe(admin, earlier):
 
 def follow_the_guide(folder, controller, broker, since):
     """Runs the manual's steps. The scripts of Kafka's tools only note how they were called, because each would start a JVM."""
-    steps = re.search(r"<!-- step: undo -->\s*```sh\n(.*?)```", (ROOT / "docs/operating/investigating.md").read_text(), re.S)[1]
+    steps = re.search(r"<!-- step: undo -->\s*```sh\n(.*?)```", (ROOT / "docs/operating/history.md").read_text(), re.S)[1]
     (folder / "bin").mkdir()
     note = '{ printf "%s\\0" "$(basename "$0" .sh)" "$LC_ALL" "$(cat)" "$@"; printf "END\\0"; } >> calls'
     for name, text in {"kafka-configs.sh": note, "kafka-acls.sh": note, "less": 'cat "$1"', "hayward": f'exec "{HAYWARD}" "$@"'}.items():
@@ -185,7 +185,7 @@ def test_the_printed_commands_restore_what_was_wiped(cluster, jvm, tmp_path, kin
 
     since = now()
     wipe(admin, earlier)
-    undo = script_of("Undo a change", 2, "investigating.md")
+    undo = script_of("Undo a change", 2, "history.md")
     done = at_terminal(tmp_path, f"export SINCE={since} HAYWARD_CONTROLLER={controller.bootstrap}\n{undo}", "yes")
     assert done.returncode == 0 and "\x1b" not in done.stdout, done
     admin.wait_for_state(lambda state: state == earlier)
