@@ -1,4 +1,4 @@
-"""A combined node under a real systemd switches to the Debian package and back, as docs/operating/installing.md describes."""
+"""A combined node under a real systemd switches to the Debian package and back, as docs/operating/migrate.md describes."""
 import pathlib
 import re
 import shutil
@@ -52,6 +52,12 @@ def machine(tmp_path):
     shutil.rmtree(machine.root)
 
 
+def drop_in_of_the_guide():
+    """The guide's lines, with the folder of the package and the unit's former JAVA_HOME."""
+    lines = re.search(r"<!-- settings: unit -->\s*```ini\n(.*?)```", (ROOT / "docs/operating/migrate.md").read_text(), re.S)[1]
+    return re.sub(r"(?<=HAYWARD_JAVA_HOME=).*", "/opt/java", lines.replace("/opt/hayward", "/usr/lib/hayward"))
+
+
 def pids(machine):
     """The processes of the service, by their names."""
     listed = machine.run("cat /sys/fs/cgroup/system.slice/kafka.service/cgroup.procs").split()
@@ -72,7 +78,7 @@ def test_a_combined_node_switches_stops_survives_kills_and_goes_back(machine, te
     machine.run("dpkg -i /hayward.deb; systemctl disable --now hayward")
     drop_in = machine.root / "etc/systemd/system/kafka.service.d/override.conf"
     drop_in.parent.mkdir()
-    drop_in.write_text(re.search(r"\[Service\]\n[^`]+", (ROOT / "docs/operating/installing.md").read_text())[0])
+    drop_in.write_text(drop_in_of_the_guide())
     serves_after("systemctl daemon-reload; systemctl restart kafka", {"java", "hayward"})
     assert "Hayward" in machine.run("hayward status --timeout-ms 60000")
 
