@@ -16,19 +16,23 @@ def hayward(*arguments, before=(), **options):
                           stdin=subprocess.DEVNULL, **options)
 
 
-def script_of(section, block, *pages):
-    """`section` is the title of a section, or of a numbered step without its number."""
-    text = "".join((ROOT / "docs/operating" / page).read_text() for page in pages)
-    if f"\n## {section}\n" in text:
-        text = text.split(f"\n## {section}\n")[1].split("\n## ")[0]
-    else:
-        text = re.split(rf"\n### \d\. {re.escape(section)}\n", text)[1].split("\n##")[0]
+def sections_of(text, title):
+    """The sections with this title, each with its subsections. The title of a numbered step is given without its number."""
+    return [re.split(rf"\n#{{2,{len(heading[1])}}} ", text[heading.end():])[0]
+            for heading in re.finditer(rf"^(##+) (?:\d\. )?{re.escape(title)}$", text, re.M)]
+
+
+def script_of(section, block, *pages, platform=None):
+    """With `platform`, only the blocks in the subsections with that title count."""
+    text, *_ = sections_of("".join((ROOT / "docs/operating" / page).read_text() for page in pages), section)
+    if platform:
+        text = "".join(sections_of(text, platform))
     return re.findall(r"```sh\n(.*?)```", text, re.S)[block]
 
 
 def commands_of(section, block, **words):
     """A block of commands, with the given values in place of its placeholders."""
-    script = script_of(section, block, "recovery.md", "backups.md", "../reference/recovery-details.md")
+    script = script_of(section, block, "recovery.md", "../reference/recovery-details.md")
     return re.sub("|".join(map(re.escape, words)), lambda word: str(words[word[0]]), script)
 
 

@@ -1,4 +1,4 @@
-"""Loses the volumes of docs/examples/statefulset.yaml under a real kubelet, and runs the commands of docs/operating/kubernetes.md.
+"""Loses the volumes of docs/examples/statefulset.yaml under a real kubelet, and runs the commands of docs/operating/recovery.md.
 Three real brokers serve a producer meanwhile, and are never restarted."""
 import contextlib
 import json
@@ -21,7 +21,7 @@ from tests.harness.recovery_guide import script_of
 pytestmark = [pytest.mark.long, pytest.mark.alone]
 
 VOTERS = (0, 1, 2)
-LOST_QUORUM, LOST_VOLUME = "Recover a lost quorum", "Replace one lost volume"
+LOST_QUORUM, LOST_VOLUME = "Recover a lost quorum", "One voter in the StatefulSet"
 PAUSE, NEW_VOLUME, COPY_BROKER, COPY_BACKUP, COPY_SURVIVOR, READ_PLAN, RECOVER, START, CHECK = range(9)  # the blocks of LOST_QUORUM
 
 
@@ -37,7 +37,8 @@ class Site(kubernetes_rolls.Cluster):
 
     def shell(self, section: str, block: int, voter: int | None = None) -> list[str]:
         words = {"N": str(voter), "BROKER": f"broker-{BROKERS[0]}", "DIRECTORY": f"{kafka_pods.DATA}/metadata"}
-        script = re.sub(rf"\b({'|'.join(words)})\b", lambda word: words[word[0]], script_of(section, block, "kubernetes.md"))
+        script = script_of(section, block, "recovery.md", platform="In the StatefulSet" if section == LOST_QUORUM else None)
+        script = re.sub(rf"\b({'|'.join(words)})\b", lambda word: words[word[0]], script)
         return ["env", f"--chdir={self.desk}", f"KUBECONFIG={self.node.kubeconfig}", "bash", "-o", "pipefail", "-ec", script]
 
     def follow(self, section: str, block: int, voter: int | None = None) -> str:

@@ -31,7 +31,7 @@ def produce(nodes, topic, records, *options):
 
 
 def test_the_records_of_a_stray_replica_come_back(cluster):
-    assert "recovery.md#get-records-back-from-a-stray-replica" in (ROOT / "CHANGELOG.md").read_text()
+    assert "recovery-details.md#get-records-back-from-a-stray-replica" in (ROOT / "CHANGELOG.md").read_text()
     nodes = CombinedNodes(cluster, ["hayward"])
     node, lost = nodes.nodes[1], [f"key-{number}:{number}" for number in range(100)]
     nodes.stop(1)

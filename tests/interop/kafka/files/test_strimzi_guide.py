@@ -1,4 +1,4 @@
-"""Follows docs/operating/strimzi.md with Strimzi's properties and directories, and a real broker. A folder stands for each pod."""
+"""Follows docs/operating/recovery.md with Strimzi's properties and directories, and a real broker. A folder stands for each pod."""
 import os
 import shutil
 import subprocess
@@ -121,5 +121,5 @@ def test_the_guide_replaces_one_volume_and_recovers_from_the_loss_of_two(pods):
     assert pods.follow("recover").count("Done") == 3
     pods.start(3, 4, 5)
     pods.create_topic("payments")
-    pods.follow("verify", "2 topics")
+    pods.follow("verify-recovery", "2 topics")
     wait_until("the backup follows the recovered quorum", lambda: b"payments" in log_bytes(backup))
