@@ -16,12 +16,12 @@ MEANINGS = {
         "enough, too. `off`: none, and the controller never connects to a broker. A cluster-wide config overrides it at run time.",
     "hayward.http.events":
         "The status page has no password, so with an authorizer, `auto` hides callers and the events of settings and security. "
-        "`all` shows [every line of the log](log.md#what-the-page-shows).",
+        "`all` shows [every line of the log](controller.md#what-the-page-shows).",
     "hayward.http.listener":
-        "`HOST:PORT` of the [status page and the Prometheus metrics](../operating/monitoring.md#monitoring). Without it, there is no "
+        "`HOST:PORT` of the [status page and the Prometheus metrics](../operating/monitoring.md). Without it, there is no "
         "HTTP server. The Debian package sets `127.0.0.1:9404`, and the container image `0.0.0.0:9404`.",
     "hayward.http.topics":
-        "Whether the status page [lists all topics and their partitions](../operating/monitoring.md#who-can-see-what). `auto`: only "
+        "Whether the status page [lists all topics and their partitions](../operating/monitoring.md#the-status-page). `auto`: only "
         "without an authorizer. `all`: also with one, to everyone who can reach the port. `off`: never.",
     "hayward.io.backend":
         "The kernel's interface for sockets and files. `auto` takes io_uring if it can be used, and otherwise epoll.",
@@ -47,11 +47,11 @@ MEANINGS = {
         "`controller.quorum.fetch.timeout.ms` has passed. A fetch timeout above its default also turns this off. A cluster-wide config "
         "overrides it at run time.",
     "hayward.history.bytes":
-        "The disk space for [the history](history.md#how-far-back-it-reaches) that has left the log. The default is limited to a "
+        "The disk space for [the history](../operating/history.md#how-far-back-it-reaches) that has left the log. The default is limited to a "
         "tenth of the volume. 0 keeps none.",
     "hayward.history.ms": "How far back that history reaches, if it fits.",
     "hayward.set.aside.bytes":
-        "The disk space for [records that were truncated from the log](formats.md#set-aside-files). The default is "
+        "The disk space for [records that were truncated from the log](../internals/formats.md#set-aside-files). The default is "
         "limited to a tenth of the volume. 0 deletes such records, including those that were kept earlier.",
     "hayward.set.aside.ms":
         "How long these records are kept. Only the time in which the node works in a quorum counts. -1 means no limit.",
@@ -93,13 +93,13 @@ OTHER_LIMITS = {
         ("all listeners open at once", "Until the ACLs are loaded, the authorizer admits only `super.users`. With an authorizer, a list that "
          "leaves out a listener delays just the log line `Kafka Server started` until then."),
     "max.connections":
-        ("limited by `ulimit -n`", "Hayward [reserves file descriptors](limits.md#open-files) for its log and "
+        ("limited by `ulimit -n`", "Hayward [reserves file descriptors](controller.md#open-files) for its log and "
          "the other voters, so that clients cannot use them up."),
     "metadata.log.max.record.bytes.between.snapshots":
         ("as in Kafka, and more as the metadata grows", "With a fixed distance, a large cluster would keep "
          "[rewriting its snapshot](../internals/decisions/0022-disk-work.md). A value that you set is used as it is."),
     "queued.max.request.bytes":
-        ("always limited", "Unfinished requests share a [budget of memory](limits.md#memory-and-threads), so that "
+        ("always limited", "Unfinished requests share a [budget of memory](controller.md#memory-and-threads), so that "
          "clients cannot exhaust it. The setting can only lower the budget."),
     "socket.request.max.bytes":
         ("as in Kafka, but large requests are refused", "The connection is closed at the same size. But a much smaller request already gets "

@@ -37,29 +37,31 @@ def test_the_json_of_each_command_is_observed(observed):
     assert commands and sorted(commands - matches(r"json (.+) \.(?!done$|error$).+", observed)) == []
 
 
-def test_each_exit_code_in_the_reference_is_observed(observed):
+def test_each_exit_code_in_the_help_is_observed(observed):
     """Each command must also succeed once. A subcommand counts for the commands above it."""
-    sections = re.findall(r"^## hayward ?(.*?)\n.*?```(.*?)```", (reference.FOLDER / "commands.md").read_text(), re.M | re.S)
+    texts = {name.removeprefix("hayward").strip(): text for name, text in reference.help_texts()}
+    general = texts[""][texts[""].index("Exit codes"):].strip()  # other commands repeat these, although not all of them can occur there
     missing = []
-    for command, text in sections:
-        codes = re.findall(r"(?:^|[:;])\s+(\d)\b", text.lower().partition("\noptions:")[2].partition("exit code")[2])
+    for command, text in texts.items():
+        own = text.replace(general, "") if command else text
+        codes = re.findall(r"(?:^|[:;])\s+(\d)\b", own.lower().partition("\noptions:")[2].partition("exit code")[2])
         missing += [(command, code) for code in sorted({"0", *codes} - matches(rf"exit {command}\b.* = (\d)", observed))]
-    assert sections and missing == []
+    assert len(texts) > 1 and missing == []
 
 
-def test_each_flag_is_in_the_entry_of_its_command_or_in_a_group_that_it_links_to():
-    sections = dict(re.findall(r"^##+ ((?:hayward|Flags).*?)\n(.*?```.*?```)", (reference.FOLDER / "commands.md").read_text(), re.M | re.S))
-    for command, text in reference.help_texts():
-        groups = re.findall(r"\[(flags for .*?)\]", sections[command])
-        told = sections[command] + "".join(sections[group.capitalize()] for group in groups)
-        assert set(reference.flag_entries(text)) - {"-h"} == set(re.findall(r"^  (-[\w-]+)", told, re.M)) - {"--help"}, command
+def test_the_table_of_commands_has_those_of_the_help():
+    """A command with subcommands is listed by these."""
+    introduction = (reference.FOLDER / "commands.md").read_text().partition("\n## ")[0]
+    listed = re.findall(r"`(.+?)`", " ".join(re.findall(r"^\| (.+?) \|", introduction, re.M)))
+    assert sorted(listed) == sorted(name.removeprefix("hayward ") for name, text in reference.help_texts() if "Subcommands:\n" not in text)
 
 
 def test_each_metric_and_route_in_the_reference_is_observed(observed):
-    def first_column(page, pattern):
-        return matches(rf"\| `({pattern}).*", (reference.FOLDER / page).read_text().splitlines())
+    def first_column(text, pattern):
+        return matches(rf"\| `({pattern}).*", text.splitlines())
 
-    metrics, routes = first_column("metrics.md", r"\w+"), first_column("http.md", r"/[\w.-]+")
+    about_routes = re.search(r"^#+ Routes\n(.*?)(?=^#|\Z)", (reference.FOLDER / "controller.md").read_text(), re.M | re.S)[1]
+    metrics, routes = first_column((reference.FOLDER / "metrics.md").read_text(), r"\w+"), first_column(about_routes, r"/[\w.-]+")
     assert metrics and sorted(metrics - matches(r"(?:backup )?metric (\w+) \w+", observed)) == []
     assert routes and sorted(routes - matches(r"route (\S+) = 200", observed)) == []
 

@@ -20,15 +20,9 @@ ABOUT_LINKS = ("tests/compatibility/test_manual.py", "tests/harness/links.py")
 REPORTS = ("hostile-requests.md", "long-forms.md")
 
 
-def without_layout(help_text):
-    """The CLI11 of Debian 12 writes a default as `INT=5`, and that of Debian 13 as `INT [5]`. This also moves the line breaks."""
-    return re.sub(r" \[([^\s\]]+)\]", r"=\1", help_text).split()
-
-
 @pytest.mark.parametrize("page", reference.PAGES)
 def test_the_reference_is_current(page):
-    compared = without_layout if page == "commands.md" else str
-    assert compared((reference.FOLDER / page).read_text()) == compared(reference.PAGES[page]()), "run tools/reference.py"
+    assert (reference.FOLDER / page).read_text() == reference.PAGES[page](), "run tools/reference.py"
 
 
 def test_all_links_lead_somewhere():

@@ -11,7 +11,8 @@ from tests.harness.commands import assert_plain_words, run
 from tests.harness.processes import HAYWARD, ROOT
 from tests.harness.recovery_guide import at_terminal
 
-GUIDE = (ROOT / "docs/operating/replicas.md").read_text().replace("\n   ", "\n")  # without the indentation of numbered steps
+PAGES = ("docs/operating/replicas.md", "docs/reference/security-details.md")  # the second has the step `rights`
+GUIDE = "".join((ROOT / page).read_text() for page in PAGES).replace("\n   ", "\n")  # without the indentation of numbered steps
 STEPS = dict(re.findall(r"<!-- step: ([\w-]+) -->\s*```sh\n(.*?)```", GUIDE, re.S))
 GOALS = ("drain", "fill", "racks", "factor")
 CHANGING_REQUESTS = (34, 43, 44, 45)  # AlterReplicaLogDirs, ElectLeaders, IncrementalAlterConfigs, AlterPartitionReassignments

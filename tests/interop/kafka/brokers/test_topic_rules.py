@@ -143,7 +143,7 @@ def test_the_guide_with_two_brokers(cluster, jvm, tmp_path):
 
 
 @pytest.mark.long
-def test_each_advice_of_the_guide_helps_with_kafka_configs_3_9(cluster):
+def test_each_advice_of_the_manual_helps_with_kafka_configs_3_9(cluster):
     controller = cluster.hayward(settings={**PATIENT, "hayward.topics.max.partitions": 100})
     broker = cluster.broker(controller, 1)
 
@@ -161,7 +161,8 @@ def test_each_advice_of_the_guide_helps_with_kafka_configs_3_9(cluster):
     own = "hayward.topics.protected=[orders,payments],hayward.drain.7=true"
     assert "Completed" in for_all("3.9.1", "--add-config", own)
     wait_for_broker({"hayward.topics.protected", "hayward.drain.7"})
-    assert OLD_TOOL_ERROR in for_all("3.9.1", "--add-config", "log.retention.ms=100000001") and OLD_TOOL_ERROR in GUIDE
+    assert OLD_TOOL_ERROR in for_all("3.9.1", "--add-config", "log.retention.ms=100000001")
+    assert OLD_TOOL_ERROR in (ROOT / "docs/reference/differences.md").read_text()
     assert OLD_TOOL_ERROR in for_all("3.9.1", "--delete-config", "hayward.drain.7")
     assert "Completed" in configs("3.9.1", "--alter", "--broker", "1", "--add-config", "log.retention.ms=100000002")
     assert "Completed" in for_all("4.0.2", "--add-config", "log.retention.ms=100000003")

@@ -14,7 +14,8 @@ from tests.harness.quorum import Quorum
 from tests.harness.stalls import repeat_after_stall
 
 GUIDE = (ROOT / "docs/operating/security.md").read_text()
-SHELL = re.findall(r"^```sh\n(.*?)^```", GUIDE, re.M | re.S)
+DETAILS = (ROOT / "docs/reference/security-details.md").read_text()  # has the switch to another keystore
+SHELL = re.findall(r"^```sh\n(.*?)^```", GUIDE + DETAILS, re.M | re.S)
 FUNCTION = re.search(r"^certificate\(\) \{.*?^}\n", GUIDE, re.M | re.S).group()
 HOSTS = re.compile(r"DNS:\w+\.example\.com")
 
