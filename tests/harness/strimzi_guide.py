@@ -1,4 +1,4 @@
-"""The commands and manifests of docs/operating/strimzi.md, by their names."""
+"""The commands and manifests for containers in docs/operating/containers.md and recovery.md, by their names."""
 import re
 
 import yaml
@@ -6,12 +6,6 @@ import yaml
 from tests.harness.migration_guide import STEP
 from tests.harness.processes import ROOT
 
-GUIDE = (ROOT / "docs/operating/strimzi.md").read_text()
+GUIDE = "".join((ROOT / "docs/operating" / page).read_text() for page in ("containers.md", "recovery.md"))
 STEPS = dict(STEP.findall(GUIDE))
-
-
-def manifests_in(page):
-    return {name: yaml.safe_load(text) for name, text in re.findall(r"<!-- manifest: (\w+) -->\s*```yaml\n(.*?)```", page, re.S)}
-
-
-MANIFESTS = manifests_in(GUIDE)
+MANIFESTS = {name: yaml.safe_load(text) for name, text in re.findall(r"<!-- manifest: (\w+) -->\s*```yaml\n(.*?)```", GUIDE, re.S)}

@@ -1,4 +1,4 @@
-"""Follows docs/operating/running.md with three controllers and one real broker. Each machine of the guide is a folder."""
+"""Follows "A new cluster" in docs/operating/running.md with three controllers and one real broker. Each machine of the guide is a folder."""
 import os
 import re
 import shlex
@@ -12,6 +12,12 @@ from tests.harness.processes import HAYWARD, ROOT, Process, free_port, java_comm
 GUIDE = (ROOT / "docs/operating/running.md").read_text()
 STEPS = dict(re.findall(r"<!-- step: (\S+) -->\n```\w+\n(.*?)```", GUIDE, re.S))
 ADDRESS = re.compile(r"(?:controller|broker)-\d:\d+")
+
+
+def file_of_controller(number):
+    """The guide prints the first controller's file, and says what differs in the others."""
+    text = STEPS["controller-1"].replace("node.id=3001", f"node.id=300{number}")
+    return re.sub(r"(?m)^(listeners=CONTROLLER://|hayward.http.listener=)controller-1", rf"\1controller-{number}", text)
 
 
 class Machine(Process):
@@ -62,8 +68,10 @@ def for_static_quorum(step):
 
 @pytest.mark.parametrize("dynamic", [True, False], ids=["dynamic", "static"])
 def test_the_guide_leads_to_a_cluster_that_can_spare_a_controller(cluster, jvm, dynamic):
-    steps = STEPS if dynamic else {name: for_static_quorum(step) for name, step in STEPS.items()}
-    addresses = {address: f"127.0.0.1:{free_port()}" for address in set(ADDRESS.findall(GUIDE))}
+    steps = {**STEPS, "controller-2": file_of_controller(2), "controller-3": file_of_controller(3)}
+    if not dynamic:
+        steps = {name: for_static_quorum(step) for name, step in steps.items()}
+    addresses = {address: f"127.0.0.1:{free_port()}" for address in set(ADDRESS.findall("".join(steps.values())))}
     machines = [Machine(name, cluster, addresses, steps) for name in ("controller-1", "controller-2", "controller-3", "broker-1")]
     first, *others, broker = machines
     cluster_id = first.run("id").strip()
@@ -78,11 +86,11 @@ def test_the_guide_leads_to_a_cluster_that_can_spare_a_controller(cluster, jvm, 
     if dynamic:
         for machine in others:
             machine.wait_for_log("following controller 3001")
-            machine.run("add")
+            machine.run("make-voter")
     broker.install_kafka(jvm)
     broker.serve()
 
     assert "Created topic hello" in broker.run("topic")
-    first.run_until("quorum", r"3001 .*Hayward.*\n.*3002 .*Hayward.*\n.*3003 .*Hayward")
-    first.run_until("status", re.search(r"^healthy: .*", GUIDE, re.M)[0])
+    first.run_until("verify-cluster", r"3001 .*Hayward.*\n.*3002 .*Hayward.*\n.*3003 .*Hayward")
+    first.run_until("verify-cluster", re.search(r"^healthy: .*", GUIDE, re.M)[0])
     first.run_until("may-stop", "can be stopped")

@@ -182,7 +182,21 @@ def test_a_removal_stops_the_services_and_keeps_the_metadata(machine):
     assert machine.run(CLUSTER_ID) == cluster_id and (machine.root / "var/lib/hayward-backup/backup.properties").exists()
 
 
-def test_the_archive_runs_as_a_service_by_the_steps_of_the_manual(tmp_path):
+def uninstall_the_archive(machine):
+    """The first two blocks leave the data, and the third leaves nothing."""
+    pids, cluster_id = {serving_pid(machine), machine.show("hayward-backup", "MainPID")}, machine.run(CLUSTER_ID)
+    find_remains = "find /etc /opt /usr /var/lib -name 'hayward*' -prune"
+    for block in range(2):
+        machine.run(script_of("Uninstall", block, "installing.md"))
+    assert not pids & set(machine.run("ls /proc").split())
+    assert machine.show("hayward", "LoadState") == machine.show("hayward-backup", "LoadState") == "not-found"
+    assert set(machine.run(find_remains).split()) == {"/etc/hayward", DATA, "/var/lib/hayward-backup"}
+    assert machine.run(CLUSTER_ID) == cluster_id
+    machine.run(script_of("Uninstall", 2, "installing.md"))
+    assert machine.run(find_remains) == "" and "hayward" not in machine.run("cat /etc/passwd /etc/group")
+
+
+def test_the_archive_runs_as_a_service_and_is_uninstalled_by_the_steps_of_the_manual(tmp_path):
     if missing := sandbox.what_is_missing():
         pytest.skip(f"LEFT OUT: {missing}")
     with systemd_machine.booted(tmp_path) as machine:
@@ -199,4 +213,5 @@ def test_the_archive_runs_as_a_service_by_the_steps_of_the_manual(tmp_path):
         machine.run("systemctl kill --signal=KILL hayward")
         wait_for_restart(machine)
         assert serving_pid(machine) != first
+        uninstall_the_archive(machine)
     shutil.rmtree(machine.root)

@@ -1,4 +1,4 @@
-"""Nodes with both roles become pure brokers of Hayward's controllers, by the steps of docs/operating/new-nodes.md, while a producer writes.
+"""Nodes with both roles become pure brokers of Hayward's controllers, by the steps of docs/operating/running.md, while a producer writes.
 The short form has one old node, and the long form three."""
 import re
 import shlex
@@ -10,7 +10,7 @@ from tests.harness.migration_guide import follow
 from tests.harness.processes import LONG, ROOT, write_properties
 from tests.harness.trio import Load
 
-GUIDE = (ROOT / "docs/operating/new-nodes.md").read_text()
+GUIDE = (ROOT / "docs/operating/running.md").read_text()
 
 
 def changed_as_in_the_guide(settings, block, **values):

@@ -1,4 +1,4 @@
-"""Follows the recipes of docs/operating/containers.md and strimzi.md with the files of Hayward's image. A folder stands for the container,
+"""Follows the recipes of docs/operating/containers.md with the files of Hayward's image. A folder stands for the container,
 and a script for docker and kubectl. The platforms' own start scripts end with the command that these nodes run."""
 import json
 import os
@@ -12,15 +12,12 @@ from typing import Any, NamedTuple
 import pytest
 import yaml
 
-from tests.harness import certificates, strimzi_guide
+from tests.harness import certificates
 from tests.harness.combined import CombinedNode, write_start_script
-from tests.harness.migration_guide import STEP
 from tests.harness.other_systems import run
 from tests.harness.processes import HAYWARD, ROOT, Hayward, free_port, wait_until, write_properties
+from tests.harness.strimzi_guide import MANIFESTS, STEPS
 
-GUIDE = (ROOT / "docs/operating/containers.md").read_text()
-STEPS = {**strimzi_guide.STEPS, **dict(STEP.findall(GUIDE))}
-MANIFESTS = {**strimzi_guide.MANIFESTS, **strimzi_guide.manifests_in(GUIDE)}
 ENGINE = r"""#!/bin/bash
 case "$1 $2" in
   "compose cp") exec cp -a "$3" "$CONTAINER${4#*:}" ;;

@@ -1,5 +1,5 @@
 """A cluster moves from Java's controllers to Hayward and back, one node at a time, with the commands of
-docs/operating/migrate.md and new-nodes.md."""
+docs/operating/migrate.md and running.md."""
 import os
 import pathlib
 import shlex
