@@ -10,9 +10,10 @@ from typing import Any, Iterator, Sequence
 from tests.harness import wire
 from tests.harness.processes import HAYWARD, wait_until
 
-# "1 topics", a number that stands for "unknown", and a level of metadata.version without its name.
+# "1 topics", a number or an id that stands for "unknown", and a level of metadata.version without its name.
 UNCLEAR = re.compile(r"(?<!node )(?<!broker )(?<!leader )(?<!epoch )(?<![\w.,-])1 (?:more )?"
                      r"(?:topic|partition|broker|replica|record|voter|byte|error|response|event|line|file|directorie)s\b"
+                     r"|(?<!\")\bA{22}\b"
                      r"|(?<![\w=:\[,-])-1\b|(?:metadata\.version\"? was set to level|metadata\.version|metadata: +version)[ =]\d+\b(?!\.\d)")
 
 

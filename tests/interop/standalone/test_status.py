@@ -31,7 +31,8 @@ def watching(address, *flags, **options):
             process.kill()
 
 
-@pytest.mark.parametrize("text", ["has 1 topics", "log end -1, directory", "metadata:  version 33, 2", "metadata.version 33 (4.4-IV2)"])
+@pytest.mark.parametrize("text", ["has 1 topics", "log end -1, directory", "metadata:  version 33, 2", "metadata.version 33 (4.4-IV2)",
+                                  "directory " + 22 * "A"])
 def test_the_check_of_the_words_finds_them(text):
     with pytest.raises(AssertionError):
         assert_plain_words(text)

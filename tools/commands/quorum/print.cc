@@ -199,7 +199,8 @@ std::string replication_text(const QuorumView& view) {
   for (const auto* group : {&view.voters, &view.observers}) {
     for (const auto& r : *group) {
       const char* role = r.voter ? "voter" : r.alias_of != no_node ? "broker" : "observer";
-      rows.push_back({std::to_string(r.node().value), role, std::string(name(r.state)), r.directory.to_string(),
+      const std::string directory = r.directory == DirectoryId{} ? "-" : r.directory.to_string();
+      rows.push_back({std::to_string(r.node().value), role, std::string(name(r.state)), directory,
                       terminal::or_unknown(r.log_end), std::to_string(r.lag), ago_text(r.fetched_ago_ms),
                       ago_text(r.caught_up_ago_ms), or_dash(r.address)});
     }

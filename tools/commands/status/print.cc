@@ -57,8 +57,10 @@ std::string quorum_lines(const Report& report) {
   const std::string leader = s.leader_id == no_node ? nobody : fmt::format("leader {}", s.leader_id.value);
   std::string text = fmt::format("quorum:    {}, epoch {}\n", leader, or_unknown(s.epoch.value));
   for (const auto& v : s.voters) {
-    text += list_lines(terminal::format("           voter {} at {}:{}, log end {}, directory {}{}", v.id.value, v.host,
-                                        v.port, or_unknown(v.log_end_offset.value), v.directory_id.to_string(),
+    // A static quorum does not know the directories of its voters.
+    const std::string directory = v.directory_id == DirectoryId{} ? "" : ", directory " + v.directory_id.to_string();
+    text += list_lines(terminal::format("           voter {} at {}:{}, log end {}{}{}", v.id.value, v.host, v.port,
+                                        or_unknown(v.log_end_offset.value), directory,
                                         v.last_fetch_age_ms < 0 ? "" : ", fetched " + ago(v.last_fetch_age_ms)));
   }
   for (const auto& o : s.observers) {

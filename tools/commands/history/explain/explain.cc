@@ -64,10 +64,11 @@ class Inquiry {
       question_.topic = asked.substr(0, dash);
       if (index_) metadata = replay(copy);
     }
-    if (states_.empty())
-      throw recovery::Stop(exit_usage,
-                           fmt::format("expected {} in the log, found nothing about it from offset {} on",
-                                       asked.empty() ? name_of(question_.broker) : asked, answer_.history_start.value));
+    if (states_.empty()) {
+      const std::string subject = asked.empty() ? name_of(question_.broker) : "topic or partition '" + asked + "'";
+      throw recovery::Stop(exit_usage, fmt::format("there is no {}, and the history from offset {} on has none either",
+                                                   subject, answer_.history_start.value));
+    }
     const Image& image = metadata->image;
     if (asked.empty()) examine_broker(image);
     for (const Partition* p : partitions(image)) answer_.findings.push_back(examine(image, *p));
