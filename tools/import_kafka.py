@@ -18,7 +18,7 @@ from tools.kafka_release import schemas, tables  # noqa: E402
 SERVED = "engine/core/node/requests/served_apis.cc"
 REPLAYED = "engine/core/image/image.cc"
 # Requests that Hayward does not handle. Kafka's controllers list them in ApiVersions, but cannot handle them either
-# (docs/reference/differences.md).
+# (docs/internals/differences.md).
 UNSERVED = ("describe_delegation_token_request", "describe_user_scram_credentials_request")
 
 

@@ -1,5 +1,5 @@
 // Hayward behaves like Kafka 4, but keeps some things that Kafka 4.0 has removed while a cluster can still have brokers
-// of Kafka 3.9. docs/reference/kafka-3.9.md lists them.
+// of Kafka 3.9. docs/reference/differences.md lists them.
 #pragma once
 
 #include <cstdint>

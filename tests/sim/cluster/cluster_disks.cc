@@ -43,7 +43,7 @@ void ClusterWorld::repair_disk_later(Machine& machine) {
 
 // Cuts the power of a controller. Then damages its log, or replaces its disk by an old image or an empty disk. This
 // happens only while every controller has all committed records. Otherwise, an old image or an empty disk could make
-// the quorum lose acknowledged records, as docs/operating/troubleshooting.md says. A node that has lost records because
+// the quorum lose acknowledged records, as docs/operating/recovery.md says. A node that has lost records because
 // of a damaged log does not vote until it has fetched them again. So a log is damaged only if there are at least 3
 // voters: without this node, the others are still a majority.
 void ClusterWorld::spoil_disk(Machine& machine, Fault kind) {

@@ -1,5 +1,5 @@
 // `hayward pack` and `hayward pause`: what `tar` and `sleep` would do in a recovery, if the container image had them.
-// See docs/operating/kubernetes.md.
+// See docs/operating/recovery.md.
 #include <unistd.h>
 
 #include <csignal>

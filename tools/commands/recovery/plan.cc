@@ -178,7 +178,7 @@ class Planner {
     const fs::path place = directory / log::combined_directory_name;
     plan_.warnings.push_back(
         fmt::format("{} is damaged, so it is not used. It has records up to offset {}. If the newest copy ends "
-                    "earlier, see \"Only a backup is left\" in docs/operating/backups.md.",
+                    "earlier, see \"Only a backup is left\" in docs/operating/recovery.md.",
                     place.string(), ahead->end.value));
   }
 

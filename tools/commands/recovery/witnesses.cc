@@ -51,7 +51,7 @@ void check_brokers_ahead(const std::vector<std::string>& waived, Plan& plan) {
     refuse(
         "the newest copy is behind: it ends at offset {}, but broker {} at {} has applied {} more. Copy "
         "meta.properties and __cluster_metadata-0 of that broker, and add the copy to --from. To lose these records "
-        "instead, see \"Only a backup is left\" in docs/operating/backups.md (--replicas), or add --without-brokers "
+        "instead, see \"Only a backup is left\" in docs/operating/recovery.md (--replicas), or add --without-brokers "
         "{}",
         end.value, furthest->broker.value, furthest->address, loss, fmt::format("{}", fmt::join(ahead, ",")));
   plan.warnings.push_back(fmt::format(
@@ -160,7 +160,7 @@ void check_own_broker(const core::Image& image, const config::ServerConfig& conf
   if (!is_waived(waived, config.node.node_id))
     refuse(
         "the newest copy seems outdated: {}. Use a newer copy, or see \"Only a backup is left\" in "
-        "docs/operating/backups.md. To go on anyway, for example because a topic was deleted while this broker was "
+        "docs/operating/recovery.md. To go on anyway, for example because a topic was deleted while this broker was "
         "down, add --without-brokers {}",
         reason, config.node.node_id.value);
   plan.warnings.push_back("The newest copy seems outdated: " + reason + ".");

@@ -81,7 +81,7 @@ void refuse_if_only_voter(const fs::path& directory, const core::NodeConfig& nod
   const std::string advice =
       ahead.intact ? "To get the log back, run: hayward recover -c CONFIG --from " + place + " --ignore-own-log"
                    : "The broker's copy is damaged. To keep the partitions, follow \"Only a backup is left\" in "
-                     "docs/operating/backups.md";
+                     "docs/operating/recovery.md";
   refuse(
       "lost metadata: the log of the only voter ends at offset {}, but its broker has records up to {}. Do not start "
       "Java, which would delete the partitions that it does not know. {}. To give up those records and their topics, "

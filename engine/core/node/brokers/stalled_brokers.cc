@@ -31,7 +31,7 @@ void StalledBrokers::note(const NodeState& node, const BrokerContacts& contacts,
                              std::to_string(progress.standing_ns / ms_to_ns(1000)) + " s, since offset " +
                              std::to_string(progress.offset.value) +
                              "; if its disk hangs, its partitions wait until you act "
-                             "(docs/operating/troubleshooting.md#a-brokers-disk-hangs)");
+                             "(docs/operating/alerts.md#brokerstalled)");
   }
 }
 

@@ -1,6 +1,6 @@
 // See handlers.h: requests that change the voters of the quorum. Before the leader adds a voter or changes the address
 // of a voter, it checks that it can reach this voter (voter_probe.h). Kafka checks this only for AddRaftVoter, not for
-// UpdateRaftVoter (docs/reference/differences.md).
+// UpdateRaftVoter (docs/internals/differences.md).
 #include <optional>
 #include <string>
 #include <utility>
