@@ -10,7 +10,7 @@ import pytest
 from tests.harness.other_systems import cached, run
 from tests.harness.processes import ROOT
 
-COMMIT, VERSION = "18fec671", "0.3.0+18fec671"
+COMMIT, VERSION = "92685633", "0.3.1+92685633"
 
 
 def build(folder):

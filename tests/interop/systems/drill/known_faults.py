@@ -161,17 +161,11 @@ def java_fences_a_healthy_broker(finding, signs):
     return finding.kind == "healthy broker fenced" and has_failover and finding.who in signs.fenced_by_java
 
 
-def stall_under_the_last_release(finding, signs):
-    """The manual tells operators to restart such a consumer after the upgrade from 0.3.0."""
-    is_affected = finding.who in ("librdkafka-2.1", "librdkafka-2.3")
-    return is_affected and finding.kind in STALLED_READER and signs.event == "upgrade" and signs.has_needless_epoch()
-
-
 KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_sequence_after_a_move,
          librdkafka_forgets_a_new_topic, librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator,
          librdkafka_crash_without_a_leader, sarama_waits_for_a_silent_broker, kafkajs_waits_for_a_silent_broker,
          kafkajs_freezes_in_a_disconnect, new_disk_misses_moved_replicas, broker_skips_a_marker,
-         java_fences_a_healthy_broker, stall_under_the_last_release)
+         java_fences_a_healthy_broker)
 
 
 def recognize(finding, signs):
