@@ -8,7 +8,7 @@ import pytest
 from tests.compatibility.directories import MANY_SNAPSHOTS, STORED, run_until_snapshot, snapshots, state
 from tests.harness.processes import HAYWARD, ROOT, Hayward, JavaController
 
-# The stored formats (docs/reference/formats.md), each with the record types that its release did not know.
+# The stored formats (docs/internals/formats.md), each with the record types that its release did not know.
 FORMATS = {"format-1": {"UnregisterControllerRecord"}, "format-2": set(), "format-3": set(), "format-4": set(), "format-5": set(),
            "format-6": set()}
 pytestmark = [pytest.mark.quick, pytest.mark.parametrize("name", FORMATS)]

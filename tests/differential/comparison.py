@@ -25,7 +25,7 @@ INTENDED["more_acls_than_one_request_may_take", 3] = "a request with too many ch
 INTENDED.update({("finished_reassignments", step): "a response that is computed in parts has a topic once for each part" for step in (10, 11)})
 # The process of a Java controller ends if a response contains the error INVALID_REQUEST for a partition. So Hayward
 # returns this error for the whole request. CLUSTER_AUTHORIZATION_FAILED ends Java's controllers and brokers, so Hayward
-# returns another error instead (docs/reference/differences.md).
+# returns another error instead (docs/internals/differences.md).
 DENIED_REPLICA = "CLUSTER_AUTHORIZATION_FAILED ends a Java process that sent a Fetch or Vote request (P2)"
 INTENDED.update({("rights_of_a_connection", step): DENIED_REPLICA for step in (7, 8, 9, 12, 13, 14)})
 FATAL_TO_PEERS = "INVALID_REQUEST for a partition ends the Java process that sent the request"

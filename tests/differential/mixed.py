@@ -125,7 +125,7 @@ class Mixed:
         broker = broker or self.some_broker()
         previous = self.epochs.get(broker, -1) if self.rng.random() < 0.5 else -1
         # After a shutdown, only Hayward accepts a new process at once, and only Java accepts heartbeats of the old one
-        # (docs/reference/differences.md). So the script does neither.
+        # (docs/internals/differences.md). So the script does neither.
         if broker in self.stopped:
             return
         if not self.stale():
@@ -148,7 +148,7 @@ class Mixed:
         self.register(broker)
 
     def let_others_report(self, broker):
-        """Before a heartbeat during a controlled shutdown. Only Java forgets the offsets of other brokers (docs/reference/differences.md)."""
+        """Before a heartbeat during a controlled shutdown. Only Java forgets the offsets of other brokers (docs/internals/differences.md)."""
         if broker not in self.asked_to_stop:
             return
         self.follow()
@@ -195,7 +195,7 @@ class Mixed:
         entry = {"name": self.name(), "count": count, "assignments": [{"brokerIds": self.replicas()} for _ in range(added)]}
         self.follow()
         if self.partitions.get((entry["name"], 0), {}).get("moving"):
-            return  # only Java counts the replicas that a reassignment removes (docs/reference/differences.md)
+            return  # only Java counts the replicas that a reassignment removes (docs/internals/differences.md)
         self.side.rpc(f"add partitions {count}", 37, 3, {"topics": [entry], "timeoutMs": 60000, "validateOnly": False})
 
     def alter_partition(self):
@@ -221,7 +221,7 @@ class Mixed:
         resource = {"resourceType": kind, "resourceName": self.name() if name is None else name, "configs": list(configs.values())}
         validate_only = self.stale()
         if "min.insync.replicas" in configs:
-            # Only Java would clear the ELR of a partition without a leader (docs/reference/differences.md).
+            # Only Java would clear the ELR of a partition without a leader (docs/internals/differences.md).
             self.follow()
             validate_only |= any(not at["isr"] and resource["resourceName"] in ("", owner) for (owner, _), at in self.partitions.items())
         own_errors = [self.error_of_configs({**resource, "configs": [config]}, True) for config in configs.values() if len(configs) > 1]

@@ -87,7 +87,7 @@ class MixedEverything(MixedPartitions):
         self.update_feature("metadata.version", (6, 22, 29, 30, 31, 32, 33, 99))
 
     def elr(self):
-        """Only Hayward keeps the last in-sync replicas of a partition that has no leader at the switch (docs/reference/differences.md)."""
+        """Only Hayward keeps the last in-sync replicas of a partition that has no leader at the switch (docs/internals/differences.md)."""
         self.follow()
         self.update_feature(ELR, (0, 1, 1, 2), any(at["leader"] < 0 for at in self.partitions.values()))
 
@@ -114,7 +114,7 @@ class MixedEverything(MixedPartitions):
     # --- the controller's process
 
     def finish_waiting_changes(self):
-        """A new Hayward makes these changes at once, and Java only at its next scan or request (docs/reference/differences.md)."""
+        """A new Hayward makes these changes at once, and Java only at its next scan or request (docs/internals/differences.md)."""
         self.follow()
         for (name, index), at in sorted(self.partitions.items()):
             if at["leader"] < 0 and self.unfenced & set(at["replicas"]):

@@ -10,7 +10,7 @@ class MixedPartitions(Mixed):
 
     def config(self, of):
         # Never chooses min.insync.replicas. With this setting, a reassignment could end while the partition has an ELR.
-        # The records would then differ, because only Java keeps removed replicas in the ELR (docs/reference/differences.md).
+        # The records would then differ, because only Java keeps removed replicas in the ELR (docs/internals/differences.md).
         return super().config([entry for entry in of if entry[0] != "min.insync.replicas"])
 
     def some_partition(self):
@@ -32,7 +32,7 @@ class MixedPartitions(Mixed):
         name, index = self.some_partition()
         target = self.replicas()
         # Cancels a reassignment in progress, but never gives it a new target, because Hayward intentionally handles new targets
-        # differently from Java: docs/reference/differences.md.
+        # differently from Java: docs/internals/differences.md.
         if self.partitions.get((name, index), {}).get("moving") or self.rng.random() < 0.1:
             target = None
         reassign(self.side, {name: {index: target}}, allowReplicationFactorChange=self.rng.random() < 0.8)

@@ -1,4 +1,4 @@
-"""Which records are compared, and exactly how Hayward's differ on purpose (docs/reference/differences.md)."""
+"""Which records are compared, and exactly how Hayward's differ on purpose (docs/internals/differences.md)."""
 import difflib
 import fnmatch
 import json

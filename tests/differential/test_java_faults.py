@@ -1,4 +1,4 @@
-"""Requests that Java's controller answers wrongly or with the error -1, and Hayward properly (docs/reference/differences.md).
+"""Requests that Java's controller answers wrongly or with the error -1, and Hayward properly (docs/internals/differences.md).
 The random scripts must recognize the known faults, and no others."""
 import pytest
 

@@ -24,7 +24,7 @@ def labels_without_meaning():
     names = {*re.findall(r"\w+", " ".join(lists)), *re.findall(r'(\w+)(?:=~?|![=~])\\?"', queries), *re.findall(r'"(\w+)", "', queries),
              *re.findall(r"^label \w+ (\w+)$", (ROOT / "tests/compatibility/interface.txt").read_text(), re.M),
              "node", "type", "service", "container", "endpoint", "zone", "severity"}
-    # docs/operating/alerts.md names the exceptions.
+    # docs/reference/controller.md names the exceptions.
     names -= {"job", "instance", "pod", "cluster", "namespace", "env", "kafka_cluster", "strimzi_io_cluster", "ClusterId", "le"}
     return sorted(name for name in names if not name.startswith(("hayward_", "exported_", "__")))
 

@@ -1,4 +1,4 @@
-"""Real Kafka nodes with process.roles=broker,controller. Each starts with a command of docs/operating/combined-mode.md, with Hayward
+"""Real Kafka nodes with process.roles=broker,controller. Each starts with a command of docs/operating/migrate.md, with Hayward
 or with Java as its controller."""
 import contextlib
 import os

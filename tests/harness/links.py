@@ -17,9 +17,11 @@ NAMED_BY_RELEASES = (
     "docs/reference/security-details.md#fips-mode",
     *(f"docs/operating/{page}" for page in (
         "alerts.md", "migrate.md#the-log", "migrate.md#combined-nodes", "migrate.md#the-launcher", "recovery.md#combined-nodes",
-        "recovery.md#if-brokers-have-followed-the-wrong-controllers")))
+        "recovery.md#if-brokers-have-followed-the-wrong-controllers", "backups.md#only-a-backup-is-left",
+        "recovery.md#replace-a-brokers-metadata-log")))
 # These pages only lead from the paths above to the new ones.
-SIGNPOSTS = ("docs/migrate.md", "docs/operations.md", "docs/recovery.md", "docs/operating/jvm-options.md")
+SIGNPOSTS = ("docs/migrate.md", "docs/operations.md", "docs/recovery.md",
+             *(f"docs/operating/{page}.md" for page in ("backups", "jvm-options", "kubernetes", "troubleshooting")))
 
 CODE_BLOCK = re.compile(r"^ *```.*?^ *```", re.S | re.M)
 LINK = re.compile(r"""\]\(([^)\s]*)|^\[[^\]]+\]: +(\S+)|<(?:a|img) [^>]*(?:href|src)="([^"]*)""", re.M)

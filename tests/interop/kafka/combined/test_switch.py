@@ -1,4 +1,4 @@
-"""Combined nodes switch to Hayward and back by the steps of docs/operating/combined-mode.md, and Hayward's commands work on them."""
+"""Combined nodes switch to Hayward and back by the steps of docs/operating/migrate.md, and Hayward's commands work on them."""
 import functools
 import json
 import re
