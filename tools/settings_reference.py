@@ -110,7 +110,8 @@ OTHER_LIMITS = {
 USES = {
     "honoured": ("Obeyed", "These settings of Kafka take effect. The defaults are Hayward's."),
     "security": ("Obeyed by listeners with TLS or SASL",
-                 "They may have the prefix of a listener. A class that Hayward cannot replace stops the start ([more](../operating/security.md))."),
+                 "They may have the prefix of a listener. A class that Hayward cannot replace "
+                 "[stops the start](../operating/before-you-switch.md#java-plug-ins)."),
     "refused": ("Refused", "A value other than the default stops the start."),
     "unused": ("Ignored", "These settings have no effect in Hayward. The log names them at start.\n"
                "Those for metrics do apply to the JVM of a node [with JMX](../operating/monitoring.md#jmx)."),

@@ -17,7 +17,7 @@ from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
 
 CONTROLLER = "kafka.controller:type=KafkaController,name="
 RAFT = "kafka.server:type=raft-metrics"
-# What Java has and Hayward lacks, as patterns for the beginning of "MBEAN ATTRIBUTE". docs/operating/monitoring.md has the summary.
+# What Java has and Hayward lacks, as patterns for the beginning of "MBEAN ATTRIBUTE". docs/reference/launcher.md has the summary.
 ALWAYS_MISSING = [
     f"{CONTROLLER}(MigratingZkBrokerCount|ZkMigrationState) ",
     f"{RAFT} current-vote-directory-id",
