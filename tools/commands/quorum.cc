@@ -100,7 +100,9 @@ int replication(const QuorumOptions& options) {
 int may_stop_command(const QuorumOptions& options) {
   auto leader = find_leader(options.change.search);
   if (!leader) return report_error(exit_unavailable, leader.error().line);
-  const NodeId id{options.node};
+  // Kafka's tools list the broker of a combined node under its alias, but a stop takes the whole node away.
+  const ReplicaView* named = leader->view.find(NodeId{options.node});
+  const NodeId id = named != nullptr ? named->node() : NodeId{options.node};
   std::string cluster_id = leader->view.cluster_id;
   if (cluster_id.empty() && !options.cluster_id.empty())
     cluster_id = find_role(options.change.search, *leader, id).cluster_id;

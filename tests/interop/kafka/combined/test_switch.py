@@ -67,6 +67,7 @@ def test_the_commands_and_crash_detection_know_the_broker_of_a_node(cluster, tmp
     commands.run_until(0, f"observer {ALIAS + 1} (broker 1)", "status", "--controller", nodes.nodes[nodes.describe()["leader"]].controller_address)
     commands.run_until(0, "1 can be stopped", "quorum", "may-stop", 1, *at)
     commands.run_until(1, "alone-0", "quorum", "may-stop", 2, *at)
+    commands.run_until(1, "alone-0", "quorum", "may-stop", ALIAS + 2, *at)
     commands.run_until(0, "2 can be stopped", "quorum", "may-stop", 2, "--quorum-only", *at)
     commands.run_until(0, "alone", "history", "--command-config", nodes.nodes[1].config, *at)
     commands.run_until(0, "can run beside Kafka", "check", "-c", nodes.nodes[1].config)
