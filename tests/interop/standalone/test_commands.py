@@ -26,7 +26,7 @@ COMMANDS = {
     "quorum add": (("--id", 7, "--directory-id", OTHER_ID[:-1] + "Q", "--endpoint", "CONTROLLER://127.0.0.1:1"), 1, "7 does not fetch"),
     "quorum remove": ((3000,), 1, "it is the only voter"),
     "quorum transfer": ((3000,), 0, "3000 is the leader"),
-    "explain": (("unknown",), 2, "there is no topic or partition 'unknown'"),
+    "explain": (("unknown",), 2, 'there is no topic or partition "unknown" in the metadata from offset 0 to '),
     "history": (("--kind", "feature"), 0, "feature metadata.version: (none) -> 4."),
     "backup": (("backup",), 0, "The backup is complete"),
     "load": (("--phases", "register", "--brokers", 1, "--quiet"), 0, "register: 1 response in"),

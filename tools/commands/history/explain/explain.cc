@@ -65,9 +65,9 @@ class Inquiry {
       if (index_) metadata = replay(copy);
     }
     if (states_.empty()) {
-      const std::string subject = asked.empty() ? name_of(question_.broker) : "topic or partition '" + asked + "'";
-      throw recovery::Stop(exit_usage, fmt::format("there is no {}, and the history from offset {} on has none either",
-                                                   subject, answer_.history_start.value));
+      const std::string subject = asked.empty() ? name_of(question_.broker) : "topic or partition \"" + asked + '"';
+      throw recovery::Stop(exit_usage, fmt::format("there is no {} in the metadata from offset {} to {}", subject,
+                                                   answer_.history_start.value, copy.end.value));
     }
     const Image& image = metadata->image;
     if (asked.empty()) examine_broker(image);

@@ -47,7 +47,7 @@ struct Remedies {
   std::size_t lack_replicas = 0;  // partitions that need the broker even if all their other replicas are in sync
   std::string first_lacking;
 
-  std::string advice(NodeId broker) const {
+  std::string advice() const {
     const auto names = [](const std::set<NodeId>& ids) { return broker_names(std::vector(ids.begin(), ids.end())); };
     std::string text;
     if (!to_start.empty()) text = "start " + names(to_start) + ", and ";
@@ -57,12 +57,11 @@ struct Remedies {
       text += fmt::format("wait until {} {} in sync", who, waits_for_one ? "is" : "are");
     }
     if (lack_replicas == 0) return text;
-    const bool is_one = lack_replicas == 1;
-    return fmt::format("{}{} {} with `hayward replicas factor`, or run `hayward replicas drain {}`",
-                       text.empty() ? "" : text + ". Even then, ", enumeration({first_lacking}, lack_replicas),
-                       is_one ? "has no replica to spare, so give it more replicas"
-                              : "have no replica to spare, so give them more replicas",
-                       broker.value);
+    return fmt::format(
+        "{}{} {} no replica to spare, so accept the outage, or give {} more replicas than min.insync.replicas with "
+        "`hayward replicas factor TOPIC NUMBER`",
+        text.empty() ? "" : text + ". Even then, ", enumeration({first_lacking}, lack_replicas),
+        lack_replicas == 1 ? "has" : "have", lack_replicas == 1 ? "it" : "them");
   }
 };
 
@@ -109,7 +108,7 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
             fmt::format("{} of its {} would fall below min.insync.replicas, and {} would go offline: {}{}. {}", harmed,
                         counted(served, "partition"), offline, examples, harmed > most_examples ? ", and others" : "",
                         effect),
-            remedies.advice(id)};
+            remedies.advice()};
   }
   if (served == 0) return {true, "no partition that is online has it in its ISR", {}};
   return {true,
