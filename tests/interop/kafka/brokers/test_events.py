@@ -123,13 +123,13 @@ def test_may_stop_advises_more_replicas_only_where_no_start_helps(cluster):
     assert wire.error_after_throttle_time(wire.ask(controller.port, wire.frame(HEARTBEAT, wants_fence), 60)) == 0
     advises("start broker 3, and wait until it is in sync")
     create("two", [1, 2])
-    more = "more replicas than min.insync.replicas with `hayward replicas factor TOPIC NUMBER`"
+    more = "accept the outage, or raise the replication factor above min.insync.replicas with `hayward replicas factor TOPIC NUMBER`"
     advises("start broker 3, and wait until it is in sync. "
-            f"Even then, two-0 has no replica to spare, so accept the outage, or give it {more}")
+            f"Even then, two-0 has no replica to spare, so {more}")
     wait_until("broker 3 is back, but not in the ISR", lambda: brokers.beat(3))
     create("one", [1])
     advises("wait until broker 3 is in sync. "
-            f"Even then, two-0 and 1 other have no replica to spare, so accept the outage, or give them {more}")
+            f"Even then, two-0 and 1 other have no replica to spare, so {more}")
 
 
 def test_status_does_not_show_a_refusal_as_an_empty_cluster(cluster):

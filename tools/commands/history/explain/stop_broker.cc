@@ -58,10 +58,10 @@ struct Remedies {
     }
     if (lack_replicas == 0) return text;
     return fmt::format(
-        "{}{} {} no replica to spare, so accept the outage, or give {} more replicas than min.insync.replicas with "
-        "`hayward replicas factor TOPIC NUMBER`",
+        "{}{} {} no replica to spare, so accept the outage, or raise the replication factor above "
+        "min.insync.replicas with `hayward replicas factor TOPIC NUMBER`",
         text.empty() ? "" : text + ". Even then, ", enumeration({first_lacking}, lack_replicas),
-        lack_replicas == 1 ? "has" : "have", lack_replicas == 1 ? "it" : "them");
+        lack_replicas == 1 ? "has" : "have");
   }
 };
 
