@@ -210,4 +210,4 @@ def test_explain_tells_topics_from_partitions_and_leaves_no_files(node, tmp_path
     told = succeed("explain", "--broker", 1, "--from", node.copy, "--history", 1)
     assert told["omitted"] > 0 and [event["state"].split(",")[0] for event in told["history"]] == ["active"]
     for unknown in ("old-1", "other", "--broker=9"):
-        refuse(node.copy, "found nothing", "explain", unknown, "--from", node.copy, code=2)
+        refuse(node.copy, "in the metadata from offset 0 to", "explain", unknown, "--from", node.copy, code=2)
