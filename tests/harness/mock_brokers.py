@@ -15,7 +15,7 @@ METADATA, API_VERSIONS, DESCRIBE_CONFIGS, LOG_DIRS, ALTER_CONFIGS, REASSIGN, LIS
     3, 18, 32, 35, 44, 45, 46, 55, 60, 74)
 VERSIONS = {METADATA: 12, API_VERSIONS: 3, DESCRIBE_CONFIGS: 4, LOG_DIRS: 4, ALTER_CONFIGS: 1, REASSIGN: 0, LIST_MOVES: 0, QUORUM: 2,
             CLUSTER: 2, LIST_RESOURCES: 1}
-UNKNOWN_TOPIC, NOT_AUTHORIZED, TOPIC_RESOURCE = 3, 29, 2
+UNKNOWN_TOPIC, NOT_AUTHORIZED, TOPIC_RESOURCE, BROKER_RESOURCE = 3, 29, 2, 4
 DISK_BYTES = 10**12
 NO_THROTTLE, NO_ERROR = bytes(4), bytes(3)  # the error has a code, and no message
 
@@ -166,7 +166,8 @@ class MockBrokers:
     def describe_configs(self, r, request):
         def resource():
             kind, name, keys = r.take("b"), r.text(), [r.text() for _ in range(r.varint() - 1)]
-            configs = (text(key) + text(value) + b"\0\1\0\1\0\0" for key, value in self.configs.get((kind, name), {}).items()
+            source = 1 if kind == TOPIC_RESOURCE else 2 if name else 3  # for a topic, for one broker, or for all brokers
+            configs = (text(key) + text(value) + bytes([0, source, 0, 1, 0, 0]) for key, value in self.configs.get((kind, name), {}).items()
                        if key in keys or not keys)
             return NO_ERROR + bytes([kind]) + text(name) + structs(configs)
         return NO_THROTTLE + structs(r.array(resource))

@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from tests.harness.mock_brokers import DISK_BYTES, LIST_MOVES, LIST_RESOURCES, LOG_DIRS, METADATA, MockBrokers, Topic
+from tests.harness.mock_brokers import BROKER_RESOURCE, DISK_BYTES, LIST_MOVES, LIST_RESOURCES, LOG_DIRS, METADATA, MockBrokers, Topic
 from tests.harness.processes import LONG
 from tests.harness.replicas import Replicas
 
@@ -71,6 +71,36 @@ def test_moves_that_exceed_one_response_are_read_in_parts(tmp_path):
         refusal = command(brokers, tmp_path)("drain 1 --dry-run", 1)
     assert refusal.count("is being moved") + int(re.search(r"and (\d+) more", refusal)[1]) == TOPICS * PARTITIONS
     assert brokers.asked(LIST_MOVES, asks_for_all=True)[0].response_bytes > LARGEST_RESPONSE
+
+
+class SlowToUncordon(MockBrokers):
+    """A real broker responds to a change before it has applied it. Broker 2 still shows its cordon in `stale` further responses."""
+
+    def __init__(self, stale):
+        super().__init__([1, 2], {})
+        self.stale, self.configs[BROKER_RESOURCE, "2"] = stale, {"cordoned.log.dirs": "*"}
+
+    def describe_configs(self, r, request):
+        if request.broker != 2 or self.configs[BROKER_RESOURCE, "2"] or self.stale == 0:
+            return super().describe_configs(r, request)
+        self.stale -= 1
+        self.configs[BROKER_RESOURCE, "2"] = {"cordoned.log.dirs": "*"}
+        try:
+            return super().describe_configs(r, request)
+        finally:
+            self.configs[BROKER_RESOURCE, "2"] = {}
+
+
+def test_the_command_after_restore_does_not_find_the_old_cordon(tmp_path):
+    with SlowToUncordon(stale=3) as brokers:
+        assert command(brokers, tmp_path).json("restore 2")["plan"]["removed"] == ["cordoned.log.dirs"]
+        assert command(brokers, tmp_path).json("restore 2 --dry-run")["plan"]["removed"] == []
+
+
+@pytest.mark.long
+def test_a_broker_that_never_applies_a_change_does_not_stall_the_command(tmp_path):
+    with SlowToUncordon(stale=10**9) as brokers:
+        assert command(brokers, tmp_path).json("restore 2")["plan"]["removed"] == ["cordoned.log.dirs"]
 
 
 class Drain:
