@@ -111,7 +111,7 @@ std::vector<std::string> read_arguments(CLI::App& app, const std::vector<std::st
   hide_secrets_in_arguments(out);
   app.failure_message([command, out](const CLI::App* failed, const CLI::Error& error) {
     hide_refused_arguments(*command, out);
-    return without_secrets(usage_error_text(failed, error));
+    return usage_error_text(failed, error);
   });
   return out;
 }

@@ -9,6 +9,8 @@
 
 #include "tools/lib/base/columns.h"
 #include "tools/server/config/text.h"
+#include "tools/server/process/hidden_texts.h"
+#include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
 namespace {
@@ -129,7 +131,8 @@ std::string usage_error_text(const CLI::App* command, const CLI::Error& error) {
     command = command->get_subcommands().front();
     help += " " + command->get_name();
   }
-  return fmt::format("{}\n`{}` explains the arguments.\n", plain_usage_error(*command, error.what()), help);
+  return terminal::format("{}\n`{}` explains the arguments.\n",
+                          without_secrets(plain_usage_error(*command, error.what())), help);
 }
 
 void use_plain_help(CLI::App& app) { app.formatter(std::make_shared<PlainFormatter>()); }

@@ -61,6 +61,8 @@ def test_error_messages():
     assert_harmless(hayward(FORGED))
     assert_harmless(hayward("inspect", FORGED))
     assert_harmless(hayward("run", "-c", FORGED))
+    assert_harmless(hayward("version", FORGED))
+    assert_harmless(hayward("status", "--timeout-ms", FORGED))
 
 
 @pytest.mark.parametrize("form", ["text", "json"])
