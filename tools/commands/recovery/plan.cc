@@ -233,7 +233,10 @@ class Planner {
     std::vector<std::int32_t> voters;
     for (const auto& voter : plan_.voters)
       if (voter.id != node_.node_id && !has_copy(voter.id)) voters.push_back(voter.id.value);
-    if (!voters.empty())
+    if (voters.size() == 1)
+      plan_.warnings.push_back(
+          fmt::format("There is no copy from voter {}. It must never start on its old log.", voters.front()));
+    else if (!voters.empty())
       plan_.warnings.push_back(fmt::format(
           "There is no copy from the voters {}. They must never start on their old logs.", fmt::join(voters, ",")));
   }

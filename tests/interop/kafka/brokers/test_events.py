@@ -10,6 +10,7 @@ from tests.harness.http_quorum import Http
 from tests.harness.model_brokers import HEARTBEAT, ModelBrokers, registration
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until
 from tests.harness.recovery_guide import kill
+from tests.harness.replicas import Replicas
 from tests.harness.reports import PATIENT, eventually, hayward, logged, page
 from tests.harness.trio import BROKER
 
@@ -51,6 +52,12 @@ def test_a_day_with_two_brokers(cluster, jvm, tmp_path):
     may_stop(2, 0, "it is an observer", "--quorum-only")
     line = change("configs --alter --topic orders --delete-config min.insync.replicas", '"min.insync.replicas" of topic "orders" was deleted')
     assert line.endswith('; before: "2"')
+
+    change("topics --create --topic lonely --replica-assignment 1", "topic lonely ")
+    may_stop(1, 1, "with `hayward replicas factor TOPIC NUMBER`")
+    Replicas(jvm, first.bootstrap, tmp_path)("factor lonely 2")
+    may_stop(1, 0, "can be stopped now")
+    change("topics --delete --topic lonely", "topic lonely ", "deleted")
 
     change("topics --create --topic single --replica-assignment 1", "topic single ")
     may_stop(1, 1, "1 would go offline: single-0")

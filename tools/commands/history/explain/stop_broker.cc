@@ -105,9 +105,9 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
     if (offline > 0 && offline < harmed) effect += ", and all clients of an offline partition";
     for (const std::string& work : stopped_work) effect += work;
     return {false,
-            fmt::format("{} of its {} would fall below min.insync.replicas, and {} would go offline: {}{}. {}", harmed,
-                        counted(served, "partition"), offline, examples, harmed > most_examples ? ", and others" : "",
-                        effect),
+            fmt::format("{} of its {} would fall below min.insync.replicas, of which {} would go offline: {}{}. {}",
+                        harmed, counted(served, "partition"), offline, examples,
+                        harmed > most_examples ? ", and others" : "", effect),
             remedies.advice()};
   }
   if (served == 0) return {true, "no partition that is online has it in its ISR", {}};
