@@ -4,6 +4,7 @@ import re
 import struct
 import time
 
+from tests.harness.processes import wait_until
 from tests.interop.systems.drill import judge
 from tests.interop.systems.drill.judge import Finding
 
@@ -52,7 +53,10 @@ def compare_replicas(site, ends):
 
 
 def compare_metadata(site, committed):
-    """Each log is compared with the leader's. A log can begin with a snapshot, and a pure broker's can lag."""
+    """Each log is compared with the leader's. A log can begin with a snapshot, and a pure broker's can lag.
+    A majority commits a record, so the last voter may still be fetching it."""
+    wait_until(lambda: f"all voters have the offset {committed}: {site.quorum()}",
+               lambda: all(voter["log_end"] >= committed for voter in site.led_quorum()["voters"]), REPORT_S, 0.2)
     leader = site.leader()
     whole = batches_in(leader.metadata_log)
     for node in site.nodes:
