@@ -173,6 +173,11 @@ HANGS, REFUSED = "send_offsets_to_transaction ignores its timeout", "Error: OUT_
     ("stalled consumer", "librdkafka-2.1", "preferred_election", "", {7: [2, 2]}, False),  # as 0.3.0 moves a leader
     ("stalled consumer", "librdkafka-2.1", "preferred_election", "", {7: [1, 2]}, False),
     ("stalled consumer", "librdkafka-2.1", "upgrade", "", {7: [2, 2]}, False),
+    ("stalled consumer", "librdkafka-2.3", "drain", "", {7: [2]}, True),
+    ("stalled consumer", "librdkafka-2.3", "drain", "", {8: [2]}, False),
+    ("stalled consumer", "librdkafka-2.3", "drain", "", {7: [2, 2]}, False),
+    ("stalled consumer", "librdkafka-2.3", "preferred_election", "", {7: [2]}, False),
+    ("stalled consumer", "librdkafka-2.16", "drain", "", {7: [2]}, False),
     ("stalled consumer", "java-2.8", "restart", "", {7: [2, 1]}, False),
     ("skipped", "librdkafka-2.1", "restart", "", {7: [2, 1]}, False),
     ("stalled copy", "librdkafka-2.16", "kill_all", HANGS, {}, True),

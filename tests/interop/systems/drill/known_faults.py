@@ -99,6 +99,14 @@ def librdkafka_stall_after_two_leaders(finding, signs):
     return is_stalled and has_cause and not signs.has_needless_epoch()
 
 
+def librdkafka_follows_stale_metadata(finding, signs):
+    """While it validates an offset, it believes a broker that still names the old leader (librdkafka's issue 4687), and
+    can then fetch from that one forever. A drain changes the leaders often enough for that."""
+    have_moved = set(finding.places) <= {place for place, _ in signs.leader_changes}
+    is_stalled = finding.who == "librdkafka-2.3" and finding.kind == "stalled consumer"
+    return is_stalled and signs.event == "drain" and have_moved and not signs.has_needless_epoch()
+
+
 def librdkafka_lost_coordinator(finding, signs):
     """It waits forever for a coordinator that was missing in one Metadata response (librdkafka's issues 5456 and 5511)."""
     is_hanging = "send_offsets_to_transaction ignores its timeout" in signs.messages
@@ -162,10 +170,10 @@ def java_fences_a_healthy_broker(finding, signs):
 
 
 KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, librdkafka_sequence_after_a_move,
-         librdkafka_forgets_a_new_topic, librdkafka_stall_after_two_leaders, librdkafka_lost_coordinator,
-         librdkafka_crash_without_a_leader, sarama_waits_for_a_silent_broker, kafkajs_waits_for_a_silent_broker,
-         kafkajs_freezes_in_a_disconnect, new_disk_misses_moved_replicas, broker_skips_a_marker,
-         java_fences_a_healthy_broker)
+         librdkafka_forgets_a_new_topic, librdkafka_stall_after_two_leaders, librdkafka_follows_stale_metadata,
+         librdkafka_lost_coordinator, librdkafka_crash_without_a_leader, sarama_waits_for_a_silent_broker,
+         kafkajs_waits_for_a_silent_broker, kafkajs_freezes_in_a_disconnect, new_disk_misses_moved_replicas,
+         broker_skips_a_marker, java_fences_a_healthy_broker)
 
 
 def recognize(finding, signs):
