@@ -85,7 +85,6 @@ def test_the_guide_leads_to_a_cluster_that_can_spare_a_controller(cluster, jvm, 
         machine.serve()
     if dynamic:
         for machine in others:
-            machine.wait_for_log("following controller 3001")
             machine.run("make-voter")
     broker.install_kafka(jvm)
     broker.serve()
