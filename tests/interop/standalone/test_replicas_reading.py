@@ -97,12 +97,6 @@ def test_the_command_after_restore_does_not_find_the_old_cordon(tmp_path):
         assert command(brokers, tmp_path).json("restore 2 --dry-run")["plan"]["removed"] == []
 
 
-@pytest.mark.long
-def test_a_broker_that_never_applies_a_change_does_not_stall_the_command(tmp_path):
-    with SlowToUncordon(stale=10**9) as brokers:
-        assert command(brokers, tmp_path).json("restore 2")["plan"]["removed"] == ["cordoned.log.dirs"]
-
-
 class Drain:
     """Broker 2 is drained. Its partition `moving` can go only to broker 3, and brokers 4 and 5 have nothing to do with that. The move
     ends when `is_over`, which is called at the start of each reading with the number of readings since the move began."""

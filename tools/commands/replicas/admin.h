@@ -84,6 +84,10 @@ struct LogQuestion : PartitionRef {
 // unregistered 10 s.
 enum class Reading : std::uint8_t { quick, full };
 
+// A broker responds to a change of its own configs before it has applied it, so the next command could find the old
+// cordon. The commands wait for the broker, but only this long, because one that is stuck must still be drained.
+inline constexpr double longest_wait_for_cordon_s = 3;
+
 class Admin {
  public:
   virtual ~Admin() = default;

@@ -47,6 +47,19 @@ Leaderships wait_for_handover(Session& session, NodeId id, Leaderships left) {
   return left;
 }
 
+// Updates `broker` with what it reports afterwards.
+void remove_cordon(Session& session, Broker& broker) {
+  session.insist([&] { session.admin.change_broker(broker.id, {{Operation::remove, cordon}}); });
+  const double deadline = session.console.now_s() + longest_wait_for_cordon_s;
+  session.repeat([&] {
+    const bool is_last = session.console.now_s() >= deadline;
+    Cluster cluster;
+    session.insist([&] { cluster = session.admin.read(Reading::full); });
+    if (const Broker* now = cluster.find(broker.id)) broker = *now;
+    return is_last || (!broker.configs.contains(cordon) && !broker.is_cordoned());
+  });
+}
+
 }  // namespace
 
 void demote(Session& session, NodeId id) {
@@ -88,7 +101,7 @@ void demote(Session& session, NodeId id) {
 void restore(Session& session, NodeId id) {
   const Cluster cluster = session.first_reading(false);
   const Broker* known = cluster.find(id);
-  const Broker broker = known != nullptr ? *known : Broker{id};
+  Broker broker = known != nullptr ? *known : Broker{id};
   ConfigChanges marks;
   if (broker.draining) marks.push_back({Operation::remove, core::mark_name(core::drain_mark, id)});
   if (broker.demoted) marks.push_back({Operation::remove, core::mark_name(core::demote_mark, id)});
@@ -107,7 +120,7 @@ void restore(Session& session, NodeId id) {
     if (!session.may_change()) return;
     // The marks go first, because a running drain ends when its mark is gone, and would otherwise cordon again.
     if (!marks.empty()) session.insist([&] { session.admin.change_cluster(marks); });
-    if (has_cordon) session.insist([&] { session.admin.change_broker(id, {{Operation::remove, cordon}}); });
+    if (has_cordon) remove_cordon(session, broker);
   }
   const auto leaves = [id](const PartitionRef& move) { return contains(move.partition->removing, id); };
   if (const auto leaving = std::ranges::count_if(moving_partitions(cluster), leaves); leaving > 0) {
@@ -120,11 +133,14 @@ void restore(Session& session, NodeId id) {
         fmt::format("Broker {0} has no mark. Only a running broker can remove its cordon, so run this "
                     "command again if a broker with the id {0} starts.",
                     id.value));
-  } else if (!has_cordon && broker.is_cordoned()) {
+  } else if (!broker.configs.contains(cordon) && broker.is_cordoned()) {
     throw Stop(exit_failed,
                fmt::format("broker {} has no mark, but its settings file cordons it with {}", id.value, cordon));
   } else if (has_partial_cordon(broker)) {
     session.console.say(fmt::format("Broker {} has no mark. It keeps the {} of single directories.", id.value, cordon));
+  } else if (broker.configs.contains(cordon)) {
+    session.console.warn(
+        fmt::format("broker {} still shows the cordon that was removed, so its metadata may be behind", id.value));
   } else {
     session.console.say(fmt::format("Broker {} has no mark and no cordon.", id.value));
   }

@@ -83,9 +83,9 @@ bool Mover::step(const Cluster& cluster, Reading reading) {
   std::vector<Move> next = next_moves(cluster, plan, pace(), stalls_.partitions());
   const bool moves = !own.empty() || !next.empty();
   set_marks(cluster, own, next);
-  if (goes_on) set_cordons(cluster);
+  const bool cordons = goes_on && set_cordons(cluster);
   set_throttles(cluster, own, next);
-  if (!next.empty()) start(cluster, std::move(next));
+  if (!next.empty() && !session_.console.is_interrupted()) start(cluster, std::move(next));
   const bool elects = elect(plan);
   show_progress(plan);
   for (const std::string& line : stalls_.check(cluster, plan.under_way, rate_, session_.console.now_s()))
@@ -95,6 +95,7 @@ bool Mover::step(const Cluster& cluster, Reading reading) {
     blocked_since_.reset();
     return false;
   }
+  if (cordons && session_.console.now_s() < begun_s_ + longest_wait_for_cordon_s) return false;
   if (waits_for(plan) || waits_for_strangers(cluster)) return false;
   // The end needs a full reading that found no own entry, because an earlier run can have left one on any topic.
   if (reading != Reading::full || !entry_removals(cluster, {}).empty()) {
@@ -285,8 +286,9 @@ void Mover::set_marks(const Cluster& cluster, const std::vector<PartitionRef>& o
   if (moves) rate_to_set_.reset();
 }
 
-// Java's controller ignores the mark, but it obeys a cordon.
-void Mover::set_cordons(const Cluster& cluster) {
+// Java's controller ignores the mark, but it obeys a cordon. Returns whether it has set one.
+bool Mover::set_cordons(const Cluster& cluster) {
+  bool has_set = false;
   for (const NodeId id : drained_) {
     const Broker* broker = cluster.find(id);
     if (broker == nullptr || !broker->is_up() || !broker->can_cordon || refused_cordons_.contains(id)) continue;
@@ -304,11 +306,13 @@ void Mover::set_cordons(const Cluster& cluster) {
       session_.console.warn(fmt::format("something has removed the cordon of broker {}, so it is set again", id.value));
     try {
       session_.admin.change_broker(id, {{ConfigChange::Operation::set, cordon, "*"}});
+      has_set = true;
     } catch (const Stop& stop) {
       refused_cordons_.insert(id);
       session_.console.warn(fmt::format("broker {} cannot be cordoned: {}", id.value, stop.what()));
     }
   }
+  return has_set;
 }
 
 void Mover::set_throttles(const Cluster& cluster, const std::vector<PartitionRef>& own, const std::vector<Move>& next) {

@@ -96,7 +96,7 @@ class Mover {
   std::vector<PartitionRef> own_moves(const Cluster& cluster);
   bool cancel_harmful_moves(const Cluster& cluster, const std::vector<PartitionRef>& own);
   void set_marks(const Cluster& cluster, const std::vector<PartitionRef>& own, const std::vector<Move>& next);
-  void set_cordons(const Cluster& cluster);
+  bool set_cordons(const Cluster& cluster);
   void set_throttles(const Cluster& cluster, const std::vector<PartitionRef>& own, const std::vector<Move>& next);
   void start(const Cluster& cluster, std::vector<Move> next);
   bool elect(const Plan& plan);

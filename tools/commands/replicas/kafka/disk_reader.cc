@@ -98,6 +98,18 @@ bool continue_from(const std::vector<Directory>& earlier, BrokerReport& report) 
   return true;
 }
 
+Configs read_own_configs(Connection& connection, NodeId broker) {
+  const std::string id = std::to_string(broker.value);
+  const std::string_view names[] = {id}, keys[] = {follower_rate, leader_rate, cordon};
+  const auto result = describe_configs(connection, broker_resource, names, keys).results[0];
+  check(result.error_code, result.error_message, "DescribeConfigs on the cluster");
+  Configs configs;
+  for (const auto& config : result.configs) {
+    if (config.config_source == set_for_this_broker) configs.emplace(config.name, config.value.value_or(""));
+  }
+  return configs;
+}
+
 // FNV-1a. It includes the leader and the ISR, because a follower that was still empty may lead by now.
 std::uint64_t fingerprint_of(const Partition& partition) {
   std::uint64_t hash = 0xcbf29ce484222325;
@@ -112,18 +124,6 @@ std::uint64_t fingerprint_of(const Partition& partition) {
 }
 
 }  // namespace
-
-Configs read_own_configs(Connection& connection, NodeId broker) {
-  const std::string id = std::to_string(broker.value);
-  const std::string_view names[] = {id}, keys[] = {follower_rate, leader_rate, cordon};
-  const auto result = describe_configs(connection, broker_resource, names, keys).results[0];
-  check(result.error_code, result.error_message, "DescribeConfigs on the cluster");
-  Configs configs;
-  for (const auto& config : result.configs) {
-    if (config.config_source == set_for_this_broker) configs.emplace(config.name, config.value.value_or(""));
-  }
-  return configs;
-}
 
 struct DiskReader::Visit {
   Broker* broker = nullptr;

@@ -4,10 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <span>
-#include <thread>
 
 #include "engine/core/marks.h"
 #include "schemas/broker_messages/alter_replica_log_dirs_request.h"
@@ -26,7 +24,6 @@ namespace {
 // A controller refuses a request with more than 10,000 records.
 constexpr std::size_t changes_in_one_request = 2000;
 constexpr std::int8_t preferred_election = 0, unclean_election = 1;
-constexpr std::chrono::seconds longest_wait_for_broker{3};
 constexpr const char* alter_right = "Alter on the cluster";
 
 template <class T, class Send>
@@ -59,12 +56,6 @@ void alter_configs(Connection& broker, std::int8_t type, const std::vector<Topic
             type == topic_resource ? fmt::format("AlterConfigs on the topic {}", result.resource_name)
                                    : "AlterConfigs on the cluster");
     }
-  });
-}
-
-bool are_applied(const ConfigChanges& changes, const Configs& configs) {
-  return std::ranges::all_of(changes, [&](const ConfigChange& change) {
-    return configs.contains(change.key) != (change.operation == ConfigChange::Operation::remove);
   });
 }
 
@@ -132,15 +123,10 @@ void KafkaAdmin::change_cluster(const ConfigChanges& changes) {
   alter_configs(connections_.any(), broker_resource, {{"", changes}}, false);
 }
 
-// Only the broker itself accepts a config with its id. It responds before it has applied the change, so the next
-// command could still find the old cordon. The wait has a limit, because a broker that is stuck must still be drained.
+// Only the broker itself accepts a config with its id.
 void KafkaAdmin::change_broker(NodeId broker, const ConfigChanges& changes) {
   reader_.forget(broker);
-  Connection& connection = connections_.to(broker);
-  alter_configs(connection, broker_resource, {{std::to_string(broker.value), changes}}, false);
-  const auto deadline = std::chrono::steady_clock::now() + longest_wait_for_broker;
-  while (!are_applied(changes, read_own_configs(connection, broker)) && std::chrono::steady_clock::now() < deadline)
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  alter_configs(connections_.to(broker), broker_resource, {{std::to_string(broker.value), changes}}, false);
 }
 
 void KafkaAdmin::change_topics(const std::vector<TopicChange>& changes) {

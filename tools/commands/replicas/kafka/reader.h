@@ -64,9 +64,6 @@ class UnlistedBrokers {
   std::set<NodeId> without_listener_;
 };
 
-// The rates and the cordon that are set for this broker alone (disk_reader.cc).
-Configs read_own_configs(Connection& connection, NodeId broker);
-
 // Asks each broker about its directories, the sizes of its logs, and its own configs (disk_reader.cc).
 class DiskReader {
  public:

@@ -133,6 +133,13 @@ TEST_F(Moving, AfterCtrlCTheMovesUnderWayEndAndNoThrottleIsLeft) {
   expect_clean();
 }
 
+TEST_F(Moving, NoMoveStartsAfterCtrlCInTheSameRound) {
+  model.after_request = [this] { model.interrupted = model.broker(3).is_cordoned(); };
+  EXPECT_HAS(model.run(drain_3), "interrupted");
+  EXPECT_EQ(model.new_replicas, 0);
+  expect_clean();
+}
+
 TEST_F(Moving, TwoRunsWithTheSameGoalBothSucceed) {
   meanwhile([this] { EXPECT_EQ(model.run(drain_3), ""); });
   EXPECT_EQ(model.run(drain_3), "");
