@@ -164,6 +164,20 @@ def test_a_static_quorum_gets_new_ids_and_addresses(cluster, tmp_path):
         wait_until(f"all have {topic}", lambda: all(topic.encode() in log_bytes(voter.data) for voter in new), 120)
 
 
+def test_each_voter_without_a_copy_is_named(cluster):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, settings=QUIET)
+    first, second, third = quorum.nodes.values()
+    wait_until(quorum.logs, lambda: all(b"metadata.version" in log_bytes(voter.data) for voter in (first, second, third)))
+    kill(first, second, third)
+
+    def warning(*voters):
+        plan = succeed("recover", "-c", first.config, "--dry-run", "--accept-torn-end", "--from", *(voter.data for voter in voters))
+        return "".join(text for text in plan["warnings"] if "no copy" in text)
+    assert warning(first) == "There is no copy from the voters 3002,3003. They must never start on their old logs."
+    assert warning(first, second) == "There is no copy from voter 3003. It must never start on its old log."
+    assert warning(first, second, third) == ""
+
+
 def test_status_names_a_recovery_as_the_reason_for_the_leader(node):
     succeed(*node.recover)
     create(node.start().wait_ready(), "newer")
