@@ -1,6 +1,10 @@
 """An operator who comes from Java learns where the log is, and can rotate it as docs/operating/migrate.md says."""
+import fcntl
 import gzip
+import os
 import re
+import select
+import shutil
 import subprocess
 
 from tests.harness.processes import HAYWARD, ROOT
@@ -45,3 +49,28 @@ def test_logrotate_empties_the_file_of_kafkas_script(cluster, tmp_path):
     assert node.stop() == 0
     assert b"ready on" in gzip.decompress((logs / "kafkaServer.out.1.gz").read_bytes())
     assert "stopped" in node.log() and "ready on" not in node.log() and "\0" not in node.log()
+
+
+def command_of_a_refused_start(cluster):
+    node = cluster.hayward(start=False)
+    shutil.rmtree(node.data)
+    return node.command()
+
+
+def test_the_reason_of_a_refused_start_is_the_last_line(cluster):
+    """Another thread writes the lines before it."""
+    command = command_of_a_refused_start(cluster)
+    for _ in range(50):
+        done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
+        *before, last = done.stdout.splitlines()
+        assert done.returncode == 3 and before and last.startswith("hayward: "), done.stdout
+
+
+def test_a_blocked_log_does_not_hold_back_the_reason(cluster):
+    command, (reader, writer) = command_of_a_refused_start(cluster), os.pipe()
+    os.write(writer, bytes(fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 4096)))
+    with subprocess.Popen(command, stdout=writer, stderr=subprocess.PIPE, text=True) as process, open(reader, "rb") as log:
+        os.close(writer)
+        assert select.select([process.stderr], [], [], 60)[0] and process.stderr.readline().startswith("hayward: ")
+        assert b"Hayward" in log.read()
+    assert process.returncode == 3

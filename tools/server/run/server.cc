@@ -194,6 +194,12 @@ class Controller {
   }
 
  private:
+  // Operators look for the reason of an exit in the last line, so the error must not overtake the log's thread.
+  int report_error(const auto&... error) {
+    out_.flush();
+    return tools::report_error(error...);
+  }
+
   int read_directories() {
     const auto identity = read_identity(config_.log, config_.node.node_id);
     if (!identity) return report_error(exit_refused, identity.error());
