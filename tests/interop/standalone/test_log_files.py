@@ -3,7 +3,6 @@ import fcntl
 import gzip
 import os
 import re
-import select
 import shutil
 import subprocess
 
@@ -66,11 +65,16 @@ def test_the_reason_of_a_refused_start_is_the_last_line(cluster):
         assert done.returncode == 3 and before and last.startswith("hayward: "), done.stdout
 
 
-def test_a_blocked_log_does_not_hold_back_the_reason(cluster):
-    command, (reader, writer) = command_of_a_refused_start(cluster), os.pipe()
-    os.write(writer, bytes(fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 4096)))
-    with subprocess.Popen(command, stdout=writer, stderr=subprocess.PIPE, text=True) as process, open(reader, "rb") as log:
-        os.close(writer)
-        assert select.select([process.stderr], [], [], 60)[0] and process.stderr.readline().startswith("hayward: ")
-        assert b"Hayward" in log.read()
-    assert process.returncode == 3
+def test_a_blocked_log_holds_back_neither_the_reason_nor_the_exit(cluster):
+    reader, writer = os.pipe()
+    with open(reader, "rb"), open(writer, "wb") as log:
+        os.write(writer, bytes(fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 4096)))
+        done = subprocess.run(command_of_a_refused_start(cluster), stdout=log, stderr=subprocess.PIPE, text=True, timeout=120)
+    assert done.returncode == 3 and done.stderr.startswith("hayward: ")
+
+
+def test_a_limit_for_the_size_of_files_gives_a_reason(cluster):
+    """With epoll, the kernel sends SIGXFSZ to the thread that writes."""
+    node = cluster.hayward(start=False, settings={"hayward.io.backend": "epoll"})
+    done = subprocess.run(["prlimit", "--fsize=512", *node.command()], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
+    assert done.returncode == 1 and "File too large" in done.stdout.splitlines()[-1], done.stdout

@@ -181,10 +181,11 @@ void OperatorLog::event(const core::events::Line& event) {
 
 void OperatorLog::set_level(core::LogLevel level) { spdlog::set_level(same_level(level)); }
 
-void OperatorLog::flush() {
+bool OperatorLog::flush() {
   outputs_->queue->flush();  // The log's thread takes this request only after it has written the lines before it.
   for (int waited_ms = 0; waited_ms < 1000 && spdlog::thread_pool()->queue_size() > 0; ++waited_ms)
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  return spdlog::thread_pool()->queue_size() == 0;
 }
 
 std::vector<LogEvent> OperatorLog::last() const {

@@ -28,8 +28,8 @@ class OperatorLog {
   void event(const core::events::Line& event);
   // From now on, only lines of this level and above are written.
   void set_level(core::LogLevel level);
-  // Waits until the waiting lines are written, but for a second at most, because the output can be blocked.
-  void flush();
+  // Waits until the waiting lines are written. Returns false after a second, because the output can be blocked.
+  bool flush();
 
   // The lines that the status page shows (recent_events.h), the newest at the end.
   std::vector<LogEvent> last() const;

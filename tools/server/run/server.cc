@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -196,8 +197,11 @@ class Controller {
  private:
   // Operators look for the reason of an exit in the last line, so the error must not overtake the log's thread.
   int report_error(const auto&... error) {
-    out_.flush();
-    return tools::report_error(error...);
+    const bool is_written = out_.flush();
+    const int code = tools::report_error(error...);
+    // An orderly exit would wait for the blocked log, and keep the directory's lock.
+    if (!is_written) std::_Exit(code);
+    return code;
   }
 
   int read_directories() {

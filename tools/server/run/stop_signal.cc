@@ -20,6 +20,7 @@ void prepare_signals() {
   const sigset_t signals = stop_signals();
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGXFSZ, SIG_IGN);  // The write then fails, and the error names the file.
   // Operators send SIGHUP to reload a service or to rotate its log, and SIGQUIT to get the stacks of a JVM. Neither
   // should end a service. In a terminal, they keep their usual meaning.
   if (isatty(STDIN_FILENO) || isatty(STDOUT_FILENO) || isatty(STDERR_FILENO)) return;
