@@ -136,7 +136,8 @@ void restore(Session& session, NodeId id) {
   } else if (!broker.configs.contains(cordon) && broker.is_cordoned()) {
     throw Stop(exit_failed,
                fmt::format("broker {} has no mark, but its settings file cordons it with {}", id.value, cordon));
-  } else if (has_partial_cordon(broker)) {
+  } else if (has_partial_cordon(broker) ||
+             (!broker.configs.contains(cordon) && std::ranges::any_of(broker.directories, &Directory::cordoned))) {
     session.console.say(fmt::format("Broker {} has no mark. It keeps the {} of single directories.", id.value, cordon));
   } else if (broker.configs.contains(cordon)) {
     session.console.warn(

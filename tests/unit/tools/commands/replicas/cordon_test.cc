@@ -75,5 +75,13 @@ TEST(Cordons, RestoreFindsTheCordonOfTheSettingsFileBehindTheOneThatItRemoves) {
   EXPECT_PRED_FORMAT2(testing::IsSubstring, "its settings file cordons it", model.restore_3());
 }
 
+TEST(Cordons, RestoreNamesASingleDirectoryThatTheSettingsFileCordons) {
+  SlowBroker model;
+  model.broker(3).directories.push_back({.path = "/failing", .cordoned = true});
+  EXPECT_EQ(model.restore_3(), "");
+  EXPECT_TRUE(model.has_said("It keeps the cordoned.log.dirs of single directories."));
+  EXPECT_FALSE(model.has_said("no cordon"));
+}
+
 }  // namespace
 }  // namespace hayward::tools::replicas
