@@ -178,7 +178,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Cluster {{ $labels.hayward_cluster }}: The active controller cannot connect to {{ $value }} brokers, so their crash would cost a whole session. `hayward status` names them. Open their ports to it, or raise its limit for open files."
+          summary: "Cluster {{ $labels.hayward_cluster }}: The active controller has no direct connection to {{ $value }} brokers, so their crash would cost a whole session. `hayward status` names them, and the reason."
           runbook: docs/operating/alerts.md#brokersnotwatched
       - alert: BrokerStalled
         expr: max without (figure) (hayward:cluster:figure{figure="stalled_brokers"}) > 0

@@ -11,7 +11,8 @@ TEXT = r'"((?:[^"\\]|\\.)*)"'
 MEANINGS = {
     "hayward.broker.crash.detection":
         "Which [evidence of a crash](../operating/failures.md#choose-a-mode) fences a broker before its session times out. "
-        "`refused`: its kernel closes the controller's connection to it, and accepts no new one. `silent`: also a machine that does not "
+        "`refused`: its kernel closes the controller's connection to it, and accepts no new one, and no proxy is between. "
+        "`silent`: also a machine that does not "
         "answer. `observe`: only logs and counts what `silent` would do. `disconnected`: like `refused`, but closed connections are "
         "enough, too. `off`: none, and the controller never connects to a broker. A cluster-wide config overrides it at run time.",
     "hayward.http.events":

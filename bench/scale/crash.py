@@ -16,7 +16,7 @@ from typing import Any
 from bench.common import crowd, log_records, messages, servers, watch
 from bench.scale.lab import Lab
 from bench.scale import replication_floor
-from tests.harness import model_brokers, processes, wire
+from tests.harness import model_brokers, ports, processes, wire
 
 SURVIVORS, TOPIC_PARTITIONS = range(1, 6), 100
 LEADER_TAG = 1
@@ -26,12 +26,12 @@ class Broker:
     """Like a real broker, it has a port, a connection for heartbeats and one for fetches. It reads no responses."""
 
     def __init__(self, node: int, controller: int) -> None:
-        self.listener = socket.create_server(("127.0.0.1", processes.free_port()), backlog=1024)
+        self.listener = ports.listen(("127.0.0.1", processes.free_port()))
         self.node, self.controller, self.port, self.directory = node, controller, self.listener.getsockname()[1], os.urandom(16)
         epoch = self.register()
         self.heartbeat = model_brokers.heartbeat(node, epoch, epoch)
         processes.wait_until("the broker is unfenced", lambda: not messages.is_fenced(crowd.ask_all(controller, [self.heartbeat])[0]))
-        self.heartbeats, self.fetches = (socket.create_connection(("127.0.0.1", controller)) for _ in range(2))
+        self.heartbeats, self.fetches = socket.create_connection(("127.0.0.1", controller)), ports.connect_for_fetches(("127.0.0.1", controller))
         self.watch_connections: list[socket.socket] = []
         self.fetch(servers.describe(controller))
         self.has_ended = threading.Event()

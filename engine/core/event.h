@@ -24,6 +24,10 @@ namespace hayward::core {
 // Time has passed. The host sends a Tick when the timer of ArmTimer expires, or earlier.
 struct Tick {};
 
+// What the other end of a TCP connection has announced in the handshake. It tells the size of its receive buffer.
+using WindowScale = std::int8_t;
+inline constexpr WindowScale no_window_scale = -1;
+
 // The user that has authenticated on a connection.
 struct Client {
   std::string name;
@@ -45,6 +49,7 @@ struct Request {
   ClientAddress client_address;
   std::shared_ptr<const Client> client{};  // null: the client has not authenticated and is User:ANONYMOUS
   bool host_is_busy = false;               // this loop iteration has taken long: queue the request unless it is urgent
+  WindowScale window_scale = no_window_scale;
 };
 
 // The connection is closed. The controller must not send anything to it.
@@ -113,6 +118,7 @@ struct ConnectionNews {
   ConnectionId connection{};
   BrokerIncarnation broker{no_node, BrokerEpoch{-1}};  // only heartbeats tell the epoch
   ClientAddress address{};
+  WindowScale window_scale = no_window_scale;
 };
 
 // The state of the watch connection that a WatchBroker effect has asked for. The host sends this event when the state
@@ -133,6 +139,8 @@ struct WatchNews {
   MonoTime tried_at{};       // when the attempt that has failed began
   int failures = 0;          // of attempts since ended_at; 0: this event reports no attempt
   bool was_refused = false;  // that attempt got RST, and not just no answer
+
+  WindowScale window_scale = no_window_scale;  // of the connection that is open, or has ended
 };
 
 // A broker has answered a probe of ProbeBrokers. A probe that fails causes no event.
@@ -176,7 +184,7 @@ struct PeerReply {
   std::uint64_t token = 0;
   bool failed = false;
   bool refused = false;               // failed because the address refused the connection
-  bool ended = false;                 // refused, and the peer had closed the connection before it with FIN
+  bool ended = false;                 // failed, and the peer has closed the last working connection with FIN
   bool unresolved = false;            // failed because the look-up of the host name gave no address
   std::int16_t highest_version = -1;  // if the peer does not support `api_version`: its highest version
   Bytes body;                         // without the response header

@@ -44,6 +44,7 @@ void Connection::open(ring::Fd fd, std::string_view listener, const core::Client
   fd_ = fd;
   listener_ = listener;
   address_ = address;
+  window_scale_ = host_.port.peer_window_scale(fd_);
   encryption_ = std::move(protection.encryption);
   session_ = std::move(protection.session);
   if (!text.empty()) handle_received(text);
@@ -56,6 +57,7 @@ void Connection::adopt(driver::Handover&& handover) {
   fd_ = handover.fd;
   listener_ = handover.listener;
   address_ = handover.address;
+  window_scale_ = host_.port.peer_window_scale(fd_);
   if (handover.security != nullptr) {
     Protection& protection = static_cast<MovingProtection&>(*handover.security).protection;
     encryption_ = std::move(protection.encryption);

@@ -154,6 +154,7 @@ class Connection {
   ring::Fd fd_ = -1;
   std::string_view listener_;
   core::ClientAddress address_;
+  core::WindowScale window_scale_ = core::no_window_scale;
   Input input_;
   Output output_;
   bool responding_ = false;                 // output_ contains a response that is not completely sent

@@ -111,7 +111,8 @@ core::Request Connection::make_request(const RequestHeader& header, const Input:
           .arrival = frame.arrival,
           .listener = listener_,
           .client_address = address_,
-          .client = std::move(client)};
+          .client = std::move(client),
+          .window_scale = window_scale_};
 }
 
 void Connection::report_arrival(const Input::WaitingFrame& frame) {

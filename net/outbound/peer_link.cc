@@ -285,7 +285,7 @@ void PeerLink::fail(bool refused) {
     end_request({.peer = {},
                  .failed = true,
                  .refused = refused,
-                 .ended = refused && was_closed_by_peer_,
+                 .ended = was_closed_by_peer_,
                  .unresolved = unresolved,
                  .body = {}});
 }

@@ -8,6 +8,7 @@ import threading
 import time
 
 from tests.harness import wire
+from tests.harness.ports import KAFKAS_BUFFER
 from tests.harness.processes import free_port
 from tests.harness.quorum import Quorum
 
@@ -47,11 +48,12 @@ def sender(request):
 
 class RelayedQuorum(Quorum):
     """Nodes in `blocked` cannot connect. `sources` maps a node to the loopback address from which the controllers see
-    it come. Bytes are delayed by up to `jitter_s`. Call close() at the end."""
+    it come. For nodes in `transparent`, the relay opens each connection as Kafka does, so that it looks like NAT and not like a proxy.
+    Bytes are delayed by up to `jitter_s`. Call close() at the end."""
 
     def __init__(self, *arguments, **options):
         self.relays, self.relayed, self.blocked, self.sources = {}, {}, set(), {}
-        self.jitter_s = 0.0
+        self.transparent, self.jitter_s = set(), 0.0
         super().__init__(*arguments, **options)
 
     def address(self, node):
@@ -70,6 +72,8 @@ class RelayedQuorum(Quorum):
             if node not in self.blocked:
                 for each in (client, server):
                     each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                if node in self.transparent and b"raft-client" in request:
+                    server.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, KAFKAS_BUFFER)
                 server.bind((self.sources.get(node, "127.0.0.1"), 0))
                 server.connect(("127.0.0.1", port))
                 server.sendall(size + request)

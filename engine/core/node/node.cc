@@ -108,6 +108,9 @@ class EventHandler {
   }
   void operator()(const ObserverContacts& contacts) { note_observers(node_.raft, contacts); }
   void operator()(const PeerReply& reply) {
+    if (const auto* follower = node_.raft.quorum.as<raft::Follower>();
+        reply.ended && follower != nullptr && follower->leader == reply.peer)
+      node_.brokers.watch.note_end_of_leader(reply.peer, now_.mono);
     if (reply.peer == probe_peer) {
       voter_probe_answered(node_, reply, now_, out_);
     } else if (reply.api_key == messages::FetchSnapshotRequest::api_key) {

@@ -133,7 +133,9 @@ void add_crash_detection(const NodeState& node, Report& report) {
   report.observed_silent = brokers.observed.counts(CrashEvidence::Kind::silent);
   for (Report::Broker& broker : report.brokers) {
     if (broker.fenced) continue;
-    if (brokers.watch.state_of(broker.id) == WatchNews::State::open) ++report.watched_brokers;
+    const bool is_open = brokers.watch.state_of(broker.id) == WatchNews::State::open;
+    if (is_open) broker.missing_proof = brokers.watch.missing_proof(broker.id);
+    if (is_open && broker.missing_proof == MissingProof::none) ++report.watched_brokers;
     else if (node.active && brokers.watch.mode() != CrashDetection::off)
       broker.unwatched_at = tried_address(brokers.watch.wanted_watch(broker.id));
     if (broker.unwatched_at) ++report.unwatched_brokers;

@@ -41,6 +41,7 @@ struct Report {
     std::size_t copying = 0;  // replicas that are not in sync only because a move is still copying them
     // Set if the broker counts in unwatched_brokers: the address and ports that are tried, or "" if they are not known.
     std::optional<std::string> unwatched_at{};
+    MissingProof missing_proof = MissingProof::none;  // why it counts there, although its watch connection is open
   };
   // Only the leader knows the log end and the fetch times of a replica.
   struct Replica {
@@ -101,7 +102,7 @@ struct Report {
   std::uint64_t early_fences = 0;                   // on evidence of a crash
   std::uint64_t mistaken_fences = 0;                // early fences after which the same process came back
   ObservedCounts observed_closed, observed_silent;  // what the mode `observe` has found, for each kind of evidence
-  std::size_t watched_brokers = 0;                  // their watch connections are open
+  std::size_t watched_brokers = 0;                  // their watch connections are open, and proven
   std::size_t unwatched_brokers = 0;  // the other unfenced ones; only on an active controller that watches
   std::size_t stalled_brokers = 0;
   std::size_t topics = 0;

@@ -24,7 +24,8 @@ bool BrokerConnections::may_be_news(const Request& request) const {
 }
 
 std::optional<ConnectionNews> BrokerConnections::note(const Request& request) {
-  ConnectionNews news{.connection = request.connection, .address = request.client_address};
+  ConnectionNews news{
+      .connection = request.connection, .address = request.client_address, .window_scale = request.window_scale};
   if (request.api_key == messages::FetchRequest::api_key) {
     news.kind = ConnectionNews::Kind::fetches;
     news.broker.id = fetching_replica(request).value_or(no_node);

@@ -146,7 +146,10 @@ void WatchConnection::on_timer() {
     owner_.due(*this);
   } else if (step_ == Step::young) {
     step_ = Step::open;
-    news_ = {.broker = watch_.broker, .state = State::open, .port = watch_.ports[port_index_]};
+    news_ = {.broker = watch_.broker,
+             .state = State::open,
+             .port = watch_.ports[port_index_],
+             .window_scale = owner_.port.peer_window_scale(fd_)};
     owner_.tell(news_);
   } else if (step_ == Step::connecting && !cancel_.in_flight) {
     // The attempt can still succeed, because its answer may only be unread. A cancel can fail, so it is repeated.

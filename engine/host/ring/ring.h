@@ -59,6 +59,11 @@ class Port {
   // Lets the kernel send a keepalive after each second without input. One second after `tries` of them in a row have
   // got no answer, the connection ends with ETIMEDOUT.
   virtual void keep_alive(Fd, int tries) = 0;
+  // Sets SO_RCVBUF. Call it before connect(), because the size decides the window scale of the TCP handshake.
+  // Connections inherit it from their listener.
+  virtual void set_receive_buffer(Fd, int bytes) = 0;
+  // The window scale that the peer has announced in the TCP handshake, or -1 if there is none.
+  virtual std::int8_t peer_window_scale(Fd) = 0;
 
   // --- sockets. A socket can have one operation that receives and one that sends at a time. Both must have ended
   // before the socket is closed. Any completion of a multishot operation can be its last one (more == false), even

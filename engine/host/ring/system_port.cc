@@ -68,6 +68,16 @@ void SystemPort::keep_alive(Fd fd, int tries) {
   turn_on(fd, SOL_SOCKET, SO_KEEPALIVE);
 }
 
+void SystemPort::set_receive_buffer(Fd fd, int bytes) { setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes); }
+
+std::int8_t SystemPort::peer_window_scale(Fd fd) {
+  tcp_info info{};
+  socklen_t length = sizeof info;
+  if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &length) != 0 || (info.tcpi_options & TCPI_OPT_WSCALE) == 0)
+    return -1;
+  return static_cast<std::int8_t>(info.tcpi_snd_wscale);
+}
+
 std::int64_t SystemPort::now_ns() const {
   timespec now{};
   clock_gettime(CLOCK_MONOTONIC, &now);

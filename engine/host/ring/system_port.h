@@ -16,6 +16,8 @@ class SystemPort : public Port {
   int local_address(Fd, sockaddr_storage& out) override;
   int peer_address(Fd, sockaddr_storage& out) override;
   void keep_alive(Fd, int tries) override;
+  void set_receive_buffer(Fd, int bytes) override;
+  std::int8_t peer_window_scale(Fd) override;
 
   std::int64_t now_ns() const override;
   std::int64_t wall_ms() const override;

@@ -1,6 +1,7 @@
 """A proxy that ends and refuses connections for a moment can look like a crash of each broker behind it. Three voters with default
 settings, and six simulated brokers that keep their connections open, as real ones do."""
 import contextlib
+import json
 import re
 import socket
 import threading
@@ -11,7 +12,7 @@ import pytest
 from tests.harness import scrape, wire
 from tests.harness.commands import run
 from tests.harness.model_brokers import ModelBrokers, heartbeat, registration
-from tests.harness.ports import close_in_order
+from tests.harness.ports import KAFKAS_BUFFER, close_in_order, connect_for_fetches, listen
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until, write_properties
 from tests.harness.quorum import Quorum
 
@@ -19,11 +20,13 @@ BROKERS = (1, 2, 3, 4, 5, 6)
 
 
 class Brokers:
-    """Each broker has a port, and two connections to the leader: for heartbeats and for fetches."""
+    """Each broker has a port, and two connections to the leader: for heartbeats and for fetches. They look like Kafka's, unless the broker is in
+    `proxied_ports` or `proxied_fetches`."""
 
     def __init__(self, quorum):
         self.quorum, self.ports = quorum, {node: free_port() for node in BROKERS}
         self.listeners, self.connections = {}, {}
+        self.proxied_ports, self.proxied_fetches = (), ()
         self.lock, self.ended = threading.Lock(), threading.Event()
         self.model = ModelBrokers(quorum.addresses, BROKERS, CLUSTER_ID)
         for node in BROKERS:
@@ -34,12 +37,13 @@ class Brokers:
     def connect(self, told):
         """Opens all ports, and gives each broker new connections to this leader."""
         for node in set(BROKERS) - set(self.listeners):
-            self.listeners[node] = socket.create_server(("127.0.0.1", self.ports[node]), backlog=1024)
+            self.listeners[node] = listen(("127.0.0.1", self.ports[node]), None if node in self.proxied_ports else KAFKAS_BUFFER)
         address = ("127.0.0.1", self.quorum.ports[told["leader"]])
         with self.lock:
             self.fetches = {node: wire.fetch(node, told["epoch"], told["high_watermark"], 0) for node in BROKERS}
             for node in BROKERS:
-                heartbeats, fetches = socket.create_connection(address), socket.create_connection(address)
+                heartbeats = socket.create_connection(address)
+                fetches = connect_for_fetches(address, None if node in self.proxied_fetches else KAFKAS_BUFFER)
                 fetches.sendall(self.fetches[node])
                 heartbeats.sendall(self.heartbeat(node))
                 self.close_connections(node)
@@ -143,6 +147,42 @@ def test_a_proxy_that_ends_in_order_before_all_brokers_fences_none(quorum, broke
         assert metric(leader, "hayward_early_fences_total") == 0
         assert "was fenced" not in leader.log()
     quorum.repeat_after_election(blip)
+
+
+def test_proxies_that_end_in_order_before_some_brokers_fence_none_and_are_named(quorum, brokers):
+    """Broker 1 has a sidecar, and broker 2 a proxy before its port. Broker 3 really crashes."""
+    brokers.proxied_ports, brokers.proxied_fetches = (1, 2), (1,)
+
+    def restart(told):
+        leader = quorum.nodes[told["leader"]]
+        brokers.connect(told)
+        create_topic(leader, [(1, 6), (2, 6), (3, 6)])
+
+        def reasons():
+            shown = json.loads(run("status", "--controller", leader.bootstrap, "--json").stdout)
+            return {each["id"]: each["text"] for each in shown["crash_detection"]["unwatched"]}
+        wait_in_epoch(quorum, told, reasons, lambda: reasons() == {
+            1: "not watched: its connections come through a proxy, or its socket.receive.buffer.bytes is negative or very large",
+            2: f"not watched: a proxy seems to answer at 127.0.0.1:{brokers.ports[2]}"})
+        brokers.refuse(1, 2, 3, close=close_in_order)
+        wait_in_epoch(quorum, told, leader.log, lambda: suspects(leader, "(?:fencing|waiting for its lease)") == {1, 2, 3})
+        assert suspects(leader, "fencing it now") == {3}
+    quorum.repeat_after_election(restart)
+
+
+def test_standbys_learn_the_proof_but_a_closed_port_alone_is_no_crash_after_a_failover(quorum, brokers):
+    """The proxy before the port of broker 1 has Kafka's buffer. It restarts before that broker has found the new leader."""
+    def restart(told):
+        leader = watched_by(quorum, brokers, told)
+        standbys = [node for node in quorum.nodes.values() if node is not leader]
+        wait_in_epoch(quorum, told, "the standbys watch", lambda: {metric(node, "hayward_watched_brokers") for node in standbys} == {len(BROKERS)})
+        return leader
+    old = quorum.repeat_after_election(restart)
+    old.kill()
+    leader = quorum.leader()
+    brokers.refuse(1, close=close_in_order)
+    wait_until(quorum.logs, lambda: suspects(leader, "waiting"), 60)
+    assert suspects(leader, "waiting for its lease to end, because it had no connection to this controller") == {1}
 
 
 def test_of_several_crashed_brokers_only_those_with_a_living_replica_are_fenced_early(quorum, brokers):

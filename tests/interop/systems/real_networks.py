@@ -140,11 +140,13 @@ def test_three_killed_brokers_are_fenced_early(day):
 
 @pytest.mark.slow
 @drill
-def test_a_broker_that_is_killed_with_the_active_controller_is_fenced_early(day):
+def test_a_broker_that_is_killed_with_the_active_controller_is_left_to_its_lease(day):
+    """It is fenced early only if it happens to have an idle connection to the next leader."""
     day.leader.signal(signal.SIGKILL)
     day.kafka.kill(LONE_BROKER)
     day.leader.kill()
-    day.wait_fenced_early(LONE_BROKER)
+    day.wait_fenced(LONE_BROKER)
+    assert day.named("seems to have crashed.*; (?:fencing it now|waiting .* it had no connection)") == {LONE_BROKER}, day.logged()
 
 
 @pytest.mark.slow

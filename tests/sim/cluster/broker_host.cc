@@ -10,6 +10,7 @@ namespace {
 
 // Connections with this number or a higher one carry only old heartbeats that a model broker sends again.
 constexpr std::uint32_t first_of_duplicates = 1u << 31;
+constexpr int kafkas_buffer_bytes = 102'400;
 
 }  // namespace
 
@@ -49,8 +50,15 @@ void BrokerHost::set_front(Front front) {
   front_ = front;
   update_listener();
   if (front != Front::stopped_proxy || !runs()) return;
-  has_looked_dead_ = true;
-  connections_->change_server();
+  if (path_ == Path::direct) has_looked_dead_ = true;
+  if (path_ == Path::direct || path_ == Path::sidecar) connections_->change_server();
+}
+
+void BrokerHost::set_path(Path path) {
+  path_ = path;
+  listener_.reset();
+  update_listener();
+  if (runs()) connections_->change_server();
 }
 
 bool BrokerHost::has_always_looked_alive(const core::BrokerIncarnation& broker) const {
@@ -61,7 +69,9 @@ void BrokerHost::update_listener() {
   const bool accepts = front_ == Front::proxy || (front_ == Front::nothing && runs());
   if (!accepts) return listener_.reset();
   if (listener_) return;
-  listener_ = std::make_unique<BrokerPort>(clock_, network_, disk_, host_, broker_.port());
+  listener_ =
+      std::make_unique<BrokerPort>(clock_, network_, disk_, host_, broker_.port(),
+                                   path_ == Path::direct || path_ == Path::proxy_with_kafkas_buffer_before_port);
 }
 
 void BrokerHost::received(Connections::Number connection, Bytes frame) {
@@ -89,7 +99,9 @@ void BrokerHost::send(const OutFrame& frame) {
     const bool timed_out = before != frame.connection && connections_->close(number(frame.channel, before));
     if (timed_out && frame.channel == Channel::heartbeat) connections_->change_server();
   }
-  connections_->send(number(frame.channel, frame.connection), frame.bytes);
+  const bool has_kafkas_buffer = frame.channel == Channel::fetch && path_ != Path::sidecar;
+  connections_->send(number(frame.channel, frame.connection), frame.bytes, 0,
+                     has_kafkas_buffer ? kafkas_buffer_bytes : 0);
 }
 
 void BrokerHost::run() {
@@ -111,11 +123,13 @@ std::int64_t BrokerHost::next_due_ns() const {
   return std::max(std::min({port_->next_due_ns(), wake_ns, probed_ns}), clock_.now_ns());
 }
 
-BrokerPort::BrokerPort(SimClock& clock, SimNetwork& network, SimDisk& disk, Host host, std::uint16_t tcp_port)
+BrokerPort::BrokerPort(SimClock& clock, SimNetwork& network, SimDisk& disk, Host host, std::uint16_t tcp_port,
+                       bool has_kafkas_buffer)
     : port_(clock, disk, 1) {
   port_.attach(network, host, {.recv_buffers = 0, .recv_buffer_bytes = 0});
   const sockaddr_in at = SimNetwork::address(host, tcp_port);
   listener_ = port_.make_listener(reinterpret_cast<const sockaddr*>(&at), sizeof at, 100);
+  if (has_kafkas_buffer) port_.set_receive_buffer(listener_, kafkas_buffer_bytes);
   accept_.owner = this;
   accept_.handler = [](Operation& self, const Completion& completion) {
     auto& owner = *static_cast<BrokerPort*>(self.owner);

@@ -20,7 +20,8 @@ namespace hayward::sim {
 // an answer only while run() is called.
 class BrokerPort {
  public:
-  BrokerPort(SimClock& clock, SimNetwork& network, SimDisk& disk, Host host, std::uint16_t tcp_port);
+  BrokerPort(SimClock& clock, SimNetwork& network, SimDisk& disk, Host host, std::uint16_t tcp_port,
+             bool has_kafkas_buffer);
 
   void run();
   std::int64_t next_due_ns() const { return port_.next_due_ns(); }
@@ -64,9 +65,18 @@ class BrokerHost {
   Host host() const { return host_; }
 
   // What stands before the broker's port. A proxy always accepts, also for a dead broker. When it stops, it closes the
-  // broker's connections in both directions with FIN, and then refuses.
+  // connections that it carries with FIN, and then refuses.
   enum class Front : std::uint8_t { nothing, stopped_proxy, proxy };
   void set_front(Front front);
+  // Which connections a proxy in front carries, and how it opens them.
+  enum class Path : std::uint8_t {
+    direct,  // a proxy would carry all of them, and open each as Kafka does, so that nothing could tell it from Kafka
+    sidecar,
+    proxy_before_port,
+    proxy_with_kafkas_buffer_before_port,
+  };
+  // All connections of the broker are opened anew.
+  void set_path(Path path);
   // Whether this incarnation runs, and its port has never looked like that of a process that has ended.
   bool has_always_looked_alive(const core::BrokerIncarnation& broker) const;
 
@@ -92,6 +102,7 @@ class BrokerHost {
   std::unique_ptr<Connections> connections_;
   std::array<std::uint32_t, channel_count> newest_{};  // the newest connection of each channel
   Front front_ = Front::nothing;
+  Path path_ = Path::direct;
   std::unique_ptr<BrokerPort> listener_;  // null while the port refuses
   bool is_frozen_ = false;
   bool has_looked_dead_ = false;  // since the start of the process

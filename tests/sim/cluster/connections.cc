@@ -6,7 +6,7 @@
 
 namespace hayward::sim {
 
-void Connections::send(Number connection, Bytes frame, Host to) {
+void Connections::send(Number connection, Bytes frame, Host to, int receive_buffer_bytes) {
   forget_gone();
   std::unique_ptr<Wire>& wire = open_[connection];
   if (!wire) {
@@ -17,7 +17,8 @@ void Connections::send(Number connection, Bytes frame, Host to) {
                          [this, connection] {
                            close(connection);
                            events_.ended(connection);
-                         }});
+                         }},
+        receive_buffer_bytes);
   }
   wire->send(frame);
 }

@@ -26,7 +26,7 @@ class Connections {
   }
 
   // Opens the connection if it does not exist: to the host `to`, or to the current controller if `to` is 0.
-  void send(Number connection, Bytes frame, Host to = 0);
+  void send(Number connection, Bytes frame, Host to = 0, int receive_buffer_bytes = 0);
   // Returns whether the connection was open.
   bool close(Number connection);
   // Closes all connections and reports them as ended. New connections go to another controller.

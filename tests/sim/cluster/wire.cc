@@ -8,7 +8,7 @@
 
 namespace hayward::sim {
 
-Wire::Wire(SimPort& port, Host to, std::uint16_t tcp_port, Events events)
+Wire::Wire(SimPort& port, Host to, std::uint16_t tcp_port, Events events, int receive_buffer_bytes)
     : port_(port),
       events_(std::move(events)),
       fd_(port.make_socket(AF_INET)),
@@ -20,6 +20,7 @@ Wire::Wire(SimPort& port, Host to, std::uint16_t tcp_port, Events events)
   cancel_.handler =
       shutdown_.handler = [](Operation& op, const Completion&) { static_cast<Wire*>(op.owner)->finish(); };
   close_.handler = [](Operation& op, const Completion&) { static_cast<Wire*>(op.owner)->fd_ = -1; };
+  if (receive_buffer_bytes > 0) port_.set_receive_buffer(fd_, receive_buffer_bytes);
   port_.connect(connect_, fd_, reinterpret_cast<const sockaddr*>(&address_), sizeof address_);
 }
 

@@ -16,8 +16,8 @@ class Wire {
     std::function<void(Bytes frame)> received;
     std::function<void()> ended;  // the connection was refused, closed by the peer, or reset
   };
-  // Begins to connect.
-  Wire(SimPort& port, Host to, std::uint16_t tcp_port, Events events);
+  // Begins to connect. With the receive buffer 0, the system chooses its size.
+  Wire(SimPort& port, Host to, std::uint16_t tcp_port, Events events, int receive_buffer_bytes = 0);
   Wire(const Wire&) = delete;
   Wire& operator=(const Wire&) = delete;
 

@@ -200,6 +200,8 @@ SimNetwork::Connect SimNetwork::connect(const SocketPtr& socket, SocketName to) 
   server->name = to;
   server->peer_name = socket->name;
   server->user = listener.user;
+  server->peer_window_scale = socket->window_scale;
+  socket->peer_window_scale = listener.window_scale;
   server->peer = socket;
   socket->peer = server;
   socket->connected = server->connected = true;

@@ -58,6 +58,8 @@ struct SimSocket {
   bool reset_held = false;        // a reset waits because the direction is cut
   int keepalive_tries = 0;        // 0: no keepalives
   std::int64_t timeout_ns = never;  // from then on, reads return ETIMEDOUT, because the keepalives got no answer
+  std::int8_t window_scale = 7;     // as under Linux, unless the size of the receive buffer is set
+  std::int8_t peer_window_scale = -1;
   std::shared_ptr<SimSocket> peer;
   std::deque<Segment> inbound;
   std::size_t unread_bytes = 0;  // number of bytes in `inbound`

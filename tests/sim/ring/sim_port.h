@@ -71,6 +71,8 @@ class SimPort final : public ring::Port, private SocketUser {
   int local_address(Fd, sockaddr_storage& out) override;
   int peer_address(Fd, sockaddr_storage& out) override;
   void keep_alive(Fd, int tries) override;
+  void set_receive_buffer(Fd, int bytes) override;
+  std::int8_t peer_window_scale(Fd) override;
   void accept_multishot(Operation&, Fd listener) override;
   void connect(Operation&, Fd, const sockaddr* address, socklen_t length) override;
   void recv_multishot(Operation&, Fd) override;

@@ -1,5 +1,6 @@
 // SimPort: socket operations and their faults.
 #include <algorithm>
+#include <bit>
 #include <cerrno>
 #include <cstring>
 
@@ -73,6 +74,17 @@ int SimPort::peer_address(Fd fd, sockaddr_storage& out) {
 void SimPort::keep_alive(Fd fd, int tries) {
   const DescriptionPtr found = description_of(fd);
   if (found != nullptr && found->socket != nullptr) found->socket->keepalive_tries = tries;
+}
+
+void SimPort::set_receive_buffer(Fd fd, int bytes) {
+  const DescriptionPtr found = description_of(fd);
+  if (found != nullptr && found->socket != nullptr)
+    found->socket->window_scale = static_cast<std::int8_t>(std::bit_width(static_cast<unsigned>(bytes) >> 16));
+}
+
+std::int8_t SimPort::peer_window_scale(Fd fd) {
+  const DescriptionPtr found = description_of(fd);
+  return found != nullptr && found->socket != nullptr ? found->socket->peer_window_scale : std::int8_t{-1};
 }
 
 Fd SimPort::take_over(SimPort& from, Fd fd) {

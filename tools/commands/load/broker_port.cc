@@ -39,6 +39,7 @@ std::expected<std::uint16_t, std::string> BrokerPort::open(sockaddr_storage addr
   const ring::Fd listener = ring_.make_listener(reinterpret_cast<const sockaddr*>(&address), length, backlog);
   if (listener < 0) return std::unexpected(std::generic_category().message(-listener));
   listener_ = listener;
+  ring_.set_receive_buffer(listener_, kafka_receive_buffer_bytes);
   closing_ = false;
   first_connection_ns_.reset();
   ring_.accept_multishot(accept_, listener_);

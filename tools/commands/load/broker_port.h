@@ -13,6 +13,9 @@
 
 namespace hayward::tools {
 
+// Kafka's socket.receive.buffer.bytes. The controller takes a port and fetches without it for those of a proxy.
+inline constexpr int kafka_receive_buffer_bytes = 102'400;
+
 class BrokerPort {
  public:
   explicit BrokerPort(ring::Port& ring);

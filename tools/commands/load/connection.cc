@@ -73,6 +73,7 @@ void LoadConnection::dial() {
     if (user_ != nullptr) user_->on_lost(*this, error);
     return;
   }
+  if (receive_buffer_bytes_ > 0) port_.set_receive_buffer(fd_, receive_buffer_bytes_);
   port_.connect(connect_, fd_, reinterpret_cast<const sockaddr*>(&target_.address), target_.length);
 }
 

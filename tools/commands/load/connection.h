@@ -85,6 +85,8 @@ class LoadConnection final : private BulkBuffers::Borrower {
   std::size_t slot() const { return slot_; }
   // Sets the object that gets the events of this connection from now on. nullptr: no object gets them.
   void use(ConnectionUser* user) { user_ = user; }
+  // Call this before open().
+  void set_receive_buffer(int bytes) { receive_buffer_bytes_ = bytes; }
   // Connects. Does nothing if it is connected or connecting.
   void open();
   // Closes the connection until open() is called again. Its ConnectionUser gets no more events.
@@ -130,6 +132,7 @@ class LoadConnection final : private BulkBuffers::Borrower {
   std::size_t slot_;
   const LoadTarget target_;
   ConnectionUser* user_ = nullptr;
+  int receive_buffer_bytes_ = 0;  // 0: the system chooses
   State state_ = State::closed;
   bool busy_ = false;
   bool aside_ = false;  // the request in progress is from send_aside()

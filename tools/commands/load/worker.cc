@@ -173,6 +173,7 @@ void LoadWorker::connect_observers() {
     // A fetch with the id of a controller would be refused, or would count as the progress of that voter.
     if (std::ranges::count(options_.controller_ids, brokers_[i].id.value) > 0) continue;
     add_connections(observer_connections_, observers_.size() + 1, &bulk_buffers_);
+    if (options_.crash && i >= survivors) observer_connections_.back()->set_receive_buffer(kafka_receive_buffer_bytes);
     observers_.push_back(std::make_unique<Observer>(port_, *observer_connections_.back(), brokers_[i].id,
                                                     FetchSettings{options_.cluster_id, options_.fetch_version}, nullptr,
                                                     &fetch_queue_));

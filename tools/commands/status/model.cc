@@ -116,7 +116,9 @@ Model model_of(const Report& answer) {
   report.crash_detection = values.crash_detection;
   for (const auto& unwatched : values.unwatched_brokers) {
     const auto row = std::ranges::lower_bound(report.brokers, unwatched.id, {}, &core::Report::Broker::id);
-    if (row != report.brokers.end() && row->id == unwatched.id) row->unwatched_at = unwatched.tried_address;
+    if (row == report.brokers.end() || row->id != unwatched.id) continue;
+    row->unwatched_at = unwatched.tried_address;
+    row->missing_proof = static_cast<core::MissingProof>(unwatched.missing_proof);
   }
   add_partitions(values, report);
   if (!report.knows_metadata()) report.min_isr = {-1, -1, -1};

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <ctime>
+#include <map>
 
 #include "engine/base/counted.h"
 #include "engine/core/broker_alias.h"
@@ -170,19 +171,23 @@ std::string crash_lines(const core::Report& report) {
   const std::string& mode = report.crash_detection;
   const std::string state = mode == "refused" ? "on" : mode == "off" ? "off" : "in mode " + mode;
   std::string text = terminal::format("crashes:   fast detection is {}\n", state);
-  for (const bool was_tried : {true, false}) {
+  struct Unwatched {
     std::vector<NodeId> ids;
     std::vector<std::string> addresses;
-    for (const core::Report::Broker& broker : report.brokers) {
-      if (!broker.unwatched_at || broker.unwatched_at->empty() == was_tried) continue;
-      ids.push_back(broker.id);
-      addresses.push_back(*broker.unwatched_at);
-    }
-    if (ids.empty()) continue;
+  };
+  std::map<std::pair<core::MissingProof, bool>, Unwatched> by_reason;
+  for (const core::Report::Broker& broker : report.brokers) {
+    if (!broker.unwatched_at) continue;
+    Unwatched& group = by_reason[{broker.missing_proof, broker.unwatched_at->empty()}];
+    group.ids.push_back(broker.id);
+    group.addresses.push_back(*broker.unwatched_at);
+  }
+  for (auto& [reason, group] : by_reason) {
+    auto& [ids, addresses] = group;
     if (std::ranges::count(addresses, addresses[0]) == std::ssize(addresses)) addresses.resize(1);
-    text += list_lines(terminal::format("           {} {} {}", broker_names(ids, ids.size()),
-                                        ids.size() == 1 ? "is" : "are",
-                                        unwatched_text(ids.size(), fmt::to_string(fmt::join(addresses, ", ")))));
+    text += list_lines(
+        terminal::format("           {} {} {}", broker_names(ids, ids.size()), ids.size() == 1 ? "is" : "are",
+                         unwatched_text(ids.size(), fmt::to_string(fmt::join(addresses, ", ")), reason.first)));
   }
   return text;
 }

@@ -155,8 +155,13 @@ std::string_view state_text(const core::Report::Broker& broker, std::int64_t ses
                                                             : broker_state_text(broker.fenced, broker.shutting_down);
 }
 
-std::string unwatched_text(std::size_t brokers, std::string_view tried) {
+std::string unwatched_text(std::size_t brokers, std::string_view tried, core::MissingProof missing) {
   const char* its = brokers == 1 ? "its" : "their";
+  if (missing == core::MissingProof::of_connections)
+    return fmt::format(
+        "not watched: {} connections come through a proxy, or {} socket.receive.buffer.bytes is negative or very large",
+        its, its);
+  if (missing == core::MissingProof::of_port) return fmt::format("not watched: a proxy seems to answer at {}", tried);
   return tried.empty() ? fmt::format("not watched: {} address is not known yet", its)
                        : fmt::format("not watched: no connection to a port of {} own at {}", its, tried);
 }
@@ -170,7 +175,7 @@ void add_crash_detection(Json& json, const core::Report& report) {
   for (const core::Report::Broker& broker : report.brokers) {
     if (!broker.unwatched_at) continue;
     json.begin_object().key("id").value(broker.id.value).key("tried").value(or_null(*broker.unwatched_at));
-    json.key("text").value(unwatched_text(1, *broker.unwatched_at)).end_object();
+    json.key("text").value(unwatched_text(1, *broker.unwatched_at, broker.missing_proof)).end_object();
   }
   json.end_array().end_object();
 }

@@ -35,7 +35,7 @@ std::string_view role_text(const core::Report& report);
 std::string_view state_text(const core::Report::Broker& broker, std::int64_t session_ms);
 
 // Says why so many brokers are not watched. `tried` lists their addresses, or is empty if these are not known.
-std::string unwatched_text(std::size_t brokers, std::string_view tried);
+std::string unwatched_text(std::size_t brokers, std::string_view tried, core::MissingProof missing);
 // Adds the object "crash_detection".
 void add_crash_detection(Json& json, const core::Report& report);
 

@@ -17,6 +17,10 @@ using State = WatchNews::State;
 constexpr std::int64_t settle_ns = ms_to_ns(50);
 // A living broker fetches twice a second.
 constexpr std::int64_t without_requests_ns = ms_to_ns(1000);
+// The connections of one process end together, but a FIN can be late.
+constexpr std::int64_t ending_together_ns = ms_to_ns(500);
+// The voter of a combined node ends first, because the kernel frees a JVM's memory before it closes its connections.
+constexpr std::int64_t ending_with_leader_ns = ms_to_ns(5000);
 constexpr std::size_t max_links = 8;
 constexpr int failures_without_contact = 3;
 
@@ -45,6 +49,21 @@ const BrokerWatch::Link* BrokerWatch::Known::last(Kind kind) const {
   return found == links.rend() ? nullptr : &*found;
 }
 
+// The voter of a combined node fetches from the broker's address too, with the scale of the heartbeats. So any
+// connection for fetches can be the proof, and not only the newest.
+void BrokerWatch::Known::compare_scales() {
+  for (Link& heartbeats : links) {
+    if (heartbeats.opened.kind != Kind::heartbeats) continue;
+    heartbeats.proven_scale = no_window_scale;
+    for (const Link& link : links) {
+      const ConnectionNews& other = link.opened;
+      if (other.kind == Kind::fetches && other.address == heartbeats.opened.address &&
+          other.window_scale < heartbeats.opened.window_scale)
+        heartbeats.proven_scale = other.window_scale;
+    }
+  }
+}
+
 const BrokerWatch::Known* BrokerWatch::find(NodeId id) const {
   const auto found = brokers_.find(id);
   return found == brokers_.end() ? nullptr : &found->second;
@@ -69,12 +88,13 @@ void BrokerWatch::follow(NodeId id, Effects& out) {
       known.last(Kind::fetches) != nullptr) {
     known.address_epoch = broker->epoch;
     known.address = heartbeats->opened.address;
+    known.proven_scale = heartbeats->proven_scale;
   }
   const bool is_wanted = broker != nullptr && !broker->fenced && mode_ != CrashDetection::off;
   std::optional<WatchBroker> watch;
   if (is_wanted && known.address_epoch == broker->epoch)
     watch = WatchBroker{{id, broker->epoch}, known.address, ports_of(*broker), counts_silence()};
-  if (!is_wanted || watch) without_address_.erase(id);
+  if (!is_wanted || (watch && known.proven_scale != no_window_scale)) without_address_.erase(id);
   else if (without_address_.insert(id).second) ++addresses_missed_;
   if (watch != known.watch) {
     out.push_back(watch.value_or(WatchBroker{.broker = {id, BrokerEpoch{-1}}}));
@@ -86,13 +106,19 @@ void BrokerWatch::follow(NodeId id, Effects& out) {
   if (broker == nullptr && known.links.empty()) brokers_.erase(id);
 }
 
-void BrokerWatch::learn_address(BrokerIncarnation broker, const ClientAddress& address, Effects& out) {
+void BrokerWatch::learn_address(BrokerIncarnation broker, const ClientAddress& address, WindowScale proven_scale,
+                                Effects& out) {
   const BrokerRegistration* registration = cluster_.broker(broker.id);
   if (registration == nullptr || registration->epoch != broker.epoch) return;
   Known& known = brokers_[broker.id];
   known.address_epoch = broker.epoch;
   known.address = address;
+  known.proven_scale = proven_scale;
   follow(broker.id, out);
+}
+
+void BrokerWatch::note_end_of_leader(NodeId leader, MonoTime now) {
+  if (const auto found = brokers_.find(leader); found != brokers_.end()) found->second.leader_ended_at = now;
 }
 
 void BrokerWatch::activate() {
@@ -112,12 +138,14 @@ void BrokerWatch::note(const ConnectionNews& news, MonoTime now, Effects& out) {
 }
 
 void BrokerWatch::open(Known& known, const ConnectionNews& news, MonoTime now) {
+  if (!known.is_connected()) known.connected_at = now;
   forget(known, news.connection);
   for (Link& link : known.links) link.is_newest = link.is_newest && link.opened.kind != news.kind;
   // At most two links are the newest of their kind.
   if (known.links.size() == max_links)
     forget(known, std::ranges::find(known.links, false, &Link::is_newest)->opened.connection);
   known.links.push_back({news, now});
+  known.compare_scales();  // not when a link closes, because the proof must outlast the broker
   if (news.kind == Kind::heartbeats) ++heartbeat_connections_;
   known.is_settled = false;
   absent_.erase(news.broker.id);
@@ -175,6 +203,12 @@ WatchNews::State BrokerWatch::state_of(NodeId id) const {
   return watched_endpoints_.at({known->watch->address, known->news.port}) > 1 ? State::none : known->news.state;
 }
 
+MissingProof BrokerWatch::missing_proof(NodeId id) const {
+  const Known& known = brokers_.at(id);
+  if (known.proven_scale == no_window_scale) return MissingProof::of_connections;
+  return known.news.window_scale == known.proven_scale ? MissingProof::none : MissingProof::of_port;
+}
+
 bool BrokerWatch::has_address(BrokerIncarnation broker) const {
   const Known* known = find(broker.id);
   return known != nullptr && known->address_epoch == broker.epoch;
@@ -193,6 +227,17 @@ bool BrokerWatch::was_spared(NodeId id, const CrashEvidence& evidence) const {
 
 // --- evidence
 
+// A proxy before the port alone may have Kafka's buffer size, and so its scale. But it cannot end the broker's own
+// connections. If the broker has none to this controller, only the end of its node's voter can take their place.
+std::string_view BrokerWatch::doubt_about_end(NodeId id) const {
+  if (missing_proof(id) != MissingProof::none) return "its connections may end in a proxy";
+  const Known& known = brokers_.at(id);
+  const MonoTime ended_at = known.news.ended_at;
+  if (known.connected_at <= ended_at && known.gone_at >= ended_at + -ending_together_ns) return "";
+  if (known.leader_ended_at >= ended_at + -ending_with_leader_ns) return "";
+  return "it had no connection to this controller, so a proxy may have closed the port";
+}
+
 std::optional<CrashEvidence> BrokerWatch::evidence_of_watch(NodeId id, bool is_awaited, MonoTime now) const {
   const Known* known = find(id);
   if (known == nullptr || !known->watch) return std::nullopt;
@@ -207,7 +252,8 @@ std::optional<CrashEvidence> BrokerWatch::evidence_of_watch(NodeId id, bool is_a
       .tried_at = news.tried_at,
       .quiet_from = is_silent ? now + -without_requests_ns : std::max(news.ended_at, known->gone_at),
       .address = known->watch->address,
-      .port = news.port};
+      .port = news.port,
+      .doubt = is_silent ? "" : doubt_about_end(id)};
   return still_holds(evidence) ? std::optional(evidence) : std::nullopt;
 }
 

@@ -7,6 +7,12 @@
 //
 // The watch connection goes to the address from which the heartbeats come, with a port of the registration. This needs
 // no DNS, and a registration cannot send the controller to a third host.
+//
+// A proxy that restarts also closes with FIN and refuses, so the voter needs proof that the connections end in the
+// broker's own process. The TCP handshakes have it. Kafka sets the size of the receive buffer on its listeners and on
+// its connection for fetches, but not on the one for heartbeats, whereas a proxy opens all its connections alike. The
+// size shows in the window scale. So the proof is that the scale of the fetches is below that of the heartbeats, and
+// that the watch connection has the scale of the fetches.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +20,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -25,6 +32,13 @@ namespace hayward::core {
 
 class Cluster;
 class Effects;  // engine/core/effect.h
+
+// Why the end of a watch connection would prove nothing about the broker. HaywardStatusResponse has these numbers.
+enum class MissingProof : std::int8_t {
+  none = 0,
+  of_connections = 1,  // the broker's heartbeats and fetches may come through a proxy
+  of_port = 2,         // they do not, but the watch connection may end in one
+};
 
 struct CrashEvidence {
   enum class Kind : std::uint8_t {
@@ -39,6 +53,7 @@ struct CrashEvidence {
   MonoTime quiet_from;  // a later request of the suspect disproves the evidence
   ClientAddress address{};
   std::uint16_t port = 0;
+  std::string_view doubt{};  // why a proxy could have caused this evidence; empty if none could
 };
 
 class BrokerWatch {
@@ -55,8 +70,10 @@ class BrokerWatch {
   void note(const ConnectionNews& news, MonoTime now, Effects& out);
   // Returns false if the news is about a watch connection that is no longer wanted.
   bool note(const WatchNews& news, MonoTime now);
-  // A standby sees no heartbeats, so it learns the addresses from the leader.
-  void learn_address(BrokerIncarnation broker, const ClientAddress& address, Effects& out);
+  // A standby sees no heartbeats, so it learns the addresses and the proven scales from the leader.
+  void learn_address(BrokerIncarnation broker, const ClientAddress& address, WindowScale proven_scale, Effects& out);
+  // The leader has closed a connection of this standby with FIN. On a combined node, its broker ends with it.
+  void note_end_of_leader(NodeId leader, MonoTime now);
   // Brokers that have left a standby are not absent.
   void activate();
 
@@ -75,6 +92,8 @@ class BrokerWatch {
   // Whether the trouble that has caused this evidence against another broker has spared this one.
   bool was_spared(NodeId id, const CrashEvidence& evidence) const;
   WatchNews::State state_of(NodeId id) const;
+  // Only call this if the broker has had a watch connection.
+  MissingProof missing_proof(NodeId id) const;
   // The port of the broker's last watch connection, or 0 if it has had none.
   std::uint16_t watched_port(NodeId id) const {
     return state_of(id) == WatchNews::State::none ? 0 : brokers_.at(id).news.port;
@@ -88,10 +107,10 @@ class BrokerWatch {
   template <class Visit>
   void for_each_address(Visit visit) const {
     for (const auto& [id, known] : brokers_) {
-      if (known.watch) visit(known.watch->broker, known.watch->address);
+      if (known.watch) visit(known.watch->broker, known.watch->address, known.proven_scale);
     }
   }
-  // Counts the unfenced brokers that have been found without an address since the start.
+  // Counts the unfenced brokers that have been found without an address or a proven scale since the start.
   std::uint64_t addresses_missed() const { return addresses_missed_; }
   bool misses_addresses() const { return !without_address_.empty(); }
   bool has_watch_connections() const { return !watched_endpoints_.empty(); }
@@ -105,12 +124,16 @@ class BrokerWatch {
     ConnectionNews opened;
     MonoTime since;
     bool is_newest = true;
+    WindowScale proven_scale = no_window_scale;  // only for heartbeats: that of the fetches, if it is a proof
   };
   struct Known {
     std::vector<Link> links;        // the oldest is first
+    MonoTime connected_at{};        // since when it has, or had, one of the newest links without a break
     MonoTime gone_at{INT64_MIN};    // when the last of the newest links was closed
-    BrokerEpoch address_epoch{-1};  // `address` belongs to this incarnation
+    BrokerEpoch address_epoch{-1};  // `address` and `proven_scale` belong to this incarnation
     ClientAddress address{};
+    WindowScale proven_scale = no_window_scale;
+    MonoTime leader_ended_at{INT64_MIN};  // the leader with the id of this broker
     std::optional<WatchBroker> watch;
     WatchNews news;  // the latest
     MonoTime watch_opened_at{};
@@ -119,6 +142,7 @@ class BrokerWatch {
 
     bool is_connected() const;
     const Link* last(ConnectionNews::Kind kind) const;
+    void compare_scales();
   };
   using WatchedEndpoint = std::pair<ClientAddress, std::uint16_t>;
 
@@ -127,6 +151,7 @@ class BrokerWatch {
   void forget(Known& known, ConnectionId connection);
   void close(Known& known, const ConnectionNews& news, MonoTime now);
   void set_news(Known& known, const WatchNews& news);
+  std::string_view doubt_about_end(NodeId id) const;
 
   const Cluster& cluster_;
   CrashDetection mode_ = CrashDetection::off;

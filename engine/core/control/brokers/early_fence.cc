@@ -45,6 +45,7 @@ bool CrashSuspect::has_witnesses(const Cluster& cluster, const IsWitness& is_wit
 
 std::optional<EarlyFence> CrashSuspect::decide(const HandlerContext& context, const BrokerState& state,
                                                const IsWitness& is_witness, WalkBudget& budget) {
+  if (!evidence_.doubt.empty()) return EarlyFence{.obstacle = std::string(evidence_.doubt)};
   if (state.fenced_by_mistake) return EarlyFence{.obstacle = "this process was fenced by mistake before"};
   // If another broker has left since the last step, it may have been the successor in a partition that was read.
   const std::uint64_t broker_changes = context.image.cluster().broker_changes();

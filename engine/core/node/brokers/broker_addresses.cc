@@ -29,13 +29,14 @@ bool is_loopback(const ClientAddress& address) {
 
 HaywardBrokerAddressesResponse broker_addresses(const BrokerWatch& watch, const ClientAddress& standby, Arena& arena) {
   HaywardBrokerAddressesResponse response;
-  watch.for_each_address([&](const BrokerIncarnation& broker, const ClientAddress& address) {
+  watch.for_each_address([&](const BrokerIncarnation& broker, const ClientAddress& address, WindowScale proven_scale) {
     // On another machine, a loopback address would lead to another broker.
     if (is_loopback(address) && !is_loopback(standby)) return;
     auto& row = response.brokers.push_back(arena);
     row.broker_id = broker.id;
     row.broker_epoch = broker.epoch;
     row.address = std::as_bytes(std::span(address.bytes)).first(address.length);
+    row.proven_scale = proven_scale;
   });
   return response;
 }
@@ -86,7 +87,7 @@ void AddressRequests::answered(NodeState& node, const PeerReply& reply, Effects&
     if (row.address.size() != 4 && row.address.size() != 16) continue;
     ClientAddress address{.length = static_cast<std::uint8_t>(row.address.size())};
     std::memcpy(address.bytes.data(), row.address.data(), row.address.size());
-    node.brokers.watch.learn_address({row.broker_id, row.broker_epoch}, address, out);
+    node.brokers.watch.learn_address({row.broker_id, row.broker_epoch}, address, row.proven_scale, out);
   }
 }
 

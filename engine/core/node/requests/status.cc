@@ -77,7 +77,9 @@ void add_health(const Report& report, Arena& arena, HaywardStatusResponse& respo
   response.open_write_ms = report.open_write_ms;
   response.crash_detection = arena.copy(report.crash_detection);
   for (const Report::Broker& broker : report.brokers) {
-    if (broker.unwatched_at) response.unwatched_brokers.push_back(arena, {broker.id, arena.copy(*broker.unwatched_at)});
+    if (!broker.unwatched_at) continue;
+    response.unwatched_brokers.push_back(
+        arena, {broker.id, arena.copy(*broker.unwatched_at), static_cast<std::int8_t>(broker.missing_proof)});
   }
 }
 

@@ -162,7 +162,8 @@ void LeaderWatch::peer_replied(Context& context, const PeerReply& reply) {
   }
   if (reply.peer != watched_.leader || context.quorum.epoch() != watched_.epoch) return;
   if (is_probe) watched_.probe_failed = reply.failed;
-  if (reply.ended && (is_probe || reply.api_key == messages::FetchRequest::api_key)) leader_has_ended(context.now.mono);
+  if (reply.ended && reply.refused && (is_probe || reply.api_key == messages::FetchRequest::api_key))
+    leader_has_ended(context.now.mono);
   if (reply.failed) return;
   if (is_probe) {
     const auto response = read_answer<messages::ApiVersionsResponse>(context, reply);

@@ -2,7 +2,6 @@
 early one, however slow the machine is."""
 import contextlib
 import re
-import socket
 import subprocess
 import threading
 import time
@@ -10,11 +9,12 @@ import time
 import pytest
 
 from tests.conftest import Cluster
-from tests.harness import certificates, scrape
+from tests.harness import certificates, kafka_jars, scrape
 from tests.harness.commands import run_until
 from tests.harness.login import login_settings
-from tests.harness.ports import close_in_order
-from tests.harness.processes import LONG, free_port, wait_until, write_properties
+from tests.harness.mixed_releases import format_broker
+from tests.harness.ports import KAFKAS_BUFFER, close_in_order, listen
+from tests.harness.processes import LONG, Broker, free_port, wait_until, write_properties
 from tests.harness.quorum import fencings
 from tests.harness.relay import RelayedQuorum
 from tests.harness.trio import Load, Trio, consume
@@ -31,17 +31,23 @@ def metric(controller, name):
 
 class Site:
     """Three controllers and three brokers. The controllers see broker 3 at the address FRONT, where the test decides
-    whether the port accepts, as a proxy or a firewall would."""
+    whether the port accepts, as a proxy or a firewall would. Unless a test changes that, all connections look like Kafka's own."""
 
     def __init__(self, maker, jvm, quorum):
         self.jvm, self.quorum = jvm, quorum
-        quorum.sources[3] = FRONT
+        quorum.sources[3], quorum.transparent = FRONT, {1, 2, 3}
         self.start_controllers({})
         self.trio = Trio(maker, jvm, quorum, prepare=lambda broker: broker.node_id == 3 and self.open_front(broker))
         self.trio.create([(1, 2, 3), (2, 3, 1), (3, 1, 2)], "min.insync.replicas=2")
 
-    def open_front(self, broker):
-        self.front = socket.create_server((FRONT, broker.port), backlog=4096)
+    def open_front(self, broker, buffer=KAFKAS_BUFFER):
+        self.front = listen((FRONT, broker.port), buffer)
+
+    def reconnect_broker_3(self, is_proxied):
+        self.quorum.transparent = {1, 2} if is_proxied else {1, 2, 3}
+        self.front.close()
+        self.open_front(self.trio.brokers[3], None if is_proxied else KAFKAS_BUFFER)
+        self.quorum.cut(3)
 
     def start_controllers(self, settings):
         self.changed_settings = settings
@@ -175,8 +181,27 @@ def test_a_firewall_that_resets_and_refuses_fences_nobody(site):
     assert not site.fenced(since) and site.logged(SUSPICION) == suspicions
 
 
+def test_a_proxy_that_restarts_fences_nobody(site):
+    since = site.wait_watched()
+    site.reconnect_broker_3(is_proxied=True)
+    try:
+        time.sleep(3)  # until the broker and the controllers have connected through it
+        with site.quorum.without(3):
+            suspicions = site.logged(SUSPICION)
+            close_in_order(site.front)
+            wait_until("the controller has decided", lambda: site.logged(SUSPICION) > suspicions, 60, 0.2)
+            time.sleep(1)
+            site.open_front(site.trio.brokers[3], None)
+        assert not site.fenced(since)
+        assert site.logged("waiting for its lease to end, because its connections may end in a proxy")
+        run_until(0, "broker 3 is not watched: its connections come through a proxy", "status", "--controller", site.quorum.leader().bootstrap)
+    finally:
+        site.reconnect_broker_3(is_proxied=False)
+
+
 @pytest.mark.slow
-def test_a_proxy_that_ends_like_a_broker_loses_no_record_and_the_broker_returns(site):
+def test_a_fence_by_mistake_loses_no_record_with_acks_all_and_the_broker_returns(site):
+    """Only a proxy that imitates the handshakes of Kafka can cause it."""
     with producers(site.trio) as load:
         since, mistakes = site.wait_watched(), site.total("hayward_mistaken_fences_total")
         with site.quorum.without(3):
@@ -202,6 +227,40 @@ def test_a_proxy_hides_a_crash_unless_closed_connections_are_enough(site):
     site.trio.kill(3)
     site.wait_fenced(3, since)
     wait_until("the reason is logged", lambda: site.logged("it has not connected again; fencing it now"))
+
+
+def start_lone_broker(cluster, version, settings):
+    controller = cluster.hayward(start=False, format=False, settings={**LONG_LEASES, "hayward.http.listener": f"127.0.0.1:{free_port()}"})
+    controller.format("--release-version", "3.9")
+    controller.start().wait_ready()
+    broker = Broker(cluster.folder / "broker", controller.bootstrap, 1, version=version, settings=settings)
+    if version == cluster.jvm.version:
+        broker.format(cluster.jvm)
+    else:
+        format_broker(broker)
+    cluster.started.append(broker)
+    broker.start().wait_running()
+    return controller, broker
+
+
+@pytest.mark.parametrize("version, settings", [
+    *((version, {}) for version in (kafka_jars.OLDEST, *kafka_jars.RELEASES)),
+    pytest.param(kafka_jars.DEFAULT_VERSION, {"socket.receive.buffer.bytes": 1 << 20}, id="large-buffer")])
+def test_the_handshakes_of_each_release_prove_that_no_proxy_is_between(cluster, jvm, version, settings):
+    """Kafka does not promise which of its sockets get a receive buffer. A release that changes this would only be fenced by its lease."""
+    controller, broker = start_lone_broker(cluster, version, settings)
+    wait_until("the broker is watched", lambda: metric(controller, "hayward_watched_brokers") == 1, 90, 0.2)
+    broker.kill()
+    wait_until("the broker is fenced", lambda: fencings(controller.records(jvm)) == [1], 60, 0.2)
+
+
+def test_a_broker_that_leaves_its_buffers_to_the_system_is_named_and_left_to_its_lease(cluster, jvm):
+    controller, broker = start_lone_broker(cluster, kafka_jars.DEFAULT_VERSION, {"socket.receive.buffer.bytes": -1})
+    run_until(0, "socket.receive.buffer.bytes", "status", "--controller", controller.bootstrap)
+    assert metric(controller, "hayward_unwatched_brokers") == 1
+    broker.kill()
+    controller.wait_for_log("waiting for its lease to end, because its connections may end in a proxy")
+    assert fencings(controller.records(jvm)) == []
 
 
 def test_a_crash_is_noticed_with_tls_sasl_and_epoll_and_the_broker_logs_no_probe(cluster, jvm):

@@ -22,6 +22,9 @@ constexpr std::string_view dead_keeps_lease = "L16: a dead or frozen broker keep
 constexpr std::string_view rebooted = "a broker's machine reboots, and leaves its connections open";
 constexpr std::string_view firewalled = "a firewall resets the links of a broker";
 constexpr std::string_view unplugged_briefly = "a broker is unplugged for a second";
+constexpr std::string_view sidecar_restarts = "the sidecar proxy of a broker restarts";
+constexpr std::string_view port_proxy_restarts = "a proxy before the port of a broker restarts";
+constexpr std::string_view late_proxy_restarts = "a proxy restarts while its broker has not found the new leader";
 constexpr std::string_view switched = "the mode changes";
 // In the order of CrashWorld::Death.
 constexpr std::array<std::string_view, 4> deaths = {
@@ -47,7 +50,7 @@ constexpr std::int64_t longest_stale_address_ms = 40'000;
 
 void CrashWorld::disturb() {
   using enum core::CrashDetection;
-  switch (prng_.below(9)) {
+  switch (prng_.below(10)) {
     case 0: return roll_without_watch_connections();
     case 1: wait_until_probes_count(); return roll_controllers();
     case 2: return lose_machine_of_leader();
@@ -68,6 +71,7 @@ void CrashWorld::disturb() {
     }
     case 6: return change_beside_late_broker();
     case 7: return end_broker_near_failover();
+    case 8: return restart_proxy();
     default:
       happens(switched);
       switch_to(off);
@@ -257,6 +261,32 @@ void CrashWorld::reboot_broker() {
   host.start();
 }
 
+void CrashWorld::restart_proxy() {
+  using Path = BrokerHost::Path;
+  BrokerHost& host = any_living_broker();
+  const Path path =
+      std::array{Path::sidecar, Path::proxy_before_port, Path::proxy_with_kafkas_buffer_before_port}[prng_.below(3)];
+  happens(path == Path::sidecar ? sidecar_restarts : port_proxy_restarts);
+  host.set_path(path);
+  wait_until_probes_count();
+  // If the voter of a combined node has just ended, a closed port is taken for the end of that node.
+  const Machine* leader = active_controller();
+  if (path != Path::sidecar && leader != nullptr && leader->id() != host.broker().id().value && prng_.chance(2, 3)) {
+    happens(late_proxy_restarts);
+    keep_from_controllers(host);
+    restart_leader();
+    run_for(pick(0, 4000));
+  }
+  const std::int64_t length_ms = pick(100, 1500);
+  host.set_front(BrokerHost::Front::stopped_proxy);
+  if (path == Path::sidecar) host.broker().be_silent(clock_.now_ns() / ms + length_ms);
+  run_for(length_ms);
+  host.set_front(BrokerHost::Front::nothing);
+  run_for(std::max<std::int64_t>(3000, (calm_ns_ - clock_.now_ns()) / ms));
+  host.set_path(Path::direct);
+  run_for(3000);  // the broker has connected again
+}
+
 // --- crashes
 
 void CrashWorld::kill(const std::vector<BrokerHost*>& victims, Death death) {
@@ -291,7 +321,8 @@ CrashWorld::Expected CrashWorld::expectation(NodeId victim, Death death) {
   }
   if (obstacles.size() == 1) story_.count(*obstacles.begin());
   if (!obstacles.empty()) return Expected::lease;
-  if (depends_on_order) return Expected::either;
+  // Unless the broker happens to have a connection to the next leader, a proxy could have closed its port.
+  if (depends_on_order || death == Death::with_the_leader) return Expected::either;
   for (const std::string_view what : others) story_.count(what);
   return Expected::early;
 }
@@ -369,6 +400,9 @@ std::vector<std::string> crash_cases_that_never_occurred(const Tally& tally) {
                                       rebooted,
                                       firewalled,
                                       unplugged_briefly,
+                                      sidecar_restarts,
+                                      port_proxy_restarts,
+                                      late_proxy_restarts,
                                       switched,
                                       deaths[0],
                                       deaths[1],

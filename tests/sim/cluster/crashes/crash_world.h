@@ -59,6 +59,7 @@ class CrashWorld final : public SimCluster {
   void wait_until_probes_count();
   void expect_fence(NodeId broker, std::int64_t by_ns, std::string_view violation);
   void reboot_broker();
+  void restart_proxy();
   void give_new_address(const Machine& controller);
   void crash_brokers();
   Death kill_voter_beside(const BrokerHost& victim);

@@ -15,8 +15,10 @@ class BrokerAlias : public WatchedBrokers {
     add_broker(combined);
     create_topic("t", 2, {pure, combined});
     watch(pure);
-    machine.step(ConnectionNews{Kind::heartbeats, heartbeats, incarnation(combined), address_of(combined)});
-    machine.step(ConnectionNews{Kind::fetches, fetches, {alias, BrokerEpoch{-1}}, address_of(combined)});
+    machine.step(
+        ConnectionNews{Kind::heartbeats, heartbeats, incarnation(combined), address_of(combined), scales.heartbeats});
+    machine.step(
+        ConnectionNews{Kind::fetches, fetches, {alias, BrokerEpoch{-1}}, address_of(combined), scales.fetches});
     set_watch_state(combined, State::open);
   }
   void add_broker(std::int32_t id) {
@@ -37,6 +39,13 @@ TEST_F(BrokerAlias, ItsConnectionIsThatOfTheBroker) {
   EXPECT_FALSE(fences(attempt));
   machine.step(ConnectionNews{Kind::closed_by_peer, fetches, {alias, BrokerEpoch{-1}}});
   EXPECT_TRUE(fences(attempt));
+}
+
+TEST_F(BrokerAlias, TheFetchesOfTheVoterDoNotHideTheProof) {
+  const ConnectionId of_voter = connection_of(combined, Kind::fetches);
+  machine.step(ConnectionNews{Kind::fetches, of_voter, incarnation(combined), address_of(combined), scales.heartbeats});
+  machine.step(ConnectionNews{Kind::closed_by_peer, fetches, {alias, BrokerEpoch{-1}}});
+  EXPECT_TRUE(fences(end_watch(combined, {pure})));
 }
 
 TEST_F(BrokerAlias, ItsFetchMakesTheBrokerAWitness) {

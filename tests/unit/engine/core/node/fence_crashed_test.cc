@@ -70,9 +70,63 @@ TEST_F(FenceCrashed, ABrokerThatIsStillConnectedIsNotFenced) {
   EXPECT_FALSE(fences(attempt));
 }
 
+TEST_F(FenceCrashed, WithoutProofThatNoProxyIsBetweenTheLeaseDecides) {
+  using enum MissingProof;
+  constexpr WindowScale unknown = no_window_scale;
+  const std::vector<std::pair<Scales, MissingProof>> paths = {{{7, 7, 7}, of_connections},
+                                                              {{1, 1, 1}, of_connections},
+                                                              {{7, 1, 7}, of_connections},
+                                                              {{unknown, 7, unknown}, of_connections},
+                                                              {{unknown, unknown, unknown}, of_connections},
+                                                              {{1, 7, 7}, of_port},
+                                                              {{1, 7, 0}, of_port},
+                                                              {{1, 7, unknown}, of_port}};
+  for (const auto& [path, missing] : paths) {
+    scales = path;
+    watch(1);
+    EXPECT_EQ(report().brokers[0].missing_proof, missing);
+    EXPECT_EQ(std::tuple(report().watched_brokers, report().unwatched_brokers), std::tuple(2u, 1u));
+    EXPECT_FALSE(fences(evidence(1)));
+  }
+  EXPECT_TRUE(log.contains("waiting for its lease to end, because its connections may end in a proxy")) << log;
+  scales = {0, 10, 0};
+  watch(1);
+  EXPECT_TRUE(fences(evidence(1)));
+}
+
+TEST_F(FenceCrashed, FetchesFromAnotherAddressProveNothingAboutTheHeartbeats) {
+  disconnect(1);
+  machine.step(ConnectionNews{Kind::fetches, connection_of(1, Kind::fetches), incarnation(1), address_of(9), 1});
+  machine.step(ConnectionNews{Kind::heartbeats, connection_of(1, Kind::heartbeats), incarnation(1), address_of(1), 7});
+  EXPECT_FALSE(fences(evidence(1)));
+}
+
+// A proxy with Kafka's buffer stands before the port, and restarts while the broker looks for this controller.
+TEST_F(FenceCrashed, TheEndOfThePortAloneIsNoCrash) {
+  disconnect(1);
+  machine.advance_time_ms(1000);
+  EXPECT_FALSE(fences(evidence(1)));
+  EXPECT_TRUE(log.contains("because it had no connection to this controller")) << log;
+
+  set_watch_state(1, State::open);
+  const WatchNews attempt = evidence(1);
+  connect(1, address_of(1));
+  disconnect(1);
+  EXPECT_FALSE(fences(attempt)) << "these connections began after the end of the port";
+}
+
+TEST_F(FenceCrashed, SilenceNeedsNoProofAboutProxies) {
+  scales = {7, 7, 7};
+  set_mode("silent");
+  EXPECT_FALSE(fences(evidence(1)));
+  watch(1);
+  machine.advance_time_ms(2000);
+  EXPECT_TRUE(fences(end_watch(1, {2, 3}, State::silent)));
+}
+
 TEST_F(FenceCrashed, AnOlderConnectionDoesNotHideACrash) {
-  for (const Kind kind : {Kind::fetches, Kind::heartbeats})
-    machine.step(ConnectionNews{kind, {7, kind == Kind::fetches ? 1u : 2u, 0}, incarnation(1), address_of(1)});
+  machine.step(ConnectionNews{Kind::fetches, {7, 1, 0}, incarnation(1), address_of(1), scales.fetches});
+  machine.step(ConnectionNews{Kind::heartbeats, {7, 2, 0}, incarnation(1), address_of(1), scales.heartbeats});
   watch(1);
   EXPECT_TRUE(fences(evidence(1)));
 }

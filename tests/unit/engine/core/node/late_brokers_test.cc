@@ -424,12 +424,14 @@ TEST_F(Addresses, ALoopbackAddressIsOnlyToldToAStandbyOnTheSameMachine) {
   BrokerWatch known(image().cluster());
   Effects out;
   known.follow_all(CrashDetection::refused, out);
-  known.learn_address(incarnation(1), loopback, out);
-  known.learn_address(incarnation(2), address_of(2), out);
+  known.learn_address(incarnation(1), loopback, no_window_scale, out);
+  known.learn_address(incarnation(2), address_of(2), 5, out);
   EXPECT_EQ(broker_addresses(known, loopback, arena).brokers.size(), 2u);
   const auto told = broker_addresses(known, address_of(9), arena);
   ASSERT_EQ(told.brokers.size(), 1u);
   EXPECT_EQ(told.brokers[0].broker_id, NodeId{2});
+  EXPECT_EQ(told.brokers[0].proven_scale, 5);
+  EXPECT_TRUE(known.misses_addresses()) << "the leader may get a proof for broker 1 later";
 }
 
 }  // namespace

@@ -32,15 +32,21 @@ class WatchedBrokers : public BrokerSlices {
   Report report() { return machine.node().report(machine.now()); }
 
   void connect(std::int32_t id, const ClientAddress& address) {
-    for (const Kind kind : {Kind::fetches, Kind::heartbeats})
-      machine.step(ConnectionNews{kind, connection_of(id, kind), incarnation(id), address});
+    for (const Kind kind : {Kind::fetches, Kind::heartbeats}) {
+      machine.step(ConnectionNews{kind, connection_of(id, kind), incarnation(id), address,
+                                  kind == Kind::fetches ? scales.fetches : scales.heartbeats});
+    }
   }
   void disconnect(std::int32_t id) {
     for (const Kind kind : {Kind::fetches, Kind::heartbeats})
       machine.step(ConnectionNews{Kind::closed_by_peer, connection_of(id, kind), incarnation(id)});
   }
   void set_watch_state(std::int32_t id, State state) {
-    machine.step(WatchNews{.broker = incarnation(id), .state = state, .port = 9092, .ended_at = machine.now().mono});
+    machine.step(WatchNews{.broker = incarnation(id),
+                           .state = state,
+                           .port = 9092,
+                           .ended_at = machine.now().mono,
+                           .window_scale = scales.watch});
   }
   void watch(std::int32_t id) {
     connect(id, address_of(id));
@@ -62,7 +68,7 @@ class WatchedBrokers : public BrokerSlices {
     if (state == State::closed) disconnect(id);
     machine.advance_time_ms(50);
     for (const std::int32_t witness : witnesses) hear(witness);
-    return {incarnation(id), state, 9092, ended_at, machine.now().mono, 2, state == State::closed};
+    return {incarnation(id), state, 9092, ended_at, machine.now().mono, 2, state == State::closed, scales.watch};
   }
   bool fences(const WatchNews& attempt) {
     machine.step(attempt);
@@ -75,6 +81,11 @@ class WatchedBrokers : public BrokerSlices {
     finish();
   }
 
+  // The window scales of the next connections. These are the ones of Kafka without a proxy.
+  struct Scales {
+    WindowScale fetches = 1, heartbeats = 7, watch = 1;
+  };
+  Scales scales;
   std::string log;
   std::vector<ProbeBrokers::Probe> probes;
 };

@@ -126,6 +126,16 @@ TEST_P(Sockets, ReportsTheAddressesOfBothEnds) {
   EXPECT_EQ(port().peer_address(listener_, b), -ENOTCONN);
 }
 
+TEST_P(Sockets, ThePeerSeesASmallReceiveBufferInTheWindowScale) {
+  const auto [first_client, first_server] = connected();
+  port().set_receive_buffer(listener_, 102'400);
+  const auto [client, server] = connected();
+  EXPECT_EQ(port().peer_window_scale(client), 1);
+  EXPECT_GT(port().peer_window_scale(server), 1);
+  EXPECT_EQ(port().peer_window_scale(first_client), port().peer_window_scale(first_server));
+  EXPECT_EQ(port().peer_window_scale(listener_), -1);
+}
+
 // Otherwise, the end of a request to another controller could wait 40 ms for an acknowledgement.
 TEST(RealSockets, SendWithoutDelay) {
   for (const Backend backend : {Backend::io_uring, Backend::epoll}) {
