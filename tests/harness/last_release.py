@@ -10,7 +10,7 @@ import pytest
 from tests.harness.other_systems import cached, run
 from tests.harness.processes import ROOT
 
-COMMIT, VERSION = "92685633", "0.3.1+92685633"
+COMMIT, VERSION = "23dc0959", "0.4.0+23dc0959"
 
 
 def build(folder):

@@ -18,7 +18,15 @@ NAMED_BY_RELEASES = (
     *(f"docs/operating/{page}" for page in (
         "alerts.md", "migrate.md#the-log", "migrate.md#combined-nodes", "migrate.md#the-launcher", "recovery.md#combined-nodes",
         "recovery.md#if-brokers-have-followed-the-wrong-controllers", "backups.md#only-a-backup-is-left",
-        "recovery.md#replace-a-brokers-metadata-log")))
+        "recovery.md#replace-a-brokers-metadata-log")),
+    # 23dc0959 adds these.
+    "docs/operating/replicas.md", "docs/reference/controller.md#how-the-alert-rules-work",
+    *(f"docs/operating/alerts.md#{alert}" for alert in (
+        "backupbehind", "backupdown", "brokerfencedbymistake", "brokersfenced", "brokersnotwatched", "brokerstalled", "certificateexpires",
+        "clusterunknown", "controllerbehind", "controllerdiskhangs", "controllerdiskslow", "controllerdown", "controllerstuck",
+        "faultytopicrule", "forgottenthrottles", "metadatadiskalmostfull", "metadatalost", "noactivecontroller", "offlinepartitions",
+        "partitionsatminisr", "partitionsbelowminisr", "revocationlistexpires", "severalactivecontrollers", "twometadatahistories",
+        "uncleanelection")))
 # These pages only lead from the paths above to the new ones.
 SIGNPOSTS = ("docs/migrate.md", "docs/operations.md", "docs/recovery.md",
              *(f"docs/operating/{page}.md" for page in ("backups", "jvm-options", "kubernetes", "troubleshooting")))
