@@ -15,11 +15,13 @@ namespace fs = std::filesystem;
 constexpr const char* image_volume = "/var/lib/kafka/data";
 constexpr const char* default_of_kafka = "/tmp/kafka-logs";
 
-// This includes a directory that this user may not enter.
-bool may_be_formatted(const fs::path& directory) {
+// This includes a path in a directory that this user may not enter.
+bool may_exist(const fs::path& path) {
   std::error_code error;
-  return fs::exists(directory / log::meta_properties_name, error) || error;
+  return fs::exists(path, error) || error;
 }
+
+bool may_be_formatted(const fs::path& directory) { return may_exist(directory / log::meta_properties_name); }
 
 // The configured directories, the defaults of the usual images, and the folders directly below the volume and below the
 // metadata directory.
@@ -50,7 +52,9 @@ std::expected<void, std::string> choose_container_directory(Properties& properti
   for (const char* key : {"metadata.log.dir", "log.dirs", "log.dir"})
     if (properties.contains(key)) return {};
   const std::string volume = image_volume;
-  if (!may_be_formatted(volume)) {
+  // The image lacks Kafka's default, so if that exists, it has data or is a volume. The engine then supplies the
+  // image's volume unasked, and the next container would get another one.
+  if (!may_be_formatted(volume) && (may_exist(default_of_kafka) || !may_exist(volume))) {
     notes.push_back(std::string("KAFKA_LOG_DIRS is not set, so the metadata is in ") + default_of_kafka +
                     " and not in " + volume + ". It is lost with the container, unless a volume is mounted there");
     return {};

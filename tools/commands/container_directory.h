@@ -14,8 +14,8 @@
 
 namespace hayward::tools {
 
-// If the settings name no directory and the volume of the image is formatted, sets log.dirs to the volume. The error is
-// one line.
+// If the settings name no directory, sets log.dirs to the volume of the image. But if Kafka's default directory exists,
+// it goes before a volume without metadata. The error is one line.
 std::expected<void, std::string> choose_container_directory(Properties& properties, std::vector<std::string>& notes);
 
 // Returns whether the metadata directory must be formatted. Refuses if the metadata of

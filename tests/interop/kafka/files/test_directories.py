@@ -1,6 +1,7 @@
 """Directories that old releases of Kafka wrote, that this user may not read, or that a container must find."""
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -118,15 +119,28 @@ class Container(Process):
         self.volume, self.default, self.mounted = folder / "lib/kafka/data", folder / "tmp/kafka-logs", folder / "mnt/shared/config"
         for directory in (self.volume, self.default.parent, self.mounted):
             directory.mkdir(parents=True)
-        self.address, self.variables = f"127.0.0.1:{free_port()}", ()
+        self.address, self.variables, self.arguments = f"127.0.0.1:{free_port()}", (), ("container",)
 
     def command(self):
         script = ('cd "$1" && mount --bind "$0/lib" /var/lib && mount --bind "$0/mnt" /mnt && mount --bind "$0/tmp" /tmp && '
-                  "exec ./hayward container")
+                  'shift && exec ./hayward "$@"')
         return ["env", "KAFKA_PROCESS_ROLES=controller", "KAFKA_NODE_ID=7", f"KAFKA_LISTENERS=C://{self.address}",
                 "KAFKA_CONTROLLER_LISTENER_NAMES=C", f"KAFKA_CONTROLLER_QUORUM_VOTERS=7@{self.address}",
                 "KAFKA_HAYWARD_HTTP_LISTENER=", *self.variables, "unshare", "-m" if os.geteuid() == 0 else "-rm",
-                "sh", "-c", script, self.folder, HAYWARD.parent]
+                "sh", "-c", script, self.folder, HAYWARD.parent, *self.arguments]
+
+    def execute(self, *arguments):
+        """Runs another command in the container, which must succeed. Returns its output."""
+        self.arguments = arguments
+        done = subprocess.run(self.command(), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
+        self.arguments = ("container",)
+        assert done.returncode == 0, done
+        return done.stdout
+
+    def replace(self):
+        """The next container has only the volume of this one."""
+        shutil.rmtree(self.default.parent)
+        self.default.parent.mkdir()
 
     def run(self, *variables, exit_code=0):
         """Runs until the controller is active or has ended. Returns its output."""
@@ -140,6 +154,37 @@ class Container(Process):
             found = self.stop()
         assert found == exit_code, self.log()
         return self.log()[since:]
+
+
+def test_a_new_container_uses_its_volume_unasked(tmp_path):
+    container = Container(tmp_path)
+    (container.volume / "lost+found").mkdir(mode=0o700)
+    assert "the metadata log is empty" in container.run()
+    container.replace()
+    assert "the metadata log is empty" not in container.run()
+    assert "/var/lib/kafka/data" in container.execute("check", "--container", "--skip-voters")
+    assert not container.default.exists()
+
+
+def test_a_container_finds_what_recover_has_put_on_a_new_volume(tmp_path):
+    container = Container(tmp_path)
+    container.run("KAFKA_LOG_DIRS=/var/lib/kafka/data")
+    container.variables = ()
+    shutil.copytree(container.volume, container.mounted.parent / "copy")
+    shutil.rmtree(container.volume)
+    container.volume.mkdir()
+    container.execute("recover", "--container", "--from", "/mnt/shared/copy", "--yes")
+    container.replace()
+    assert "has been formatted" not in container.run()
+
+
+def test_a_container_keeps_using_a_volume_at_the_default_of_kafka(tmp_path):
+    container = Container(tmp_path)
+    container.default.mkdir()
+    assert "It is lost with the container, unless a volume is mounted there" in container.run()
+    assert "the metadata log is empty" not in container.run()
+    assert "/tmp/kafka-logs" in container.execute("check", "--container", "--skip-voters")
+    assert "node.id=7" in (container.default / "meta.properties").read_text() and list(container.volume.iterdir()) == []
 
 
 def test_a_container_finds_the_metadata_in_its_volume(tmp_path):
@@ -168,5 +213,5 @@ def test_a_mounted_file_may_be_empty_but_not_unreadable(tmp_path):
     assert "server.properties: cannot be read: Is a directory" in container.run(exit_code=2)
     file.rmdir()
     file.touch()
-    assert "It is lost with the container" in container.run()
-    assert "node.id=7" in (container.default / "meta.properties").read_text()
+    container.run()
+    assert "node.id=7" in (container.volume / "meta.properties").read_text()
