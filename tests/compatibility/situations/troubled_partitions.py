@@ -47,9 +47,13 @@ def watch_until_killed(controller):
 
 
 def undo(controller):
+    wire.ask(controller.port, incidents.set_default("log.retention.ms", "1000"), 60)
     since = ("--since-offset", wire.described(wire.ask(controller.port, wire.describe_quorum(), 60))["high_watermark"])
     flags = ("--undo", "--apply", *since, "--controller", controller.bootstrap, "--json")
     wire.ask(controller.port, incidents.set_default("log.retention.ms", "-1"), 60)
+    yield from run("history: an undo that can delete records", *flags, "--yes")
+    yield from run("history: an undo that may delete records", *flags, "--yes", "--accept-data-loss")
+    wire.ask(controller.port, incidents.set_default("log.retention.ms", "10"), 60)
     yield from run("history: an undo that is not confirmed", *flags)
     yield from run("history: a dry run of an undo", *flags, "--dry-run")
     yield from run("history: an undo", *flags, "--yes")

@@ -10,7 +10,7 @@ import subprocess
 import pytest
 
 from tests.harness import wire
-from tests.harness.incidents import create_topics, set_config
+from tests.harness.incidents import create_topics, set_config, set_default
 from tests.harness.large_cluster import ALLOW, CREATE_ACLS, LITERAL, READ, TOPIC, array, request
 from tests.harness.processes import HAYWARD, wait_until
 from tests.harness.quorum import Quorum
@@ -57,9 +57,50 @@ def test_nothing_changes_without_consent_and_a_thousand_topics_take_one_request(
     restored = succeed(*history)["changes"][1000:]
     assert len({change["time_ms"] for change in restored}) == 1
 
-    back = hayward("history", "--since-offset", restored[0]["offset"], "--undo", "--apply", "--controller", node.bootstrap).stdout
+    back = hayward("history", "--since-offset", restored[0]["offset"], "--undo", "--apply", "--accept-data-loss",
+                   "--controller", node.bootstrap).stdout
     named = re.findall("DELETE RECORDS, because retention.ms goes from -1 to the default of the brokers, in: (.*)", back)
     assert len(", ".join(named).split(", ")) == 1000
+
+
+def test_an_undo_that_is_repeated_over_its_own_changes_does_not_cut_the_retention_again(cluster):
+    """An age such as --since 1h leads to this range once the accident is older than that."""
+    node = single_voter(cluster, {})
+    wire.ask(node.port, create_topics([0]), 60)
+
+    def undo_from_now():
+        since = wire.described(wire.ask(node.port, wire.describe_quorum(), 60))["high_watermark"]
+        return ("history", "--since-offset", since, "--undo", "--controller", node.bootstrap)
+    first = undo_from_now()
+    wire.ask(node.port, set_config([0], "1000"), 60)
+    second = undo_from_now()
+    assert succeed(*first, "--apply", "--yes")["restored"] == 1
+    before = log_bytes(node.data)
+
+    for command in ((*second, "--apply", "--yes"), (*second, "--apply", "--dry-run"), second, (*second[:-2], "--from", node.data)):
+        done = hayward(*command)
+        assert done.returncode == 1 and "add --accept-data-loss" in done.stderr, done
+        assert "NOT UNDONE: topic topic-of-team-0, retention.ms, was 1000: it can delete records" in done.stdout
+        done = hayward(*command, "--json")
+        told = json.loads(done.stdout)
+        assert done.returncode == 1 and told["plan" if "--apply" in command else "commands"] == [] and not told["done"], done
+        assert ["needs --accept-data-loss" in line for line in told["not_undone"]] == [True]
+    script = subprocess.run(["sh", "-ec", hayward(*second).stdout], capture_output=True, text=True, timeout=60)
+    assert script.returncode == 1 and "The undo is not complete" in script.stderr, script
+    assert log_bytes(node.data) == before
+
+    advised = re.search(r"repeat the command with (--[-\w ]+\d) as its range, and add (\S+)", hayward(*second).stderr)
+    allowed = ("history", "--undo", *advised[1].split(), advised[2], "--controller", node.bootstrap)
+    assert len(succeed(*allowed)["commands"]) == 1 and succeed(*allowed, "--apply", "--yes")["restored"] == 1
+
+
+def test_a_default_that_no_broker_tells_may_be_shorter(cluster):
+    node = single_voter(cluster, {})
+    history = wipe(node, 1)
+    wire.ask(node.port, set_default("log.retention.ms", "1000"), 60)
+    done = hayward(*history, "--undo", "--apply", "--yes", "--controller", node.bootstrap)
+    assert done.returncode == 1 and "1 item was restored" in done.stdout, done
+    assert "goes from 1000 to the default of the brokers" in done.stdout and "broker 1 does not tell it" in done.stdout
 
 
 def test_it_survives_the_leader_and_skips_what_has_changed_during_the_question(cluster):

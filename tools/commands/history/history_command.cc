@@ -20,8 +20,8 @@ constexpr const char* history_footer =
 A TIME is an age (90m, 2h, "3 days ago"), a date ("2026-03-01 14:30", "yesterday 14:00", 14:30), or ms since 1970. It is
 local unless it ends with UTC, Z or an offset like +01:00.
 A change must pass each filter. To choose several values of one filter, repeat its flag.
-Exit codes: 0 the log was read, or the undo is done; 1 --apply could not undo everything; 2 wrong arguments, or not
-confirmed; 3 the directory cannot be used; 4 no controller answers.)";
+Exit codes: 0 the log was read, or the undo is done; 1 --apply could not undo everything, or an item needs
+--accept-data-loss; 2 wrong arguments, or not confirmed; 3 the directory cannot be used; 4 no controller answers.)";
 
 struct HistoryArguments {
   history::Question question;
@@ -113,6 +113,7 @@ int run_history(HistoryArguments& arguments) {
     if (!arguments.undo || arguments.source.temporary == nullptr) return;
     auto& target = quorum.emplace(arguments.source.options, *arguments.source.temporary, copy.cluster_id);
     if (!arguments.allow_everyone) question.may_allow_everyone = target.may_allow_everyone();
+    question.broker_defaults = [&target](const core::Image& present) { return target.broker_defaults(present); };
     if (!arguments.apply) return;
     target.announce();
     const std::function<void()> confirm = [&] {
@@ -192,6 +193,10 @@ void add_history(CLI::App& app, Command& chosen) {
   command->add_flag("--yes", arguments->yes, "do not ask")->needs("--apply");
   command->add_flag("--dry-run", arguments->dry_run, "show and validate the plan, but change nothing")
       ->needs("--apply");
+  command
+      ->add_flag("--accept-data-loss", question.accepts_data_loss,
+                 "also restore the configs that can delete records, such as a shorter retention")
+      ->needs("--undo");
   add_optional(*command, "--allow-everyone", arguments->allow_everyone,
                "the value of allow.everyone.if.no.acl.found on the nodes;\n"
                "default: the controller's, or false with --from alone")

@@ -26,6 +26,10 @@ struct Question {
   bool is_live = false;            // the copy was just fetched from a leader, which may have older records
   bool may_allow_everyone = true;  // see OrderRules
   bool assumes_denial = false;     // if it is false, the user has not said so
+  bool accepts_data_loss = false;
+  std::function<BrokerDefaults(const core::Image&)> broker_defaults = [](const core::Image&) {
+    return BrokerDefaults{.fault = "with --from alone, no broker is asked"};
+  };
   const Applying* applying = nullptr;
   std::vector<std::string> warnings{};  // about the arguments
 };

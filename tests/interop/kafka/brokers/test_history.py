@@ -14,12 +14,13 @@ from tests.harness.login import MODULES, login_settings
 from tests.harness.processes import HAYWARD, wait_until
 from tests.harness.recovery_guide import ROOT, at_terminal, hayward, script_of
 from tests.harness.single_voter import succeed
+from tests.harness.trio import consume
 
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 TOPIC, BROKER, CLIENT_METRICS, GROUP = 2, 4, 16, 32
 ODD = "-it's \"odd\" $(touch ran) `touch ran` $HOME \\ !x\nnext é\x1b[0m"
 CONFIGS = {
-    (TOPIC, "orders"): {"retention.ms": "-1", "cleanup.policy": "compact,delete", "min.insync.replicas": "1"},
+    (TOPIC, "orders"): {"retention.ms": "-1", "leader.replication.throttled.replicas": "0:1,1:1", "min.insync.replicas": "1"},
     (BROKER, "1"): {"max.connections": "9000", "listener.name.plaintext.max.connections": "1000"},
     (GROUP, ODD + "\n"): {"consumer.session.timeout.ms": "50000"},
     (CLIENT_METRICS, "metrics"): {"match": "client_id=[a-z]+\\d'$x", "interval.ms": "7000"},
@@ -192,15 +193,67 @@ def test_the_printed_commands_restore_what_was_wiped(cluster, jvm, tmp_path, kin
     check_that_a_default_which_brokers_reject_is_not_sent(admin, address)
 
 
+def test_an_undo_keeps_the_records_of_a_raised_retention_and_still_takes_back_a_cut(cluster, jvm):
+    hour_ms, day_ms = 3_600_000, 86_400_000
+    controller = cluster.hayward(settings={"broker.session.timeout.ms": 600000})
+    # The broker deletes at once. Its default is below Kafka's, so only the broker itself can tell which topics it endangers.
+    broker = cluster.broker(controller, settings={"log.retention.hours": 2, "log.retention.check.interval.ms": 100, "log.initial.task.delay.ms": 0})
+    admin, address = Admin(jvm, broker), ("--controller", controller.bootstrap)
+    topics = ("raised", "above-the-default", "cut", "witness")
+    for topic in topics:
+        broker.create_topic(jvm, topic)
+
+    def set_retention(values):
+        admin.replace_configs({(TOPIC, topic): {"retention.ms": str(ms)} for topic, ms in values.items()})
+    set_retention({"raised": 1})
+    since = now()
+    set_retention({"raised": -1, "above-the-default": day_ms, "cut": hour_ms})
+    wait_until(broker.log, lambda: "retention.ms=-1" in jvm.tool(
+        "configs", "--bootstrap-server", broker.bootstrap, "--describe", "--topic", "raised").out.partition("sensitive")[0])
+    records = [str(number) for number in range(100)]
+    for topic in ("raised", "witness"):
+        jvm.tool("console-producer", "--bootstrap-server", broker.bootstrap, "--topic", topic, stdin="\n".join(records) + "\n")
+
+    def wait_until_empty(topic):
+        wait_until(broker.log, lambda: consume(broker, topic) == [], 60, 0.2)
+    undo = ("history", "--since", since, "--until", now(), "--undo", "--apply", "--yes", *address)
+    done = hayward(*undo)
+    set_retention({"witness": 1})
+    wait_until_empty("witness")  # so the broker has applied the undo, and has looked for old records
+    assert consume(broker, "raised") == records
+    assert done.returncode == 1 and "topic cut, retention.ms: 3600000 -> (none)" in done.stdout and "1 item was restored" in done.stdout, done
+    assert re.findall(r"NOT UNDONE: topic (\S+),.* from (\S+) to (\d+), so it needs --accept-data-loss", done.stdout) == [
+        ("above-the-default", str(day_ms), str(2 * hour_ms)), ("raised", "-1", "1")]
+
+    assert succeed(*undo, "--accept-data-loss")["restored"] == 2
+    wait_until_empty("raised")
+
+
+def login_file(folder):
+    (folder / "node.properties").write_text("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
+                                            f'sasl.jaas.config={MODULES}plain.PlainLoginModule required username="node" password="node-pw";\n')
+    return folder / "node.properties"
+
+
+def test_an_undo_logs_in_to_learn_the_default_of_a_broker(cluster, jvm, tmp_path):
+    controller = cluster.hayward(settings={**login_settings("node"), "broker.session.timeout.ms": 600000})
+    settings = login_settings("broker")
+    broker = cluster.broker(controller, settings={
+        **settings, "listener.security.protocol.map": "CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:SASL_PLAINTEXT", "inter.broker.listener.name": "PLAINTEXT",
+        "sasl.mechanism.inter.broker.protocol": "PLAIN",
+        "listener.name.plaintext.plain.sasl.jaas.config": settings["listener.name.controller.plain.sasl.jaas.config"]})
+    login, since = ("--command-config", login_file(tmp_path)), now()
+    jvm.tool("configs", "--bootstrap-server", broker.bootstrap, *login, "--alter", "--broker-defaults", "--add-config", "log.retention.ms=1000")
+    assert succeed("history", "--since", since, "--undo", "--apply", "--yes", "--controller", controller.bootstrap, *login)["restored"] == 1
+
+
 @pytest.mark.parametrize("kind", ["hayward", pytest.param("java", marks=pytest.mark.slow)])
 def test_an_undo_does_not_lock_out_a_broker_that_is_no_super_user(cluster, jvm, tmp_path, kind):
     rules = {"allow.everyone.if.no.acl.found": "true", "super.users": "User:node;User:ANONYMOUS"}
     controller = getattr(cluster, kind)(settings={**login_settings("node"), **rules, "broker.session.timeout.ms": 600000})
     broker = cluster.broker(controller, settings={**login_settings("broker"), **rules})
     admin = Admin(jvm, broker)
-    (tmp_path / "node.properties").write_text("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
-                                              f'sasl.jaas.config={MODULES}plain.PlainLoginModule required username="node" password="node-pw";\n')
-    history = ("history", "--controller", controller.bootstrap, "--command-config", tmp_path / "node.properties")
+    history = ("history", "--controller", controller.bootstrap, "--command-config", login_file(tmp_path))
     every_operation, describe = 2, 8
     for of_akhq in (describe, every_operation):  # one command can restore only the second pair
         admin.ask(30, 3, creations=[acl(4, "kafka-cluster", "User:broker", every_operation), acl(4, "kafka-cluster", "User:akhq", of_akhq)])

@@ -64,7 +64,7 @@ std::vector<Group> values_of(std::map<Key, Group> groups) {
 }  // namespace
 
 Apply::Apply(UndoPlan& plan, const recovery::Metadata& planned, bool may_allow_everyone, UndoTarget& target)
-    : plan_(plan), planned_(planned), rules_{may_allow_everyone, why_no_single_request}, target_(target) {}
+    : plan_(plan), planned_(planned), rules_{may_allow_everyone, why_no_single_request, plan.loss}, target_(target) {}
 
 // The configs come first, because brokers may be deleting records, and because an ACL can lock the caller out.
 std::vector<Round> Apply::order(const core::Image& start) {
@@ -118,6 +118,7 @@ void Apply::validate_each_entity(const std::vector<Group>& entities) {
 }
 
 Group Apply::validate() {
+  hold_back_losses(planned_.image, plan_.items, rules_.loss);  // the controller must check what is really sent
   std::map<core::ConfigResource, Group> configs;
   std::map<core::QuotaEntity, Group> quotas;
   const auto version = planned_.image.features().metadata_version().value_or(core::minimum_metadata_version);

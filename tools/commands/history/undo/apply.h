@@ -38,6 +38,8 @@ class RunningQuorum final : public UndoTarget {
   // Returns false only if the leader shows that allow.everyone.if.no.acl.found is false or not set. Java hides the
   // value.
   bool may_allow_everyone();
+  // Asks the running brokers, at their registered addresses (broker_defaults.cc).
+  BrokerDefaults broker_defaults(const core::Image& present) const;
 
   std::unique_ptr<recovery::Metadata> read() override;
   Refusals send(const Group& items, bool only_validate) override;
@@ -58,7 +60,7 @@ class Apply {
   // Leaves out what the controller would refuse, and changes nothing in the cluster. Returns the rest in its order.
   Group validate();
   void carry_out();
-  // False if an item was refused, skipped or held back.
+  // False if an item was refused or skipped, or has no safe order.
   bool is_complete() const;
 
  private:

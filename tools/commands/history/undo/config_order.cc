@@ -9,6 +9,8 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <cmath>
 #include <map>
 #include <optional>
 #include <set>
@@ -35,12 +37,48 @@ constexpr std::array<std::string_view, 5> retention_keys{"cleanup.policy", "rete
                                                          "min.compaction.lag.ms", "delete.retention.ms"};
 using Retention = std::array<Inherited, retention_keys.size()>;
 
-enum RetentionKey : std::uint8_t { policy, by_age, by_size, compaction_lag, tombstone_age };
+// The other configs of a topic that can cost records.
+constexpr std::array<std::string_view, 6> other_harmful_keys{
+    "max.compaction.lag.ms", "min.cleanable.dirty.ratio",      "local.retention.ms",
+    "local.retention.bytes", "unclean.leader.election.enable", "remote.storage.enable"};
+
+// The places in both lists, one after the other.
+enum RetentionKey : std::uint8_t {
+  policy,
+  by_age,
+  by_size,
+  compaction_lag,
+  tombstone_age,
+  compaction_deadline,
+  dirty_ratio,
+  local_age,
+  local_size,
+  unclean,
+  remote
+};
+
+constexpr std::string_view unknown_default = "the default of the brokers";
 
 // Returns `unknown` if the log does not tell the number. A negative number is no limit.
 std::int64_t limit_of(Inherited value, std::int64_t unknown) {
   const std::int64_t number = value ? parse_integer(trim(*value)).value_or(unknown) : unknown;
   return number < 0 ? INT64_MAX : number;
+}
+
+// The same rules for a limit that can also be a ratio.
+bool may_fall(Inherited from, Inherited to) {
+  const auto limit = [](Inherited value, double unknown) {
+    const std::string_view text = trim(value.value_or(""));
+    double number = 0;
+    const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+    if (error != std::errc() || end != text.end() || std::isnan(number)) return unknown;
+    return number < 0 ? HUGE_VAL : number;
+  };
+  return limit(to, 0) < limit(from, HUGE_VAL);
+}
+
+bool is_true(Inherited value) {
+  return value && core::canonical_value({"", core::ConfigType::boolean, {}}, *value) == "true";
 }
 
 // Whether brokers may delete a record under the configs `tried` that they keep under each of `others`. The values in
@@ -79,7 +117,11 @@ Inherited as_inherited(const Value& value) {
 
 class ConfigModel {
  public:
-  ConfigModel(const core::Image& start, std::span<Restoration> all) : start_(start) {
+  // What moves together. A harmful key must not keep the rest of its family from a repair.
+  enum class Unit : std::uint8_t { family, key };
+
+  ConfigModel(const core::Image& start, std::span<Restoration> all, const LossRules& loss, Unit unit = Unit::family)
+      : start_(start), loss_(loss), unit_(unit) {
     std::map<core::ConfigResource, Group> changed;
     for (Restoration& each : all)
       if (const auto* config = std::get_if<ConfigItem>(&each.item)) changed[config->resource].push_back(&each);
@@ -92,12 +134,34 @@ class ConfigModel {
       for (const auto& [ordinal, topic] : start.topics().all()) changed[{ConfigResourceType::topic, topic.name}];
     for (auto& [resource, group] : changed) add(resource, std::move(group));
     // A topic or a broker without configs of its own can appear at any time.
-    for (const Level level : {topics, brokers}) layer_with(level, Cells(keys_.size()), {});
+    for (const Level level : {topics, brokers})
+      layer_with(level, Cells(keys_.size()), {}).has_records |= start.cluster().brokers().empty();
+  }
+
+  void hold_back_losses() {
+    move_all_that_is_safe();
+    std::vector<std::pair<Group, std::string>> harmful;
+    for (const Level level : {topics, brokers, cluster}) {
+      for (auto& [shape, layer] : layers_[level]) {
+        for (const std::string_view key : layer.pending) {
+          const std::string text = loss_of_move(level, layer, key);
+          if (text.empty()) continue;
+          for (Group& group : groups_of(layer, {key})) harmful.emplace_back(std::move(group), text);
+        }
+      }
+    }
+    if (harmful.empty()) return;
+    move_everything();
+    if (is_safe_around(cluster, layers_[cluster].begin()->second)) return;  // together, they do no harm
+    for (const auto& [group, text] : harmful) {
+      for (Restoration* each : group)
+        each->give_up(Restoration::State::harmful,
+                      "it can delete records, because " + text + ", so it needs --accept-data-loss");
+    }
   }
 
   std::vector<Round> order(const OrderRules& rules) {
-    while (move_what_is_safe(false) || move_what_is_safe(true)) {
-    }
+    move_all_that_is_safe();
     Group rest;
     for (const auto& level : layers_) {
       for (const auto& [shape, layer] : level)
@@ -130,10 +194,10 @@ class ConfigModel {
 
  private:
   enum Level : std::uint8_t { topics, brokers, cluster };
-  static constexpr std::size_t unclean = retention_keys.size(), remote = unclean + 1;  // places in keys_
   struct Cell {
     Inherited start{}, now{}, end{};
-    std::optional<std::string_view> moves_with{};  // the family, if the config is wanted
+    std::optional<std::string_view> moves_with{};  // the unit, if the config is wanted
+    Inherited in_file{};                           // of a broker
     friend auto operator<=>(const Cell&, const Cell&) = default;
   };
   using Cells = std::vector<Cell>;  // one for each of keys_
@@ -144,10 +208,25 @@ class ConfigModel {
     Families pending;
     std::vector<std::string> names{};
     std::vector<Group> wanted{};
+    bool has_records = false;  // of brokers: one of them is registered, or the undo changes it
   };
 
   std::size_t place_of(std::string_view key) const {
     return static_cast<std::size_t>(std::ranges::find(keys_, key) - keys_.begin());
+  }
+
+  std::string_view unit_of(const Restoration* each) const {
+    if (unit_ == Unit::family) return family_of(config_of(each));
+    const std::string_view key = common_key(config_of(each).resource.type, config_of(each).key);
+    return place_of(key) < keys_.size() ? key : "";
+  }
+
+  // The controller decides about unclean elections, so a broker's file says nothing about them.
+  void add_file(const std::string& broker, Cells& cells) const {
+    const auto file = loss_.defaults.known.find(broker);
+    if (file == loss_.defaults.known.end()) return;
+    for (const auto& [key, value] : file->second)
+      if (place_of(key) < unclean) cells[place_of(key)].in_file = value;
   }
 
   void add_keys(const Group& of_broker) {
@@ -173,20 +252,23 @@ class ConfigModel {
       Cell& cell = cell_of(config_of(each).key);
       cell.end = as_inherited(each->value);
       if (each->state == Restoration::State::done) cell.now = cell.end;
-      if (each->is_wanted()) pending.insert(cell.moves_with.emplace(family_of(config_of(each))));
+      if (each->is_wanted()) pending.insert(cell.moves_with.emplace(unit_of(each)));
     }
     cells.pop_back();
+    if (is_broker) add_file(resource.name, cells);
     std::erase_if(changed, [](const Restoration* each) { return !each->is_wanted(); });
     // Groups and the metrics of clients are like topics, but none of their keys matters.
     Layer& layer = layer_with(!is_broker ? topics : resource.name.empty() ? cluster : brokers, cells, pending);
     if (is_broker || resource.type == ConfigResourceType::topic) layer.names.push_back(resource.name);
+    const NodeId id{parse_number<std::int32_t>(resource.name).value_or(no_node.value)};
+    layer.has_records |= !changed.empty() || start_.cluster().broker(id) != nullptr;
     layer.wanted.push_back(std::move(changed));
   }
 
   Inherited effective(const Layer& topic, const Layer& broker, std::size_t key, Inherited Cell::* when) const {
     for (const Layer* layer : {&topic, &broker, &layers_[cluster].begin()->second})
       if (const Inherited value = layer->cells[key].*when) return value;
-    return std::nullopt;
+    return broker.cells[key].in_file;
   }
 
   Retention retention(const Layer& topic, const Layer& broker, Inherited Cell::* when) const {
@@ -204,17 +286,23 @@ class ConfigModel {
       if (now != effective(topic, broker, key, &Cell::start) && now != effective(topic, broker, key, &Cell::end))
         return false;
     }
+    if (!forbidden_loss(topic, broker).empty()) return false;
     const std::array ends{retention(topic, broker, &Cell::start), retention(topic, broker, &Cell::end)};
     return !may_delete_more(retention(topic, broker, &Cell::now), ends);
   }
 
-  bool is_safe_around(Level level, const Layer& moved) const {
+  // Whether the condition holds for each topic on each broker that `moved` affects.
+  bool holds_around(Level level, const Layer& moved, const auto& condition) const {
     const auto for_each = [&](Level of, const auto& holds) {
       return of == level ? holds(moved) : std::ranges::all_of(layers_[of] | std::views::values, holds);
     };
     return for_each(topics, [&](const Layer& topic) {
-      return for_each(brokers, [&](const Layer& broker) { return is_safe(topic, broker); });
+      return for_each(brokers, [&](const Layer& broker) { return condition(topic, broker); });
     });
+  }
+
+  bool is_safe_around(Level level, const Layer& moved) const {
+    return holds_around(level, moved, [&](const Layer& topic, const Layer& broker) { return is_safe(topic, broker); });
   }
 
   static void move(Layer& layer, const Families& families) {
@@ -235,10 +323,22 @@ class ConfigModel {
     return false;
   }
 
-  static std::vector<Group> groups_of(const Layer& layer, const Families& families) {
+  std::string loss_of_move(Level level, Layer& layer, std::string_view key) {
+    const Cells before = layer.cells;
+    move(layer, {key});
+    std::string text;
+    holds_around(level, layer, [&](const Layer& topic, const Layer& broker) {
+      text = forbidden_loss(topic, broker);
+      return text.empty();
+    });
+    layer.cells = before;
+    return text;
+  }
+
+  std::vector<Group> groups_of(const Layer& layer, const Families& families) const {
     std::vector<Group> groups = families.empty() ? std::vector<Group>() : layer.wanted;
     for (Group& group : groups) {
-      std::erase_if(group, [&](const Restoration* each) { return !families.contains(family_of(config_of(each))); });
+      std::erase_if(group, [&](const Restoration* each) { return !families.contains(unit_of(each)); });
       HAYWARD_ASSERT(!group.empty(), "all resources of a layer have the same families");
     }
     return groups;
@@ -262,36 +362,55 @@ class ConfigModel {
     return rounds_.size() > rounds;
   }
 
+  void move_all_that_is_safe() {
+    while (move_what_is_safe(false) || move_what_is_safe(true)) {
+    }
+  }
+
   void add_round(std::vector<Group> groups) {
     std::ranges::sort(groups);  // by their places among all items
     rounds_.push_back({std::move(groups), changes_defaults_});
   }
 
-  std::string loss_text(const Layer& topic, const Layer& broker) const {
+  // Whether the way of this key from the start until now can cost records.
+  bool harms(const Layer& topic, const Layer& broker, std::size_t key) const {
+    const auto now = [&](std::size_t of) { return effective(topic, broker, of, &Cell::now); };
+    const Inherited from = effective(topic, broker, key, &Cell::start), to = now(key);
+    if (from == to) return false;
+    if (key == unclean) return !is_true(from) && is_true(to.value_or("true"));
+    if (key == remote) return is_true(from) && !is_true(to);
+    if (!broker.has_records || (key != policy && !may_fall(from, to))) return false;
+    if (key == compaction_deadline || key == dirty_ratio) return now(policy).value_or("compact").contains("compact");
+    if (key == local_age || key == local_size) return is_true(now(remote));
     const std::array<Retention, 1> present{retention(topic, broker, &Cell::start)};
-    const bool deletes = may_delete_more(retention(topic, broker, &Cell::now), present);
-    const auto is_true = [](Inherited value) {
-      return value && core::canonical_value({"", core::ConfigType::boolean, {}}, *value) == "true";
+    return may_delete_more(retention(topic, broker, &Cell::now), present);
+  }
+
+  std::string loss_text(const Layer& topic, const Layer& broker) const {
+    const auto text_of = [&](std::size_t key, Inherited Cell::* when) {
+      const Inherited value = effective(topic, broker, key, when);
+      return value ? as_word(*value) : std::string(unknown_default);
     };
-    const auto text_of = [](Inherited value) { return value ? as_word(*value) : "the default of the brokers"; };
     std::vector<std::string> parts;
     for (std::size_t key = 0; key <= remote; ++key) {
-      const Inherited from = effective(topic, broker, key, &Cell::start),
-                      to = effective(topic, broker, key, &Cell::now);
-      const bool harms = key == unclean  ? !is_true(from) && is_true(to.value_or("true"))
-                         : key == remote ? is_true(from)
-                                         : deletes;
-      if (harms && from != to)
-        parts.push_back(fmt::format("{} goes from {} to {}", keys_[key], text_of(from), text_of(to)));
+      if (harms(topic, broker, key))
+        parts.push_back(
+            fmt::format("{} goes from {} to {}", keys_[key], text_of(key, &Cell::start), text_of(key, &Cell::now)));
     }
     return fmt::format("{}", fmt::join(parts, ", and "));
   }
 
+  std::string forbidden_loss(const Layer& topic, const Layer& broker) const {
+    return loss_.accepts_data_loss ? "" : loss_text(topic, broker);
+  }
+
   const core::Image& start_;
+  const LossRules& loss_;
+  Unit unit_;
   // After the keys that can cost records come the defaults that change.
   std::vector<std::string_view> keys_ = [] {
     std::vector<std::string_view> keys(retention_keys.begin(), retention_keys.end());
-    for (const char* key : {"unclean.leader.election.enable", "remote.storage.enable"}) keys.emplace_back(key);
+    keys.insert(keys.end(), other_harmful_keys.begin(), other_harmful_keys.end());
     return keys;
   }();
   bool changes_defaults_ = false;
@@ -310,14 +429,26 @@ std::string_view family_of(const ConfigItem& item) {
   return key.starts_with("remote.") ? "cleanup.policy" : key;
 }
 
+void hold_back_losses(const core::Image& start, std::span<Restoration> all, const LossRules& rules) {
+  if (!rules.accepts_data_loss) ConfigModel(start, all, rules, ConfigModel::Unit::key).hold_back_losses();
+}
+
+bool needs_broker_defaults(const core::Image& start, std::span<const Restoration> all) {
+  std::vector<Restoration> tried(all.begin(), all.end());
+  hold_back_losses(start, tried, {});
+  return std::ranges::any_of(tried, [](const Restoration& each) { return each.reason.contains(unknown_default); });
+}
+
 std::vector<Round> order_configs(const core::Image& start, std::span<Restoration> all, const OrderRules& rules) {
-  return ConfigModel(start, all).order(rules);
+  hold_back_losses(start, all, rules.loss);
+  return ConfigModel(start, all, rules.loss).order(rules);
 }
 
 std::vector<std::string> losses_at_the_end(const core::Image& start, std::span<Restoration> all) {
   constexpr std::size_t names_in_a_line = 20;
   std::vector<std::string> lines;
-  for (const auto& [changes, topics] : ConfigModel(start, all).losses()) {
+  const LossRules accepted{true};
+  for (const auto& [changes, topics] : ConfigModel(start, all, accepted).losses()) {
     std::size_t count = 0;
     for (const std::string& topic : topics) {
       if (count++ % names_in_a_line == 0) lines.push_back("Brokers may DELETE RECORDS, because " + changes + ", in: ");

@@ -264,11 +264,12 @@ Reason why_tools_cannot(const Restoration& each, const core::Image& present) {
 }  // namespace
 
 // The ACLs come first, because a broker can refuse a config, and an unwanted right must not outlast that.
-std::vector<std::string> commands_for(const core::Image& present, std::span<Restoration> all, bool may_allow_everyone,
+std::vector<std::string> commands_for(const core::Image& present, UndoPlan& plan, bool may_allow_everyone,
                                       const ToolAccess& access) {
+  const std::span all(plan.items);
   for (Restoration& each : all)
     if (const Reason reason = why_tools_cannot(each, present)) each.give_up(Restoration::State::left_out, *reason);
-  const OrderRules rules{may_allow_everyone, why_no_single_command};
+  const OrderRules rules{may_allow_everyone, why_no_single_command, plan.loss};
   Strings lines;
   for (const Round& round : order_acls(present, all, rules)) add_acl_commands(round, access, lines);
   for (const std::vector<Round>& rounds : {order_configs(present, all, rules), order_quotas(all)}) {

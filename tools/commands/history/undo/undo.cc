@@ -76,7 +76,14 @@ std::vector<std::string> UndoPlan::not_undone() const {
 }
 
 std::vector<std::string> UndoPlan::warnings(const core::Image& present) {
-  std::vector<std::string> lines = losses_at_the_end(present, items);
+  std::vector<std::string> lines;
+  if (loss.accepts_data_loss) lines = losses_at_the_end(present, items);
+  if (const auto harmful = count(Restoration::State::harmful); harmful > 0) {
+    lines.push_back(counted(harmful, "item is", "items are") +
+                    " held back, because brokers could delete records. See NOT UNDONE");
+    if (!loss.defaults.fault.empty())
+      lines.push_back("A default of the brokers may be harmless, but it is unknown: " + loss.defaults.fault);
+  }
   if (std::ranges::any_of(items, belongs_to_a_move))
     lines.emplace_back(
         "The undo changes the throttles or marks of a move of replicas. Compare them with hayward replicas status");

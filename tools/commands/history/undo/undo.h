@@ -19,6 +19,7 @@ namespace hayward::tools::history {
 struct UndoPlan {
   std::vector<Restoration> items;    // in ascending order
   std::vector<std::string> lasting;  // the changes that nothing can undo
+  LossRules loss;
 
   std::int64_t count(Restoration::State state) const { return std::ranges::count(items, state, &Restoration::state); }
   // Each line has its reason.
@@ -81,7 +82,7 @@ struct ToolAccess {
 };
 
 // Leaves out what Kafka's tools cannot do, or not safely, and returns the lines for the rest (kafka_tools.cc).
-std::vector<std::string> commands_for(const core::Image& present, std::span<Restoration> all, bool may_allow_everyone,
+std::vector<std::string> commands_for(const core::Image& present, UndoPlan& plan, bool may_allow_everyone,
                                       const ToolAccess& access);
 
 }  // namespace hayward::tools::history

@@ -19,6 +19,15 @@ std::string same_range(const Window& window, const Reach& reach) {
                                               : start + " and the same end";
 }
 
+// `repeat` says how to repeat the command.
+void stop_if_harmful(const UndoPlan& plan, const std::string& repeat) {
+  const std::int64_t harmful = plan.count(Restoration::State::harmful);
+  if (harmful == 0) return;
+  throw recovery::Stop(exit_failed, fmt::format("{} not undone, because brokers could then delete records. If they may "
+                                                "do so, {}, and add --accept-data-loss",
+                                                counted(harmful, "item is", "items are"), repeat));
+}
+
 class UndoAnswer final : public Answer {
  public:
   using Answer::Answer;
@@ -29,6 +38,9 @@ class UndoAnswer final : public Answer {
     const Reach reach = walk(undo);
     if (reads_the_present) metadata_ = question_.applying->target.read();
     UndoPlan plan = undo.plan(*metadata_);
+    plan.loss.accepts_data_loss = question_.accepts_data_loss;
+    if (!question_.accepts_data_loss && needs_broker_defaults(metadata_->image, plan.items))
+      plan.loss.defaults = question_.broker_defaults(metadata_->image);
     if (question_.applying != nullptr) apply(reach, plan);
     else print_script(reach, plan);
   }
@@ -62,12 +74,17 @@ class UndoAnswer final : public Answer {
     return lines;
   }
 
+  std::string how_to_repeat(const Reach& reach) const {
+    return "repeat the command with " + same_range(question_.window, reach) + " as its range";
+  }
+
   void print_script(const Reach& reach, UndoPlan& plan) {
-    const Lines commands = commands_for(metadata_->image, plan.items, question_.may_allow_everyone, question_.tools);
+    const Lines commands = commands_for(metadata_->image, plan, question_.may_allow_everyone, question_.tools);
     if (question_.json) {
       add_lines("commands", commands);
       add_lines("not_undone", plan.not_undone());
       add_reach(reach, warnings(reach, plan));
+      stop_if_harmful(plan, how_to_repeat(reach));
       return end_json();
     }
     comment(fmt::format("{} {}.", counted(commands.size(), "command undoes", "commands undo"), scope_text()));
@@ -83,8 +100,9 @@ class UndoAnswer final : public Answer {
       write_if_full();
     }
     for (const std::string& line : plan.not_undone()) comment("NOT UNDONE: " + line + ".");
-    if (plan.count(Restoration::State::held_back) > 0)
+    if (plan.count(Restoration::State::held_back) + plan.count(Restoration::State::harmful) > 0)
       text_ += "echo 'The undo is not complete. Read the comments at the end of this script.' >&2; false\n";
+    stop_if_harmful(plan, how_to_repeat(reach));
   }
 
   void print_plan(const Reach& reach, UndoPlan& plan, const Group& ordered) {
@@ -126,7 +144,7 @@ class UndoAnswer final : public Answer {
     std::vector<bool> was_planned(plan.items.size());
     for (std::size_t i = 0; i < was_planned.size(); ++i) was_planned[i] = plan.items[i].is_wanted();
     const bool has_work = confirm && plan.count(Restoration::State::wanted) > 0;
-    const std::string advice = "repeat the command with " + same_range(question_.window, reach) + " as its range";
+    const std::string advice = how_to_repeat(reach);
     if (has_work) confirm();
     try {
       if (has_work) steps.carry_out();
@@ -144,6 +162,7 @@ class UndoAnswer final : public Answer {
                            "the log lacks the start of the range. If the directory of another controller or a broker "
                            "has it, add --from, and " +
                                advice);
+    stop_if_harmful(plan, advice);
     if (!question_.json) return;
     json_.key("done").value(confirm != nullptr);
     end_json();

@@ -235,6 +235,7 @@ TEST_F(HistoryStory, JsonStaysOneObjectIfTheReplayFails) {
 }
 
 TEST_F(HistoryStory, UndoRestoresTheFirstOldValueWithOneCommandForEachEntity) {
+  question.accepts_data_loss = true;  // it restores a policy
   create_orders();
   log.add(config("orders", "cleanup.policy", "compact,delete"), quota("alice", 1048576), quota(std::nullopt, 5));
   begin_incident();

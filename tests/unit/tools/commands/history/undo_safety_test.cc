@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "engine/base/prng.h"
+#include "engine/core/control/configs/topic_configs.h"
 #include "tests/sim/seeds.h"
 #include "tests/unit/tools/commands/history/written_log.h"
 #include "tools/lib/base/stop.h"
@@ -120,6 +121,13 @@ class Cluster {
           all.insert(fmt::format("{} may {}{} {}", user, is_allowed(user, operations.at(operation), name) ? "" : "not ",
                                  operation, name));
     }
+    return all;
+  }
+
+  BrokerDefaults defaults() const {
+    BrokerDefaults all;
+    for (const char* broker : {"1", "2"})
+      for (const Key& key : keys) all.known[broker][key.of_topic] = files_.at(of_broker(broker, key.of_broker));
     return all;
   }
 
@@ -265,7 +273,7 @@ class Incident final : public Cluster, public UndoTarget {
     return refusals;
   }
 
-  Question question{.view = View::undo, .is_live = true};
+  Question question{.view = View::undo, .is_live = true, .accepts_data_loss = true};
   State old_state;
   Facts old_facts, broken;
   std::set<Item> invalid;
@@ -274,12 +282,14 @@ class Incident final : public Cluster, public UndoTarget {
 
  private:
   void note_the_ends() {
-    at_both_ends_.clear();
-    std::ranges::set_intersection(old_facts, facts(), std::inserter(at_both_ends_, at_both_ends_.end()));
+    must_last_.clear();
+    for (const std::string& fact : facts())
+      if (old_facts.contains(fact) || (!question.accepts_data_loss && fact.contains(" keeps ")))
+        must_last_.insert(fact);
   }
-  void check() { std::ranges::set_difference(at_both_ends_, facts(), std::inserter(broken, broken.end())); }
+  void check() { std::ranges::set_difference(must_last_, facts(), std::inserter(broken, broken.end())); }
 
-  Facts at_both_ends_;
+  Facts must_last_;
 };
 
 core::Acl on_cluster(const std::string& user, const char* operation) {
@@ -347,6 +357,107 @@ TEST(UndoSafety, ApplyIsSafeAmongRefusalsOtherChangesAndOutagesAndCanBeRepeated)
     said += incident.apply();
     ASSERT_EQ(incident.broken, Facts{}) << said;
     ASSERT_TRUE(incident.state == incident.old_state) << said;
+  }
+}
+
+TEST(UndoSafety, WithoutTheFlagNoStateDeletesARecordThatThePresentKeeps) {
+  for (const std::uint64_t seed : sim::Seeds::scaled(400)) {
+    Incident incident(seed);
+    incident.happen_at_random();
+    incident.question.accepts_data_loss = false;
+    if (incident.prng.chance(1, 2))
+      incident.question.broker_defaults = [&](const core::Image&) { return incident.defaults(); };
+    incident.refusals_in_ten = incident.prng.below(3);
+    std::string said = incident.prng.chance(1, 2)
+                           ? incident.run_script()
+                           : incident.apply([&] { incident.change_at_random(incident.prng.below(4), 5); });
+    ASSERT_EQ(incident.broken, Facts{}) << said;
+    incident.refusals_in_ten = 0;
+    said = incident.apply();
+    ASSERT_EQ(incident.broken, Facts{}) << said;
+    ASSERT_EQ(incident.state != incident.old_state, said.contains("STOP") && said.contains("needs --accept-data-loss"))
+        << said;
+    incident.question.accepts_data_loss = true;
+    said += incident.apply();
+    ASSERT_TRUE(incident.state == incident.old_state) << said;
+  }
+}
+
+// An undo of one config, while the topic "a" has the configs `beside`.
+struct OneUndo {
+  std::string key;
+  Text keeps_more, keeps_less;
+  core::ConfigMap beside{};
+};
+
+const std::vector<OneUndo> harmful_undos{{"retention.ms", "-1", "10"},
+                                         {"retention.ms", "20", "10"},
+                                         {"retention.ms", "-1", std::nullopt},
+                                         {"retention.bytes", "-1", "10"},
+                                         {"cleanup.policy", "compact", "compact,delete"},
+                                         {"cleanup.policy", "delete", "compact,delete"},
+                                         {"cleanup.policy", "", std::nullopt},
+                                         {"min.compaction.lag.ms", "20", "10"},
+                                         {"delete.retention.ms", "20", "10"},
+                                         {"max.compaction.lag.ms", "20", "10"},
+                                         {"min.cleanable.dirty.ratio", "0.9", "0.1"},
+                                         {"local.retention.ms", "-2", "10", {{"remote.storage.enable", "true"}}},
+                                         {"local.retention.bytes", "20", "10", {{"remote.storage.enable", "true"}}},
+                                         {"remote.storage.enable", "true", "false"},
+                                         {"remote.storage.enable", "true", std::nullopt},
+                                         {"unclean.leader.election.enable", "false", "TRUE"},
+                                         {"unclean.leader.election.enable", "false", std::nullopt}};
+
+void check_both_directions(const OneUndo& undo, const ConfigItem& item) {
+  for (const bool harms : {true, false}) {
+    Incident incident(1);
+    incident.question.accepts_data_loss = false;
+    for (const auto& [key, value] : undo.beside) incident.set(of_topic("a", key), value);
+    incident.set(item, harms ? undo.keeps_less : undo.keeps_more);
+    incident.begin();
+    incident.set(item, harms ? undo.keeps_more : undo.keeps_less);
+    const std::string script = incident.log.say(incident.question);
+    EXPECT_EQ(script.contains("\nkafka-configs.sh"), !harms) << script;
+    EXPECT_EQ(script.contains("; false\nSTOP: 1 item is not undone"), harms) << script;
+  }
+}
+
+TEST(UndoSafety, EachConfigThatCanCostRecordsIsHeldBackOnlyInThatDirection) {
+  for (const OneUndo& undo : harmful_undos) {
+    check_both_directions(undo, of_topic("a", undo.key));
+    const std::string synonym(core::broker_synonym_of_topic_config(undo.key));
+    if (synonym.empty()) continue;
+    for (const char* broker : {"", "1"}) check_both_directions(undo, of_broker(broker, synonym));
+  }
+}
+
+TEST(UndoSafety, AHarmfulConfigDoesNotKeepItsTopicFromARepair) {
+  Incident incident(1);
+  incident.question.accepts_data_loss = false;
+  const ConfigItem total = of_topic("a", "retention.ms"), local = of_topic("a", "local.retention.ms");
+  incident.set(of_topic("a", "remote.storage.enable"), "true");
+  incident.set(total, "-1");
+  incident.set(local, "5");
+  incident.begin();
+  for (const ConfigItem& item : {total, local}) incident.set(item, "10");
+  const std::string said = incident.apply();
+  EXPECT_TRUE(incident.state.at(total) == "-1" && incident.state.at(local) == "10") << said;
+  EXPECT_TRUE(said.contains("because local.retention.ms goes from 10 to 5, so it needs --accept-data-loss")) << said;
+}
+
+TEST(UndoSafety, ARetentionIsRemovedOnlyIfTheDefaultOfEachBrokerIsAsLong) {
+  for (const Text& of_second : {Text("-1"), Text("10"), Text("5"), Text()}) {
+    Incident incident(1);
+    incident.question.accepts_data_loss = false;
+    incident.question.broker_defaults = [&](const core::Image&) {
+      BrokerDefaults defaults{{{"1", {{"retention.ms", "20"}}}}};
+      if (of_second) defaults.known["2"]["retention.ms"] = *of_second;
+      return defaults;
+    };
+    incident.begin();
+    incident.set(of_topic("a", "retention.ms"), "10");
+    const std::string said = incident.apply();
+    EXPECT_EQ(incident.state.empty(), of_second == "-1" || of_second == "10") << said;
   }
 }
 
