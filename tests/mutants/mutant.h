@@ -91,6 +91,8 @@ enum class Mutant : std::uint8_t {
   forgets_earlier_changes,  // a probe counts, although the broker has missed a change under an earlier leader
   lets_partitions_wait,     // a late broker keeps its lease, although a partition has changed and waits for it
   trusts_new_disk,          // a replica that was created anew on another disk is elected like the old one
+  trusts_early_report,      // a new disk that is reported under the epoch of the previous process counts as a move
+  trusts_any_move,          // a new process that lacks a disk can report its empty logs as moved to its other disks
   trusts_returned_proxy,    // the first broker whose proxy is back is a witness against the others
   keeps_old_connection,     // a connection of a broker's earlier life hides its crash
   lists_acls_at_once,       // DescribeAcls sorts and lists all ACLs in one step

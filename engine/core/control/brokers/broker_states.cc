@@ -38,6 +38,11 @@ BrokerState BrokerStates::of(BrokerIncarnation broker) const {
   return {.epoch = broker.epoch};
 }
 
+bool BrokerStates::is_known_to_run(BrokerIncarnation broker) const {
+  const BrokerState state = of(broker);
+  return state.has_session() && state.last_contact > std::max(activated_at_, state.contested_at);
+}
+
 Offset BrokerStates::lowest_active_offset(const Cluster& cluster) const {
   Offset lowest{INT64_MAX};
   for (const auto& [id, registration] : cluster.brokers()) {
@@ -98,6 +103,11 @@ void BrokerStates::set_shutdown_offset(BrokerIncarnation broker, Offset offset) 
   BrokerState& state = states_[broker.id];
   if (state.epoch != broker.epoch) state = {.epoch = broker.epoch};
   if (!state.in_controlled_shutdown()) state.shutdown_offset = offset;
+}
+
+void BrokerStates::note_successor(NodeId broker, MonoTime arrival) {
+  std::erase_if(copied_, [broker](const LostDirectory& copied) { return copied.broker == broker; });
+  if (const auto found = states_.find(broker); found != states_.end()) found->second.contested_at = arrival;
 }
 
 void BrokerStates::note_copied(NodeId broker, std::span<const DirectoryId> directories) {

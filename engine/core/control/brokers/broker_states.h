@@ -32,6 +32,7 @@ struct BrokerState {
   bool leased = false;
   bool may_stop = false;    // the controller has allowed the broker to stop
   MonoTime last_contact{};  // when the last heartbeat arrived
+  MonoTime contested_at{};  // when another process last tried to register with this id
   std::uint64_t ignored_heartbeats = 0;
   // When the broker was fenced on evidence of a crash. Only a heartbeat that arrives later shows that it lives.
   MonoTime fenced_early_at = mono_never;
@@ -40,6 +41,7 @@ struct BrokerState {
   bool fenced_by_mistake = false;  // it came back after an early fence, so only the lease may fence it again
 
   bool fenced_early() const { return fenced_early_at != mono_never; }
+  bool has_session() const { return leased && !fenced_early(); }
   bool in_controlled_shutdown() const { return shutdown_offset != no_offset; }
 };
 
@@ -72,6 +74,9 @@ class BrokerStates {
   // The state of this incarnation, or a default state if nothing is known yet.
   BrokerState of(BrokerIncarnation broker) const;
   bool has_lease(BrokerIncarnation broker) const { return of(broker).leased; }
+  // Whether this incarnation has a session, and has sent a heartbeat since this node became active and since another
+  // process last tried to replace it.
+  bool is_known_to_run(BrokerIncarnation broker) const;
   // The lowest metadata offset of all active brokers (unfenced and not in controlled shutdown). A broker that has not
   // reported an offset counts as -1. INT64_MAX if no broker is active.
   // An overdue broker does not count, or a controlled shutdown could take much longer than under Java.
@@ -90,7 +95,9 @@ class BrokerStates {
   // controller granted or that belong to an old incarnation.
   std::vector<BrokerIncarnation> take_expired(const LeasesExpired& expired);
 
-  // See RegisterBrokerOutcome. This is known until the broker registers again, or until a failover.
+  // Another process has tried to register with the id of this broker, and must wait.
+  void note_successor(NodeId broker, MonoTime arrival);
+  // See RegisterBrokerOutcome. This is known until another process tries to register, or until a failover.
   void note_copied(NodeId broker, std::span<const DirectoryId> directories);
   std::span<const LostDirectory> copied_directories() const { return copied_; }
 

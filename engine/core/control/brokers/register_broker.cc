@@ -79,6 +79,19 @@ std::vector<DirectoryId> copied_after_clean_shutdown(const BrokerRegistration& o
   return gone;
 }
 
+// The registered directories whose logs the new process has, in their old place or in a copy.
+std::vector<DirectoryId> kept_by_successor(const HandlerContext& context, const BrokerRegistrationRequest& request) {
+  const BrokerRegistration* old = context.image.cluster().broker(request.broker_id);
+  if (old == nullptr) return {};
+  std::vector<DirectoryId> kept;
+  if (was_shut_down_cleanly(context, old, request)) kept = copied_after_clean_shutdown(*old, request);
+  const std::set<DirectoryId> present(request.log_dirs.begin(), request.log_dirs.end());
+  for (const DirectoryId directory : old->log_dirs) {
+    if (present.contains(directory)) kept.push_back(directory);
+  }
+  return kept;
+}
+
 }  // namespace
 
 RegisterBrokerOutcome register_broker(const HandlerContext& context, const BrokerStates& states,
@@ -86,6 +99,8 @@ RegisterBrokerOutcome register_broker(const HandlerContext& context, const Broke
                                       RecordList& records) {
   RegisterBrokerOutcome outcome;
   outcome.response.error_code = check(context, states, kraft_version, request, records.metadata_version());
+  if (outcome.response.error_code == ErrorCode::duplicate_broker_registration)
+    outcome.copied_directories = kept_by_successor(context, request);
   if (outcome.response.error_code != ErrorCode::none) return outcome;
 
   const BrokerRegistration* existing = context.image.cluster().broker(request.broker_id);
@@ -98,6 +113,7 @@ RegisterBrokerOutcome register_broker(const HandlerContext& context, const Broke
     if (outcome.work != BrokerChangeKind::none) {
       if (existing != nullptr) outcome.previous_epoch = existing->epoch;
       outcome.new_incarnation = false;
+      outcome.copied_directories = kept_by_successor(context, request);
       outcome.response.error_code = ErrorCode::duplicate_broker_registration;
       return outcome;
     }

@@ -20,7 +20,8 @@ struct RegisterBrokerOutcome {
   // broker gets duplicate_broker_registration and tries again.
   BrokerChangeKind work = BrokerChangeKind::none;
   BrokerEpoch previous_epoch = no_broker_epoch;  // the epoch of the old incarnation
-  // Directories of the old incarnation that are gone, but whose logs are in new ones.
+  // Directories of the old incarnation that are gone, but whose logs are in new ones. If the new process must wait,
+  // these are all directories whose logs it has, because it may report its replicas meanwhile.
   std::vector<DirectoryId> copied_directories;
 };
 

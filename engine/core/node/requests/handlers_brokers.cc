@@ -32,6 +32,8 @@ Outcome handle_broker_registration(HandlerCall& call) {
   if (outcome.refused) return outcome;
   events::note_refusal(call.node, call.context, request, decided.response.error_code);
   if (decided.new_incarnation) brokers.states.forget(request.broker_id, call.out);
+  if (decided.response.error_code == ErrorCode::duplicate_broker_registration)
+    brokers.states.note_successor(request.broker_id, call.context.arrival);
   brokers.states.note_copied(request.broker_id, decided.copied_directories);
   brokers.work.add(decided.work, {request.broker_id, decided.previous_epoch});
   note_broker_change(call);

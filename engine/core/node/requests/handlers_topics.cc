@@ -204,10 +204,13 @@ Outcome handle_allocate_producer_ids(HandlerCall& call) {
 }
 Outcome handle_assign_replicas_to_dirs(HandlerCall& call) {
   const auto decide = [&](const HandlerContext& context, const auto& request, RecordList& records) {
-    return assign_replicas_to_dirs(context, request, records, [&](BrokerIncarnation broker) {
-      const BrokerState state = call.node.brokers.states.of(broker);
-      return state.leased && !state.fenced_early();
-    });
+    const BrokerStates& states = call.node.brokers.states;
+    const auto has_session = [&](BrokerIncarnation broker) { return states.of(broker).has_session(); };
+    const BrokerIncarnation named{request.broker_id, request.broker_epoch};
+    const Sender sender = states.is_known_to_run(named) ? Sender::registered_process
+                          : states.has_lease(named)     ? Sender::unknown
+                                                        : Sender::without_lease;
+    return assign_replicas_to_dirs(context, request, records, has_session, sender);
   };
   return change_metadata<AssignReplicasToDirsRequest>(call, decide, broker_change);
 }

@@ -110,8 +110,9 @@ TEST_F(AssignReplicasToDirs, AReplicaInAnOfflineDirectoryIsRemovedFromTheIsr) {
       return assign_replicas_to_dirs(context, wanted, records);
     });
     ASSERT_EQ(cluster.lines.size(), 2u);
-    EXPECT_EQ(cluster.lines[0], "Change a-0 dirs [" + std::to_string(gone.value.lo) + " 200]");
-    EXPECT_EQ(cluster.lines[1], "Change a-0 isr [2] leader 2");
+    const std::size_t removal = gone == directory_lost ? 1 : 0;
+    EXPECT_EQ(cluster.lines[1 - removal], "Change a-0 dirs [" + std::to_string(gone.value.lo) + " 200]");
+    EXPECT_EQ(cluster.lines[removal], "Change a-0 isr [2] leader 2");
   }
 }
 
