@@ -51,7 +51,8 @@ class Site:
         return struct.unpack(">h", answer[-6:-4])[0]
 
     def start_too_early(self, disks, is_clean=False):
-        request = registration(1, CLUSTER_ID, directory=disks[0], other_directories=disks[1:], previous_epoch=self.brokers.epochs[1] if is_clean else -1)
+        previous_epoch = self.brokers.epochs[1] if is_clean else -1
+        request = registration(1, CLUSTER_ID, directory=disks[0], other_directories=disks[1:], previous_epoch=previous_epoch)
         assert struct.unpack_from(">h", wire.ask(self.port, request, 60), 9) == (DUPLICATE_BROKER_REGISTRATION,)
         return request
 
