@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "engine/core/image/emptied_replicas.h"
 #include "schemas/messages/assign_replicas_to_dirs_request.h"
 #include "schemas/messages/assign_replicas_to_dirs_response.h"
 #include "schemas/messages/elect_leaders_request.h"
@@ -20,6 +21,8 @@ constexpr std::string_view disk_left_out = "one of two disks is left out";
 constexpr std::string_view disk_copied = "a disk is copied to a new one";
 constexpr std::string_view mount_missing = "a broker starts once without its disks";
 constexpr std::string_view voters_restart = "voters restart while the brokers return";
+constexpr std::string_view early_report = "a broker reports directories before it has registered";
+constexpr std::string_view postponed_report = "a broker must repeat a report";
 constexpr std::string_view waits_for_operator = "a partition waits for an unclean election";
 constexpr std::string_view all_empty = "a partition returns after all its replicas were emptied";
 constexpr std::string_view copy_leads = "a copied replica is elected beside one with its old disk";
@@ -100,14 +103,18 @@ void DiskWorld::run_episode() {
     is_clean ? host->broker().begin_shutdown(clock_.now_ns() / ms) : host->kill();
     if (prng_.chance(2, 3)) pass(pick(0, 4000));
   }
+  // Brokers that restart at once find their predecessors registered, and after a power cut even unfenced.
+  const bool is_hasty = prng_.chance(1, 2);
   run_until("the brokers stop", [&] {
-    return std::ranges::all_of(stopped, [this](const auto& each) {
-      return !each.first->runs() && judge_.committed().broker(each.first->broker().id())->fenced;
+    return std::ranges::all_of(stopped, [&](const auto& each) {
+      return !each.first->runs() && (is_hasty || judge_.committed().broker(each.first->broker().id())->fenced);
     });
   });
+  if (is_hasty && prng_.chance(1, 2)) restart_voters();
   if (has_failed()) return;
   for (auto& [host, is_clean] : stopped) {
-    const bool lacks_mount = stopped.size() == brokers_.size() && host == stopped.front().first && prng_.chance(1, 3);
+    const bool lacks_mount =
+        !is_hasty && stopped.size() == brokers_.size() && host == stopped.front().first && prng_.chance(1, 3);
     if (lacks_mount) start_once_without_disks(*host);
     is_clean = !lacks_mount && change_disks(*host, is_clean);
   }
@@ -120,15 +127,20 @@ void DiskWorld::run_episode() {
   run_until("the brokers return", [this] { return all_are_back(); });
   pass(1000);
   check_offline_partitions();
+  ask_for_unclean_elections();
+  for (auto& [id, disks] : disks_) {
+    for (auto& [key, replica] : disks.replicas) replica = {replica.directory};
+  }
+}
 
+void DiskWorld::ask_for_unclean_elections() {
+  operator_elects_ = true;
   messages::ElectLeadersRequest everywhere;
   everywhere.election_type = 1;
   everywhere.topic_partitions = decltype(everywhere.topic_partitions)::null();
   ask_leader(request_frame(everywhere, messages::ElectLeadersRequest::max_version, 1));
   run_until("all replicas are in sync, in their real directories", [this] { return is_whole(); });
-  for (auto& [id, disks] : disks_) {
-    for (auto& [key, replica] : disks.replicas) replica.fate = Fate::kept;
-  }
+  operator_elects_ = false;
 }
 
 void DiskWorld::start_once_without_disks(BrokerHost& host) {
@@ -192,6 +204,30 @@ std::size_t DiskWorld::count(const PartitionKey& key, Fate fate) const {
       fresh_.partition(key)->replicas(), [&](NodeId id) { return disks_.at(id).replicas.at(key).fate == fate; }));
 }
 
+std::string DiskWorld::describe_replicas(const PartitionKey& key, const core::Partition& partition) const {
+  std::string told;
+  for (const NodeId id : partition.replicas()) {
+    const Replica& replica = disks_.at(id).replicas.at(key);
+    const DirectoryId stored = *partition.directory_of(id);
+    told += "  " + std::to_string(id.value);
+    told += id == partition.leader ? " leader" : partition.in_isr(id) ? " ISR" : partition.in_elr(id) ? " ELR" : " out";
+    if (replica.fate == Fate::emptied) told += " empty";
+    if (stored != replica.directory) told += core::is_placeholder(stored) ? " placeholder" : " unreported";
+  }
+  return told;
+}
+
+void DiskWorld::follow_replicas(const PartitionKey& key, const core::Partition& before, const core::Partition& after) {
+  for (const NodeId id : after.replicas()) {
+    Replica& replica = disks_[id].replicas[key];
+    // A real broker reports its directory again when the metadata changes to another one.
+    if (*after.directory_of(id) == directory_lost) disks_[id].unreported.insert(key);
+    if (replica.fate == Fate::kept || !before.has_leader() || !after.has_leader()) continue;
+    if (*after.directory_of(id) == replica.directory) replica.is_unmarked = true;
+    if (!before.in_isr(id) && after.in_isr(id) && is_registered_process(after.leader)) replica.fate = Fate::kept;
+  }
+}
+
 // The operator asks for its election only when all brokers are back, so that one must not take an empty replica either.
 void DiskWorld::check_change(const PartitionKey& key, const core::Partition* before, const core::Partition& after) {
   for (const auto& host : brokers_) {
@@ -200,18 +236,22 @@ void DiskWorld::check_change(const PartitionKey& key, const core::Partition* bef
     disks_[broker.id].replicas[key] = {broker.dirs[prng_.below(broker.dirs.size())]};
     disks_[broker.id].unreported.insert(key);
   }
-  if (before == nullptr || !after.has_leader()) return;
+  if (before == nullptr) return;
+  if (story_.is_told) story_.tell(name_of(fresh_, key) + ":" + describe_replicas(key, after));
+  follow_replicas(key, *before, after);
+  if (!after.has_leader()) return;
   for (const NodeId id : after.elr()) {
     const Replica& replica = disks_[id].replicas[key];
     if (replica.fate == Fate::emptied && *after.directory_of(id) == replica.directory)
       judge_.report("C29: an empty replica of " + name_of(fresh_, key) + " could be elected from the ELR");
   }
-  if (before->has_leader()) return;
-  const Fate fate = disks_[after.leader].replicas[key].fate;
+  // A process opens its port only after its own registration, so it cannot lead in the name of its predecessor.
+  if (before->has_leader() || !is_registered_process(after.leader)) return;
+  const auto [directory, fate, is_unmarked] = disks_[after.leader].replicas[key];
   if (after.replicas().size() > 1 && count(key, Fate::emptied) == after.replicas().size()) story_.count(all_empty);
   if (count(key, Fate::kept) == 0) return;
   if (fate == Fate::copied_cleanly) story_.count(copy_leads);
-  if (fate == Fate::emptied)
+  if (fate == Fate::emptied && !(operator_elects_ && is_unmarked))
     judge_.report("C29: the empty replica on broker " + std::to_string(after.leader.value) + " leads " +
                   name_of(fresh_, key) + ", although another one has its records");
 }
@@ -221,7 +261,10 @@ void DiskWorld::check_offline_partitions() {
   const core::Topics& topics = fresh_.image().topics();
   for (const core::Partition& partition : topics.leaderless()) {
     const PartitionKey key{topics.topic_of(partition).id, partition.index};
-    const std::size_t unproven = count(key, Fate::emptied) + count(key, Fate::copied_after_crash);
+    const auto counts_as_empty = [&](NodeId id) {
+      const Replica& replica = disks_[id].replicas[key];
+      return (replica.fate == Fate::emptied || replica.fate == Fate::copied_after_crash) && !replica.is_unmarked;
+    };
     const auto is_in_doubt = [&](NodeId id) {
       const Fate fate = disks_[id].replicas[key].fate;
       return fate != Fate::kept && (fate != Fate::copied_cleanly || judge_.committed_epoch() != first_epoch_);
@@ -230,10 +273,16 @@ void DiskWorld::check_offline_partitions() {
                             : !partition.elr().empty() ? partition.elr()
                                                        : partition.last_known_elr();
     story_.count(waits_for_operator);
-    if (unproven == partition.replicas().size() || partition.replicas().size() == 1 ||
+    if (std::ranges::all_of(partition.replicas(), counts_as_empty) || partition.replicas().size() == 1 ||
         !std::ranges::all_of(candidates, is_in_doubt))
       judge_.report("V5: " + name_of(fresh_, key) + " has no leader, although waiting can save no records");
   }
+}
+
+bool DiskWorld::is_registered_process(NodeId id) const {
+  return std::ranges::any_of(brokers_, [&](const auto& host) {
+    return host->runs() && host->broker().incarnation() == fresh_.image().cluster().broker(id)->incarnation_id;
+  });
 }
 
 bool DiskWorld::all_are_back() const {
@@ -257,12 +306,24 @@ bool DiskWorld::is_whole() const {
 
 // --- the processes
 
+// Like a real broker, this takes the epoch from its metadata as soon as it has loaded its partitions, which can be
+// before its registration. By then it has tried to register, unless it had to wait for a new leader.
+std::optional<BrokerEpoch> DiskWorld::epoch_for_report(const ModelBroker& broker) const {
+  const BrokerView::Broker* known = broker.view().broker(broker.id());
+  if (known == nullptr || !broker.replicas().are_loaded()) return std::nullopt;
+  const bool has_tried = broker.state() != ModelBroker::State::registering ||
+                         broker.last_registration_error() == ErrorCode::duplicate_broker_registration;
+  if (!has_tried && judge_.committed_epoch() == first_epoch_) return std::nullopt;
+  return known->epoch;
+}
+
 // Like a real broker, this repeats a report only until it is acknowledged.
 void DiskWorld::report_directories(const BrokerHost& host) {
   Disks& disks = disks_[host.broker().id()];
-  if (!host.runs() || host.broker().epoch() == BrokerEpoch{-1} || clock_.now_ns() < disks.reports_from_ns) return;
+  const std::optional<BrokerEpoch> epoch = epoch_for_report(host.broker());
+  if (!host.runs() || !epoch || clock_.now_ns() < disks.reports_from_ns) return;
   Arena arena;
-  messages::AssignReplicasToDirsRequest request{host.broker().id(), host.broker().epoch()};
+  messages::AssignReplicasToDirsRequest request{host.broker().id(), *epoch};
   std::vector<PartitionKey> sent;
   for (const PartitionKey& key : disks.unreported) {
     if (prng_.chance(1, 2)) continue;
@@ -271,11 +332,15 @@ void DiskWorld::report_directories(const BrokerHost& host) {
     directory.topics.push_back(arena, {key.topic, {}}).partitions.push_back(arena, {key.index});
   }
   if (sent.empty()) return;
-  ask_leader(request_frame(request, 0, 1), [&disks, sent](Bytes frame) {
+  if (*epoch != host.broker().epoch()) story_.count(early_report);
+  ask_leader(request_frame(request, 0, 1), [this, &disks, sent, id = request.broker_id](Bytes frame) {
     Arena of_response;
     messages::AssignReplicasToDirsResponse response;
     if (!read_response(frame, 0, 1, of_response, response) || response.error_code != ErrorCode::none) return;
-    for (const PartitionKey& key : sent) disks.unreported.erase(key);
+    for (std::size_t i = 0; i < sent.size(); ++i) {
+      if (response.directories[i].topics[0].partitions[0].error_code != ErrorCode::none) story_.count(postponed_report);
+      else if (*fresh_.partition(sent[i])->directory_of(id) != directory_lost) disks.unreported.erase(sent[i]);
+    }
   });
 }
 
@@ -311,7 +376,7 @@ void DiskWorld::broker_ran(BrokerHost& host) {
 std::vector<std::string> disk_cases_that_never_occurred(const Tally& tally) {
   std::vector<std::string> missing;
   for (const std::string_view what : {disk_replaced, disk_left_out, disk_copied, mount_missing, voters_restart,
-                                      waits_for_operator, all_empty, copy_leads}) {
+                                      early_report, postponed_report, waits_for_operator, all_empty, copy_leads}) {
     if (!tally.contains(what)) missing.emplace_back(what);
   }
   return missing;

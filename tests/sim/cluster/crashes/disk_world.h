@@ -34,6 +34,8 @@ class DiskWorld final : public SimCluster {
   struct Replica {
     DirectoryId directory;
     Fate fate = Fate::kept;  // in the present episode
+    // Its new directory was stored while the partition had a leader, so the metadata does not show the loss.
+    bool is_unmarked = false;
   };
   struct Disks {
     std::map<PartitionKey, Replica> replicas;
@@ -46,16 +48,21 @@ class DiskWorld final : public SimCluster {
   void broker_ran(BrokerHost& host) override;
   void set_up();
   void run_episode();
+  void ask_for_unclean_elections();
   bool change_disks(BrokerHost& host, bool was_clean);
   void start_once_without_disks(BrokerHost& host);
   void restart_voters();
   void run_until(std::string_view what, const std::function<bool()>& is_reached);
   void pass(std::int64_t length_ms);
+  std::optional<BrokerEpoch> epoch_for_report(const ModelBroker& broker) const;
   void report_directories(const BrokerHost& host);
   void ask_leader(const Buffer& frame, std::function<void(Bytes response)> answered = {});
+  bool is_registered_process(NodeId id) const;
   bool all_are_back() const;
   bool is_whole() const;
   std::size_t count(const PartitionKey& key, Fate fate) const;
+  std::string describe_replicas(const PartitionKey& key, const core::Partition& partition) const;
+  void follow_replicas(const PartitionKey& key, const core::Partition& before, const core::Partition& after);
   void check_change(const PartitionKey& key, const core::Partition* before, const core::Partition& after);
   void check_offline_partitions();
 
@@ -66,6 +73,7 @@ class DiskWorld final : public SimCluster {
   std::vector<std::function<void(Bytes response)>> requests_;  // by the number of their connection
   std::map<NodeId, Disks> disks_;
   Epoch first_epoch_{-1};  // of the present episode
+  bool operator_elects_ = false;
 };
 
 // What should have occurred in a longer run, but did not.
