@@ -119,6 +119,7 @@ TEST_F(LostDirectories, NoReplicaInTheLostDirectoryBecomesLeader) {
 }
 
 TEST_F(LostDirectories, AReplicaAssignedToALostDirectoryLeavesTheIsrImmediately) {
+  machine.advance_time_ms(1);  // a move needs a heartbeat that is later than the controller's activation
   lose({lost});
   run_slice();
   assign(lost, 15, 16);
