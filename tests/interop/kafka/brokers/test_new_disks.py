@@ -8,6 +8,7 @@ import pytest
 from tests.harness import wire
 from tests.harness.commands import run_until
 from tests.harness.processes import CLUSTER_ID, wait_until
+from tests.harness.quorum import Quorum
 from tests.harness.replicas import Replicas
 from tests.harness.trio import PATIENT_CONTROLLER, Trio, consume
 
@@ -91,6 +92,34 @@ def test_an_empty_disk_waits_for_an_unclean_election_unless_no_replica_has_recor
     expect_whole(site, "plain", 2, VALUES)
     site.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions")
     expect_whole(site, "orders", 1, VALUES)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", ["new_disks", "one_disk_left_out"])
+def test_an_empty_disk_does_not_lead_after_a_power_cut_of_all_nodes(cluster, jvm, fault):
+    """The broker already waits when the controllers return, so it reports its directories within its predecessor's session."""
+    quorum = Quorum(cluster, jvm, ["hayward"] * 3)
+    trio = Trio(cluster, jvm, quorum, {"broker.heartbeat.interval.ms": 2000})  # Kafka's default
+    filled(trio, "orders", (1, 2))
+    kill_in_turn(trio, 2)
+    for voter in quorum.nodes.values():
+        voter.kill()
+    trio.kill(1, 3)
+    broker = trio.brokers[1]
+    if fault == "new_disks":
+        give_new_disks(trio, 1)
+    else:
+        other, = (broker.folder / name for name in ("data", "second") if not (broker.folder / name / "orders-0").exists())
+        broker.config.write_text(broker.config.read_text() + f"\nlog.dirs={other}\n")
+    since = len(broker.log())
+    broker.start()
+    wait_until("the broker waits", lambda: "Waiting for the controller to acknowledge that we are caught up" in broker.log()[since:], 120)
+    quorum.start()
+    broker.wait_running(since=since)
+    trio.start(2, 3)
+    expect_offline(trio, "orders")
+    Replicas(jvm, trio.bootstrap, cluster.folder).follow("elect", TOPIC="orders")
+    expect_whole(trio, "orders", 2, VALUES)
 
 
 @pytest.mark.slow
