@@ -96,7 +96,7 @@ struct WorkLimits {
   std::size_t catch_up_bytes = 16 << 20;
   std::size_t catch_up_reads = 8;
   std::size_t min_catch_up_piece_bytes = 128 << 10;
-  // A broker gives up a fetch after 2 s, and asks again. Kafka 3.9 asks for 8 MiB, which a slow link never delivers.
+  // A broker gives up a fetch after 2 s. Even a slow link delivers this much in that time (shards/fetch_pieces.h).
   std::size_t max_catch_up_piece_bytes = 1 << 20;
 
   // Batches in memory are shared, but each socket holds a copy until its broker has read it, and TLS another one. So

@@ -11,7 +11,7 @@ namespace hayward::log {
 // max_group_bytes apart in the file, they were not in the same write. It relies on this for logs of all releases.
 inline constexpr std::size_t max_group_bytes = 1 << 20;
 
-// The largest part of the log or of a snapshot that is read from the disk for one response. The limit is small, because
+// The largest part of a snapshot or of the history that is read for one response. The limit is small, because
 // each replica that is far behind needs a buffer of its own, and there can be hundreds of such replicas.
 inline constexpr std::int32_t max_read_bytes = 1 << 20;
 

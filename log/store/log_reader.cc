@@ -1,6 +1,7 @@
 #include "log/store/log_reader.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -15,6 +16,8 @@ struct Gathered {
   std::int32_t error = 0;
   BatchCheck fault;  // the damage at `position`; fault.found is empty if there is no damage
   std::int64_t position = 0;
+  Offset end = no_offset;  // of the last batch in `bytes`
+  bool is_full = false;    // the next batch does not fit
 };
 
 // Reads the batches from the one that holds `from` up to `to`. The checksum of a batch does not cover its offset and
@@ -49,7 +52,9 @@ Task<std::shared_ptr<Gathered>> gather(BatchCursor& cursor, const StateFiles& st
     next = Offset{check.header.last_offset().value + 1};
     if (wanted) {
       const Bytes batch = cursor.bytes(check);
-      if (!gathered->bytes.empty() && gathered->bytes.size() + batch.size() > max_bytes) break;
+      gathered->is_full = !gathered->bytes.empty() && gathered->bytes.size() + batch.size() > max_bytes;
+      if (gathered->is_full) break;
+      gathered->end = next;
       gathered->bytes.insert(gathered->bytes.end(), batch.begin(), batch.end());
     }
     cursor.advance(check.header.size());
@@ -66,8 +71,8 @@ void LogReader::read(Offset from, Offset to, std::int32_t max_bytes, Done done) 
   if (cache_.holds(from)) return done(true, cache_.read(from, to, limit));
   const Segment* segment = segments_.find(from);
   if (!segment) return done(false, std::move(slice));
-  read_from_disk({segment->base, segment->file, segment->position_before(from), segment->size}, from, to,
-                 std::min(max_bytes, max_read_bytes), std::move(done));
+  read_from_disk({segment->base, segment->file, segment->position_before(from), segment->size}, from, to, max_bytes,
+                 std::move(done));
 }
 
 BackgroundTask LogReader::read_from_disk(FileRange range, Offset from, Offset to, std::int32_t max_bytes, Done done) {
@@ -99,11 +104,34 @@ BackgroundTask LogReader::read_from_disk(FileRange range, Offset from, Offset to
   }
   const bool ok = still_exists && gathered && !context_.failed();
   driver::LogBytes slice;
-  if (ok) {
-    slice.parts.push_back(gathered->bytes);
-    slice.owner = std::move(gathered);
+  if (!ok) {
+    done(false, {});
+    co_return;
   }
-  done(ok, std::move(slice));
+  slice.parts.push_back(gathered->bytes);
+  slice.owner = gathered;
+  const bool has_room = !gathered->is_full && std::cmp_less(gathered->bytes.size(), max_bytes);
+  if (has_room && gathered->end != no_offset && gathered->end < std::min(to, appender_.end()))
+    read_on(std::move(slice), from, gathered->end, to, max_bytes, std::move(done));
+  else done(true, std::move(slice));
+}
+
+// A broker can take a short response for the end of the log (engine/core/shards/fetch_pieces.h). So a read goes on in
+// the next segment, or in the cache.
+void LogReader::read_on(driver::LogBytes first, Offset from, Offset next, Offset to, std::int32_t max_bytes,
+                        Done done) {
+  const std::int32_t room = max_bytes - static_cast<std::int32_t>(first.size());
+  auto join = [this, from, to, max_bytes, room, generation = appender_.generation(), all = std::move(first),
+               then = std::move(done)](bool ok, const driver::LogBytes& rest) mutable {
+    if (generation != appender_.generation()) return read(from, to, max_bytes, std::move(then));
+    if (!ok) return then(false, {});
+    if (std::cmp_less_equal(rest.size(), room)) {
+      all.parts.insert(all.parts.end(), rest.parts.begin(), rest.parts.end());
+      all.owner = std::make_shared<std::array<std::shared_ptr<const void>, 2>>(std::array{all.owner, rest.owner});
+    }
+    then(true, std::move(all));
+  };
+  read(next, to, room, std::move(join));
 }
 
 }  // namespace hayward::log

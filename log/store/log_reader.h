@@ -34,6 +34,8 @@ class LogReader {
   };
 
   BackgroundTask read_from_disk(FileRange range, Offset from, Offset to, std::int32_t max_bytes, Done done);
+  // `first` has the batches from `from` up to `next`.
+  void read_on(driver::LogBytes first, Offset from, Offset next, Offset to, std::int32_t max_bytes, Done done);
 
   Context& context_;
   Segments& segments_;

@@ -9,13 +9,12 @@ from tests.harness.combined import CombinedNode
 from tests.harness.relay import copy, serve, shut
 from tests.harness.trio import Trio
 
-SLOW_BYTES_PER_S = 10_000_000 // 8
-
 
 class SlowLinks:
-    """A relay before each controller's port. Once `is_slow` is set, each connection receives at most 10 Mbit/s."""
+    """A relay before each controller's port. Once `is_slow` is set, each connection receives at most `mbit_per_s`."""
 
-    def __init__(self):
+    def __init__(self, mbit_per_s=10):
+        self.bytes_per_s = mbit_per_s * 1_000_000 // 8
         self.listeners, self.is_slow, self.received = {}, False, 0
         self.connects = threading.Event()
         self.connects.set()
@@ -48,7 +47,7 @@ class SlowLinks:
             with contextlib.suppress(OSError):
                 while data := server.recv(65536):
                     self.received += len(data)
-                    time.sleep(len(data) / SLOW_BYTES_PER_S if self.is_slow else 0)
+                    time.sleep(len(data) / self.bytes_per_s if self.is_slow else 0)
                     client.sendall(data)
             shut(client, server)
 

@@ -134,7 +134,8 @@ bool ObserverFetches::take(const Request& request, Offset log_end, const Time& n
 
   contacts_.insert_or_assign(replica,
                              ObserverContact{replica, asked->replica_directory_id, asked->fetch_offset, log_end, now});
-  const Call call{.connection = request.connection,
+  const Call call{.replica = replica,
+                  .connection = request.connection,
                   .correlation_id = request.correlation_id,
                   .version = request.api_version,
                   .listener = request.listener,
@@ -241,11 +242,13 @@ void ObserverFetches::answer(const Call& call, Answers& out) {
   const Envelope& envelope = envelope_for(call);
   Answer& answer = out.emplace_back();
   answer.connection = call.connection;
-  const std::size_t max_bytes =
-      std::min(static_cast<std::size_t>(call.max_bytes), limits_.fetch_bytes_for_one_of(leases_.size()));
+  const FetchPieces::Fetch fetch{call.replica, call.connection, call.fetch_offset, high_watermark_,
+                                 static_cast<std::size_t>(call.max_bytes)};
+  const std::size_t max_bytes = pieces_.most_bytes(fetch, leases_.size());
   answer.records = window_.read(call.fetch_offset, high_watermark_, max_bytes);
   answer.head = envelope.head;
   Writer(answer.head).write_i32(call.correlation_id);
+  pieces_.finish(fetch, max_bytes, answer.records, answer.head);
   if (answer.records.parts.empty()) {
     answer.head.push_back(std::byte{1});  // the compact length of no bytes
     answer.head.insert(answer.head.end(), envelope.tail.begin(), envelope.tail.end());

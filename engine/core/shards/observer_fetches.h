@@ -26,6 +26,7 @@
 #include "engine/core/event.h"
 #include "engine/core/limits.h"
 #include "engine/core/shard_effects.h"
+#include "engine/core/shards/fetch_pieces.h"
 #include "engine/core/shards/lease_table.h"
 #include "engine/core/types.h"
 #include "schemas/messages/fetch_request.h"
@@ -74,7 +75,7 @@ class ObserverFetches {
   using Answers = std::vector<Answer>;
 
   explicit ObserverFetches(const LeaseTable& leases, const WorkLimits& limits = {})
-      : leases_(leases), limits_(limits), pace_(limits) {}
+      : leases_(leases), limits_(limits), pace_(limits), pieces_(limits) {}
 
   // Applies what the controller has published. `batches` are the batches committed since the last call, without gaps.
   // `begin` matters only when the controller starts to publish: the first published batch begins at this offset.
@@ -101,6 +102,7 @@ class ObserverFetches {
 
  private:
   struct Call {
+    NodeId replica;
     ConnectionId connection;
     std::int32_t correlation_id = 0;
     std::int16_t version = 0;
@@ -136,6 +138,7 @@ class ObserverFetches {
   const LeaseTable& leases_;
   const WorkLimits limits_;
   FetchPace pace_;
+  FetchPieces pieces_;
   std::shared_ptr<const LeaderFacts> leader_;  // null while the controller publishes nothing
   Offset high_watermark_{0};
   Offset log_start_{0};

@@ -246,6 +246,7 @@ void Driver::handle_waiting() {
 void Driver::handle(const core::Event& event) {
   if (outcome_ != Outcome::running || shutting_down_) return;
   if (const auto* closed = std::get_if<core::ConnectionClosed>(&event)) reads_.forget(closed->connection);
+  if (const auto* request = std::get_if<core::Request>(&event)) reads_.note_sender(*request);
   const Time at = now();
   if (controller_metrics_ != nullptr) step_meter_.begin(at.mono.ns);
   controller_.step(at, event, effects_);

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/core/shards/observer_fetches.h"
+
 namespace hayward::driver {
 namespace {
 
@@ -24,6 +26,11 @@ Item take_first(std::deque<Item>& queue) {
 
 }  // namespace
 
+void ReplicaReads::note_sender(const core::Request& request) {
+  if (request.api_key != messages::FetchRequest::api_key || fetchers_.contains(request.connection)) return;
+  if (const auto replica = core::fetching_replica(request)) fetchers_.emplace(request.connection, *replica);
+}
+
 void ReplicaReads::add(Read read) {
   if (std::visit([](const auto& reply) { return reply.for_voter; }, read)) return start(std::move(read), 0);
   if (is_in_memory(read)) for_memory_.push_back(std::move(read));
@@ -33,6 +40,7 @@ void ReplicaReads::add(Read read) {
 }
 
 void ReplicaReads::forget(core::ConnectionId connection) {
+  fetchers_.erase(connection);
   std::erase_if(for_disk_, [&](const Read& waiting) { return connection_of(waiting) == connection; });
 }
 
@@ -53,6 +61,12 @@ void ReplicaReads::stop() {
   disconnect_waiting("this controller shuts down");
 }
 
+core::FetchPieces::Fetch ReplicaReads::fetch_of(const core::ReplyWithRecords& records) const {
+  const auto at = fetchers_.find(records.connection);
+  return {at == fetchers_.end() ? no_node : at->second, records.connection, records.from, records.to,
+          static_cast<std::size_t>(records.max_bytes)};
+}
+
 bool ReplicaReads::is_in_memory(const Read& read) const {
   const auto* records = std::get_if<core::ReplyWithRecords>(&read);
   return records != nullptr && (records->from >= records->to || log_->has_in_memory(records->from));
@@ -67,14 +81,8 @@ void ReplicaReads::serve_from_memory() {
   while (!for_memory_.empty() && (slice_answers_ == 0 || slice_has_room())) {
     ++slice_answers_;
     Read read = take_first(for_memory_);
-    if (!is_in_memory(read)) {
-      for_disk_.push_back(std::move(read));
-      continue;
-    }
-    auto& records = std::get<core::ReplyWithRecords>(read);
-    const std::size_t share = limits_.fetch_bytes_for_one_of(records.observers);
-    if (std::cmp_less(share, records.max_bytes)) records.max_bytes = static_cast<std::int32_t>(share);
-    start(std::move(read), 0);
+    if (is_in_memory(read)) start(std::move(read), 0);
+    else for_disk_.push_back(std::move(read));
   }
 }
 
@@ -89,6 +97,10 @@ void ReplicaReads::serve_from_disk() {
 std::size_t ReplicaReads::grant_to_first() {
   const std::size_t room = free_bytes();
   if (room == 0) return 0;
+  if (const auto* records = std::get_if<core::ReplyWithRecords>(&for_disk_.front())) {
+    const std::size_t wanted = pieces_.most_bytes(fetch_of(*records), 1);
+    if (wanted > 0 && wanted <= room / (for_disk_.size() + 1)) return wanted;
+  }
   // With multiples of one size, the replicas ask for the same pieces of a snapshot, and the log can share them.
   const std::size_t unit = limits_.min_catch_up_piece_bytes;
   return std::clamp(room / (for_disk_.size() + limits_.catch_up_reads) / unit * unit, unit,
@@ -105,37 +117,49 @@ std::size_t ReplicaReads::free_bytes() {
 void ReplicaReads::start(Read read, std::size_t reserved) {
   if (reserved > 0) ++running_;
   reserved_bytes_ += reserved;
-  const std::int32_t most = reserved > 0 ? static_cast<std::int32_t>(reserved) : INT32_MAX;
-  if (auto* records = std::get_if<core::ReplyWithRecords>(&read)) {
-    LogPort::ReadDone done = reply_when_read(records->connection, std::move(records->head), std::move(records->tail),
-                                             records->compact_length, reserved);
-    if (records->from >= records->to) done(true, {});
-    else log_->read(records->from, records->to, std::min(records->max_bytes, most), std::move(done));
-  } else if (auto* piece = std::get_if<core::ReplyWithSnapshotBytes>(&read)) {
-    LogPort::ReadDone done =
-        reply_when_read(piece->connection, std::move(piece->head), std::move(piece->tail), true, reserved);
-    if (piece->length <= 0) done(true, {});
-    else if (piece->history_file)
-      log_->read_history(*piece->history_file, piece->position, std::min(piece->length, most), std::move(done));
-    else log_->read_snapshot(piece->id, piece->position, std::min(piece->length, most), std::move(done));
-  }
+  if (auto* records = std::get_if<core::ReplyWithRecords>(&read)) read_records(std::move(*records), reserved);
+  else read_file(std::get<core::ReplyWithSnapshotBytes>(std::move(read)), reserved);
 }
 
-LogPort::ReadDone ReplicaReads::reply_when_read(core::ConnectionId connection, Buffer head, Buffer tail,
-                                                bool compact_length, std::size_t reserved) {
-  return [this, connection, before = std::move(head), after = std::move(tail), compact_length, reserved](
-             bool ok, LogBytes slice) mutable {
-    const std::size_t bytes = slice.size();
-    slice_bytes_ += bytes;
-    if (reserved > 0) {
-      --running_;
-      reserved_bytes_ -= reserved;
-      loans_.push_back({connection, slice.owner, bytes, port_.now_ns(), false});
-    }
-    if (ok)
-      net_->reply_with_log_bytes(connection, std::move(before), std::move(slice), std::move(after), compact_length);
-    else net_->close_connection(connection, "the requested part of the log no longer exists");
+void ReplicaReads::read_records(core::ReplyWithRecords records, std::size_t reserved) {
+  const core::FetchPieces::Fetch fetch = fetch_of(records);
+  // Voters have no budget, and start an election if a fetch takes too long. So they read small pieces from the disk.
+  std::size_t limit = fetch.asked_bytes;
+  if (reserved > 0) limit = std::min(reserved, pieces_.most_bytes(fetch, 1));
+  else if (!records.for_voter) limit = pieces_.most_bytes(fetch, records.observers);
+  else if (!log_->has_in_memory(fetch.from)) limit = std::min(limit, limits_.max_catch_up_piece_bytes);
+  auto done = [this, fetch, limit, reserved, reply = std::move(records)](bool ok, LogBytes slice) mutable {
+    if (!end_read(reply.connection, reserved, ok, slice)) return;
+    pieces_.finish(fetch, limit, slice, reply.head);
+    net_->reply_with_log_bytes(reply.connection, std::move(reply.head), std::move(slice), std::move(reply.tail),
+                               reply.compact_length);
   };
+  if (fetch.from >= fetch.to) done(true, {});
+  else log_->read(fetch.from, fetch.to, static_cast<std::int32_t>(limit), std::move(done));
+}
+
+void ReplicaReads::read_file(core::ReplyWithSnapshotBytes piece, std::size_t reserved) {
+  const std::int32_t length = reserved > 0 ? std::min(piece.length, static_cast<std::int32_t>(reserved)) : piece.length;
+  auto done = [this, connection = piece.connection, reserved, head = std::move(piece.head),
+               tail = std::move(piece.tail)](bool ok, LogBytes slice) mutable {
+    if (end_read(connection, reserved, ok, slice))
+      net_->reply_with_log_bytes(connection, std::move(head), std::move(slice), std::move(tail), true);
+  };
+  if (length <= 0) done(true, {});
+  else if (piece.history_file) log_->read_history(*piece.history_file, piece.position, length, std::move(done));
+  else log_->read_snapshot(piece.id, piece.position, length, std::move(done));
+}
+
+bool ReplicaReads::end_read(core::ConnectionId connection, std::size_t reserved, bool ok, const LogBytes& slice) {
+  const std::size_t bytes = slice.size();
+  slice_bytes_ += bytes;
+  if (reserved > 0) {
+    --running_;
+    reserved_bytes_ -= reserved;
+    loans_.push_back({connection, slice.owner, bytes, port_.now_ns(), false});
+  }
+  if (!ok) net_->close_connection(connection, "the requested part of the log no longer exists");
+  return ok;
 }
 
 void ReplicaReads::disconnect_stalled() {

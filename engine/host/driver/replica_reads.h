@@ -7,16 +7,19 @@
 //
 // Voters never wait. Batches that are in memory anyway need no budget, but only a few such responses are sent in each
 // iteration of the loop, so that heartbeats are handled in between.
+// A piece of the log that is shorter than its replica has asked for needs care: see core::FetchPieces.
 // Runs on shard 0.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <variant>
 #include <vector>
 
+#include "engine/core/shards/fetch_pieces.h"
 #include "engine/host/driver/driver_settings.h"
 #include "engine/host/driver/ports.h"
 #include "engine/host/ring/ring.h"
@@ -28,12 +31,17 @@ class ReplicaReads {
   using Read = std::variant<core::ReplyWithRecords, core::ReplyWithSnapshotBytes>;
 
   ReplicaReads(ring::Port& port, const Settings& settings)
-      : port_(port), limits_(settings.limits), patience_ns_(ms_to_ns(settings.fetch_timeout_ms)) {}
+      : port_(port),
+        limits_(settings.limits),
+        patience_ns_(ms_to_ns(settings.fetch_timeout_ms)),
+        pieces_(settings.limits) {}
   void attach(LogPort& log, NetPort& net) {
     log_ = &log;
     net_ = &net;
   }
 
+  // Call this for each request before the controller gets it.
+  void note_sender(const core::Request& request);
   void add(Read read);
   // Call this when the connection has closed.
   void forget(core::ConnectionId connection);
@@ -52,6 +60,7 @@ class ReplicaReads {
     bool recalled = false;
   };
 
+  core::FetchPieces::Fetch fetch_of(const core::ReplyWithRecords& records) const;
   bool is_in_memory(const Read& read) const;
   bool slice_has_room() const;
   void serve_from_memory();
@@ -61,14 +70,18 @@ class ReplicaReads {
   std::size_t free_bytes();
   // `reserved` is the read's share of the budget, or 0 if it needs none.
   void start(Read read, std::size_t reserved);
-  LogPort::ReadDone reply_when_read(core::ConnectionId connection, Buffer head, Buffer tail, bool compact_length,
-                                    std::size_t reserved);
+  void read_records(core::ReplyWithRecords records, std::size_t reserved);
+  void read_file(core::ReplyWithSnapshotBytes piece, std::size_t reserved);
+  // Accounts for a read that has ended. Returns `ok`; after a failed read, it closes the connection.
+  bool end_read(core::ConnectionId connection, std::size_t reserved, bool ok, const LogBytes& slice);
   void disconnect_stalled();
   void disconnect_waiting(const std::string& reason);
 
   ring::Port& port_;
   const core::WorkLimits limits_;
   const std::int64_t patience_ns_;
+  core::FetchPieces pieces_;
+  std::map<core::ConnectionId, NodeId> fetchers_;
   LogPort* log_ = nullptr;
   NetPort* net_ = nullptr;
   std::deque<Read> for_memory_;

@@ -148,6 +148,27 @@ TEST_F(RunningLogTest, ReadsFromMemoryAndFromDisk) {
   EXPECT_EQ(read(299, 300).second.size(), one) << "after a restart, the batch must come from the disk";
 }
 
+TEST_F(RunningLogTest, AReadGoesOnInTheNextSegmentsAndInTheCache) {
+  options.cache_bytes = 2000;
+  options.segment_bytes = 1000;
+  open_successfully();
+  append_many(100, 1, 50);
+  const std::size_t one = make_batch(0, 1, 1, 50)->bytes.size();
+  std::string expected;
+  for (std::int64_t end = 4; end <= 100; ++end) {
+    expected += text_of(make_batch(end - 1, 1, 1, 50));
+    EXPECT_EQ(as_text(read(3, end, 1 << 20).second), expected);
+    EXPECT_EQ(as_text(read(3, 100, static_cast<std::int32_t>(expected.size() + one - 1)).second), expected);
+  }
+}
+
+TEST_F(RunningLogTest, AReadFromTheDiskReturnsSeveralMegabytes) {
+  options.cache_bytes = 0;
+  open_successfully();
+  append_many(30, 1, 100'000);
+  EXPECT_EQ(read(0, 30, 8 << 20).second.size(), 30 * make_batch(0, 1, 1, 100'000)->bytes.size());
+}
+
 // cases.md row 71: when a replica reads from an old offset, the log reads little more from the disk than it returns.
 TEST_F(RunningLogTest, ForAnOldOffsetTheLogReadsLittleMoreThanItReturns) {
   options.cache_bytes = 0;

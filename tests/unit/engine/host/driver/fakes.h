@@ -42,7 +42,7 @@ class FakePort final : public sim::TimerPort {
   std::vector<bool> waits;
 };
 
-struct FakeLog final : LogPort {
+struct FakeLog : LogPort {
   void append(BatchPtr batch) override { calls.push_back("append " + std::to_string(batch->base.value)); }
   void persist_quorum_state(const core::QuorumState&, std::uint64_t token) override {
     calls.push_back("persist " + std::to_string(token));
@@ -73,7 +73,7 @@ struct FakeLog final : LogPort {
   explicit FakeLog(std::vector<std::string>& calls_in) : calls(calls_in) {}
 };
 
-struct FakeNet final : NetPort {
+struct FakeNet : NetPort {
   void reply(core::ConnectionId c, Buffer bytes) override {
     calls.push_back("reply " + std::to_string(c.slot) + " " + std::string(as_text(bytes)));
   }

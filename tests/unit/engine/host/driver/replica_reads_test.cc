@@ -124,13 +124,6 @@ TEST_F(ReplicaReadsTest, PiecesFromMemoryShrinkOnlyIfThereAreManyObserversAndNev
   EXPECT_EQ(piece_bytes(5000, true), mebibyte);
 }
 
-TEST_F(ReplicaReadsTest, ABrokerOfKafka39GetsPiecesThatASlowLinkDeliversInTime) {
-  for (const Offset from : {Offset{100}, Offset{0}}) {  // from memory, and from the disk
-    reads_.add(core::ReplyWithRecords{{1, 1, 0}, {}, {}, from, Offset{200}, 8 * mebibyte, true, false, 3});
-    EXPECT_EQ(last_max_bytes_, mebibyte);
-  }
-}
-
 TEST_F(ReplicaReadsTest, ReplicasThatKeepTheLargePiecesDelayOthersOnlyOnceAndBriefly) {
   for (std::uint32_t slot = 10; slot < 18; ++slot) ask_snapshot(slot);
   run(60);
