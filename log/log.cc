@@ -104,6 +104,13 @@ void Log::start(driver::LogEvents events) {
   parts_->aside_expiry.run(std::move(files));
 }
 
+Log::ActiveFile Log::active_file() const {
+  const Segment& active = parts_->segments.active();
+  return {active.file, active.file ? active.file->fd() : -1, parts_->context->path(active.file_name())};
+}
+
+void Log::fail(const LogError& error) { parts_->context->fail(error); }
+
 void Log::append(BatchPtr batch) { parts_->appender.append(std::move(batch)); }
 
 void Log::persist_quorum_state(const core::QuorumState& state, std::uint64_t token) {

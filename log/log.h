@@ -44,6 +44,16 @@ class Log final : public driver::LogPort {
   // Sets the callbacks and enables the functions of driver::LogPort.
   void start(driver::LogEvents events);
 
+  // The segment to which the log appends. The log renames or removes a file only after it has ceased to be that.
+  struct ActiveFile {
+    std::weak_ptr<const void> handle;  // empty while the log replaces the segment, and after close()
+    ring::Fd fd = -1;
+    std::string path;
+  };
+  ActiveFile active_file() const;
+  // Ends the log as after a failed write.
+  void fail(const LogError& error);
+
   void append(BatchPtr batch) override;
   void persist_quorum_state(const core::QuorumState& state, std::uint64_t token) override;
   void truncate(Offset end) override;

@@ -1,5 +1,6 @@
 """A FUSE file system whose syncs hang on request. Unlike slow_disk.py, it also works with io_uring."""
 import contextlib
+import errno
 import fnmatch
 import subprocess
 import sys
@@ -17,6 +18,14 @@ class FileSystem(VolatileDisk):
         while fnmatch.fnmatch(path, (self.synced / "pattern").read_text()):
             (self.synced / f"hangs-{path.removeprefix(self.files).split('/')[1]}").touch()
             time.sleep(0.1)
+
+    def getattr(self, path, fd=None):
+        while path.endswith(".log") and (pattern := (self.synced / "pattern").read_text()).endswith("lookup"):
+            if pattern == "failing lookup":
+                raise fusepy.FuseOSError(errno.EIO)
+            (self.synced / f"hangs-{path.removeprefix(self.files).split('/')[1]}").touch()
+            time.sleep(0.1)
+        return super().getattr(path, fd)
 
     def statfs(self, path):
         while (self.synced / "pattern").read_text() == "statfs":
@@ -36,7 +45,8 @@ class HangingDisks:
         return quorum.make(kind, folder, settings=settings, node_id=node_id, **options)
 
     def hang(self, pattern):
-        """From now on, exactly the syncs of the paths that match this pattern hang. With "statfs", the question for free space hangs."""
+        """From now on, exactly the syncs of the paths that match this pattern hang. With "statfs", the question for free space hangs.
+        With "lookup", the question for a segment's attributes hangs, and with "failing lookup", it gets an error."""
         (self.folder / "next-pattern").write_text(pattern)
         (self.folder / "next-pattern").replace(self.folder / "pattern")
 

@@ -219,6 +219,10 @@ void LogWorld::run_once() {
   // is idle might never end.
   for (unsigned idle = readers - reading_; idle > 0 && start < end && !replaced_from_; --idle) read_somewhere();
   port->run_once(true);
+  // Otherwise a controller would take the log's own work for a deletion (tools/server/run/log_presence.h).
+  if (!alive()) return;
+  const log::Log::ActiveFile active = log->active_file();
+  if (!active.handle.expired() && disk.file(active.path) == nullptr) read_fault_ = active.path + " is active, but gone";
 }
 
 void LogWorld::read_somewhere() {

@@ -38,6 +38,7 @@
 #include "tools/server/run/directories.h"
 #include "tools/server/run/log_doubts.h"
 #include "tools/server/run/log_output.h"
+#include "tools/server/run/log_presence.h"
 #include "tools/server/run/login_tracker.h"
 #include "tools/server/run/node_settings.h"
 #include "tools/server/run/operator_log.h"
@@ -358,6 +359,7 @@ class Controller {
     probes_ =
         std::make_unique<net::BrokerProbes>(*port_, *names_of_brokers_, prepared_.most_probes, driver_->probe_events());
     log_->start(driver_->log_events());
+    presence_ = std::make_unique<LogPresence>(*port_, *log_);
     driver_->attach({*log_, *net_, peers_.get(), threads_ ? &threads_->set() : nullptr, probes_.get()});
     net_->listen(std::move(listeners_),
                  {.listener = node_config_.advertised.at(0).listener,
@@ -444,6 +446,7 @@ class Controller {
   ring::Backend shard_backend_ = ring::Backend::automatic;
   std::unique_ptr<ShardThreads> threads_;
   std::unique_ptr<log::Log> log_;
+  std::unique_ptr<LogPresence> presence_;
   LoginTracker logins_;
   LogDoubts doubts_{config_, [this](bool severe, const std::string& text) {
                       out_.line(severe ? Level::error : level_of_note(text), text);
