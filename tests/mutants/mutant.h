@@ -94,6 +94,8 @@ enum class Mutant : std::uint8_t {
   trusts_early_report,      // a new disk that is reported under the epoch of the previous process counts as a move
   trusts_any_move,          // a new process that lacks a disk can report its empty logs as moved to its other disks
   trusts_returned_proxy,    // the first broker whose proxy is back is a witness against the others
+  trusts_any_port,          // a closed port is a crash, although the handshakes show a proxy
+  trusts_port_alone,        // a closed port is a crash, although the broker has had no connection that could end
   keeps_old_connection,     // a connection of a broker's earlier life hides its crash
   lists_acls_at_once,       // DescribeAcls sorts and lists all ACLs in one step
   follows_outsider,         // a voter takes the epoch of a leader outside its voters without a comparison

@@ -122,6 +122,8 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::trusts_early_report, "trusts_early_report", "C29", 2},
     KnownMutant{Mutant::trusts_any_move, "trusts_any_move", "C29", 7},
     KnownMutant{Mutant::trusts_returned_proxy, "trusts_returned_proxy", "H1", 7},
+    KnownMutant{Mutant::trusts_any_port, "trusts_any_port", "L13", 1},
+    KnownMutant{Mutant::trusts_port_alone, "trusts_port_alone", "L13", 1},
     KnownMutant{Mutant::keeps_old_connection, "keeps_old_connection", "L14", 1},
     KnownMutant{Mutant::lists_acls_at_once, "lists_acls_at_once", "H2", 23},
     KnownMutant{Mutant::follows_outsider, "follows_outsider", "H4", 2},
