@@ -186,6 +186,11 @@ def reassigned(answer: bytes) -> int:
     return r.take("h")
 
 
+def elect_preferred(topic: str, partitions: Sequence[int]) -> bytes:
+    """ElectLeaders v2."""
+    return frame((43, 2), b"\0\2" + text(topic) + numbers(partitions) + struct.pack(">bib", 0, 60_000, 0))
+
+
 def error_after_throttle_time(answer: bytes) -> int:
     """The error of the whole request in a response to Fetch or BrokerHeartbeat."""
     return int.from_bytes(answer[9:11], "big", signed=True)

@@ -60,18 +60,22 @@ class Drill:
         leaders = {place: each.leader for place, each in self.site.partitions().items()}
         events = Events(self.site, self.traffic, self.plan.chance(number))
         print(f"{time.strftime('%T')} round {number}: {name}", end="", flush=True)
-        events.play(name, is_fault=name in FAULTS)
+        events.play(name)
+        # A copy would wait for its offsets forever. In other topics, its next transaction ends the hanging one.
+        for place in {place for _, place in self.skipped_markers(name, log_sizes) if place[0] == "__consumer_offsets"}:
+            self.site.end_hanging_transactions(*place)
         whole = time.monotonic()
         self.administrator.expect_success(events.chance)
         stalls, last = audit.wait_for_progress(self.traffic)
         print(f" {', '.join(events.story)}; {len(events.slow)} slow links; whole after {whole - begun:.0f} s; progress "
               f"after {time.monotonic() - whole:.0f} s, last by {', '.join(sorted({each.who for each in last}))}", flush=True)
         self.site.islands.heal()
-        self.counts.update({"rounds": 1, name: 1, "unsynced_bytes_lost": events.lost_bytes})
-        findings, self.audited = audit.audit(self.site, self.traffic, since, events.touched | self.restarted)
+        self.counts.update({"rounds": 1, name: 1, "unsynced_bytes_lost": events.lost_bytes,
+                            "elected_by_hand": events.elected, "records_of_bursts": len(events.burst.acknowledged)})
+        findings, self.audited = audit.audit(self.site, self.traffic, since, events.touched | self.restarted, events.burst, events.wiped)
         findings = [each for each in (*self.traffic.crashes, *events.stalls, *stalls, *findings) if each not in self.seen]
         has_fenced = any(broker in events.touched for broker, _ in audit.fences(self.site, since))
-        skipped = audit.skipped_markers(log_sizes) if known_faults.can_skip_markers(self.plan.kafka, name) else frozenset()
+        skipped = self.skipped_markers(name, log_sizes)
         signs = known_faults.Signs(name)
         if findings:
             signs = known_faults.Signs(
@@ -79,7 +83,7 @@ class Drill:
                 has_fenced=has_fenced, values_of_last_fence=self.values_of_last_fence,
                 has_lacked_replicas=audit.has_lacked_replicas(log_sizes), skipped_markers=skipped | self.last_skipped_markers,
                 leaders_before=leaders, leader_changes=audit.leader_changes(self.site, since),
-                hit=tuple(f"node-{node}" for node in events.touched), has_hit_leader=events.leader.node_id in events.touched,
+                wiped=events.wiped, shortened=events.shortened, has_hit_leader=events.leader.node_id in events.touched,
                 added_replicas=audit.added_replicas(self.site), fenced_by_java=audit.fenced_by_java(self.site, since, log_sizes),
                 new_topics=tuple(self.administrator.new_topics[old_topics:]), stalls_during_fault=tuple(events.stalls))
         self.classify(f"round {number}, {name}", findings, signs)
@@ -90,6 +94,9 @@ class Drill:
             self.traffic.restart(application)
         if stalls:
             self.expect_progress()
+
+    def skipped_markers(self, event, log_sizes):
+        return audit.skipped_markers(log_sizes) if known_faults.can_skip_markers(self.plan.kafka, event) else frozenset()
 
     def restart_brokers(self, events, names):
         """The step of docs/operating/failures.md, "A broker with a new disk"."""

@@ -7,7 +7,7 @@ import pytest
 
 from tests.interop.systems.drill import audit, judge, known_faults, plan
 from tests.interop.systems.drill.events import Events
-from tests.interop.systems.drill.judge import LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS
+from tests.interop.systems.drill.judge import ACKS_1, ACKS_ALL, BURSTS, LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS
 
 NAMES = ("one", "two")
 PLACES = [(WIDE, each) for each in range(WIDE_PARTITIONS)] + [(LEDGER, each) for each in range(LEDGER_PARTITIONS)]
@@ -149,6 +149,36 @@ def test_a_failed_record_counts_neither_as_lost_nor_as_reordered(is_written):
     run.lines["one"].append(f"failed {LEDGER} 0 -5 timed out")
     run.logs[LEDGER, 0] += [(PASSES, "-5")] if is_written else []
     assert run.kinds() == {"failed"}
+
+
+@pytest.mark.parametrize("producer, answer, log, kinds", [
+    (ACKS_1, "acked", ["1", "2"], []), (ACKS_1, "acked", ["2", "2", "1", "1"], ["wrong offset"]), (ACKS_1, "acked", ["1", "2", "1", "2"], []),
+    (ACKS_1, "acked", ["1"], ["lost"]), (ACKS_1, "acked", ["1", "3"], ["lost"]), (ACKS_1, "acked", [], ["lost", "lost"]),
+    (ACKS_1, "failed", ["1"], ["failed"]), (ACKS_1, None, ["1", "2"], ["failed"]),
+    (ACKS_ALL, "acked", ["1"], ["lost"]), (ACKS_ALL, "failed", ["1"], []), (ACKS_ALL, None, ["1"], [])])
+def test_a_burst_may_be_doubled_but_not_lost(producer, answer, log, kinds):
+    """The value 1 was acknowledged at offset 0. The value 2 has got `answer`."""
+    history, place = judge.History([producer]), (BURSTS, 0)
+    for value in "12":
+        history.give(producer, place, value)
+    history.add(producer, f"acked {BURSTS} 0 0 1")
+    if answer:
+        history.add(producer, {"acked": f"acked {BURSTS} 0 1 2", "failed": f"failed {BURSTS} 0 2 purged"}[answer])
+    findings = list(judge.judge_burst(history, {place: list(enumerate(log))}))
+    assert [(each.kind, each.who, each.places) for each in findings] == [(kind, producer, (place,)) for kind in kinds]
+
+
+def test_the_records_of_bursts_are_not_foreign():
+    run = Run(0)
+    run.logs[BURSTS, 0] = [(0, "123456789")]
+    assert run.kinds() == set()
+
+
+def test_a_broker_behind_a_restarting_proxy_may_not_be_fenced():
+    finding, = judge.judge_fences([(1, 500), (2, 600)], touched={1})
+    assert (finding.kind, finding.who) == ("healthy broker fenced", "node-2")
+    for event in plan.PROXY_RESTARTS:
+        assert known_faults.recognize(finding, known_faults.Signs(event, fenced_by_java=("node-2",))) is None
 
 
 @pytest.mark.parametrize("third, is_accepted", [
@@ -303,6 +333,8 @@ def test_a_copy_may_be_wrong_only_where_a_broker_has_skipped_its_marker(tmp_path
 
 def test_only_new_brokers_may_skip_markers_and_only_after_a_stop_of_all():
     assert known_faults.can_skip_markers("4.4.0", "whole_restart")
+    assert all(known_faults.can_skip_markers("4.4.0", event) for event in plan.OUTAGES)
+    assert not any(known_faults.can_skip_markers("4.4.0", event) for event in plan.PROXY_RESTARTS)
     assert not known_faults.can_skip_markers("3.9.2", "whole_restart")
     assert not known_faults.can_skip_markers("4.4.0", "rolling_restart")
 
@@ -310,8 +342,23 @@ def test_only_new_brokers_may_skip_markers_and_only_after_a_stop_of_all():
 @pytest.mark.parametrize("who, partitions, is_known", [("node-2", [7], True), ("node-2", [7, 8], False), ("node-3", [7], False)])
 def test_only_moved_replicas_may_be_offline_on_a_new_disk(who, partitions, is_known):
     finding = judge.Finding("offline replicas", who, "", tuple((WIDE, partition) for partition in partitions))
-    signs = known_faults.Signs("wipe_disk", hit=(who,), added_replicas=frozenset({("node-2", (WIDE, 7))}))
-    assert_known(finding, signs, is_known, unless={"event": "cut_power", "hit": ("node-11",)})
+    signs = known_faults.Signs("wipe_disk", wiped=who, added_replicas=frozenset({("node-2", (WIDE, 7))}))
+    assert_known(finding, signs, is_known, unless={"wiped": "node-11"})
+
+
+@pytest.mark.parametrize("kind, who, topic, leaders, is_known", [
+    ("lost", ACKS_ALL, BURSTS, [-1, 1], True), ("wrong offset", ACKS_ALL, BURSTS, [2, 1, 1, -1, 1, 3], True),
+    ("lost", ACKS_ALL, BURSTS, [2, -1, 1], False), ("lost", ACKS_ALL, BURSTS, [-1, 2, 1], False),
+    ("lost", ACKS_ALL, BURSTS, [2, -1, 2], False), ("lost", ACKS_ALL, BURSTS, [2, 1], False), ("lost", ACKS_ALL, BURSTS, [], False),
+    ("lost", ACKS_1, BURSTS, [-1, 1], False), ("lost", "java-4.4", WIDE, [-1, 1], False),
+    ("different replicas", ACKS_ALL, BURSTS, [-1, 1], False)])
+def test_a_lost_tail_may_cost_records_only_if_it_was_that_of_the_last_leader(kind, who, topic, leaders, is_known):
+    """Broker 1 leads at first, and loses its tail. It is the last leader of partition 8 in any case."""
+    changes = [((topic, partition), {"leader": leader}) for partition, ids in {7: leaders, 8: [-1, 1]}.items() for leader in ids]
+    signs = known_faults.Signs("kill_all_and_lose_tail", shortened=1, leaders_before={(topic, 7): 1, (topic, 8): 1}, leader_changes=changes)
+    finding = judge.Finding(kind, who, "", ((topic, 7),))
+    assert_known(finding, signs, is_known, unless={"shortened": 3})
+    assert known_faults.recognize(finding, dataclasses.replace(signs, event="kill_all_and_wipe_disk", shortened=None, wiped="node-1")) is None
 
 
 @pytest.mark.parametrize("fenced_by_java, is_known", [(("node-1",), True), (("node-2",), False), ((), False)])
@@ -330,7 +377,15 @@ def test_the_long_form_has_each_cluster_application_and_event():
     assert all(hasattr(Events, name) for name in events)
 
 
+@pytest.mark.parametrize("is_combined", [False, True])
+def test_the_long_form_has_each_outage_and_proxy_in_both_layouts_and_none_under_java(is_combined):
+    runs = [list(itertools.islice(each.events(), plan.LONG_ROUNDS)) for each in map(plan.Plan, plan.LONG_SEEDS) if each.is_combined == is_combined]
+    assert {*plan.OUTAGES, *plan.PROXY_RESTARTS} <= {name for run in runs for name in run}
+    assert not {after for run in runs for name, after in itertools.pairwise(run) if name == "switch_to_java"} & set(plan.OUTAGES)
+
+
 def test_the_seed_of_ci_has_what_the_faults_of_0_3_0_need():
     chosen = plan.Plan(plan.CI_SEED)
     assert chosen.is_combined and "librdkafka-2.1" in chosen.applications and not chosen.begins_with_upgrade
     assert all(name.startswith(("java", "librdkafka")) for name in chosen.applications)
+    assert set(itertools.islice(chosen.events(), plan.CI_ROUNDS)) == {*plan.OPENING, "cut_power", "freeze_machine"}

@@ -5,7 +5,7 @@ import threading
 
 from tests.harness import incidents, wire
 from tests.harness.processes import wait_until
-from tests.interop.systems.drill.judge import LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS, copy_topic
+from tests.interop.systems.drill.judge import BURSTS, BURSTS_PARTITIONS, LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS, copy_topic
 from tests.interop.systems.drill.site import BROKER_PORT, BROKERS, REPLICAS
 
 STEP_S, PATIENCE_S = 3, 120
@@ -51,7 +51,7 @@ class Administrator:
         wait_until("a topic is created", lambda: self.create(BALLAST, 1), PATIENCE_S, 1)
         wait_until("the metadata log is long enough", lambda: self.add_ballast() and FIRST_BALLAST_BYTES < sum(
             segment.stat().st_size for segment in self.site.voters[0].segments()), 600, 0)
-        for topic, partitions in self.topics.items():
+        for topic, partitions in {**self.topics, BURSTS: BURSTS_PARTITIONS}.items():
             wait_until(f"{topic} is created", lambda: self.create(topic, partitions), PATIENCE_S, 1)
         self.site.wait_whole(self.is_settled)
 
@@ -72,6 +72,15 @@ class Administrator:
         self.reassignments += is_accepted
         return is_accepted
 
+    def spread_bursts(self):
+        """Elects the preferred leaders of this topic. Each broker then leads a part of it, and the controller's own rebalance,
+        which may lose records with acks=1, has nothing to move."""
+        def have_moved():
+            self.ask(wire.elect_preferred(BURSTS, range(BURSTS_PARTITIONS)))
+            views = [self.site.ask_for_partitions(broker) for broker in self.site.brokers]
+            return all(views) and all(each.leader == each.replicas[0] for view in views for (topic, _), each in view.items() if topic == BURSTS)
+        wait_until(f"the preferred replicas lead {BURSTS}", have_moved, PATIENCE_S, 0.3)
+
     def work(self):
         for step in itertools.count():
             if self.ended.wait(STEP_S):
@@ -91,7 +100,7 @@ class Administrator:
             wait_until("a reassignment is accepted", lambda: self.move_replica(chance), PATIENCE_S, 1)
 
     def is_settled(self, partitions):
-        return (all((topic, 0) in partitions for topic in (*self.topics, *self.new_topics))
+        return (all((topic, 0) in partitions for topic in (*self.topics, BURSTS, *self.new_topics))
                 and all(len(each.replicas) == REPLICAS for each in partitions.values())
                 and all(partitions[topic, 0].replicas == replicas for topic, replicas in self.targets.items()))
 

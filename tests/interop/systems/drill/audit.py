@@ -77,11 +77,13 @@ def find_strays(site, administrator):
                 yield Finding("stray replica", node.name, folder.name)
 
 
-def find_offline_replicas(site):
-    """Such a replica can be in sync, but cannot lead, because the metadata places it in a directory that is gone."""
+def find_offline_replicas(site, wiped=""):
+    """Such a replica can be in sync, but cannot lead, because the metadata places it in a directory that is gone. It is no use
+    to wait for the moved replicas of the node `wiped`; see known_faults.new_disk_misses_moved_replicas()."""
     deadline = time.monotonic() + REPORT_S
+    hopeless = {(name, place) for name, place in added_replicas(site) if name == wiped} if wiped else set()
     partitions = site.partitions()
-    while any(each.offline for each in partitions.values()) and time.monotonic() < deadline:
+    while {(f"node-{node}", place) for place, each in partitions.items() for node in each.offline} - hopeless and time.monotonic() < deadline:
         time.sleep(1)
         partitions = site.partitions()
     for node in site.brokers:
@@ -98,13 +100,6 @@ def fences(site, since):
     """The broker id and the offset of each fence."""
     records = metadata_records(site, "BrokerRegistrationChangeRecord", since)
     return [(record["data"]["brokerId"], record["offset"]) for record in records if record["data"].get("fenced") == 1]
-
-
-def find_fences(site, since, touched):
-    """The fences from this offset on, of brokers that the round has not hit."""
-    for broker, offset in fences(site, since):
-        if broker not in touched:
-            yield Finding("healthy broker fenced", f"node-{broker}", f"at offset {offset}")
 
 
 def partition_changes(site, since):
@@ -156,11 +151,11 @@ def fenced_by_java(site, since, sizes_before):
     return tuple(f"node-{broker}" for broker in set(logged) if logged.count(broker) >= fenced.count(broker))
 
 
-def audit(site, traffic, since, touched):
-    """Returns the findings, and the offset of the metadata log up to which they go."""
+def audit(site, traffic, since, touched, burst, wiped):
+    """Returns the findings, and the offset of the metadata log up to which they go. `burst` is the history of this round's bursts."""
     with traffic.administrator.pause():
         history, committed = traffic.listen(), site.led_quorum()["high_watermark"]
         logs, ends = read_logs(site)
         return [*judge.judge_records(history, logs), *compare_replicas(site, ends), *compare_metadata(site, committed),
-                *find_strays(site, traffic.administrator), *find_offline_replicas(site),
-                *find_fences(site, since, touched)], committed
+                *find_strays(site, traffic.administrator), *find_offline_replicas(site, wiped),
+                *judge.judge_burst(burst, logs), *judge.judge_fences(fences(site, since), touched)], committed

@@ -9,6 +9,8 @@ import dataclasses
 
 WIDE, LEDGER = "wide", "ledger"
 WIDE_PARTITIONS, LEDGER_PARTITIONS = 180, 6
+BURSTS, BURSTS_PARTITIONS = "bursts", 12  # the topic of burst.py, which no application reads
+ACKS_1, ACKS_ALL = "producer with acks=1", "producer with acks=all"  # the writers of that topic
 ABORTED = "aborted"  # the value of each record in an aborted transaction
 UNKNOWN_OFFSET = -1  # a broker can acknowledge a repeated batch without its offset
 
@@ -24,7 +26,7 @@ class Finding:
     kind: str
     who: str
     what: str
-    places: tuple = ()  # of a stalled consumer, a stalled or wrong copy, a failed or aborted record, or offline replicas
+    places: tuple = ()  # of a stalled consumer, a stalled or wrong copy, a failed, lost or aborted record, or offline replicas
     values: tuple = ()  # of a failed record
 
     def __str__(self):
@@ -81,7 +83,7 @@ def judge_records(history, logs):
         application, place = history.sent[value]
         findings.append(Finding("failed", application, f"{value} for {place}: {text}", (place,), (int(value),)))
     for place, log in logs.items():
-        if not place[0].startswith(copy_topic("")):
+        if not place[0].startswith(copy_topic("")) and place[0] != BURSTS:
             findings += judge_log(history, place, log)
     for application, reads in history.reads.items():
         for place, read in reads.items():
@@ -101,9 +103,25 @@ def judge_acknowledged(history, logs):
         application, place = history.sent[value]
         found = offsets.get((place, value))
         if not found:
-            yield Finding("lost", application, f"{value} was acknowledged at {offset} of {place}")
+            yield Finding("lost", application, f"{value} was acknowledged at {offset} of {place}", (place,))
         elif offset not in (*found, UNKNOWN_OFFSET):
-            yield Finding("wrong offset", application, f"{value} was acknowledged at {offset} of {place}, not {found[0]}")
+            yield Finding("wrong offset", application, f"{value} was acknowledged at {offset} of {place}, not {found[0]}", (place,))
+
+
+def judge_burst(history, logs):
+    """These producers are not idempotent, so a record may be doubled or late. Only an outage may leave one without an
+    acknowledgement, and the producer with acks=1 meets none."""
+    yield from judge_acknowledged(history, logs)
+    for value, (producer, place) in history.sent.items():
+        if producer == ACKS_1 and value not in history.acknowledged:
+            yield Finding("failed", producer, f"{value} for {place}: {history.failed.get(value, 'no answer')}", (place,))
+
+
+def judge_fences(fences, touched):
+    """`fences` has the broker id and the offset of each fence, and `touched` the ids of the nodes that a fault has hit."""
+    for broker, offset in fences:
+        if broker not in touched:
+            yield Finding("healthy broker fenced", f"node-{broker}", f"at offset {offset}")
 
 
 def judge_log(history, place, log):

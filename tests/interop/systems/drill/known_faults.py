@@ -4,12 +4,13 @@ An entry needs a run in which Java's controller has shown it too, and signs that
 """
 import collections
 import dataclasses
+import itertools
 import re
 import signal
 
 from tests.harness import kafka_jars
-from tests.interop.systems.drill.judge import LEDGER
-from tests.interop.systems.drill.plan import FAULTS
+from tests.interop.systems.drill.judge import ACKS_ALL, LEDGER
+from tests.interop.systems.drill.plan import FAULTS, OUTAGES
 
 STALLED_READER = ("stalled consumer", "stalled copy")
 REFUSED = "(?i)out.?of.?order.?sequence"
@@ -20,7 +21,8 @@ class Signs:
     """What else has happened in the round of a finding."""
 
     event: str
-    hit: tuple = ()  # the names of nodes
+    wiped: str = ""  # the name of the node that has got an empty disk
+    shortened: int | None = None  # the id of the broker that has lost the tail of the bursts
     has_hit_leader: bool = False
     has_killed_all: bool = False
     has_refused_sequence: bool = False  # a broker has logged that
@@ -146,12 +148,22 @@ def new_disk_misses_moved_replicas(finding, signs):
     """A broker reports no directory for a replica that a reassignment adds, because the controller has just chosen one.
     But a broker with a new disk also replays old reassignments, which name its old directory."""
     are_moved = all((finding.who, place) in signs.added_replicas for place in finding.places)
-    return finding.kind == "offline replicas" and signs.event == "wipe_disk" and finding.who in signs.hit and are_moved
+    return finding.kind == "offline replicas" and finding.who == signs.wiped and are_moved
+
+
+def last_leader_has_lost_its_tail(finding, signs):
+    """After all replicas have crashed, Kafka's rules elect the last leader again, and nobody compares the logs (invariant C26)."""
+    if finding.who != ACKS_ALL or finding.kind not in ("lost", "wrong offset"):
+        return False
+    place, = finding.places
+    changes = (fields["leader"] for changed, fields in signs.leader_changes if changed == place)
+    leaders = [leader for leader, _ in itertools.groupby([signs.leaders_before[place], *changes])]
+    return (signs.shortened, -1, signs.shortened) in zip(leaders, leaders[1:], leaders[2:])
 
 
 def can_skip_markers(kafka, event):
     """Otherwise, that line in a broker's log can mean that the controller has lost a partition or its leader."""
-    return kafka_jars.release(kafka) >= (4, 3) and event in ("whole_restart", "kill_all")
+    return kafka_jars.release(kafka) >= (4, 3) and event in ("whole_restart", "kill_all", *OUTAGES)
 
 
 def broker_skips_a_marker(finding, signs):
@@ -173,7 +185,7 @@ KNOWN = (sequence_refused_after_a_crash, librdkafka_sequence_after_a_timeout, li
          librdkafka_forgets_a_new_topic, librdkafka_stall_after_two_leaders, librdkafka_follows_stale_metadata,
          librdkafka_lost_coordinator, librdkafka_crash_without_a_leader, sarama_waits_for_a_silent_broker,
          kafkajs_waits_for_a_silent_broker, kafkajs_freezes_in_a_disconnect, new_disk_misses_moved_replicas,
-         broker_skips_a_marker, java_fences_a_healthy_broker)
+         last_leader_has_lost_its_tail, broker_skips_a_marker, java_fences_a_healthy_broker)
 
 
 def recognize(finding, signs):

@@ -85,6 +85,12 @@ def is_running(pid):
         return "(zombie)" not in pathlib.Path(f"/proc/{pid}/status").read_text()
 
 
+def expect_alive(nodes):
+    """A node that has ended by itself fails the drill."""
+    for node in nodes:
+        assert node.alive(), f"{node.name} has ended with {node.process.returncode}:\n{node.log()[-3000:]}"
+
+
 class Site:
     """Exists until `cleanup` is closed. The caller must be root in namespaces of its own."""
 
@@ -145,6 +151,13 @@ class Site:
         self.jvm.tool("storage", "format", "-t", CLUSTER_ID, "-c", node.config, *flags)
         run("sync", "--file-system", node.data)
 
+    def format_new_disk(self, node):
+        if node.is_voter and self.plan.is_dynamic:
+            level = ".".join(self.plan.kafka.split(".")[:2])
+            self.follow("format", "-t", CLUSTER_ID, "-c", node.config, "--no-initial-controllers", "--release-version", level)
+        else:
+            self.format(node)
+
     def hayward(self, *arguments):
         variables = {"HAYWARD_CONTROLLER": self.controllers, "HAYWARD_BOOTSTRAP_SERVER": self.bootstrap,
                      "HAYWARD_COMMAND_CONFIG": str(self.client_file)}
@@ -156,9 +169,17 @@ class Site:
         done = self.hayward(*arguments)
         assert done.returncode == 0, f"hayward {' '.join(map(str, arguments))}: {done.stdout[-2000:]}{done.stderr[-2000:]}"
 
-    def tool(self, name, *arguments):
+    def tool(self, name, *arguments, check=True):
         flag = "--admin.config" if name == "leader-election" and self.plan.kafka == kafka_jars.OLDEST else "--command-config"
-        return self.jvm.tool(name, "--bootstrap-server", self.bootstrap, flag, self.client_file, *arguments)
+        return self.jvm.tool(name, "--bootstrap-server", self.bootstrap, flag, self.client_file, *arguments, check=check)
+
+    def end_hanging_transactions(self, topic, partition):
+        """The steps of docs/operating/replicas.md. The producer's next transaction can end one first, so the abort may fail."""
+        place = "--topic", topic, "--partition", partition
+        listed = self.tool("transactions", "find-hanging", *place, "--max-transaction-timeout", 0).out
+        for words in map(str.split, listed.splitlines()):
+            if words[:1] == [topic]:
+                self.tool("transactions", "abort", *place, "--start-offset", words[5], check=False)
 
     # State.
 
@@ -174,19 +195,18 @@ class Site:
         leader = self.led_quorum()["leader"]
         return next(node for node in self.voters if node.node_id == leader)
 
-    def ask_for_partitions(self, broker):
-        """What one broker tells clients about each place, or None if it does not answer, or does not list all brokers."""
+    def ask_for_partitions(self, broker, running=BROKERS):
+        """What one broker tells clients about each place, or None if it does not answer, or lists other brokers than `running`."""
         answer = wire.ask(BROKER_PORT, wire.metadata(), 2, broker.host, self.tls)
         brokers, partitions = wire.listed(answer) if answer else ([], {})
-        return {place: Partition(*each) for place, each in partitions.items()} if len(brokers) == len(BROKERS) else None
+        return {place: Partition(*each) for place, each in partitions.items()} if set(brokers) == set(running) else None
 
     def partitions(self):
         return wait_until("the partitions are listed", lambda: self.ask_for_partitions(self.brokers[0]), RECOVERY_S, 0.5)
 
     def trouble(self, is_settled):
-        """Why the cluster is not whole, or None. A node that has ended by itself fails the drill."""
-        for node in self.nodes:
-            assert node.alive(), f"{node.name} has ended with {node.process.returncode}:\n{node.log()[-3000:]}"
+        """Why the cluster is not whole, or None."""
+        expect_alive(self.nodes)
         views = []
         for broker in sorted(self.brokers, key=lambda node: -node.process.pid):  # the youngest is usually the last
             views.append(self.ask_for_partitions(broker))
@@ -205,6 +225,25 @@ class Site:
         for node in self.voters:
             has_child = node.controller_pid() != node.process.pid
             assert has_child == (node.is_broker and node.release is not JAVA), f"{node.name} runs the wrong controller"
+
+    def wait_current(self, nodes, role):
+        """`role` is "voters" or "observers"."""
+        def have_caught_up():
+            return {node.node_id for node in nodes} <= {each["id"] for each in self.quorum().get(role, []) if each["state"] in ("leader", "current")}
+        wait_until(lambda: f"{[node.name for node in nodes]} have caught up: {self.quorum()}", have_caught_up, RECOVERY_S, 0.5)
+
+    def wait_serving(self, nodes):
+        """Waits until the brokers among these nodes list each other, and no others. A new process of a broker answers
+        only when it has been unfenced."""
+        brokers = [node for node in nodes if node.is_broker]
+        silent, ids = list(brokers), [node.node_id for node in brokers]
+
+        def all_answer():
+            expect_alive(nodes)
+            while silent and self.ask_for_partitions(silent[0], ids):
+                silent.pop(0)
+            return not silent
+        wait_until(lambda: f"{silent[0].name} lists the brokers {ids}", all_answer, RECOVERY_S, 0.5)
 
     # Processes.
 
