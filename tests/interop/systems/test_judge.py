@@ -2,9 +2,11 @@
 import dataclasses
 import itertools
 import random
+import types
 
 import pytest
 
+from tests.harness import wire
 from tests.interop.systems.drill import audit, judge, known_faults, plan
 from tests.interop.systems.drill.events import Events
 from tests.interop.systems.drill.judge import ACKS_1, ACKS_ALL, BURSTS, LEDGER, LEDGER_PARTITIONS, WIDE, WIDE_PARTITIONS
@@ -191,6 +193,17 @@ def test_replicas_must_be_equal_up_to_the_end(third, is_accepted):
 
 def test_missing_replicas_are_not_equal_ones():
     assert {finding.kind for finding in judge.judge_replicas((WIDE, 0), {1: {}, 2: {}, 3: {}}, end=10)} == {"short replica"}
+
+
+@pytest.mark.parametrize("has_id, has_records", itertools.product([False, True], repeat=2))
+def test_a_stray_replica_counts_unless_it_has_neither_a_topic_id_nor_records(tmp_path, has_id, has_records):
+    folder = tmp_path / "new-7-1.a99b-stray"
+    folder.mkdir()
+    (folder / "0.log").write_bytes(wire.batch_of_one(0, 0, b"1") if has_records else b"")
+    if has_id:
+        (folder / "partition.metadata").touch()
+    site = types.SimpleNamespace(brokers=[types.SimpleNamespace(data=tmp_path, node_id=1, name="node-1")])
+    assert bool(list(audit.find_strays(site, types.SimpleNamespace(moved_away=set())))) == (has_id or has_records)
 
 
 HANGS, REFUSED = "send_offsets_to_transaction ignores its timeout", "Error: OUT_OF_ORDER_SEQUENCE_NUMBER"

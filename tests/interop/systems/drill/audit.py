@@ -69,11 +69,13 @@ def compare_metadata(site, committed):
 
 
 def find_strays(site, administrator):
-    """Kafka rightly sets a replica aside that was moved away while its broker was down."""
+    """Kafka rightly sets a replica aside that was moved away while its broker was down. It does the same with a new, empty
+    one if the broker was killed before it had stored the topic's id."""
     for node in site.brokers:
         for folder in node.data.glob("*-stray"):
             topic, _, partition = folder.name.rpartition(".")[0].rpartition("-")
-            if partition != "0" or (node.node_id, topic) not in administrator.moved_away:
+            was_unfinished = not (folder / "partition.metadata").exists() and not batches_in(folder)
+            if not was_unfinished and (partition != "0" or (node.node_id, topic) not in administrator.moved_away):
                 yield Finding("stray replica", node.name, folder.name)
 
 

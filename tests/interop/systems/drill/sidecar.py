@@ -26,7 +26,7 @@ class Sidecar:
         with contextlib.ExitStack() as cleanup:
             cleanup.callback(self.proxy.kill)
             self.proxy.start_and_wait()
-            cleanup.callback(self.set_rules, [])
+            cleanup.callback(self.end_redirection)
             self.redirect()
             self.wait_until_used()
             self.cleanup = cleanup.pop_all()
@@ -39,8 +39,10 @@ class Sidecar:
         self.proxy.restart()
         self.wait_until_used()
 
-    def set_rules(self, rules):
-        self.site.islands.run(self.node.node_id, "iptables-restore", stdin="\n".join(["*nat", *rules, "COMMIT", ""]))
+    def end_redirection(self):
+        """Without any rule, the kernel would stop translating the open connections, and their peers would not learn of their end."""
+        for chain in ("OUTPUT", "PREROUTING"):
+            self.site.islands.run(self.node.node_id, "iptables", "-t", "nat", "-I", chain, "-j", "RETURN")
 
     def sockets(self, condition, *options):
         return self.site.islands.run(self.node.node_id, "ss", "-HOtn", *options, "state", "established", condition).splitlines()
@@ -48,10 +50,11 @@ class Sidecar:
     def redirect(self):
         """Rules apply only to new connections, so the open ones are reset."""
         targets = {INBOUND_PORT: (self.node.host, BROKER_PORT), **{port: (host, CONTROLLER_PORT) for port, host in self.outbound.items()}}
-        self.set_rules([
+        rules = [
             *(f"-A OUTPUT -d {host} -p tcp --dport {port} -m owner ! --gid-owner {GROUP} -j REDIRECT --to-ports {own}"
               for own, (host, port) in targets.items()),
-            *(f"-A PREROUTING -s {sender} -p tcp --dport {BROKER_PORT} -j REDIRECT --to-ports {INBOUND_PORT}" for sender in self.senders)])
+            *(f"-A PREROUTING -s {sender} -p tcp --dport {BROKER_PORT} -j REDIRECT --to-ports {INBOUND_PORT}" for sender in self.senders)]
+        self.site.islands.run(self.node.node_id, "iptables-restore", stdin="\n".join(["*nat", *rules, "COMMIT", ""]))
         senders = " or ".join(f"dst {sender}" for sender in self.senders)
         self.sockets(f"dport = :{CONTROLLER_PORT} or ( sport = :{BROKER_PORT} and ( {senders} ) )", "--kill")
 
