@@ -64,6 +64,7 @@ class Drill:
         # A copy would wait for its offsets forever. In other topics, its next transaction ends the hanging one.
         for place in {place for _, place in self.skipped_markers(name, log_sizes) if place[0] == "__consumer_offsets"}:
             self.site.end_hanging_transactions(*place)
+            events.story.append(f"hanging transactions ended in {place}")
         whole = time.monotonic()
         self.administrator.expect_success(events.chance)
         stalls, last = audit.wait_for_progress(self.traffic)

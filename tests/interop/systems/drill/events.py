@@ -288,7 +288,8 @@ class Events:
         self.fail_all_and_lose_tail(has_power=False)
 
     def fail_all_and_wipe_disk(self, has_power):
-        """The victim is usually the leader of some partitions, because those are in danger."""
+        """The victim is usually the leader of some partitions, because those are in danger. If it is late, it gets the steps of the
+        manual. Otherwise it is formatted and started with the others, and a dynamic quorum replaces its voter afterwards."""
         leader, = self.chance.choices(sorted(each.leader for each in self.site.partitions().values()))
         victim = self.pick(self.site.voters if self.chance.random() < 0.15 else [node for node in self.site.brokers if node.node_id == leader])
         since, late = self.fail_all(has_power, victim), self.choose_late(victim)
