@@ -73,9 +73,7 @@ class Child final : public ParentJvm {
   std::int16_t wait_until_accepted() {
     const auto identity = read_identity(config_.log, config_.node.node_id);
     if (!identity) recovery::refuse("{}", identity.error());
-    const auto& voters = config_.node.static_voters;
-    const auto voter = std::ranges::find(voters, config_.node.node_id, &core::Voter::id);
-    const core::Endpoint& own = (voter != voters.end() ? voter->endpoints : config_.node.advertised).at(0);
+    const core::Endpoint& own = own_endpoint(config_.node);
     return static_cast<std::int16_t>(pipes_->ask(fmt::format("node {} {} {} {}", config_.node.node_id.value,
                                                              core::alias_of(config_.node.node_id).value,
                                                              address_of(own), printable(identity->cluster_id))));

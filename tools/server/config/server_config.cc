@@ -142,9 +142,9 @@ void read_log(Settings& s, bool has_broker, LogSettings& log) {
   log.metadata_dir = s.given("metadata.log.dir") ? std::filesystem::path(s.text("metadata.log.dir")) : log.log_dirs[0];
   if (log.metadata_dir.empty())
     s.faults.push_back("metadata.log.dir: expected a directory, found none; name one, or remove the key");
-  const std::size_t of_broker = has_broker ? log.log_dirs.size() : 0;
+  if (has_broker) log.broker_dirs = log.log_dirs;
   add_directory(log.log_dirs, log.metadata_dir);
-  log.metadata_dir_has_partitions = log.log_dirs.size() == of_broker;
+  log.metadata_dir_has_partitions = log.log_dirs.size() == log.broker_dirs.size();
   s.integer("metadata.log.segment.bytes", log.segment_bytes);
   if (s.given("internal.metadata.log.segment.bytes"))
     s.integer("internal.metadata.log.segment.bytes", log.segment_bytes);

@@ -36,6 +36,8 @@ struct LogSettings {
   std::int64_t history_bytes = 0;               // hayward.history.bytes
   std::int64_t history_ms = 0;                  // hayward.history.ms
   bool metadata_dir_has_partitions = false;     // the node has a broker, and metadata_dir is one of its log.dirs
+
+  std::vector<std::filesystem::path> broker_dirs;  // all log.dirs of a node with a broker, also for Purpose::serve
 };
 
 struct NetSettings {

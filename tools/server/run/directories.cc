@@ -113,6 +113,11 @@ std::expected<std::vector<Buffer>, std::string> read_bootstrap_records(const con
   return records;
 }
 
+const core::Endpoint& own_endpoint(const core::NodeConfig& node) {
+  const auto voter = std::ranges::find(node.static_voters, node.node_id, &core::Voter::id);
+  return (voter != node.static_voters.end() ? voter->endpoints : node.advertised).at(0);
+}
+
 std::optional<std::string> find_alias_conflict(const core::NodeConfig& node, const core::Image& image) {
   const NodeId alias = core::alias_of(node.node_id);
   const bool is_taken = image.cluster().broker(alias) != nullptr || image.cluster().controller(alias) != nullptr ||

@@ -35,6 +35,9 @@ log::Result<void> store_directory_ids(ring::Port& port, const Identity& identity
 // Returns the encoded records of bootstrap.checkpoint; an empty list if there is no such file. The error is one line.
 std::expected<std::vector<Buffer>, std::string> read_bootstrap_records(const config::LogSettings& log);
 
+// Where a combined node reaches its own controller.
+const core::Endpoint& own_endpoint(const core::NodeConfig& node);
+
 // For a combined node: why its broker cannot fetch under its alias, as far as `image` knows the other nodes.
 std::optional<std::string> find_alias_conflict(const core::NodeConfig& node, const core::Image& image);
 

@@ -40,6 +40,7 @@
 #include "tools/server/run/log_output.h"
 #include "tools/server/run/log_presence.h"
 #include "tools/server/run/login_tracker.h"
+#include "tools/server/run/lost_replicas.h"
 #include "tools/server/run/node_settings.h"
 #include "tools/server/run/operator_log.h"
 #include "tools/server/run/prepared_net.h"
@@ -355,6 +356,7 @@ class Controller {
                                         .sasl = prepared_.login,
                                         .metrics = monitor_ ? &monitor_->controller_metrics.peers : nullptr};
     peers_ = std::make_unique<net::Peers>(*port_, *resolver_, peers_config, driver_->peer_events(), write_line());
+    if (jvm_ != nullptr && config_.has_broker) losses_.emplace(config_, *port_, *resolver_, peers_config, write_line());
     names_of_brokers_ = net::make_resolver(*port_);
     probes_ =
         std::make_unique<net::BrokerProbes>(*port_, *names_of_brokers_, prepared_.most_probes, driver_->probe_events());
@@ -395,12 +397,12 @@ class Controller {
 
   // Scripts wait for this line of Kafka. A controller logs it as soon as it listens, also without a quorum, but a
   // listener that is not in early.start.listeners first waits for the ACLs. If there is a JVM, that logs the line,
-  // and its broker waits until this node has caught up.
+  // and its broker waits until this node has caught up, and has reported its lost replicas.
   void announce_start() {
     if (is_announced_) return;
     if (jvm_ != nullptr) {
       const Offset committed = node_->view().caught_up_commit;
-      is_announced_ = committed != no_offset;
+      is_announced_ = committed != no_offset && (!losses_ || losses_->finish(*node_, now()));
       if (is_announced_) jvm_->tell_caught_up(committed);
       return;
     }
@@ -460,6 +462,7 @@ class Controller {
   std::unique_ptr<net::Resolver> resolver_;
   std::unique_ptr<ServiceManager> systemd_;
   std::unique_ptr<net::Peers> peers_;
+  std::optional<LossReporter> losses_;               // only beside a broker
   std::unique_ptr<net::Resolver> names_of_brokers_;  // they must not displace the last addresses of the voters
   std::unique_ptr<net::BrokerProbes> probes_;
   std::unique_ptr<StopSignal> stop_;
