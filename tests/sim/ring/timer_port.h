@@ -39,7 +39,7 @@ class TimerPort : public ring::Port {
   int peer_address(Fd, sockaddr_storage&) override { return unsupported(); }
   void keep_alive(Fd, int) override { unsupported(); }
   void set_receive_buffer(Fd, int) override { unsupported(); }
-  std::int8_t peer_window_scale(Fd) override { return static_cast<std::int8_t>(unsupported()); }
+  std::int8_t peer_window_scale(Fd) override { return -1; }
   void accept_multishot(Operation&, Fd) override { unsupported(); }
   void connect(Operation&, Fd, const sockaddr*, socklen_t) override { unsupported(); }
   void recv_multishot(Operation&, Fd) override { unsupported(); }
