@@ -78,6 +78,15 @@ def test_a_new_disk_leaves_the_isr_at_once_and_does_not_lead(site):
     site.expect("alone", "offline")
 
 
+def test_what_an_earlier_process_has_shown_says_nothing_about_a_later_one(site):
+    site.start_too_early([FIRST, SECOND])
+    site.end_lease(1)
+    assert site.report("alone", NEW) == STALE_BROKER_EPOCH
+    site.replace_broker(registration(1, CLUSTER_ID, directory=NEW, other_directories=[SECOND]))
+    assert site.report("alone", NEW) == wire.NONE
+    site.expect("alone", "offline")
+
+
 def test_an_empty_log_on_the_remaining_disk_does_not_lead(site):
     request = site.start_too_early([SECOND])
     assert site.report("alone", SECOND) == STALE_BROKER_EPOCH

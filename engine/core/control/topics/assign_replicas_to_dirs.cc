@@ -46,11 +46,13 @@ ErrorCode assign(const BrokerRegistration& broker, Sender sender, DirectoryId di
   if (!changes.now(*partition).is_replica(broker.id)) return ErrorCode::not_leader_or_follower;
   const DirectoryId stored = *changes.now(*partition).directory_of(broker.id);
   if (sender != Sender::registered_process && is_move(broker, stored, directory)) return ErrorCode::stale_broker_epoch;
+  // Without a lease, the broker is in no ISR that this report could save, and its registration will show what it has.
+  if (sender == Sender::without_lease && stored != directory && !is_reserved(directory) &&
+      !broker.has_online_dir(directory))
+    return ErrorCode::stale_broker_epoch;
   const bool is_lost = has_lost_directory(changes.context(), broker, stored, directory);
   ChangedBrokers leaving;
   if (is_lost && !broker.has_online_dir(directory)) {
-    // Without a lease, the broker is in no ISR that this report could save, and its registration may prove a copy.
-    if (sender == Sender::without_lease) return ErrorCode::stale_broker_epoch;
     // Only without this broker does the partition show whether it keeps a leader, or needs a placeholder.
     leaving.to_remove = {&broker.id, 1};
     update_leader_and_isr(*partition, leaving, changes);
