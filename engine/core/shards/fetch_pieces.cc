@@ -35,8 +35,7 @@ bool FetchPieces::has_slow_link(const Fetch& fetch) const {
   const auto at = behind_.find(fetch.replica);
   if (at == behind_.end()) return false;
   const LastResponse& last = at->second;
-  if (last.from == fetch.from) return last.was_large || last.has_slow_link;
-  return last.has_slow_link && last.connection == fetch.connection;
+  return last.has_slow_link || (last.was_large && last.from == fetch.from);
 }
 
 std::size_t FetchPieces::most_bytes(const Fetch& fetch, std::size_t sharing) const {

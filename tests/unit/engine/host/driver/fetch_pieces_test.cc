@@ -150,6 +150,16 @@ TEST_P(FetchPiecesTest, ARepeatedFetchGetsSmallPiecesUntilTheBrokerHasCaughtUp) 
   EXPECT_EQ(ask(90), (Got{121, true}));
 }
 
+// After a timeout, Kafka 3.9 asks a bootstrap server once, and then the leader, each on a connection of its own.
+TEST_P(FetchPiecesTest, ALinkStaysSlowOnTheNextConnection) {
+  begin(200);
+  ask(1);
+  for (const std::int64_t from : {1, 11}) {
+    reconnect();
+    EXPECT_EQ(ask(from), (Got{from + 10, false}));
+  }
+}
+
 TEST_P(FetchPiecesTest, AnotherBrokerAtTheSameOffsetAndANewConnectionAreNoRepeat) {
   begin(200);
   ask(1);
