@@ -134,8 +134,10 @@ class ConfigModel {
       for (const auto& [ordinal, topic] : start.topics().all()) changed[{ConfigResourceType::topic, topic.name}];
     for (auto& [resource, group] : changed) add(resource, std::move(group));
     // A topic or a broker without configs of its own can appear at any time.
+    const bool knows_no_broker = std::ranges::none_of(
+        start.cluster().brokers(), [this](const auto& each) { return may_have_records(each.first); });
     for (const Level level : {topics, brokers})
-      layer_with(level, Cells(keys_.size()), {}).has_records |= start.cluster().brokers().empty();
+      layer_with(level, Cells(keys_.size()), {}).has_records |= knows_no_broker;
   }
 
   void hold_back_losses() {
@@ -261,8 +263,14 @@ class ConfigModel {
     Layer& layer = layer_with(!is_broker ? topics : resource.name.empty() ? cluster : brokers, cells, pending);
     if (is_broker || resource.type == ConfigResourceType::topic) layer.names.push_back(resource.name);
     const NodeId id{parse_number<std::int32_t>(resource.name).value_or(no_node.value)};
-    layer.has_records |= !changed.empty() || start_.cluster().broker(id) != nullptr;
+    layer.has_records |= !changed.empty() || may_have_records(id);
     layer.wanted.push_back(std::move(changed));
+  }
+
+  // A retired broker often stays registered, and can no longer tell its defaults.
+  bool may_have_records(NodeId id) const {
+    const core::BrokerRegistration* broker = start_.cluster().broker(id);
+    return broker != nullptr && (!broker->fenced || start_.topics().replica_of(id).size() > 0);
   }
 
   Inherited effective(const Layer& topic, const Layer& broker, std::size_t key, Inherited Cell::* when) const {
@@ -436,7 +444,7 @@ void hold_back_losses(const core::Image& start, std::span<Restoration> all, cons
 bool needs_broker_defaults(const core::Image& start, std::span<const Restoration> all) {
   std::vector<Restoration> tried(all.begin(), all.end());
   hold_back_losses(start, tried, {});
-  return std::ranges::any_of(tried, [](const Restoration& each) { return each.reason.contains(unknown_default); });
+  return std::ranges::any_of(tried, [](const Restoration& each) { return each.state == Restoration::State::harmful; });
 }
 
 std::vector<Round> order_configs(const core::Image& start, std::span<Restoration> all, const OrderRules& rules) {

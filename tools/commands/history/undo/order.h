@@ -77,7 +77,7 @@ std::vector<Round> order_acls(const core::Image& start, std::span<Restoration> a
 
 // Gives up the configs under which brokers could delete records that they keep at `start`. order_configs() does so too.
 void hold_back_losses(const core::Image& start, std::span<Restoration> all, const LossRules& rules);
-// Whether a config would be held back that depends on the file of a broker.
+// Whether a config would be held back while the files of the brokers are unknown.
 bool needs_broker_defaults(const core::Image& start, std::span<const Restoration> all);
 
 // Kafka checks the configs of one family against each other, so they are sent together.

@@ -461,6 +461,25 @@ TEST(UndoSafety, ARetentionIsRemovedOnlyIfTheDefaultOfEachBrokerIsAsLong) {
   }
 }
 
+TEST(UndoSafety, TheBrokersAreAskedAboutAnUnchangedConfigButARetiredOneNeedNotAnswer) {
+  Incident incident(1);
+  records::RegisterBrokerRecord retired;
+  retired.broker_id = NodeId{9};
+  retired.fenced = true;
+  incident.log.add(retired);
+  incident.question.accepts_data_loss = false;
+  incident.question.broker_defaults = [](const core::Image&) {
+    const core::ConfigMap file{{"retention.bytes", "-1"}};
+    return BrokerDefaults{{{"1", file}, {"2", file}}};
+  };
+  incident.set(of_topic("a", "retention.ms"), "-1");
+  incident.set(of_topic("a", "cleanup.policy"), "delete");
+  incident.begin();
+  incident.set(of_topic("a", "cleanup.policy"), "compact");
+  const std::string said = incident.apply();
+  EXPECT_TRUE(incident.state == incident.old_state) << said;
+}
+
 TEST(UndoSafety, ARefusedKeyOrALaterChangeStopsOnlyWhatDependsOnIt) {
   Incident incident(1);
   for (const std::string& topic : topics) {
