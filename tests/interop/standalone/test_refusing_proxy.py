@@ -162,7 +162,7 @@ def test_proxies_that_end_in_order_before_some_brokers_fence_none_and_are_named(
             shown = json.loads(run("status", "--controller", leader.bootstrap, "--json").stdout)
             return {each["id"]: each["text"] for each in shown["crash_detection"]["unwatched"]}
         wait_in_epoch(quorum, told, reasons, lambda: reasons() == {
-            1: "not watched: its connections come through a proxy, or its socket.receive.buffer.bytes is negative or very large",
+            1: "not watched: its traffic passes through a proxy, or its socket.receive.buffer.bytes is negative or very large",
             2: f"not watched: a proxy seems to answer at 127.0.0.1:{brokers.ports[2]}"})
         brokers.refuse(1, 2, 3, close=close_in_order)
         wait_in_epoch(quorum, told, leader.log, lambda: suspects(leader, "(?:fencing|waiting for its lease)") == {1, 2, 3})

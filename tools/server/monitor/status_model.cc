@@ -159,7 +159,7 @@ std::string unwatched_text(std::size_t brokers, std::string_view tried, core::Mi
   const char* its = brokers == 1 ? "its" : "their";
   if (missing == core::MissingProof::of_connections)
     return fmt::format(
-        "not watched: {} connections come through a proxy, or {} socket.receive.buffer.bytes is negative or very large",
+        "not watched: {} traffic passes through a proxy, or {} socket.receive.buffer.bytes is negative or very large",
         its, its);
   if (missing == core::MissingProof::of_port) return fmt::format("not watched: a proxy seems to answer at {}", tried);
   return tried.empty() ? fmt::format("not watched: {} address is not known yet", its)

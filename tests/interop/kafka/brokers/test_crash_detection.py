@@ -194,7 +194,7 @@ def test_a_proxy_that_restarts_fences_nobody(site):
             site.open_front(site.trio.brokers[3], None)
         assert not site.fenced(since)
         assert site.logged("waiting for its lease to end, because its connections may end in a proxy")
-        run_until(0, "broker 3 is not watched: its connections come through a proxy", "status", "--controller", site.quorum.leader().bootstrap)
+        run_until(0, "broker 3 is not watched: its traffic passes through a proxy", "status", "--controller", site.quorum.leader().bootstrap)
     finally:
         site.reconnect_broker_3(is_proxied=False)
 

@@ -15,7 +15,7 @@ class Burst:
     Records without an answer are given up at the end of the block."""
 
     def __init__(self, site, history, name):
-        import confluent_kafka  # the quick form collects test_judge.py, but does not install this
+        import confluent_kafka  # the quick form collects the judge's tests, but does not install this
         tls = {"security.protocol": "ssl", "ssl.ca.location": str(site.trust)} if site.trust else {}
         self.producer = confluent_kafka.Producer({"bootstrap.servers": site.bootstrap, "acks": 1 if name == ACKS_1 else "all",
                                                   "log_level": 0, **tls})
