@@ -92,6 +92,30 @@ TEST(LostMajority, EmptyVotersYieldToTheSurvivor) {
   }
 }
 
+// An outage has hit one voter first. Of the two that have committed more, one returns with an empty disk.
+TEST(LostMajority, AnEmptyVoterDoesNotElectOneThatHasFailedEarly) {
+  for (const std::uint64_t seed : Seeds::scaled(24)) {
+    QuorumWorld quorum({.seed = seed, .voters = 3, .dynamic = seed % 2 == 0});
+    expect_writes(quorum);
+    Machine& early = quorum.any_machine();
+    quorum.crash(early);
+    expect_writes(quorum);
+    const std::vector<Machine*> others = quorum.all_but(early);
+    const Offset committed = quorum.committed_end();
+    for (Machine* each : others) quorum.crash(*each);
+    quorum.replace_disk(*others[0]);
+    for (Machine* each : {&early, others[0]}) quorum.start_after(*each, quorum.pick(1, 2000));
+    quorum.start_after(*others[1], quorum.pick(1, quorum.coin() ? 2000 : 25'000));
+    const auto has_leader = [&] {
+      return std::ranges::any_of(quorum.all(),
+                                 [](const Machine* each) { return each->serves() && view_of(*each).active; });
+    };
+    quorum.wait_for("a leader", 30'000, has_leader);
+    EXPECT_TRUE(others[1]->serves() && view_of(*others[1]).active && view_of(*others[1]).log_end > committed);
+    expect_writes(quorum);
+  }
+}
+
 void the_survivor_comes_too_late(std::uint64_t seed) {
   QuorumWorld quorum(options_of_loss(seed));
   const Machine& survivor = lose_the_majority(quorum);

@@ -17,6 +17,8 @@ constexpr std::int64_t copy_lifetime_ns = ms_to_ns(10'000);
 // Time for another voter, which has the records, to win the election.
 constexpr std::int64_t refusals_before_alarm_ns = ms_to_ns(1'000);
 constexpr std::int64_t between_refusal_logs_ns = ms_to_ns(60'000);
+// A broker that starts at the same time exits unless it can register within a minute.
+constexpr std::int64_t wait_for_voters_ns = ms_to_ns(30'000);
 
 bool is_behind(EpochEnd one, EpochEnd other) {
   return std::pair(one.epoch, one.end) < std::pair(other.epoch, other.end);
@@ -28,12 +30,14 @@ bool lacks_records_of(EpochEnd log, EpochEnd copy) {
   return copy.epoch == unknown_epoch ? log.end < copy.end : is_behind(log, copy);
 }
 
+// Until its first commit, each leader writes one record, and the very first leader three.
+bool proves_a_commit(EpochEnd log) { return log.end.value - 2 > log.epoch.value; }
+
 // Java's leaders also send uncommitted records. Then the epoch of the last committed record is unknown. Without a high
-// watermark, only a long log proves a commit: until its first commit, each leader writes one record, and the very first
-// leader three.
+// watermark, only a long log proves a commit.
 EpochEnd committed_end(const FetchParameters& call) {
   if (call.committed() >= call.fetch_offset) return {call.last_fetched_epoch, call.fetch_offset};
-  const bool is_long = call.fetch_offset.value - 2 > call.last_fetched_epoch.value;
+  const bool is_long = proves_a_commit({call.last_fetched_epoch, call.fetch_offset});
   return {unknown_epoch, std::max(call.committed(), Offset{is_long ? 1 : 0})};
 }
 
@@ -77,6 +81,27 @@ bool EmptyStart::refuses(Context& context, NodeId candidate, EpochEnd end) {
     context.log_line(LogLevel::error, std::move(text));
   }
   return true;
+}
+
+void EmptyStart::note_candidate(const Context& context, NodeId candidate, EpochEnd end) {
+  if (applies_ && context.quorum.has_voter(candidate)) logs_of_voters_.insert_or_assign(candidate, end);
+}
+
+bool EmptyStart::waits_for_voters(Context& context, NodeId candidate, EpochEnd end) {
+  if (!applies_ || context.log.end() > Offset{0} || !proves_a_commit(end)) return false;
+  if (!context.quorum.has_voter(candidate)) return false;  // the voters have changed, so this node does not know them
+  for (const Voter* voter : other_voters(context)) {
+    const auto shown = logs_of_voters_.find(voter->id);
+    if (shown != logs_of_voters_.end() && !is_behind(end, shown->second)) continue;
+    if (waits_until_ == mono_never) {
+      waits_until_ = context.now.mono + wait_for_voters_ns;
+      context.log_line(LogLevel::warn, "the log of this node is empty, and " + name_of(voter->id) +
+                                           " may have more records than " + name_of(candidate) +
+                                           ". So this node does not vote for up to 30 s. Start all controllers");
+    }
+    return context.now.mono < waits_until_;
+  }
+  return false;
 }
 
 std::vector<NodeId> EmptyStart::brokers(const Quorum& quorum, MonoTime now) const {

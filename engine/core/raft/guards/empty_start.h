@@ -7,6 +7,10 @@
 // - A voter with a log refuses the pre-vote of an empty node. So that node needs the pre-votes of all voters. One
 //   that does not answer within the election timeout is left out, so a majority can start a new cluster.
 //
+// After an outage of all nodes, no witness runs yet, and the first voter with a log may be one that failed early. So an
+// empty voter does not help a candidate with a history until each other voter has shown a log that is not longer. One
+// that stays away is left out after half a minute.
+//
 // A broker of a new cluster has no records, and the leader of a healthy quorum has all of them. So neither is delayed.
 // Runs on shard 0.
 #pragma once
@@ -34,6 +38,10 @@ class EmptyStart {
   void end();
   // Whether this node must not help `candidate`, whose log ends at `end`.
   bool refuses(Context& context, NodeId candidate, EpochEnd end);
+  // Called for each request for a vote or pre-vote.
+  void note_candidate(const Context& context, NodeId candidate, EpochEnd end);
+  // Whether this node must not help `candidate` yet, because another voter may have a longer log.
+  bool waits_for_voters(Context& context, NodeId candidate, EpochEnd end);
 
   // The brokers because of which the quorum has no leader, and a sentence for the operator. Both are empty after a
   // single refusal, because another candidate may have the records.
@@ -55,6 +63,8 @@ class EmptyStart {
   MonoTime last_refusal_{INT64_MIN / 2};
   EpochEnd longest_;
   MonoTime next_log_{INT64_MIN};
+  std::map<NodeId, EpochEnd> logs_of_voters_;
+  MonoTime waits_until_ = mono_never;
 };
 
 // Like poll_prospective(), but a node that has started empty first hears the witnesses.

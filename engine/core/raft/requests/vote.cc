@@ -93,6 +93,8 @@ VoteResponse vote(Context& context, const RequestInfo& call, const VoteRequest& 
   if (candidate.id == view.quorum.self().id) {
     return answer_partition<VoteResponse>(view, call, ErrorCode::invalid_voter_key, false);
   }
+  const EpochEnd its_log{p->last_offset_epoch, p->last_offset};
+  context.empty_start.note_candidate(context, candidate.id, its_log);
   if (p->replica_epoch < view.quorum.epoch()) return answer(ErrorCode::fenced_leader_epoch);
   if (!addresses({request.voter_id, p->voter_directory_id}, view.quorum.self())) {
     return answer(ErrorCode::invalid_voter_key);
@@ -103,7 +105,8 @@ VoteResponse vote(Context& context, const RequestInfo& call, const VoteRequest& 
   }
   // An empty candidate takes a refused pre-vote as the sign of a log (R23).
   const bool lacks_records = (!p->pre_vote || p->last_offset > Offset{0}) &&
-                             context.empty_start.refuses(context, candidate.id, {p->last_offset_epoch, p->last_offset});
+                             (context.empty_start.refuses(context, candidate.id, its_log) ||
+                              context.empty_start.waits_for_voters(context, candidate.id, its_log));
   const bool granted = !lacks_records && context.history.conflict().empty() &&
                        (p->pre_vote ? grants_pre_vote(context, *p) : grants_vote(context, candidate, *p));
   VoteResponse response = answer(ErrorCode::none);

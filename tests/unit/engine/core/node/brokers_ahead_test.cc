@@ -225,6 +225,9 @@ TEST(EmptyVoter, VotesOnlyForALogWithTheCommittedRecordsOfABroker) {
     partition.fetch_offset = Offset{broker_end};
     partition.high_watermark = Offset{high_watermark};
     machine.ask(1, fetch);
+    EXPECT_TRUE(run_peer_command(machine, "vote",
+                                 {{"conn", "5"}, {"from", "2"}, {"epoch", "1"}, {"offset", "0"}, {"last-epoch", "0"}}));
+    machine.finish_all_writes();
     const std::string offset = std::to_string(candidate_end);
     EXPECT_TRUE(run_peer_command(
         machine, "vote", {{"conn", "6"}, {"from", "3"}, {"epoch", "2"}, {"offset", offset}, {"last-epoch", "1"}}));

@@ -27,6 +27,8 @@ class StartedEmpty : public ScriptedVoter {
 
   // Voter 3 asks in a new epoch each time, so an earlier vote is never the reason for a refusal.
   std::string ask_for(const std::string& vote, Log log) {
+    if (log_of_voter_2)
+      play({"vote pre conn 4 from 2 epoch " + std::to_string(++epoch_) + words_of(*log_of_voter_2), "persisted"});
     return play({vote + " conn 2 from 3 epoch " + std::to_string(++epoch_) + words_of(log), "persisted"});
   }
   bool grants(const std::string& vote, Log log) {
@@ -48,6 +50,8 @@ class StartedEmpty : public ScriptedVoter {
   void leader_sends_two_records(int high_watermark) {
     play({"fetched peer 2 records 2 high-watermark " + std::to_string(high_watermark), "flushed"});
   }
+
+  std::optional<Log> log_of_voter_2 = empty_log;  // nullopt: it asks for nothing
 
  private:
   int epoch_ = 10;
@@ -97,6 +101,26 @@ TEST_F(StartedEmpty, APreVoteIsRefusedOnlyToACandidateThatHasRecords) {
   EXPECT_TRUE(grants("vote pre", empty_log));
   EXPECT_FALSE(grants("vote pre", {.epoch = 1, .end = 1}));
   EXPECT_TRUE(grants("vote pre", long_log));
+}
+
+TEST_F(StartedEmpty, ACandidateWithAHistoryMustWaitUntilTheOtherVoterHasShownNoLongerLog) {
+  log_of_voter_2.reset();
+  EXPECT_TRUE(grants("vote pre", {.epoch = 5, .end = 7})) << "this may be a new cluster whose third voter is missing";
+  EXPECT_TRUE(ask_for("vote pre", long_log).contains("controller 2 may have more records than controller 3"));
+  EXPECT_FALSE(votes_for(long_log));
+  log_of_voter_2 = {.epoch = 5, .end = 101};
+  EXPECT_FALSE(votes_for(long_log));
+  log_of_voter_2 = long_log;
+  EXPECT_TRUE(votes_for(long_log));
+}
+
+TEST_F(StartedEmpty, AVoterThatStaysAwayIsLeftOutAfterHalfAMinute) {
+  log_of_voter_2.reset();
+  EXPECT_FALSE(votes_for(long_log));
+  pass_ms(29'999);
+  EXPECT_FALSE(votes_for(long_log));
+  pass_ms(1);
+  EXPECT_TRUE(votes_for(long_log));
 }
 
 TEST_F(StartedEmpty, OnlyTheFetchOfABrokerCounts) {
