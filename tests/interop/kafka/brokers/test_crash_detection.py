@@ -257,7 +257,7 @@ def test_the_handshakes_of_each_release_prove_that_no_proxy_is_between(cluster, 
 def test_a_broker_that_leaves_its_buffers_to_the_system_is_named_and_left_to_its_lease(cluster, jvm):
     controller, broker = start_lone_broker(cluster, kafka_jars.DEFAULT_VERSION, {"socket.receive.buffer.bytes": -1})
     run_until(0, "socket.receive.buffer.bytes", "status", "--controller", controller.bootstrap)
-    assert metric(controller, "hayward_unwatched_brokers") == 1
+    wait_until("the broker is counted", lambda: metric(controller, "hayward_unwatched_brokers") == 1, 60, 0.2)
     broker.kill()
     controller.wait_for_log("waiting for its lease to end, because its connections may end in a proxy")
     assert fencings(controller.records(jvm)) == []
