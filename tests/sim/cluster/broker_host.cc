@@ -50,7 +50,7 @@ void BrokerHost::set_front(Front front) {
   front_ = front;
   update_listener();
   if (front != Front::stopped_proxy || !runs()) return;
-  if (path_ == Path::direct) has_looked_dead_ = true;
+  has_looked_dead_ = true;
   if (path_ == Path::direct || path_ == Path::sidecar) connections_->change_server();
 }
 
