@@ -290,8 +290,7 @@ bool Node::leads_all_voters(MonoTime now) const {
   const raft::Leader* leader = state_->raft.quorum.as<raft::Leader>();
   return leader != nullptr && std::ranges::all_of(state_->raft.voters.last().all(), [&](const Voter& voter) {
            const raft::VoterProgress* progress = leader->voter(voter.id);
-           return progress == nullptr ||
-                  (progress->last_fetch_wall_ms >= 0 && now - progress->last_fetch < ms_to_ns(1000));
+           return progress == nullptr || (progress->has_fetched() && now - progress->last_fetch < ms_to_ns(1000));
          });
 }
 

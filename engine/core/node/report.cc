@@ -29,13 +29,14 @@ std::string state_name(const raft::Quorum& quorum) {
   return quorum.as<raft::Resigned>() != nullptr ? "unattached" : "unattached" + voted;
 }
 
-Report::Replica describe(NodeId id, const std::vector<Endpoint>& endpoints, const raft::ReplicaProgress* progress) {
+Report::Replica describe(NodeId id, const std::vector<Endpoint>& endpoints, const raft::ReplicaProgress* progress,
+                         const Time& now) {
   Report::Replica row{.id = id, .address = {}};
   if (!endpoints.empty()) row.address = address_of(endpoints.front().host, endpoints.front().port);
   if (progress == nullptr) return row;
   row.log_end = progress->end;
-  row.last_fetch_wall_ms = progress->last_fetch_wall_ms;
-  row.last_caught_up_wall_ms = progress->last_caught_up_wall_ms;
+  row.last_fetch_wall_ms = progress->last_fetch_wall_ms(now);
+  row.last_caught_up_wall_ms = progress->last_caught_up_wall_ms(now);
   return row;
 }
 
@@ -72,7 +73,7 @@ void add_quorum(const NodeState& node, const Time& now, Report& report) {
   }
   if (const SnapshotInfo* snapshot = raft.log.latest_snapshot()) report.snapshot = {snapshot->id.end, snapshot->size};
   for (const Voter& voter : raft.voters.last().all()) {
-    Report::Replica row = describe(voter.id, voter.endpoints, leads == nullptr ? nullptr : leads->voter(voter.id));
+    Report::Replica row = describe(voter.id, voter.endpoints, leads == nullptr ? nullptr : leads->voter(voter.id), now);
     if (voter.id == raft.quorum.self().id) {
       row.log_end = raft.log.end();
       row.last_fetch_wall_ms = now.wall_ms;
@@ -83,7 +84,7 @@ void add_quorum(const NodeState& node, const Time& now, Report& report) {
   if (leads == nullptr) return;
   report.voter_change_pending = raft.voters.last_offset() >= raft.high_watermark();
   for (const auto& [key, progress] : leads->observers(now.mono)) {
-    report.observers.push_back(describe(key.id, {}, &progress));
+    report.observers.push_back(describe(key.id, {}, &progress, now));
   }
 }
 

@@ -35,7 +35,7 @@ bool waits_for_successor(NodeState& node, const raft::Leader& leader, MonoTime n
   std::vector<raft::ReplicaKey> voters = leader.successors(node.raft.voters.last());
   std::erase_if(voters, [&](const raft::ReplicaKey& voter) {
     const raft::VoterProgress& progress = *leader.voter(voter.id);
-    return progress.last_fetch_wall_ms < 0 || now - progress.last_fetch >= ms_to_ns(resignation_grace_ms);
+    return !progress.has_fetched() || now - progress.last_fetch >= ms_to_ns(resignation_grace_ms);
   });
   const auto oldest =
       std::ranges::min_element(voters, {}, [&](const raft::ReplicaKey& voter) { return start_of(node, voter.id); });

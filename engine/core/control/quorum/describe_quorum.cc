@@ -34,28 +34,26 @@ DescribeQuorumResponse unknown_partitions(const DescribeQuorumRequest& request, 
   return response;
 }
 
-DescribeQuorumResponse::ReplicaState replica_state(const raft::ReplicaKey& key, const raft::ReplicaProgress& progress) {
+DescribeQuorumResponse::ReplicaState replica_state(const raft::ReplicaKey& key, const raft::ReplicaProgress& progress,
+                                                   const Time& now) {
   DescribeQuorumResponse::ReplicaState state;
   state.replica_id = key.id;
   state.replica_directory_id = key.directory;
   state.log_end_offset = progress.end;
-  state.last_fetch_timestamp = progress.last_fetch_wall_ms;
-  state.last_caught_up_timestamp = progress.last_caught_up_wall_ms;
+  state.last_fetch_timestamp = progress.last_fetch_wall_ms(now);
+  state.last_caught_up_timestamp = progress.last_caught_up_wall_ms(now);
   return state;
 }
 
 // How far a voter has replicated the log. The leader itself has the complete log, unless its disk stalls.
-raft::ReplicaProgress progress_of(const raft::StateView& view, const Voter& voter, const Time& now) {
-  raft::ReplicaProgress progress;
-  if (voter.id != view.quorum.self().id) {
-    const raft::VoterProgress* known = view.quorum.leading()->voter(voter.id);
-    if (known != nullptr) progress = *known;
-    return progress;
-  }
-  progress.end = view.log.end();
-  progress.last_fetch_wall_ms = now.wall_ms;
-  progress.last_caught_up_wall_ms = view.quorum.disk().caught_up_wall_ms(now);
-  return progress;
+DescribeQuorumResponse::ReplicaState voter_state(const raft::StateView& view, const Voter& voter, const Time& now) {
+  const raft::VoterProgress* known = view.quorum.leading()->voter(voter.id);
+  auto state = replica_state({voter.id, voter.directory}, known != nullptr ? *known : raft::VoterProgress{}, now);
+  if (voter.id != view.quorum.self().id) return state;
+  state.log_end_offset = view.log.end();
+  state.last_fetch_timestamp = now.wall_ms;
+  state.last_caught_up_timestamp = view.quorum.disk().caught_up_wall_ms(now);
+  return state;
 }
 
 void add_node(const Voter& voter, Arena& arena, DescribeQuorumResponse& response) {
@@ -86,12 +84,11 @@ DescribeQuorumResponse describe_quorum(const raft::StateView& view, const raft::
     partition.leader_epoch = view.quorum.epoch();
     partition.high_watermark = leader->high_watermark();
     for (const Voter& voter : view.voters.last().all()) {
-      partition.current_voters.push_back(call.arena,
-                                         replica_state({voter.id, voter.directory}, progress_of(view, voter, now)));
+      partition.current_voters.push_back(call.arena, voter_state(view, voter, now));
       add_node(voter, call.arena, response);
     }
     for (const auto& [key, progress] : leader->observers(now.mono)) {
-      partition.observers.push_back(call.arena, replica_state(key, progress));
+      partition.observers.push_back(call.arena, replica_state(key, progress, now));
     }
   }
   DescribeQuorumResponse::TopicData topic;

@@ -114,7 +114,7 @@ void note_progress(NodeState& node, const FetchParameters& call, const raft::Fet
                    Effects& out) {
   if (outcome.error != ErrorCode::none || outcome.position.kind != raft::FetchPosition::Kind::valid) return;
   raft::Leader& leader = *node.raft.quorum.leading();
-  if (leader.fetched(call.replica, call.fetch_offset, node.raft.log.end(), node.raft.voters.last(), now)) {
+  if (leader.fetched(call.replica, call.fetch_offset, node.raft.log.end(), node.raft.voters.last(), now.mono)) {
     raft::Context context = node.raft_context(now, out);
     raft::commit_up_to(context, leader.high_watermark());
   }
@@ -173,7 +173,7 @@ void note_observers(RaftState& raft, const ObserverContacts& contacts) {
   for (const ObserverContact& contact : contacts.observers) {
     const raft::ReplicaKey replica{contact.replica, contact.directory};
     if (raft.voters.last().has(replica)) continue;  // it became a voter in the meantime
-    leader->fetched(replica, contact.fetch_offset, contact.log_end, raft.voters.last(), contact.at);
+    leader->fetched(replica, contact.fetch_offset, contact.log_end, raft.voters.last(), contact.at.mono);
   }
 }
 

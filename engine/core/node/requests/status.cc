@@ -47,12 +47,9 @@ HaywardStatusResponse::Voter voter_status(const RaftState& raft, const Voter& vo
   const raft::VoterProgress* progress = leader == nullptr ? nullptr : leader->voter(voter.id);
   if (voter.id == raft.quorum.self().id) row.log_end_offset = raft.log.end();
   else if (progress != nullptr) row.log_end_offset = progress->end;
-  if (progress != nullptr && progress->last_fetch_wall_ms >= 0)
-    row.last_fetch_age_ms = age_ms(progress->last_fetch, now);
-  if (progress != nullptr && voter.id != raft.quorum.self().id) {
-    const std::int64_t then_ms = progress->last_caught_up_wall_ms;
-    row.caught_up_age_ms = then_ms < 0 ? -1 : std::max<std::int64_t>(0, now.wall_ms - then_ms);
-  }
+  if (progress != nullptr && progress->has_fetched()) row.last_fetch_age_ms = age_ms(progress->last_fetch, now);
+  if (progress != nullptr)
+    row.caught_up_age_ms = progress->last_caught_up ? age_ms(*progress->last_caught_up, now) : -1;
   return row;
 }
 

@@ -18,9 +18,9 @@ constexpr std::int64_t last_responses_ms = 50;
 constexpr std::int64_t others_first_ms = 50;
 
 bool keeps_up(const Context& context, const VoterProgress& progress) {
-  const std::int64_t timeout_ms = context.config.fetch_timeout_ms;
-  return progress.last_caught_up_wall_ms >= 0 && context.now.mono - progress.last_fetch < ms_to_ns(timeout_ms) &&
-         progress.last_fetch_wall_ms - progress.last_caught_up_wall_ms < timeout_ms;
+  const std::int64_t timeout_ns = ms_to_ns(context.config.fetch_timeout_ms);
+  return progress.last_caught_up && context.now.mono - progress.last_fetch < timeout_ns &&
+         progress.last_fetch - *progress.last_caught_up < timeout_ns;
 }
 
 void resign_in_favour_of(Context& context, NodeId successor) {

@@ -8,19 +8,30 @@
 namespace hayward::core::raft {
 namespace {
 
-void note_fetch(ReplicaProgress& progress, Offset fetch_offset, Offset log_end, const Time& now) {
+void note_fetch(ReplicaProgress& progress, Offset fetch_offset, Offset log_end, MonoTime now) {
   if (fetch_offset >= log_end) {
-    progress.last_caught_up_wall_ms = now.wall_ms;
+    progress.last_caught_up = now;
   } else if (progress.leader_end_at_last_fetch > Offset{0} && fetch_offset >= progress.leader_end_at_last_fetch) {
-    progress.last_caught_up_wall_ms = std::max(progress.last_caught_up_wall_ms, progress.last_fetch_wall_ms);
+    progress.last_caught_up = std::max(progress.last_caught_up, std::optional(progress.last_fetch));
   }
   progress.leader_end_at_last_fetch = log_end;
-  progress.last_fetch_wall_ms = now.wall_ms;
-  progress.last_fetch = now.mono;
+  progress.last_fetch = now;
   progress.end = fetch_offset;
 }
 
+std::int64_t wall_ms_at(MonoTime then, const Time& now) {
+  return now.wall_ms - std::max<std::int64_t>(0, now.mono - then) / ms_to_ns(1);
+}
+
 }  // namespace
+
+std::int64_t ReplicaProgress::last_fetch_wall_ms(const Time& now) const {
+  return has_fetched() ? wall_ms_at(last_fetch, now) : -1;
+}
+
+std::int64_t ReplicaProgress::last_caught_up_wall_ms(const Time& now) const {
+  return last_caught_up ? wall_ms_at(*last_caught_up, now) : -1;
+}
 
 Leader::Leader(ReplicaKey self, Offset epoch_start, Offset flushed, std::vector<NodeId> granting,
                const VoterSet& voters, MonoTime now)
@@ -71,16 +82,16 @@ bool Leader::update_high_watermark(const VoterSet& voters) {
 }
 
 bool Leader::fetched(const ReplicaKey& replica, Offset fetch_offset, Offset log_end, const VoterSet& voters,
-                     const Time& now) {
+                     MonoTime now) {
   if (replica.id < NodeId{0} || replica.id == self_.id) return false;  // a consumer has a negative id
   if (voters.has(replica)) {
     HAYWARD_ASSERT(fetch_offset <= log_end, "R10: a voter counts only with records that the leader has");
     VoterProgress& progress = voters_.at(replica.id);
-    progress.last_contact = now.mono;
+    progress.last_contact = now;
     note_fetch(progress, fetch_offset, log_end, now);
     return update_high_watermark(voters);
   }
-  if (!observers_.contains(replica)) forget_silent_observers(now.mono);
+  if (!observers_.contains(replica)) forget_silent_observers(now);
   note_fetch(observers_[replica], fetch_offset, log_end, now);
   return false;
 }
@@ -101,7 +112,7 @@ const Voter* Leader::update_of(NodeId id) const {
 
 std::optional<MonoTime> Leader::last_fetch_of(NodeId id) const {
   std::optional<MonoTime> last;
-  if (const VoterProgress* progress = voter(id); progress != nullptr && progress->last_fetch_wall_ms >= 0)
+  if (const VoterProgress* progress = voter(id); progress != nullptr && progress->has_fetched())
     last = progress->last_fetch;
   for (auto at = observers_.lower_bound({id, {}}); at != observers_.end() && at->first.id == id; ++at)
     last = std::max(last.value_or(at->second.last_fetch), at->second.last_fetch);
@@ -110,7 +121,7 @@ std::optional<MonoTime> Leader::last_fetch_of(NodeId id) const {
 
 bool Leader::has_caught_up(const ReplicaKey& observer, MonoTime now) const {
   const auto at = observers_.find(observer);
-  return at != observers_.end() && at->second.last_caught_up_wall_ms > 0 &&
+  return at != observers_.end() && at->second.last_caught_up &&
          now - at->second.last_fetch < ms_to_ns(observer_session_ms);
 }
 

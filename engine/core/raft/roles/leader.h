@@ -20,14 +20,18 @@ namespace hayward::core::raft {
 
 struct Context;
 
-// The fetch position of another replica. The wall-clock times are only shown to operators; -1 means that the event has
-// not happened yet.
+// The fetch position of another replica.
 struct ReplicaProgress {
   Offset end = no_offset;
-  std::int64_t last_fetch_wall_ms = -1;
-  std::int64_t last_caught_up_wall_ms = -1;
   Offset leader_end_at_last_fetch = no_offset;
-  MonoTime last_fetch;
+  MonoTime last_fetch;                     // only if has_fetched()
+  std::optional<MonoTime> last_caught_up;  // when it last had the leader's whole log
+
+  bool has_fetched() const { return leader_end_at_last_fetch != no_offset; }
+  // Kafka's messages have dates, from which tools compute ages. So these count back from the present date, and give the
+  // true age also after the system time has jumped. They return -1 for never.
+  std::int64_t last_fetch_wall_ms(const Time& now) const;
+  std::int64_t last_caught_up_wall_ms(const Time& now) const;
 };
 
 struct VoterProgress : ReplicaProgress {
@@ -58,7 +62,7 @@ class Leader {
   // Called when `replica` fetches from `fetch_offset`, which must be a valid position in this log. A voter has stored
   // all records below that offset (invariant R11). `log_end` is the end of this node's log. Returns true if the high
   // watermark rose.
-  bool fetched(const ReplicaKey& replica, Offset fetch_offset, Offset log_end, const VoterSet& voters, const Time& now);
+  bool fetched(const ReplicaKey& replica, Offset fetch_offset, Offset log_end, const VoterSet& voters, MonoTime now);
   // Called when `replica` sends another request that shows that it is alive (FetchSnapshot).
   void note_contact(const ReplicaKey& replica, const VoterSet& voters, MonoTime now);
 

@@ -50,6 +50,8 @@ std::string problem(const ReplicaView& r) {
   }
   if (r.state == ReplicaState::behind) return fmt::format("{} is {} behind", r.id.value, counted(r.lag, "record"));
   if (r.state != ReplicaState::silent) return fmt::format("{} does not answer at {}", r.id.value, r.address);
+  if (!r.fetched_ago_ms && r.log_end >= 0)
+    return fmt::format("{} is {} behind, and the leader's clock was set back", r.id.value, counted(r.lag, "record"));
   if (!r.fetched_ago_ms) return fmt::format("{} has never fetched from this leader", r.id.value);
   return fmt::format("{} has not fetched for {:.1f} s", r.id.value, static_cast<double>(*r.fetched_ago_ms) / 1000);
 }
@@ -136,8 +138,11 @@ QuorumView make_view(const DescribeQuorumResponse& response, std::int64_t patien
     r.directory = replica.replica_directory_id;
     r.voter = voter;
     r.log_end = replica.log_end_offset.value;
-    r.fetched_ago_ms = ago(replica.last_fetch_timestamp, view.now_ms);
-    r.caught_up_ago_ms = ago(replica.last_caught_up_timestamp, view.now_ms);
+    // Java's leader reports times in the future after its clock was set back. Then only the offset shows who follows.
+    if (replica.last_fetch_timestamp <= view.now_ms || r.log_end >= view.high_watermark) {
+      r.fetched_ago_ms = ago(replica.last_fetch_timestamp, view.now_ms);
+      r.caught_up_ago_ms = ago(replica.last_caught_up_timestamp, view.now_ms);
+    }
     r.address = address_of(response, r.id);
     (voter ? view.voters : view.observers).push_back(std::move(r));
   };

@@ -114,17 +114,18 @@ TEST(Leader, HighWatermarkNeedsARecordOfTheEpochOnAMajority) {  // invariants R9
   EXPECT_TRUE(leader.flushed(Offset{11}, one));
   EXPECT_EQ(leader.high_watermark(), Offset{11});
   EXPECT_FALSE(leader.flushed(Offset{11}, one));
-  leader.fetched({NodeId{5}, {}}, Offset{50}, Offset{50}, one, at_ms(1));
+  leader.fetched({NodeId{5}, {}}, Offset{50}, Offset{50}, one, at_ms(1).mono);
   EXPECT_FALSE(leader.flushed(Offset{11}, one));
 
   Leader of_three = leader_from(Offset{10}, three);
   EXPECT_FALSE(of_three.flushed(Offset{20}, three));
   EXPECT_EQ(of_three.high_watermark(), no_offset);
-  EXPECT_FALSE(of_three.fetched({NodeId{2}, {}}, Offset{10}, Offset{20}, three, at_ms(1)));  // no record of this epoch
-  EXPECT_FALSE(of_three.fetched({NodeId{5}, {}}, Offset{20}, Offset{20}, three, at_ms(1)));  // an observer
-  EXPECT_TRUE(of_three.fetched({NodeId{2}, {}}, Offset{15}, Offset{20}, three, at_ms(1)));
+  EXPECT_FALSE(
+      of_three.fetched({NodeId{2}, {}}, Offset{10}, Offset{20}, three, at_ms(1).mono));  // no record of this epoch
+  EXPECT_FALSE(of_three.fetched({NodeId{5}, {}}, Offset{20}, Offset{20}, three, at_ms(1).mono));  // an observer
+  EXPECT_TRUE(of_three.fetched({NodeId{2}, {}}, Offset{15}, Offset{20}, three, at_ms(1).mono));
   EXPECT_EQ(of_three.high_watermark(), Offset{15});
-  EXPECT_TRUE(of_three.fetched({NodeId{3}, {}}, Offset{20}, Offset{20}, three, at_ms(1)));
+  EXPECT_TRUE(of_three.fetched({NodeId{3}, {}}, Offset{20}, Offset{20}, three, at_ms(1).mono));
   EXPECT_EQ(of_three.high_watermark(), Offset{20});
 }
 
@@ -132,8 +133,8 @@ TEST(Leader, ARemovedLeaderDoesNotCountTowardsTheMajority) {  // invariant R14
   const VoterSet others({{NodeId{2}, {}, {}, 0, 1}, {NodeId{3}, {}, {}, 0, 1}});
   Leader leader = leader_from(Offset{10}, others);
   leader.flushed(Offset{20}, others);
-  EXPECT_FALSE(leader.fetched({NodeId{2}, {}}, Offset{20}, Offset{20}, others, at_ms(1)));
-  EXPECT_TRUE(leader.fetched({NodeId{3}, {}}, Offset{20}, Offset{20}, others, at_ms(1)));
+  EXPECT_FALSE(leader.fetched({NodeId{2}, {}}, Offset{20}, Offset{20}, others, at_ms(1).mono));
+  EXPECT_TRUE(leader.fetched({NodeId{3}, {}}, Offset{20}, Offset{20}, others, at_ms(1).mono));
 }
 
 TEST(Leader, AReplicaWithAWrongDirectoryIdIsNotAVoter) {  // invariant R14
@@ -141,14 +142,14 @@ TEST(Leader, AReplicaWithAWrongDirectoryIdIsNotAVoter) {  // invariant R14
       {{NodeId{1}, DirectoryId{Uuid{1, 1}}, {}, 0, 1}, {NodeId{2}, DirectoryId{Uuid{2, 2}}, {}, 0, 1}});
   Leader leader({NodeId{1}, DirectoryId{Uuid{1, 1}}}, Offset{10}, Offset{10}, {NodeId{1}}, dynamic, at_ms(0).mono);
   leader.flushed(Offset{20}, dynamic);
-  EXPECT_FALSE(leader.fetched({NodeId{2}, DirectoryId{Uuid{9, 9}}}, Offset{20}, Offset{20}, dynamic, at_ms(1)));
-  EXPECT_TRUE(leader.fetched({NodeId{2}, DirectoryId{Uuid{2, 2}}}, Offset{20}, Offset{20}, dynamic, at_ms(1)));
+  EXPECT_FALSE(leader.fetched({NodeId{2}, DirectoryId{Uuid{9, 9}}}, Offset{20}, Offset{20}, dynamic, at_ms(1).mono));
+  EXPECT_TRUE(leader.fetched({NodeId{2}, DirectoryId{Uuid{2, 2}}}, Offset{20}, Offset{20}, dynamic, at_ms(1).mono));
 }
 
 TEST(Leader, KnowsTheLastContactWithAMajority) {  // invariant R16
   Leader leader = leader_from(Offset{10}, three);
   EXPECT_EQ(leader.last_majority_contact(three), at_ms(0).mono);
-  leader.fetched({NodeId{2}, {}}, Offset{10}, Offset{10}, three, at_ms(700));
+  leader.fetched({NodeId{2}, {}}, Offset{10}, Offset{10}, three, at_ms(700).mono);
   leader.note_contact({NodeId{3}, {}}, three, at_ms(500).mono);
   EXPECT_EQ(leader.last_majority_contact(three), at_ms(700).mono);
   leader.note_contact({NodeId{3}, {}}, three, at_ms(900).mono);
@@ -158,8 +159,8 @@ TEST(Leader, KnowsTheLastContactWithAMajority) {  // invariant R16
 
 TEST(Leader, TheVoterWithTheLongestLogIsTheFirstSuccessor) {
   Leader leader = leader_from(Offset{10}, three);
-  leader.fetched({NodeId{3}, {}}, Offset{12}, Offset{20}, three, at_ms(1));
-  leader.fetched({NodeId{2}, {}}, Offset{11}, Offset{20}, three, at_ms(1));
+  leader.fetched({NodeId{3}, {}}, Offset{12}, Offset{20}, three, at_ms(1).mono);
+  leader.fetched({NodeId{2}, {}}, Offset{11}, Offset{20}, three, at_ms(1).mono);
   const std::vector<ReplicaKey> successors = leader.successors(three);
   ASSERT_EQ(successors.size(), 2u);
   EXPECT_EQ(successors[0].id, NodeId{3});
@@ -175,12 +176,12 @@ TEST(PeerRequests, EachPeerGetsOneWarningAMinute) {
 
 TEST(Leader, RemembersALimitedNumberOfObservers) {
   Leader leader = leader_from(Offset{0}, one);
-  leader.fetched({NodeId{1}, {}}, Offset{1}, Offset{1}, one, at_ms(0));   // the leader itself
-  leader.fetched({NodeId{-1}, {}}, Offset{1}, Offset{1}, one, at_ms(0));  // a consumer
+  leader.fetched({NodeId{1}, {}}, Offset{1}, Offset{1}, one, at_ms(0).mono);   // the leader itself
+  leader.fetched({NodeId{-1}, {}}, Offset{1}, Offset{1}, one, at_ms(0).mono);  // a consumer
   EXPECT_TRUE(leader.observers(at_ms(0).mono).empty());
   const auto count = static_cast<std::int32_t>(max_observers) + 10;
   for (std::int32_t id = 2; id < 2 + count; ++id)
-    leader.fetched({NodeId{id}, {}}, Offset{1}, Offset{1}, one, at_ms(id));
+    leader.fetched({NodeId{id}, {}}, Offset{1}, Offset{1}, one, at_ms(id).mono);
   const auto observers = leader.observers(at_ms(count).mono);
   EXPECT_EQ(observers.size(), max_observers);
   EXPECT_EQ(observers.front().first.id, NodeId{12});  // the ten observers with the oldest fetches are forgotten
@@ -189,13 +190,13 @@ TEST(Leader, RemembersALimitedNumberOfObservers) {
 TEST(Leader, RemembersWhenAnObserverHadTheCompleteLog) {
   Leader leader = leader_from(Offset{0}, one);
   const ReplicaKey broker{NodeId{5}, {}};
-  leader.fetched(broker, Offset{5}, Offset{10}, one, at_ms(100));  // behind
-  EXPECT_EQ(leader.observers(at_ms(100).mono)[0].second.last_caught_up_wall_ms, -1);
+  leader.fetched(broker, Offset{5}, Offset{10}, one, at_ms(100).mono);  // behind
+  EXPECT_EQ(leader.observers(at_ms(100).mono)[0].second.last_caught_up_wall_ms(at_ms(100)), -1);
   // Now the broker has all records that the log had at 100 ms.
-  leader.fetched(broker, Offset{10}, Offset{20}, one, at_ms(200));
-  EXPECT_EQ(leader.observers(at_ms(200).mono)[0].second.last_caught_up_wall_ms, 100);
-  leader.fetched(broker, Offset{20}, Offset{20}, one, at_ms(300));
-  EXPECT_EQ(leader.observers(at_ms(300).mono)[0].second.last_caught_up_wall_ms, 300);
+  leader.fetched(broker, Offset{10}, Offset{20}, one, at_ms(200).mono);
+  EXPECT_EQ(leader.observers(at_ms(200).mono)[0].second.last_caught_up_wall_ms(at_ms(200)), 100);
+  leader.fetched(broker, Offset{20}, Offset{20}, one, at_ms(300).mono);
+  EXPECT_EQ(leader.observers(at_ms(300).mono)[0].second.last_caught_up_wall_ms(at_ms(300)), 300);
 }
 
 }  // namespace

@@ -41,6 +41,12 @@ class QuorumDescription {
     partition_->observers[partition_->observers.size() - 1].replica_directory_id = directory;
     return *this;
   }
+  // Java's leader keeps the dates of the fetches when its clock is set back.
+  QuorumDescription& set_clock_back(std::int64_t ms) {
+    auto& leader = partition_->current_voters[0];
+    leader.last_fetch_timestamp = leader.last_caught_up_timestamp = now_ms - ms;
+    return *this;
+  }
   QuorumView view() const { return make_view(response_, patience_ms); }
 
  private:
@@ -72,6 +78,14 @@ TEST(QuorumTool, OfTwoObserversWithOneIdTheOneThatHasFetchedLastCounts) {
     EXPECT_EQ(view.find(NodeId{4}, old_disk)->state, ReplicaState::silent);
     EXPECT_EQ(view.find(NodeId{1}, old_disk), nullptr);
   }
+}
+
+TEST(QuorumTool, IfTheLeadersClockWasSetBackOnlyTheOffsetsCount) {
+  const QuorumView view = QuorumDescription().voter(1).voter(2).voter(3, 90).set_clock_back(600'000).view();
+  EXPECT_FALSE(can_stop(view, 1) || can_stop(view, 2));
+  EXPECT_TRUE(
+      may_stop(view, NodeId{2}).reason.ends_with("3 is 10 records behind, and the leader's clock was set back"));
+  EXPECT_TRUE(can_stop(view, 3));
 }
 
 TEST(QuorumTool, AnObserverWithTheIdOfAVoterIsNotThatVoter) {
