@@ -380,14 +380,18 @@ void refuse_histories(const Copy& newest, const Copy& other, Offset at, std::str
 bool shows_commit(const Fork& fork, std::int64_t fetch_timeout_ms) {
   const auto longest_uncommitted_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(10'000, 2 * fetch_timeout_ms));
   if (fork.copy->is_backup() || fork.copy->snapshot_end() > fork.at) return true;
-  std::map<Epoch, std::int64_t> first_time_ms;
+  // A clock that is set back must not hide how long a leader has led, so this adds up the pauses between its batches.
+  std::optional<BatchHeader> before;
+  std::uint64_t led_ms = 0;
   bool has_led_on = false;
   visit_segments(*fork.copy, [&](const BatchHeader& header, Bytes) {
     if (header.base_offset < fork.at) return;
-    const std::int64_t first_ms = first_time_ms.try_emplace(header.epoch, header.max_timestamp_ms).first->second;
-    // The times come from a file, so a signed difference could overflow.
-    const auto span_ms = static_cast<std::uint64_t>(header.max_timestamp_ms) - static_cast<std::uint64_t>(first_ms);
-    has_led_on = has_led_on || (header.max_timestamp_ms > first_ms && span_ms > longest_uncommitted_ms);
+    if (!before || before->epoch != header.epoch) led_ms = 0;
+    else if (header.max_timestamp_ms > before->max_timestamp_ms)  // a signed difference could overflow
+      led_ms +=
+          static_cast<std::uint64_t>(header.max_timestamp_ms) - static_cast<std::uint64_t>(before->max_timestamp_ms);
+    has_led_on = has_led_on || led_ms > longest_uncommitted_ms;
+    before = header;
   });
   return has_led_on;
 }

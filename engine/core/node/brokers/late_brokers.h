@@ -16,6 +16,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
@@ -68,7 +69,8 @@ class LateBrokers {
 //
 // There are two proofs. A Hayward leader tells its standbys how far all brokers have applied the log. Without one, as
 // in a migration or after a restart of all voters, the age of a record is enough, because no broker can be late for
-// ever. The timestamps in the log are compared only with each other.
+// ever. That age is the sum of the pauses between the later batches. A long pause may be an outage, a jump of the
+// system time, or a new leader whose clock is ahead, so only its first part counts.
 class SettledOffset {
  public:
   Offset get() const { return settled_; }
@@ -77,10 +79,13 @@ class SettledOffset {
   // Call this for each batch or snapshot that the image gets. Records that are `longest_wait_ms` older are settled.
   void note_batch(Offset last, std::int64_t wall_ms, std::int64_t longest_wait_ms) {
     constexpr std::int64_t most_steps = 64;
-    const std::int64_t step = wall_ms / (longest_wait_ms / most_steps + 1);
+    const std::int64_t step_ms = longest_wait_ms / most_steps + 1;
+    wall_ms = std::max<std::int64_t>(wall_ms, 0);
+    age_of_log_ms_ += std::clamp<std::int64_t>(wall_ms - std::exchange(last_wall_ms_, wall_ms), 0, 4 * step_ms);
+    const std::int64_t step = age_of_log_ms_ / step_ms;
     while (!recent_.empty() && recent_.back().last >= last) recent_.pop_back();  // they were truncated
     if (!recent_.empty() && step <= recent_.back().step) recent_.back().last = last;
-    else recent_.push_back({last, std::max<std::int64_t>(step, 0)});
+    else recent_.push_back({last, step});
     for (; recent_.back().step - recent_.front().step >= most_steps; recent_.pop_front()) confirm(recent_.front().last);
   }
 
@@ -91,6 +96,8 @@ class SettledOffset {
   };
 
   Offset settled_ = no_offset;
+  std::int64_t last_wall_ms_ = 0;
+  std::int64_t age_of_log_ms_ = 0;
   std::deque<Batches> recent_;
 };
 

@@ -261,7 +261,9 @@ def test_an_undo_does_not_lock_out_a_broker_that_is_no_super_user(cluster, jvm, 
         since = ("--since-offset", succeed(*history)["log_end"]["offset"] + 1)
         admin.delete_acls(None)
         admin.wait_for_state(lambda state: not state)
-        script = succeed(*history, *since, "--undo", "--undo-server", broker.bootstrap)
+        printed = hayward(*history, *since, "--undo", "--undo-server", broker.bootstrap, "--json")
+        assert printed.returncode == (1 if of_akhq == describe else 0), printed
+        script = json.loads(printed.stdout)
         if of_akhq == describe:
             assert script["commands"] == [] and ["so use --apply" in line for line in script["not_undone"]] == [True, True]
             assert succeed(*history, *since, "--undo", "--apply", "--yes")["restored"] == 2

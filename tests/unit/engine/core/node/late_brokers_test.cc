@@ -1,4 +1,6 @@
 // Brokers that are late after a failover (invariant L13), brokers that apply no metadata, and their addresses.
+#include "engine/core/node/brokers/late_brokers.h"
+
 #include <algorithm>
 #include <vector>
 
@@ -24,7 +26,7 @@ class AfterFailover : public WatchedBrokers {
   AfterFailover() {
     start_brokers(3);
     create_topic("t", 1, {1, 2, 3});
-    machine.advance_time_ms(65'000);
+    pass(65'000);
     restart();
   }
   // Meanwhile, the brokers in `answering` and `fetching` do so.
@@ -256,6 +258,17 @@ TEST_F(AfterFailover, AChangeUnderAnEarlierLeaderCountsForSevenSessions) {
   pass(56'000);
   restart();
   EXPECT_EQ(fenced_after(9001), Ids{1});
+}
+
+TEST(SettledOffset, AJumpOfTheClockNeitherSettlesARecordNorHoldsItUp) {
+  for (const std::int64_t jump_ms : {0, 7'200'000, -7'200'000}) {
+    SettledOffset settled;
+    std::int64_t passed_ms = 0;
+    for (; settled.get() == no_offset; passed_ms += 500)
+      settled.note_batch(Offset{passed_ms}, 10'000'000 + passed_ms + (passed_ms > 5000 ? jump_ms : 0), 63'000);
+    EXPECT_GE(passed_ms, 59'000) << jump_ms;
+    EXPECT_LE(passed_ms, 65'000) << jump_ms;
+  }
 }
 
 TEST_F(AfterFailover, ASnapshotHidesNoRecentChange) {
