@@ -1,7 +1,6 @@
 #include "tools/server/run/login_tracker.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 #include <variant>
 
@@ -50,11 +49,6 @@ core::DelegationToken token_of(const records::DelegationTokenRecord& record) {
           .expiration_timestamp_ms = record.expiration_timestamp};
 }
 
-bool is_written_since(Bytes batch, std::int64_t time_ms) {
-  const auto header = parse_batch_header(batch);
-  return header && header->base_timestamp_ms >= time_ms;
-}
-
 }  // namespace
 
 void LoginTracker::apply_record(Bytes value, net::sasl::KnownLogins& to) {
@@ -92,7 +86,6 @@ void LoginTracker::load_record(Bytes value) { apply_record(value, local_); }
 void LoginTracker::load_batch(Bytes batch) { apply_batch(batch, local_); }
 
 void LoginTracker::loaded(Offset log_end) {
-  started_ms_ = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
   changes_.push_back({log_end});
   local_.tokens.clear();  // no controller logs in with a token, so tokens can wait for their commit
   store_->set(std::exchange(local_, {}));
@@ -102,29 +95,29 @@ void LoginTracker::follow(const core::Node& node, const core::Effects& effects) 
   for (const core::Effect& effect : effects) {
     if (const auto* append = std::get_if<core::Append>(&effect)) {
       const Offset end{append->batch->last.value + 1};
-      if (!caught_up_at_ && is_written_since(append->batch->bytes, started_ms_)) caught_up_at_ = end;
       const Bytes bytes = append->batch->bytes;
       if (has_record(bytes, ends_transaction)) changes_.push_back({end});
-      else if (caught_up_at_ == end || has_record(bytes, concerns_logins)) changes_.push_back({end, append->batch});
+      else if (has_record(bytes, concerns_logins)) changes_.push_back({end, append->batch});
     } else if (const auto* truncate = std::get_if<core::Truncate>(&effect)) {
       for (Change& change : changes_) {
         if (change.end > truncate->end) change = {truncate->end};
       }
-      if (!is_confirmed_ && caught_up_at_ > truncate->end) caught_up_at_.reset();
     } else if (const auto* part = std::get_if<core::WriteSnapshotPart>(&effect)) {
       if (part->last) changes_.assign(1, {part->id.end});  // the snapshot replaces the whole log
     }
   }
   // As long as the image has no metadata.version, it does not contain the bootstrap records either. During this time,
   // keep the credentials from the local files.
-  if (changes_.empty() || !node.image().features().metadata_version()) return;
+  if ((changes_.empty() && is_confirmed_) || !node.image().features().metadata_version()) return;
   // The bootstrap records may not be committed yet. Without their users, the controllers could never commit them.
   if (!std::exchange(has_metadata_, true)) changes_.assign(1, {std::ranges::max(changes_, {}, &Change::end).end});
   const core::NodeView view = node.view();
   if (!view.image_is_whole && !view.active) return;
   const Offset committed = view.applied_commit;
-  if (!publish(node.image(), committed)) return;
-  if (caught_up_at_ && *caught_up_at_ <= committed && !std::exchange(is_confirmed_, true)) store_->confirm();
+  if (publish(node.image(), committed)) has_published_ = true;
+  if (caught_up_at_ == no_offset) caught_up_at_ = view.caught_up_commit;
+  const bool has_caught_up = has_published_ && caught_up_at_ != no_offset && caught_up_at_ <= committed;
+  if (has_caught_up && !std::exchange(is_confirmed_, true)) store_->confirm();
 }
 
 bool LoginTracker::publish(const core::Image& image, Offset committed) {

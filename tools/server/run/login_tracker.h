@@ -3,14 +3,12 @@
 // Controllers that log in to each other with SCRAM need the credentials before they can elect a leader, and only a
 // leader knows which records are committed. So until there is a leader, a controller accepts all credentials in its
 // local files, even if they are not committed: those in the bootstrap records, the newest snapshot and the log.
-// A connection that has used such a credential is closed if the committed records, up to the first one that was written
-// after this node's start, remove the credential or do not have it.
+// A connection that has used such a credential is closed if the committed records lack it at the moment when this node
+// has first caught up with a leader.
 // Owner: the server. Runs on shard 0.
 #pragma once
 
-#include <cstdint>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "engine/base/batch.h"
@@ -49,10 +47,10 @@ class LoginTracker {
   net::sasl::KnownLogins local_;  // the logins that were found in the local files so far; empty after loaded()
   // The batches that have changed logins. The store gets each change when the batch is committed.
   std::vector<Change> changes_;
-  bool has_metadata_ = false;           // the image has had a metadata.version
-  bool is_confirmed_ = false;           // see LoginStore::confirm()
-  std::int64_t started_ms_ = 0;         // since 1970
-  std::optional<Offset> caught_up_at_;  // the end of the first batch that was written after the start
+  bool has_metadata_ = false;        // the image has had a metadata.version
+  bool is_confirmed_ = false;        // see LoginStore::confirm()
+  bool has_published_ = false;       // the store no longer has the logins of the local files
+  Offset caught_up_at_ = no_offset;  // the first NodeView::caught_up_commit
   Arena arena_;
 };
 

@@ -4,21 +4,15 @@
 
 #include <gtest/gtest.h>
 
-#include <chrono>
-
 #include "schemas/batch/batch_writer.h"
-#include "schemas/records/no_op_record.h"
 #include "schemas/records/user_scram_credential_record.h"
 #include "tests/node_machine/machine.h"
 
 namespace hayward::tools {
 namespace {
 
-// The node gets a committed batch that was written at this distance from now.
-template <class Record = records::NoOpRecord>
-core::Effects append_of_age(std::chrono::hours age, const Record& record = {}) {
-  const auto written = (std::chrono::system_clock::now() - age).time_since_epoch() / std::chrono::milliseconds(1);
-  BatchBuilder builder(Offset{0}, Epoch{1}, written);
+core::Effects append_of(const auto& record) {
+  BatchBuilder builder(Offset{0}, Epoch{1}, 0);
   builder.add(record, 0);
   auto batch = std::make_shared<EncodedBatch>();
   batch->base = batch->last = Offset{0};
@@ -28,14 +22,16 @@ core::Effects append_of_age(std::chrono::hours age, const Record& record = {}) {
   return effects;
 }
 
-TEST(LoginTracker, OnlyABatchFromAfterTheStartConfirmsTheLogins) {
+TEST(LoginTracker, TheLoginsAreConfirmedWhenTheNodeHasCaughtUpAndNeedNoNewRecord) {
   core::Machine machine;
   machine.boot_and_start();
+  machine.boot();
   LoginTracker tracker;
   tracker.loaded(Offset{0});
-  tracker.follow(machine.node(), append_of_age(std::chrono::hours(1)));
+  tracker.follow(machine.node(), {});
   EXPECT_EQ(tracker.store()->confirmed(), nullptr);
-  tracker.follow(machine.node(), append_of_age(std::chrono::hours(-1)));
+  machine.boot_and_start();
+  tracker.follow(machine.node(), {});
   EXPECT_NE(tracker.store()->confirmed(), nullptr);
 }
 
@@ -49,7 +45,7 @@ TEST(LoginTracker, AChangeOfOneUserDoesNotCopyTheOthers) {
   records::UserScramCredentialRecord alice;
   alice.name = "alice";
   alice.mechanism = 1;
-  tracker.follow(machine.node(), append_of_age(std::chrono::hours(1), alice));
+  tracker.follow(machine.node(), append_of(alice));
   EXPECT_TRUE(tracker.store()->user({"alice", 1}).has_value());
 }
 
