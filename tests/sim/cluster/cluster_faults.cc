@@ -15,6 +15,20 @@ namespace {
 
 constexpr std::int64_t election_timeout_ms = 1000;
 
+// The times since the last fetches, as a tool computes them from the dates that a leader reports.
+std::vector<std::int64_t> reported_ages(const Machine& machine) {
+  std::vector<std::int64_t> ages;
+  if (!machine.serves()) return ages;
+  const core::Report report = machine.node().report(machine.now());
+  for (const auto* replicas : {&report.voters, &report.observers}) {
+    for (const core::Report::Replica& replica : *replicas) {
+      for (const std::int64_t date : {replica.last_fetch_wall_ms, replica.last_caught_up_wall_ms})
+        if (date >= 0) ages.push_back(report.at.wall_ms - date);
+    }
+  }
+  return ages;
+}
+
 }  // namespace
 
 void ClusterWorld::make_fault() {
@@ -24,6 +38,16 @@ void ClusterWorld::make_fault() {
   const bool rests = options_.long_lived && prng_.chance(1, 10);
   plan(rests ? begin_time_without_faults() : pick(100, 4000), [this] { make_fault(); });
   if (!options_.without[static_cast<std::size_t>(kind)]) make_fault(kind);
+}
+
+// All clocks jump together, and this machine's is then right, or wrong by up to a day.
+void ClusterWorld::jump_clocks(Machine& machine, std::int64_t by_ms) {
+  const std::vector<std::int64_t> ages = reported_ages(machine);
+  clock_.jump_wall_ms(by_ms);
+  machine.set_clock_error(by_ms % 3 * by_ms * 432);
+  if (ages.size() > 2) story_.count("R29");
+  if (reported_ages(machine) != ages)
+    judge_.report("R29: a jump of the system time changes the ages that " + text(machine.id()) + " reports");
 }
 
 void ClusterWorld::make_fault(Fault kind) {
@@ -88,7 +112,7 @@ void ClusterWorld::make_fault(Fault kind) {
     case Fault::damaged_file:
     case Fault::old_disk:
     case Fault::empty_disk: return spoil_disk(machine, kind);
-    case Fault::clock_jump: happens(); return clock_.jump_wall_ms(pick(-100'000, 100'000));
+    case Fault::clock_jump: happens(text(machine.id())); return jump_clocks(machine, pick(-100'000, 100'000));
     case Fault::change_voters:
       if (!setting_.changing) return;
       happens();

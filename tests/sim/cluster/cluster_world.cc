@@ -135,6 +135,8 @@ void ClusterWorld::build() {
       logs.clean_interval_ms = 3000;
     }
     Machine& machine = add_controller(config_of(id), judge_, setting_.shards, logs);
+    // In most clusters, the clocks are up to two hours wrong from the start.
+    machine.set_clock_error((static_cast<std::int64_t>(options_.seed % 11) * id % 5 - 2) * 3'600'000);
     if (setting_.dynamic) machine.format(voter_set(ids_up_to(setting_.voters)));
   }
   for (int i = 1; i <= setting_.brokers; ++i) {

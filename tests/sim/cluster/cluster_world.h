@@ -91,6 +91,7 @@ class ClusterWorld final : public SimCluster {
   // Defined in cluster_faults.cc:
   void make_fault();
   void make_fault(Fault kind);
+  void jump_clocks(Machine& machine, std::int64_t by_ms);
   void voted(Machine& machine);
   void snapshot_download_begins();
   void lose_power_everywhere();

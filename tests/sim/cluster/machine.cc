@@ -146,6 +146,7 @@ void Machine::start(const SimFaults& faults) {
   config_.random_seed = prng_.next();
   port_ = std::make_unique<SimPort>(clock_, disk_, prng_.next(), faults);
   port_->attach(network_, static_cast<Host>(id()), {.entries = 64, .recv_buffers = 8, .recv_buffer_bytes = 4096});
+  set_clock_error(clock_error_ms_);
   recovery_.emplace(recover());
   recovery_->start();
 }
@@ -209,6 +210,7 @@ void Machine::serve() {
             .handled = [this](auto shard, const core::Request& request) { watch_->handled(*this, shard, request); },
             .expired = [this](const core::BrokerIncarnation& broker) { watch_->expired(*this, broker); }});
   }
+  set_clock_error(clock_error_ms_);
   net::PeersConfig peers;
   peers.client_id = "raft-client-" + std::to_string(id());
   peers_ = std::make_unique<net::Peers>(*port_, *resolver_, peers, driver_->peer_events(), write_line);
@@ -246,6 +248,12 @@ void Machine::pause_until(std::int64_t until_ns) {
 void Machine::pause_shard(std::uint16_t shard, std::int64_t until_ns) {
   if (shard == 0) pauses_.pause(clock_.now_ns(), until_ns);
   else shards_->pause(shard, until_ns);
+}
+
+void Machine::set_clock_error(std::int64_t error_ms) {
+  clock_error_ms_ = error_ms;
+  if (!exists()) return;
+  for (SimPort* port : ports()) port->clock_error_ms = error_ms;
 }
 
 std::vector<SimPort*> Machine::ports() {

@@ -76,6 +76,10 @@ class Machine {
   std::int64_t paused_ns(std::uint16_t shard) const {
     return shard == 0 ? pauses_.total_ns(clock_.now_ns()) : shards_->paused_ns(shard);
   }
+  // Sets the system time of this machine ahead of the true time, also for later processes.
+  void set_clock_error(std::int64_t error_ms);
+  // What the machine's own clocks show.
+  Time now() const { return {{clock_.now_ns()}, clock_.wall_ms() + clock_error_ms_}; }
   std::uint16_t shards() const { return shard_count_; }
 
   // --- Damage to the disk. These functions also work while no process runs.
@@ -142,6 +146,7 @@ class Machine {
   Prng prng_;
   SimDisk disk_;
   std::uint64_t processes_ = 0;
+  std::int64_t clock_error_ms_ = 0;
   std::uint64_t earlier_trace_ = 0;         // of the processes that have ended
   LoopPauses pauses_;                       // of shard 0
   std::int64_t again_ns_ = SimPort::never;  // when the next iteration of shard 0 is due even without any input

@@ -44,6 +44,7 @@ class SimPort final : public ring::Port, private SocketUser {
   // --- for the simulator.
   // Connects the process to a network as host `host`. Call this once, before creating sockets.
   void attach(SimNetwork& network, Host host, const RingOptions& options = {});
+  std::int64_t clock_error_ms = 0;  // how far the system time of this machine is ahead
   SimFaults& faults() { return faults_; }
   const FaultCounts& counts() const { return counts_; }
   // Lets the process crash after `count` completions (counted since the port was created). From then on all operations,
@@ -94,7 +95,7 @@ class SimPort final : public ring::Port, private SocketUser {
   void timeout(Operation&, std::int64_t deadline_ns) override;
   void cancel(Operation&, Operation& target) override;
   std::int64_t now_ns() const override { return clock_.now_ns(); }
-  std::int64_t wall_ms() const override { return clock_.wall_ms(); }
+  std::int64_t wall_ms() const override { return clock_.wall_ms() + clock_error_ms; }
   unsigned run_once(bool wait) override;
   void wake() override { woken_ = true; }
   std::vector<std::string> list_directory(const char* path, int& error) override;

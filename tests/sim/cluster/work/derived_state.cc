@@ -67,6 +67,7 @@ void DerivedState::stepped(Machine& machine, bool is_start, const core::Effects&
   if (!view.image_is_whole || view.applied_commit == no_offset) return;
   if (std::exchange(copies.checked_commit, view.applied_commit) == view.applied_commit) return;
   check_security(machine, copies, view.applied_commit);
+  check_confirmation(machine, copies, view);
   if (view.applied_commit.value != fresh_.image().last_offset().value + 1) return;
   if (view.active) check_brokers(machine, copies);
   if (node.image().last_offset() != fresh_.image().last_offset()) return;
@@ -81,6 +82,16 @@ void DerivedState::check_security(const Machine& machine, const Copies& copies, 
   const auto logins = copies.logins.store()->get();
   if (logins->users != expected.logins.users || logins->tokens != expected.logins.tokens)
     differs(machine, "the logins");
+}
+
+// Connections from before the confirmation are checked against it once. If it came late, a later change of a password
+// would close them, so it must not depend on any clock.
+void DerivedState::check_confirmation(const Machine& machine, const Copies& copies, const core::NodeView& view) {
+  const bool is_due = view.caught_up_commit != no_offset && view.applied_commit >= view.caught_up_commit &&
+                      copies.local_logins_until && view.applied_commit >= *copies.local_logins_until;
+  const bool is_confirmed = copies.logins.store()->confirmed() != nullptr;
+  if (is_confirmed ? view.caught_up_commit == no_offset : is_due)
+    judge_.report("C23: " + text(machine.id()) + " does not confirm its logins exactly when it has caught up");
 }
 
 void DerivedState::check_settings(const Machine& machine, const Copies& copies) {

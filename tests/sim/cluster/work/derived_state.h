@@ -46,6 +46,7 @@ class DerivedState {
 
   static void note(Copies& copies, const core::Effect& effect);
   void check_security(const Machine& machine, const Copies& copies, Offset commit);
+  void check_confirmation(const Machine& machine, const Copies& copies, const core::NodeView& view);
   void check_settings(const Machine& machine, const Copies& copies);
   void check_brokers(const Machine& machine, const Copies& copies);
   void check_image(const Machine& machine);
