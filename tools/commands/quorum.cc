@@ -15,6 +15,7 @@
 #include "tools/commands/quorum/history.h"
 #include "tools/commands/quorum/print.h"
 #include "tools/commands/steps.h"
+#include "tools/lib/base/stop.h"
 #include "tools/lib/client/find_leader.h"
 #include "tools/lib/client/lost_metadata.h"
 #include "tools/lib/client/node_role.h"
@@ -97,70 +98,86 @@ int replication(const QuorumOptions& options) {
   return leader->view.healthy() ? exit_ok : exit_failed;
 }
 
+// A broker that is ahead does not start again, and the leader's partitions are then not the real ones.
+std::optional<std::string> alarm_against_stop(const LeaderSearchOptions& search, Leader& leader, NodeId id) {
+  const ReplicaView* node = leader.view.find(id);
+  const bool follows = node != nullptr && node->state != ReplicaState::silent;
+  for (std::string& alarm : find_lost_metadata(search, &leader))
+    if (!follows || !is_about_few_brokers(alarm)) return std::move(alarm);
+  return std::nullopt;
+}
+
+// Returns nullopt if the node is not a broker. Throws if the metadata cannot be read.
+std::optional<Verdict> check_partitions(const QuorumOptions& options, const Leader& leader, NodeId id,
+                                        const std::string& told_cluster_id) {
+  const std::string& cluster_id = options.cluster_id.empty() ? told_cluster_id : options.cluster_id;
+  if (cluster_id.empty() && !leader.told_cluster_id)
+    throw recovery::Stop(exit_failed, "the leader did not tell its cluster id. Add --cluster-id");
+  return explain::may_stop_broker({.directory = {}, .cluster_id = cluster_id, .search = options.change.search},
+                                  leader.view, id, options.min_insync_replicas);
+}
+
+int tell_verdict(NodeId id, const Verdict& verdict) {
+  terminal::print("{} {} be stopped now: {}{}{}\n", id.value, verdict.allowed ? "can" : "must not", verdict.reason,
+                  verdict.advice.empty() ? "" : "; ", verdict.advice);
+  return verdict.allowed ? exit_ok : exit_failed;
+}
+
 int may_stop_command(const QuorumOptions& options) {
-  auto leader = find_leader(options.change.search);
+  const LeaderSearchOptions& search = options.change.search;
+  auto leader = find_leader(search);
   if (!leader) return report_error(exit_unavailable, leader.error().line);
   // Kafka's tools list the broker of a combined node under its alias, but a stop takes the whole node away.
   const ReplicaView* named = leader->view.find(NodeId{options.node});
   const NodeId id = named != nullptr ? named->node() : NodeId{options.node};
-  std::string cluster_id = leader->view.cluster_id;
-  if (cluster_id.empty() && !options.cluster_id.empty())
-    cluster_id = find_role(options.change.search, *leader, id).cluster_id;
-  announce_cluster(options.change.search, cluster_id, leader->address);
-  if (!options.cluster_id.empty() && !cluster_id.empty() && cluster_id != options.cluster_id) {
-    terminal::print("{} must not be stopped now: expected the cluster {}, found {} at {}; correct the address\n",
-                    options.node, options.cluster_id, cluster_id, leader->address);
-    return exit_failed;
+  NodeRole role = find_role(search, *leader, id);
+  announce_cluster(search, role.cluster_id, leader->address);
+  if (!options.cluster_id.empty() && !role.cluster_id.empty() && role.cluster_id != options.cluster_id) {
+    return tell_verdict(id, {false,
+                             fmt::format("expected the cluster {}, found {} at {}", options.cluster_id, role.cluster_id,
+                                         leader->address),
+                             "correct the address"});
   }
-  if (options.change.search.probe) probe(leader->view, options.change.search.security, false);
+  if (search.probe) probe(leader->view, search.security, false);
   const ReplicaView* node = leader->view.find(id);
   const bool is_controller = node != nullptr && (node->voter || !node->address.empty());
+  if (options.broker || std::ranges::count(leader->view.observers, id, &ReplicaView::alias_of) > 0)
+    role.is_broker = true;
+  // Most controllers are no brokers, and under Java's leader only the metadata tells, which not every user may read.
+  const bool must_check = role.is_broker.value_or(!is_controller);
+  if (!options.quorum_only && must_check) {
+    if (const auto alarm = alarm_against_stop(search, *leader, id)) return tell_verdict(id, {false, *alarm, {}});
+  }
   std::optional<Verdict> of_broker;
-  const bool is_combined = std::ranges::count(leader->view.observers, id, &ReplicaView::alias_of) > 0;
-  if (options.broker || ((!is_controller || is_combined) && !options.quorum_only)) {
-    NodeRole role = find_role(options.change.search, *leader, id);
-    if (options.broker || is_combined) role.is_broker = true;
-    if (!options.cluster_id.empty()) role.cluster_id = options.cluster_id;
-    // A broker that is ahead does not start again, and the leader's partitions are then not the real ones.
-    const bool follows = node != nullptr && node->state != ReplicaState::silent;
-    for (const std::string& alarm : find_lost_metadata(options.change.search, &*leader)) {
-      if (follows && is_about_few_brokers(alarm)) continue;
-      terminal::print("{} must not be stopped now: {}\n", id.value, alarm);
-      return exit_failed;
+  bool is_own_cluster = options.cluster_id.empty() || !role.cluster_id.empty();
+  try {
+    if (!options.quorum_only && role.is_broker != false) {
+      of_broker = check_partitions(options, *leader, id, role.cluster_id);
+      is_own_cluster = true;  // a leader gives its log only to those who name its cluster
     }
-    const recovery::BackupOptions source{
-        .directory = {}, .cluster_id = role.cluster_id, .search = options.change.search};
-    int code = exit_unavailable;
-    if (role.is_broker.value_or(!role.cluster_id.empty())) {
-      code = run_until_stop(
-          false, [&] { of_broker = explain::may_stop_broker(source, leader->view, id, options.min_insync_replicas); });
+  } catch (const std::runtime_error& error) {
+    const auto* stop = dynamic_cast<const recovery::Stop*>(&error);
+    if (must_check) {
+      return report_error(
+          stop != nullptr && stop->exit_code == exit_unavailable ? exit_unavailable : exit_failed,
+          fmt::format("cannot check the partitions of this {}: {}. To check only the quorum, add --quorum-only",
+                      role.is_broker.has_value() ? "broker" : "node", error.what()));
     }
-    if (code != exit_ok && role.is_broker.value_or(false)) {
-      return report_error(code == exit_unavailable ? exit_unavailable : exit_failed,
-                          "cannot check the partitions of this broker, which needs the right CLUSTER_ACTION. To check "
-                          "only the quorum, add --quorum-only");
-    }
-    if (code != exit_ok && !role.is_broker.has_value() && node != nullptr)
-      report_error(0,
-                   "warning: partitions were not checked, because the role of this node is unknown. For a broker, add "
-                   "--broker and --cluster-id");
+    report_error(0, fmt::format("warning: if this controller is also a broker, its partitions were not checked: {}",
+                                error.what()));
   }
   if (node == nullptr && !of_broker) {
     return report_error(exit_usage, fmt::format("expected a voter or observer of this quorum, found {} ({} lists them)",
-                                                id.value, options.change.search.advise("quorum status")));
+                                                id.value, search.advise("quorum status")));
   }
-  if (!options.cluster_id.empty() && cluster_id.empty() && !of_broker)
-    report_error(
-        0,
-        "warning: --cluster-id was not checked, because Java's leader tells the id only to users with the right ALTER");
-  Verdict verdict = of_broker ? *of_broker : may_stop(leader->view, id);
-  if (of_broker && verdict.allowed && is_controller) {
-    const Verdict of_quorum = may_stop(leader->view, id);
-    if (!of_quorum.allowed) verdict = of_quorum;
+  if (!is_own_cluster) {
+    return report_error(exit_failed,
+                        "cannot check --cluster-id, because Java's leader confirms it only to users with the right "
+                        "ALTER or CLUSTER_ACTION. Use another user, or leave the flag out");
   }
-  terminal::print("{} {} be stopped now: {}{}{}\n", id.value, verdict.allowed ? "can" : "must not", verdict.reason,
-                  verdict.advice.empty() ? "" : "; ", verdict.advice);
-  return verdict.allowed ? exit_ok : exit_failed;
+  if (!of_broker) return tell_verdict(id, may_stop(leader->view, id));
+  const Verdict of_quorum = is_controller ? may_stop(leader->view, id) : *of_broker;
+  return tell_verdict(id, of_broker->allowed && !of_quorum.allowed ? of_quorum : *of_broker);
 }
 
 int finish(const QuorumOptions& options, const std::expected<QuorumView, Refusal>& done, const std::string& what) {
@@ -279,14 +296,16 @@ void add_quorum(CLI::App& app, Command& chosen) {
       add_sub(*quorum, chosen, "may-stop", "check whether this node can be stopped now; exit code 0: yes, 1: no",
               options, may_stop_command);
   stop_sub->add_option("node", options->node, "id of the node")->required()->check(CLI::Range(0, INT32_MAX));
-  stop_sub->add_flag("--broker", options->broker, "this controller is also a broker, so check its partitions too");
+  stop_sub->add_flag("--broker", options->broker,
+                     "this controller is also a broker, so fail if its partitions cannot be checked");
   stop_sub
       ->add_flag("--quorum-only", options->quorum_only,
                  "do not check the partitions of a broker, which needs the right CLUSTER_ACTION")
       ->excludes("--broker");
   stop_sub
       ->add_option("--min-insync-replicas", options->min_insync_replicas,
-                   "the value in the brokers' files; only used where the metadata has none")
+                   "the value in the brokers' files, for topics that have none in the metadata; default: ask the "
+                   "brokers, or else 2")
       ->check(CLI::Range(1, INT32_MAX));
   stop_sub->add_option("-t,--cluster-id", options->cluster_id,
                        "answer no if the leader names another cluster; needed if it does not tell the id to this user");

@@ -140,12 +140,16 @@ def test_the_script_asks_the_controller_whether_everyone_is_allowed(cluster, val
             for operation in (READ, READ + 1))
     wire.ask(node.port, request(CREATE_ACLS, array(acls)), 60)
     undo = ("history", "--since", "1h", "--kind", "acl", "--undo", "--controller", node.bootstrap)
-    assert len(succeed(*undo)["commands"]) == commands
+
+    def outcome(*arguments):
+        done = hayward(*arguments, "--json")
+        return done.returncode, len(json.loads(done.stdout)["commands"])
+    assert outcome(*undo) == (0 if commands else 1, commands)
     assert len(succeed(*undo, "--allow-everyone", "false")["commands"]) == 2
     from_files = (*undo[:-2], "--from", node.data)
     told = succeed(*from_files)
     assert len(told["commands"]) == 2 and "add --allow-everyone true" in str(told["warnings"]), "a script for 0.2.0 gets its commands"
-    assert succeed(*from_files, "--allow-everyone", "true")["commands"] == []
+    assert outcome(*from_files, "--allow-everyone", "true") == (1, 0)
 
 
 def test_a_time_from_any_output_finds_its_change(cluster):

@@ -32,12 +32,7 @@ Lines warnings_of(const Question& question, const Reach& reach) {
                     (question.is_live ? ". The directory of a controller or broker may have more, see --from" : ""));
   if ((!question.is_live || window.since.offset) && window.since.is_set() && !window.since.is_reached(reach.end))
     lines.push_back("This copy of the log ends before " + bound_text(window.since));
-  if (reach.clock_fell_at != no_offset) {
-    lines.push_back(fmt::format(
-        "The time in the log goes backward at offset {}, so the chosen range may be wrong. Use --since-offset and "
-        "--until-offset",
-        reach.clock_fell_at.value));
-  }
+  if (const auto doubt = doubt_about_times(question, reach)) lines.push_back("The " + *doubt);
   if (reach.unknown_configs > 0)
     lines.push_back(counted(reach.unknown_configs, "change of a config is", "changes of configs are") +
                     " left out, because this release does not know the key");
@@ -47,6 +42,22 @@ Lines warnings_of(const Question& question, const Reach& reach) {
 }
 
 }  // namespace
+
+std::optional<std::string> doubt_about_times(const Question& question, const Reach& reach) {
+  const std::int64_t lead_ms = question.window.has_time() ? question.clock_lead_ms : 0;
+  if (reach.clock_fell_at == no_offset && std::abs(lead_ms) <= clock_tolerance_ms) return std::nullopt;
+  std::string text = reach.clock_fell_at != no_offset
+                         ? fmt::format("time in the log goes backward at offset {}", reach.clock_fell_at.value)
+                         : fmt::format("clock of the leader is {} {} this machine's", duration_text(std::abs(lead_ms)),
+                                       lead_ms > 0 ? "ahead of" : "behind");
+  text += ", so a range of times may have the wrong changes. ";
+  if (reach.first)
+    text += fmt::format("This one has the offsets from {} to before {}. ", reach.first->offset.value,
+                        reach.last.value_or(*reach.first).offset.value + 1);
+  if (reach.since_again_at != no_offset)
+    text += fmt::format("The log reaches its start again at offset {}. ", reach.since_again_at.value);
+  return text + "Look up the offsets with `hayward history`, and use --since-offset and --until-offset";
+}
 
 std::string window_text(const Window& window) {
   if (!window.since.is_set() && !window.until.is_set()) return "in the log";

@@ -8,6 +8,8 @@ namespace hayward::tools::history {
 
 using Lines = std::vector<std::string>;
 
+// Why the times of the window cannot be trusted, and what to do. The text lacks its first word, "the".
+std::optional<std::string> doubt_about_times(const Question& question, const Reach& reach);
 std::string window_text(const Window& window);
 std::string reach_text(const Question& question, const Reach& reach);
 

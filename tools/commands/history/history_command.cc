@@ -1,6 +1,5 @@
 // `hayward history`: what has changed in the metadata, with the old values and the commands that restore them.
-#include <chrono>
-
+#include "engine/host/ring/wall_clock.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/history/report.h"
 #include "tools/commands/history/times.h"
@@ -20,8 +19,8 @@ constexpr const char* history_footer =
 A TIME is an age (90m, 2h, "3 days ago"), a date ("2026-03-01 14:30", "yesterday 14:00", 14:30), or ms since 1970. It is
 local unless it ends with UTC, Z or an offset like +01:00.
 A change must pass each filter. To choose several values of one filter, repeat its flag.
-Exit codes: 0 the log was read, or the undo is done; 1 --apply could not undo everything, or an item needs
---accept-data-loss; 2 wrong arguments, or not confirmed; 3 the directory cannot be used; 4 no controller answers.)";
+Exit codes: 0 the log was read, or the undo is done; 1 the undo or its script is not complete; 2 wrong arguments, not
+confirmed, or a wrong clock makes offsets necessary; 3 the directory cannot be used; 4 no controller answers.)";
 
 struct HistoryArguments {
   history::Question question;
@@ -53,9 +52,8 @@ std::optional<std::int64_t> time_of(const char* flag, const std::optional<std::s
 }
 
 void read_window(HistoryArguments& arguments) {
-  using namespace std::chrono;
   auto& [since, until] = arguments.question.window;
-  const std::int64_t now_ms = duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
+  const std::int64_t now_ms = ring::system_wall_ms();
   since.time_ms = time_of("--since", arguments.since, now_ms);
   until.time_ms = time_of("--until", arguments.until, now_ms);
   // The list shows whole seconds, so one of its times at both ends means that second.
@@ -108,10 +106,12 @@ int run_history(HistoryArguments& arguments) {
     const history::Bound& since = question.window.since;
     arguments.source.options.older_records = {most_older_bytes, since.time_ms, since.offset};
     copy = read_logs(arguments);
+    question.clock_lead_ms = std::max(copy.time_ms, ring::system_wall_ms()) - ring::system_wall_ms();
     question.may_allow_everyone = arguments.allow_everyone == "true";
     question.assumes_denial = !arguments.allow_everyone;
     if (!arguments.undo || arguments.source.temporary == nullptr) return;
     auto& target = quorum.emplace(arguments.source.options, *arguments.source.temporary, copy.cluster_id);
+    question.clock_lead_ms = target.clock_lead_ms();
     if (!arguments.allow_everyone) question.may_allow_everyone = target.may_allow_everyone();
     question.broker_defaults = [&target](const core::Image& present) { return target.broker_defaults(present); };
     if (!arguments.apply) return;

@@ -123,13 +123,18 @@ void Walk::see(const recovery::Metadata& metadata, const BatchHeader& header, co
 }
 
 void Walk::move_to(const recovery::Metadata& metadata, Stamp at) {
+  const std::int64_t before_ms = std::exchange(last_time_ms_, at.time_ms);
+  if (place_ != Place::before && before_ms < window_.since.time_ms && window_.since.is_reached(at))
+    reach_.since_again_at = at.offset;
   if (place_ == Place::before && (!window_.since.is_set() || window_.since.is_reached(at))) place_ = Place::inside;
   if (place_ != Place::after && window_.until.is_reached(at)) {
     place_ = Place::after;
     listener_.end_window(metadata);
   }
+  if (place_ == Place::before || !window_.has_time() || reach_.clock_fell_at != no_offset) return;
+  // A clock that is corrected was wrong before, also if it stays inside of the window.
   const Bound& passed = place_ == Place::after ? window_.until : window_.since;
-  if (place_ != Place::before && passed.time_ms && at.time_ms < *passed.time_ms && reach_.clock_fell_at == no_offset)
+  if (at.time_ms < passed.time_ms || at.time_ms < std::max<std::int64_t>(before_ms, 0) - clock_tolerance_ms)
     reach_.clock_fell_at = at.offset;
 }
 

@@ -13,6 +13,9 @@
 
 namespace hayward::tools::history {
 
+// Clocks that differ by less than this count as equal.
+inline constexpr std::int64_t clock_tolerance_ms = 10'000;
+
 // The first record that has at least this time or this offset.
 struct Bound {
   std::optional<std::int64_t> time_ms{}, offset{};
@@ -26,6 +29,8 @@ struct Bound {
 // It includes the record at `since`, but not the one at `until`.
 struct Window {
   Bound since{}, until{};
+
+  bool has_time() const { return since.time_ms || until.time_ms; }
 };
 
 struct Step {
@@ -50,11 +55,12 @@ class Listener {
 
 // What a walk has learned about the log itself.
 struct Reach {
-  Stamp start, end;                  // the first and the last record whose changes are known
-  bool has_whole_log = false;        // no change lies before `start`
-  std::optional<Stamp> first, last;  // of the window; nullopt: it has no record
-  Offset clock_fell_at = no_offset;  // a later record has a time before an end of the window that was passed already
-  std::size_t unknown_configs = 0;   // records of the window that the image skips
+  Stamp start, end;                   // the first and the last record whose changes are known
+  bool has_whole_log = false;         // no change lies before `start`
+  std::optional<Stamp> first, last;   // of the window; nullopt: it has no record
+  Offset clock_fell_at = no_offset;   // here the time goes backward, so that the times of the window are in doubt
+  Offset since_again_at = no_offset;  // the last record that reaches the start of the window once more
+  std::size_t unknown_configs = 0;    // records of the window that the image skips
 
   // Whether the log has all records from `since` on.
   bool covers(const Bound& since) const;
@@ -84,6 +90,7 @@ class Walk {
   Place place_ = Place::before;
   Reach reach_;
   bool knows_start_time_ = false;
+  std::int64_t last_time_ms_ = 0;
   std::vector<Item> items_;
   std::optional<std::string_view> new_config_;
   Arena arena_;

@@ -1,4 +1,5 @@
-// Finds out whether an observer is a broker. DescribeCluster lists the controllers, but needs the right ALTER.
+// Finds out whether a node is a broker. DescribeCluster lists the controllers, but needs the right ALTER, and a
+// controller can be a broker too.
 // Hayward's status lists the brokers, and needs only DESCRIBE. Java's controller does not have it.
 #pragma once
 
@@ -18,12 +19,12 @@ struct NodeRole {
 
 inline NodeRole find_role(const LeaderSearchOptions& options, const Leader& leader, NodeId id) {
   NodeRole role{std::nullopt, leader.view.cluster_id};
-  if (leader.told_cluster_id) {  // DescribeCluster has answered
-    if (const ReplicaView* node = leader.view.find(id)) role.is_broker = node->address.empty();
-    return role;
-  }
+  const ReplicaView* node = leader.view.find(id);
+  if (leader.told_cluster_id && node != nullptr && !node->voter && node->address.empty())
+    return {true, role.cluster_id};
   auto client = Client::connect(leader.address, options.timeout_ms, options.security);
   if (!client) return role;
+  if (const auto peer = client->peer(); !peer || peer->implementation() != Implementation::hayward) return role;
   const auto status = client->call<messages::HaywardStatusResponse>(messages::HaywardStatusRequest{}, 0);
   if (!status || status->error_code != ErrorCode::none) return role;
   role.cluster_id = status->cluster_id;

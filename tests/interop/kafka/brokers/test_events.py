@@ -5,7 +5,10 @@ import re
 import struct
 import subprocess
 
+import pytest
+
 from tests.harness import scrape, wire
+from tests.harness.commands import create_topic
 from tests.harness.http_quorum import Http
 from tests.harness.model_brokers import HEARTBEAT, ModelBrokers, registration
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until
@@ -104,13 +107,35 @@ def test_may_stop_without_a_stored_default_and_with_both_roles(cluster):
     controller.start().wait_ready()
     ModelBrokers([(controller.host, controller.port)], [1, controller.node_id], CLUSTER_ID).start_and_wait().stop()
     assert wire.created(wire.ask(controller.port, wire.create_topics("t", 1, 2, 60000), 60)) == 0
-    eventually(controller, ("quorum", "may-stop", 1), 0, "1 was assumed")
+    eventually(controller, ("quorum", "may-stop", 1), 1, "which does not tell it, so 2 was assumed")
+    eventually(controller, ("quorum", "may-stop", 1, "--min-insync-replicas", 1), 0, "keeps min.insync.replicas\n")
     eventually(controller, ("quorum", "may-stop", 1, "--min-insync-replicas", 2, "--cluster-id", CLUSTER_ID), 1, "needs 2")
     both = ("quorum", "may-stop", controller.node_id, "--broker")
     eventually(controller, (*both, "--min-insync-replicas", 2), 1, "needs 2")
-    eventually(controller, both, 1, "the only voter")
+    eventually(controller, (*both, "--min-insync-replicas", 1), 1, "the only voter")
     assert hayward(controller, "quorum", "may-stop", 99).returncode == 2
     assert hayward(controller, *both, "--cluster-id", "other").returncode == 1
+
+
+def test_may_stop_asks_the_brokers_for_a_minimum_that_is_only_in_their_files(cluster):
+    controller = cluster.hayward(start=False, format=False, settings=PATIENT)
+    controller.format("--release-version", "3.9")
+    controller.start().wait_ready()
+    brokers = [cluster.broker(controller, node, start=False, settings={**BROKER, "min.insync.replicas": node}).start() for node in (1, 2)]
+    for broker in brokers:
+        broker.wait_running()
+    assert wire.created(wire.ask(controller.port, wire.assigned_topic("t", [[1, 2]]), 60)) == 0
+    assert "assumed" not in eventually(controller, ("quorum", "may-stop", 1), 1, "t-0 would have 1 in sync and needs 2")
+    eventually(controller, ("quorum", "may-stop", 2), 0, "keeps min.insync.replicas\n")
+
+
+@pytest.mark.parametrize("kind", ["hayward", "java"])
+def test_may_stop_finds_the_broker_of_a_voter_that_the_quorum_does_not_show(cluster, kind):
+    node = getattr(cluster, kind)(settings=PATIENT)
+    ModelBrokers([(node.host, node.port)], [node.node_id], CLUSTER_ID).start_and_wait().stop()
+    create_topic([node.port], "lonely")
+    eventually(node, ("quorum", "may-stop", node.node_id), 1, "lonely-0 would have 0 in sync")
+    eventually(node, ("quorum", "may-stop", node.node_id, "--quorum-only"), 1, "the only voter")
 
 
 def test_may_stop_advises_more_replicas_only_where_no_start_helps(cluster):

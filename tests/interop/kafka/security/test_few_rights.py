@@ -78,9 +78,10 @@ def test_may_stop_without_the_right_to_alter(cluster, kind, may_fetch):
     allow_only(node, CLUSTER, "kafka-cluster", "User:ANONYMOUS", DESCRIBE, *[CLUSTER_ACTION] * may_fetch)
     eventually(node, ("quorum", "replication", "--json"), 0, '"cluster":""')  # the ACLs apply
     done = hayward(node, "quorum", "may-stop", 3001)
-    assert done.returncode == 0 and ("partitions were not checked" in done.stderr) == (kind == "java"), done
-    done = hayward(node, "quorum", "may-stop", 3001, "--cluster-id", "anotherClusterAAAAAAAA")
-    assert (done.returncode, "--cluster-id was not checked" in done.stderr) == ((0, True) if kind == "java" else (1, False)), done
+    assert (done.returncode, "add --quorum-only" in done.stderr) == ((1, True) if kind == "java" else (0, False)), done
+    assert hayward(node, "quorum", "may-stop", 3001, "--quorum-only").returncode == 0
+    for flags in ((), ("--quorum-only",)):
+        assert hayward(node, "quorum", "may-stop", 3001, "--cluster-id", "anotherClusterAAAAAAAA", *flags).returncode == 1
     if kind == "hayward" and may_fetch:
         run_until(0, f"active controller, at {node.bootstrap}", "status", "--fail-if-offline", "--controller", observer.bootstrap)
     if may_fetch:

@@ -3,6 +3,7 @@
 #include "engine/core/image/min_isr_effects.h"
 #include "engine/core/node/own_incarnation.h"
 #include "tools/commands/history/explain/explain.h"
+#include "tools/commands/history/undo/apply.h"
 #include "tools/lib/log_copy/private_copy.h"
 #include "tools/server/monitor/topics/phrases.h"
 
@@ -11,10 +12,40 @@ namespace {
 
 constexpr std::size_t most_examples = 5;
 
-// The value that the partition's leader applies; nullopt if only its file can tell.
-std::optional<int> stored_min_insync(const core::Image& image, const core::Partition& p) {
-  return image.topics().min_isr().stored(image.topics().topic_of(p), p.leader);
-}
+// The min.insync.replicas that a broker applies. Where the metadata has no value, only the broker's file can tell.
+class Minimums {
+ public:
+  // `given` is the value in all files, or 0.
+  Minimums(const core::Image& image, const recovery::BackupOptions& source, int given)
+      : image_(image), source_(source), given_(given) {}
+
+  int of(const core::Partition& p, NodeId broker) {
+    if (const auto stored = image_.topics().min_isr().stored(image_.topics().topic_of(p), broker)) return *stored;
+    if (given_ > 0) return given_;
+    if (!files_) files_ = history::ask_for_defaults(image_, source_);
+    const auto told = files_->known.find(std::to_string(broker.value));
+    if (told != files_->known.end()) {
+      const auto value = told->second.find(std::string(core::min_isr_key));
+      if (value != told->second.end()) return core::parse_min_isr(&value->second);
+    }
+    assumption_ = fmt::format(
+        "min.insync.replicas is only in the file of broker {}, which does not tell it, so {} was assumed; give "
+        "another value with --min-insync-replicas",
+        broker.value, usual_minimum);
+    return usual_minimum;
+  }
+  // It is empty if all values are known.
+  const std::string& assumption() const { return assumption_; }
+
+ private:
+  static constexpr int usual_minimum = 2;  // Kafka's default of 1 would allow stops that most clusters cannot bear
+
+  const core::Image& image_;
+  const recovery::BackupOptions& source_;
+  int given_;
+  std::optional<history::BrokerDefaults> files_;
+  std::string assumption_;
+};
 
 // A broker that hangs stays in its ISRs until its lease ends, but the leader sees earlier that it does not fetch.
 std::set<NodeId> silent_nodes(const QuorumView& view, const core::Image& image) {
@@ -65,23 +96,25 @@ struct Remedies {
   }
 };
 
-Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeId id, int min_in_files) {
+Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeId id, Minimums minimums) {
   const std::set<NodeId> silent = silent_nodes(view, image);
   const auto stays = [&](NodeId other) {
     return other != id && image.cluster().is_active(other) && !silent.contains(other);
   };
   std::size_t served = 0, harmed = 0, offline = 0;
-  bool assumed = false;
   Remedies remedies;
   std::string examples;
   std::set<std::string> stopped_work;
   for (const core::Partition& p : image.topics().in_isr_of(id)) {
     if (!p.has_leader()) continue;
     ++served;
-    const std::optional<int> stored = stored_min_insync(image, p);
-    assumed = assumed || (!stored && min_in_files == 0);
+    // The leader's value applies, and any other member of the ISR may lead after this broker.
+    int minimum = 1;
+    for (const NodeId member : p.isr()) {
+      if (p.leader == id ? stays(member) : member == p.leader) minimum = std::max(minimum, minimums.of(p, member));
+    }
     // Kafka never asks for more replicas than the partition has.
-    const auto needed = std::clamp<std::ptrdiff_t>(stored.value_or(min_in_files), 1, std::ssize(p.replicas()));
+    const auto needed = std::min<std::ptrdiff_t>(minimum, std::ssize(p.replicas()));
     const auto left = std::ranges::count_if(p.isr(), stays);
     if (left >= needed) continue;
     if (left == 0) ++offline;
@@ -108,25 +141,25 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
             fmt::format("{} of its {} would fall below min.insync.replicas, of which {} would go offline: {}{}. {}",
                         harmed, counted(served, "partition"), offline, examples,
                         harmed > most_examples ? ", and others" : "", effect),
-            remedies.advice()};
+            remedies.advice() + (minimums.assumption().empty() ? "" : "; " + minimums.assumption())};
   }
   if (served == 0) return {true, "no partition that is online has it in its ISR", {}};
   return {true,
           (served == 1 ? "its only partition" : "each of its " + counted(served, "partition")) +
               " keeps min.insync.replicas",
-          assumed ? "the metadata has no default for it, so 1 was assumed; if the brokers' files set more, add "
-                    "--min-insync-replicas"
-                  : ""};
+          minimums.assumption()};
 }
 
 }  // namespace
 
-std::optional<Verdict> may_stop_broker(const recovery::BackupOptions& source, const QuorumView& view, NodeId id,
+std::optional<Verdict> may_stop_broker(recovery::BackupOptions source, const QuorumView& view, NodeId id,
                                        int min_in_files) {
   const recovery::PrivateCopy copy;
-  const recovery::Metadata metadata(copy.fetch(source));
+  const recovery::Copy fetched = copy.fetch(source);
+  source.cluster_id = fetched.cluster_id;
+  const recovery::Metadata metadata(fetched);
   if (metadata.image.cluster().broker(id) == nullptr) return std::nullopt;
-  return judge_partitions(metadata.image, view, id, min_in_files);
+  return judge_partitions(metadata.image, view, id, Minimums(metadata.image, source, min_in_files));
 }
 
 }  // namespace hayward::tools::explain

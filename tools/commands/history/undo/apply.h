@@ -26,6 +26,9 @@ class UndoTarget {
   virtual void pause() = 0;
 };
 
+// Asks the running brokers of this cluster, at their registered addresses (broker_defaults.cc).
+BrokerDefaults ask_for_defaults(const core::Image& present, const recovery::BackupOptions& source);
+
 // The UndoTarget of the real command: the active controller of a quorum, which can be Hayward's or Java's. No broker is
 // needed, because wrong ACLs may have locked the brokers out.
 class RunningQuorum final : public UndoTarget {
@@ -38,8 +41,9 @@ class RunningQuorum final : public UndoTarget {
   // Returns false only if the leader shows that allow.everyone.if.no.acl.found is false or not set. Java hides the
   // value.
   bool may_allow_everyone();
-  // Asks the running brokers, at their registered addresses (broker_defaults.cc).
-  BrokerDefaults broker_defaults(const core::Image& present) const;
+  BrokerDefaults broker_defaults(const core::Image& present) const { return ask_for_defaults(present, source_); }
+  // How far the leader's clock is ahead of this machine's. It is negative if that clock is behind.
+  std::int64_t clock_lead_ms();
 
   std::unique_ptr<recovery::Metadata> read() override;
   Refusals send(const Group& items, bool only_validate) override;

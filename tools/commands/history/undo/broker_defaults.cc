@@ -78,12 +78,12 @@ Defaults defaults_of(const core::BrokerRegistration& broker, const std::string& 
 
 }  // namespace
 
-BrokerDefaults RunningQuorum::broker_defaults(const core::Image& present) const {
-  const ClientSecurity security = source_.search.security.current();
+BrokerDefaults ask_for_defaults(const core::Image& present, const recovery::BackupOptions& source) {
+  const ClientSecurity security = source.search.security.current();
   std::map<std::string, std::future<Defaults>> answers;
   for (const auto& [id, broker] : present.cluster().brokers())
     answers[std::to_string(id.value)] = std::async(std::launch::async, defaults_of, std::cref(broker),
-                                                   std::cref(source_.cluster_id), std::cref(security));
+                                                   std::cref(source.cluster_id), std::cref(security));
   BrokerDefaults defaults;
   if (answers.empty()) defaults.fault = "no broker is registered";
   for (auto& [id, answer] : answers) {

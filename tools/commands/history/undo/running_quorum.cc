@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "engine/core/control/configs/config_changes.h"
+#include "engine/host/ring/wall_clock.h"
 #include "schemas/messages/alter_client_quotas_request.h"
 #include "schemas/messages/alter_client_quotas_response.h"
 #include "schemas/messages/create_acls_request.h"
@@ -156,6 +157,13 @@ Leader& RunningQuorum::leader() {
   }
   found->client.set_timeout(source_.search.timeout_ms);
   return leader_.emplace(std::move(*found));
+}
+
+std::int64_t RunningQuorum::clock_lead_ms() {
+  const std::int64_t before_ms = ring::system_wall_ms();
+  leader_.reset();
+  const std::int64_t leaders_ms = std::max<std::int64_t>(leader().view.now_ms, 0);
+  return leaders_ms - std::clamp(leaders_ms, before_ms, std::max(before_ms, ring::system_wall_ms()));
 }
 
 void RunningQuorum::announce() { announce_cluster(source_.search, source_.cluster_id, leader().address); }

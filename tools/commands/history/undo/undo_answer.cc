@@ -36,6 +36,7 @@ class UndoAnswer final : public Answer {
     const bool reads_the_present = question_.applying != nullptr && !question_.is_live;
     Undo& undo = undo_.emplace(question_.filter, reads_the_present || question_.window.until.is_set());
     const Reach reach = walk(undo);
+    if (const auto doubt = doubt_about_times(question_, reach)) throw recovery::Stop(exit_usage, "the " + *doubt);
     if (reads_the_present) metadata_ = question_.applying->target.read();
     UndoPlan plan = undo.plan(*metadata_);
     plan.loss.accepts_data_loss = question_.accepts_data_loss;
@@ -84,7 +85,7 @@ class UndoAnswer final : public Answer {
       add_lines("commands", commands);
       add_lines("not_undone", plan.not_undone());
       add_reach(reach, warnings(reach, plan));
-      stop_if_harmful(plan, how_to_repeat(reach));
+      stop_if_script_is_partial(reach, plan);
       return end_json();
     }
     comment(fmt::format("{} {}.", counted(commands.size(), "command undoes", "commands undo"), scope_text()));
@@ -102,7 +103,23 @@ class UndoAnswer final : public Answer {
     for (const std::string& line : plan.not_undone()) comment("NOT UNDONE: " + line + ".");
     if (plan.count(Restoration::State::held_back) + plan.count(Restoration::State::harmful) > 0)
       text_ += "echo 'The undo is not complete. Read the comments at the end of this script.' >&2; false\n";
+    stop_if_script_is_partial(reach, plan);
+  }
+
+  void stop_if_script_is_partial(const Reach& reach, const UndoPlan& plan) const {
     stop_if_harmful(plan, how_to_repeat(reach));
+    if (plan.count(Restoration::State::held_back) > 0)
+      throw recovery::Stop(exit_failed,
+                           "the commands do not undo all items. Remove the causes that are named, or use --apply");
+    stop_if_start_is_missing(reach);
+  }
+
+  void stop_if_start_is_missing(const Reach& reach) const {
+    if (reach.covers(question_.window.since)) return;
+    throw recovery::Stop(exit_failed,
+                         "the log lacks the start of the range. If the directory of another controller or a broker "
+                         "has it, add --from, and " +
+                             how_to_repeat(reach));
   }
 
   void print_plan(const Reach& reach, UndoPlan& plan, const Group& ordered) {
@@ -157,11 +174,7 @@ class UndoAnswer final : public Answer {
     print_result(plan, was_planned);
     if (!steps.is_complete())
       throw recovery::Stop(exit_failed, "some items are not undone. Remove the causes that are named, and " + advice);
-    if (!reach.covers(question_.window.since))
-      throw recovery::Stop(exit_failed,
-                           "the log lacks the start of the range. If the directory of another controller or a broker "
-                           "has it, add --from, and " +
-                               advice);
+    stop_if_start_is_missing(reach);
     stop_if_harmful(plan, advice);
     if (!question_.json) return;
     json_.key("done").value(confirm != nullptr);

@@ -218,6 +218,19 @@ TEST_F(HistoryStory, ARangeOfTimesIncludesItsStartButNotItsEnd) {
   EXPECT_TRUE(says("WARNING: The time in the log goes backward at offset 4"));
 }
 
+TEST_F(HistoryStory, AnUndoRefusesTimesIfTheClockWasCorrectedInsideOfTheRange) {
+  log.add(broker_config("", "log.retention.ms", "-1"));
+  log.now_ms += 600'000;
+  log.add(broker_config("", "log.retention.ms", "2"));
+  log.now_ms -= 300'000;
+  log.add(broker_config("", "log.retention.ms", "3"));
+  question.window.since.time_ms = WrittenLog::start_ms + 5000;
+  EXPECT_TRUE(undo().at(0).starts_with("STOP: the time in the log goes backward at offset 2"));
+  EXPECT_TRUE(says("the offsets from 1 to before 3"));
+  question.window.since = {.offset = 1};
+  EXPECT_FALSE(says("STOP"));
+}
+
 TEST_F(HistoryStory, WhatIsLeftOutIsNamed) {
   log.add(config("orders", "key.of.a.later.kafka", "1"));
   EXPECT_TRUE(says("WARNING: 1 change of a config is left out"));

@@ -302,7 +302,8 @@ TEST(UndoSafety, AScriptIsSafeAndNamesWhatItLeavesToApply) {
     incident.happen_at_random();
     const std::string script = incident.run_script();
     ASSERT_EQ(incident.broken, Facts{}) << script;
-    ASSERT_EQ(incident.state != incident.old_state, script.contains("so use --apply") && script.ends_with("; false\n"))
+    ASSERT_EQ(incident.state != incident.old_state,
+              script.contains("so use --apply") && script.contains("; false\nSTOP: "))
         << script;
   }
 }
