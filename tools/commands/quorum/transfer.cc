@@ -72,13 +72,8 @@ std::expected<void, NoHandOver> ask_to_hand_over(const Leader& leader, NodeId to
   request.current_leader_epoch = leader.view.epoch;
   request.voter_id = to;
   const auto answer = client->call<messages::HaywardTransferResponse>(request, 0);
-  if (!answer) {
-    std::string line = fmt::format(
-        "{}: the leader did not answer the request to hand over. Older releases of "
-        "Hayward do not know it; restart such a leader with SIGTERM instead",
-        leader.address);
-    return std::unexpected(NoHandOver{{exit_failed, std::move(line)}});
-  }
+  if (!answer)
+    return std::unexpected(NoHandOver{{exit_unavailable, "the result of the transfer is unknown: " + answer.error()}});
   if (answer->error_code == ErrorCode::none) return {};
   const bool denied = answer->error_code == ErrorCode::cluster_authorization_failed;
   std::string line = fmt::format("{}: the leader refused: {}{}{} ({})", leader.address, name(answer->error_code),

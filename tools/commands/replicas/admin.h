@@ -112,8 +112,8 @@ class Admin {
   virtual std::vector<LogPosition> find_in_logs(LogPlace place, const std::vector<LogQuestion>& questions) = 0;
   // Throws Stop unless the user may reassign partitions and elect leaders.
   virtual void check_right_to_elect() = 0;
-  // A partition that has a leader is refused. With `only_first`, Hayward elects the first replica or none. Java and
-  // Hayward 0.2.0 ignore it.
+  // A partition that has a leader is refused. With `only_first`, Hayward elects the first replica or none. Java
+  // ignores it.
   virtual std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>& partitions, bool only_first) = 0;
   // Whether the active controller says that it obeys `only_first`. Changes nothing.
   virtual bool can_choose_leaders() = 0;

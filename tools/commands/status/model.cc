@@ -1,5 +1,5 @@
 // Turns a controller's answer back into the report from which the status page is made (status_model.h). So the command
-// finds the same problems as the page, also for Java's controller and for an older Hayward.
+// finds the same problems as the page, also for Java's controller.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -40,8 +40,6 @@ std::vector<ReplicaView> voters_of(const Report& answer) {
     view.id = voter.id;
     view.fetched_ago_ms = if_known(voter.last_fetch_age_ms);
     view.caught_up_ago_ms = if_known(voter.caught_up_age_ms);
-    // The first releases tell only the end of a voter's log, which they know after its first fetch.
-    if (!view.fetched_ago_ms && voter.log_end_offset != no_offset) view.fetched_ago_ms = 0;
     view.state = voter.id == values.leader_id ? ReplicaState::leader : state_of(view, quorum_patience_ms);
   }
   return voters;
@@ -60,8 +58,6 @@ std::string blind_spot(const Report& answer, const core::Report& report) {
   const Values& values = answer.values;
   if (is_stale(report)) return "this node has no leader that confirms its figures";
   if (!report.knows_metadata()) return "the brokers and partitions are not known";
-  if (values.offline_count < 0 || report.min_isr.below < 0)
-    return "this release of Hayward does not tell all about the partitions";
   if (voters_of(answer).empty())
     return fmt::format("a standby does not see the other voters; ask the leader, node {}", values.leader_id.value);
   if (values.high_watermark == no_offset || !(values.is_active || answer.is_java()))

@@ -112,7 +112,6 @@ std::string offline_remedy(const Values& s) {
 
 std::string offline_lines(const Report& report, const ControllerAccess& access) {
   const Values& s = report.values;
-  if (s.offline_count < 0) return "offline:   unknown\n";
   if (s.offline_count == 0) return {};
   std::string text = terminal::format("offline:   {} of {}; {}\n", s.offline_count,
                                       counted(s.partition_count, "partition"), offline_advice(report, access));
@@ -128,7 +127,6 @@ std::string topic_names(const std::vector<std::string>& topics) {
 
 std::string min_isr_lines(const Values& s, const core::Report& report, const ControllerAccess& access) {
   const core::MinIsrCounts& counts = report.min_isr;
-  if (counts.below < 0) return "min ISR:   unknown; this release of Hayward does not tell it\n";
   std::string text;
   const auto add = [&](std::int64_t count, const std::string& what) {
     text += terminal::format("{:<10} {} of {} {}\n", text.empty() ? "min ISR:" : "", count,

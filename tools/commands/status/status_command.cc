@@ -53,7 +53,6 @@ int check_offline_partitions(const StatusOptions& options) {
   print_report(*report, options);
   const std::int32_t offline = report->values.offline_count;
   if (!report->why_no_metadata.empty()) return unknown(report->why_no_metadata);
-  if (offline < 0) return unknown("this release of Hayward does not tell it; upgrade the controller");
   if (offline == 0) return exit_ok;
   return report_error(exit_failed, fmt::format("{} offline; {}", counted(offline, "partition is", "partitions are"),
                                                status::offline_advice(*report, options.search)));

@@ -36,10 +36,6 @@ Words words_of(Election::Problem problem) {
   using enum Election::Problem;
   switch (problem) {
     case no_replica: return {"no_replica", "no replica is available"};
-    case demoted:
-      return {"demoted",
-              "the most complete replica is demoted, so Hayward 0.2.0 would elect a worse one; newer releases and Java "
-              "do not"};
     case unreadable_log:
       return {
           "unreadable_log",

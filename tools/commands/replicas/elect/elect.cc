@@ -61,8 +61,7 @@ bool could_elect_rival(Session& session, const std::vector<Election>& plans) {
 }
 
 // Empty if the plan still holds.
-std::string what_has_changed(const Cluster& planned, const Cluster& cluster, const Election& plan,
-                             const Election& now) {
+std::string what_has_changed(const Cluster& cluster, const Election& plan, const Election& now) {
   const ReplicaLog* chosen = now.log_on(plan.leader);
   if (chosen == nullptr || !chosen->is_readable() ||
       (contains(now.partition->offline, plan.leader) && !contains(plan.partition->offline, plan.leader)))
@@ -74,8 +73,6 @@ std::string what_has_changed(const Cluster& planned, const Cluster& cluster, con
       return fmt::format("broker {} has come back, and may have more records", log.broker.value);
     if (log.is_readable() && log.end != before->end) return "the logs have changed since the plan";
   }
-  if (cluster.find(plan.leader)->demoted && !planned.find(plan.leader)->demoted)
-    return fmt::format("broker {} has been demoted since the plan", plan.leader.value);
   if (now.logs.front().broker == plan.leader || is_next_leader(cluster, now, plan.leader)) return {};
   return "the order of the replicas has changed since the plan";
 }
@@ -302,7 +299,7 @@ class Elections {
     }
     for (const Election& now : read_log_ends(session_.admin, cluster_, next)) {
       Attempt& attempt = attempt_of(now.name());
-      const std::string change = what_has_changed(planned_, cluster_, *attempt.plan, now);
+      const std::string change = what_has_changed(cluster_, *attempt.plan, now);
       if (change.empty()) checked.push_back(attempt.now);
       else attempt.give_up(change + ". Run the command again for a new plan");
     }

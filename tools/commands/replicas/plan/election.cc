@@ -104,7 +104,6 @@ void choose_leader(const Cluster& cluster, Election& election) {
   };
   election.leader = std::ranges::max_element(logs, {}, rank)->broker;
 
-  if (is_passed_over(cluster, election, election.leader)) election.problems.push_back(Problem::demoted);
   if (std::ranges::count(logs, ReplicaLog::State::unreadable, &ReplicaLog::state) > 0)
     election.problems.push_back(Problem::unreadable_log);
   const auto may_be_better = [&](const ReplicaLog& log) {

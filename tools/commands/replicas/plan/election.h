@@ -65,7 +65,6 @@ struct Election : PartitionRef {
     no_replica,
     worse_successor,  // the controller would elect one of `rivals`
     // The user can accept the others.
-    demoted,  // Hayward 0.2.0 prefers a replica that is not demoted, and brokers do not tell the controller's release
     unreadable_log,
     unknown_epoch,
     offline_directory,  // Java's controller would pass over the chosen replica

@@ -187,9 +187,7 @@ TEST_F(Elect, EqualLogsNeedNoReassignment) {
 
 TEST_F(Elect, ADemotedBrokerIsNotPassedOverForAWorseOne) {
   mark_demoted(2);
-  EXPECT_PRED2(says, command(), "is demoted");
-  EXPECT_EQ(changes, 0);
-  EXPECT_EQ(command({.force = true}), "");
+  EXPECT_EQ(command(), "");
   EXPECT_EQ(leader(), 2);
 }
 
@@ -296,7 +294,6 @@ TEST(ElectWithFaults, AChangeWhileTheUserThinksPreventsTheElection) {
       [](AfterOutage& model) { model.logs[2] = {}; },
       [](AfterOutage& model) { model.logs[1] = model.logs[3]; },
       [](AfterOutage& model) { model.broker(3).state = Broker::State::up; },
-      [](AfterOutage& model) { model.mark_demoted(2); },
       [](AfterOutage& model) { model.orders().replicas = nodes({3, 1, 2}); },
       [](AfterOutage& model) { model.topic("orders").id = TopicId{Uuid{7, 7}}; },
   };
