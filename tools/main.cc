@@ -12,6 +12,7 @@
 #include "engine/host/shard/signal_stack.h"
 #include "tools/commands/arguments.h"
 #include "tools/commands/commands.h"
+#include "tools/commands/decimal_numbers.h"
 #include "tools/commands/jvm_child/jvm_child.h"
 #include "tools/commands/kafka_names.h"
 #include "tools/commands/plain_help.h"
@@ -76,6 +77,7 @@ int run_hayward(const std::vector<std::string>& given) {
   add_random_uuid(app, chosen);
   add_version(app, chosen);
   add_help(app, chosen);
+  read_numbers_as_decimal(app);
   app.footer(std::string(about_addresses) + footer);  // only now, because a new command inherits the footer
   if (given.empty()) {
     std::fputs(app.help().c_str(), stderr);

@@ -22,16 +22,6 @@ std::string text_between(const std::string& text, std::string_view before, std::
   return text.substr(begin, text.rfind(after) - begin);
 }
 
-// CLI11 tells the type and the checks only as one text, such as "INT:INT in [1 - 100]" or "TEXT:{topic,acl}".
-std::string base_type(const CLI::Option& option) {
-  const std::string type = option.get_type_name();
-  return type.substr(0, type.find(':'));
-}
-
-bool takes_number(const CLI::Option& option) {
-  return base_type(option).ends_with("INT") || base_type(option) == "FLOAT";
-}
-
 // Returns for example "from 1 to 100", or "" if there is no such limit.
 std::string allowed_values(const CLI::Option& option) {
   const std::string type = option.get_type_name();
@@ -100,12 +90,6 @@ class PlainFormatter : public CLI::Formatter {
   }
 };
 
-std::string expected_value(const CLI::Option& option) {
-  const std::string allowed = allowed_values(option);
-  if (!takes_number(option)) return allowed.empty() ? "a value" : allowed;
-  return (base_type(option) == "FLOAT" ? "a number" : "a whole number") + (allowed.empty() ? "" : " " + allowed);
-}
-
 // An error of CLI11 names its option only in its text.
 std::string plain_usage_error(const CLI::App& command, const std::string& error) {
   for (const CLI::Option* option : command.get_options()) {
@@ -124,6 +108,23 @@ std::string plain_usage_error(const CLI::App& command, const std::string& error)
 }
 
 }  // namespace
+
+// CLI11 tells the type and the checks only as one text, such as "INT:INT in [1 - 100]" or "TEXT:{topic,acl}".
+std::string base_type(const CLI::Option& option) {
+  const std::string type = option.get_type_name();
+  return type.substr(0, type.find(':'));
+}
+
+bool takes_number(const CLI::Option& option) {
+  return base_type(option).ends_with("INT") || base_type(option) == "FLOAT";
+}
+
+std::string expected_value(const CLI::Option& option) {
+  if (base_type(option) == "SIZE") return "a whole number with its unit, such as 25MB";
+  const std::string allowed = allowed_values(option);
+  if (!takes_number(option)) return allowed.empty() ? "a value" : allowed;
+  return (base_type(option) == "FLOAT" ? "a number" : "a whole number") + (allowed.empty() ? "" : " " + allowed);
+}
 
 std::string usage_error_text(const CLI::App* command, const CLI::Error& error) {
   std::string help = "hayward help";
