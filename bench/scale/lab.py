@@ -75,7 +75,7 @@ class Lab:
 
 
 def percentile(values: list[float], percent: float) -> float:
-    return sorted(values)[math.ceil(len(values) * percent / 100) - 1]
+    return sorted(values)[math.ceil(round(len(values) * percent / 100, 6)) - 1]
 
 
 class Sampler:

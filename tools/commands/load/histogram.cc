@@ -3,7 +3,8 @@
 
 #include <algorithm>
 #include <bit>
-#include <cmath>
+
+#include "tools/server/process/quantile.h"
 
 namespace hayward::tools {
 namespace {
@@ -55,8 +56,7 @@ Histogram Histogram::since(const Histogram& before) const {
 }
 
 std::int64_t Histogram::percentile_ns(double percent) const {
-  const double rank = std::ceil(percent / 100 * static_cast<double>(count_));
-  const std::uint64_t wanted = std::max<std::uint64_t>(1, static_cast<std::uint64_t>(rank));
+  const std::uint64_t wanted = rank_of(percent / 100, count_);
   std::uint64_t passed = 0;
   for (std::size_t i = 0; i < buckets_.size(); ++i) {
     passed += buckets_[i];

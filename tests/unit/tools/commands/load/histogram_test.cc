@@ -62,6 +62,24 @@ TEST(LoadHistogram, APercentileIsNeverBelowTheTruthAndAtMostOnePercentAbove) {
   EXPECT_EQ(histogram.max_ns(), values.back());
 }
 
+// The values are so small that each has a bucket of its own, and the expected rank needs no floating point.
+TEST(LoadHistogram, APercentileIsTheValueAtItsRankInTheSortedValues) {
+  Prng prng(11);
+  for (std::size_t round = 1; round <= 400; ++round) {
+    const std::size_t count = round % 10 == 0 ? round * 100 : 1 + prng.below(3000);
+    for (const std::size_t thousandths_of_percent : {50'000U, 90'000U, 99'000U, 99'900U, 99'930U, 99'990U, 99'999U}) {
+      const std::size_t rank = (count * thousandths_of_percent + 99'999) / 100'000;
+      std::vector<std::int64_t> sorted(count, 100);  // the neighbors of the rank differ from it
+      std::fill_n(sorted.begin(), rank, static_cast<std::int64_t>(prng.below(50)));
+      sorted[rank - 1] = 50;
+      Histogram histogram;
+      for (const std::int64_t value : sorted) histogram.record(value);
+      ASSERT_EQ(histogram.percentile_ns(static_cast<double>(thousandths_of_percent) / 1000), sorted[rank - 1])
+          << thousandths_of_percent << " of " << count;
+    }
+  }
+}
+
 TEST(LoadHistogram, TwoHistogramsCanBeAdded) {
   Histogram a, b, both;
   for (int i = 1; i <= 1000; ++i) {
