@@ -26,7 +26,8 @@ function axisValues(smallest, largest, linear) {
 
 // Draws `lines`, [{name, color, values}], over `times` into `element`; a value that is not positive leaves a gap. The numbers
 // below the plot are the last ones, or those at the pointer. `axis` has: format(value), label(time), optional `linear`,
-// `joined` (no gaps), and `ticks`: the times that get a label, by default the first, the middle and the last.
+// `joined` (no gaps), and `ticks`: the times that get a label, by default the first, the middle and the last. With
+// `dots`, each value is marked, with a ring if its line has `hollow[i]`. `tickLabel(time)` is a shorter label for the axis.
 function drawPlot(element, times, lines, axis) {
   const width = element.clientWidth || 560, height = 190, left = 50, right = 8, top = 8, bottom = 24;
   const all = lines.flatMap(line => line.values).filter(value => value > 0);
@@ -45,21 +46,25 @@ function drawPlot(element, times, lines, axis) {
     svg += `<line x1="${left}" x2="${width - right}" y1="${y(mark)}" y2="${y(mark)}" stroke="var(--line)"/>` +
       `<text x="${left - 7}" y="${y(mark) + 4}" text-anchor="end">${axis.format(mark)}</text>`;
   }
+  let labelled = -Infinity;
   for (const time of axis.ticks ?? [first, first + span / 2, first + span]) {
+    if (axis.dots && x(time) - labelled < 36) continue;
+    labelled = x(time);
     const anchor = x(time) < left + 10 ? 'start' : x(time) > width - right - 16 ? 'end' : 'middle';
-    svg += `<text x="${x(time)}" y="${height - 6}" text-anchor="${anchor}">${axis.label(time)}</text>`;
+    svg += `<text x="${x(time)}" y="${height - 6}" text-anchor="${anchor}">${(axis.tickLabel ?? axis.label)(time)}</text>`;
   }
   for (const line of lines) {
-    let path = '', pen = 'M';
+    let path = '', dots = '', pen = 'M';
     line.values.forEach((value, i) => {
       if (!(value > 0)) { if (!axis.joined) pen = 'M'; return; }
       path += `${pen}${x(times[i]).toFixed(1)},${y(value).toFixed(1)}`;
-      if (pen === 'M' && !(line.values[i + 1] > 0)) {  // a single value is a dot
-        svg += `<circle cx="${x(times[i]).toFixed(1)}" cy="${y(value).toFixed(1)}" r="2.5" fill="${line.color}"/>`;
+      if (axis.dots || (pen === 'M' && !(line.values[i + 1] > 0))) {  // a single value is always a dot
+        const look = line.hollow?.[i] ? `r="4" fill="var(--card)" stroke="${line.color}" stroke-width="2"` : `r="${axis.dots ? 3.5 : 2.5}" fill="${line.color}"`;
+        dots += `<circle cx="${x(times[i]).toFixed(1)}" cy="${y(value).toFixed(1)}" ${look}/>`;
       }
       pen = 'L';
     });
-    svg += `<path d="${path}" fill="none" stroke="${line.color}" stroke-width="2" stroke-linejoin="round" stroke-linecap="round"/>`;
+    svg += `<path d="${path}" fill="none" stroke="${line.color}" stroke-width="2" stroke-linejoin="round" stroke-linecap="round"/>` + dots;
   }
   element.innerHTML = svg + `<line y1="${top}" y2="${height - bottom}" stroke="var(--soft)" stroke-dasharray="2 3"/></svg><div class="legend"></div>`;
 
