@@ -36,6 +36,11 @@ inline bool has_partial_cordon(const Broker& broker) {
   return found != broker.configs.end() && found->second != "*" && !broker.is_cordoned();
 }
 
+// A broker can have the config and yet be open, so this also keeps a drain from writing it again and again.
+inline bool needs_cordon(const Broker& broker) {
+  return broker.is_up() && broker.can_cordon && !broker.is_cordoned() && !broker.configs.contains(cordon);
+}
+
 struct ConfigChange {
   enum class Operation : std::int8_t { set = 0, remove = 1, append = 2, subtract = 3 };  // as in Kafka's protocol
 
@@ -85,7 +90,7 @@ struct LogQuestion : PartitionRef {
 enum class Reading : std::uint8_t { quick, full };
 
 // A broker responds to a change of its own configs before it has applied it, so the next command could find the old
-// cordon. The commands wait for the broker, but only this long, because one that is stuck must still be drained.
+// cordon. A drain waits for the broker, but only this long, because one that is stuck must still be drained.
 inline constexpr double longest_wait_for_cordon_s = 3;
 
 class Admin {
@@ -102,6 +107,11 @@ class Admin {
   virtual void change_cluster(const ConfigChanges& changes) = 0;
   virtual void change_broker(NodeId broker, const ConfigChanges& changes) = 0;
   virtual void change_topics(const std::vector<TopicChange>& changes) = 0;
+
+  // No broker tells or changes the configs of another one. So for a broker that is not up, these two connect to the
+  // active controller, and throw Stop if they cannot.
+  virtual bool has_full_cordon_at_controller(NodeId broker) = 0;
+  virtual void change_broker_at_controller(NodeId broker, const ConfigChanges& changes) = 0;
 
   // Tells a broker where to create the logs of replicas that it does not have yet.
   virtual std::vector<Refusal> place(NodeId broker, const std::vector<Placement>& placements) = 0;

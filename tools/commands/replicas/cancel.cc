@@ -67,6 +67,23 @@ CleanUp plan_clean_up(const Cluster& cluster, bool of_all_tools, const std::map<
   return work;
 }
 
+// Nobody tells whether such a broker has rates of its own, and they would apply again when it returns.
+Nodes brokers_with_unknown_rates(const Cluster& cluster) {
+  Nodes found;
+  for (const Broker& broker : cluster.brokers) {
+    if (!broker.is_up() && cluster.is_registered(broker.id)) found.push_back(broker.id);
+  }
+  return found;
+}
+
+void remove_unknown_rates(Session& session, const Cluster& cluster) {
+  const ConfigChanges removal{{Operation::remove, follower_rate}, {Operation::remove, leader_rate}};
+  for (const NodeId id : brokers_with_unknown_rates(cluster)) {
+    session.insist_at_controller(id, fmt::format("{},{}", follower_rate, leader_rate),
+                                 [&] { session.admin.change_broker_at_controller(id, removal); });
+  }
+}
+
 void show_plan(Session& session, const Cluster& cluster, const CleanUp& work) {
   session.console.say(fmt::format("Plan for cluster {}: cancel {}, and remove the throttles of {}.", cluster.id,
                                   counted(work.moves.size(), "move"),
@@ -110,16 +127,21 @@ void cancel(Session& session) {
   }
   session.json.end_array().end_object();
 
-  if (!work.is_empty()) {
+  const bool is_forced = session.options.force;
+  if (!work.is_empty() || (is_forced && !brokers_with_unknown_rates(cluster).empty())) {
     session.insist([&] { session.admin.check_rights({topics.begin(), topics.end()}); });
     show_plan(session, cluster, work);
-    if (!session.may_change()) return;
-    session.repeat([&] {
-      cluster = session.admin.read(Reading::full);
-      work = plan_clean_up(cluster, session.options.force, refused);
-      if (!work.is_empty()) make_next_change(session.admin, work, refused);
-      return work.is_empty();
-    });
+    if (session.may_change()) {
+      session.repeat([&] {
+        cluster = session.admin.read(Reading::full);
+        work = plan_clean_up(cluster, is_forced, refused);
+        if (!work.is_empty()) make_next_change(session.admin, work, refused);
+        return work.is_empty();
+      });
+      if (is_forced && work.stuck.empty()) remove_unknown_rates(session, cluster);
+    } else if (work.stuck.empty()) {
+      return;
+    }
   }
   if (!work.stuck.empty())
     throw Stop(exit_failed, "these moves cannot be cancelled now, and keep their throttles: " + some_of(work.stuck));

@@ -6,7 +6,7 @@
 
 namespace hayward::tools::replicas {
 
-// Throws Stop if a move cannot be cancelled.
+// Throws Stop if a move cannot be cancelled, or a throttle may be left.
 void cancel(Session& session);
 
 }  // namespace hayward::tools::replicas

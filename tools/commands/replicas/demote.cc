@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <exception>
 
 #include "engine/base/counted.h"
 #include "engine/core/marks.h"
@@ -49,15 +50,45 @@ Leaderships wait_for_handover(Session& session, NodeId id, Leaderships left) {
 
 // Updates `broker` with what it reports afterwards.
 void remove_cordon(Session& session, Broker& broker) {
-  session.insist([&] { session.admin.change_broker(broker.id, {{Operation::remove, cordon}}); });
-  const double deadline = session.console.now_s() + longest_wait_for_cordon_s;
+  const ConfigChanges removal{{Operation::remove, cordon}};
+  if (!broker.is_up()) {
+    return session.insist_at_controller(broker.id, cordon,
+                                        [&] { session.admin.change_broker_at_controller(broker.id, removal); });
+  }
+  session.insist([&] { session.admin.change_broker(broker.id, removal); });
+  const double begun_s = session.console.now_s();
   session.repeat([&] {
-    const bool is_last = session.console.now_s() >= deadline;
+    const double waited_s = session.console.now_s() - begun_s;
     Cluster cluster;
     session.insist([&] { cluster = session.admin.read(Reading::full); });
-    if (const Broker* now = cluster.find(broker.id)) broker = *now;
-    return is_last || (!broker.configs.contains(cordon) && !broker.is_cordoned());
+    const Broker* now = cluster.find(broker.id);
+    broker = now != nullptr ? *now : Broker{broker.id};
+    if (!broker.is_up() || session.console.is_interrupted()) return true;
+    if (broker.configs.contains(cordon)) return waited_s >= session.options.patience_s;
+    return !broker.is_cordoned() || waited_s >= longest_wait_for_cordon_s;  // then its settings file has one
   });
+}
+
+bool has_full_cordon(Session& session, const Broker& broker) {
+  if (broker.is_up()) return broker.configs.contains(cordon) && !has_partial_cordon(broker);
+  bool found = false;
+  session.insist_at_controller(broker.id, cordon,
+                               [&] { found = session.admin.has_full_cordon_at_controller(broker.id); });
+  return found;
+}
+
+// For a broker whose marks and whose config of a full cordon are removed.
+std::string restored_text(const Broker& broker) {
+  const std::int32_t id = broker.id.value;
+  if (!broker.is_up()) return fmt::format("Broker {} has no mark, and the cluster stores no {}=* for it.", id, cordon);
+  if (has_partial_cordon(broker) ||
+      (!broker.is_cordoned() && std::ranges::any_of(broker.directories, &Directory::cordoned)))
+    return fmt::format("Broker {} has no mark. It keeps the {} of single directories.", id, cordon);
+  if (broker.configs.contains(cordon)) {
+    throw Stop(exit_failed,
+               fmt::format("broker {} still shows the cordon that was removed, so its metadata may be behind", id));
+  }
+  return fmt::format("Broker {} has no mark and no cordon.", id);
 }
 
 }  // namespace
@@ -75,6 +106,12 @@ void demote(Session& session, NodeId id) {
       .key("kept")
       .value(left.kept.size())
       .end_object();
+  // Without a handover, nothing would show that the controller ignores the mark.
+  bool obeys = left.movable > 0;
+  if (!obeys) session.insist([&] { obeys = session.admin.can_choose_leaders(); });
+  if (!obeys)
+    throw Stop(exit_failed,
+               "the active controller is Java's, which ignores the mark of a demotion. Nothing was changed");
   if (!broker->demoted) {
     session.insist([&] { session.admin.check_rights({}); });
     session.console.say(fmt::format("Plan for cluster {}: demote broker {}. It hands over {}, and keeps {}.",
@@ -105,7 +142,13 @@ void restore(Session& session, NodeId id) {
   ConfigChanges marks;
   if (broker.draining) marks.push_back({Operation::remove, core::mark_name(core::drain_mark, id)});
   if (broker.demoted) marks.push_back({Operation::remove, core::mark_name(core::demote_mark, id)});
-  const bool has_cordon = broker.configs.contains(cordon) && !has_partial_cordon(broker);
+  bool has_cordon = false;
+  std::exception_ptr unknown_cordon;  // the marks are removed all the same
+  try {
+    has_cordon = has_full_cordon(session, broker);
+  } catch (const Stop&) {
+    unknown_cordon = std::current_exception();
+  }
   std::vector<std::string> keys;
   for (const ConfigChange& mark : marks) keys.push_back(mark.key);
   if (has_cordon) keys.emplace_back(cordon);
@@ -117,34 +160,24 @@ void restore(Session& session, NodeId id) {
     session.insist([&] { session.admin.check_rights({}); });
     session.console.say(
         fmt::format("Plan for cluster {}: restore broker {}. This removes {}.", cluster.id, id.value, some_of(keys)));
-    if (!session.may_change()) return;
-    // The marks go first, because a running drain ends when its mark is gone, and would otherwise cordon again.
-    if (!marks.empty()) session.insist([&] { session.admin.change_cluster(marks); });
-    if (has_cordon) remove_cordon(session, broker);
   }
+  const bool is_done = keys.empty() || session.may_change();
+  // The marks go first, because a running drain ends when its mark is gone, and would otherwise cordon again.
+  if (is_done && !marks.empty()) session.insist([&] { session.admin.change_cluster(marks); });
+  if (is_done && has_cordon) remove_cordon(session, broker);
+  if (unknown_cordon) std::rethrow_exception(unknown_cordon);
+  if (!broker.configs.contains(cordon) && broker.is_cordoned()) {
+    throw Stop(exit_failed,
+               fmt::format("broker {} stays cordoned, because its settings file cordons it with {}", id.value, cordon));
+  }
+  if (!is_done) return;
   const auto leaves = [id](const PartitionRef& move) { return contains(move.partition->removing, id); };
   if (const auto leaving = std::ranges::count_if(moving_partitions(cluster), leaves); leaving > 0) {
     session.console.say(fmt::format("{} still leaving broker {}. {} ends the moves.",
                                     counted(leaving, "replica is", "replicas are"), id.value,
                                     session.advise("cancel")));
   }
-  if (!broker.is_up()) {
-    session.console.say(
-        fmt::format("Broker {0} has no mark. Only a running broker can remove its cordon, so run this "
-                    "command again if a broker with the id {0} starts.",
-                    id.value));
-  } else if (!broker.configs.contains(cordon) && broker.is_cordoned()) {
-    throw Stop(exit_failed,
-               fmt::format("broker {} has no mark, but its settings file cordons it with {}", id.value, cordon));
-  } else if (has_partial_cordon(broker) ||
-             (!broker.configs.contains(cordon) && std::ranges::any_of(broker.directories, &Directory::cordoned))) {
-    session.console.say(fmt::format("Broker {} has no mark. It keeps the {} of single directories.", id.value, cordon));
-  } else if (broker.configs.contains(cordon)) {
-    session.console.warn(
-        fmt::format("broker {} still shows the cordon that was removed, so its metadata may be behind", id.value));
-  } else {
-    session.console.say(fmt::format("Broker {} has no mark and no cordon.", id.value));
-  }
+  session.console.say(restored_text(broker));
 }
 
 }  // namespace hayward::tools::replicas

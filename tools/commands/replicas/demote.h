@@ -8,6 +8,7 @@ namespace hayward::tools::replicas {
 // Waits until the broker leads only partitions that no other replica can lead. Throws Stop if it does not get there.
 void demote(Session& session, NodeId broker);
 
+// Throws Stop unless the broker is known to have neither a mark nor the cordon of a drain.
 void restore(Session& session, NodeId broker);
 
 }  // namespace hayward::tools::replicas

@@ -148,6 +148,25 @@ std::string explain(Obstacle::Kind kind, const std::string& what, const Goal& go
   return "only a broker that is up and neither cordoned nor being drained can take replicas, unlike " + what;
 }
 
+std::string why_open(const Broker& broker) {
+  if (!broker.is_up()) return "only a broker that answers can set its cordon";
+  if (!broker.can_cordon) return "a cordon needs Kafka and a metadata.version of 4.3 or later";
+  if (has_partial_cordon(broker)) return fmt::format("it keeps its own {} for single directories", cordon);
+  if (!broker.configs.contains(cordon)) return fmt::format("it has not applied {}=*", cordon);
+  return fmt::format("it ignores {}=*, as Kafka does if a path in log.dirs ends with a slash", cordon);
+}
+
+std::string reached_text(const Goal& goal) {
+  switch (goal.kind) {
+    case Goal::Kind::drain: return fmt::format("No replica is left on {}.", brokers_text(goal.brokers));
+    case Goal::Kind::fill:
+      return fmt::format("No further replica or leadership needs to go to {}.", brokers_text(goal.brokers));
+    case Goal::Kind::racks: return "Each partition uses as many racks as it can.";
+    case Goal::Kind::factor: break;
+  }
+  return fmt::format("Each partition of {} has {}.", goal.topic, counted(goal.factor, "replica"));
+}
+
 }  // namespace
 
 std::string bytes_text(std::int64_t bytes) {
@@ -204,7 +223,12 @@ std::vector<std::string> plan_lines(const Cluster& cluster, const Goal& goal, co
     lines.push_back(counted(plan.elections.size(), "leadership goes", "leaderships go") + " to the preferred replica.");
   Nodes marked = goal.kind == Goal::Kind::drain ? goal.brokers : Nodes{};
   std::erase_if(marked, [&](NodeId id) { return !cluster.is_registered(id); });
-  if (!marked.empty()) lines.push_back(fmt::format("No new partitions will be placed on {}.", brokers_text(marked)));
+  if (!marked.empty()) {
+    lines.push_back(
+        fmt::format("Hayward's controller will avoid {} for new partitions. Java's does that only with a "
+                    "cordon, which the command tries to set.",
+                    brokers_text(marked)));
+  }
   if (std::ranges::any_of(marked, [&](NodeId id) { return !cluster.find(id)->draining; }))
     lines.emplace_back(old_tools_note);
   if (!plan.obstacles.empty()) lines.push_back("Left out, because " + obstacles_text(plan.obstacles, goal) + ".");
@@ -227,15 +251,24 @@ std::string obstacles_text(const std::vector<Obstacle>& obstacles, const Goal& g
   return text;
 }
 
-std::string reached_text(const Goal& goal) {
-  switch (goal.kind) {
-    case Goal::Kind::drain: return fmt::format("No replica is left on {}.", brokers_text(goal.brokers));
-    case Goal::Kind::fill:
-      return fmt::format("No further replica or leadership needs to go to {}.", brokers_text(goal.brokers));
-    case Goal::Kind::racks: return "Each partition uses as many racks as it can.";
-    case Goal::Kind::factor: break;
+OpenBrokers open_brokers(const Cluster& cluster, const Goal& goal) {
+  OpenBrokers open;
+  for (const NodeId id : goal.kind == Goal::Kind::drain ? goal.brokers : Nodes{}) {
+    if (cluster.is_registered(id) && !cluster.find(id)->is_cordoned()) open[id] = why_open(*cluster.find(id));
   }
-  return fmt::format("Each partition of {} has {}.", goal.topic, counted(goal.factor, "replica"));
+  return open;
+}
+
+std::vector<std::string> reached_lines(const Goal& goal, const OpenBrokers& open) {
+  std::vector<std::string> lines{reached_text(goal)};
+  for (const auto& [id, reason] : open)
+    lines.push_back(fmt::format("Broker {} is not cordoned, because {}.", id.value, reason));
+  if (!open.empty()) {
+    lines.emplace_back(
+        "So Java's controller can still place new partitions there. If it leads, run this command again before you "
+        "unregister a broker.");
+  }
+  return lines;
 }
 
 void add_name(Json& json, const PartitionRef& partition) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -29,7 +30,12 @@ std::vector<std::string> plan_lines(const Cluster& cluster, const Goal& goal, co
                                     const Options& options);
 // Empty if there is no obstacle.
 std::string obstacles_text(const std::vector<Obstacle>& obstacles, const Goal& goal);
-std::string reached_text(const Goal& goal);
+
+// The registered brokers of a drain that have no cordon in force, each with the reason. Java's controller ignores their
+// marks, so it can give them new partitions.
+using OpenBrokers = std::map<NodeId, std::string>;
+OpenBrokers open_brokers(const Cluster& cluster, const Goal& goal);
+std::vector<std::string> reached_lines(const Goal& goal, const OpenBrokers& open);
 
 // Adds the keys "topic" and "partition".
 void add_name(Json& json, const PartitionRef& partition);

@@ -31,6 +31,13 @@ std::string left_out_text(const std::map<std::string, std::string>& left_out, co
          ". Running the command again continues the work";
 }
 
+std::string unelected_text(const Plan& plan, const Goal& goal) {
+  std::vector<std::string> names;
+  names.reserve(plan.elections.size());
+  for (const PartitionRef& each : plan.elections) names.push_back(each.name());
+  return left_out_text({{"", "the preferred replica does not lead " + some_of(names)}}, plan, goal);
+}
+
 }  // namespace
 
 Mover::Mover(Session& session, const Goal& goal, const Plan& first)
@@ -95,15 +102,16 @@ bool Mover::step(const Cluster& cluster, Reading reading) {
     blocked_since_.reset();
     return false;
   }
-  if (cordons && session_.console.now_s() < begun_s_ + longest_wait_for_cordon_s) return false;
-  if (waits_for(plan) || waits_for_strangers(cluster)) return false;
+  if (cordons || waits_for(plan) || waits_for_strangers(cluster)) return false;
   // The end needs a full reading that found no own entry, because an earlier run can have left one on any topic.
   if (reading != Reading::full || !entry_removals(cluster, {}).empty()) {
     reading_ = Reading::full;
     return false;
   }
   remove_marks(cluster);
+  left_open_ = open_brokers(cluster, goal_);
   if (goes_on && !left_out_.empty() && !is_reached(cluster)) result_ = left_out_text(left_out_, plan, goal_);
+  else if (goes_on && !plan.elections.empty()) result_ = unelected_text(plan, goal_);
   else if (goes_on) result_ = obstacles_text(plan.obstacles, goal_);
   else if (is_forbidden_) result_ = given_up_;
   else if (!is_reached(cluster)) result_ = given_up_ + ". Running the command again continues the work";
@@ -129,8 +137,7 @@ void Mover::remove_marks(const Cluster& cluster) {
     if (broker == nullptr || !is_mark_outdated(cluster, *broker)) continue;
     changes.push_back({ConfigChange::Operation::remove, core::mark_name(core::drain_mark, id)});
     session_.console.say(
-        fmt::format("Broker {} is unregistered, so its mark is removed. A cordon can outlive it, so run {} if a new "
-                    "broker gets this id.",
+        fmt::format("Broker {} is unregistered, so its mark is removed. A cordon can outlive it, and {} removes that.",
                     id.value, session_.advise(fmt::format("restore {}", id.value))));
   }
   if (!changes.empty()) session_.admin.change_cluster(changes);
@@ -286,33 +293,32 @@ void Mover::set_marks(const Cluster& cluster, const std::vector<PartitionRef>& o
   if (moves) rate_to_set_.reset();
 }
 
-// Java's controller ignores the mark, but it obeys a cordon. Returns whether it has set one.
+// Java's controller ignores the mark, but it obeys a cordon. Returns whether a broker may be about to show one.
 bool Mover::set_cordons(const Cluster& cluster) {
-  bool has_set = false;
+  bool waits = false;
   for (const NodeId id : drained_) {
     const Broker* broker = cluster.find(id);
-    if (broker == nullptr || !broker->is_up() || !broker->can_cordon || refused_cordons_.contains(id)) continue;
+    if (broker == nullptr || !broker->is_up()) continue;
     if (broker->is_cordoned()) {
       seen_cordons_.insert(id);
       continue;
     }
-    if (has_partial_cordon(*broker)) {
-      refused_cordons_.insert(id);
-      session_.console.warn(fmt::format(
-          "broker {} keeps its own {}, so a Java controller can still place new partitions there", id.value, cordon));
-      continue;
+    const bool is_lost = seen_cordons_.contains(id) && !has_partial_cordon(*broker);
+    if (is_lost || (needs_cordon(*broker) && !cordons_due_s_.contains(id))) {
+      try {
+        session_.admin.change_broker(id, {{ConfigChange::Operation::set, cordon, "*"}});
+      } catch (const Stop& stop) {
+        session_.console.warn(fmt::format("broker {} cannot be cordoned: {}", id.value, stop.what()));
+      }
+      if (seen_cordons_.erase(id) > 0)
+        session_.console.warn(
+            fmt::format("something has removed the cordon of broker {}, so it is set again", id.value));
+      cordons_due_s_[id] = session_.console.now_s() + longest_wait_for_cordon_s;
     }
-    if (seen_cordons_.erase(id) > 0)
-      session_.console.warn(fmt::format("something has removed the cordon of broker {}, so it is set again", id.value));
-    try {
-      session_.admin.change_broker(id, {{ConfigChange::Operation::set, cordon, "*"}});
-      has_set = true;
-    } catch (const Stop& stop) {
-      refused_cordons_.insert(id);
-      session_.console.warn(fmt::format("broker {} cannot be cordoned: {}", id.value, stop.what()));
-    }
+    const auto due = cordons_due_s_.find(id);
+    waits = waits || (due != cordons_due_s_.end() && session_.console.now_s() < due->second);
   }
-  return has_set;
+  return waits;
 }
 
 void Mover::set_throttles(const Cluster& cluster, const std::vector<PartitionRef>& own, const std::vector<Move>& next) {
@@ -385,17 +391,17 @@ void Mover::start(const Cluster& cluster, std::vector<Move> next) {
   }
 }
 
-// Each partition gets one election. If it fails, the periodic preferred election of the controller comes later.
+// An election can fail, and a restart of the broker undoes it, so each partition gets a few.
 bool Mover::elect(const Plan& plan) {
   std::vector<PartitionRef> due;
   for (const PartitionRef& each : plan.elections) {
-    if (due.size() < elections_in_one_round && !elected_.contains(each.name())) due.push_back(each);
+    if (due.size() < elections_in_one_round && elections_[each.name()] < most_setbacks) due.push_back(each);
   }
   if (due.empty()) return false;
   const std::vector<Refusal> refusals = session_.admin.elect_preferred(due);
   if (!refusals.empty())
     session_.console.warn(fmt::format("the leader of {} was not changed: {}", refusals[0].partition, refusals[0].text));
-  for (const PartitionRef& each : due) elected_.insert(each.name());
+  for (const PartitionRef& each : due) ++elections_[each.name()];
   return true;
 }
 

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "tools/commands/replicas/describe.h"
 #include "tools/commands/replicas/plan/pace.h"
 #include "tools/commands/replicas/plan/planner.h"
 #include "tools/commands/replicas/session.h"
@@ -74,6 +75,8 @@ class Mover {
   // and is empty if it was.
   std::string run();
 
+  // After run(): see open_brokers().
+  const OpenBrokers& left_open() const { return left_open_; }
   std::int64_t moved_partitions() const { return moved_partitions_; }
   std::int64_t copied_bytes() const { return copied_bytes_; }
 
@@ -118,10 +121,12 @@ class Mover {
   std::map<std::string, Started> started_;  // by the name of the partition
   std::map<std::string, int> setbacks_;
   std::map<std::string, std::string> left_out_;  // partitions with too many setbacks, and the last one
-  std::set<std::string> elected_;
-  std::map<std::string, double> marks_due_s_;  // from this time on, each mark must be there
+  std::map<std::string, int> elections_;         // how many each partition has had
+  std::map<std::string, double> marks_due_s_;    // from this time on, each mark must be there
   std::set<std::string> missed_marks_;
-  std::set<NodeId> seen_cordons_, refused_cordons_;
+  std::set<NodeId> seen_cordons_;
+  std::map<NodeId, double> cordons_due_s_;  // each cordon that was written, and until when the command waits for it
+  OpenBrokers left_open_;
   EndingMoves ending_;
   Stalls stalls_;
   Reading reading_ = Reading::quick;

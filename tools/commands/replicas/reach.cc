@@ -47,7 +47,7 @@ bool changes_marks(const Cluster& cluster, const Goal& goal) {
            const Broker* broker = cluster.find(id);
            if (broker == nullptr) return false;
            if (broker->state == Broker::State::unregistered) return is_mark_outdated(cluster, *broker);
-           return !broker->draining || (broker->can_cordon && !broker->is_cordoned() && !has_partial_cordon(*broker));
+           return !broker->draining || needs_cordon(*broker);
          });
 }
 
@@ -97,6 +97,7 @@ void reach(Session& session, Goal goal) {
 
   const std::vector<std::string> topics = topics_of(plan);
   std::string miss = obstacles_text(plan.obstacles, goal);
+  OpenBrokers open = open_brokers(cluster, goal);
   if (!topics.empty() || changes_marks(cluster, goal) || !end_throttling(cluster).empty() ||
       !entry_removals(cluster, {}).empty()) {
     if (!topics.empty()) check_that_nothing_else_moves(session, cluster);
@@ -106,6 +107,7 @@ void reach(Session& session, Goal goal) {
     if (session.may_change()) {
       Mover mover(session, goal, plan);
       miss = mover.run();
+      open = mover.left_open();
       session.json.key("moved_partitions")
           .value(mover.moved_partitions())
           .key("copied_bytes")
@@ -117,7 +119,11 @@ void reach(Session& session, Goal goal) {
     }
   }
   if (!miss.empty()) throw Stop(exit_failed, miss);
-  session.console.say(reached_text(goal));
+  for (const std::string& line : reached_lines(goal, open)) session.console.say(line);
+  if (goal.kind != Goal::Kind::drain) return;
+  session.json.key("not_cordoned").begin_array();
+  for (const auto& [id, reason] : open) session.json.value(id.value);
+  session.json.end_array();
 }
 
 }  // namespace hayward::tools::replicas

@@ -45,7 +45,7 @@ Exit codes: 0 the goal is reached, or the dry run found no obstacle; 1 refused, 
 arguments, or the plan was not confirmed; 4 no broker answers, or the brokers reach no controller.)";
 
 struct ReplicasArguments {
-  std::optional<std::string> bootstrap, command_config;
+  std::optional<std::string> bootstrap, command_config, controller_config;
   int timeout_ms = 30000;
   bool yes = false, json = false;
   std::int64_t rate = 0;
@@ -73,12 +73,17 @@ int run_replicas(ReplicasArguments& arguments, const ReplicasWork& work) {
   const auto security =
       load_client_security(file, arguments.command_config ? "--command-config" : command_config_variable);
   if (!security) return report_error(exit_usage, security.error());
+  const auto of_controllers = arguments.controller_config
+                                  ? load_client_security(*arguments.controller_config, "--controller-config")
+                                  : security;
+  if (!of_controllers) return report_error(exit_usage, of_controllers.error());
   if (arguments.rate != 0) arguments.options.rate = arguments.rate;
   arguments.options.patience_s = arguments.timeout_ms / 1000.0;
   arguments.options.access_flags = " --bootstrap-server " + as_shell_word(servers) +
                                    (file.empty() ? "" : " --command-config " + as_shell_word(file));
 
-  replicas::KafkaAdmin admin(addresses, *security, std::min(arguments.timeout_ms, replicas::request_ms));
+  replicas::KafkaAdmin admin(addresses, *security, *of_controllers,
+                             std::min(arguments.timeout_ms, replicas::request_ms));
   replicas::TerminalConsole console(arguments.json, arguments.yes);
   replicas::Session session{admin, console, arguments.options};
   session.json.begin_object();
@@ -168,6 +173,13 @@ class ReplicasCommands {
     return sub;
   }
 
+  CLI::App* add_controller_config(CLI::App* sub) const {
+    sub->add_option("--controller-config", arguments->controller_config,
+                    "like --command-config, but for the controllers, which change the configs of a stopped broker; "
+                    "default: the same file");
+    return sub;
+  }
+
   void add_brokers(CLI::App* sub, bool several) const {
     auto* option = sub->add_option("broker", arguments->brokers, several ? "ids of the brokers" : "id of the broker");
     option->required()->check(CLI::Range(0, INT32_MAX));
@@ -194,7 +206,7 @@ void add_replicas(CLI::App& app, Command& chosen) {
   parent->footer(replicas_footer);
   ReplicasCommands commands(*parent, chosen);
   commands.add_brokers(
-      commands.add_goal("drain", "move all replicas away from these brokers, and give them no new partitions",
+      commands.add_goal("drain", "move all replicas away from these brokers, and keep new partitions away",
                         Kind::drain),
       true);
   commands.add_brokers(
@@ -216,9 +228,9 @@ void add_replicas(CLI::App& app, Command& chosen) {
       commands.add_change("demote", "let a broker lead only where no other replica can; needs a Hayward controller",
                           demote),
       false);
-  commands.add_brokers(
-      commands.add_change("restore", "remove the marks of drain and demote from a broker, and its cordon", restore),
-      false);
+  commands.add_brokers(commands.add_controller_config(commands.add_change(
+                           "restore", "remove the marks of drain and demote from a broker, and its cordon", restore)),
+                       false);
   auto* elect = commands.add_change(
       "elect", "make the most complete replica of each offline partition its leader; this can lose records",
       [](Session& session, ReplicasArguments& given) { replicas::elect(session, given.selection); });
@@ -238,11 +250,10 @@ void add_replicas(CLI::App& app, Command& chosen) {
                   "also elect where the logs cannot be compared for certain, or the plan names another risk");
   commands.add("status", "show the moves under way, the brokers with their marks, and all throttles",
                [](Session& session, ReplicasArguments&) { replicas::show_status(session); });
-  commands
-      .add_change("cancel", "end the moves of this command, and remove their throttles",
-                  [](Session& session, ReplicasArguments&) { replicas::cancel(session); })
-      ->add_flag("--force", commands.arguments->options.force,
-                 "also end the moves of other tools, and remove their throttles");
+  auto* cancel = commands.add_change("cancel", "end the moves of this command, and remove their throttles",
+                                     [](Session& session, ReplicasArguments&) { replicas::cancel(session); });
+  commands.add_controller_config(cancel)->add_flag("--force", commands.arguments->options.force,
+                                                   "also end the moves of other tools, and remove their throttles");
 }
 
 }  // namespace hayward::tools

@@ -29,6 +29,19 @@ void Session::insist(const std::function<void()>& request) {
   }
 }
 
+void Session::insist_at_controller(NodeId broker, const std::string& keys, const std::function<void()>& request) {
+  try {
+    insist(request);
+  } catch (const Stop& stop) {
+    throw Stop(
+        exit_failed,
+        fmt::format("broker {0} does not answer, and may keep the config {1}, because {2}. Run the command again "
+                    "when the broker runs, or use `kafka-configs.sh --bootstrap-controller CONTROLLERS --alter "
+                    "--broker {0} --delete-config {1}`",
+                    broker.value, keys, stop.what()));
+  }
+}
+
 Cluster Session::first_reading(bool waits_for_all) {
   const double deadline = console.now_s() + options.patience_s;
   Cluster cluster;

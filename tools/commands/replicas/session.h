@@ -33,6 +33,9 @@ struct Session {
   Cluster first_reading(bool waits_for_all = true);
   // Repeats a request that is safe to repeat, for as long as the patience lasts.
   void insist(const std::function<void()>& request);
+  // The same for a request to the controller about a broker that is not up. If it fails, the error says that the
+  // broker may keep these configs, and how to remove them.
+  void insist_at_controller(NodeId broker, const std::string& keys, const std::function<void()>& request);
   // Calls `round` until it returns true. An outage can last for any time, because the moves go on without the command.
   // Only the user's interruption ends the wait.
   void repeat(const std::function<bool()>& round);

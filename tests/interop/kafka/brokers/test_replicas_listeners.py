@@ -114,7 +114,9 @@ def an_unregistered_broker_is_replaced(brokers):
     assert brokers.run.json(f"drain 3 {brokers.by('admin')}")["moved_partitions"] == 2
     brokers.wait_for_replicas("followed", [1, 2])
     brokers.wait_for_replicas("led", [2, 1])
-    brokers.run(f"restore 3 {brokers.by('admin')}")
+    assert "add --controller-config" in brokers.run(f"restore 3 {brokers.by('admin')}", 1)  # the controller has no SASL
+    write_properties(brokers.folder / "plaintext", {"security.protocol": "PLAINTEXT"})
+    brokers.run(f"restore 3 {brokers.by('admin')} --controller-config {brokers.folder / 'plaintext'}")
     wait_until(brokers.third, lambda: not brokers.third())
 
 

@@ -13,7 +13,6 @@
 #include <thread>
 #include <utility>
 
-#include "engine/core/metadata_version.h"
 #include "schemas/broker_messages/describe_log_dirs_request.h"
 #include "schemas/broker_messages/describe_log_dirs_response.h"
 #include "tools/commands/replicas/kafka/reader.h"
@@ -53,10 +52,7 @@ BrokerReport read_directories(Connection& connection, NodeId broker, const std::
   }
   BrokerReport report;
   const bool knows_cordon = connection.knows(request.api_key, first_log_dirs_with_cordon);
-  const auto& features = connection.peer().features();
-  const auto level = features.find(std::string(core::metadata_version_feature));
-  report.can_cordon =
-      knows_cordon && level != features.end() && core::MetadataVersion{level->second}.cordoned_log_dirs();
+  report.can_cordon = knows_cordon && knows_cordons(connection.peer());
   const auto response =
       connection.ask<broker_messages::DescribeLogDirsResponse>(request, knows_cordon ? first_log_dirs_with_cordon : 4);
   check(response.error_code, std::nullopt, "Describe on the cluster");

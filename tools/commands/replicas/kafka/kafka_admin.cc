@@ -17,6 +17,7 @@
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/incremental_alter_configs_response.h"
 #include "tools/commands/replicas/kafka/reader.h"
+#include "tools/lib/client/find_leader.h"
 
 namespace hayward::tools::replicas {
 namespace {
@@ -33,23 +34,40 @@ void in_parts(std::span<const T> all, Send&& send) {
 }
 
 // A TopicChange stands for a broker if `type` says so.
+messages::IncrementalAlterConfigsRequest configs_request(Arena& arena, std::int8_t type,
+                                                         std::span<const TopicChange> changes, bool validate_only) {
+  messages::IncrementalAlterConfigsRequest request;
+  request.validate_only = validate_only;
+  for (const TopicChange& each : changes) {
+    auto& resource = request.resources.push_back(arena);
+    resource.resource_type = type;
+    resource.resource_name = each.topic;
+    for (const ConfigChange& change : each.changes) {
+      auto& config = resource.configs.push_back(arena);
+      config.name = change.key;
+      config.config_operation = static_cast<std::int8_t>(change.operation);
+      config.value = change.value;
+      if (change.operation == ConfigChange::Operation::remove) config.value = std::nullopt;
+    }
+  }
+  return request;
+}
+
+// The result is valid until the next call of `controller`.
+auto alter_at_controller(Client& controller, NodeId broker, const ConfigChanges& changes, bool validate_only) {
+  Arena arena;
+  const TopicChange of_broker[] = {{std::to_string(broker.value), changes}};
+  const auto response = controller.call<messages::IncrementalAlterConfigsResponse>(
+      configs_request(arena, broker_resource, of_broker, validate_only), 1);
+  if (!response) throw Unavailable(response.error());
+  if (response->responses.size() != 1) throw Unavailable("the controller leaves out the result of a change");
+  return response->responses[0];
+}
+
 void alter_configs(Connection& broker, std::int8_t type, const std::vector<TopicChange>& changes, bool validate_only) {
   in_parts(std::span(changes), [&](std::span<const TopicChange> part) {
     Arena arena;
-    messages::IncrementalAlterConfigsRequest request;
-    request.validate_only = validate_only;
-    for (const TopicChange& each : part) {
-      auto& resource = request.resources.push_back(arena);
-      resource.resource_type = type;
-      resource.resource_name = each.topic;
-      for (const ConfigChange& change : each.changes) {
-        auto& config = resource.configs.push_back(arena);
-        config.name = change.key;
-        config.config_operation = static_cast<std::int8_t>(change.operation);
-        config.value = change.value;
-        if (change.operation == ConfigChange::Operation::remove) config.value = std::nullopt;
-      }
-    }
+    const auto request = configs_request(arena, type, part, validate_only);
     for (const auto& result : broker.call<messages::IncrementalAlterConfigsResponse>(request, 1).responses) {
       if (result.error_code == ErrorCode::unknown_topic_or_partition) continue;  // it was deleted a moment ago
       check(result.error_code, result.error_message,
@@ -127,6 +145,48 @@ void KafkaAdmin::change_cluster(const ConfigChanges& changes) {
 void KafkaAdmin::change_broker(NodeId broker, const ConfigChanges& changes) {
   reader_.forget(broker);
   alter_configs(connections_.to(broker), broker_resource, {{std::to_string(broker.value), changes}}, false);
+}
+
+// The address of a controller can lead to another cluster from this machine, for example if it is localhost.
+Client KafkaAdmin::connect_to_controller() {
+  if (reader_.controllers().empty()) throw Stop(exit_failed, "the brokers do not tell the controllers' addresses");
+  LeaderSearchOptions search;
+  search.servers = reader_.controllers();
+  search.security = of_controllers_;
+  search.timeout_ms = connections_.any().timeout_ms();
+  auto leader = find_leader(search);
+  if (!leader) {
+    // The first sentence advises a recovery, but the brokers have just reached the leader.
+    const std::string& line = leader.error().line;
+    throw Stop(exit_failed, "the active controller is out of reach" +
+                                line.substr(std::min(line.find(". "), line.size())) +
+                                ". If the controllers need other settings for TLS or SASL, add --controller-config");
+  }
+  if (!leader->told_cluster_id)
+    throw Stop(exit_failed, leader->address + " does not name its cluster, which needs the right Alter");
+  if (leader->view.cluster_id != reader_.cluster_id()) {
+    throw Stop(exit_failed, fmt::format("{}: expected the cluster {}, found {}", leader->address, reader_.cluster_id(),
+                                        leader->view.cluster_id));
+  }
+  leader->client.set_timeout(search.timeout_ms);
+  return std::move(leader->client);
+}
+
+// A controller does not describe the configs of a broker either. But it lets a client only shorten the list of cordoned
+// directories, so it accepts "*" in a dry run exactly if that is the present value.
+bool KafkaAdmin::has_full_cordon_at_controller(NodeId broker) {
+  if (!knows_cordons(connections_.any().peer())) return false;
+  Client controller = connect_to_controller();
+  const auto result = alter_at_controller(controller, broker, {{ConfigChange::Operation::set, cordon, "*"}}, true);
+  if (result.error_code == ErrorCode::invalid_config) return false;
+  check(result.error_code, result.error_message, "AlterConfigs on the cluster");
+  return true;
+}
+
+void KafkaAdmin::change_broker_at_controller(NodeId broker, const ConfigChanges& changes) {
+  Client controller = connect_to_controller();
+  const auto result = alter_at_controller(controller, broker, changes, false);
+  check(result.error_code, result.error_message, "AlterConfigs on the cluster");
 }
 
 void KafkaAdmin::change_topics(const std::vector<TopicChange>& changes) {

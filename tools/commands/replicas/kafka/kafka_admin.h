@@ -13,14 +13,18 @@ namespace hayward::tools::replicas {
 class KafkaAdmin final : public Admin {
  public:
   // `timeout_ms` is for one connection attempt and for one response.
-  KafkaAdmin(std::vector<std::string> bootstrap, ClientSecurity security, int timeout_ms)
-      : connections_(std::move(bootstrap), std::move(security), timeout_ms), reader_(connections_) {}
+  KafkaAdmin(std::vector<std::string> bootstrap, ClientSecurity security, ClientSecurity of_controllers, int timeout_ms)
+      : connections_(std::move(bootstrap), std::move(security), timeout_ms),
+        reader_(connections_),
+        of_controllers_(std::move(of_controllers)) {}
 
   Cluster read(Reading reading) override;
   void check_rights(const std::vector<std::string>& topics) override;
   void change_cluster(const ConfigChanges& changes) override;
   void change_broker(NodeId broker, const ConfigChanges& changes) override;
   void change_topics(const std::vector<TopicChange>& changes) override;
+  bool has_full_cordon_at_controller(NodeId broker) override;
+  void change_broker_at_controller(NodeId broker, const ConfigChanges& changes) override;
   std::vector<Refusal> place(NodeId broker, const std::vector<Placement>& placements) override;
   std::vector<Refusal> reassign(const std::vector<Reassignment>& reassignments, bool may_change_factor) override;
   std::vector<Refusal> elect_preferred(const std::vector<PartitionRef>& partitions) override;
@@ -31,8 +35,11 @@ class KafkaAdmin final : public Admin {
   std::vector<Nodes> find_successors(const std::vector<PartitionRef>& partitions) override;
 
  private:
+  Client connect_to_controller();
+
   Connections connections_;
   ClusterReader reader_;
+  ClientSecurity of_controllers_;
 };
 
 }  // namespace hayward::tools::replicas

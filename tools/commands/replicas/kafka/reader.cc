@@ -134,6 +134,10 @@ ClusterReader::Observers ClusterReader::wait_until_current() {
       observers.all.push_back(owner);
   }
   const QuorumView view = make_view(response, 0);
+  controllers_.clear();
+  for (const ReplicaView& voter : view.voters) {
+    if (!voter.address.empty()) controllers_ += (controllers_.empty() ? "" : ",") + voter.address;
+  }
   for (const auto* group : {&view.voters, &view.observers}) {  // a combined node fetches as a voter
     for (const ReplicaView& node : *group) {
       const bool is_recent = node.fetched_ago_ms && *node.fetched_ago_ms < longest_pause_of_fetches_ms;

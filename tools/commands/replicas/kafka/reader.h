@@ -126,6 +126,9 @@ class ClusterReader {
   void forget(NodeId broker) { disks_.forget(broker); }
   // By the last reading. The controller checks this right only when it is too late to refuse the whole plan.
   bool may_alter_cluster() const { return may_alter_; }
+  const std::string& cluster_id() const { return cluster_id_; }
+  // The addresses of the voters, with commas between them, also by the last reading.
+  const std::string& controllers() const { return controllers_; }
 
  private:
   struct Observers {
@@ -143,7 +146,7 @@ class ClusterReader {
   TopicReader topics_;
   UnlistedBrokers unlisted_;
   DiskReader disks_;
-  std::string cluster_id_;
+  std::string cluster_id_, controllers_;
   bool may_alter_ = false;
   bool lists_fenced_ = true;  // false if the list of brokers comes from Kafka 3.9
   std::map<std::string, TopicConfigs> topic_configs_;

@@ -4,8 +4,10 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
+#include "engine/core/metadata_version.h"
 #include "schemas/messages/describe_configs_request.h"
 #include "schemas/messages/describe_configs_response.h"
 #include "tools/commands/replicas/kafka/connections.h"
@@ -15,6 +17,12 @@ namespace hayward::tools::replicas {
 inline constexpr std::int8_t topic_resource = 2, broker_resource = 4;
 // The time that the controller gets for a request.
 inline constexpr std::int32_t request_ms = 10000;
+
+// Whether the metadata version of this broker's cluster has cordons.
+inline bool knows_cordons(const Peer& broker) {
+  const auto level = broker.features().find(std::string(core::metadata_version_feature));
+  return level != broker.features().end() && core::MetadataVersion{level->second}.cordoned_log_dirs();
+}
 
 // Without `keys`, it asks for all configs.
 inline messages::DescribeConfigsResponse describe_configs(Connection& broker, std::int8_t type,

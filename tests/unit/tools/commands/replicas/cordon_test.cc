@@ -1,4 +1,4 @@
-// `drain` and `restore` with a broker that applies a change of its cordon late, or never.
+// `drain` and `restore` with a broker that applies a change of its cordon late or never, ignores it, or is stopped.
 #include <gtest/gtest.h>
 
 #include <limits>
@@ -27,6 +27,7 @@ class SlowBroker : public ModelCluster {
 
   void change_broker(NodeId, const ConfigChanges& wanted) override {
     pending_ = wanted;
+    ++writes;
     due_s_ = std::min(due_s_, clock_s + lag_s);
   }
   std::string drain_3() { return run({Goal::Kind::drain, nodes({3})}); }
@@ -35,6 +36,7 @@ class SlowBroker : public ModelCluster {
   }
 
   double lag_s = 1;
+  int writes = 0;
   bool has_cordon_in_file = false;
 
  private:
@@ -57,14 +59,35 @@ TEST(Cordons, AStuckBrokerDelaysADrainOnlyOnce) {
   model.lag_s = never;
   EXPECT_EQ(model.drain_3(), "");
   EXPECT_LT(model.clock_s, longest_wait_for_cordon_s + 1);
+  EXPECT_TRUE(model.has_said("Broker 3 is not cordoned, because it has not applied"));
 }
 
-TEST(Cordons, RestoreSaysThatAStuckBrokerStillShowsItsCordon) {
+TEST(Cordons, ACordonThatTheBrokerIgnoresIsWrittenOnce) {
+  SlowBroker model;
+  model.obeys_cordons = false;
+  for (int run = 0; run < 2; ++run) {
+    model.lines.clear();
+    EXPECT_EQ(model.drain_3(), "");
+    EXPECT_EQ(model.writes, 1);
+    EXPECT_TRUE(model.has_said("if a path in log.dirs ends with a slash"));
+  }
+  EXPECT_EQ(model.restore_3(), "");
+  EXPECT_EQ(model.broker(3).configs, Configs{});
+}
+
+TEST(Cordons, RestoreOfAStoppedBrokerKeepsTheCordonOfOneDirectory) {
+  SlowBroker model;
+  model.broker(3).configs[cordon] = "/failing";
+  model.set_state(3, Broker::State::fenced);
+  EXPECT_EQ(model.restore_3(), "");
+  EXPECT_EQ(model.broker(3).configs, (Configs{{cordon, "/failing"}}));
+}
+
+TEST(Cordons, RestoreFailsWhileAStuckBrokerStillShowsItsCordon) {
   SlowBroker model;
   EXPECT_EQ(model.drain_3(), "");
   model.lag_s = never;
-  EXPECT_EQ(model.restore_3(), "");
-  EXPECT_TRUE(model.has_said("broker 3 still shows the cordon"));
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "broker 3 still shows the cordon", model.restore_3());
   EXPECT_FALSE(model.has_said("no cordon"));
 }
 

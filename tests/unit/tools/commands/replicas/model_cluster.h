@@ -48,6 +48,8 @@ class ModelCluster : public Admin, public Console {
   void check_rights(const std::vector<std::string>& topics) override;
   void change_cluster(const ConfigChanges& changes) override;
   void change_broker(NodeId id, const ConfigChanges& changes) override;
+  bool has_full_cordon_at_controller(NodeId id) override;
+  void change_broker_at_controller(NodeId id, const ConfigChanges& changes) override;
   void change_topics(const std::vector<TopicChange>& changes) override;
   std::vector<Refusal> place(NodeId id, const std::vector<Placement>& placements) override;
   std::vector<Refusal> reassign(const std::vector<Reassignment>& reassignments, bool may_change_factor) override;
@@ -56,7 +58,7 @@ class ModelCluster : public Admin, public Console {
   // This model knows only the sizes of logs. elect_test.cc adds their records.
   std::vector<LogPosition> find_in_logs(LogPlace, const std::vector<LogQuestion>&) override { return {}; }
   std::vector<Refusal> elect_unclean(const std::vector<PartitionRef>&, bool) override { return {}; }
-  bool can_choose_leaders() override { return false; }
+  bool can_choose_leaders() override { return obeys_demotion; }
   std::vector<Nodes> find_successors(const std::vector<PartitionRef>&) override { return {}; }
 
   void say(const std::string& line) override { lines.push_back(line); }
@@ -71,6 +73,7 @@ class ModelCluster : public Admin, public Console {
   std::function<void()> after_request = [] {};
   std::function<void()> after_sleep = [] {};
   bool interrupted = false, has_rights = true, obeys_directories = true, obeys_demotion = true;
+  bool reaches_controller = true, obeys_cordons = true, obeys_elections = true;
   std::optional<Refusal> refusal;             // of every new move
   std::set<std::string> refused, uncopyable;  // partitions that the controller does not move, or a broker cannot copy
   double clock_s = 0, reading_s = 0;
@@ -89,6 +92,7 @@ class ModelCluster : public Admin, public Console {
   void count_request(bool is_change);
 
  private:
+  void store_configs(NodeId id, const ConfigChanges& changes);
   void add_copy(const Topic& topic, Partition& partition, NodeId id, std::int64_t bytes);
   void resize(Copy& copy, std::int64_t bytes);
   void start(Topic& topic, Partition& partition, const Nodes& target);

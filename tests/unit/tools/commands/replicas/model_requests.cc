@@ -48,6 +48,7 @@ Cluster ModelCluster::read(Reading) {
     each.draining = state.configs.contains(core::mark_name(core::drain_mark, each.id));
     each.demoted = state.configs.contains(core::mark_name(core::demote_mark, each.id));
     if (!each.is_up()) each.directories.clear();
+    if (!each.is_up()) each.configs.clear();
     if (each.state == Broker::State::unregistered || each.state == Broker::State::no_listener) each.rack.clear();
   }
   for (Topic& each : seen.topics) {
@@ -80,11 +81,28 @@ void ModelCluster::change_cluster(const ConfigChanges& wanted) {
 }
 
 void ModelCluster::change_broker(NodeId id, const ConfigChanges& wanted) {
+  if (!broker(id.value).is_up()) throw Unavailable("the broker does not answer");
+  store_configs(id, wanted);
+}
+
+void ModelCluster::store_configs(NodeId id, const ConfigChanges& wanted) {
   Broker& changed = broker(id.value);
-  if (!changed.is_up()) throw Unavailable("the broker does not answer");
   apply_changes(wanted, changed.configs);
-  for (Directory& directory : changed.directories) directory.cordoned = changed.configs.contains(cordon);
+  for (Directory& directory : changed.directories)
+    directory.cordoned = obeys_cordons && changed.configs.contains(cordon);
   count_request(true);
+}
+
+bool ModelCluster::has_full_cordon_at_controller(NodeId id) {
+  if (!reaches_controller) throw Stop(exit_failed, "the controller does not answer");
+  count_request(false);
+  const Configs& stored = broker(id.value).configs;
+  return stored.contains(cordon) && stored.at(cordon) == "*";
+}
+
+void ModelCluster::change_broker_at_controller(NodeId id, const ConfigChanges& wanted) {
+  if (!reaches_controller) throw Stop(exit_failed, "the controller does not answer");
+  store_configs(id, wanted);
 }
 
 void ModelCluster::change_topics(const std::vector<TopicChange>& wanted) {
@@ -156,7 +174,8 @@ std::vector<Refusal> ModelCluster::reassign(const std::vector<Reassignment>& rea
 std::vector<Refusal> ModelCluster::elect_preferred(const std::vector<PartitionRef>& partitions) {
   for (const PartitionRef& each : partitions) {
     Partition& partition = partition_of(each);
-    if (contains(partition.isr, partition.replicas.front())) partition.leader = partition.replicas.front();
+    if (obeys_elections && contains(partition.isr, partition.replicas.front()))
+      partition.leader = partition.replicas.front();
   }
   count_request(true);
   return {};

@@ -231,7 +231,7 @@ TEST_F(Moving, TheCordonOfOneDirectorySurvivesDrainAndRestore) {
   model.broker(3).directories.push_back({.path = "/bad", .cordoned = true});
   model.broker(3).configs[cordon] = "/bad";
   EXPECT_EQ(model.run(drain_3), "");
-  EXPECT_TRUE(model.has_said("broker 3 keeps its own cordoned.log.dirs"));
+  EXPECT_TRUE(model.has_said("Broker 3 is not cordoned, because it keeps its own cordoned.log.dirs"));
   EXPECT_EQ(model.run([](Session& session) { restore(session, NodeId{3}); }), "");
   EXPECT_EQ(model.broker(3).configs, (Configs{{cordon, "/bad"}}));
   EXPECT_EQ(model.state.configs, Configs{});
@@ -410,6 +410,7 @@ TEST_F(Moving, ARefusalOfTheControllerEndsTheCommandWithoutAThrottle) {
 TEST_F(Moving, AMoveWithoutAnOldReplicaInSyncIsNotCancelled) {
   kill_meanwhile();
   for (const int id : {1, 2, 3}) model.set_state(id, Broker::State::fenced);
+  EXPECT_HAS(model.run(cancel, {.dry_run = true}), "orders-0 (no old replica is in sync)");
   EXPECT_HAS(model.run(cancel), "orders-0 (no old replica is in sync)");
 }
 
