@@ -50,7 +50,7 @@ def agreed_problems(node, http_port, *kinds):
             return False
         told = json.loads(told.stdout)
         lines = [("PROBLEM" if each["severe"] else "WARNING", each["text"]) for each in shown["problems"]]
-        return ([each["kind"] for each in shown["problems"]] == list(kinds) and shown["problems"] == told["all_problems"]
+        return ([each["kind"] for each in shown["problems"]] == list(kinds) and shown["problems"] == told["problems"] == told["all_problems"]
                 and lines == re.findall(r"^(PROBLEM|WARNING): +(.*)$", text, re.M)
                 and all(shown[key] == told[key] for key in ("min_isr", "role", "stale"))
                 and [each["state_text"] for each in shown["brokers"]] == [each["state_text"] for each in told["brokers"]])

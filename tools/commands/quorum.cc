@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdio>
 
+#include "engine/base/counted.h"
 #include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/history/explain/explain.h"
@@ -15,7 +16,9 @@
 #include "tools/commands/quorum/history.h"
 #include "tools/commands/quorum/print.h"
 #include "tools/commands/steps.h"
+#include "tools/commands/wait_flag.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/base/wait.h"
 #include "tools/lib/client/find_leader.h"
 #include "tools/lib/client/lost_metadata.h"
 #include "tools/lib/client/node_role.h"
@@ -37,10 +40,12 @@ Examples:
     hayward quorum status --controller 10.0.0.1:9093,10.0.0.2:9093
   Restart a node only if the quorum can work without it:
     hayward quorum may-stop 3002 --controller 10.0.0.1:9093 && systemctl restart hayward
+  Afterwards, wait for up to five minutes until it is up to date again:
+    hayward quorum status --wait 5m --controller 10.0.0.1:9093
   Stop a broker only if all its partitions keep min.insync.replicas:
     hayward quorum may-stop 1 --controller 10.0.0.1:9093 && systemctl stop kafka
   Make a new controller a voter. First format it with --no-initial-controllers and start it, then run on its machine:
-    hayward quorum add --config server.properties --controller 10.0.0.1:9093
+    hayward quorum add --wait 5m --config server.properties --controller 10.0.0.1:9093
   Remove a voter, then stop it:
     hayward quorum remove 3001 --controller 10.0.0.1:9093
   Let another voter lead, without a restart:
@@ -76,19 +81,38 @@ bool report_lost_metadata(const std::vector<std::string>& lines) {
   return !lines.empty();
 }
 
-int quorum_status(const QuorumOptions& options) {
-  auto leader = find_leader(options.change.search);
-  if (!leader) report_lost_metadata(find_lost_metadata(options.change.search, nullptr));
-  if (!leader) return report_error(exit_unavailable, leader.error().line);
-  if (options.change.search.probe) probe(leader->view, options.change.search.security, true);
-  const auto history = read_history(leader->client, leader->view, options.history);
+// `alarms` are the signs of lost metadata. Returns an empty text if the quorum is healthy.
+std::string why_not_healthy(const std::expected<Leader, ClientError>& leader, const std::vector<std::string>& alarms) {
+  if (!leader) return leader.error().line;
+  if (!alarms.empty()) return alarms.front();
+  const QuorumView& view = leader->view;
+  if (view.high_watermark < 0) return "the leader has not committed anything yet";
+  return view.healthy() ? ""
+                        : fmt::format("{} of {} up to date", view.up_to_date(), counted(view.voters.size(), "voter"));
+}
+
+int show_quorum(const QuorumOptions& options, Leader& leader, const std::vector<std::string>& alarms) {
+  const auto history = read_history(leader.client, leader.view, options.history);
   if (!history) report_error(0, "cannot read when the leader changed: " + history.error());
   const auto changes = history.value_or(std::vector<LeaderChange>{});
-  const auto alarms = find_lost_metadata(options.change.search, &*leader);
-  print(options.json ? status_json(leader->view, changes, alarms)
-                     : status_text(leader->view, changes, options.change.search));
+  print(options.json ? status_json(leader.view, changes, alarms)
+                     : status_text(leader.view, changes, options.change.search));
   if (report_lost_metadata(alarms)) return exit_failed;
-  return leader->view.healthy() ? exit_ok : exit_failed;
+  return leader.view.healthy() ? exit_ok : exit_failed;
+}
+
+int quorum_status(const QuorumOptions& options) {
+  const LeaderSearchOptions& search = options.change.search;
+  for (Wait wait(options.change.wait);;) {
+    auto leader = find_leader(search);
+    if (leader && search.probe) probe(leader->view, search.security, true);
+    const auto alarms = find_lost_metadata(search, leader ? &*leader : nullptr);
+    const std::string reason = why_not_healthy(leader, alarms);
+    if (!reason.empty() && wait.again(reason)) continue;
+    if (leader) return show_quorum(options, *leader, alarms);
+    report_lost_metadata(alarms);
+    return report_error(exit_unavailable, reason);
+  }
 }
 
 int replication(const QuorumOptions& options) {
@@ -289,6 +313,7 @@ void add_quorum(CLI::App& app, Command& chosen) {
   status_sub->add_flag("--programs")
       ->description("has no effect, because the build of each Hayward controller is always shown");
   status_sub->add_flag("--json", options->json, "print one JSON object instead of text");
+  add_wait_flag(*status_sub, options->change.wait, "the quorum is healthy");
   auto* replication_sub = add_sub(*quorum, chosen, "replication",
                                   "show log end, lag and last fetch of every voter and observer", options, replication);
   replication_sub->add_flag("--json", options->json, "print one JSON object instead of text");
@@ -320,6 +345,7 @@ void add_quorum(CLI::App& app, Command& chosen) {
   add_command->add_option("--endpoint", options->endpoint,
                           "without --config: its controller listeners, NAME://host:port,...");
   add_change_options(add_command, options);
+  add_wait_flag(*add_command, options->change.wait, "the new controller has caught up")->excludes("--force");
   auto* remove_command = add_sub(*quorum, chosen, "remove", "remove a voter (needs kraft.version 1)", options, remove);
   remove_command->add_option("node", options->node, "id of the node")->required()->check(CLI::Range(0, INT32_MAX));
   remove_command->add_option("--directory-id", options->directory, "only needed if two voters have this id");

@@ -52,15 +52,13 @@ def test_the_demo_compares_both_controllers_and_its_cluster_serves_the_tutorial(
         wait_until("the partition is online", lambda: "clicks-1: leader 2" in run(STEPS["explain"], None).partition("History")[0], 60, 0.5)
         assert "by a recent unclean election" in run("hayward status")
 
-        run(STEPS["to-java"].removesuffix("hayward quorum status\n"))
+        assert re.search(r"3003.*Java", run(STEPS["to-java"]))
         assert re.search(r"3003 +Java controller +\d", run("demo list"))
         assert urllib.request.urlopen(page).status == 200, "the tutorial does not stop the node whose page it has opened"
-        wait_until("the quorum shows Java", lambda: re.search(r"3003.*Java", run("hayward quorum status", None)), 60, 0.5)
         wait_until("the node can switch", lambda: "passed" in run(STEPS["check"] + "echo passed", None), 60, 0.5)
-        run(STEPS["to-hayward"].removesuffix("hayward quorum status\n"))
-        wait_until("the quorum shows Hayward", lambda: re.search(r"3003.*Hayward", run("hayward quorum status", None)), 60, 0.5)
+        assert re.search(r"3003.*Hayward", run(STEPS["to-hayward"]))
 
-        wait_until("the tutorial ends healthy", lambda: run(STEPS["verify"]).startswith("healthy: "), 120, 1)
+        assert re.search(r"^healthy: ", run(STEPS["verify"]), re.M)
         assert "kill NODE" in run("demo help")
         assert "is running" in run("demo start 1", 2) and "expected one of the nodes" in run("demo kill 7", 2)
         assert len([line for line in demo.processes() if "server.properties" in line]) == 6

@@ -45,7 +45,7 @@ def test_two_of_three_brokers_fail(cluster):
     assert page(http)["problems"][0]["severe"]
     told = run_until(0, "min ISR:   2 of 4 partitions below it", "status", "--fail-if-offline", "--controller", node.bootstrap).stdout
     assert "`hayward explain orders" in told and "topics: orders\n" in told
-    assert json.loads(run_until(0, "all_problems", "status", "--json", "--controller", node.bootstrap).stdout)["problems"] == []
+    run_until(1, "unhealthy: producers with acks=all cannot write", "status", "--fail-if-unhealthy", "--controller", node.bootstrap)
     assert scrape.get(http, "/readyz")[0] == scrape.get(http, "/livez")[0] == 200
     assert [scrape.metrics(http)[f"hayward_{level}_min_isr_partitions"] for level in ("below", "at", "assumed")] == [2, 0, 0]
     for subject in (["orders"], ["--broker", 2]):

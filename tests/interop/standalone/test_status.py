@@ -1,20 +1,22 @@
-"""`hayward status`: its words, --fail-if-offline and --watch."""
+"""`hayward status`: its words, its checks, --wait and --watch."""
 import contextlib
 import fcntl
 import json
 import os
 import pty
+import re
 import signal
 import struct
 import subprocess
 import termios
+import time
 
 import pytest
 
 from tests.harness import wire
 from tests.harness.commands import assert_plain_words, create_topic, run, run_until, unregister_broker
 from tests.harness.model_brokers import ModelBrokers, registration
-from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until
+from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT, free_port, wait_until
 from tests.harness.quorum import Quorum
 from tests.harness.registered_hosts import NO_PROBES
 from tests.harness.reports import PATIENT
@@ -54,6 +56,10 @@ def test_offline_partitions_are_an_exit_code_only_if_the_active_controller_tells
     run_until(1, "1 partition is offline; `hayward explain orders-", *check)
     told = json.loads(run_until(1, "offline", *check, "--json").stdout)
     assert (told["metadata"]["version"], told["metadata"]["offline"], told["implementation"]) == (33, 1, "hayward")
+    assert [problem["kind"] for problem in told["problems"] if problem["severe"]] == ["offline"]
+    for flags in (["--fail-if-unhealthy"], ["--wait", "0s"], ["--fail-if-unhealthy", "--wait", "1s"]):
+        assert run_until(1, "unhealthy: 1 partition without a leader", "status", *flags,
+                         "--controller", standby.bootstrap).stdout.startswith("unhealthy")
     run_until(0, "offline:   1 of 1 partition;", "status", "--controller", standby.bootstrap)
 
     for node in quorum.nodes.values():
@@ -63,6 +69,7 @@ def test_offline_partitions_are_an_exit_code_only_if_the_active_controller_tells
     standby.start()
     run_until(0, "metadata:  not known yet", "status", "--controller", standby.bootstrap)
     run_until(4, "the number of offline partitions is unknown: expected a leader", *check, "--timeout-ms", 500)
+    run_until(4, "the health of the cluster is unknown", "status", "--fail-if-unhealthy", "--controller", standby.bootstrap, "--timeout-ms", 500)
     run_until(0, "no damage found", "inspect", standby.data)
 
 
@@ -95,7 +102,8 @@ def test_the_verdict_says_healthy_only_about_what_the_node_sees(cluster):
     standbys = [node for node in quorum.nodes.values() if node is not leader]
     begins_with("healthy: 3 voters up to date", standbys[0])
     standbys[1].pause()
-    begins_with(f"needs attention: ask the leader, node {leader.node_id}", standbys[0])
+    begins_with(
+        f"needs attention: 1 warning, see below\nWARNING:   node {leader.node_id}, the leader, reports: voter {standbys[1].node_id}", standbys[0])
     standbys[0].pause()
 
     def is_unhealthy():
@@ -105,6 +113,63 @@ def test_the_verdict_says_healthy_only_about_what_the_node_sees(cluster):
         return told["verdict"] == "unhealthy"
     wait_until("the leader notices that it is cut off", is_unhealthy, 60, 0.2)
     begins_with("unhealthy: 1 problem", leader)
+
+
+@contextlib.contextmanager
+def waiting_at_terminal(*arguments):
+    """Yields when the command has said why it waits. It must then succeed."""
+    screen, terminal = pty.openpty()
+    with open(screen) as shown, subprocess.Popen([HAYWARD, *map(str, arguments), "--wait", "2m"], stdout=subprocess.PIPE, stderr=terminal) as command:
+        os.close(terminal)
+        try:
+            yield next(line for line in shown if "waiting: " in line)
+            assert command.wait(150) == 0
+        finally:
+            command.kill()
+
+
+def test_a_wait_ends_with_the_goal_or_at_its_limit(cluster):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, dynamic=True, settings=PATIENT)
+    where = ("--controller", quorum.bootstrap)
+    assert run("status", "--wait", "1m", *where).stdout.startswith("healthy: ")
+    leader = quorum.leader()
+    dead = next(node for node in quorum.nodes.values() if node is not leader)
+    dead.kill()
+    run_until(0, f"WARNING:   voter {dead.node_id} does not fetch", "status", "--fail-if-unhealthy", *where)
+    new = quorum.prepare("hayward")
+    quorum.format(new, "--no-initial-controllers")
+    commands = (["status"], ["quorum", "status"], ["quorum", "add", "--config", new.config])
+    for command in commands:
+        begun = time.monotonic()
+        done = run(*command, "--wait", "1s", "--json", *where)
+        assert done.returncode == 1 and time.monotonic() - begun >= 1 and "waiting" not in done.stderr, done
+        assert len(done.stdout.splitlines()) == ("add" not in command), "only the last answer is printed"
+    with waiting_at_terminal(*commands[0], *where) as first, waiting_at_terminal(*commands[1], *where) as second:
+        assert f"voter {dead.node_id} does not fetch" in first and "2 of 3 voters up to date" in second
+        dead.start()
+    with waiting_at_terminal(*commands[2], *where) as reason:
+        assert f"{new.node_id} does not fetch" in reason
+        new.start()
+    assert "4 of 4 up to date" in run("quorum", "status", "--wait", "1m", *where).stdout
+
+
+@pytest.mark.parametrize("limit", ["", "60", "s", "-1s", "1.5m", "5 minutes", "99999999999999999999h"])
+def test_the_limit_of_a_wait_needs_a_whole_number_and_a_unit(limit):
+    done = subprocess.run([HAYWARD, "status", "--wait", limit, "--controller",
+                          f"127.0.0.1:{free_port()}"], capture_output=True, text=True, timeout=60)
+    assert done.returncode == 2 and "--wait" in done.stderr, done
+
+
+def test_no_page_waits_in_a_loop_of_the_shell():
+    loop = re.compile(r"^\s*(until|while) .*\bhayward .*; *do\b", re.M)
+    assert [page for page in (ROOT / "README.md", *(ROOT / "docs").rglob("*.md")) if loop.search(page.read_text())] == []
+
+
+def test_a_cluster_id_that_is_given_must_be_that_of_the_controller(cluster):
+    where = ("--controller", cluster.hayward().bootstrap)
+    for flags in ([], ["--fail-if-offline"], ["--fail-if-unhealthy"]):
+        run_until(0, f"of cluster {CLUSTER_ID}", "status", "--cluster-id", CLUSTER_ID, *flags, *where)
+        run_until(4, f"expected the cluster another, found {CLUSTER_ID}", "status", "--cluster-id", "another", *flags, *where)
 
 
 def test_crash_detection_reads_as_good_news_and_brokers_share_a_line(cluster):
@@ -145,8 +210,8 @@ def test_a_watch_goes_on_while_the_controller_restarts(cluster):
 @pytest.mark.parametrize("handler, exit_code", [(signal.SIG_DFL, -signal.SIGPIPE), (signal.SIG_IGN, 0)], ids=["default", "ignored"])
 def test_a_closed_pipe_ends_a_watch(handler, exit_code):
     with watching(f"127.0.0.1:{free_port()}", preexec_fn=lambda: signal.signal(signal.SIGPIPE, handler)) as watch:
-        time, problem, gap = (watch.stdout.readline() for _ in range(3))
-        assert time[0].isdigit() and time.endswith(" UTC\n") and problem.startswith("PROBLEM:") and gap == "\n"
+        when, problem, gap = (watch.stdout.readline() for _ in range(3))
+        assert when[0].isdigit() and when.endswith(" UTC\n") and problem.startswith("PROBLEM:") and gap == "\n"
         watch.allow(exit_code)
         watch.stdout.close()
         assert (watch.wait(60), watch.stderr.read()) == (exit_code, "")

@@ -42,6 +42,7 @@ def wait_for_alarm(text, controllers):
         done = hayward("quorum", "status", "--bootstrap-controller", controllers, "--timeout-ms", 3000, "--json")
         if done.stdout:  # without a leader, there is no JSON
             assert (text in done.stderr) == any(text in alarm for alarm in json.loads(done.stdout)["alarms"]), done
+            assert json.loads(done.stdout)["healthy"] == (done.returncode == 0), done
         return done.returncode != 0 and text in done.stderr
     wait_until(f"quorum status says {text!r}", fails, 120, 0.3)
 

@@ -11,6 +11,7 @@
 #include "schemas/messages/add_raft_voter_response.h"
 #include "schemas/messages/remove_raft_voter_request.h"
 #include "schemas/messages/remove_raft_voter_response.h"
+#include "tools/lib/base/wait.h"
 #include "tools/server/process/exit_code.h"
 
 namespace hayward::tools {
@@ -107,10 +108,23 @@ std::string objection_to_adding(const QuorumView& view, const core::Voter& voter
   return {};
 }
 
+// Returns when the leader can add `voter`, when waiting cannot help, or when the time is up.
+std::expected<Leader, ClientError> wait_for_observer(const ChangeOptions& options, const core::Voter& voter) {
+  for (Wait wait(options.wait);;) {
+    auto leader = find_leader(options.search);
+    if (leader) {
+      const ReplicaView* known = leader->view.find(voter.id);
+      if (are_configured(leader->view) || (known != nullptr && known->voter)) return leader;
+    }
+    const std::string reason = leader ? objection_to_adding(leader->view, voter) : leader.error().line;
+    if (reason.empty() || !wait.again(reason)) return leader;
+  }
+}
+
 }  // namespace
 
 std::expected<QuorumView, Refusal> add_voter(const ChangeOptions& options, const core::Voter& voter) {
-  auto leader = find_leader(options.search);
+  auto leader = wait_for_observer(options, voter);
   if (!leader) return unavailable(leader.error().line);
   announce_cluster(options.search, leader->view.cluster_id, leader->address);
   const auto is_added = [&voter](const QuorumView& view) {

@@ -3,6 +3,7 @@
 // Owner: `hayward quorum`. Runs on the main thread.
 #pragma once
 
+#include <chrono>
 #include <expected>
 #include <optional>
 #include <string>
@@ -15,8 +16,9 @@ namespace hayward::tools {
 
 struct ChangeOptions {
   LeaderSearchOptions search;
-  bool dry_run = false;  // run the checks, but change nothing
-  bool force = false;    // ask the leader even if a check fails; the leader can still refuse
+  bool dry_run = false;          // run the checks, but change nothing
+  bool force = false;            // ask the leader even if a check fails; the leader can still refuse
+  std::chrono::seconds wait{0};  // how long a failed check is repeated
 };
 
 // Reads a controller's id, directory id and endpoints from its server.properties and meta.properties. The error says

@@ -180,7 +180,7 @@ std::string status_json(const QuorumView& view, const std::vector<LeaderChange>&
   json.begin_object();
   add_head(json, view);
   json.key("healthy")
-      .value(view.healthy())
+      .value(view.healthy() && alarms.empty())
       .key("majority")
       .value(view.majority())
       .key("up_to_date")

@@ -48,12 +48,12 @@ std::vector<ReplicaView> voters_of(const Report& answer) {
 // A leader that is cut off notices this only after some seconds. Followers fetch twice per second.
 bool hears_majority(const Values& values) {
   constexpr std::int64_t recently_ms = 1500;
-  return 2 * std::ranges::count_if(values.voters,
-                                   [&](const auto& voter) { return voter.last_fetch_age_ms < recently_ms; }) >
-         std::ssize(values.voters);
+  const auto is_heard = [&](const auto& voter) {
+    return voter.id == values.leader_id || if_known(voter.last_fetch_age_ms).value_or(recently_ms) < recently_ms;
+  };
+  return 2 * std::ranges::count_if(values.voters, is_heard) > std::ssize(values.voters);
 }
 
-// Why this answer could hide a problem; empty if it could not.
 std::string blind_spot(const Report& answer, const core::Report& report) {
   const Values& values = answer.values;
   if (is_stale(report)) return "this node has no leader that confirms its figures";
@@ -70,19 +70,28 @@ std::string blind_spot(const Report& answer, const core::Report& report) {
   return {};
 }
 
+// Only the active controller sees the voters and detects crashes, and its settings can differ from the standby's.
+void add_view_of_leader(const Report& leader, Model& model) {
+  const Model leaders = model_of(leader);
+  for (const Problem& problem : leaders.problems) {
+    const auto is_same = [&](const Problem& own) {
+      return own.kind == problem.kind && (own.kind != "quorum" || own.text == problem.text);
+    };
+    if (std::ranges::any_of(model.problems, is_same)) continue;
+    model.problems.push_back(
+        {problem.severe, problem.kind,
+         fmt::format("node {}, the leader, reports: {}", leader.values.node_id.value, problem.text)});
+  }
+  std::ranges::stable_partition(model.problems, &Problem::severe);
+  model.blind_spot = leaders.blind_spot;
+  model.report.crash_detection = leaders.report.crash_detection;
+}
+
 std::pair<std::string_view, std::string> verdict_of(const Report& answer, const Model& model) {
   if (const auto severe = std::ranges::count(model.problems, true, &Problem::severe); severe > 0)
     return {"unhealthy", counted(severe, "problem") + ", see below"};
   if (!model.problems.empty()) return {"needs attention", counted(model.problems.size(), "warning") + ", see below"};
-  if (answer.ignores_marks_or_rules())
-    return {"needs attention", "Java's controller obeys no marks and no rules for topics"};
-  if (answer.of_leader != nullptr && !is_stale(model.report)) {
-    const Model leaders = model_of(*answer.of_leader);
-    if (leaders.problems.empty()) return {leaders.verdict, leaders.reason};
-    return {leaders.verdict, fmt::format("ask the leader, node {}, which sees more", answer.values.leader_id.value)};
-  }
-  if (const std::string unseen = blind_spot(answer, model.report); !unseen.empty())
-    return {"not sure", "no problem is visible, but " + unseen};
+  if (!model.blind_spot.empty()) return {"not sure", "no problem is visible, but " + model.blind_spot};
   const Values& values = answer.values;
   return {"healthy",
           fmt::format("{} up to date, {} active, {} online and in sync", counted(values.voters.size(), "voter"),
@@ -109,7 +118,8 @@ Model model_of(const Report& answer) {
     row.shutting_down = broker.in_controlled_shutdown;
     row.lease_age_ms = if_known(broker.lease_age_ms);
   }
-  report.crash_detection = values.crash_detection;
+  if (answer.java_leads) report.crash_detection = "off";
+  else if (values.is_active) report.crash_detection = values.crash_detection;
   for (const auto& unwatched : values.unwatched_brokers) {
     const auto row = std::ranges::lower_bound(report.brokers, unwatched.id, {}, &core::Report::Broker::id);
     if (row == report.brokers.end() || row->id != unwatched.id) continue;
@@ -121,6 +131,10 @@ Model model_of(const Report& answer) {
   for (const auto& rule : values.topic_rules) report.topic_rules.emplace_back().problem = rule.problem;
   const std::vector<std::string> of_quorum(values.problems.begin(), values.problems.end());
   model.problems = find_problems(report, of_quorum, voters_of(answer));
+  if (answer.java_leads && (!values.marked_brokers.empty() || !values.topic_rules.empty()))
+    model.problems.push_back({false, "rules", "marks and rules have no effect while Java's controller leads"});
+  model.blind_spot = blind_spot(answer, report);
+  if (answer.of_leader != nullptr && !is_stale(report)) add_view_of_leader(*answer.of_leader, model);
   std::tie(model.verdict, model.reason) = verdict_of(answer, model);
   return model;
 }

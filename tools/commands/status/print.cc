@@ -164,11 +164,12 @@ std::string broker_lines(const Values& s, const Model& model) {
   return terminal::table(std::move(rows), "><><<>", value_column) + cordons;
 }
 
-std::string crash_lines(const core::Report& report) {
+std::string crash_lines(const core::Report& report, bool java_leads) {
   if (report.crash_detection.empty()) return "";
   const std::string& mode = report.crash_detection;
   const std::string state = mode == "refused" ? "on" : mode == "off" ? "off" : "in mode " + mode;
-  std::string text = terminal::format("crashes:   fast detection is {}\n", state);
+  std::string text = terminal::format("crashes:   fast detection is {}{}\n", state,
+                                      java_leads ? " while Java's controller leads" : "");
   struct Unwatched {
     std::vector<NodeId> ids;
     std::vector<std::string> addresses;
@@ -200,7 +201,7 @@ std::string metadata_lines(const Report& report, const Model& model, const Contr
                                  counted(s.topic_count, "topic"), counted(s.partition_count, "partition"), stale);
   text += offline_lines(report, access) + min_isr_lines(s, model.report, access) + moves_and_rules_text(report) +
           fmt::format("brokers:   {}{}\n", s.brokers.size(), stale);
-  return text + broker_lines(s, model) + crash_lines(model.report);
+  return text + broker_lines(s, model) + crash_lines(model.report, report.java_leads);
 }
 
 void add_brokers(Json& json, const Values& s, const Model& model) {
@@ -285,10 +286,9 @@ void add_keys(Json& json, const Report& report) {
   for (const auto& [feature, level] : report.features) json.key(feature).value(level);
   json.end_object();
   add_metadata(json, report);
-  json.key("problems").array(s.problems);
   const Model model = model_of(report);
   json.key("verdict").value(model.verdict);
-  add_problems(json, "all_problems", model.problems);
+  for (const char* key : {"problems", "all_problems"}) add_problems(json, key, model.problems);
   json.key("role").value(role_text(model.report)).key("stale").value(is_stale(model.report));
   add_min_isr(json, model.report);
   add_brokers(json, s, model);

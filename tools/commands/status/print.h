@@ -19,6 +19,7 @@ struct Model {
   std::vector<Problem> problems;
   std::string_view verdict;  // "healthy", "needs attention", "unhealthy" or "not sure"
   std::string reason;        // for the verdict
+  std::string blind_spot;    // why the answer could hide a problem; empty if it could not
 };
 
 // Turns a controller's answer back into the report of the status page (model.cc).
@@ -41,6 +42,6 @@ void add_moves_and_rules_keys(Json& json, const Report& report);
 
 // Shows the status again and again (watch.cc).
 // An error of a controller is shown in place of the status. Returns an ExitCode when the output cannot be written.
-int watch(const LeaderSearchOptions& options, int interval_ms, bool json);
+int watch(const LeaderSearchOptions& options, const std::string& cluster_id, int interval_ms, bool json);
 
 }  // namespace hayward::tools::status

@@ -93,11 +93,9 @@ std::vector<std::string> old_tool_lines(const Values& s) {
 
 std::string moves_and_rules_text(const Report& report) {
   const Values& s = report.values;
-  std::string text = section("moving:", move_lines(s)) + section("marks:", mark_lines(s)) +
-                     section("throttles:", throttle_lines(s)) + section("rules:", rule_lines(report));
-  if (report.ignores_marks_or_rules())
-    text += "WARNING:   marks and rules have no effect while Java's controller leads\n";
-  return text + section("note:", old_tool_lines(s));
+  return section("moving:", move_lines(s)) + section("marks:", mark_lines(s)) +
+         section("throttles:", throttle_lines(s)) + section("rules:", rule_lines(report)) +
+         section("note:", old_tool_lines(s));
 }
 
 void add_moves_and_rules_keys(Json& json, const Report& report) {

@@ -188,23 +188,33 @@ std::expected<Report, std::string> StatusReader::choose() {
   return std::move(*chosen);
 }
 
-void StatusReader::complete(Report& report) {
-  if (report.is_java()) return java_.complete(report, options_);
+void StatusReader::ask_leader(Report& of_standby) const {
   constexpr int leader_ms = 500;  // the report is useful without its answer
-  const Values& values = report.values;
+  const Values& values = of_standby.values;
   const auto leader =
       std::ranges::find_if(values.voters, [&](const auto& voter) { return voter.id == values.leader_id; });
   if (leader == values.voters.end() || leader->id == values.node_id) return;
   const std::string address = address_of({"", std::string(leader->host), static_cast<std::uint16_t>(leader->port)});
   auto its = ask_controller(address, std::min(leader_ms, options_.timeout_ms), options_.security);
-  if (its && !its->is_java() && its->values.cluster_id == values.cluster_id)
-    report.of_leader = std::make_unique<Report>(std::move(*its));
+  if (!its) return;
+  if (its->is_java()) of_standby.java_leads = its->values.is_active;
+  else if (its->values.cluster_id == values.cluster_id)
+    of_standby.of_leader = std::make_unique<Report>(std::move(*its));
+}
+
+std::expected<Report, std::string> StatusReader::complete(Report report) {
+  if (report.is_java()) java_.complete(report, options_, cluster_id_);
+  else ask_leader(report);
+  const std::string_view found = report.values.cluster_id;
+  if (cluster_id_.empty() || found.empty() || found == cluster_id_) return report;
+  return std::unexpected(
+      options_.with_sources(fmt::format("{}: expected the cluster {}, found {}", report.address, cluster_id_, found)));
 }
 
 std::expected<Report, std::string> StatusReader::read() {
   auto report = choose();
-  if (report) complete(*report);
-  return report;
+  if (!report) return report;
+  return complete(std::move(*report));
 }
 
 std::expected<Report, std::string> StatusReader::read_active() {
@@ -218,11 +228,10 @@ std::expected<Report, std::string> StatusReader::read_active() {
   if (!report) return report;
   if (!report->values.is_active)
     return std::unexpected(report->address + ": expected the active controller, found a standby; try again");
-  complete(*report);
-  return report;
+  return complete(std::move(*report));
 }
 
-void JavaReader::complete(Report& report, const LeaderSearchOptions& options) {
+void JavaReader::complete(Report& report, const LeaderSearchOptions& options, const std::string& cluster_id) {
   HAYWARD_ASSERT(report.is_java(), "Hayward's own status is complete");
   set_unknown(report.values);
   if (const auto at = report.features.find(std::string(core::metadata_version_feature)); at != report.features.end())
@@ -233,7 +242,7 @@ void JavaReader::complete(Report& report, const LeaderSearchOptions& options) {
   for (const std::string& other : options.addresses()) {
     if (other != report.address) source.search.servers += "," + other;
   }
-  const auto leader = find_leader(source.search);
+  auto leader = find_leader(source.search);
   if (!leader) {
     report.values.is_active = false;
     report.values.problems.push_back(*report.arena, report.arena->copy(leader.error().line));
@@ -242,11 +251,13 @@ void JavaReader::complete(Report& report, const LeaderSearchOptions& options) {
   }
   add_quorum_view(report, leader->view);
   add_own_node(report, *leader);
-  if (!leader->told_cluster_id) {
-    report.why_no_metadata = "the leader did not tell the cluster id, which needs the right ALTER on the cluster";
+  const auto peer = leader->client.peer();
+  report.java_leads = peer && peer->implementation() == Implementation::java;
+  if (!leader->told_cluster_id && cluster_id.empty()) {
+    report.why_no_metadata = "the leader tells the cluster id only to users with the right ALTER. Add --cluster-id";
     return;
   }
-  source.cluster_id = leader->view.cluster_id;
+  source.cluster_id = leader->told_cluster_id ? leader->view.cluster_id : cluster_id;
   source.search.servers = leader->address;
   add_metadata(report, source);
 }
@@ -255,8 +266,9 @@ void JavaReader::add_metadata(Report& report, const recovery::BackupOptions& sou
   try {
     if (copy_ == nullptr) copy_ = std::make_unique<recovery::PrivateCopy>();
     add_image(report, recovery::Metadata(copy_->fetch(source)).image);
-  } catch (const std::runtime_error& error) {  // recovery::Stop, or an error of std::filesystem
-    copy_.reset();                             // the next leader may have another history
+    report.values.cluster_id = report.arena->copy(source.cluster_id);  // the leader has accepted it
+  } catch (const std::runtime_error& error) {                          // recovery::Stop, or an error of std::filesystem
+    copy_.reset();                                                     // the next leader may have another history
     report.why_no_metadata = std::string("cannot read the metadata log: ") + error.what();
   }
 }

@@ -5,6 +5,7 @@
 #include <expected>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "tools/commands/status/report.h"
@@ -17,8 +18,8 @@ namespace hayward::tools::status {
 // brokers or partitions, so they are read from a temporary copy of the metadata log, as in `hayward explain`.
 class JavaReader {
  public:
-  // What cannot be read stays unknown, and the report says why.
-  void complete(Report& report, const LeaderSearchOptions& options);
+  // What cannot be read stays unknown, and the report says why. `cluster_id` is used if the leader does not tell it.
+  void complete(Report& report, const LeaderSearchOptions& options, const std::string& cluster_id);
 
  private:
   void add_metadata(Report& report, const recovery::BackupOptions& source);
@@ -28,8 +29,10 @@ class JavaReader {
 
 class StatusReader {
  public:
-  // `options` must live as long as the reader.
-  explicit StatusReader(const LeaderSearchOptions& options) : options_(options), addresses_(options.addresses()) {}
+  // `options` must live as long as the reader. Unless `cluster_id` is empty, a controller that names another cluster
+  // is an error.
+  explicit StatusReader(const LeaderSearchOptions& options, std::string cluster_id = {})
+      : options_(options), cluster_id_(std::move(cluster_id)), addresses_(options.addresses()) {}
 
   // May be called again and again. The error names the problem of each address.
   std::expected<Report, std::string> read();
@@ -39,9 +42,11 @@ class StatusReader {
 
  private:
   std::expected<Report, std::string> choose();
-  void complete(Report& report);
+  std::expected<Report, std::string> complete(Report report);
+  void ask_leader(Report& of_standby) const;
 
   const LeaderSearchOptions& options_;
+  std::string cluster_id_;
   std::vector<std::string> addresses_;  // the one that was chosen last comes first
   JavaReader java_;
 };

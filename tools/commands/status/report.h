@@ -24,7 +24,8 @@ struct RuleCount {
 struct Report {
   std::string address;
   Implementation implementation = Implementation::hayward;
-  Values values;  // its texts and arrays are in `client` or in `arena`
+  bool java_leads = false;  // in a mixed quorum, this does not follow from `implementation`
+  Values values;            // its texts and arrays are in `client` or in `arena`
   std::map<std::string, std::int16_t> features;
   std::vector<key_store::CertificateInfo> certificates;
   std::map<std::string, RuleCount, std::less<>> rule_counts;  // by the name of the setting
@@ -34,9 +35,6 @@ struct Report {
   std::unique_ptr<Arena> arena = std::make_unique<Arena>();
 
   bool is_java() const { return implementation == Implementation::java; }
-  bool ignores_marks_or_rules() const {
-    return is_java() && (!values.marked_brokers.empty() || !values.topic_rules.empty());
-  }
 };
 
 }  // namespace hayward::tools::status

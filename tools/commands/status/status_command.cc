@@ -2,6 +2,7 @@
 // Owner: tools. Runs on the main thread.
 #include <fmt/format.h>
 
+#include <chrono>
 #include <cstdio>
 
 #include "engine/base/counted.h"
@@ -10,6 +11,9 @@
 #include "tools/commands/status/print.h"
 #include "tools/commands/status/reader.h"
 #include "tools/commands/status/rule_counts.h"
+#include "tools/commands/wait_flag.h"
+#include "tools/lib/base/disk.h"
+#include "tools/lib/base/wait.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
@@ -20,14 +24,17 @@ namespace {
 constexpr const char* status_footer =
     R"(Of several addresses, the active controller is shown, or else the first that answers.
 Java's controller tells less. Its brokers and topics are read from a temporary copy of the metadata log, which needs the
-rights ALTER and CLUSTER_ACTION on the cluster.
+right CLUSTER_ACTION on the cluster, and either ALTER or --cluster-id.
 Exit codes: 0 a controller has answered; 2 wrong arguments; 4 no controller answers, or it refuses.
-With --fail-if-offline: 0 no partition is offline; 1 a partition is offline; 4 their number is not known.)";
+With --fail-if-offline, --fail-if-unhealthy or --wait, the command asks the active controller: 0 the check has passed;
+1 it has failed; 4 there is no leader, or its answer could hide a problem.)";
 
 struct StatusOptions {
   AccessFlags access;
   LeaderSearchOptions search;
-  bool json = false, watch = false, fail_if_offline = false;
+  std::string cluster_id;
+  bool json = false, watch = false, fail_if_offline = false, fail_if_unhealthy = false, waits = false;
+  std::chrono::seconds wait{0};
   int interval_ms = 2000;
 };
 
@@ -42,28 +49,53 @@ void print_report(const status::Report& report, const StatusOptions& options) {
   std::fflush(stdout);
 }
 
-// A standby can be behind or cut off, so only the active controller can say that nothing is offline.
-int check_offline_partitions(const StatusOptions& options) {
-  const auto unknown = [](const std::string& why) {
-    return report_error(exit_unavailable, "the number of offline partitions is unknown: " + why);
-  };
-  const auto report = status::StatusReader(options.search).read_active();
-  if (!report) return unknown(report.error());
-  announce_cluster(options.search, std::string(report->values.cluster_id), report->address);
-  print_report(*report, options);
-  const std::int32_t offline = report->values.offline_count;
-  if (!report->why_no_metadata.empty()) return unknown(report->why_no_metadata);
-  if (offline == 0) return exit_ok;
-  return report_error(exit_failed, fmt::format("{} offline; {}", counted(offline, "partition is", "partitions are"),
-                                               status::offline_advice(*report, options.search)));
+struct StatusResult {
+  int exit_code = exit_ok;
+  std::string reason{};
+};
+
+StatusResult status_is_unknown(const StatusOptions& options, const std::string& why) {
+  const char* what = options.fail_if_offline ? "the number of offline partitions" : "the health of the cluster";
+  return {exit_unavailable, fmt::format("{} is unknown: {}", what, why)};
+}
+
+StatusResult judge_status(const std::expected<status::Report, std::string>& report, const StatusOptions& options) {
+  if (!report) return status_is_unknown(options, report.error());
+  if (!report->why_no_metadata.empty()) return status_is_unknown(options, report->why_no_metadata);
+  if (options.fail_if_offline) {
+    const std::int32_t offline = report->values.offline_count;
+    if (offline == 0) return {};
+    return {exit_failed, fmt::format("{} offline; {}", counted(offline, "partition is", "partitions are"),
+                                     status::offline_advice(*report, options.search))};
+  }
+  const status::Model model = status::model_of(*report);
+  if (!model.problems.empty() && (model.problems.front().severe || !options.fail_if_unhealthy))
+    return {exit_failed, fmt::format("{}: {}", model.verdict, model.problems.front().text)};
+  return model.blind_spot.empty() ? StatusResult{} : status_is_unknown(options, model.blind_spot);
+}
+
+// A standby can be behind or cut off, so only the active controller can say that all is well.
+int check_status(const StatusOptions& options) {
+  if (options.waits) recovery::hide_progress();  // each attempt would print it again
+  status::StatusReader reader(options.search, options.cluster_id);
+  for (Wait wait(options.wait);;) {
+    auto report = reader.read_active();
+    const StatusResult result = judge_status(report, options);
+    if (result.exit_code != exit_ok && wait.again(result.reason)) continue;
+    if (report) {
+      announce_cluster(options.search, std::string(report->values.cluster_id), report->address);
+      print_report(*report, options);
+    }
+    return result.exit_code == exit_ok ? exit_ok : report_error(result.exit_code, result.reason);
+  }
 }
 
 int run_status(StatusOptions& options) {
   if (const auto resolved = resolve_access(options.access, options.search); !resolved)
     return report_error(exit_usage, resolved.error());
-  if (options.watch) return status::watch(options.search, options.interval_ms, options.json);
-  if (options.fail_if_offline) return check_offline_partitions(options);
-  auto report = status::StatusReader(options.search).read();
+  if (options.watch) return status::watch(options.search, options.cluster_id, options.interval_ms, options.json);
+  if (options.fail_if_offline || options.fail_if_unhealthy || options.waits) return check_status(options);
+  auto report = status::StatusReader(options.search, options.cluster_id).read();
   if (!report) return report_error(exit_unavailable, report.error());
   status::count_rule_matches(*report, options.search, status::slices_of_one_status);
   print_report(*report, options);
@@ -79,6 +111,8 @@ void add_status(CLI::App& app, Command& chosen) {
   auto options = std::make_shared<StatusOptions>();
   options->search.timeout_ms = 5000;
   add_access_flags(*command, options->access);
+  command->add_option("-t,--cluster-id", options->cluster_id,
+                      "needed if Java's controller does not tell it to this user");
   command->add_option("--timeout-ms", options->search.timeout_ms, "how long to wait; several addresses share this time")
       ->capture_default_str();
   command->add_flag("--json", options->json, "print one JSON object instead of text; with --watch, one on each line");
@@ -87,11 +121,20 @@ void add_status(CLI::App& app, Command& chosen) {
       ->check(CLI::Range(100, 86400000))
       ->capture_default_str()
       ->needs(watch);
+  auto* offline =
+      command->add_flag("--fail-if-offline", options->fail_if_offline, "exit with 1 if a partition is offline")
+          ->excludes(watch);
   command
-      ->add_flag("--fail-if-offline", options->fail_if_offline,
-                 "ask the active controller, and exit with 1 if a partition is offline")
-      ->excludes(watch);
-  command->callback([&chosen, options] { chosen = [options] { return run_status(*options); }; });
+      ->add_flag("--fail-if-unhealthy", options->fail_if_unhealthy,
+                 "exit with 1 if the verdict is \"unhealthy\"; mere warnings pass")
+      ->excludes(watch, offline);
+  const auto* wait = add_wait_flag(*command, options->wait,
+                                   "the verdict is \"healthy\",\nor with a flag --fail-if-..., until that check passes")
+                         ->excludes(watch);
+  command->callback([&chosen, options, wait] {
+    options->waits = wait->count() > 0;
+    chosen = [options] { return run_status(*options); };
+  });
 }
 
 }  // namespace hayward::tools

@@ -74,9 +74,9 @@ std::string next_output(StatusReader& reader, const LeaderSearchOptions& access,
 
 }  // namespace
 
-int watch(const LeaderSearchOptions& options, int interval_ms, bool json) {
+int watch(const LeaderSearchOptions& options, const std::string& cluster_id, int interval_ms, bool json) {
   recovery::hide_progress();  // its lines would come between the updates
-  StatusReader reader(options);
+  StatusReader reader(options, cluster_id);
   while (std::fputs(next_output(reader, options, json).c_str(), stdout) >= 0 && std::fflush(stdout) == 0)
     std::this_thread::sleep_for(std::chrono::milliseconds(interval_ms));
   // A closed pipe usually ends the process by SIGPIPE. Where that signal is ignored, it is no error either.

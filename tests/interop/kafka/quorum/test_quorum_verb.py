@@ -39,8 +39,8 @@ def status(where, exit_code=0):
 
 
 def wait_until_healthy(where):
-    return wait_until(lambda: run("status", "--bootstrap-controller", where, exit_code=1), lambda: subprocess.run(
-        [str(HAYWARD), "quorum", "status", "--bootstrap-controller", where], capture_output=True).returncode == 0, 60, 0.2)
+    done = commands.run("quorum", "status", "--wait", "1m", "--bootstrap-controller", where)
+    assert done.returncode == 0, done
 
 
 def check_status_of_java(quorum, leader, standby, temporary):

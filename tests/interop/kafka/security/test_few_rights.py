@@ -95,6 +95,24 @@ def test_may_stop_without_the_right_to_alter(cluster, kind, may_fetch):
         wait_until("a broker that cannot be checked is an error", refused, 120)
 
 
+def test_status_under_a_java_leader_needs_no_right_to_alter_and_promises_no_fast_detection(cluster):
+    node = cluster.java(settings=OPEN_UNTIL_ACL)
+    register_broker((node.host, node.port))
+    standby = cluster.hayward(start=False, format=False, node_id=3001, settings={**OPEN_UNTIL_ACL, **node.quorum_properties})
+    subprocess.run([HAYWARD, "format", "-t", CLUSTER_ID, "-c", standby.config, "--no-initial-controllers"], check=True)
+    standby.start()
+    for each in (standby, node):
+        run_until(0, "crashes:   fast detection is off while Java's controller leads\n", "status", "--controller", each.bootstrap)
+        run_until(0, '"crash_detection":{"mode":"off"', "status", "--json", "--controller", each.bootstrap)
+    allow_only(node, CLUSTER, "kafka-cluster", "User:ANONYMOUS", DESCRIBE, CLUSTER_ACTION)
+    status = ("status", "--controller", node.bootstrap)
+    run_until(0, "Add --cluster-id", *status)
+    run_until(4, "Add --cluster-id", *status, "--fail-if-unhealthy")
+    assert f"of cluster {CLUSTER_ID}" in run_until(0, "brokers:   1", *status, "--cluster-id", CLUSTER_ID).stdout
+    wrong = run_until(4, "found a leader with another", *status, "--cluster-id", "anotherClusterAAAAAAAA", "--fail-if-unhealthy")
+    assert "of cluster unknown" in wrong.stdout
+
+
 def test_a_java_standby_that_may_not_name_the_leader_is_asked_only_once(cluster, jvm):
     node = cluster.hayward(settings=OPEN_UNTIL_ACL)
     register_broker((node.host, node.port))

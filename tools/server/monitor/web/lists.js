@@ -82,7 +82,7 @@ function brokersView() {
     const page = found.slice(skipped, skipped + pageSize);
     const nothing = status.brokers.length === 0 ? 'No broker has registered yet.' : id ? `Broker ${id} is not registered, or does not match.` :
       searched() ? 'No broker matches this search.' :
-      shown === 'unwatched' ? `${detectionText(status.crash_detection.mode)} The active controller lists here each broker that it cannot watch.` :
+      shown === 'unwatched' ? `${detectionText(status.crash_detection.mode, status.role)} The active controller lists here each broker that it cannot watch.` :
       'All brokers are active and in sync.';
     return {rows: table(columns, page) || empty(nothing), pager: numberedPager(skipped, page.length, found.length, 'broker', pageSize)};
   }

@@ -81,14 +81,16 @@ function describe(b) {
     `leads ${whole(b.leaders)} of ${count(b.replicas, 'replica')}`;
 }
 
-const detectionText = mode => `Fast crash detection is ${mode === 'refused' ? 'on' : mode === 'off' ? 'off' : `in mode ${mode}`}.`;
+// A standby does not know the mode of the leader, which may even be Java's controller.
+const detectionText = (mode, role) =>
+  `Fast crash detection is ${mode === 'refused' ? 'on' : mode === 'off' ? 'off' : `in mode ${mode}`}${role === 'standby' ? ' while this node leads' : ''}.`;
 
 let chosenBroker = null;
 function chooseTile(event) {
   chosenBroker = status.brokers[[...byId('tiles').children].indexOf(event.target)]?.id ?? chosenBroker;
   showBrokerTiles(status);
 }
-function showBrokerTiles({brokers, crash_detection: {mode, unwatched}}) {
+function showBrokerTiles({role, brokers, crash_detection: {mode, unwatched}}) {
   const of = state => brokers.filter(b => stateOf(b) === state).length;
   const ages = brokers.filter(b => !b.fenced && b.lease_age_ms !== null).map(b => b.lease_age_ms);
   put('broker-figures', [figure(of('active'), 'active', '', 'active'), figure(of('late'), 'heartbeat late', 'warn', 'late'),
@@ -107,7 +109,7 @@ function showBrokerTiles({brokers, crash_detection: {mode, unwatched}}) {
   const chosen = brokers.find(b => b.id === chosenBroker);
   put('broker', brokers.length === 0 ? 'No broker has registered yet.' :
     [chosen ? describe(chosen) : 'Each square is a broker', '. ', link('#/brokers', 'Show the table', 'more'),
-      html`<br>${detectionText(mode)} `,
+      html`<br>${detectionText(mode, role)} `,
       unwatched.length > 0 && link(address('brokers', {show: 'unwatched'}), `${count(unwatched.length, 'broker')} not watched`, 'warn')]);
 }
 

@@ -1,0 +1,41 @@
+// Wait: paces the attempts of a command with --wait, and ends them at the limit.
+#pragma once
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <thread>
+
+#include "tools/server/process/exit_code.h"
+#include "tools/server/process/report_error.h"
+
+namespace hayward::tools {
+
+class Wait {
+ public:
+  explicit Wait(std::chrono::seconds limit) : deadline_(Clock::now() + limit) {}
+
+  // Call this after a failed attempt. If there is time for another one, it pauses and returns true. Only a terminal
+  // gets the reason, because scripts may take any line on standard error for a failure.
+  bool again(const std::string& reason) {
+    const auto now = Clock::now();
+    if (now >= deadline_) return false;
+    if (reason != told_ && now >= next_line_ && ::isatty(STDERR_FILENO) == 1) {
+      report_error(exit_ok, "waiting: " + reason);
+      told_ = reason;
+      next_line_ = now + std::chrono::seconds(5);
+    }
+    std::this_thread::sleep_until(std::min(deadline_, now + std::chrono::milliseconds(500)));
+    return true;
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  Clock::time_point deadline_, next_line_;
+  std::string told_;
+};
+
+}  // namespace hayward::tools
