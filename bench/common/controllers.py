@@ -167,7 +167,8 @@ class Bench:
         return listening, time.monotonic() - begun
 
     def load_command(self, server, *args):
-        return [str(processes.HAYWARD), "load", "--controller", server.bootstrap, "--quiet", "--json", "-",
+        """The scenarios have other brokers too, and remove what they must. A clean-up would count in their measurements."""
+        return [str(processes.HAYWARD), "load", "--controller", server.bootstrap, "--quiet", "--json", "-", "--allow-real-brokers", "--keep-brokers",
                 "--threads", str(self.threads), *(["--command-config", str(server.client_file)] if server.client_file else []),
                 *map(str, args)]
 

@@ -6,20 +6,17 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
-#include <cmath>
 #include <csignal>
 #include <cstdio>
 #include <expected>
 #include <optional>
-#include <thread>
-#include <tuple>
 
 #include "engine/base/counted.h"
 #include "engine/base/text.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/load/clean_up.h"
 #include "tools/commands/load/comparison.h"
+#include "tools/commands/load/conflicts.h"
 #include "tools/commands/load/false_fences.h"
 #include "tools/commands/load/load_command.h"
 #include "tools/commands/load/report.h"
@@ -36,29 +33,10 @@
 namespace hayward::tools {
 namespace {
 
-// Why these options contradict each other; empty if they do not.
-std::string conflict(const LoadCommandOptions& options) {
-  const LoadOptions& load = options.run.load;
-  const auto has = [&](PhaseKind phase) { return std::ranges::find(load.phases, phase) != load.phases.end(); };
-  if (load.kill > load.brokers) return "--kill: expected at most the value of --brokers";
-  if (has(PhaseKind::kill) && load.kill == 0) return "--phases: the phase kill needs --kill N";
-  if (load.survivors_percent >= 0 && load.kill == 0) return "--survivors needs --kill N";
-  if (load.crash && !has(PhaseKind::kill)) return "--crash needs the phase kill in --phases";
-  if (options.run.threads > load.brokers) return "--threads: expected at most the value of --brokers";
-  if (load.sweep.empty()) return {};
-  if (!has(PhaseKind::unfence) || load.kill == load.brokers)
-    return "--sweep needs the phase unfence, and a living broker";
-  if (!(load.sweep.front() * load.duration_s >= 100)) return "--sweep: a p99 needs 100 heartbeats within --duration";
-  if (std::isnan(options.p99_limit_ms)) return "--latency-limit-ms: expected a number";
-  if (std::ranges::adjacent_find(load.sweep, std::greater_equal()) != load.sweep.end())
-    return "--sweep: expected each rate to be higher than the one before it";
-  return {};
-}
-
 bool write_file(const std::string& path, const std::string& text) {
   std::FILE* file = path == "-" ? stdout : std::fopen(path.c_str(), "w");
   if (file == nullptr) return false;
-  const bool written = std::fputs(text.c_str(), file) >= 0 && std::fputc('\n', file) >= 0;
+  const bool written = std::fputs(text.c_str(), file) >= 0;
   return (file == stdout ? std::fflush(file) : std::fclose(file)) == 0 && written;
 }
 
@@ -101,58 +79,33 @@ int report(const LoadOutcome& outcome, const LoadCommandOptions& options, const 
   const std::string json = report_json(outcome, address, options.run.load, options.run.threads);
   const std::string comparison =
       earlier.empty() ? "" : comparison_text(compare_reports(json, earlier, options.compare_name));
-  if (options.json != "-") std::fputs(report_text(outcome, comparison).c_str(), stdout);
-  if (!options.json.empty() && !write_file(options.json, json)) {
-    return report_error(exit_failed, "--json: cannot write " + options.json);
-  }
-  if (!options.page.empty() && !write_file(options.page, report_page(json, earlier, options.compare_name))) {
-    return report_error(exit_failed, "--report: cannot write " + options.page);
-  }
-  if (!outcome.problem.empty()) return report_error(exit_failed, address + ": " + outcome.problem);
-  for (const std::string& line : outcome.missed) report_error(exit_failed, line);
-  const bool failed = options.fail_if.empty() ? failures(outcome) > 0 : !outcome.missed.empty();
-  return failed ? exit_failed : exit_ok;
+  std::vector<std::string> faults =
+      outcome.problem.empty() ? outcome.missed : std::vector{address + ": " + outcome.problem};
+  if (!options.json.empty() && !write_file(options.json, json + '\n'))
+    faults.push_back("--json: cannot write " + options.json);
+  if (!options.page.empty() && !write_file(options.page, report_page(json, earlier, options.compare_name)))
+    faults.push_back("--report: cannot write " + options.page);
+  if (options.json != "-" && !write_file("-", report_text(outcome, comparison)))
+    faults.emplace_back("cannot write the report to standard output");
+  for (const std::string& line : faults) report_error(exit_failed, line);
+  return faults.empty() ? exit_ok : exit_failed;
 }
 
 using BrokerIds = std::vector<std::int32_t>;
 
 struct RegisteredBrokers {
   BrokerIds real;
-  BrokerIds models;  // of other runs
+  BrokerIds models;  // of other runs, if they have replicas
 };
 using FoundBrokers = std::expected<RegisteredBrokers, std::string>;
 
 RegisteredBrokers brokers_in(const status::Report& report) {
   RegisteredBrokers brokers;
   for (const auto& broker : report.values.brokers) {
-    (is_real_listener(broker.host, broker.port) ? brokers.real : brokers.models).push_back(broker.id.value);
+    if (is_real_listener(broker.host, broker.port)) brokers.real.push_back(broker.id.value);
+    else if (broker.replica_count > 0) brokers.models.push_back(broker.id.value);
   }
   return brokers;
-}
-
-// HAYWARD_CONTROLLER may have been set for another command, and name a production cluster. Model brokers would get
-// replicas of its new topics. Somebody who gives no argument at all may only be trying the command. Returns an
-// ExitCode.
-int protect_inherited_cluster(const LoadCommandOptions& options) {
-  const ValueSource source = options.search.servers_source;
-  if (source == ValueSource::given || (source == ValueSource::built_in && options.has_arguments)) return exit_ok;
-  const std::string place = source == ValueSource::variable   ? controller_variable
-                            : source == ValueSource::built_in ? "the default address"
-                                                              : options.search.command_config;
-  const std::string way_out = "add --controller " + as_shell_word(options.search.servers);
-  const auto report = status::StatusReader(options.search).read_active();
-  if (!report || !report->why_no_metadata.empty()) {
-    return report_error(exit_unavailable,
-                        fmt::format("cannot tell whether {} names a test cluster: {}. If it does, {}", place,
-                                    report ? report->why_no_metadata : report.error(), way_out));
-  }
-  const BrokerIds real = brokers_in(*report).real;
-  if (real.empty()) return exit_ok;
-  return report_error(
-      exit_usage,
-      fmt::format("expected a test cluster {} {}, found one with broker {}. Model brokers and their topics would "
-                  "stay in it. If you want that, {}",
-                  source == ValueSource::built_in ? "at" : "in", place, real.front(), way_out));
 }
 
 // Every running broker fetches the log, so the leader lists it as an observer.
@@ -169,8 +122,8 @@ bool may_have_running_brokers(const std::string& address, const LeaderSearchOpti
 
 FoundBrokers find_brokers(const LoadCommandOptions& options, const FoundController& found) {
   // Java lists its brokers only in its log. A copy of that takes time, and disturbs the controller before it is
-  // measured. So for a mere warning, the copy is made only if a broker may be running.
-  if (found.identity.implementation != "hayward" && !options.clean_up &&
+  // measured. So if real brokers are allowed and nothing will be removed, it is made only if a broker may be running.
+  if (found.identity.implementation != "hayward" && options.allow_real_brokers && options.keep_brokers &&
       !may_have_running_brokers(found.address, options.search))
     return {};
   LeaderSearchOptions search = options.search;
@@ -181,69 +134,53 @@ FoundBrokers find_brokers(const LoadCommandOptions& options, const FoundControll
   return brokers_in(*report);
 }
 
-std::optional<std::int32_t> first_shared_id(const LoadOptions& load, const BrokerIds& real) {
-  const auto id = std::ranges::find_if(real, [&](std::int32_t each) { return is_model_id(load, each); });
-  return id == real.end() ? std::nullopt : std::optional(*id);
+constexpr const char* harm_of_real_brokers =
+    "Real topics can get replicas on model brokers, which store nothing, and the topics of this test can get replicas "
+    "on real brokers";
+
+// Returns an ExitCode.
+int protect_real_brokers(const LoadCommandOptions& options, const FoundController& found, const FoundBrokers& brokers) {
+  if (!brokers) {
+    if (options.allow_real_brokers && options.keep_brokers) return exit_ok;
+    return report_error(exit_unavailable, fmt::format("cannot tell whether the cluster has real brokers: {}. If it has "
+                                                      "none, add --allow-real-brokers --keep-brokers",
+                                                      brokers.error()));
+  }
+  if (!brokers->real.empty() && !options.allow_real_brokers) {
+    return report_error(exit_usage, fmt::format("expected a test cluster at {}, found one with broker {}. {}. If you "
+                                                "want that, add --allow-real-brokers",
+                                                found.address, brokers->real.front(), harm_of_real_brokers));
+  }
+  // A model broker would replace the registration of a stopped broker with the same id.
+  const auto id = std::ranges::find_if(brokers->real, [&](auto each) { return is_model_id(options.run.load, each); });
+  if (id == brokers->real.end()) return exit_ok;
+  return report_error(exit_usage,
+                      fmt::format("expected unused ids, found the real broker {}; choose another --first-id", *id));
 }
 
-// A model broker would replace the registration of a stopped broker with the same id, and the clean-up would then
-// remove it. Returns an ExitCode.
-int protect_real_ids(const LoadOptions& load, const FoundBrokers& brokers) {
-  if (!brokers)
-    return report_error(exit_unavailable, "--clean-up: cannot tell which brokers are real: " + brokers.error());
-  const auto id = first_shared_id(load, brokers->real);
-  if (!id) return exit_ok;
-  return report_error(
-      exit_usage,
-      fmt::format("--clean-up: expected unused ids, found the real broker {}; choose another --first-id", *id));
-}
-
-std::string words_on_shared_id(const LoadOptions& load, const BrokerIds& real) {
-  const auto id = first_shared_id(load, real);
-  if (!id) return {};
-  return fmt::format(". If broker {} is stopped, a model broker replaces it, so choose another --first-id", *id);
-}
-
-// Prints the warnings, and returns them for the report. A person at a terminal gets time to stop the run.
-std::vector<std::string> warn_about_real_brokers(const LoadOptions& load, const FoundBrokers& brokers) {
+// Prints the warnings, and returns them for the report.
+std::vector<std::string> warn_about_real_brokers(const FoundBrokers& brokers) {
   if (brokers && brokers->real.empty()) return {};
   const std::string warning =
-      !brokers ? "cannot tell whether the cluster has real brokers: " + brokers.error()
-               : fmt::format(
-                     "the cluster has {} (id {}{}). Real topics can get replicas on model brokers, which store "
-                     "nothing, and the topics of this test can get replicas on real brokers{}",
-                     counted(brokers->real.size(), "real broker"), brokers->real.front(),
-                     brokers->real.size() > 1 ? " and others" : "", words_on_shared_id(load, brokers->real));
+      !brokers
+          ? "cannot tell whether the cluster has real brokers: " + brokers.error()
+          : fmt::format("the cluster has {} (id {}{}). {}", counted(brokers->real.size(), "real broker"),
+                        brokers->real.front(), brokers->real.size() > 1 ? " and others" : "", harm_of_real_brokers);
   std::fprintf(stderr, "hayward: warning: %s\n", printable(warning).c_str());
-  if (::isatty(STDERR_FILENO) == 1) {
-    std::fputs("The test starts in 5 s. Press Ctrl+C to leave the cluster as it is.\n", stderr);
-    std::this_thread::sleep_for(std::chrono::seconds(5));
-  }
   return {warning};
 }
 
 std::atomic<bool> load_interrupted = false;
 
-// The first signal only ends the phases, so that the clean-up can follow. The second one ends the process.
+// The first Ctrl+C only ends the phases, so that the clean-up can follow. The second one ends the process. A closed
+// terminal or pipe can send its signal several times, so it never ends the process. Under nohup, the run goes on.
 void catch_first_interruption() {
   struct sigaction action{};
   action.sa_handler = [](int) { load_interrupted = true; };
   action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
   for (const int number : {SIGINT, SIGTERM}) ::sigaction(number, &action, nullptr);
-}
-
-// SIGKILL leaves no time for last words, so the advice is printed now, and again if a signal ends the run.
-void advise_now_and_at_interruption(const std::string& advice) {
-  static std::string last_words;
-  last_words = "\n" + advice + "\n";
-  std::fprintf(stderr, "%s\n", advice.c_str());
-  const auto say_and_end = [](int number) {
-    std::ignore = ::write(STDERR_FILENO, last_words.data(), last_words.size());
-    std::signal(number, SIG_DFL);
-    std::raise(number);
-  };
-  for (const int number : {SIGINT, SIGTERM}) {
-    if (std::signal(number, say_and_end) == SIG_IGN) std::signal(number, SIG_IGN);
+  for (const int number : {SIGHUP, SIGPIPE}) {
+    if (std::signal(number, action.sa_handler) == SIG_IGN) std::signal(number, SIG_IGN);
   }
 }
 
@@ -290,13 +227,13 @@ int run_load_command(LoadCommandOptions options) {
   auto phases = parse_phases(options.phases);
   if (!phases) return report_error(exit_usage, "--phases: " + phases.error());
   load.phases = std::move(*phases);
+  if (const std::string wrong = conflict(options); !wrong.empty()) return report_error(exit_usage, wrong);
   std::vector<Threshold> thresholds;
   for (const std::string& text : options.fail_if) {
-    auto threshold = parse_threshold(text);
+    auto threshold = parse_threshold(text, reported_phases(load));
     if (!threshold) return report_error(exit_usage, "--fail-if " + threshold.error());
     thresholds.push_back(std::move(*threshold));
   }
-  if (const std::string wrong = conflict(options); !wrong.empty()) return report_error(exit_usage, wrong);
   if (!options.remove_topics.empty() && !is_topic_prefix_of_run(options.remove_topics))
     return report_error(exit_usage, "--remove-topics: expected the prefix of one run, such as load-0123abcd-, found " +
                                         options.remove_topics);
@@ -312,15 +249,15 @@ int run_load_command(LoadCommandOptions options) {
   }
   if (!options.compare_name.empty() && options.compare.empty())
     return report_error(exit_usage, "--compare-name needs --compare FILE");
+  if (const std::string fault = fault_in_outputs(options); !fault.empty()) return report_error(exit_usage, fault);
   const auto found = find_controller(options.search);
   if (!found) return report_error(exit_unavailable, found.error());
   announce_cluster(options.search, found->cluster_id, found->address);
   if (load.cluster_id.empty()) load.cluster_id = found->cluster_id;
   if (options.remove_brokers) return remove_leftovers(options.search, load, options.remove_topics);
-  if (const int code = protect_inherited_cluster(options); code != exit_ok) return code;
   const FoundBrokers brokers = find_brokers(options, *found);
-  if (const int code = options.clean_up ? protect_real_ids(load, brokers) : exit_ok; code != exit_ok) return code;
-  std::vector<std::string> cautions = warn_about_real_brokers(load, brokers);
+  if (const int code = protect_real_brokers(options, *found, brokers); code != exit_ok) return code;
+  std::vector<std::string> cautions = warn_about_real_brokers(brokers);
   for (const std::int32_t id : found->controller_ids) {
     if (!load.crash || !is_model_id(load, id)) continue;
     cautions.push_back(
@@ -332,11 +269,9 @@ int run_load_command(LoadCommandOptions options) {
   load.topic_prefix = topic_prefix_of_run(static_cast<std::uint32_t>(options.run.seed));
   const std::string advice = advice_on_removal(options.search, load);
   const bool may_be_real = !brokers || !brokers->real.empty();
-  if (may_be_real) advise_now_and_at_interruption(advice);
-  if (options.clean_up) {
-    catch_first_interruption();
-    load.interrupted = &load_interrupted;
-  }
+  if (may_be_real) std::fprintf(stderr, "%s\n", advice.c_str());  // SIGKILL would leave no time for it
+  catch_first_interruption();
+  load.interrupted = &load_interrupted;
   raise_descriptor_limit();
   load.fetch_version = found->fetch_version;
   load.controller_ids = found->controller_ids;
@@ -351,7 +286,7 @@ int run_load_command(LoadCommandOptions options) {
   progress.reset();
   if (!outcome) return report_error(exit_unavailable, outcome.error());
   outcome->cautions.insert(outcome->cautions.begin(), cautions.begin(), cautions.end());
-  if (options.clean_up) {
+  if (!options.keep_brokers) {
     spare_earlier_brokers(*outcome, brokers->models);
     clean_up_after(*outcome, options, *found);
     if (std::string warning = may_be_real ? find_stranded_topics(options.search, load) : ""; !warning.empty())
@@ -362,7 +297,6 @@ int run_load_command(LoadCommandOptions options) {
   if (!options.name.empty()) outcome->controller.name = options.name;
   outcome->missed = describe_missed_thresholds(thresholds, outcome->phases, outcome->false_fences);
   const int code = report(*outcome, options, found->address, earlier);
-  std::fflush(stdout);
   const bool needs_advice = outcome->removed ? !outcome->removed->problem.empty()
                                              : may_be_real || (!options.quiet && !outcome->footprint.brokers.empty());
   if (needs_advice) std::fprintf(stderr, "%s\n", advice.c_str());

@@ -174,8 +174,7 @@ def test_load_refuses_a_real_cluster_whose_address_is_from_a_file(cluster, own_n
     assert node.stop() == 0
     node.inside = own_network
     node.start()
-    run_until(2, f"expected a test cluster in {node.config}, found one with broker 1", *arguments_of("load"), "--command-config", node.config,
-              inside=own_network)
+    run_until(2, "found one with broker 1", *arguments_of("load"), "--command-config", node.config, inside=own_network)
 
 
 @pytest.mark.parametrize("arguments, text", [
@@ -200,15 +199,15 @@ def test_an_inherited_address_does_no_harm(cluster):
         run_until(0, "3000 (directory", "quorum", "add", flag, node.config, **inherited)
     run_until(2, "--command-config missing", "quorum", "status", "--co", "missing", **inherited)
 
-    run_until(2, "expected a test cluster in HAYWARD_CONTROLLER, found one with broker 1", *arguments_of("load"), **inherited)
+    run_until(2, f"expected a test cluster at {node.bootstrap}, found one with broker 1", *arguments_of("load"), **inherited)
     run_until(0, "brokers:   1\n", "status", **inherited)
-    assert "warning: the cluster has 1 real broker" in reach("load", "--controller", node.bootstrap, **inherited).stderr
+    assert "warning: the cluster has 1 real broker" in reach("load", "--allow-real-brokers", **inherited).stderr
 
 
 @pytest.mark.parametrize("end", ["passed", "failed", signal.SIGINT, signal.SIGKILL])
 def test_load_prints_a_command_that_removes_what_it_has_left(cluster, end):
     node, address, config = with_login(cluster, PATIENT)
-    small = ("--brokers", 3, "--topics", 4, "--rate", 10, "--phases", "register,unfence,create,steady")
+    small = ("--brokers", 3, "--topics", 4, "--rate", 10, "--phases", "register,unfence,create,steady", "--allow-real-brokers", "--keep-brokers")
     register_broker((node.host, node.port))
     is_signal = isinstance(end, signal.Signals)
     command = [HAYWARD, "load", "--controller", address, *small, "--duration", 600 * is_signal, "--fail-if", f"create.ok<{4 + (end == 'failed')}"]
@@ -220,7 +219,7 @@ def test_load_prints_a_command_that_removes_what_it_has_left(cluster, end):
             if is_signal:
                 load.send_signal(end)
         told = load.communicate(timeout=120)[0]
-    assert load.returncode == (-end if is_signal else end == "failed"), told
+    assert load.returncode == (-end if end == signal.SIGKILL else end != "passed"), told
     advice, = re.findall("`(hayward load .*)`", told.splitlines()[1 if end == signal.SIGKILL else -1])
     # The topics of another run have replicas on all brokers, and a real broker has taken one of the ids.
     assert run("load", "--controller", node.bootstrap, *small, "--duration", 0, "--first-id", 2000, "--replication-factor", 7).returncode == 0
@@ -242,7 +241,7 @@ def test_load_prints_a_command_that_removes_what_it_has_left(cluster, end):
 
 def test_the_clean_up_of_load_causes_no_warning(cluster):
     node = cluster.hayward(settings=PATIENT)
-    done = run("load", "--controller", node.bootstrap, "--phases", "register,unfence,create", "--topics", 3, "--clean-up")
+    done = run("load", "--controller", node.bootstrap, "--phases", "register,unfence,create", "--topics", 3)
     assert "Removed 20 model brokers and 3 topics" in done.stdout and "--remove-brokers" not in done.stderr, done
     assert node.stop() == 0 and warnings_in(node.log()) == []
 

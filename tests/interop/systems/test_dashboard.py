@@ -43,7 +43,8 @@ def test_each_panel_shows_the_chosen_cluster_and_no_other(cluster):
     metric, label = re.fullmatch(r"label_values\((\S+), (\w+)\)", DASHBOARD["templating"]["list"][1]["query"]).groups()
     assert prometheus.ask(f"label/{label}/values?match[]={metric}") == [f"test/{crashing.cluster_id}", f"test/{degraded.cluster_id}"]
 
-    crashed = commands.run("load", "--controller", crashing.bootstrap, "--phases", "register,unfence,kill", "--brokers", 3, "--kill", 1, "--crash")
+    crashed = commands.run("load", "--controller", crashing.bootstrap, "--phases", "register,unfence,kill", "--brokers", 3, "--kill", 1, "--crash",
+                           "--keep-brokers")
     assert crashed.returncode == 0, crashed
     counted = scrape.metrics(*crashing.http.values())["hayward_early_fences_total"]  # on a stalled machine, the lease can end first
     expect(crashing, EARLY_FENCES, lambda found: found == {0: counted})

@@ -188,7 +188,8 @@ def test_a_scrape_of_a_large_cluster_is_fast(cluster):
     # The long lease keeps the brokers unfenced after the load has ended.
     controller = cluster.hayward(settings={"hayward.http.listener": f"127.0.0.1:{http}", "broker.session.timeout.ms": 600000})
     subprocess.run([str(HAYWARD), "load", "--controller", controller.bootstrap, "--brokers", "300", "--phases", "register,unfence,create",
-                    "--topics", "2000", "--partitions", "100", "--replication-factor", "3", "--clients", "4", "--give-up", "120", "--quiet"],
+                    "--topics", "2000", "--partitions", "100", "--replication-factor", "3", "--clients", "4", "--give-up", "120", "--quiet",
+                    "--keep-brokers"],
                    check=True, capture_output=True, timeout=300)
     wait_until("all partitions are counted", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_globalpartitioncount"] == 200_000)
 

@@ -81,7 +81,7 @@ def busy(cluster, request):
     controller = cluster.hayward(settings={"hayward.http.listener": f"127.0.0.1:{http}"})
     load = subprocess.Popen([str(HAYWARD), "load", "--controller", controller.bootstrap, "--brokers", str(BROKERS), "--rate", "1000",
                              "--phases", "register,unfence,create,steady", "--topics", "20", "--duration", str(request.param),
-                             "--give-up", "120", "--quiet", "--json", "-"],
+                             "--give-up", "120", "--quiet", "--keep-brokers", "--json", "-"],
                             stdout=subprocess.PIPE, text=True)
     try:
         wait_until("the brokers are active", lambda: scrape.metrics(http)["kafka_controller_kafkacontroller_activebrokercount"] == BROKERS, 120, 0.2)

@@ -22,8 +22,6 @@ class Observer;
 // come, but after a failover it also probes this host. An unusual loopback address needs no name server, leads to no
 // other machine, and tells model brokers from real ones.
 inline constexpr std::string_view model_broker_host = "127.76.79.68";
-// A cluster can still have model brokers of release 0.2.0 or older.
-inline constexpr std::string_view former_model_broker_host = "hayward-load.invalid";
 
 struct LoadBroker {
   NodeId id;

@@ -28,7 +28,6 @@ Removed clean_up(const ControllerAccess& access, const std::string& cluster_id, 
 std::string topic_prefix_of_run(std::uint32_t random);
 bool is_topic_prefix_of_run(std::string_view text);
 
-bool is_model_id(const LoadOptions& load, std::int32_t id);
 // The port is 0 for a broker without a listener.
 bool is_real_listener(std::string_view host, int port);
 

@@ -10,6 +10,7 @@
 #include "schemas/records/partition_record.h"
 #include "schemas/records/register_broker_record.h"
 #include "schemas/records/remove_topic_record.h"
+#include "schemas/records/topic_record.h"
 #include "schemas/records/unfence_broker_record.h"
 #include "schemas/records/unregister_broker_record.h"
 
@@ -26,6 +27,12 @@ ClusterView::Change ClusterView::set_fenced(NodeId broker, bool fenced) {
   if (known.fenced == fenced) return {};
   known.fenced = fenced;
   return fenced ? Change{Change::What::fenced, no_node, broker} : Change{};
+}
+
+template <>
+ClusterView::Change ClusterView::apply_record(const records::TopicRecord& r) {
+  names_[r.topic_id] = r.name;
+  return {};
 }
 
 template <>
@@ -54,6 +61,7 @@ ClusterView::Change ClusterView::apply_record(const records::PartitionChangeReco
 template <>
 ClusterView::Change ClusterView::apply_record(const records::RemoveTopicRecord& r) {
   topics_.erase(r.topic_id);
+  names_.erase(r.topic_id);
   return {};
 }
 
@@ -96,6 +104,7 @@ ClusterView::Change ClusterView::apply(Bytes value) {
   const auto frame = parse_frame(value);
   if (!frame) return {};
   switch (frame->type) {
+    case RecordType::topic: return decode_and_apply<TopicRecord>(*frame);
     case RecordType::partition: return decode_and_apply<PartitionRecord>(*frame);
     case RecordType::partition_change: return decode_and_apply<PartitionChangeRecord>(*frame);
     case RecordType::remove_topic: return decode_and_apply<RemoveTopicRecord>(*frame);
@@ -121,9 +130,10 @@ bool ClusterView::fenced(NodeId broker) const {
   return found == brokers_.end() || found->second.fenced;
 }
 
-std::vector<LedPartition> ClusterView::partitions_to_alter(std::size_t limit) const {
+std::vector<LedPartition> ClusterView::partitions_to_alter(std::string_view topic_prefix, std::size_t limit) const {
   std::vector<LedPartition> result;
   for (const auto& [id, partitions] : topics_) {
+    if (!names_.contains(id) || !names_.at(id).starts_with(topic_prefix)) continue;
     for (std::size_t i = 0; i < partitions.size() && result.size() < limit; ++i) {
       const Partition& partition = partitions[i];
       if (partition.isr.size() < 2 || std::ranges::any_of(partition.isr, [&](NodeId n) { return fenced(n); })) continue;

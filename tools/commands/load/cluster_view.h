@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -31,8 +33,9 @@ class ClusterView {
   // The number of partitions whose leader is in `nodes`, which must be sorted.
   std::size_t led_by(const std::vector<NodeId>& nodes) const;
   bool fenced(NodeId broker) const;
-  // Returns up to `limit` partitions that have at least two in-sync replicas, all of them on unfenced brokers.
-  std::vector<LedPartition> partitions_to_alter(std::size_t limit) const;
+  // Returns up to `limit` partitions that have at least two in-sync replicas, all of them on unfenced brokers. The
+  // names of their topics begin with the prefix.
+  std::vector<LedPartition> partitions_to_alter(std::string_view topic_prefix, std::size_t limit) const;
 
  private:
   struct Partition {
@@ -52,6 +55,7 @@ class ClusterView {
   Change set_fenced(NodeId broker, bool fenced);
 
   std::unordered_map<TopicId, std::vector<Partition>> topics_;
+  std::unordered_map<TopicId, std::string> names_;
   std::unordered_map<NodeId, Broker> brokers_;
   Arena arena_;
 };

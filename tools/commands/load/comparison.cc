@@ -10,12 +10,13 @@
 
 #include "engine/base/counted.h"
 #include "engine/base/json.h"
+#include "tools/commands/load/phase.h"
 #include "tools/server/process/printable.h"
 
 namespace hayward::tools {
 namespace {
 
-// A report of an older release lacks some members, so each value can be missing.
+// The earlier report comes from a file, so each value can be missing.
 using Reported = simdjson::simdjson_result<simdjson::dom::element>;
 
 struct RatioColumn {
@@ -31,9 +32,9 @@ double number_in(Reported value) {
   return value.get(number) == simdjson::SUCCESS ? number : 0;
 }
 
-std::string text_in(Reported value, std::string_view otherwise = {}) {
+std::string text_in(Reported value) {
   std::string_view text;
-  return std::string(value.get(text) == simdjson::SUCCESS ? text : otherwise);
+  return std::string(value.get(text) == simdjson::SUCCESS ? text : "");
 }
 
 std::vector<Reported> items_in(Reported value) {
@@ -60,11 +61,20 @@ bool did_its_work(Reported phase) {
          number_in(phase["unanswered"]) == 0 && number_in(phase["details"]["leaderless"]) == 0;
 }
 
+// The heartbeats beside other work have no rate to reach. Their latency shows how much that work disturbs them.
+bool is_saturated(Reported run, Reported phase) {
+  const std::string name = text_in(phase["name"]);
+  const double offered_per_s = number_in(phase["offered_per_s"]);
+  if (offered_per_s <= 0 || (name != "steady" && !name.starts_with(sweep_prefix))) return false;
+  return number_in(phase["unanswered"]) > 0 ||
+         !is_sustained(offered_per_s, number_in(phase["rate_per_s"]), number_in(run["brokers"]),
+                       number_in(phase["latency_us"]["p50"]) / 1e6);
+}
+
 LoadComparison::Ratios ratios_of(Reported ours, Reported theirs) {
   LoadComparison::Ratios ratios{.phase = text_in(ours["name"])};
   const bool is_kill = ratios.phase == "kill";
-  // An older release counted only from the end of the session.
-  if (!did_its_work(ours) || !did_its_work(theirs) || (is_kill && !theirs["since_kill"].is_object())) return ratios;
+  if (!did_its_work(ours) || !did_its_work(theirs)) return ratios;
   const auto time_of = [is_kill](Reported phase, const RatioColumn& column) -> double {
     if (number_in(phase["sent"]) < column.least_samples) return 0;
     if (column.json_name != nullptr)
@@ -85,8 +95,6 @@ std::vector<std::string> troubles_of(Reported run) {
   if (std::uint64_t failed = 0; run["failures"].get(failed) == simdjson::SUCCESS && failed > 0)
     troubles.push_back(counted(failed, "request") + " failed");
   for (const Reported& line : items_in(run["verdict"]["warnings"])) troubles.push_back(text_in(line));
-  if (!run["verdict"].is_object())
-    troubles.emplace_back("its report is from an older release, which stored no warnings and few of its flags");
   return troubles;
 }
 
@@ -103,7 +111,6 @@ std::map<std::string, std::string> flags_of(Reported run) {
   add("threads", run["threads"]);
   for (const Reported& phase : items_in(run["phases"])) {
     const std::string name = text_in(phase["name"]);
-    if (name == "steady") add("rate", phase["offered_per_s"]);
     if (name.contains('/')) continue;
     std::string& list = flags["--phases"];
     list += (list.empty() ? "" : ",") + name;
@@ -138,7 +145,7 @@ LoadComparison compare_reports(const std::string& json, const std::string& earli
   LoadComparison comparison;
   auto& names = comparison.names;
   names = {text_in(ours["name"]), earlier_name};
-  if (names[1].empty()) names[1] = text_in(theirs["name"], "controller at " + text_in(theirs["controller"]));
+  if (names[1].empty()) names[1] = text_in(theirs["name"]);
   if (names[0] == names[1]) names = {names[0] + " (this run)", names[1] + " (earlier run)"};
 
   for (const std::string& trouble : troubles_of(theirs)) comparison.doubts.push_back(names[1] + ": " + trouble);
@@ -157,7 +164,10 @@ LoadComparison compare_reports(const std::string& json, const std::string& earli
       comparison.phases.push_back({.phase = name});
       continue;
     }
-    comparison.phases.push_back(ratios_of(phase, *other));
+    std::string saturated = is_saturated(ours, phase) ? names[0] : "";
+    if (is_saturated(theirs, *other)) saturated += (saturated.empty() ? "" : " and ") + names[1];
+    if (saturated.empty()) comparison.phases.push_back(ratios_of(phase, *other));
+    else comparison.phases.push_back({.phase = name, .saturated = std::move(saturated)});
     compare_led_partitions(comparison, phase, *other);
     unpaired.erase(other);
   }
@@ -172,6 +182,8 @@ std::string comparison_text(const LoadComparison& comparison) {
       if (!ratios.columns[i].empty())
         line += fmt::format("{} {} {}", line.empty() ? "" : ",", ratio_columns[i].name, ratios.columns[i]);
     }
+    if (!ratios.saturated.empty())
+      line = " no ratio, because " + printable(ratios.saturated) + " did not sustain this rate";
     if (!line.empty()) lines += fmt::format("    {}:{}\n", ratios.phase, line);
   }
   if (lines.empty()) lines = "    No phase has a ratio. It needs enough requests in both runs, and no failure.\n";
@@ -194,6 +206,15 @@ std::string comparison_json(const LoadComparison& comparison) {
     json.end_object();
   }
   return json.end_array().end_object().text();
+}
+
+std::string saturated_phases_json(const std::string& json) {
+  simdjson::dom::parser parser;
+  const Reported run = parser.parse(json);
+  Json flags;
+  flags.begin_array();
+  for (const Reported& phase : items_in(run["phases"])) flags.value(is_saturated(run, phase));
+  return flags.end_array().text();
 }
 
 }  // namespace hayward::tools

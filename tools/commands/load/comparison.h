@@ -13,6 +13,7 @@ struct LoadComparison {
     std::string phase;
     std::array<std::string, 5> columns{};  // the rate, p50, p99, p99.9 and max
     std::string outage{};
+    std::string saturated{};  // the names of the runs that did not sustain the rate of this phase
   };
   std::array<std::string, 2> names;  // of this run and of the earlier one; they differ
   std::vector<Ratios> phases;        // one for each phase of this run
@@ -26,5 +27,7 @@ LoadComparison compare_reports(const std::string& json, const std::string& earli
                                const std::string& earlier_name);
 std::string comparison_text(const LoadComparison& comparison);
 std::string comparison_json(const LoadComparison& comparison);
+// A JSON array that says for each phase of a report whether its rate was not sustained.
+std::string saturated_phases_json(const std::string& json);
 
 }  // namespace hayward::tools

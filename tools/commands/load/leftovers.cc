@@ -58,14 +58,8 @@ bool is_topic_prefix_of_run(std::string_view text) {
          text.find_first_not_of("0123456789abcdef", text.find('-') + 1) == text.size() - 1;
 }
 
-bool is_model_id(const LoadOptions& load, std::int32_t id) {
-  return id >= load.first_id && static_cast<std::size_t>(id - load.first_id) < load.brokers;
-}
-
 // Only model brokers have no listener.
-bool is_real_listener(std::string_view host, int port) {
-  return port != 0 && host != model_broker_host && host != former_model_broker_host;
-}
+bool is_real_listener(std::string_view host, int port) { return port != 0 && host != model_broker_host; }
 
 std::string advice_on_removal(ControllerAccess access, const LoadOptions& load) {
   std::error_code error;

@@ -17,7 +17,7 @@ Phases, in the order given by --phases:
   register, unfence  every broker registers, then sends heartbeats until it is unfenced; always the first two
   steady             heartbeats for --duration seconds: at --rate per second, or in a closed loop
   create             --clients connections create --topics topics
-  alter-partition    --alter-partitions changes of in-sync replicas, as partition leaders send them
+  alter-partition    --alter-partitions changes of in-sync replicas in those topics, as partition leaders send them
   kill               the last --kill brokers fall silent, or crash with --crash. Measures the outage in the log:
                      the time from the kill until they are fenced, and their partitions have a new leader (or none)
   return             the killed brokers register again and are unfenced
@@ -38,11 +38,12 @@ A threshold has the form [PHASE.]METRIC>VALUE or [PHASE.]METRIC<VALUE; without P
 METRIC: p50 p90 p99 p99.9 p99.99 max mean (with unit us, ms or s), errors unanswered ok sent rate.
 The phase kill also has outage (with unit) and leaderless. Its other times count from the end of the brokers' sessions.
 The whole run has false_fences: how often a living broker was fenced.
-With thresholds, only they decide between exit codes 0 and 1. Without, any error or missing response gives exit code 1.
+A missed threshold gives exit code 1. So does any error or missing response, unless a threshold for its phase has the
+metric errors or unanswered. For example, 'steady.errors>10' allows ten errors in that phase, and none in the others.
 
-Works with any Kafka controller from 3.9 on. Without --clean-up, the brokers and topics that it has created stay in the
-cluster, and it prints the command that removes them. It warns if the cluster has real brokers. It refuses such a
-cluster if it has no arguments, or if the address is from HAYWARD_CONTROLLER or from the file of --command-config.
+Works with any Kafka controller from 3.9 on. It refuses a cluster that has real brokers, even stopped ones, unless you
+add --allow-real-brokers. At the end, it removes the brokers and topics that it has created, also after a failure or
+Ctrl+C. With --keep-brokers, they stay, and it prints the command that removes them.
 
 Examples:
   The latency curve of 1,000 brokers that also fetch the log. The phase steady before it warms the controller up:
@@ -54,13 +55,13 @@ Examples:
   40 of 340 brokers with 200,000 partitions stop; a third of the partitions has a replica on another broker:
     hayward load --phases register,unfence,create,kill,return --brokers 340 --kill 40 --survivors 33 --topics 2000 \
       --partitions 100 --replication-factor 3 --clients 4 --fail-if 'kill/heartbeats.errors>0' --fail-if 'kill.max>2s'
-  One of 6 brokers crashes; fails if the outage is longer than 1 s. Afterwards, the brokers and topics are removed:
+  One of 6 brokers crashes; fails if the outage is longer than 1 s:
     hayward load --phases register,unfence,create,kill --brokers 6 --kill 1 --crash --replication-factor 3 \
-      --fail-if 'kill.outage>1s' --clean-up
+      --fail-if 'kill.outage>1s'
   Compare two controllers, or two versions, in one page:
     hayward load --controller OLD:9093 --json old.json
     hayward load --controller NEW:9093 --report new.html --compare old.json
-Exit codes: 0 passed; 1 failed (see above); 2 wrong arguments; 4 no controller answers.)";
+Exit codes: 0 passed; 1 failed (see above); 2 wrong arguments, or real brokers; 4 no controller answers.)";
 
 void add_broker_options(CLI::App& command, LoadCommandOptions& options) {
   LoadOptions& load = options.run.load;
@@ -170,11 +171,15 @@ void add_load(CLI::App& app, Command& chosen) {
                       "the controller's name in the report; default: Hayward or Java, and its version");
   command->add_option("--compare-name", options->compare_name,
                       "the name of the earlier run; default: the name in its file");
-  command->add_flag("--clean-up", options->clean_up,
-                    "at the end, remove the brokers and topics of this run, also after a failure or Ctrl+C");
+  command->add_flag("--allow-real-brokers", options->allow_real_brokers,
+                    "run although the cluster has real brokers; their topics can get replicas on model brokers");
+  auto* keep = command->add_flag("--keep-brokers", options->keep_brokers,
+                                 "leave the model brokers and the topics of this run in the cluster");
+  command->add_flag("--clean-up")->description("remove those brokers and topics, which is the default")->excludes(keep);
   auto* remove = command->add_flag(
       "--remove-brokers", options->remove_brokers,
       "run no test, but unregister the model brokers that an earlier run with this --first-id and --brokers has left");
+  remove->excludes(keep);
   command
       ->add_option("--remove-topics", options->remove_topics,
                    "also delete the topics of that run, whose names begin like load-0123abcd-")
@@ -182,10 +187,12 @@ void add_load(CLI::App& app, Command& chosen) {
       ->needs(remove);
   command->add_flag("--quiet", options->quiet, "do not print the progress every second");
   command->footer(load_footer);
-  command->callback([&chosen, command, options] {
-    options->has_arguments = !command->parse_order().empty();
-    chosen = [options] { return run_load_command(*options); };
-  });
+  // An empty name is usually a variable that a script has not set.
+  for (const char* flag : {"--json", "--report", "--compare"}) {
+    command->get_option(flag)->check(
+        [](const std::string& path) { return path.empty() ? "expected a file, found nothing" : ""; });
+  }
+  command->callback([&chosen, options] { chosen = [options] { return run_load_command(*options); }; });
 }
 
 }  // namespace hayward::tools

@@ -20,10 +20,10 @@ struct LoadCommandOptions {
   std::string name;     // of the controller in the report; empty: what the controller says about itself
   std::string compare_name;
   double p99_limit_ms = 5;
-  bool clean_up = false;
+  bool keep_brokers = false;  // and the topics
+  bool allow_real_brokers = false;
   bool remove_brokers = false;  // instead of a run
   std::string remove_topics;    // their prefix
-  bool has_arguments = true;
   bool quiet = false;
   std::vector<std::string> fail_if;
   RunOptions run;

@@ -85,9 +85,9 @@ Failover LogWatcher::failover() const {
   return failover_;
 }
 
-std::vector<LedPartition> LogWatcher::partitions_to_alter(std::size_t limit) const {
+std::vector<LedPartition> LogWatcher::partitions_to_alter(std::string_view topic_prefix, std::size_t limit) const {
   const std::lock_guard lock(mutex_);
-  return view_.partitions_to_alter(limit);
+  return view_.partitions_to_alter(topic_prefix, limit);
 }
 
 }  // namespace hayward::tools

@@ -50,7 +50,7 @@ class LogWatcher final : public ObserverSink {
   // Whether every killed broker is fenced and leads no partition.
   bool finished() const { return completed_.load(std::memory_order_acquire); }
   Failover failover() const;
-  std::vector<LedPartition> partitions_to_alter(std::size_t limit) const;
+  std::vector<LedPartition> partitions_to_alter(std::string_view topic_prefix, std::size_t limit) const;
 
  private:
   struct Pending {

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "tools/commands/load/phase.h"
+
 namespace hayward::tools {
 namespace {
 
@@ -34,6 +36,17 @@ std::string order_error(const std::vector<PhaseKind>& phases) {
 }  // namespace
 
 std::string_view name(PhaseKind phase) { return names[static_cast<std::size_t>(phase)]; }
+
+std::set<std::string> reported_phases(const LoadOptions& options) {
+  std::set<std::string> phases;
+  for (const PhaseKind phase : options.phases) {
+    phases.emplace(name(phase));
+    if (phase >= PhaseKind::create) phases.insert(std::string(name(phase)) + "/heartbeats");
+    if (phase == PhaseKind::return_) phases.emplace("return/unfence");
+  }
+  for (const std::uint32_t rate : options.sweep) phases.insert(std::string(sweep_prefix) + std::to_string(rate));
+  return phases;
+}
 
 std::expected<std::vector<PhaseKind>, std::string> parse_phases(std::string_view list) {
   std::vector<PhaseKind> phases;

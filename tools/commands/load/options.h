@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <expected>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -50,6 +51,10 @@ struct LoadOptions {
   const std::atomic<bool>* interrupted = nullptr;  // ends the run early when it becomes true; may be null
 };
 
+inline bool is_model_id(const LoadOptions& load, std::int32_t id) {
+  return id >= load.first_id && static_cast<std::size_t>(id - load.first_id) < load.brokers;
+}
+
 inline std::int64_t give_up_ns(const LoadOptions& options) {
   return static_cast<std::int64_t>(options.give_up_s * 1e9);
 }
@@ -66,5 +71,7 @@ struct LoadTarget {
 // which order is expected.
 std::expected<std::vector<PhaseKind>, std::string> parse_phases(std::string_view list);
 std::string_view name(PhaseKind phase);
+// The names of the phases in the report of a run that does not end early, such as create/heartbeats and sweep/5000.
+std::set<std::string> reported_phases(const LoadOptions& options);
 
 }  // namespace hayward::tools

@@ -18,6 +18,11 @@ double PhaseResult::rate_per_s() const {
   return seconds() > 0 ? static_cast<double>(latency.count() - unanswered) / seconds() : 0;
 }
 
+bool PhaseResult::has_sustained_rate() const {
+  return unanswered == 0 && is_sustained(offered_per_s, rate_per_s(), static_cast<double>(connections),
+                                         static_cast<double>(latency.percentile_ns(50)) / 1e9);
+}
+
 double PhaseResult::cpu_share() const {
   const double available_s = seconds() * static_cast<double>(threads);
   return available_s > 0 ? static_cast<double>(cpu_ns) / 1e9 / available_s : 0;
@@ -41,6 +46,7 @@ void PhaseResult::add(const PhaseResult& other) {
   late.add(other.late);
   cpu_ns += other.cpu_ns;
   threads += other.threads;
+  connections += other.connections;
   begin_ns = std::min(begin_ns, other.begin_ns);
   end_ns = std::max(end_ns, other.end_ns);
 }
@@ -54,6 +60,7 @@ Phase::Phase(ring::Port& port, std::string name, Connections connections, Work& 
       slots_(connections.size()),
       timer_(port, [](void* owner) { static_cast<Phase*>(owner)->on_timer(); }, this) {
   result_.name = std::move(name);
+  result_.connections = connections.size();
   result_.offered_per_s = connections.empty() ? 0 : pace.rate_per_s;
 }
 

@@ -57,6 +57,12 @@ struct LoadSecond {
   std::uint32_t errors = 0;
 };
 
+// Whether heartbeats were answered as fast as they became due. If not, their latency measures a queue, which grows with
+// the duration. Each broker has one heartbeat at a time, so a median above its interval also shows such a queue.
+inline bool is_sustained(double offered_per_s, double answered_per_s, double brokers, double median_s) {
+  return answered_per_s >= 0.99 * offered_per_s && median_s * offered_per_s <= brokers;
+}
+
 struct PhaseResult {
   std::string name;
   // The time from the moment when a request was due until its response. A request without a response counts with the
@@ -71,6 +77,7 @@ struct PhaseResult {
   Histogram late;           // open loop: how late the load generator sent requests although a connection was free
   std::int64_t cpu_ns = 0;  // CPU time of the load generator's threads during the phase
   std::size_t threads = 1;
+  std::size_t connections = 0;
   std::map<std::string, double> details;  // figures that only this kind of phase has
   // Only in the phase `kill`, whose `latency` counts from the end of the sessions: the same events, from the kill.
   std::optional<Histogram> since_kill;
@@ -78,9 +85,13 @@ struct PhaseResult {
   std::int64_t end_ns = 0;  // time of the last response, or of the end of the phase if a response is missing
 
   std::uint64_t error_count() const;
+  // The errors, and the requests without a response. A sweep is meant to reach saturation, so the requests that it
+  // could not send do not count.
+  std::uint64_t failures() const { return is_of_sweep() ? sent - ok : error_count() + unanswered; }
   double seconds() const { return static_cast<double>(end_ns - begin_ns) / 1e9; }
   // Responses per second.
   double rate_per_s() const;
+  bool has_sustained_rate() const;
   // The part of their time in which the load generator's threads were busy, from 0 to 1.
   double cpu_share() const;
   // If one of these is true, the figures describe the load generator rather than the controller.

@@ -182,7 +182,7 @@ std::string sweep_line(const PhaseResult& r) {
   std::string text = fmt::format("{:12.0f}{:10.0f}", r.offered_per_s, r.rate_per_s());
   for (const Percentile& p : percentiles)
     text += fmt::format("{:>11}", load_duration_text(r.latency.percentile_ns(p.percent)));
-  return text + (r.ok < r.sent ? "  failed\n" : r.unanswered > 0 ? "  saturated\n" : "\n") + errors_text(r);
+  return text + (r.ok < r.sent ? "  failed\n" : r.has_sustained_rate() ? "\n" : "  saturated\n") + errors_text(r);
 }
 
 // Whether the page finds all that it needs in a phase.
@@ -256,15 +256,17 @@ std::string fault_in_report_json(const std::string& text) {
   for (const simdjson::dom::element phase : phases) {
     if (!is_phase_json(phase)) return "a phase without its name, errors, latencies or details";
   }
+  if (!report["verdict"].is_object())
+    return "the format of an early 0.1.0, which has no verdict and measured outages differently (repeat that run),";
   return {};
 }
 
 std::string report_page(const std::string& json, const std::string& other_json, const std::string& other_name) {
   constexpr std::string_view place = "/*RUNS*/";
-  std::string runs = json;
+  std::string runs = "{..." + json + ",saturated:" + saturated_phases_json(json) + "}";
   if (!other_json.empty()) {
     const std::string renamed = other_name.empty() ? "" : ",name:" + Json().value(other_name).text();
-    runs += ",{..." + other_json + renamed +
+    runs += ",{..." + other_json + renamed + ",saturated:" + saturated_phases_json(other_json) +
             ",comparison:" + comparison_json(compare_reports(json, other_json, other_name)) + "}";
   }
   // A text in the data can contain "</script>" or "<!--", which would change where the script ends.
@@ -275,8 +277,7 @@ std::string report_page(const std::string& json, const std::string& other_json, 
 
 std::uint64_t failures(const LoadOutcome& outcome) {
   std::uint64_t sum = 0;
-  for (const PhaseResult& result : outcome.phases)
-    sum += result.is_of_sweep() ? result.sent - result.ok : result.error_count() + result.unanswered;
+  for (const PhaseResult& result : outcome.phases) sum += result.failures();
   return sum;
 }
 

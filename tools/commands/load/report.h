@@ -16,7 +16,7 @@ namespace hayward::tools {
 struct LoadOutcome {
   std::vector<PhaseResult> phases;
   std::string problem;                  // why the run ended early; empty if it did not
-  std::vector<std::string> missed;      // a line for each threshold that made the run fail
+  std::vector<std::string> missed;      // see describe_missed_thresholds()
   std::vector<std::string> cautions{};  // warnings about the cluster, from before the run
   ControllerIdentity controller{};
   Footprint footprint{};
@@ -49,8 +49,7 @@ std::string fault_in_report_json(const std::string& text);
 // A web page with plots, which needs no other files. `other_json` is the report of a run to compare with, or empty.
 // `other_name` replaces the name in that report, unless it is empty.
 std::string report_page(const std::string& json, const std::string& other_json, const std::string& other_name);
-// The number of errors and of requests without a response, in all phases. A sweep is meant to reach saturation, so
-// the requests that it could not send do not count.
+// The sum of PhaseResult::failures().
 std::uint64_t failures(const LoadOutcome& outcome);
 
 }  // namespace hayward::tools

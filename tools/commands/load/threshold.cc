@@ -2,9 +2,13 @@
 #include "tools/commands/load/threshold.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
+
+#include "engine/base/counted.h"
 
 namespace hayward::tools {
 namespace {
@@ -60,9 +64,26 @@ std::string value_text(Kind kind, double value) {
                             : fmt::format("{:.10g}", std::round(value * 100) / 100);
 }
 
+bool applies_to(const Threshold& threshold, const PhaseResult& result) {
+  return threshold.phase.empty() || threshold.phase == result.name;
+}
+
+// An error comes faster than a result, so a run without any success could meet each threshold on a time.
+void add_unnamed_failures(const std::vector<Threshold>& thresholds, const PhaseResult& result,
+                          std::vector<std::string>& lines) {
+  const auto add = [&](std::string_view metric, std::uint64_t count, const char* noun) {
+    const auto names = [&](const Threshold& each) { return each.metric == metric && applies_to(each, result); };
+    if (count == 0 || std::ranges::any_of(thresholds, names)) return;
+    lines.push_back(fmt::format("{0} had {1}; to allow some, add --fail-if '{0}.{2}>N'", result.name,
+                                counted(count, noun), metric));
+  };
+  add("errors", result.error_count(), "error");
+  add("unanswered", result.failures() - result.error_count(), "unanswered request");
+}
+
 }  // namespace
 
-std::expected<Threshold, std::string> parse_threshold(std::string_view text) {
+std::expected<Threshold, std::string> parse_threshold(std::string_view text, const std::set<std::string>& phases) {
   const auto refuse = [&](std::string_view why) {
     return std::unexpected(
         fmt::format("\"{}\": {}; the form is [PHASE.]METRIC>VALUE or <VALUE, such as p99.9>5ms, steady.errors>0 "
@@ -80,14 +101,17 @@ std::expected<Threshold, std::string> parse_threshold(std::string_view text) {
   Threshold result{
       .text = std::string(text), .phase = {}, .metric = std::string(metric->name), .above = text[at] == '>'};
   if (at > metric->name.size()) result.phase = text.substr(0, at - metric->name.size() - 1);
-  if (result.phase == "sweep") return refuse("each rate of a sweep is a phase of its own, such as sweep/5000");
   if (metric->only_of_kill && result.phase.empty()) result.phase = "kill";
   if (metric->only_of_kill && result.phase != "kill") return refuse("only the phase kill has this metric");
   if (metric->name == false_fences_metric && !result.phase.empty())
     return refuse("this metric belongs to the whole run, not to a phase");
+  if (!result.phase.empty() && !phases.contains(result.phase))
+    return refuse(fmt::format("this run has no phase {}, but only {}", result.phase, fmt::join(phases, ", ")));
   const std::string_view value = text.substr(at + 1);
   const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), result.limit);
-  if (error != std::errc{}) return refuse("expected a number");
+  if (error != std::errc{} || !std::isfinite(result.limit) || result.limit < 0)
+    return refuse("expected a number from 0 on");
+  if (!result.above && result.limit == 0) return refuse("no metric is ever below 0");
   const std::string_view unit(end, static_cast<std::size_t>(value.data() + value.size() - end));
   if (metric->kind == Kind::number && !unit.empty()) return refuse("this metric has no unit");
   if (metric->kind == Kind::time) {
@@ -114,7 +138,8 @@ std::vector<std::string> describe_missed_thresholds(const std::vector<Threshold>
     const Metric* metric = metric_at_end_of(threshold.metric);
     bool seen = false;
     for (const PhaseResult& result : results) {
-      if (!threshold.phase.empty() && threshold.phase != result.name) continue;
+      if (!applies_to(threshold, result)) continue;
+      if (metric->kind == Kind::time && !metric->only_of_kill && result.latency.count() == 0) continue;
       seen = true;
       const double value = metric->of(result);
       if (misses(value)) {
@@ -123,9 +148,11 @@ std::vector<std::string> describe_missed_thresholds(const std::vector<Threshold>
       }
     }
     if (seen) continue;
-    const std::string which = threshold.phase.empty() ? "no phase ran" : "phase " + threshold.phase + " did not run";
-    lines.push_back(threshold.text + ": " + which);
+    lines.push_back(threshold.text + (threshold.phase.empty()
+                                          ? ": no phase has measured this"
+                                          : ": phase " + threshold.phase + " did not run, or measured nothing"));
   }
+  for (const PhaseResult& result : results) add_unnamed_failures(thresholds, result, lines);
   return lines;
 }
 

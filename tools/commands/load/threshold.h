@@ -5,6 +5,7 @@
 
 #include <expected>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,11 +23,12 @@ struct Threshold {
 };
 
 // Parses "[PHASE.]METRIC>VALUE" or "[PHASE.]METRIC<VALUE". Times need a unit (us, ms, s), numbers have none. The error
-// message describes the expected format.
-std::expected<Threshold, std::string> parse_threshold(std::string_view text);
+// message describes the expected format. PHASE must be one of `phases`.
+std::expected<Threshold, std::string> parse_threshold(std::string_view text, const std::set<std::string>& phases);
 
 // Returns a line for each threshold that makes the run fail, with the actual value. The run also fails if a threshold
-// names a phase that did not run.
+// names a phase that did not run, or a time that was not measured. A phase's errors and missing responses also get a
+// line, unless a threshold for that phase has the metric `errors` or `unanswered`.
 std::vector<std::string> describe_missed_thresholds(const std::vector<Threshold>& thresholds,
                                                     const std::vector<PhaseResult>& results,
                                                     std::optional<std::uint64_t> false_fences = std::nullopt);

@@ -26,14 +26,12 @@ void warn_about_generator(const PhaseResult& r, std::vector<std::string>& warnin
   }
 }
 
-// The brokers get time to catch up, so a rate can be flawless although it was never reached.
-bool has_reached_rate(const PhaseResult& r) { return r.is_flawless() && r.rate_per_s() >= 0.9 * r.offered_per_s; }
-
 // `r` is the first rate after the highest one.
 std::string why_no_higher_rate(const PhaseResult& r) {
   if (r.ok < r.sent) return "requests failed";
   if (r.generator_was_limit()) return "the load generator was the limit";
-  if (!has_reached_rate(r)) return fmt::format("only {:.0f}/s were answered", r.rate_per_s());
+  if (r.rate_per_s() < 0.99 * r.offered_per_s) return fmt::format("only {:.0f}/s were answered", r.rate_per_s());
+  if (!r.has_sustained_rate()) return "the brokers fell behind their schedule";
   return "it was " + load_duration_text(r.latency.percentile_ns(99));
 }
 
@@ -43,7 +41,7 @@ void judge_sweep(const LoadOutcome& outcome, LoadVerdict& verdict) {
     if (!r.is_of_sweep()) continue;
     if (r.rate_per_s() < std::exchange(earlier_per_s, r.rate_per_s()) / 2)
       verdict.warnings.push_back(r.name + ": far fewer heartbeats were answered than before, so something has stalled");
-    if (has_reached_rate(r) && r.latency.percentile_ns(99) < outcome.p99_limit_ns) {
+    if (r.is_flawless() && r.has_sustained_rate() && r.latency.percentile_ns(99) < outcome.p99_limit_ns) {
       if (next != nullptr) verdict.warnings.push_back(next->name + ": it missed the limit, unlike a higher rate");
       verdict.highest_rate = std::llround(r.offered_per_s);
       next = nullptr;
@@ -99,8 +97,7 @@ std::string remains_sentence(const LoadOutcome& outcome) {
   };
   if (outcome.removed) return "Removed " + both(outcome.removed->brokers, outcome.removed->topics);
   if (outcome.footprint.brokers.empty()) return {};
-  return both(outcome.footprint.brokers.size(), outcome.footprint.created_topics()) +
-         " stay in the cluster. With --clean-up, a run removes what it has added";
+  return both(outcome.footprint.brokers.size(), outcome.footprint.created_topics()) + " stay in the cluster";
 }
 
 }  // namespace

@@ -154,9 +154,9 @@ void LoadWorker::run_alter_partition() {
       fail("expected to read the metadata log to its end, found that fetches failed");
     }
     wait_for_all_threads();
-    std::vector<LedPartition> all = watcher_->partitions_to_alter(most_partitions_altered);
+    std::vector<LedPartition> all = watcher_->partitions_to_alter(options_.topic_prefix, most_partitions_altered);
     if (all.empty())
-      fail("expected partitions with two or more replicas in sync, found none; run the phase create first");
+      fail("expected partitions of this run with two or more replicas in sync, found none; run the phase create first");
     std::vector<LedPartition> mine;
     for (std::size_t i = share_.thread; i < all.size(); i += barrier_.threads()) mine.push_back(std::move(all[i]));
     wait_for_all_threads();  // every thread must choose its partitions before any thread changes one

@@ -97,4 +97,5 @@ def test_no_command_without_arguments_changes_a_cluster(cluster, tmp_path_factor
             done = transfer()
             assert done.returncode == 0 and re.search(rf"\b(?!{before})\d+ is the leader", done.stdout), done
             assert (f"lead instead of {before}: " in done.stderr) == ask, done
-        assert run("load", "--phases", "register", inside=inside).returncode == 0, "a script with arguments still works"
+        assert run("load", "--phases", "register", inside=inside).returncode == 2
+        assert run("load", "--phases", "register", "--allow-real-brokers", inside=inside).returncode == 0

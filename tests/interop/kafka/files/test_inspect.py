@@ -169,7 +169,7 @@ def test_inspect_reports_no_damage_while_records_are_written(cluster):
     """While the controller writes a batch, the file contains only a part of it. This is not reported as damage."""
     hayward = cluster.hayward()
     command = [HAYWARD, "load", "--controller", hayward.bootstrap, "--phases", "register,unfence,create", "--topics", "200",
-               "--partitions", "500", "--quiet"]
+               "--partitions", "500", "--quiet", "--keep-brokers"]
     inspections = 0
     for first_id in range(1000, 11000, 1000):  # on a slow machine, one inspection can take as long as the whole load
         with subprocess.Popen([*command, "--first-id", str(first_id)], stdout=subprocess.DEVNULL) as load:

@@ -60,8 +60,8 @@ def test_load_runs_all_phases_and_cleans_up(cluster, old_jvm, kind):
     brokers, at = OldBrokers(cluster, old_jvm, quorum), ("--controller", quorum.bootstrap)
     topic = brokers.create([(1,)])
     done = run("load", *at, "--phases", "register,unfence,steady,create,alter-partition,kill,return", "--brokers", 6, "--rate", 100,
-               "--duration", 1, "--topics", 10, "--replication-factor", 3, "--alter-partitions", 30, "--kill", 1, "--crash", "--clean-up",
-               "--quiet", "--json", "-")
+               "--duration", 1, "--topics", 10, "--replication-factor", 3, "--alter-partitions", 30, "--kill", 1, "--crash",
+               "--allow-real-brokers", "--quiet", "--json", "-")
     assert done.returncode == 0 and "the cluster has 1 real broker" in done.stderr, done
     report = json.loads(done.stdout)
     assert (report["failures"], report["false_fences"], report["problem"]) == (0, 0, None)

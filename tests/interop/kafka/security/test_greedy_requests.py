@@ -84,7 +84,7 @@ class Heartbeats:
 
     def __init__(self, controller, seconds):
         self.load = subprocess.Popen(
-            [str(processes.HAYWARD), "load", "--controller", controller.bootstrap, "--json", "-", "--quiet", "--phases",
+            [str(processes.HAYWARD), "load", "--controller", controller.bootstrap, "--json", "-", "--quiet", "--keep-brokers", "--phases",
              "register,unfence,steady", "--brokers", str(BROKERS), "--rate", str(HEARTBEATS_PER_S), "--duration", str(seconds)],
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.seconds, self.controller = seconds, controller

@@ -7,6 +7,7 @@
 #include "schemas/records/partition_change_record.h"
 #include "schemas/records/partition_record.h"
 #include "schemas/records/register_broker_record.h"
+#include "schemas/records/topic_record.h"
 #include "tests/unit/tools/commands/load/fake_controller.h"
 #include "tools/commands/load/false_fences.h"
 #include "tools/commands/load/threshold.h"
@@ -168,11 +169,11 @@ TEST(LoadFalseFences, OnlyTheLastFenceOfAKilledBrokerIsRight) {
 }
 
 TEST(LoadFalseFences, AThresholdFailsIfTheyCouldNotBeCounted) {
-  const std::vector thresholds{parse_threshold("false_fences>0").value()};
+  const std::vector thresholds{parse_threshold("false_fences>0", {}).value()};
   EXPECT_EQ(describe_missed_thresholds(thresholds, {}, 0).size(), 0u);
   EXPECT_EQ(describe_missed_thresholds(thresholds, {}, 2).at(0), "false_fences>0: false_fences is 2");
   EXPECT_EQ(describe_missed_thresholds(thresholds, {}, std::nullopt).size(), 1u);
-  EXPECT_FALSE(parse_threshold("steady.false_fences>0"));
+  EXPECT_FALSE(parse_threshold("steady.false_fences>0", {"steady"}));
 }
 
 TEST(LoadVerdict, IsGoodOnlyWithoutWarnings) {
@@ -241,6 +242,7 @@ TEST(LoadKill, KilledBrokersReturnWithNewIncarnations) {
 
 TEST(LoadAlterPartition, FollowersLeaveTheIsrAndReturn) {
   LoadWorld world;
+  world.controller->append(records::TopicRecord{.name = "load-0", .topic_id = topic});
   fill(*world.controller);
   LoadOptions options = killing({PhaseKind::alter_partition});
   options.alter_partitions = 7;

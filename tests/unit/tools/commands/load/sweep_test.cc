@@ -3,6 +3,7 @@
 
 #include "schemas/records/no_op_record.h"
 #include "tests/unit/tools/commands/load/fake_controller.h"
+#include "tools/commands/load/threshold.h"
 #include "tools/commands/load/verdict.h"
 
 namespace hayward::tools {
@@ -29,6 +30,7 @@ PhaseResult sweep_point(std::uint32_t rate, std::int64_t latency_ns) {
   PhaseResult result;
   result.name = "sweep/" + std::to_string(rate);
   result.offered_per_s = rate;
+  result.connections = 10;
   result.sent = result.ok = rate;
   result.end_ns = 1000 * ms;
   for (std::uint32_t i = 0; i < rate; ++i) result.latency.record(latency_ns);
@@ -59,6 +61,7 @@ TEST(LoadSweep, SaturationEndsTheSweepAndIsNoFailure) {
   EXPECT_EQ(last.latency.count(), 50'000U) << "a heartbeat that was never sent counts with its wait";
   EXPECT_LT(last.seconds(), 2.2);
   EXPECT_EQ(failures(outcome), 0U);
+  EXPECT_TRUE(describe_missed_thresholds({}, outcome.phases).empty());
   EXPECT_EQ(judge(outcome).highest_rate, 100);
   EXPECT_TRUE(report_text(outcome).contains("saturated"));
 }
@@ -71,6 +74,7 @@ TEST(LoadSweep, AControllerThatHangsIsAFailure) {
   world.run(sweep_over({100, 200}));
   const LoadOutcome outcome = with_limit(world.load->results());
   EXPECT_EQ(failures(outcome), 10U);
+  EXPECT_EQ(describe_missed_thresholds({}, outcome.phases).size(), 1U);
   EXPECT_EQ(judge(outcome).sweep, "Highest rate with a p99 below 5.00 ms: none. At 100/s, requests failed");
 }
 
@@ -114,6 +118,13 @@ TEST(LoadSweep, ARateThatWasNotReachedIsNeverTheHighest) {
   LoadOutcome outcome = with_limit({sweep_point(100, ms), behind});
   outcome.p99_limit_ns = 1000 * ms;
   EXPECT_TRUE(judge(outcome).sweep.ends_with("100/s. At 200/s, only 125/s were answered"));
+}
+
+TEST(LoadSweep, ARateThatTheBrokersReachedOnlyInTheEndIsNeverTheHighest) {
+  LoadOutcome outcome = with_limit({sweep_point(100, ms), sweep_point(200, 300 * ms)});
+  outcome.p99_limit_ns = 1000 * ms;
+  EXPECT_TRUE(judge(outcome).sweep.ends_with("100/s. At 200/s, the brokers fell behind their schedule"));
+  EXPECT_TRUE(report_text(outcome).contains("saturated"));
 }
 
 TEST(LoadSweep, TheVerdictSaysWhenTheGeneratorWasTheLimit) {

@@ -17,8 +17,10 @@ PhaseResult phase(const char* name, std::initializer_list<std::int64_t> latencie
   return result;
 }
 
+auto parse_for_any_phase(const char* text) { return parse_threshold(text, {"steady", "kill", "kill/heartbeats"}); }
+
 bool fails(const char* text, const std::vector<PhaseResult>& results) {
-  const auto threshold = parse_threshold(text);
+  const auto threshold = parse_for_any_phase(text);
   EXPECT_TRUE(threshold) << threshold.error();
   return threshold && !describe_missed_thresholds({*threshold}, results).empty();
 }
@@ -37,9 +39,25 @@ TEST(LoadThreshold, CountsAndRatesHaveNoUnit) {
   const std::vector<PhaseResult> results = {phase("steady", {1, 2, 3}, 2)};
   EXPECT_TRUE(fails("errors>1", results));
   EXPECT_FALSE(fails("errors>2", results));
-  EXPECT_TRUE(fails("steady.rate<3.5", results));
-  EXPECT_FALSE(fails("steady.rate<3", results));
-  EXPECT_FALSE(fails("unanswered>0", results));
+  EXPECT_TRUE(fails("steady.rate<3.5", {phase("steady", {1, 2, 3})}));
+  EXPECT_FALSE(fails("steady.rate<3", {phase("steady", {1, 2, 3})}));
+}
+
+TEST(LoadThreshold, FailuresAreAllowedOnlyByAThresholdForTheirPhaseAndKind) {
+  std::vector<PhaseResult> results = {phase("steady", {1, 2, 3}, 2), phase("kill", {1})};
+  for (const char* text : {"max>1s", "kill.errors>5", "unanswered>5"}) EXPECT_TRUE(fails(text, results)) << text;
+  EXPECT_FALSE(fails("steady.errors>5", results));
+  results[0].errors.clear();
+  results[0].unanswered = 1;
+  for (const char* text : {"max>1s", "kill.unanswered>5", "errors>5"}) EXPECT_TRUE(fails(text, results)) << text;
+  EXPECT_FALSE(fails("unanswered>5", results));
+}
+
+TEST(LoadThreshold, ATimeThatWasNotMeasuredFails) {
+  const std::vector<PhaseResult> results = {phase("steady", {1}), phase("kill", {})};
+  EXPECT_TRUE(fails("kill.max>1s", results));
+  EXPECT_FALSE(fails("kill.outage>1s", results));
+  EXPECT_FALSE(fails("max>1s", results));
 }
 
 TEST(LoadThreshold, AThresholdForAPhaseThatDidNotRunFails) {
@@ -47,15 +65,16 @@ TEST(LoadThreshold, AThresholdForAPhaseThatDidNotRunFails) {
 }
 
 TEST(LoadThreshold, AMissedThresholdIsReportedWithTheActualValue) {
-  const auto lines = describe_missed_thresholds({*parse_threshold("max>1ms")}, {phase("steady", {2500})});
+  const auto lines = describe_missed_thresholds({*parse_for_any_phase("max>1ms")}, {phase("steady", {2500})});
   ASSERT_EQ(lines.size(), 1u);
   EXPECT_EQ(lines[0], "max>1ms: steady's max is 2.500 ms");
 }
 
 TEST(LoadThreshold, RefusesMalformedThresholds) {
-  for (const char* text : {"", "p99.9", "p98>5ms", "p99.9>5", "p99.9>ms", "errors>1ms", "steady.>1", ".max>1ms",
-                           "max>1min", "steadymax>1ms", "max=1ms"}) {
-    EXPECT_FALSE(parse_threshold(text)) << text;
+  for (const char* text :
+       {"", "p99.9", "p98>5ms", "p99.9>5", "p99.9>ms", "errors>1ms", "steady.>1", ".max>1ms", "max>1min",
+        "steadymax>1ms", "max=1ms", "create.max>1s", "max>nans", "errors>inf", "errors>-1", "ok<0"}) {
+    EXPECT_FALSE(parse_for_any_phase(text)) << text;
   }
 }
 
