@@ -6,7 +6,7 @@ set(CPACK_PACKAGE_CONTACT "The Hayward project <no-mailbox@hayward.invalid>")
 install(FILES "${debian}/hayward.service" "${debian}/hayward-backup.service" DESTINATION /usr/lib/systemd/system
         COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES "${debian}/hayward-backup" DESTINATION /etc/default COMPONENT service EXCLUDE_FROM_ALL)
-install(FILES "${debian}/server.properties" DESTINATION /etc/hayward COMPONENT service EXCLUDE_FROM_ALL)
+install(FILES "${debian}/server.properties" DESTINATION /usr/share/hayward COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES "${debian}/copyright" DESTINATION /usr/share/doc/hayward COMPONENT service EXCLUDE_FROM_ALL)
 install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY WORKING_DIRECTORY \"${PROJECT_SOURCE_DIR}\"
                 COMMAND python3 packaging/debian_files.py \"$<TARGET_FILE:hayward>\" \"\$ENV{DESTDIR}/usr\"

@@ -1,6 +1,5 @@
 """Installs, upgrades, removes and purges the Debian package in a copy of this system's root. The copy is an overlay in
 a separate mount namespace, so the machine itself does not change."""
-import hashlib
 import os
 import pathlib
 import subprocess
@@ -129,7 +128,7 @@ def package(tmp_path_factory):
 @pytest.mark.slow
 def test_the_package_has_its_files_and_dependencies(package):
     files = subprocess.run(["dpkg-deb", "-c", package], check=True, capture_output=True, text=True).stdout
-    for name in ("/usr/bin/hayward", "/usr/bin/kafka-storage.sh -> hayward", "/etc/hayward/server.properties",
+    for name in ("/usr/bin/hayward", "/usr/bin/kafka-storage.sh -> hayward", "/usr/share/hayward/server.properties",
                  "/usr/lib/systemd/system/hayward.service", "/usr/share/doc/hayward/copyright", "/usr/share/man/man1/hayward.1.gz",
                  "/usr/share/bash-completion/completions/hayward", "/usr/lib/hayward/libfmt.so", "/usr/share/doc/hayward/licenses/VERSIONS",
                  "/usr/share/hayward/hayward.jar", "/usr/lib/hayward/launcher/bin/java -> ../../../../bin/hayward",
@@ -168,13 +167,6 @@ def test_systemd_accepts_the_units(package, tmp_path):
     assert len(units) == 2 and done.returncode == 0 and "hayward" not in done.stderr, done
 
 
-def test_the_configuration_file_is_that_of_the_releases():
-    """Nearly every administrator edits this file. If the package changes it too, even in a comment, dpkg stops the upgrade with a
-    question, and fails if nobody can answer."""
-    content = (ROOT / "packaging/debian/server.properties").read_bytes()
-    assert hashlib.sha256(content).hexdigest() == "e7d67ff790508846871c340bc85dce1dcc38ebbe7710213f73fc6f5d9c635edd"
-
-
 @pytest.mark.slow
 def test_install_upgrade_and_remove(package, tmp_path):
     unpacked, newer = tmp_path / "unpacked", tmp_path / "newer.deb"
@@ -182,6 +174,8 @@ def test_install_upgrade_and_remove(package, tmp_path):
     control = unpacked / "DEBIAN/control"
     version = next(line for line in control.read_text().splitlines() if line.startswith("Version: "))
     control.write_text(control.read_text().replace(version, version + "+next"))
+    with (unpacked / "usr/share/hayward/server.properties").open("a") as settings:
+        settings.write("# A change of this file must not stop the upgrade.\n")
     subprocess.run(["dpkg-deb", "-Znone", "-b", unpacked, newer], check=True, capture_output=True)
     root = pathlib.Path(tmp_path, "root")
     root.mkdir()
