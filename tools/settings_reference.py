@@ -129,28 +129,27 @@ class Setting(NamedTuple):
     use: str
 
 
-def read_table(root: pathlib.Path, file: str, row: str) -> list[tuple[str, ...]]:
-    return re.findall(row, next(root.glob(file)).read_text(), re.M)
+def read_table(file: str, row: str) -> list[tuple[str, ...]]:
+    return re.findall(row, next(ROOT.glob(file)).read_text(), re.M)
 
 
-def kafka_settings(root: pathlib.Path = ROOT) -> list[Setting]:
+def kafka_settings() -> list[Setting]:
     row = rf'^KEY\({TEXT}, \w+, (?:none|{TEXT}), \w+, {TEXT}, (\w+)\)$'
-    return sorted(Setting(*found) for found in read_table(root, "engine/**/broker_config_keys.inc", row))
+    return sorted(Setting(*found) for found in read_table("engine/**/broker_config_keys.inc", row))
 
 
-def own_settings(root: pathlib.Path = ROOT) -> list[Setting]:
+def own_settings() -> list[Setting]:
     row = rf'\{{{TEXT},\s+Type::\w+,\s+{TEXT},\s+{TEXT},\s+Use::(\w+)'
-    return sorted(Setting(*found) for found in read_table(root, "tools/**/kafka_keys.cc", row))
+    return sorted(Setting(*found) for found in read_table("tools/**/kafka_keys.cc", row))
 
 
-def settings(root: pathlib.Path = ROOT) -> list[Setting]:
-    """All keys. `root` may be the source of an earlier release."""
-    return sorted(kafka_settings(root) + own_settings(root))
+def settings() -> list[Setting]:
+    return sorted(kafka_settings() + own_settings())
 
 
 def own_defaults() -> dict[str, str]:
     """Hayward's defaults for those of Kafka's keys that have another one."""
-    return {name: value for name, value in read_table(ROOT, "engine/**/own_defaults.h", rf'\{{{TEXT},\s+{TEXT}\}}')}
+    return {name: value for name, value in read_table("engine/**/own_defaults.h", rf'\{{{TEXT},\s+{TEXT}\}}')}
 
 
 def code(text: str) -> str:

@@ -14,7 +14,7 @@ from tools import reference
 pytestmark = pytest.mark.quick
 FILES = [name for name in subprocess.check_output(["git", "ls-files"], cwd=ROOT, text=True).splitlines() if (ROOT / name).is_file()]
 PAGES = [name for name in FILES if name.endswith(".md")]
-# These files have examples, and the list of old paths.
+# These files have examples.
 ABOUT_LINKS = ("tests/compatibility/test_manual.py", "tests/harness/links.py")
 # Scripts write these reports into the build folder.
 REPORTS = ("hostile-requests.md", "long-forms.md")
@@ -49,14 +49,6 @@ def test_all_mentions_of_pages_lead_somewhere(mentions):
     assert broken == []
 
 
-def test_new_texts_name_the_page_itself_and_not_its_signpost(mentions):
-    # The first tells of the past. A change of the second would stop upgrades: see tests/interop/systems/test_package.py.
-    may_name_them = ("CHANGELOG.md", "packaging/debian/server.properties")
-    signposts = [ROOT / name for name in links.SIGNPOSTS]
-    assert [f"{name}: {target}" for name, target in mentions if target.path in links.SIGNPOSTS and name not in may_name_them] == []
-    assert [f"{page}: {target}" for page in PAGES for target, file in links.links(ROOT / page) if file in signposts] == []
-
-
 @pytest.mark.parametrize("text, target", [
     ('"follow docs/a/"\n    "b.md#one-"\n    "two."', Target("docs/a/b.md", anchor="one-two")),
     ('"(see \\"FIPS "\n    "mode\\" in docs/a.md)"', Target("docs/a.md", title="FIPS mode")),
@@ -69,7 +61,7 @@ def test_a_mention_is_found_in_each_form(text, target):
     assert links.mentions(text) == [target]
 
 
-def test_what_releases_have_named_exists_and_links_work_without_the_sources(tmp_path):
+def test_links_work_without_the_sources(tmp_path):
     write = ("import build_archive, pathlib, sys\n"
              "for name, content in build_archive.documents().items():\n"
              "    pathlib.Path(sys.argv[1], name).parent.mkdir(parents=True, exist_ok=True)\n"
@@ -85,7 +77,7 @@ def test_every_page_can_be_reached_from_the_index():
         reached.add(page)
         # The README of the project has a table of its own, which must not hide a gap in the index.
         waiting += {file for _, file in links.links(page) if file.suffix == ".md" and file.is_relative_to(ROOT / "docs") and file.exists()} - reached
-    assert [page for page in PAGES if page.startswith("docs/") and page not in links.SIGNPOSTS and ROOT / page not in reached] == []
+    assert [page for page in PAGES if page.startswith("docs/") and ROOT / page not in reached] == []
 
 
 def test_whoever_gives_dockers_option_output_has_named_buildx():

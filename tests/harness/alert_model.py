@@ -22,8 +22,8 @@ def labels_without_meaning():
     queries = " ".join([RULES.read_text(), *re.findall(r'"expr": (.*)', (ROOT / "docs/dashboard.json").read_text())])
     lists = re.findall(r"\b(?:by|without|on|ignoring|group_left) \((.*?)\)", queries)
     names = {*re.findall(r"\w+", " ".join(lists)), *re.findall(r'(\w+)(?:=~?|![=~])\\?"', queries), *re.findall(r'"(\w+)", "', queries),
-             *re.findall(r"^label \w+ (\w+)$", (ROOT / "tests/compatibility/interface.txt").read_text(), re.M),
-             "node", "type", "service", "container", "endpoint", "zone", "severity"}
+             *(name for file in ROOT.glob("tools/**/*.cc") for name in re.findall(r'\blabel\("(\w+)"', file.read_text())),
+             "node", "type", "service", "container", "endpoint", "zone", "severity", "topic", "partition"}
     # docs/reference/controller.md names the exceptions.
     names -= {"job", "instance", "pod", "cluster", "namespace", "env", "kafka_cluster", "strimzi_io_cluster", "ClusterId", "le"}
     return sorted(name for name in names if not name.startswith(("hayward_", "exported_", "__")))

@@ -6,10 +6,10 @@ import subprocess
 
 import pytest
 
-from tests.harness import admin, certificates, scrape, wire
+from tests.harness import admin, certificates, interface, scrape, wire
 from tests.harness.commands import container_variables
 from tests.harness.identity_provider import SigningKey
-from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, ROOT, free_port, wait_until
+from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, free_port, wait_until
 from tests.harness.web_server import WebServer
 from tools import reference, settings_reference
 
@@ -23,7 +23,7 @@ JAAS = f'{PLAIN} username="admin" password="{MARK}a, {MARK}b" user_admin="{MARK}
 PREFIX = "listener.name.controller."
 TOKEN_URL, KEYS_URL = (f"sasl.oauthbearer.{name}.endpoint.url" for name in ("token", "jwks"))
 SETTINGS = settings_reference.settings()
-PASSWORD_KEYS = settings_reference.read_table(ROOT, "engine/**/broker_config_keys.inc", r'^KEY\("([\w.]+)", password,')
+PASSWORD_KEYS = settings_reference.read_table("engine/**/broker_config_keys.inc", r'^KEY\("([\w.]+)", password,')
 
 
 def lines(settings):
@@ -291,8 +291,8 @@ def test_a_running_controller(sweep, cluster, log_format):
     for report in ("load.json", "load.html"):
         sweep.search(report, (sweep.folder / report).read_text())
     wait_until("the page shows the changes", lambda: "was set to [hidden]" in scrape.get(http, "/status.json", 60)[1])
-    for route in set(re.findall(r"^route (\S+) = 200", (ROOT / "tests/compatibility/interface.txt").read_text(), re.M)):
-        sweep.search(route, scrape.get(http, route, 60)[1])
+    for route in interface.routes():
+        sweep.search(route, scrape.get(http, route.replace("NAME", "orders"), 60)[1])
     node.stop()
     sweep.search("the log", node.log())
     sweep.assert_no_leaks()
