@@ -9,7 +9,6 @@
 #include <set>
 
 #include "net/system/resolver.h"
-#include "tools/server/config/address_faults.h"
 #include "tools/server/config/settings.h"
 #include "tools/server/config/text.h"
 #include "tools/server/launcher/metrics_port.h"
@@ -148,11 +147,7 @@ void check_node(std::expected<Properties, config::Faults> properties, const Opti
     return;
   }
   findings.ok("settings", fmt::format("read for node {}", settings->node.node_id.value));
-  const config::Faults addresses = config::address_faults(*settings);
-  for (const std::string& note : settings->notes) {
-    if (std::ranges::count(addresses, note) > 0) findings.problem(exit_usage, "settings", note);
-    else findings.note("settings", note);
-  }
+  for (const std::string& note : settings->notes) findings.note("settings", note);
   check_system(*settings, findings);
   findings.note("log", log_note_for_check(settings->needs_jvm));
   if (settings->needs_jvm && options.container) {
