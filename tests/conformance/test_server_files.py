@@ -13,6 +13,7 @@ from tests.harness import kafka_jars
 from tests.harness.jvm import SOURCES
 from tests.harness.processes import CLUSTER_ID, HAYWARD, LONG, ROOT
 
+CHECK = HAYWARD.parent / "tests/conformance/server_file_check"
 ROUNDS = 20_000 if LONG else 600
 KEYS = re.findall(r'^KEY\("([^"]+)", (\w+),.*, (\w+)\)$',
                   (ROOT / "engine/core/control/configs/broker_config_keys.inc").read_text(), re.M)
@@ -36,7 +37,7 @@ CHOICES = {
     "controller.quorum.voters": [*(f"1@{address}" for address in ADDRESSES), "1@h:1,1@h:1", "1@h:1,1@g:2", "1@h:1, 2@g:2",
                                  "+1@h:1", "1@h:1,-2@g:2", "2@h:1", "1@h:1,", "1@h:1@", ""],
     "listener.security.protocol.map": ["C:PLAINTEXT", "c:plaintext, D : PLAINTEXT", "C:PLAINTEXT,", "C:PLAINTEXT,,D:PLAINTEXT",
-                                       "C:SSL,C:PLAINTEXT", "c:SSL,C:PLAINTEXT", "D:PLAINTEXT", "C", "C:X", ""],
+                                       "C:SSL,C:PLAINTEXT", "c:SSL,C:PLAINTEXT", "D:PLAINTEXT", "C", "C:X", "", "C:PLAINTEXT,,"],
     "early.start.listeners": ["C", "c", "C,D", "D", "C,C", ""],
     "inter.broker.listener.name": ["PLAINTEXT", "C", "D"],
     "log.dirs": ["/a/,/b", "/a,/a", " /b , /a", "a", "", None],
@@ -53,6 +54,7 @@ def files():
     for key, values in CHOICES.items():
         yield from ({key: value} for value in values)
     yield from ({"listeners": listeners, "controller.listener.names": "C,D"} for listeners in CHOICES["listeners"])
+    yield {"listeners": "c://h:1", "controller.listener.names": "c", "listener.security.protocol.map": "c:PLAINTEXT"}
     for listeners in ON_ALL_ADDRESSES:
         yield from ({"listeners": listeners, "controller.quorum.voters": voters} for voters in CHOICES["controller.quorum.voters"])
     for key, kind, _ in KEYS:
@@ -120,10 +122,10 @@ def ask(command, asked):
     return [{bytes.fromhex(word).decode() for word in line.split()} for line in done.stdout.splitlines()]
 
 
-def ask_kafka(asked):
+def ask_kafka(asked, source="ServerFiles.java", version=kafka_jars.DEFAULT_VERSION):
     # With an empty hosts file, Java asks no name server for the invented hosts.
     options = [f"-Dlog4j2.configurationFile={SOURCES}/log4j2.properties", "-Djdk.net.hosts.file=/dev/null"]
-    return ask(kafka_jars.java(str(ROOT / "tests/conformance/ServerFiles.java"), options=options), asked)
+    return ask(kafka_jars.java(str(ROOT / "tests/conformance" / source), version=version, options=options), asked)
 
 
 @pytest.fixture(scope="module")
@@ -131,7 +133,7 @@ def answers():
     """For each kind: the input, Kafka's facts, and Hayward's facts."""
     kafka_schemas.kafka_lib()
     asked, by_kind = list(questions()), {}
-    ours = ask([HAYWARD.parent / "tests/conformance/server_file_check"], asked)
+    ours = ask([CHECK], asked)
     addresses = list(values_with_hosts())
     kafkas = ask_kafka(asked + [("I", None, value) if key.startswith("--") else ("F", None, file_with(key, value)) for key, value in addresses])
     for (kind, given, _), *facts in zip(asked, kafkas[:len(asked)], ours, strict=True):
@@ -156,12 +158,23 @@ REFUSED_ON_PURPOSE = "|".join([
 # The same for generated addresses: a port out of range, a host with one colon, an "@" at the end, a first voter without a host,
 # and a limit that is no number, which Kafka overlooks if the same host comes again.
 NO_SUCH_ADDRESS = "|".join([r':(-\d+|0*[1-9]\d{5,}|9\d{4})"', r'("|@|//)[^:"]*:[^:"]*:\d+"', r'\d@+"', r'controllers: .*@(\[])?:\d+"',
-                            r':(?!(\\u0009| )*[-+]?\d+")[^:]*"\. Write each entry', r'["@][][]:\d+"'])  # the last is a bracket as a host
+                            r':(?!(\\u0009| )*[-+]?\d+")[^:]*"\. Write the limit', r'["@][][]:\d+"'])  # the last is a bracket as a host
 
 
 def test_what_kafka_accepts_hayward_accepts(answers):
     assert_none([(changes, refusal(ours)) for changes, kafkas, ours in answers["F"]
                  if refusal(ours) and not refusal(kafkas) and not re.search(REFUSED_ON_PURPOSE, refusal(ours))])
+
+
+def test_the_addresses_that_the_first_release_of_kafka_4_accepts_hayward_accepts():
+    """Later releases are stricter. Like them, Hayward refuses empty items in a list, and two protocols for one listener."""
+    values = [(key, value) for key, choices in CHOICES.items() for value in choices if value is not None] + list(values_with_hosts())
+    asked = [("F", None, file_with(key, value)) for key, value in values if not key.startswith("--")]
+    kafkas, ours = ask_kafka(asked, "OlderServerFiles.java", kafka_jars.RELEASES[0]), ask([CHECK], asked)
+    on_purpose = f"{REFUSED_ON_PURPOSE}|{NO_SUCH_ADDRESS}|must not be empty|expected one protocol"
+    accepted = [(text, refusal(facts)) for (_, _, text), kafka, facts in zip(asked, kafkas, ours, strict=True) if not kafka]
+    assert len(accepted) > 150
+    assert_none([(text, why) for text, why in accepted if why and not re.search(on_purpose, why)])
 
 
 def pattern_of(fact):
@@ -181,7 +194,7 @@ def without_loopback(changes, facts):
 
 
 def test_both_read_the_same_addresses_and_directories(answers):
-    accepted = [(changes, kafkas, {fact for fact in ours if not fact.startswith("note") or "would not start" in fact})
+    accepted = [(changes, kafkas, {fact for fact in ours if not fact.startswith("note")})
                 for changes, kafkas, ours in answers["F"] if not refusal(kafkas | ours)]
     assert len(accepted) > 500
     assert_none([(changes, kafkas - ours, ours - kafkas) for changes, kafkas, ours in accepted if len(kafkas) != len(ours) or not all(
@@ -190,17 +203,18 @@ def test_both_read_the_same_addresses_and_directories(answers):
 
 def test_what_kafka_refuses_hayward_refuses_or_names(answers):
     """Left out: an empty class name, which Hayward reads as no class; the rules among the defaults for groups and topics;
-    and the limits for connections, which `hayward run` checks in a later step."""
+    the limits for connections, which `hayward run` checks in a later step; and empty values that Kafka 4.1 accepts."""
     classes = {key for key, kind, _ in KEYS if kind == "class_name"}
 
     def is_named(key, ours):
-        return any(fact.startswith("note") and key in fact for fact in ours)
+        return key not in CHOICES and any(fact.startswith("note") and key in fact for fact in ours)
 
     def is_left_out(key):
         return key in classes or key.startswith(("group.", "log.retention.", "log.roll.", "max.connections.per.ip", "queued.max."))
 
     assert_none([(changes, refusal(kafkas)) for changes, kafkas, ours in answers["F"] if refusal(kafkas) and not refusal(ours)
-                 and not any(is_named(key, ours) or is_left_out(key) for key in changes)])
+                 and not any(is_named(key, ours) or is_left_out(key) for key in changes)
+                 and "" not in (changes.get("advertised.listeners"), changes.get("log.dir"))])
 
 
 def format_with(folder, key, value):

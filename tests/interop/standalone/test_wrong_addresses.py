@@ -1,4 +1,4 @@
-"""An address that Kafka refuses is refused by `format` and `check`. A node that is formatted already keeps running."""
+"""An address that Kafka refuses is refused by `format`, by `check`, and at the start."""
 import subprocess
 
 import pytest
@@ -18,16 +18,17 @@ def expect(done, code, *texts):
 
 
 @pytest.mark.parametrize("key, value, cure", [
-    ("controller.quorum.bootstrap.servers", "1@127.0.0.1:9093", 'Remove "1@"'),
+    ("controller.quorum.bootstrap.servers", "1@127.0.0.1:9093", "Remove the id"),
     ("advertised.listeners", "CONTROLLER://${HOST}:9093", "Nothing has replaced the variable"),
-    ("controller.quorum.voters", "3000@ 127.0.0.1:9093", "Remove the white space")])
-def test_a_new_node_is_refused_and_a_formatted_one_is_warned(cluster, key, value, cure):
+    ("controller.quorum.voters", "3000@ 127.0.0.1:9093", "Remove the white space"),
+    ("controller.listener.names", "controller", "in upper case")])
+def test_a_new_node_and_a_formatted_one_are_refused(cluster, key, value, cure):
     node = cluster.hayward(start=False, format=False, settings={"controller.quorum.voters": "3000@127.0.0.1:9093"})
     right, wrong = node.settings, {**node.settings, key: value}
     arguments = ["format", "--ignore-formatted", "-t", CLUSTER_ID, "-c", node.config]
     storage, container = HAYWARD.with_name("kafka-storage.sh"), ["env", *variables(node.port, wrong), HAYWARD, "container"]
     write_properties(node.config, wrong)
-    expect(run(HAYWARD, *arguments), 2, key, f'"{value}"', cure)
+    expect(run(HAYWARD, *arguments), 2, key, value, cure)
     expect(run(storage, *arguments), 1, cure)
     expect(run(*container), 2, cure)
     assert not node.data.exists()
@@ -35,13 +36,8 @@ def test_a_new_node_is_refused_and_a_formatted_one_is_warned(cluster, key, value
     write_properties(node.config, right)
     expect(run(HAYWARD, *arguments), 0)
     write_properties(node.config, wrong)
-    expect(run(HAYWARD, "check", "-c", node.config), 2, f'"{value}"', cure)
-    for program in HAYWARD, storage:
-        expect(run(program, *arguments), 0, "warning", cure)
-    for command in node.command(), container:
-        node.command, since = lambda: command, len(node.log())
-        node.start().wait_for_log("active controller", since=since)
-        assert node.stop() == 0 and cure in node.log()[since:]
+    for command in [HAYWARD, "check", "-c", node.config], [HAYWARD, *arguments], node.command(), container:
+        expect(run(*command), 2, value, cure)
 
 
 def test_the_hosts_of_the_first_voters_and_of_the_status_page(tmp_path):

@@ -14,7 +14,6 @@
 #include "log/store/format_directory.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/steps.h"
-#include "tools/server/config/address_faults.h"
 #include "tools/server/monitor/http_settings.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/random_seed.h"
@@ -71,16 +70,10 @@ void print_plan(const FormatPlan& plan, const log::FormatWork& work, bool dry_ru
   }
 }
 
-// Prints the addresses that cannot work, and returns whether to go on. Platforms run `format --ignore-formatted` before
-// every start, so for a node that is formatted already, they are only warnings.
-bool accept_addresses(const FormatArguments& arguments, const config::ServerConfig& config) {
-  config::Faults faults = config::address_faults(config);
-  std::ranges::move(initial_controller_faults(arguments), std::back_inserter(faults));
-  const auto http = read_http_settings(config.node.static_configs);
-  if (!http) faults.push_back(http.error());
-  else if (const auto cure = *http ? config::cure_for_host((*http)->host) : std::nullopt)
-    faults.push_back(fmt::format("hayward.http.listener: expected host:port, found \"{}\". {}",
-                                 config.node.static_configs.at("hayward.http.listener"), *cure));
+// Prints the wrong addresses that Kafka accepts, and returns whether to go on. Platforms run `format
+// --ignore-formatted` before every start, so for a node that is formatted already, they are only warnings.
+bool accept_addresses(config::Faults faults, const config::ServerConfig& config) {
+  if (const auto http = read_http_settings(config.node.static_configs); !http) faults.push_back(http.error());
   std::error_code error;
   const bool is_formatted = std::filesystem::exists(config.log.metadata_dir / log::meta_properties_name, error);
   for (const std::string& fault : faults) report_error(exit_usage, is_formatted ? "warning: " + fault : fault);
@@ -95,7 +88,7 @@ int format(const FormatOptions& options, const std::expected<Properties, config:
   const DirectoryId new_directory_id{Prng(random_seed()).uuid()};
   const auto plan = plan_format(options.arguments, *settings, new_directory_id);
   if (!plan) return report_error(exit_usage, plan.error());
-  if (!accept_addresses(options.arguments, *settings)) return exit_usage;
+  if (!accept_addresses(plan->wrong_hosts, *settings)) return exit_usage;
   // This is usually an unset variable. But Kafka runs such clusters, and they need new nodes, too.
   if (plan->cluster_id.empty())
     report_error(exit_ok,

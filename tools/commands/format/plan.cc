@@ -5,7 +5,6 @@
 #include "schemas/records/feature_level_record.h"
 #include "schemas/records/frame.h"
 #include "schemas/records/user_scram_credential_record.h"
-#include "tools/server/config/address_faults.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/config/text.h"
 
@@ -86,17 +85,26 @@ std::expected<void, std::string> choose_features(const std::map<std::string, std
   return {};
 }
 
-// Parses "id@host:port:directoryId". The endpoint gets the name of the first controller listener.
-std::expected<core::Voter, std::string> parse_controller(const std::string& item, const std::string& listener) {
-  const auto colon = item.rfind(':');
-  const auto directory =
-      colon == std::string::npos ? std::nullopt : Uuid::parse(std::string_view(item).substr(colon + 1));
-  if (!directory || is_reserved(DirectoryId{*directory}))
-    return Fault("--initial-controllers: expected id@host:port:directoryId, found \"" + item + "\"");
-  auto voters = config::parse_voters("--initial-controllers", item.substr(0, colon), listener);
-  if (!voters) return Fault(voters.error());
-  core::Voter voter = voters->front();
+// Parses "id@host:port:directoryId". The endpoint gets the name of the first controller listener. Kafka takes any text
+// as the host here, so a wrong one is only added to `wrong_hosts`.
+std::expected<core::Voter, std::string> parse_controller(const std::string& item, const std::string& listener,
+                                                         config::Faults& wrong_hosts) {
+  const std::string fault = "--initial-controllers: expected id@host:port:directoryId, found \"" + item + "\"";
+  const std::size_t at = item.find('@'), last = item.rfind(':'), colon = item.rfind(':', last - 1);
+  if (at >= colon || colon >= last) return Fault(fault);
+  const auto id = parse_integer(item.substr(0, at), 0, INT32_MAX);
+  const auto port = parse_integer(item.substr(colon + 1, last - colon - 1), 0, UINT16_MAX);
+  const auto directory = Uuid::parse(item.substr(last + 1));
+  std::string host = item.substr(at + 1, colon - at - 1);
+  const bool has_brackets = host.starts_with('[') && host.ends_with(']');
+  if (has_brackets) host = host.substr(1, host.size() - 2);
+  if (!id || !port || host.empty() || !directory || is_reserved(DirectoryId{*directory})) return Fault(fault);
+  if (const auto cure = config::cure_for_host(host)) wrong_hosts.push_back(fault + ". " + *cure);
+  else if (host.contains(':') && !has_brackets) return Fault(fault + ". Put the IPv6 address in brackets");
+  core::Voter voter;
+  voter.id = NodeId{static_cast<std::int32_t>(*id)};
   voter.directory = DirectoryId{*directory};
+  voter.endpoints.push_back({listener, std::move(host), static_cast<std::uint16_t>(*port)});
   return voter;
 }
 
@@ -104,7 +112,7 @@ std::expected<void, std::string> read_initial_controllers(const FormatArguments&
                                                           const config::ServerConfig& config, FormatPlan& plan) {
   const std::string& listener = config.node.advertised[0].listener;
   for (const auto& item : config::split_list(arguments.initial_controllers)) {
-    auto voter = parse_controller(item, listener);
+    auto voter = parse_controller(item, listener, plan.wrong_hosts);
     if (!voter) return Fault(voter.error());
     const auto same = [&](const core::Voter& v) { return v.id == voter->id || v.directory == voter->directory; };
     if (std::ranges::any_of(plan.voters, same))
@@ -185,23 +193,6 @@ std::vector<Buffer> FormatPlan::bootstrap_records() const {
     add_frame(frames, record);
   }
   return frames;
-}
-
-config::Faults initial_controller_faults(const FormatArguments& arguments) {
-  config::Faults faults;
-  for (const std::string& item : config::split_list(arguments.initial_controllers)) {
-    const std::size_t start = item.find('@') + 1;
-    const std::size_t end = item.rfind(':', item.rfind(':') - 1);
-    std::string_view host = std::string_view(item).substr(start, end - start);
-    const bool has_brackets = host.starts_with('[') && host.ends_with(']');
-    if (has_brackets) host = host.substr(1, host.size() - 2);
-    auto cure = config::cure_for_host(host);
-    if (item.find_first_of(" \t") != std::string::npos) cure = "Remove the white space";
-    if (!cure && host.contains(':') && !has_brackets) cure = "Put the IPv6 address in brackets";
-    if (cure)
-      faults.push_back("--initial-controllers: expected id@host:port:directoryId, found \"" + item + "\". " + *cure);
-  }
-  return faults;
 }
 
 std::expected<FormatPlan, std::string> plan_format(const FormatArguments& arguments, const config::ServerConfig& config,

@@ -36,6 +36,7 @@ struct FormatPlan {
   std::vector<core::Voter> voters;      // written to the first checkpoint (0-0); empty if the settings name the voters
   DirectoryId metadata_directory_id{};  // written to meta.properties of the metadata directory
   std::vector<ScramCredential> scram;
+  config::Faults wrong_hosts;  // those in --initial-controllers that no machine can have, one line each
 
   // The encoded records with which the new log begins: first metadata.version, then the other features by name, then
   // SCRAM credentials.
@@ -45,8 +46,5 @@ struct FormatPlan {
 // `new_directory_id` is used if the arguments do not contain a directory id. The error message is a single line.
 std::expected<FormatPlan, std::string> plan_format(const FormatArguments& arguments, const config::ServerConfig& config,
                                                    DirectoryId new_directory_id);
-
-// The hosts in --initial-controllers that no machine can have, one line each. Call this after plan_format() has passed.
-config::Faults initial_controller_faults(const FormatArguments& arguments);
 
 }  // namespace hayward::tools

@@ -1,5 +1,6 @@
 #include "tools/server/config/listener_config.h"
 
+#include <arpa/inet.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -10,10 +11,23 @@
 #include <utility>
 
 #include "tools/server/config/listeners.h"
+#include "tools/server/config/security/protocols.h"
 #include "tools/server/config/text.h"
 
 namespace hayward::config {
 namespace {
+
+// AF_INET or AF_INET6 for an address, and AF_UNSPEC for a name.
+int family_of(const std::string& host) {
+  in6_addr ignored{};
+  if (::inet_pton(AF_INET, host.c_str(), &ignored) == 1) return AF_INET;
+  return ::inet_pton(AF_INET6, host.substr(0, host.find('%')).c_str(), &ignored) == 1 ? AF_INET6 : AF_UNSPEC;
+}
+
+bool clash(const core::Endpoint& one, const core::Endpoint& other) {
+  if (one.port != other.port || one.port == 0) return false;
+  return std::set{family_of(one.host), family_of(other.host)} != std::set<int>{AF_INET, AF_INET6};
+}
 
 void check_bindings(Settings& s, const std::vector<core::Endpoint>& listeners, const std::vector<std::string>& names) {
   std::set<std::string> seen;
@@ -24,12 +38,10 @@ void check_bindings(Settings& s, const std::vector<core::Endpoint>& listeners, c
       s.faults.push_back("listeners: expected only the names of controller.listener.names (" + joined(names) +
                          "), found " + listener.listener);
     }
-    const auto same_port = [&](const core::Endpoint& other) {
-      return &other != &listener && other.port == listener.port && other.port != 0 && other.host == listener.host;
-    };
-    if (std::ranges::any_of(listeners, same_port))
-      s.faults.push_back("listeners: expected each address once, found port " + std::to_string(listener.port) +
-                         " twice");
+    if (std::any_of(listeners.data(), &listener, [&](const auto& earlier) { return clash(earlier, listener); })) {
+      s.faults.push_back("listeners: expected each port once, found " + std::to_string(listener.port) +
+                         " twice. Only one IPv4 address and one IPv6 address may share a port");
+    }
   }
   for (const auto& name : names) {
     if (!seen.contains(name))
@@ -39,6 +51,28 @@ void check_bindings(Settings& s, const std::vector<core::Endpoint>& listeners, c
   if (!inter_broker.empty() && std::ranges::find(names, inter_broker) != names.end())
     s.faults.push_back("inter.broker.listener.name: expected a broker's listener, found the controller listener " +
                        inter_broker);
+}
+
+// Kafka converts the names in `listeners` to upper case, but not those in the keys that refer to them.
+void check_names(Settings& s, const std::vector<std::string>& names) {
+  if (names.empty())
+    s.faults.push_back("controller.listener.names: expected the name of a controller listener, found nothing");
+  for (const char* key : {"controller.listener.names", "early.start.listeners"}) {
+    for (const std::string& name : split_list(s.text(key))) {
+      if (std::ranges::count(names, name) == 0)
+        s.faults.push_back(std::string(key) + ": expected names of this node's listeners in upper case, found " + name);
+    }
+  }
+}
+
+// Hayward opens all listeners at once, as Kafka's controller does by default.
+void read_early_start(const Settings& s, ServerConfig& config, const std::vector<std::string>& names) {
+  if (!s.given("early.start.listeners") || distinct_items(s.text("early.start.listeners")).size() == names.size())
+    return;
+  config.net.has_late_listeners = true;
+  config.notes.emplace_back(
+      "early.start.listeners: Hayward opens the other listeners early, too. Until the ACLs are loaded, the "
+      "authorizer allows only super.users");
 }
 
 // Returns true if other machines cannot use this name or address to connect to this machine.
@@ -79,22 +113,36 @@ void set_reachable_address(core::Endpoint& endpoint, const core::NodeConfig& nod
   }
 }
 
-// Advertises the address from advertised.listeners, or else the address to which the listener is bound, but never a
-// wildcard.
-void read_advertised(Settings& s, const std::vector<core::Endpoint>& listeners, core::NodeConfig& node) {
-  const auto advertised = parse_listeners("advertised.listeners", s.text("advertised.listeners"));
+// Kafka also checks the entries that a controller does not use.
+std::vector<core::Endpoint> read_advertised(Settings& s, const std::expected<ProtocolMap, std::string>& protocols) {
+  const std::string key = "advertised.listeners";
+  auto advertised = parse_listeners(key, s.text(key));
   if (!advertised) {
     s.faults.push_back(advertised.error());
-    return;
+    return {};
   }
+  std::set<std::string> seen;
+  for (const core::Endpoint& endpoint : *advertised) {
+    if (!seen.insert(endpoint.listener).second)
+      s.faults.push_back(key + ": expected each name once, found " + endpoint.listener + " twice");
+    if (endpoint.host == "0.0.0.0")
+      s.faults.push_back(key + ": expected a host that others can reach, found \"0.0.0.0\"");
+    if (protocols && !protocols->contains(endpoint.listener))
+      s.faults.push_back(key + ": expected only names of listener.security.protocol.map, found " + endpoint.listener);
+  }
+  return std::move(*advertised);
+}
+
+// Advertises the address from advertised.listeners, or else the address to which the listener is bound, but never a
+// wildcard.
+void advertise(const std::vector<core::Endpoint>& listeners, const std::vector<core::Endpoint>& advertised,
+               core::NodeConfig& node) {
   for (core::Endpoint endpoint : listeners) {
-    const auto at = std::ranges::find(*advertised, endpoint.listener, &core::Endpoint::listener);
-    if (at != advertised->end()) {
+    const auto at = std::ranges::find(advertised, endpoint.listener, &core::Endpoint::listener);
+    if (at != advertised.end()) {
       endpoint.host = at->host;
       if (at->port != 0) endpoint.port = at->port;
-      if (endpoint.host.empty() || endpoint.host == "::") endpoint.host = canonical_host_name();
-      else if (is_wildcard(endpoint.host))
-        s.faults.push_back("advertised.listeners: expected a host that others can reach, found \"" + at->host + "\"");
+      if (is_wildcard(endpoint.host)) endpoint.host = canonical_host_name();
     } else if (is_wildcard(endpoint.host)) {
       set_reachable_address(endpoint, node);
     }
@@ -104,9 +152,10 @@ void read_advertised(Settings& s, const std::vector<core::Endpoint>& listeners, 
 
 }  // namespace
 
-void read_listeners(Settings& s, core::NodeConfig& node, NetSettings& net, const std::vector<std::string>& names) {
-  if (names.empty())
-    s.faults.push_back("controller.listener.names: expected the name of a controller listener, found nothing");
+void read_listeners(const Properties& properties, Settings& s, ServerConfig& config,
+                    const std::vector<std::string>& names) {
+  check_names(s, names);
+  read_early_start(s, config, names);
   auto listeners = parse_listeners("listeners", s.text("listeners"));
   if (!listeners) {
     s.faults.push_back(listeners.error());
@@ -118,8 +167,8 @@ void read_listeners(Settings& s, core::NodeConfig& node, NetSettings& net, const
   const auto first =
       std::ranges::find_if(*listeners, [&](const auto& e) { return !names.empty() && e.listener == names[0]; });
   if (first != listeners->end()) std::rotate(listeners->begin(), first, first + 1);
-  for (const auto& l : *listeners) net.listeners.push_back({l.listener, l.host, l.port});
-  read_advertised(s, *listeners, node);
+  for (const auto& l : *listeners) config.net.listeners.push_back({l.listener, l.host, l.port});
+  advertise(*listeners, read_advertised(s, read_protocol_map(properties, names)), config.node);
 }
 
 }  // namespace hayward::config

@@ -5,13 +5,14 @@
 #include <string>
 #include <vector>
 
-#include "engine/core/start.h"
 #include "tools/server/config/server_config.h"
 #include "tools/server/config/settings.h"
 
 namespace hayward::config {
 
-// `names` is controller.listener.names, in upper case. Adds faults to `s`. `node.static_voters` must be set before.
-void read_listeners(Settings& s, core::NodeConfig& node, NetSettings& net, const std::vector<std::string>& names);
+// `names` is controller.listener.names, in upper case. Adds faults to `s`, which reads `properties`.
+// `config.node.static_voters` must be set before.
+void read_listeners(const Properties& properties, Settings& s, ServerConfig& config,
+                    const std::vector<std::string>& names);
 
 }  // namespace hayward::config

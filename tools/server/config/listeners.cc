@@ -7,31 +7,44 @@ namespace {
 
 using core::Endpoint;
 
-std::string fault(std::string_view key, std::string_view form, std::string_view found) {
-  return std::string(key) + ": expected " + std::string(form) + ", found \"" + std::string(found) + "\"";
+std::string fault(std::string_view key, std::string_view form, std::string_view found, std::string_view cure = "") {
+  return std::string(key) + ": expected " + std::string(form) + ", found \"" + std::string(found) + "\"" +
+         (cure.empty() ? "" : ". ") + std::string(cure);
 }
 
-// Reads "host:port" or "[::1]:port" into `endpoint`. False when `text` has another form.
-bool parse_address(std::string_view text, Endpoint& endpoint) {
+// Reads "host:port" or "[::1]:port". The error is the cure, which is empty if the expected form says enough.
+std::expected<Endpoint, std::string> parse_address(std::string_view text, bool needs_host) {
   const auto colon = text.rfind(':');
-  if (colon == std::string_view::npos) return false;
-  std::string_view host = trim(text.substr(0, colon));
-  // Kafka does not demand the brackets around an IPv6 address.
+  if (colon == std::string_view::npos) return std::unexpected("");
+  std::string_view host = text.substr(0, colon);
+  // Kafka does not care whether the brackets around the host are there, or match.
   if (host.starts_with('[')) host.remove_prefix(1);
   if (host.ends_with(']')) host.remove_suffix(1);
-  if (host.contains(':') && (!is_valid_host(host) || std::ranges::count(host, ':') < 2)) return false;
-  const auto port = parse_integer(text.substr(colon + 1));
-  if (!port || *port < 0 || *port > 65535) return false;
-  endpoint.host = host;
-  endpoint.port = static_cast<std::uint16_t>(*port);
-  return true;
+  if (auto cure = cure_for_host(host)) return std::unexpected(std::move(*cure));
+  if (std::ranges::count(host, ':') == 1 || (needs_host && host.empty())) return std::unexpected("");
+  const auto port = hayward::parse_number<std::int32_t>(text.substr(colon + 1));
+  if (!port || *port < 0 || *port > 65535) return std::unexpected("Write the port as digits, from 0 to 65535");
+  return Endpoint{"", std::string(host), static_cast<std::uint16_t>(*port)};
 }
 
 }  // namespace
 
-bool is_valid_host(std::string_view host) {
-  return std::ranges::all_of(host,
-                             [](char c) { return is_letter(c) || std::string_view("0123456789-%._:").contains(c); });
+std::optional<std::string> cure_for_host(std::string_view host) {
+  const auto is_allowed = [](char c) { return is_letter(c) || std::string_view("0123456789-%._:").contains(c); };
+  if (std::ranges::all_of(host, is_allowed)) return std::nullopt;
+  if (host.find_first_of("${") != std::string_view::npos)
+    return "Nothing has replaced the variable. Write the host itself, or ${env:NAME} with a config provider";
+  if (host.find_first_of(" \t") != std::string_view::npos) return "Remove the white space";
+  if (host.find_first_of("\"'") != std::string_view::npos) return "Remove the quotes";
+  if (host.find_first_of("[]") != std::string_view::npos) return "Remove the brackets";
+  if (parse_integer(host.substr(0, host.find('@')))) return "Remove the id before the host";
+  return "Write the host with only ASCII letters, digits and the characters -%._:";
+}
+
+bool has_empty_entry(std::string_view pairs) {
+  std::string entries = "," + std::string(pairs);
+  std::erase_if(entries, [](unsigned char c) { return c <= ' '; });
+  return entries.find_first_not_of(',', entries.find(",,")) != std::string::npos;
 }
 
 std::vector<std::string> distinct_items(std::string_view list) {
@@ -45,7 +58,9 @@ std::string plain_addresses(std::string_view list) {
   std::string plain;
   for (std::string& item : distinct_items(list)) {
     const std::size_t start = item.find('@') + 1;  // 0 if there is no id
-    if (const auto name_end = item.find("://", start); name_end != std::string::npos)
+    const std::size_t name_end = item.find(':', start);
+    if (name_end != std::string::npos && item.compare(name_end, 3, "://") == 0 &&
+        !cure_for_host(item.substr(start, name_end - start)))
       item.erase(start, name_end + 3 - start);
     if (item.rfind(':') == start) item.insert(start, "localhost");
     plain += item + ',';
@@ -57,14 +72,12 @@ std::expected<std::vector<Endpoint>, std::string> parse_listeners(std::string_vi
   constexpr std::string_view form = "NAME://host:port";
   std::vector<Endpoint> endpoints;
   for (const auto& item : distinct_items(value)) {
-    Endpoint endpoint;
     const auto separator = item.find("://");
-    if (separator == std::string::npos || separator == 0 ||
-        !parse_address(std::string_view(item).substr(separator + 3), endpoint)) {
-      return std::unexpected(fault(key, form, item));
-    }
-    endpoint.listener = upper(std::string_view(item).substr(0, separator));
-    endpoints.push_back(std::move(endpoint));
+    if (separator == std::string::npos || separator == 0) return std::unexpected(fault(key, form, item));
+    auto endpoint = parse_address(std::string_view(item).substr(separator + 3), false);
+    if (!endpoint) return std::unexpected(fault(key, form, item, endpoint.error()));
+    endpoint->listener = upper(std::string_view(item).substr(0, separator));
+    endpoints.push_back(std::move(*endpoint));
   }
   return endpoints;
 }
@@ -72,29 +85,28 @@ std::expected<std::vector<Endpoint>, std::string> parse_listeners(std::string_vi
 std::expected<std::vector<Endpoint>, std::string> parse_servers(std::string_view key, std::string_view value) {
   std::vector<Endpoint> endpoints;
   for (const auto& item : split_list(value)) {
-    Endpoint endpoint;
-    if (!parse_address(item, endpoint) || endpoint.host.empty()) return std::unexpected(fault(key, "host:port", item));
-    endpoints.push_back(std::move(endpoint));
+    auto endpoint = parse_address(item, true);
+    if (!endpoint) return std::unexpected(fault(key, "host:port", item, endpoint.error()));
+    endpoints.push_back(std::move(*endpoint));
   }
   return endpoints;
 }
 
 std::expected<std::vector<core::Voter>, std::string> parse_voters(std::string_view key, std::string_view value,
                                                                   const std::string& listener) {
+  constexpr std::string_view form = "id@host:port";
   std::vector<core::Voter> voters;
   for (const auto& item : split_list(value)) {
-    core::Voter voter;
-    Endpoint endpoint;
     const auto at = item.find('@');
-    const auto id = at == std::string::npos ? std::nullopt : parse_integer(std::string_view(item).substr(0, at));
-    if (!id || *id < 0 || *id > INT32_MAX || !parse_address(std::string_view(item).substr(at + 1), endpoint) ||
-        endpoint.host.empty()) {
-      return std::unexpected(fault(key, "id@host:port", item));
-    }
+    const auto id = parse_integer(std::string_view(item).substr(0, at), 0, INT32_MAX);
+    if (!id || at == std::string::npos) return std::unexpected(fault(key, form, item));
+    auto endpoint = parse_address(std::string_view(item).substr(at + 1), true);
+    if (!endpoint) return std::unexpected(fault(key, form, item, endpoint.error()));
+    if (endpoint->host == "0.0.0.0") return std::unexpected(fault(key, "a host that others can reach", item));
+    endpoint->listener = listener;
+    core::Voter& voter = voters.emplace_back();
     voter.id = NodeId{static_cast<std::int32_t>(*id)};
-    endpoint.listener = listener;
-    voter.endpoints.push_back(std::move(endpoint));
-    voters.push_back(std::move(voter));
+    voter.endpoints.push_back(std::move(*endpoint));
   }
   return voters;
 }

@@ -1,5 +1,5 @@
 // Finds the settings hayward.* that are valid, but do not do what the operator expects. They only get a note, because
-// a file with which an earlier release started must still work.
+// the node can work with them.
 // Runs at start-up.
 #include <unistd.h>
 

@@ -32,9 +32,9 @@ void read_identity(Settings& s, Roles roles, core::NodeConfig& node) {
   }
   if (!s.given("node.id")) s.faults.push_back("node.id: expected a number of 0 or more, found nothing");
   s.integer("node.id", node.node_id.value);
-  std::int32_t legacy = -1;
-  s.integer("broker.id", legacy);
-  if (legacy != -1 && legacy != node.node_id.value) {
+  std::int32_t legacy = node.node_id.value;
+  if (s.given("broker.id")) s.integer("broker.id", legacy);
+  if (legacy != node.node_id.value) {
     s.faults.push_back("broker.id: expected the same as node.id (" + std::to_string(node.node_id.value) + "), found " +
                        std::to_string(legacy) + "; remove broker.id");
   }
@@ -175,6 +175,24 @@ void read_sockets(Settings& s, NetSettings& net) {
   if (net.idle_ms < 0 || net.idle_ms > century_ms) net.idle_ms = century_ms;  // in practice, this is no limit
 }
 
+void check_limits_of_hosts(Settings& s) {
+  const std::string key = "max.connections.per.ip.overrides";
+  if (has_empty_entry(s.text(key))) s.faults.push_back(key + ": expected no empty entry, found one");
+  for (const std::string& item : split_list(s.text(key))) {
+    const auto colon = item.rfind(':');
+    const bool has_limit = colon != std::string::npos && parse_integer(trim(item.substr(colon + 1)));
+    if (const auto cure = has_limit ? cure_for_host(trim(item.substr(0, colon))) : "Write the limit as a number")
+      s.faults.push_back(key + ": expected host:limit, found \"" + item + "\". " + *cure);
+  }
+}
+
+// The table of keys has no range with a gap.
+void check_gzip_level(Settings& s) {
+  const auto level = parse_integer(s.text("compression.gzip.level"), -1, 9);
+  if (!level || *level == 0)
+    s.faults.push_back("compression.gzip.level: expected 1 to 9, or -1, found " + s.text("compression.gzip.level"));
+}
+
 }  // namespace
 
 std::expected<ServerConfig, Faults> read_server_config(const Properties& file, Purpose purpose) {
@@ -198,7 +216,7 @@ std::expected<ServerConfig, Faults> read_server_config(const Properties& file, P
   if (auto classes = find_vendor_classes(properties, names)) return std::unexpected(Faults{std::move(*classes)});
   read_identity(s, roles, config.node);
   read_quorum(s, config.node, config.net, names.empty() ? "" : names[0]);
-  read_listeners(s, config.node, config.net, names);
+  read_listeners(properties, s, config, names);
   config.security = read_security_settings(properties, names, s.faults, purpose);
   if (purpose == Purpose::serve) check_jvm_options(properties, config.security, s.faults, config.notes);
   if (!config.needs_jvm) add_notes_on_metrics_ports(properties, config.notes);
@@ -215,6 +233,8 @@ std::expected<ServerConfig, Faults> read_server_config(const Properties& file, P
   // The broker checks its own disks, and can run without some of them.
   if (config.has_broker && purpose == Purpose::serve) config.log.log_dirs = {config.log.metadata_dir};
   read_sockets(s, config.net);
+  check_limits_of_hosts(s);
+  check_gzip_level(s);
   s.integer("hayward.shards", config.shards.count);
   config.shards.pin = s.boolean("hayward.shards.pin");
   config.backend = read_backend(s);
@@ -224,7 +244,6 @@ std::expected<ServerConfig, Faults> read_server_config(const Properties& file, P
     const auto type = type_of_setting(name);
     config.node.static_configs[name] = type && *type != Type::password ? trim(value) : "";
   }
-  if (s.faults.empty()) s.faults = check_as_strictly_as_kafka(properties, config);
   if (!s.faults.empty()) return std::unexpected(std::move(s.faults));
   return config;
 }

@@ -81,13 +81,8 @@ std::expected<ServerConfig, Faults> read_server_config(const Properties& propert
 // ${env:NAME} stay as they are.
 std::expected<Properties, Faults> load_properties(const std::string& path, const std::vector<std::string>& overrides);
 
-// --- steps of read_server_config(), in own_settings.cc and stricter_in_kafka.cc
-
+// A step of read_server_config(), in own_settings.cc.
 // `config` must have its node and its security settings. `raw` has the values before config providers replace them.
 void add_notes_on_own_settings(const Properties& properties, const Properties& raw, ServerConfig& config);
-
-// `config` was read from `properties` without a fault. Adds to its notes. Returns faults for the settings whose meaning
-// is in doubt and decides about security.
-Faults check_as_strictly_as_kafka(const Properties& properties, ServerConfig& config);
 
 }  // namespace hayward::config

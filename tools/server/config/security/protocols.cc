@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "tools/server/config/kafka_keys.h"
+#include "tools/server/config/listeners.h"
 #include "tools/server/config/text.h"
 
 namespace hayward::config {
@@ -20,7 +21,8 @@ std::optional<SecurityProtocol> protocol_of(std::string_view name) {
 }
 
 std::expected<ProtocolMap, std::string> parse_protocol_map(std::string_view value) {
-  ProtocolMap map;
+  if (has_empty_entry(value)) return std::unexpected(std::string(map_key) + ": expected no empty entry, found one");
+  ProtocolMap as_written;  // of two entries with exactly the same name, Kafka takes the last
   for (const auto& entry : split_list(value)) {
     const auto colon = entry.rfind(':');
     if (colon == std::string::npos) {
@@ -33,7 +35,12 @@ std::expected<ProtocolMap, std::string> parse_protocol_map(std::string_view valu
       return std::unexpected("Invalid security protocol `" + std::string(protocol) + "` defined in " +
                              std::string(map_key));
     }
-    map[upper(trim(std::string_view(entry).substr(0, colon)))] = *known;
+    as_written[std::string(trim(std::string_view(entry).substr(0, colon)))] = *known;
+  }
+  ProtocolMap map;
+  for (const auto& [name, protocol] : as_written) {
+    if (map.emplace(upper(name), protocol).first->second != protocol)
+      return std::unexpected(std::string(map_key) + ": expected one protocol for " + upper(name) + ", found two");
   }
   return map;
 }

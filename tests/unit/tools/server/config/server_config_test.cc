@@ -71,20 +71,6 @@ TEST(ServerConfig, ClosedConnectionsAloneFenceABrokerOnlyOnRequest) {
     EXPECT_EQ(read_server_config(with("hayward.broker.crash.detection", value))->node.crash_detection, mode);
 }
 
-TEST(ServerConfig, ANoteSaysThatKafkaRefusesAListenerWithASignedPort) {
-  const auto config = read_server_config(with("listeners", "CONTROLLER://localhost:+9093"));
-  ASSERT_TRUE(config.has_value()) << config.error()[0];
-  EXPECT_TRUE(std::ranges::any_of(config->notes,
-                                  [](const std::string& note) { return note.starts_with("listeners: Kafka's own"); }));
-}
-
-TEST(ServerConfig, ANoteSaysThatKafkaRefusesAListenerThatIsAdvertisedTwice) {
-  const auto config = read_server_config(with("advertised.listeners", "CONTROLLER://a:9093,CONTROLLER://b:9093"));
-  ASSERT_TRUE(config.has_value()) << config.error()[0];
-  EXPECT_TRUE(
-      std::ranges::any_of(config->notes, [](const std::string& note) { return note.contains("each name once"); }));
-}
-
 TEST(ServerConfig, MostConfigsAreOptional) {
   const auto config = read_server_config(minimal());
   ASSERT_TRUE(config.has_value()) << config.error()[0];
@@ -267,7 +253,7 @@ TEST(ServerConfig, AListenerOnEveryAddressDoesNotAdvertiseLocalhost) {
   RecordProperty("may_skip", "this machine has no other name");
   if (std::string_view(own_name).starts_with("localhost")) GTEST_SKIP() << "this machine has no other name";
   Properties p = with("listeners", "CONTROLLER://:9093");
-  for (const char* voters : {"", "3000@localhost:9093", "3000@0.0.0.0:9093"}) {
+  for (const char* voters : {"", "3000@localhost:9093", "3000@[::]:9093"}) {
     p["controller.quorum.voters"] = voters;
     const auto config = read_server_config(p);
     ASSERT_TRUE(config.has_value()) << config.error()[0];
