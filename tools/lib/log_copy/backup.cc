@@ -419,9 +419,7 @@ class Backup {
     const auto answer = client.call<messages::FetchSnapshotResponse>(request, fetch_snapshot_version);
     if (!answer) unavailable(answer.error());
     check_code(answer->error_code);
-    const auto part = only_partition(answer->topics);
-    if (part && part->error_code == ErrorCode::unknown_topic_or_partition) return {};  // Hayward 0.2.0 or earlier
-    return checked_partition(part).unaligned_records.value_or(Bytes{});
+    return checked_partition(only_partition(answer->topics)).unaligned_records.value_or(Bytes{});
   }
 
   // The copy is complete without the older records, so a failure only makes its history shorter.
@@ -429,8 +427,9 @@ class Backup {
     try {
       const auto peer = client.peer();
       const auto read = [&](const std::string& file, std::int64_t at) { return read_leaders_file(client, file, at); };
-      const bool is_hayward = peer && peer->implementation() == Implementation::hayward;
-      if (!is_hayward || !download_older_files(copy_, options_.older_records, read)) add_older_records(client);
+      if (peer && peer->implementation() == Implementation::hayward)
+        download_older_files(copy_, options_.older_records, read);
+      else add_older_records(client);
     } catch (const Stop& stop) {
       report_error(0, std::string("the records before the newest snapshot are left out: ") + stop.what());
     }

@@ -35,8 +35,8 @@ void add_history_files(Copy& copy, OlderRecords wanted);
 
 // Returns bytes of a file of the leader, as LogPort::read_history() does. They are valid until the next call.
 using ReadLeadersFile = std::function<Bytes(const std::string& name, std::int64_t position)>;
-// Writes a snapshot and a segment into the copy's folder. Returns false if the leader offers no files.
-bool download_older_files(const Copy& copy, const OlderRecords& wanted, const ReadLeadersFile& read);
+// Writes a snapshot and a segment into the copy's folder.
+void download_older_files(const Copy& copy, const OlderRecords& wanted, const ReadLeadersFile& read);
 
 struct BackupOptions {
   std::string directory;

@@ -141,9 +141,8 @@ void add_history_files(Copy& copy, OlderRecords wanted) {
   }
 }
 
-bool download_older_files(const Copy& copy, const OlderRecords& wanted, const ReadLeadersFile& read) {
+void download_older_files(const Copy& copy, const OlderRecords& wanted, const ReadLeadersFile& read) {
   HistoryFiles all = log::parse_history_list(as_text(read("", 0)));
-  if (all.empty()) return false;
   const fs::path snapshot = copy.folder / "snapshot.part", segment = copy.folder / "older.part";
   const Offset until = copy.first_offset();
   const auto choose = [&](const HistoryFiles& files) { return choose_files(files, until, until, wanted); };
@@ -156,10 +155,9 @@ bool download_older_files(const Copy& copy, const OlderRecords& wanted, const Re
     });
   };
   const HistoryFiles chosen = use_intact_files(std::move(all), choose, download);
-  if (chosen.empty()) return true;
+  if (chosen.empty()) return;
   if (chosen.front().snapshot) fs::rename(snapshot, copy.folder / chosen.front().original_name());
   fs::rename(segment, copy.folder / log::segment_file_name(chosen.front().base, log::log_suffix));
-  return true;
 }
 
 }  // namespace hayward::tools::recovery
