@@ -40,8 +40,7 @@ constexpr const char* description =
 constexpr const char* about_addresses =
     "status, quorum, explain, history, backup and load find the controllers by --controller HOST:PORT,... or\n"
     "$HAYWARD_CONTROLLER (default: 127.0.0.1:9093), and the settings for TLS and SASL by --command-config FILE or\n"
-    "$HAYWARD_COMMAND_CONFIG. If that file is a server.properties and the default does not answer, it gives the "
-    "address too.\n\n";
+    "$HAYWARD_COMMAND_CONFIG. Addresses in that file replace the default.\n\n";
 constexpr const char* footer =
     "Exit codes: 0 success; 1 the command started and failed; 2 wrong arguments or configuration, nothing was done;\n"
     "            3 the log directory cannot be used (not formatted, already formatted, locked, damaged), nothing was\n"

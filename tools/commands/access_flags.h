@@ -1,5 +1,5 @@
-// The flags and environment variables with which every command finds the controllers. A flag wins over its variable,
-// and a variable that is empty counts as not set.
+// The flags and environment variables with which every command finds its cluster. A flag wins over its variable, and
+// both win over the addresses in the file of --command-config. A variable that is empty counts as not set.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -15,11 +15,20 @@ struct AccessFlags {
   std::optional<std::string> controller, command_config;  // nullopt: not on the command line
 };
 
+// The nodes that a command talks to: the controllers, or the brokers.
+struct NodeKind {
+  const char *flag, *variable, *default_address;
+  std::string ClientSecurity::* in_file;
+};
+inline constexpr NodeKind controller_nodes{"--controller", controller_variable, default_controller,
+                                           &ClientSecurity::controllers};
+
 // `flags` must live as long as `command`.
 void add_access_flags(CLI::App& command, AccessFlags& flags);
 
 // Sets all of `access` but its timeout, and reads the file with the security settings. After an error, the exit code is
 // exit_usage.
-std::expected<void, std::string> resolve_access(const AccessFlags& flags, ControllerAccess& access);
+std::expected<void, std::string> resolve_access(const AccessFlags& flags, ControllerAccess& access,
+                                                const NodeKind& nodes = controller_nodes);
 
 }  // namespace hayward::tools

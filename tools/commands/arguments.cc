@@ -39,9 +39,6 @@ std::string complete_name(const CLI::App& command, const std::string& argument) 
       if (known.starts_with(name)) candidates.push_back(known);
     }
   }
-  // Most commands got --controller after their release, so `--con` must still mean --config, and `--co`
-  // --command-config.
-  if (candidates.size() > 1) std::erase(candidates, "controller");
   return candidates.size() == 1 ? "--" + candidates.front() + argument.substr(2 + name.size()) : argument;
 }
 

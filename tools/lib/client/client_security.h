@@ -21,7 +21,7 @@ struct ClientSecurity {
   std::shared_ptr<const net::sasl::ClientMechanism> login{};  // null: no login (SASL)
   std::shared_ptr<SecurityFiles> files{};                     // where both come from; null: they are never renewed
   std::shared_ptr<LoginGate> gate = std::make_shared<LoginGate>();
-  std::string controllers{};  // those that the same settings name, if any (security_files.cc)
+  std::string controllers{}, brokers{};  // the addresses that the same settings name, if any (security_files.cc)
 
   // What a new connection must use, because the files may have changed.
   ClientSecurity current() const;

@@ -27,9 +27,7 @@ std::string ControllerAccess::with_sources(std::string line) const {
   if (servers_source == ValueSource::variable) line += fmt::format(". The address is from {}", controller_variable);
   if (servers_source == ValueSource::built_in)
     line += fmt::format(". The address is the default; name another with --controller or {}", controller_variable);
-  if (servers_source == ValueSource::command_config)
-    line += fmt::format(". The address is from {}, because no controller answers at {}", command_config,
-                        default_controller);
+  if (servers_source == ValueSource::command_config) line += ". The address is from " + command_config;
   if (command_config_source == ValueSource::variable)
     line += fmt::format(". The settings for TLS and SASL are from {}={}", command_config_variable, command_config);
   return line;

@@ -89,12 +89,10 @@ std::string own_address(const config::Settings& settings) {
   return "";
 }
 
-// Finds the controllers in the server.properties that a command has got as --command-config.
-//
-// Returns host:port,...: first the node's own controller listener, and then the quorum. Empty for the file of a client.
+// Returns host:port,... For a server.properties, the node's own controller listener comes first, and then the quorum.
 std::string controllers_in(const Properties& properties) {
-  if (!properties.contains("process.roles")) return "";
   const config::Settings settings(properties);
+  if (!properties.contains("process.roles")) return settings.text("bootstrap.controllers");
   std::string list = own_address(settings);
   for (const char* key : {"controller.quorum.voters", "controller.quorum.bootstrap.servers"})
     for (const std::string& item : config::distinct_items(settings.text(key)))
@@ -175,6 +173,7 @@ std::expected<void, std::string> SecurityFiles::read(const Properties& propertie
   auto security = make_security(*settings);
   if (!security) return std::unexpected(security.error());
   security->controllers = controllers_in(resolved->values);
+  security->brokers = config::Settings(resolved->values).text("bootstrap.servers");
   security_ = std::move(*security);
   inputs_ = std::move(inputs);
   unresolved_ = resolved->notes.size();
