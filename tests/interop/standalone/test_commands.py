@@ -66,7 +66,7 @@ def own_network():
 def test_the_help_of_all_commands_has_the_same_flags_for_the_address():
     helps = dict(reference.help_texts())
     shared = re.search(r"  --controller,--bootstrap-controller .*?\$HAYWARD_COMMAND_CONFIG\n", helps["hayward status"], re.S)[0]
-    assert "$HAYWARD_CONTROLLER, or else 127.0.0.1:9093" in " ".join(shared.split())
+    assert "$HAYWARD_CONTROLLER, or else those in the file of --command-config, or else 127.0.0.1:9093" in " ".join(shared.split())
     connecting = {name: text for name, text in helps.items() if re.search(r"^  \S*(--command-config|--controller\b|--bootstrap)", text, re.M)}
     del connecting["hayward recover"]  # takes the addresses from the copies of the log
     del connecting["hayward quorum refill"]  # takes them from the node's settings
@@ -144,28 +144,34 @@ def test_all_commands_have_the_same_default_address(cluster, tmp_path, own_netwo
     run_until(2, "--from: expected a directory", "explain", "orders", "--from", "", **options)
 
 
-def test_a_controllers_own_file_gives_the_address_if_the_default_does_not_answer(cluster, tmp_path, own_network):
+def test_the_file_names_the_cluster_although_another_has_the_default_address(cluster, tmp_path, own_network):
     node = cluster.hayward(start=False, inside=own_network, settings=SHORT_SESSIONS).start()
+    cluster.hayward(start=False, name="default", node_id=7, port=9093, inside=own_network).start()
     options, flag = {"inside": own_network, "cwd": tmp_path}, ("--command-config", node.config)
+    run_until(0, "leader     7 ", "quorum", "status", **options)
     for command in COMMANDS:
-        announced = f"The address is from {node.config}, because no controller answers at 127.0.0.1:9093" in reach(command, *flag, **options).stderr
-        assert announced == (command in NAME_THEIR_CLUSTER)
+        assert (f"The address is from {node.config}" in reach(command, *flag, **options).stderr) == (command in NAME_THEIR_CLUSTER)
+    run_until(0, '{"node":3000,', "status", "--json", *flag, **options)
     # A broker's file has only the quorum, whose first voter is down here. A variable in it is resolved.
     broker = tmp_path / "broker.properties"
     write_properties(broker, {"process.roles": "broker", "controller.listener.names": "CONTROLLER", "listeners": "PLAINTEXT://127.0.0.1:1",
                               "listener.security.protocol.map": "CONTROLLER:PLAINTEXT", "controller.quorum.voters": "1@[::1]:1,3000@${env:VOTER}",
                               "config.providers": "env",
                               "config.providers.env.class": "org.apache.kafka.common.config.provider.EnvVarConfigProvider"})
-    reach("status", HAYWARD_COMMAND_CONFIG=broker, VOTER=node.bootstrap, **options)
-    # An address of the user, and a default that answers, are never replaced.
+    reach("quorum status", HAYWARD_COMMAND_CONFIG=broker, VOTER=node.bootstrap, **options)
+    # An address of the user is never replaced.
     run_until(4, "127.0.0.1:1: ", "status", "--controller", "127.0.0.1:1", "--timeout-ms", 50, *flag, **options)
     run_until(4, "127.0.0.1:1: ", "status", "--timeout-ms", 50, *flag, HAYWARD_CONTROLLER="127.0.0.1:1", **options)
-    other = cluster.hayward(start=False, name="default", node_id=7, port=9093, inside=own_network).start()
-    assert f"For that one, add --controller {node.bootstrap}" in run_until(0, "leader     7 ", "quorum", "status", *flag, **options).stderr
-    assert run_until(0, "leader     7 ", "quorum", "status", "--command-config", other.config, **options).stderr == ""
-    other.pause()
-    other.wait_paused()
-    assert run("quorum", "status", "--timeout-ms", 300, *flag, **options).returncode == 4, "a stall leads to no other cluster"
+    client = tmp_path / "client.properties"
+    write_properties(client, {"bootstrap.controllers": node.bootstrap})
+    reach("quorum status", "--command-config", client, **options)
+    write_properties(client, {"bootstrap.servers": "127.0.0.1:1"})
+    run_until(4, "127.0.0.1:1: ", "replicas", "status", "--timeout-ms", 50, "--command-config", client, **options)
+    # The default is no substitute for the kind of address that the file lacks.
+    run_until(2, "add --controller HOST:PORT", "status", "--command-config", client, **options)
+    run_until(2, "add --bootstrap-server HOST:PORT", "replicas", "status", *flag, **options)
+    write_properties(client, {"security.protocol": "PLAINTEXT"})
+    run_until(0, "leader     7 ", "quorum", "status", "--command-config", client, **options)
 
 
 def test_load_refuses_a_real_cluster_whose_address_is_from_a_file(cluster, own_network):
@@ -195,9 +201,9 @@ def test_an_inherited_address_does_no_harm(cluster):
     run_until(0, "orders-0: leader 1", "explain", "orders", "--from", node.data, **inherited, HAYWARD_COMMAND_CONFIG="missing")
     run_until(2, "found both", "explain", "orders", "--from", node.data, "--controller", node.bootstrap)
     run_until(1, f"expected the cluster {OTHER_ID}, found {CLUSTER_ID}", "quorum", "may-stop", 3000, "--cluster-id", OTHER_ID, **inherited)
-    for flag in ("-c", "--config", "--con"):
+    for flag in ("-c", "--config", "--conf"):
         run_until(0, "3000 (directory", "quorum", "add", flag, node.config, **inherited)
-    run_until(2, "--command-config missing", "quorum", "status", "--co", "missing", **inherited)
+    run_until(2, "--command-config missing", "quorum", "status", "--com", "missing", **inherited)
 
     run_until(2, f"expected a test cluster at {node.bootstrap}, found one with broker 1", *arguments_of("load"), **inherited)
     run_until(0, "brokers:   1\n", "status", **inherited)

@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <memory>
 
+#include "tools/commands/access_flags.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/replicas/cancel.h"
 #include "tools/commands/replicas/console.h"
@@ -23,8 +23,8 @@
 namespace hayward::tools {
 namespace {
 
-constexpr const char* bootstrap_variable = "HAYWARD_BOOTSTRAP_SERVER";
-constexpr const char* default_bootstrap = "127.0.0.1:9092";
+constexpr NodeKind broker_nodes{"--bootstrap-server", "HAYWARD_BOOTSTRAP_SERVER", "127.0.0.1:9092",
+                                &ClientSecurity::brokers};
 constexpr std::int64_t lowest_rate = 10'000;  // a lower one is most likely a number without its unit
 constexpr const char* replicas_footer =
     R"(This command is a client of the brokers, so the controllers may be Hayward or Java. It shows its plan and asks before it
@@ -56,33 +56,28 @@ struct ReplicasArguments {
 };
 using ReplicasWork = std::function<void(replicas::Session&, ReplicasArguments&)>;
 
-std::string given_or_inherited(const std::optional<std::string>& flag, const char* variable, const char* built_in) {
-  const char* value = std::getenv(variable);
-  return flag.value_or(value != nullptr && *value != '\0' ? value : built_in);
-}
-
 int run_replicas(ReplicasArguments& arguments, const ReplicasWork& work) {
-  const std::string servers = given_or_inherited(arguments.bootstrap, bootstrap_variable, default_bootstrap);
-  const std::string file = given_or_inherited(arguments.command_config, command_config_variable, "");
-  const std::vector<std::string> addresses = split_addresses(servers);
-  if (addresses.empty() || !std::ranges::all_of(addresses, is_host_and_port)) {
-    return report_error(exit_usage,
-                        fmt::format("{}: expected host:port[,host:port...], found \"{}\"",
-                                    arguments.bootstrap ? "--bootstrap-server" : bootstrap_variable, servers));
+  ControllerAccess access;
+  if (const auto resolved = resolve_access({arguments.bootstrap, arguments.command_config}, access, broker_nodes);
+      !resolved)
+    return report_error(exit_usage, resolved.error());
+  const std::string &servers = access.servers, &file = access.command_config;
+  const std::vector<std::string> addresses = access.addresses();
+  if (!std::ranges::all_of(addresses, is_host_and_port)) {
+    const std::string source = access.servers_source == ValueSource::variable ? broker_nodes.variable : file;
+    return report_error(exit_usage, fmt::format("{}: expected host:port[,host:port...], found \"{}\"",
+                                                arguments.bootstrap ? broker_nodes.flag : source, servers));
   }
-  const auto security =
-      load_client_security(file, arguments.command_config ? "--command-config" : command_config_variable);
-  if (!security) return report_error(exit_usage, security.error());
   const auto of_controllers = arguments.controller_config
                                   ? load_client_security(*arguments.controller_config, "--controller-config")
-                                  : security;
+                                  : access.security;
   if (!of_controllers) return report_error(exit_usage, of_controllers.error());
   if (arguments.rate != 0) arguments.options.rate = arguments.rate;
   arguments.options.patience_s = arguments.timeout_ms / 1000.0;
   arguments.options.access_flags = " --bootstrap-server " + as_shell_word(servers) +
                                    (file.empty() ? "" : " --command-config " + as_shell_word(file));
 
-  replicas::KafkaAdmin admin(addresses, *security, *of_controllers,
+  replicas::KafkaAdmin admin(addresses, access.security, *of_controllers,
                              std::min(arguments.timeout_ms, replicas::request_ms));
   replicas::TerminalConsole console(arguments.json, arguments.yes);
   replicas::Session session{admin, console, arguments.options};
@@ -95,7 +90,7 @@ int run_replicas(ReplicasArguments& arguments, const ReplicasWork& work) {
     exit_code = stop.exit_code;
     error = without_secrets(stop.what());
     if (exit_code == exit_unavailable && !arguments.bootstrap)
-      *error += fmt::format(". Name the brokers with --bootstrap-server or {}", bootstrap_variable);
+      *error += fmt::format(". Name the brokers with --bootstrap-server or {}", broker_nodes.variable);
   }
   console.clear_bar();
   session.json.key("done").value(!error && !arguments.options.dry_run).key("error").value(error).end_object();
@@ -111,8 +106,9 @@ class ReplicasCommands {
   CLI::App* add(const char* name, const char* text, const ReplicasWork& work) {
     auto* sub = parent_.add_subcommand(name, text);
     sub->add_option("--bootstrap-server", arguments->bootstrap,
-                    fmt::format("host:port,... of one or more brokers; default: ${}, or else {}", bootstrap_variable,
-                                default_bootstrap));
+                    fmt::format("host:port,... of one or more brokers; default: ${},\nor else those in the file of "
+                                "--command-config, or else {}",
+                                broker_nodes.variable, broker_nodes.default_address));
     sub->add_option("--command-config", arguments->command_config,
                     fmt::format("file with the properties of a Kafka client, for TLS and SASL; default: ${}",
                                 command_config_variable));
