@@ -22,7 +22,6 @@
 #include "tools/server/monitor/http_settings.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/process/exit_code.h"
-#include "tools/server/process/read_error.h"
 #include "tools/server/process/read_file.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/run/directories.h"
@@ -57,8 +56,8 @@ constexpr const char* advice_after_formatting =
 // value counts.
 std::expected<Properties, config::Faults> read_settings() {
   const auto mounted = read_file(mounted_file);
-  if (const auto error = mounted ? std::nullopt : read_error(mounted_file))
-    return std::unexpected(config::Faults{*error});
+  if (!mounted && !mounted.error().is_missing())
+    return std::unexpected(config::Faults{mounted.error().line(mounted_file)});
   std::string text = mounted ? *mounted + '\n' : "";
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string setting = config::setting_of_variable(*variable);

@@ -12,7 +12,6 @@
 #include "tools/commands/commands.h"
 #include "tools/commands/steps.h"
 #include "tools/server/process/exit_code.h"
-#include "tools/server/process/read_error.h"
 #include "tools/server/process/read_file.h"
 #include "tools/server/process/terminal.h"
 
@@ -51,7 +50,8 @@ int info(const std::string& config) {
     const std::filesystem::path path = directory / "meta.properties";
     const auto text = read_file(path);
     if (!text) {
-      problems.push_back(read_error(path).value_or(directory.string() + " is not formatted."));
+      problems.push_back(text.error().is_missing() ? directory.string() + " is not formatted."
+                                                   : text.error().line(path));
       continue;
     }
     const auto meta = log::parse_meta_properties(*text, path);

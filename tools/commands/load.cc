@@ -43,6 +43,7 @@ bool write_file(const std::string& path, const std::string& text) {
 // Reads a report that --json has written.
 std::expected<std::string, std::string> read_report(const std::string& path) {
   const auto file = read_file(path);
+  if (!file && !file.error().is_missing()) return std::unexpected("--compare: " + file.error().line(path));
   const std::string text(file ? without_byte_order_mark(*file) : "");
   const std::string fault = fault_in_report_json(text);
   if (fault.empty()) return text;

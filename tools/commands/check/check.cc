@@ -14,7 +14,7 @@
 #include "tools/server/launcher/metrics_port.h"
 #include "tools/server/launcher/own_files.h"
 #include "tools/server/monitor/http_settings.h"
-#include "tools/server/process/read_error.h"
+#include "tools/server/process/read_file.h"
 #include "tools/server/run/log_output.h"
 #include "tools/server/run/login_tracker.h"
 #include "tools/server/run/prepared_net.h"
@@ -137,9 +137,11 @@ void check_node(std::expected<Properties, config::Faults> properties, const Opti
       settings ? find_running_controller(settings->log.metadata_dir) : RunningController{};
   if (settings && become_user_of_controller(options.user, running, settings->log.metadata_dir, findings)) {
     // This user must be able to read the same files: the settings, and those that they name.
-    std::error_code ignored;
-    const auto error = fs::is_other(options.config, ignored) ? std::nullopt : read_error(options.config);
-    if (error) findings.problem(exit_usage, "settings", *error);
+    std::error_code error;
+    if (fs::is_regular_file(options.config, error) || error == std::errc::permission_denied) {
+      if (const auto text = read_file(options.config); !text)
+        findings.problem(exit_usage, "settings", text.error().line(options.config));
+    }
     settings = config::read_server_config(*properties);
   }
   if (!settings) {

@@ -218,10 +218,9 @@ std::optional<std::string> unknown_zone() {
   if (begins_like_posix_rule(zone)) return std::nullopt;
   const char* const folder = std::getenv("TZDIR");
   const std::filesystem::path zones = folder != nullptr && *folder != '\0' ? folder : "/usr/share/zoneinfo";
-  constexpr std::size_t largest_zone_file = 1 << 20;
   std::error_code ignored;
   const bool is_file = std::filesystem::is_regular_file(zones / zone, ignored);
-  if (is_file && read_file(zones / zone, largest_zone_file).value_or("").starts_with("TZif")) return std::nullopt;
+  if (is_file && read_file(zones / zone).value_or("").starts_with("TZif")) return std::nullopt;
   return std::string(zone);
 }
 

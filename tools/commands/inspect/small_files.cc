@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <cerrno>
+#include <filesystem>
 
 #include "engine/base/counted.h"
 #include "log/formats/epoch_checkpoint.h"
@@ -13,11 +13,10 @@
 #include "schemas/batch/crc32c.h"
 #include "schemas/runtime/reader.h"
 #include "tools/lib/base/file_bytes.h"
+#include "tools/server/process/read_file.h"
 
 namespace hayward::tools {
 namespace {
-
-constexpr std::int64_t largest_small_file = 64 << 20;  // well above the 10 MiB that Java allocates for an index file
 
 // Parses a text file with `parse` and prints the result. parse(text, path) returns a log::Result.
 template <class Parse, class AddFacts>
@@ -35,22 +34,15 @@ void inspect_text(Printer& printer, const std::string& path, std::string_view ki
 }  // namespace
 
 std::optional<Buffer> read_whole(Printer& printer, const std::string& path) {
-  auto file = FileBytes::open(path);
-  if (!file) {
-    if (file.error() == ENOENT) return std::nullopt;  // deleted after the directory was listed
-    printer.fault({path, 0, "a readable file", log::errno_text(file.error())});
+  if (std::error_code ignored; std::filesystem::is_other(path, ignored)) {  // a named pipe would block
+    printer.fault({path, 0, "a regular file", "a device, a pipe or a socket"});
     return std::nullopt;
   }
-  if (file->size() > largest_small_file) {
-    printer.fault({path, 0, "at most 64 MiB", counted(file->size(), "byte")});
-    return std::nullopt;
-  }
-  const Bytes bytes = file->at(0, static_cast<std::size_t>(file->size()));
-  if (file->error() != 0) {
-    printer.fault({path, static_cast<std::int64_t>(bytes.size()), "a readable file", log::errno_text(file->error())});
-    return std::nullopt;
-  }
-  return Buffer(bytes.begin(), bytes.end());
+  const auto text = read_file(path);
+  if (text) return Buffer(as_bytes(*text).begin(), as_bytes(*text).end());
+  // A missing file was deleted after the directory was listed.
+  if (!text.error().is_missing()) printer.fault({path, 0, "a readable file", text.error().reason()});
+  return std::nullopt;
 }
 
 void inspect_meta_properties(Printer& printer, const std::string& path) {

@@ -39,7 +39,7 @@ void inspect_flush_mark(Printer& printer, const std::string& path, const std::op
 std::vector<log::IndexEntry> inspect_index(Printer& printer, const std::string& path, bool list);
 std::vector<log::TimeIndexEntry> inspect_time_index(Printer& printer, const std::string& path, bool list);
 
-// Returns the content of a file. If it cannot be read or is longer than 64 MiB, reports a fault and returns nullopt.
+// Returns the content of a file. If it cannot be read, reports a fault and returns nullopt.
 std::optional<Buffer> read_whole(Printer& printer, const std::string& path);
 
 }  // namespace hayward::tools

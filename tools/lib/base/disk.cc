@@ -137,8 +137,8 @@ void copy_bytes(const fs::path& target, const fs::path& source, std::int64_t beg
 std::optional<std::string> read_whole(const fs::path& path) {
   if (!fs::exists(path)) return std::nullopt;
   auto text = read_file(path);
-  if (!text) fail_to("read", path);
-  return text;
+  if (!text) throw Stop(exit_failed, text.error().line(path));
+  return std::move(*text);
 }
 
 std::optional<log::MetaProperties> read_meta(const fs::path& directory) {

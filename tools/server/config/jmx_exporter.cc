@@ -13,12 +13,11 @@ namespace hayward::config {
 namespace {
 
 constexpr std::string_view agent_option = "-javaagent:";
-constexpr std::size_t most_exporter_bytes = std::size_t{64} << 20;
 
 // A jar is a ZIP file, so the names of its classes are in it as plain text. A jar that is missing proves nothing: an
 // image without Java may have no jars.
 bool is_another_agent(const std::string& jar) {
-  const std::string bytes = tools::read_file(jar, most_exporter_bytes).value_or("");
+  const std::string bytes = tools::read_file(jar).value_or("");
   return bytes.contains(".class") && !bytes.contains("prometheus/jmx/");
 }
 
@@ -59,7 +58,7 @@ std::optional<std::string> http_server_section(const std::string& yaml) {
 void read_exporter_file(const std::string& file, JmxExporter& exporter) {
   constexpr std::string_view harmless[] = {"threads", "minimum", "maximum", "keepAliveTime", "maximumRequestSeconds",
                                            "metrics", "path"};
-  const auto yaml = tools::read_file(file, most_exporter_bytes);
+  const auto yaml = tools::read_file(file);
   if (!yaml) {
     exporter.obstacle = file + " cannot be read, so it may ask for TLS or a password";
     return;
@@ -82,7 +81,7 @@ std::optional<JmxExporter> read_exporter(const std::string& jar, const std::stri
   const bool has_usual_name = jar.contains("jmx_prometheus_javaagent");
   if (!form->matches(argument)) {
     // With only a file, the exporter opens no port. It sends the metrics to a collector.
-    const bool sends = tools::read_file(argument, most_exporter_bytes).value_or("").contains("openTelemetry");
+    const bool sends = tools::read_file(argument).value_or("").contains("openTelemetry");
     if (!has_usual_name && (!sends || is_another_agent(jar))) return std::nullopt;
     return exporter;
   }

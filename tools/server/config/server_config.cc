@@ -16,7 +16,6 @@
 #include "tools/server/config/security/plugins.h"
 #include "tools/server/config/settings.h"
 #include "tools/server/config/text.h"
-#include "tools/server/process/read_error.h"
 #include "tools/server/process/read_file.h"
 
 namespace hayward::config {
@@ -251,8 +250,9 @@ std::expected<ServerConfig, Faults> read_server_config(const Properties& file, P
 std::expected<Properties, Faults> load_properties(const std::string& path, const std::vector<std::string>& overrides) {
   const auto text = tools::read_file(path);
   if (!text)
-    return std::unexpected(Faults{
-        tools::read_error(path).value_or(path + ": expected a readable server.properties file, found none there")});
+    return std::unexpected(Faults{text.error().is_missing()
+                                      ? path + ": expected a readable server.properties file, found none there"
+                                      : text.error().line(path)});
   if (text->starts_with("\xFF\xFE") || text->starts_with("\xFE\xFF"))
     return std::unexpected(
         Faults{path + ": expected text in ISO 8859-1, found UTF-16; save the file in that encoding"});

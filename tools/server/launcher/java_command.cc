@@ -15,6 +15,7 @@
 #include "tools/server/launcher/archive.h"
 #include "tools/server/launcher/java_arguments.h"
 #include "tools/server/launcher/own_files.h"
+#include "tools/server/process/end_process.h"
 #include "tools/server/process/read_file.h"
 #include "tools/server/process/report_error.h"
 
@@ -113,8 +114,9 @@ Arguments keep_piped_settings(Arguments arguments) {
   std::error_code ignored;
   const int memory = fs::is_fifo(pipe, ignored) ? ::memfd_create("server.properties", 0) : -1;
   if (memory < 0) return arguments;
-  const std::string text = read_file(pipe).value_or("");
-  if (::write(memory, text.data(), text.size()) != std::ssize(text))
+  const auto text = read_file(pipe);
+  if (!text) end_process(report_error(exit_failed, text.error().line(pipe)));
+  if (::write(memory, text->data(), text->size()) != std::ssize(*text))
     return arguments;  // Java finds no settings, and stops
   const std::string file = fs::canonical("/proc/self/fd", ignored) / std::to_string(memory);
   for (std::string& argument : arguments) {

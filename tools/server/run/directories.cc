@@ -11,7 +11,6 @@
 #include "log/io/names.h"
 #include "schemas/batch/batch_reader.h"
 #include "tools/server/process/random_seed.h"
-#include "tools/server/process/read_error.h"
 #include "tools/server/process/read_file.h"
 
 namespace hayward::tools {
@@ -46,7 +45,7 @@ std::expected<Identity, std::string> read_identity(const config::LogSettings& lo
     const std::string path = dir / "meta.properties";
     const auto text = read_file(path);
     if (!text && dir == log.metadata_dir) {
-      if (const auto error = read_error(path)) return std::unexpected(*error);
+      if (!text.error().is_missing()) return std::unexpected(text.error().line(path));
       if (std::filesystem::exists(dir / log::partition_directory_name / log::quorum_state_name, ignored))
         return std::unexpected(path + ": expected this file beside the metadata log, found none" + repair_advice);
       return std::unexpected(
@@ -94,7 +93,7 @@ std::expected<std::vector<Buffer>, std::string> read_bootstrap_records(const con
   const auto text = read_file(path);
   if (!text) {
     // Without this file, an empty log gets the newest metadata.version.
-    if (const auto error = read_error(path)) return std::unexpected(*error);
+    if (!text.error().is_missing()) return std::unexpected(text.error().line(path));
     return records;
   }
   const auto damaged = [&](const std::string& found) {

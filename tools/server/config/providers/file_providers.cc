@@ -13,10 +13,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Real files with settings are smaller than this limit. The limit also stops the reading of a device that has no end,
-// for example /dev/zero.
-constexpr std::size_t largest_file = 16 << 20;
-
 // Removes "." and ".." without looking at the disk, as Java's Path.normalize does.
 fs::path normalized(const fs::path& path) {
   const fs::path normal = path.lexically_normal();
@@ -62,8 +58,8 @@ class AllowedPaths {
 
 // The content of a file in UTF-8; nullopt when it cannot be read.
 std::optional<std::string> read_text(const fs::path& path) {
-  auto text = tools::read_file(path, largest_file);
-  return text && is_utf8(*text) ? text : std::nullopt;
+  auto text = tools::read_file(path);
+  return text && is_utf8(*text) ? std::optional(std::move(*text)) : std::nullopt;
 }
 
 // Replaces characters outside ASCII by Java escapes. FileConfigProvider reads UTF-8, but parse_properties reads

@@ -9,7 +9,6 @@ namespace hayward::config {
 namespace {
 
 constexpr std::string_view property = "java.security.auth.login.config";
-constexpr std::size_t most_jaas_file_bytes = std::size_t{64} << 20;
 
 // Java reads the file of the option, and then those of the security properties. With "==" before the path, it reads
 // only the first. If no file is named, it looks in the home folder.
@@ -33,8 +32,10 @@ std::vector<std::string> jaas_file_paths(const JvmSecurity& jvm) {
 
 // `lenient` gets what Java would refuse.
 std::expected<JaasSections, std::string> read_jaas_file(const std::string& path, std::vector<std::string>& lenient) {
-  const auto text = tools::read_file(path, most_jaas_file_bytes);
-  if (!text) return std::unexpected("-D" + std::string(property) + ": cannot read the JAAS file " + path);
+  const auto text = tools::read_file(path);
+  if (!text)
+    return std::unexpected("-D" + std::string(property) + ": cannot read the JAAS file " + path + ": " +
+                           text.error().reason());
   if (text->starts_with("\xFF\xFE") || text->starts_with("\xFE\xFF"))
     return std::unexpected(path + ": expected UTF-8, found UTF-16; save the file as UTF-8");
   auto file = parse_jaas_file(*text);

@@ -16,7 +16,6 @@ namespace {
 using JvmArguments = std::vector<std::string>;
 
 constexpr std::string_view option_separators = " \t\n\r\f";
-constexpr std::size_t most_option_file_bytes = std::size_t{16} << 20;
 
 std::optional<JvmArguments> java_command_line;
 
@@ -132,8 +131,9 @@ class OptionReader {
   }
 
   std::string read(const std::string& path) {
-    const auto text = tools::read_file(path, most_option_file_bytes);
-    if (!text) options_.faults.push_back(source_ + ": cannot read the file of options " + path);
+    const auto text = tools::read_file(path);
+    if (!text)
+      options_.faults.push_back(source_ + ": cannot read the file of options " + path + ": " + text.error().reason());
     return text.value_or("");
   }
 

@@ -42,7 +42,8 @@ std::size_t size_of_first_entry(std::string_view text) {
 // Since Java 24, the entry `include` reads another file at its place, so the order of the entries counts. `files_left`
 // ends a cycle. Returns false if the file cannot be read.
 bool load_security_file(const std::filesystem::path& path, JvmSecurity& jvm, int& files_left) {
-  const auto content = --files_left < 0 ? std::nullopt : tools::read_file(path, std::size_t{16} << 20);
+  if (--files_left < 0) return false;
+  const auto content = tools::read_file(path);
   if (!content) return false;
   std::string_view text = without_byte_order_mark(*content);
   while (!text.empty()) {

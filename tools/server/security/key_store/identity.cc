@@ -24,8 +24,10 @@ std::optional<std::string> text_of(const std::optional<config::Secret>& secret) 
   return secret ? std::optional(secret->reveal()) : std::nullopt;
 }
 
-Result unreadable(const std::string& location, const std::string& store, const char* key_for_text) {
-  if (!location.contains("-----BEGIN")) return std::unexpected("the file cannot be read");
+Result unreadable(const std::string& location, const std::string& store, const char* key_for_text,
+                  tools::ReadError error) {
+  if (!location.contains("-----BEGIN"))
+    return std::unexpected("the file cannot be read" + (error.is_missing() ? "" : ": " + error.reason()));
   return std::unexpected("expected a path in " + store + ".location, found a PEM text, which belongs in " + store +
                          key_for_text);
 }
@@ -41,7 +43,7 @@ Result load_key_store(const config::KeyStoreSettings& settings) {
     return read_pem_key(settings.key->reveal(), settings.certificate_chain->reveal(), text_of(settings.key_password));
   }
   const auto file = tools::read_file(*settings.location);
-  if (!file) return unreadable(*settings.location, "ssl.keystore", ".key");
+  if (!file) return unreadable(*settings.location, "ssl.keystore", ".key", file.error());
   if (settings.type == "PEM") return read_pem_key(*file, *file, text_of(settings.key_password));
   return read_binary(*file, {text_of(settings.password), text_of(settings.key_password)});
 }
@@ -49,7 +51,7 @@ Result load_key_store(const config::KeyStoreSettings& settings) {
 Result load_trust_store(const config::TrustStoreSettings& settings) {
   if (settings.certificates) return read_pem_certificates(settings.certificates->reveal());
   const auto file = tools::read_file(*settings.location);
-  if (!file) return unreadable(*settings.location, "ssl.truststore", ".certificates");
+  if (!file) return unreadable(*settings.location, "ssl.truststore", ".certificates", file.error());
   if (settings.type == "PEM") return read_pem_certificates(*file);
   return read_binary(*file, {text_of(settings.password), std::nullopt, false});
 }

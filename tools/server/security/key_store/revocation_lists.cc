@@ -8,8 +8,6 @@
 namespace hayward::key_store {
 namespace {
 
-constexpr std::size_t most_list_bytes = std::size_t{256} << 20;
-
 bool may_hide_list(const FilePart& part) {
   const std::string& label = part.label;
   if (part.form == FilePart::Form::damaged)
@@ -24,8 +22,8 @@ std::expected<RevocationFile, std::string> read_revocation_lists(const std::stri
     return std::unexpected("hayward.ssl.crl.location: expected revocation lists (PEM or DER) in " + path + ", found " +
                            what);
   };
-  const auto file = tools::read_file(path, most_list_bytes);
-  if (!file) return found("no readable file of at most 256 MiB");
+  const auto file = tools::read_file(path);
+  if (!file) return found("no readable file: " + file.error().reason());
   RevocationFile content;
   for (FilePart& part : split_file(*file)) {
     if (may_hide_list(part))
