@@ -25,3 +25,19 @@ def test_what_a_file_of_tools_may_include(path, included, is_allowed):
     for check in (tidy.check_includes, tidy.check_folder_order, tidy.check_tools):
         check(f"tools/{path}", f"#include {included}\n", findings)
     assert len(findings) == (0 if is_allowed else 1), findings
+
+
+@pytest.mark.parametrize("line, is_allowed", [
+    ("const auto text = read_file(path);", True),
+    ('std::ifstream memory("/proc/self/statm");', True),
+    ('std::fopen(path.c_str(), "w");', True),
+    ("Report Reader::read(Reading reading) {", True),
+    ("std::ifstream file(path);", False),
+    ('std::fopen(path.c_str(), "rb");', False),
+    ("while (::read(fd, part, sizeof part) > 0) {", False),
+    ('BIO_new_file(path, "r");', False),
+    ("file->at(0, static_cast<std::size_t>(file->size()));", False)])
+def test_only_the_shared_reader_reads_a_whole_file(line, is_allowed):
+    findings = []
+    tidy.check_readers("tools/commands/a.cc", line, findings)
+    assert len(findings) == (0 if is_allowed else 1), findings

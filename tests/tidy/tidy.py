@@ -68,6 +68,14 @@ FIXED_PLURAL = re.compile(r'(?:\{\d*\}|\)\s*\+\s*") (?:(?:more|other|earlier|sim
                           r"(?:batche|broker|byte|client|connection|controller|directorie|election|entrie|error|event|fault|file|key|line|"
                           r"observer|part|partition|record|replica|request|response|segment|snapshot|topic|voter)s\b")
 
+# The ways to read a file without the limit of read_file(). The files of the kernel are small, so a line may name one of those.
+OWN_READER = re.compile(r"\b(i?fstream|BIO_new_file|SSL_CTX_\w+_file|SSL_CTX_load_verify_locations|padded_string::load)\b(?!>)|"
+                        r'\bfopen\(.*"r|(?<![\w>])::p?read\(|\bread\(\w*fd|[.>]at\(0, [^;]*size\(\)')
+KERNEL_FILE = re.compile(r'"/(proc|sys)/')
+OTHER_READERS = ("tools/server/process/read_file.h", "tools/lib/base/file_bytes.cc",  # the second one reads segments in parts
+                 "tools/server/run/cgroup.cc", "tools/server/process/other_processes.cc", "tools/commands/check/running_controller.cc",
+                 "tools/commands/check/dry_run_port.cc")
+
 CONFIG_KEYS = "engine/core/control/configs/broker_config_keys.inc"
 # The code contains the names of these settings, but they have no effect on a controller.
 NAMED_WITHOUT_USE = ("cordoned.log.dirs", "metric.reporters", "kafka.metrics.reporters")
@@ -219,6 +227,14 @@ def check_plurals(path, text, findings):
             findings.append(f"{path}:{number}: this plural is wrong for 1; use counted() of engine/base/counted.h")
 
 
+def check_readers(path: str, text: str, findings: list[str]) -> None:
+    """A file that a user names can be huge or endless."""
+    if path.startswith("tools/") and path.endswith((".cc", ".h")) and path not in OTHER_READERS:
+        for number, line in enumerate(text.splitlines(), 1):
+            if OWN_READER.search(line.split("//")[0]) and not KERNEL_FILE.search(line):
+                findings.append(f"{path}:{number}: use read_file() of tools/server/process/read_file.h, which limits the size")
+
+
 def check(path, findings):
     if not path.endswith((".h", ".cc", ".inc", ".py", ".java", ".sh", ".txt", ".cmake")):
         return
@@ -241,6 +257,7 @@ def check(path, findings):
     check_head(path, text, findings)
     check_pure(path, text, findings)
     check_plurals(path, text, findings)
+    check_readers(path, text, findings)
     if path.startswith("tests/sim/") and path.endswith((".cc", ".h")):
         check_random_arguments(path, text, findings)
 

@@ -20,6 +20,7 @@
 #include <string_view>
 
 #include "tools/server/process/build_name.h"
+#include "tools/server/process/exit_code.h"
 
 namespace hayward::tools {
 namespace {
@@ -148,6 +149,14 @@ void raise_first_signal() {
   ::_exit(128 + first_signal);
 }
 
+// mimalloc's `new` aborts if it gets no memory, and ignores std::set_new_handler(). So only errno shows the cause.
+void end_if_out_of_memory(const siginfo_t& signal) {
+  if (errno != ENOMEM || signal.si_signo != SIGABRT || signal.si_pid != ::getpid()) return;
+  constexpr std::string_view line = "hayward: out of memory. Check the limit of this process, and its input files\n";
+  (void)!::write(STDERR_FILENO, line.data(), line.size());
+  ::_exit(exit_failed);
+}
+
 void on_fatal_signal(int number, siginfo_t* signal, void* /*context*/) {
   if (int none = 0; !first_signal.compare_exchange_strong(none, number)) {
     // Several shards can meet the same bug at once. The first one reports it, and ends the process.
@@ -158,6 +167,7 @@ void on_fatal_signal(int number, siginfo_t* signal, void* /*context*/) {
   unblock(SIGALRM);
   ::alarm(report_limit_s);
 
+  end_if_out_of_memory(*signal);
   write_cause(*signal);
   int written = 0;
   _Unwind_Backtrace(visit_frame, &written);
