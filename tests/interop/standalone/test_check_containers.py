@@ -1,6 +1,7 @@
 """`hayward check` warns if the switch would erase a container's data, and tells a quorum of two voters what to do."""
 import pathlib
 import re
+import sys
 from typing import Any
 
 import pytest
@@ -25,7 +26,7 @@ def volume(source: str, at: str = "my data") -> str:
     ([ROOT_OF_CONTAINER, volume("volume")], None),
     ([volume(EMPTY_DIR, at="tmp"), volume("pods/1/volumes/kubernetes.io~csi/data")], None),
 ], ids=["no volume", "volume elsewhere", "emptyDir", "tmpfs", "volume", "claim beside an emptyDir"])
-def test_data_outside_a_persistent_volume_gets_a_note(tmp_path: pathlib.Path, mounts: list[str], place: str | None) -> None:
+def test_data_outside_a_persistent_volume_is_found(tmp_path: pathlib.Path, mounts: list[str], place: str | None) -> None:
     node = Hayward(tmp_path / "node")
     node.format()
     data = tmp_path / "root/my data/kafka"
@@ -33,9 +34,24 @@ def test_data_outside_a_persistent_volume_gets_a_note(tmp_path: pathlib.Path, mo
     script = [*mounts, 'mkdir -p "$0/root/my data"; cp -r "$0/node/data" "$0/root/my data/kafka"; exec "$@"']
     done = commands.run("check", "-c", node.config, "--override", f"log.dirs={data}",
                         inside=["unshare", "-rm", "sh", "-ec", "; ".join(script), str(tmp_path)])
-    assert done.returncode == 0 and f"replayed {data}" in done.stdout, done
-    assert re.findall(r"^note +volume +(.*), and not on a persistent volume", done.stdout, re.M) == ([f"{data} is in {place}"] if place else [])
-    assert ("or it is lost.\n\nThis node can switch" in done.stdout) == bool(place)
+    is_lost = place == "an emptyDir"  # elsewhere, the node may be restarted in place
+    assert done.returncode == (3 if is_lost else 0) and f"replayed {data}" in done.stdout, done
+    assert re.findall(r"^\w+ +volume +(.*), and not on a persistent volume", done.stdout, re.M) == ([f"{data} is in {place}"] if place else [])
+    assert ("or it is lost.\n\nThis node can switch" in done.stdout) == (bool(place) and not is_lost)
+
+
+@pytest.mark.parametrize("mounts, code", [([ROOT_OF_CONTAINER], 3), ([ROOT_OF_CONTAINER, volume("volume")], 0)], ids=["no volume", "volume"])
+def test_the_first_process_of_a_container_needs_a_volume(tmp_path: pathlib.Path, mounts: list[str], code: int) -> None:
+    """The shell is process 1, and holds the lock as a controller does."""
+    node = Hayward(tmp_path / "node")
+    node.format()
+    (tmp_path / "root").mkdir()
+    lock = f"{sys.executable} -c 'import fcntl, struct; fcntl.fcntl(9, fcntl.F_OFD_SETLK, struct.pack(\"hhqqi4x\", fcntl.F_WRLCK, 0, 0, 0, 0))'"
+    script = [*mounts, 'mkdir -p "$0/root/my data"; cp -r "$0/node/data" "$0/root/my data/kafka"',
+              'exec 9> "$0/root/my data/kafka/.lock"', lock, '"$@" 9>&- || exit']
+    done = commands.run("check", "-c", node.config, "--override", f"log.dirs={tmp_path}/root/my data/kafka",
+                        inside=["unshare", "-rmpf", "--mount-proc", "sh", "-ec", "; ".join(script), str(tmp_path)])
+    assert done.returncode == code and bool(re.search(r"^problem +volume", done.stdout, re.M)) == bool(code), done
 
 
 def test_a_quorum_of_two_is_told_how_to_switch(cluster: Any) -> None:

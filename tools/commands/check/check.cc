@@ -24,6 +24,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr std::string_view in_empty_dir = "an emptyDir";
+
 // Only the names are shown, because the values can be passwords.
 void check_bitnami_variables(bool container, Findings& findings) {
   std::vector<std::string> names;
@@ -76,7 +78,7 @@ std::string_view temporary_place(const fs::path& directory) {
     const std::string point = words[4] == "/" ? "/" : words[4] + "/";
     if (point.size() < longest || !path.starts_with(point)) continue;
     longest = point.size();
-    if (words[3].contains("/kubernetes.io~empty-dir/")) place = "an emptyDir";
+    if (words[3].contains("/kubernetes.io~empty-dir/")) place = in_empty_dir;
     else if (line.contains(" - tmpfs ")) place = "memory (tmpfs)";
     else if (line.contains(" - overlay ") || line.contains(" - fuse.fuse-overlayfs "))
       place = "the container's own files";
@@ -85,17 +87,24 @@ std::string_view temporary_place(const fs::path& directory) {
   return place;
 }
 
-// Warns if the data of a node ends with its container. The switch sets a variable, and for that, Docker and Kubernetes
-// replace the container.
-void check_volumes(const config::LogSettings& settings, Findings& findings) {
-  std::set<fs::path> directories(settings.log_dirs.begin(), settings.log_dirs.end());
-  directories.insert(settings.metadata_dir);
+// Finds data of a node that ends with its container. The switch sets a variable, and for that, Docker and Kubernetes
+// replace the container. This is certain for a pod, and if the node is the first process of its container. Any other
+// node can be restarted in place, as on a machine whose /tmp is in memory.
+void check_volumes(const config::ServerConfig& settings, const RunningController& running, Findings& findings) {
+  const bool is_first_process = running.process && running.process->jvm == "/proc/1";
+  std::set<fs::path> directories(settings.log.log_dirs.begin(), settings.log.log_dirs.end());
+  directories.insert(settings.log.metadata_dir);
   for (const fs::path& directory : directories) {
     const std::string_view place = temporary_place(directory);
     if (place.empty()) continue;
-    findings.note("volume", fmt::format("{} is in {}, and not on a persistent volume. A new variable replaces a "
-                                        "container or pod, which erases this data. Move it to a volume first",
-                                        directory.string(), place));
+    std::string text = fmt::format(
+        "{} is in {}, and not on a persistent volume. A new variable replaces a "
+        "container or pod, which erases this data. Move it to a volume first",
+        directory.string(), place);
+    const bool has_data = settings.has_broker || directory == settings.log.metadata_dir;
+    if (has_data && (is_first_process || place == in_empty_dir))
+      findings.problem(exit_refused, "volume", std::move(text));
+    else findings.note("volume", std::move(text));
   }
 }
 
@@ -159,7 +168,7 @@ void check_node(std::expected<Properties, config::Faults> properties, const Opti
     findings.java_home = launcher::combined_home();
     check_kafka_classes(options.kafka, running, findings);
   }
-  check_volumes(settings->log, findings);
+  check_volumes(*settings, running, findings);
   const Stored stored =
       check_directory(*settings, options.skip_voters ? std::nullopt : std::optional(options.timeout_ms), findings);
   const auto security = check_listeners(*settings, stored.node_settings, running, findings);

@@ -120,6 +120,14 @@ void check_releases(NodeId self, const core::Cluster& cluster, Findings& finding
   }
 }
 
+// A power cut can shorten the broker's copy too, so the replicas are a second witness. But only under Hayward can a
+// broker get ahead of its voter.
+bool has_replica_ahead(const config::LogSettings& settings, const core::Image& image) {
+  const bool has_run_hayward = fs::exists(settings.metadata_dir / log::combined_directory_name) ||
+                               fs::exists(settings.metadata_dir / log::own_lock_name);
+  return has_run_hayward && recovery::find_unknown_replica(settings.log_dirs, image);
+}
+
 // Takes the steps of a start in their order. Returns the end of the log.
 Offset replay(const config::ServerConfig& settings, std::optional<int> brokers_ms, Stored& stored, Findings& findings) {
   const auto identity = read_identity(settings.log, settings.node.node_id);
@@ -131,14 +139,16 @@ Offset replay(const config::ServerConfig& settings, std::optional<int> brokers_m
   config.directory_id = identity->directory_id;
   config.bootstrap_records = *bootstrap;
   const fs::path folder = settings.log.metadata_dir / log::partition_directory_name;
+  const bool was_running = settings.has_broker && find_running_controller(settings.log.metadata_dir).exists;
   DryRunPort port(fs::exists(folder) ? folder : settings.log.metadata_dir);
   const auto opened = log::Log::open(port, log_options(settings.log, false));
   require(opened, settings.log);
   log::Log& log = **opened;
   for (const std::string& note : log.notes())
     findings.note("directory", "nothing was changed, but a start would say: " + note);
-  // The copy of a running broker has grown since the voter's log was read.
-  const bool has_stopped_broker = settings.has_broker && !find_running_controller(settings.log.metadata_dir).exists;
+  // The copy of a broker that has run in between has grown since the voter's log was read.
+  const bool has_stopped_broker =
+      settings.has_broker && !was_running && !find_running_controller(settings.log.metadata_dir).exists;
   const bool is_copy_ahead =
       has_stopped_broker && recovery::check_broker_copy(settings.log.metadata_dir, config, log.state());
   rehearse_start(config, log, port, settings.log);
@@ -150,11 +160,16 @@ Offset replay(const config::ServerConfig& settings, std::optional<int> brokers_m
   });
   replay_all_records(log, settings.log, metadata, doubts);
   doubts.loaded(subjects_per_reason);
-  // A power cut can shorten the copy too, so the replicas are a second witness.
-  if (is_copy_ahead || (has_stopped_broker && recovery::find_unknown_replica(settings.log.log_dirs, metadata.image)))
-    findings.note("directory",
-                  "the voter is behind its broker, or a topic was deleted just before the stop. Start this node with "
-                  "Hayward, because under Java's controller, the broker could rename its newest replicas to *-stray");
+  if (is_copy_ahead || (has_stopped_broker && has_replica_ahead(settings.log, metadata.image)))
+    findings.problem(exit_refused, "directory",
+                     "the voter is behind its broker, or a topic was deleted just before the stop. Start this node "
+                     "with Hayward, because under Java's controller, the broker could rename its newest replicas to "
+                     "*-stray");
+  // The only voter has nobody to fetch from, and its operator has accepted the loss.
+  if (log.state().refetch_to > log.state().end && std::max(metadata.voters.size(), config.static_voters.size()) > 1)
+    findings.problem(exit_refused, "directory",
+                     "this node has not yet fetched the records that it has lost. Let it run with Hayward until it "
+                     "has caught up, because Java's controller would vote without them");
   stored.voters = metadata.voters;
   if (const auto conflict = settings.has_broker ? find_alias_conflict(config, metadata.image) : std::nullopt)
     findings.problem(exit_refused, "metadata", *conflict);

@@ -83,7 +83,7 @@ void check_kafka_classes(const std::string& kafka, const RunningController& runn
     findings.problem(exit_usage, "kafka",
                      "cannot try its classes: " + (lines.empty() ? "Java said nothing" : lines[0]));
   } catch (const std::runtime_error& error) {
-    findings.note("kafka", std::string("its classes were not tried: ") + error.what());
+    findings.problem(exit_usage, "kafka", std::string("cannot try its classes: ") + error.what());
   }
 }
 

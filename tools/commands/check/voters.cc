@@ -94,8 +94,10 @@ void check_voters(const config::ServerConfig& settings, const Stored& stored, co
   search.servers = config::joined(usable.empty() ? others : usable);
   if (usable.empty()) {
     const std::string command = search.advise("quorum may-stop", std::to_string(settings.node.node_id.value));
-    return findings.note(
-        "quorum", "no voter has described it to this node; ask " + command + " with the --command-config of an admin");
+    return findings.problem(
+        exit_unavailable, "quorum",
+        "no voter has described it to this node; ask " + command +
+            " with the --command-config of an admin. If that says yes, check again with --skip-voters");
   }
   search.timeout_ms = timeout_ms;
   search.security = security;

@@ -159,9 +159,13 @@ def upgrade_to_an_unknown_kafka(node):
 
 
 def go_back_to_java(node):
-    assert "the voter is behind its broker" in commands.run("check", "-c", node.config).stdout
+    def assert_is_refused():
+        checked = commands.run("check", "-c", node.config)
+        assert checked.returncode == 3 and "the voter is behind its broker" in checked.stdout, checked
+
+    assert_is_refused()
     cut_the_power(node)
-    assert "the voter is behind its broker" in commands.run("check", "-c", node.config).stdout
+    assert_is_refused()
     node.run("hayward")
     assert node.stop() in (0, 143)
     assert "behind its broker" not in commands.run("check", "-c", node.config).stdout
