@@ -51,7 +51,7 @@ set_source_files_properties(commands/check/dry_run_port.cc
 hayward_command(hayward_format RUNS_RARELY DIRS commands/format LINKS hayward_config hayward_core hayward_net hayward_records)
 hayward_command(hayward_history DIRS commands/history commands/history/undo LINKS hayward_log_copy)
 hayward_command(hayward_explain RUNS_RARELY DIRS commands/history/explain LINKS hayward_history)
-hayward_command(hayward_inspect RUNS_RARELY DIRS commands/inspect LINKS hayward_tools_base hayward_config hayward_control hayward_record_json)
+hayward_command(hayward_inspect RUNS_RARELY DIRS commands/inspect LINKS hayward_log_copy hayward_config hayward_control hayward_record_json)
 hayward_command(hayward_load DIRS commands/load
                 LINKS hayward_web hayward_log_copy hayward_net hayward_ring hayward_batch hayward_messages hayward_records fmt::fmt)
 hayward_command(hayward_quorum RUNS_RARELY DIRS commands/quorum LINKS hayward_tools_base hayward_client hayward_config hayward_batch)

@@ -92,6 +92,8 @@ def test_running_controllers_are_refused(cluster, node):
     refuse(other.folder, "expected no leader", *recover, "--assume-down", node.bootstrap)
     node.pause()
     refuse(other.folder, "accepts connections", *recover)
+    refuse(other.folder, "accepts connections", *recover, "--dry-run")  # without a leader, this is no rehearsal
+    refuse(other.folder, "another process uses", *node.recover, "--dry-run", "--ignore-own-log", "--assume-down", node.bootstrap)
     kill(node)
     with socket.create_server((node.host, node.port)):
         succeed(*recover, "--assume-down", node.bootstrap)

@@ -9,7 +9,7 @@ import pytest
 from tests.harness import model_brokers, one_step, wire
 from tests.harness.processes import CLUSTER_ID, wait_until, write_properties
 from tests.harness.quorum import Quorum
-from tests.harness.recovery_guide import flip_bit, hayward, kill, log_bytes, lose
+from tests.harness.recovery_guide import contents, flip_bit, follow_guide, hayward, kill, log_bytes, lose
 from tests.harness.single_voter import QUIET, create, refuse, register_broker, succeed
 
 SEGMENT = "__cluster_metadata-0/00000000000000000000.log"
@@ -84,6 +84,33 @@ def test_a_broker_must_answer_and_know_no_more(cluster, brokers, tmp_path):
     assert "This loses 3 records" in str(succeed(*recover, "--without-brokers", "1,2", "--dry-run")["warnings"])
     brokers.end = 0
     refuse(tmp_path, "names no offset", *recover)
+
+
+def test_a_restore_is_rehearsed_while_the_quorum_runs(cluster, brokers, tmp_path):
+    quorum = Quorum(cluster, None, ["hayward"] * 3)
+    register(quorum.leader(), brokers, [1])
+    follow_guide(tmp_path, "Make a backup", controllers=quorum.bootstrap)
+    backup = tmp_path / "backup"
+    register(quorum.leader(), brokers, [2])  # the backup lacks this record
+    brokers.end = succeed("backup", tmp_path / "newer", "--bootstrap-controller", quorum.bootstrap)["end_offset"]
+    before = contents(backup)
+    for node in quorum.nodes.values():
+        names = set(node.data.iterdir())
+        told = follow_guide(tmp_path, "Rehearse a restore", node=node)
+        assert "Answers from 1 of 1 broker" in told and "A real run needs all controllers stopped" in told
+        assert set(node.data.iterdir()) == names and contents(backup) == before
+    recover = ("recover", "-c", node.config, "--ignore-own-log", "--from", backup)
+    plan = succeed(*recover, "--dry-run")
+    assert plan["quorum_runs"] and not plan["done"]
+    refuse(backup, "another process uses", *recover, "--yes")
+    brokers.error = REBOOTSTRAP_REQUIRED
+    refuse(backup, "broker 1 does not answer", *recover, "--dry-run")
+    brokers.error = 0
+    kill(*quorum.nodes.values())
+    refuse(backup, "the newest copy is behind", *recover, "--dry-run")
+    (backup / SEGMENT).unlink()
+    quorum.start().wait_caught_up()
+    follow_guide(tmp_path, "Rehearse a restore", node=node, code=3)
 
 
 def test_a_history_that_no_broker_has_followed_gets_a_warning(cluster, brokers):

@@ -48,10 +48,13 @@ int inspect(InspectOptions options) {
 
 void add_inspect(CLI::App& app, Command& chosen) {
   auto* command = app.add_subcommand("inspect", "Show and check the files that a controller wrote, Hayward or Java");
-  command->footer("It changes nothing and can run while the controller runs. Exit code 1: damage was found.\n" +
-                  app.get_footer());
+  command->footer(
+      "It changes nothing and can run while the controller runs. Exit code 1: damage was found.\n"
+      "A backup fails exactly if `recover` would refuse its files.\n" +
+      app.get_footer());
   auto options = std::make_shared<InspectOptions>();
-  command->add_option("path", options->paths, "a log directory, __cluster_metadata-0, or a file in them")->required();
+  command->add_option("path", options->paths, "a log directory, a backup, __cluster_metadata-0, or a file in them")
+      ->required();
   command->add_flag("--records", options->records,
                     "show every batch and record of a directory (a single file always shows them)");
   command->add_option("--from", options->selection.from, "show only records from this offset on")

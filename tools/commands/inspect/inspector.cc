@@ -7,7 +7,7 @@
 #include "log/formats/history_file.h"
 #include "log/io/error.h"
 #include "log/io/names.h"
-#include "tools/lib/base/backup_properties.h"
+#include "tools/lib/log_copy/copy.h"
 
 namespace hayward::tools {
 namespace {
@@ -26,6 +26,31 @@ bool is_in_use(const fs::path& path) {
   for (int level = 0; level < 3; ++level, folder = folder.parent_path())
     if (is_locked(folder / log::lock_name) || is_locked(folder / log::own_lock_name)) return true;
   return false;
+}
+
+// As for `recover`, the partition folder of a backup stands for the backup.
+std::optional<fs::path> backup_at(const fs::path& path) {
+  std::error_code ignored;
+  const fs::path real = fs::weakly_canonical(path, ignored);
+  const fs::path directory = real.filename() == log::partition_directory_name ? real.parent_path() : path;
+  const bool is_backup =
+      fs::exists(directory / backup_properties_name, ignored) && !path_exists(directory / log::meta_properties_name);
+  return is_backup ? std::optional(directory) : std::nullopt;
+}
+
+// Returns an empty text if `recover` accepts this backup. A running backup can replace files while they are read, but
+// real damage is there every time.
+std::string why_recover_refuses(const fs::path& backup, bool live) {
+  std::string reason;
+  for (int attempts = live ? 3 : 1; attempts > 0; --attempts) {
+    try {
+      recovery::check_as_only_copy(backup);
+      return "";
+    } catch (const std::runtime_error& error) {  // recovery::Stop, or an error of std::filesystem
+      reason = error.what();
+    }
+  }
+  return reason;
 }
 
 Walk::Visit ignore_batches() {
@@ -49,7 +74,9 @@ std::expected<void, std::string> Inspector::directory(const std::string& given) 
     return std::unexpected(given + ": cannot enter this directory: " + error.message() +
                            ". Run this command as the user of the controller");
   }
-  if (path_exists(path / log::meta_properties_name) || path_exists(path / log::partition_directory_name)) {
+  if (const auto of_backup = backup_at(path)) {
+    backup(*of_backup);
+  } else if (path_exists(path / log::meta_properties_name) || path_exists(path / log::partition_directory_name)) {
     log_directory(path);
   } else if (path.filename() == log::partition_directory_name || path_exists(path / log::quorum_state_name)) {
     partition(path, is_in_use(path));
@@ -85,11 +112,22 @@ std::expected<void, std::string> Inspector::file(const std::string& path) {
   return {};
 }
 
+// A backup exists for a recovery, so the code of `recover` gives the verdict. The files only add the details.
+void Inspector::backup(const std::string& path) {
+  const bool live = is_in_use(path);
+  const std::string refusal = why_recover_refuses(path, live);
+  const std::string metadata = log::join_path(path, log::partition_directory_name);
+  printer_.set_harmless(refusal.empty());
+  if (path_exists(metadata)) partition(metadata, live);
+  printer_.set_harmless(false);
+  if (!refusal.empty())
+    printer_.fault({path, 0, "a backup that `hayward recover` accepts", "this refusal: " + refusal});
+}
+
 void Inspector::log_directory(const std::string& path) {
   const std::string meta = log::join_path(path, log::meta_properties_name);
   if (path_exists(meta)) inspect_meta_properties(printer_, meta);
-  else if (!path_exists(log::join_path(path, backup_properties_name)))
-    printer_.fault({meta, 0, "meta.properties", "no such file (the directory is not formatted)"});
+  else printer_.fault({meta, 0, "meta.properties", "no such file (the directory is not formatted)"});
   const std::string bootstrap = log::join_path(path, log::bootstrap_checkpoint_name);
   const bool live = is_in_use(path);
   if (path_exists(bootstrap)) checkpoint_file(bootstrap, records_, live);

@@ -21,8 +21,8 @@ class Inspector {
   Inspector(Printer& printer, Selection selection, bool records)
       : printer_(printer), selection_(std::move(selection)), records_(records) {}
 
-  // Inspects a log directory (with meta.properties), a metadata partition (__cluster_metadata-0), or one file. Returns
-  // an error if `path` is none of them.
+  // Inspects a log directory (with meta.properties), a backup, a metadata partition (__cluster_metadata-0), or one
+  // file. Returns an error if `path` is none of them.
   std::expected<void, std::string> inspect(const std::string& path);
 
  private:
@@ -30,6 +30,7 @@ class Inspector {
 
   std::expected<void, std::string> directory(const std::string& path);
   std::expected<void, std::string> file(const std::string& path);
+  void backup(const std::string& path);
   void log_directory(const std::string& path);
   void partition(const std::string& path, bool live);
   void named_files(Partition& partition);

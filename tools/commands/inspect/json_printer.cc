@@ -43,10 +43,13 @@ class JsonPrinter final : public Printer {
   }
 
   bool end() override {
-    json_.end_array().key("faults").begin_array();
-    for (const Fault& fault : faults_) {
-      json_.begin_object().key("file").value(fault.file).key("position").value(fault.position);
-      json_.key("expected").value(fault.expected).key("found").value(fault.found).end_object();
+    for (const bool harmless : {false, true}) {
+      json_.end_array().key(harmless ? "harmless_faults" : "faults").begin_array();
+      for (const Fault& fault : faults_) {
+        if (fault.is_harmless != harmless) continue;
+        json_.begin_object().key("file").value(fault.file).key("position").value(fault.position);
+        json_.key("expected").value(fault.expected).key("found").value(fault.found).end_object();
+      }
     }
     json_.end_array().end_object();
     flush();

@@ -177,9 +177,12 @@ void Inspector::check_flush_mark(const Partition& partition) {
   if (!partition.has(log::flush_mark_name)) return;
   const std::string path = log::join_path(partition.path, log::flush_mark_name);
   const auto& mark = partition.mark;
-  const Offset end = partition.log.next.value_or(Offset{0});
+  const core::SnapshotId snapshot = partition.snapshots.empty() ? core::bootstrap_snapshot : partition.snapshots.back();
+  const Offset end = partition.log.next.value_or(snapshot.end);
+  // A snapshot from the leader replaces all segments, so a running controller can have none for a moment.
+  const bool is_replaced = partition.bases.empty() && (partition.live || (mark && snapshot.epoch > mark->epoch));
   std::string result = partition.mark_result;
-  if (mark && result.empty() && mark->end > end && partition.damaged_segments == 0 && !partition.bases.empty()) {
+  if (mark && result.empty() && mark->end > end && partition.damaged_segments == 0 && !is_replaced) {
     const auto later = [&](const core::EpochStart& entry) {
       return entry.epoch > mark->epoch && entry.start < mark->end;
     };

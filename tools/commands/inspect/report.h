@@ -20,6 +20,7 @@ struct Fault {
   std::int64_t position = 0;  // in bytes from the beginning of the file
   std::string expected;
   std::string found;
+  bool is_harmless = false;  // it is in a part of a backup that a recovery does not need
 };
 
 // A list of named values. Each value is stored as JSON.
@@ -64,12 +65,16 @@ class Printer {
   virtual void end_file(const Facts& facts) = 0;
   // Reports a fault. Can be called at any time.
   void fault(Fault fault) {
-    ++faults_;
+    fault.is_harmless = are_harmless_;
+    ++(are_harmless_ ? harmless_faults_ : faults_);
     add_fault(std::move(fault));
   }
   // Ends the output. Returns false if it could not be written.
   virtual bool end() = 0;
+  // Says whether the faults that follow are harmless. faults() does not count those.
+  void set_harmless(bool are_harmless) { are_harmless_ = are_harmless; }
   std::size_t faults() const { return faults_; }
+  std::size_t harmless_faults() const { return harmless_faults_; }
   // Called if a path could not be inspected. The output must then not say that there is no damage.
   void skip_path() { is_complete_ = false; }
   bool is_complete() const { return is_complete_; }
@@ -78,6 +83,8 @@ class Printer {
   virtual void add_fault(Fault fault) = 0;
 
   std::size_t faults_ = 0;
+  std::size_t harmless_faults_ = 0;
+  bool are_harmless_ = false;
   bool is_complete_ = true;
 };
 

@@ -55,14 +55,18 @@ class TextPrinter final : public Printer {
   }
 
   bool end() override {
-    if (faults() == 0) print("{}\n", is_complete() ? "no damage found" : "not everything could be inspected");
-    else print("{} found\n", counted(faults(), "fault"));
+    if (faults() > 0) print("{} found\n", counted(faults(), "fault"));
+    else if (!is_complete()) print("not everything could be inspected\n");
+    else if (harmless_faults() > 0)
+      print("{} found; the backup can be restored\n", counted(harmless_faults(), "harmless fault"));
+    else print("no damage found\n");
     return std::fflush(out_) == 0 && !std::ferror(out_);
   }
 
  private:
   void add_fault(Fault fault) override {
-    print("  DAMAGED {}, byte {}: expected {}, found {}\n", fault.file, fault.position, fault.expected, fault.found);
+    print("  {} {}, byte {}: expected {}, found {}\n", fault.is_harmless ? "harmless:" : "DAMAGED", fault.file,
+          fault.position, fault.expected, fault.found);
   }
   template <class... T>
   void print(fmt::format_string<T...> format, T&&... values) {

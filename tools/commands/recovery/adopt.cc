@@ -123,12 +123,6 @@ class Adoption {
           "the listing of broker {} is older than the last record of the newest copy. Check the clocks, and list its "
           "replicas again",
           broker);
-    if (const auto* known = image_.cluster().broker(listing.broker))
-      for (const DirectoryId directory : known->log_dirs)
-        if (std::ranges::count(listing.directories, directory) == 0)
-          plan_.warnings.push_back(fmt::format(
-              "The listing of broker {} lacks its directory {}. If that disk still exists, do not continue.", broker,
-              directory.to_string()));
     for (const Replica& replica : listing.replicas) {
       FoundTopic& found = found_.try_emplace(replica.topic, FoundTopic{replica.topic_id, {}}).first->second;
       if (found.id != replica.topic_id)

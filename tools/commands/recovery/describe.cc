@@ -72,11 +72,12 @@ std::string plan_json(const Plan& plan, bool done) {
   json.key("epoch").value(plan.epoch.value).key("old_log").value(plan.old_log).key("voters").begin_array();
   for (const auto& voter : plan.voters) json.value(voter.id.value);
   json.end_array().key("adopted").array(plan.adopted);
-  json.key("warnings").array(plan.warnings);
+  json.key("quorum_runs").value(plan.quorum_runs).key("warnings").array(plan.warnings);
   return json.key("next_step").value(next_step(plan)).end_object().take();
 }
 
 std::string next_step(const Plan& plan) {
+  if (plan.quorum_runs) return "None, because the quorum has a leader. A real run needs all controllers stopped.";
   if (plan.has_broker) return next_step_beside_brokers(plan);
   if (plan.copy_to_others)
     return "Recover every other voter --from a copy of this directory, with --without-brokers all. Then start them "

@@ -51,19 +51,21 @@ void write_last_snapshot(const Copy& written, Metadata& replayed) {
 
 }  // namespace
 
-void check_controllers_stopped(const Plan& plan, const std::vector<std::string>& assumed_down,
-                               const std::string& security_file) {
+bool check_controllers_stopped(const Plan& plan, const std::vector<std::string>& assumed_down,
+                               const std::string& security_file, bool accept_leader) {
   std::vector<std::string> open;
   for (const std::string& address : plan.addresses)
     if (Client::connect(address, patience_ms, {})) open.push_back(address);
-  if (open.empty()) return;
+  if (open.empty()) return true;
   auto security = load_client_security(security_file);
   if (!security) throw Stop(exit_usage, "cannot ask " + open.front() + " whether it leads: " + security.error());
   LeaderSearchOptions search;
   search.servers = fmt::format("{}", fmt::join(open, ","));
   search.timeout_ms = patience_ms * static_cast<int>(open.size());
   search.security = std::move(*security);
-  if (const auto leader = find_leader(search))
+  const auto leader = find_leader(search);
+  if (leader && accept_leader) return false;
+  if (leader)
     refuse(
         "expected no leader, found that {} leads at {}. A quorum with a leader needs no recovery. If it has the wrong "
         "metadata, stop all controllers first",
@@ -74,6 +76,7 @@ void check_controllers_stopped(const Plan& plan, const std::vector<std::string>&
           "expected that all controllers are stopped, found that {0} accepts connections. Stop it. If it is no "
           "controller, for example a proxy, add --assume-down {0}",
           address);
+  return true;
 }
 
 std::optional<log::MetaProperties> check_log_directory(const fs::path& directory, const config::ServerConfig& config) {

@@ -93,7 +93,7 @@ class Planner {
     plan_.brokers = ask(plan_, brokers);
     check_forks(metadata.image, comparison_, plan_);
     check_witnesses(metadata.image, listings, options_.without_brokers, plan_);
-    if (config_.has_broker && listings.empty())
+    if (config_.has_broker && listings.empty() && !plan_.quorum_runs)
       check_own_broker(metadata.image, config_, options_.without_brokers, plan_);
     warn_of_other_voters();
     if (options_.standalone) become_only_voter();
@@ -153,15 +153,8 @@ class Planner {
     }
     if (plan_.copies.empty() || !cluster_source_)
       refuse("expected a copy of the metadata log with its cluster id, found none. Name the copies with --from");
-    for (const Copy& copy : plan_.copies) {
-      if (copy.has_break) accept_break(copy);
-      if (!copy.torn) continue;
-      const std::string text =
-          fmt::format("{} has an incomplete batch at offset {}", copy.folder.string(), copy.end.value);
-      if (!options_.accept_torn_end)
-        refuse("{}. Copy it again. If the original ends in the same way, add --accept-torn-end", text);
-      plan_.warnings.push_back(text + ". This batch is not used.");
-    }
+    for (const Copy& copy : plan_.copies)
+      check_flaws(copy, {.torn_end = options_.accept_torn_end, .has_break = options_.accept_break}, plan_.warnings);
   }
 
   // The broker of a combined node fetches from the leader, so it can know more than the voter beside it.
@@ -175,22 +168,7 @@ class Planner {
       copy.node = voter.node;
       return;
     }
-    const fs::path place = directory / log::combined_directory_name;
-    plan_.warnings.push_back(
-        fmt::format("{} is damaged, so it is not used. It has records up to offset {}. If the newest copy ends "
-                    "earlier, see \"Only a backup is left\" in docs/operating/recovery.md.",
-                    place.string(), ahead->end.value));
-  }
-
-  void accept_break(const Copy& copy) {
-    const std::string text = fmt::format("{} has a break at offset {}, where records of another history follow",
-                                         copy.folder.string(), copy.end.value);
-    if (!options_.accept_break)
-      refuse("{}. Controllers on empty or old disks have sent them. To use the copy up to there, add --accept-break",
-             text);
-    plan_.warnings.push_back(text +
-                             ". They are not used. Before you start a controller, stop each broker that has them. "
-                             "Later, follow \"Replace a broker's metadata log\" in docs/operating/recovery.md.");
+    plan_.damaged_copies.push_back({voter.node, directory / log::combined_directory_name, ahead->epoch, ahead->end});
   }
 
   void choose_newest() {
@@ -286,8 +264,7 @@ class Planner {
   void choose_epoch() {
     Epoch highest = heard_epoch(own_folder_);
     for (const Copy& copy : plan_.copies) highest = std::max({highest, copy.epoch, heard_epoch(copy.folder)});
-    if (highest.value > INT32_MAX - 4 * recovery_epoch_gap)
-      refuse("expected room for a higher epoch, found the epoch {}", highest.value);
+    check_room_above(highest);
     const auto rank =
         std::ranges::count_if(plan_.voters, [&](const core::Voter& voter) { return voter.id < node_.node_id; });
     plan_.epoch =

@@ -43,15 +43,25 @@ struct RecoverOptions {
   bool unclean_by_default = false;  // unclean.leader.election.enable in the settings
 };
 
+// The copy of a combined node's broker, if it cannot be used, but shows later records than its voter has.
+struct DamagedCopy {
+  NodeId broker;
+  fs::path place;
+  Epoch epoch;
+  Offset end;
+};
+
 struct Plan {
   std::string cluster_id;
   std::vector<Copy> copies;  // the newest is the first
+  std::vector<DamagedCopy> damaged_copies;
   std::vector<BrokerAnswer> brokers;
   std::size_t topics = 0;  // in the newest copy
   bool dynamic = false;
   bool copy_to_others = false;  // the other voters need the result of this node
   bool has_broker = false;      // this node or one of the old voters is a combined node
   bool has_listings = false;
+  bool quorum_runs = false;  // only in a dry run; the brokers are then ahead of any copy
   std::vector<core::Voter> voters;
   DirectoryId directory_id;
   Epoch epoch{0};                      // above all epochs that a copy knows
@@ -65,9 +75,9 @@ struct Plan {
   const Copy& newest() const { return copies.front(); }
 };
 
-// Asks these brokers. It is called once, when the plan has its cluster id and its addresses.
-using AskBrokers =
-    std::function<std::vector<BrokerAnswer>(const Plan&, const std::vector<const core::BrokerRegistration*>&)>;
+// Asks these brokers. It is called once, when the plan has its cluster id and its addresses. It sets
+// `quorum_runs`.
+using AskBrokers = std::function<std::vector<BrokerAnswer>(Plan&, const std::vector<const core::BrokerRegistration*>&)>;
 
 // Changes no file.
 Plan make_plan(const RecoverOptions& options, const config::ServerConfig& config, const AskBrokers& ask);

@@ -63,11 +63,13 @@ void recover(RecoverArguments& arguments) {
   arguments.options.unclean_by_default = unclean != properties->end() && config::upper(unclean->second) != "FALSE";
   const auto received = receive_copies(arguments);
   const auto& directory = settings->log.metadata_dir;
-  auto lock = recovery::lock_if_used(directory);
+  auto lock = arguments.dry_run ? std::nullopt : recovery::lock_if_used(directory);
   const std::string& security = arguments.command_config.empty() ? arguments.config : arguments.command_config;
   // The answers of the brokers are final only if no controller runs.
-  const auto ask_brokers = [&](const recovery::Plan& begun, const auto& brokers) {
-    recovery::check_controllers_stopped(begun, arguments.assumed_down, security);
+  const auto ask_brokers = [&](recovery::Plan& begun, const auto& brokers) {
+    begun.quorum_runs =
+        !recovery::check_controllers_stopped(begun, arguments.assumed_down, security, arguments.dry_run);
+    if (arguments.dry_run && !begun.quorum_runs) recovery::lock_if_used(directory);  // refuses as the real run would
     return recovery::ask_brokers(brokers, begun.cluster_id, security);
   };
   recovery::Plan plan = recovery::make_plan(arguments.options, *settings, ask_brokers);
@@ -83,6 +85,9 @@ void recover(RecoverArguments& arguments) {
     recovery::install(plan, *settings);
   }
   if (arguments.json) std::puts(recovery::plan_json(plan, !arguments.dry_run).c_str());
+  else if (plan.quorum_runs)
+    terminal::print(
+        "This was a dry run beside a running quorum. Nothing was changed. A real run needs all controllers stopped.\n");
   else if (arguments.dry_run) terminal::print("This was a dry run. Nothing was changed.\n");
   else terminal::print("Done. {}\n", recovery::next_step(plan));
 }
@@ -120,7 +125,8 @@ void add_recover(CLI::App& app, Command& chosen) {
   command->add_option("--command-config", arguments->command_config,
                       std::string(command_config_help) + ";\ndefault: the file of --config");
   command->add_flag("--yes", arguments->yes, "carry out the plan without asking");
-  command->add_flag("--dry-run", arguments->dry_run, "show the plan, but change nothing");
+  command->add_flag("--dry-run", arguments->dry_run,
+                    "show the plan, but change nothing; this also works while the quorum runs");
   command->add_flag("--json", arguments->json, "print one JSON object instead of text; needs --yes or --dry-run");
   command->callback([&chosen, arguments] {
     chosen = [arguments] { return run_until_stop(arguments->json, [&] { recover(*arguments); }); };

@@ -128,6 +128,41 @@ void check_silent_brokers(const core::Image& image, const std::vector<Listing>& 
                     kind, fmt::join(left_out, ",")));
 }
 
+// A directory that was forgotten looks like a disk that is gone, and its partitions would lose their newest replicas.
+void check_listed_directories(const core::Image& image, const Listing& listing, const std::vector<std::string>& waived,
+                              Plan& plan) {
+  const auto* known = image.cluster().broker(listing.broker);
+  // A directory without an id can be any of the registered ones.
+  if (known == nullptr || std::ranges::count(listing.directories, directory_unassigned) > 0) return;
+  for (const DirectoryId directory : known->log_dirs) {
+    if (std::ranges::count(listing.directories, directory) > 0) continue;
+    if (!is_waived(waived, listing.broker))
+      refuse(
+          "the listing of broker {0} lacks its directory {1}. List all of its log.dirs. If that disk is gone for good, "
+          "add --without-brokers {0}",
+          listing.broker.value, directory.to_string());
+    plan.warnings.push_back(
+        fmt::format("The listing of broker {} lacks its directory {}.", listing.broker.value, directory.to_string()));
+  }
+}
+
+// Such a broker is stopped, so it cannot answer. And the copy of its voter says nothing about it.
+void check_damaged_copies(const std::vector<std::string>& waived, Plan& plan) {
+  const Copy& newest = plan.newest();
+  for (const DamagedCopy& copy : plan.damaged_copies) {
+    if (std::pair(copy.epoch, copy.end) <= std::pair(newest.epoch, newest.end)) continue;
+    const std::string text =
+        fmt::format("{} is damaged, so it is not used. It has records up to offset {}, but the newest copy ends at {}",
+                    copy.place.string(), copy.end.value, newest.end.value);
+    if (!is_waived(waived, copy.broker))
+      refuse(
+          "{}. Add a newer copy, or see \"Only a backup is left\" in docs/operating/recovery.md. To lose these "
+          "records, add --without-brokers {}",
+          text, copy.broker.value);
+    plan.warnings.push_back(text + ".");
+  }
+}
+
 // A broker applies only committed records.
 bool was_committed(const Fork& fork, const Plan& plan) {
   const BrokerAnswer* answer = answer_of(plan, fork.copy->node);
@@ -192,8 +227,10 @@ void check_forks(const core::Image& image, const Comparison& comparison, Plan& p
 
 void check_witnesses(const core::Image& image, const std::vector<Listing>& listings,
                      const std::vector<std::string>& waived, Plan& plan) {
-  check_brokers_ahead(waived, plan);
+  if (!plan.quorum_runs) check_brokers_ahead(waived, plan);
+  if (!plan.quorum_runs && listings.empty()) check_damaged_copies(waived, plan);
   check_silent_brokers(image, listings, waived, plan);
+  for (const Listing& listing : listings) check_listed_directories(image, listing, waived, plan);
   warn_if_no_broker_has_followed(plan);
   warn_of_brokers_behind(plan);
   if (image.cluster().brokers().empty() && listings.empty())

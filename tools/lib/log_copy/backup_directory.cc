@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "engine/base/properties.h"
 #include "log/formats/flush_mark.h"
 #include "log/io/batch_check.h"
 #include "log/io/names.h"
@@ -33,8 +32,7 @@ BackupDirectory::BackupDirectory(fs::path path)
 void BackupDirectory::prepare(const std::string& cluster_id) {
   HAYWARD_ASSERT(cluster_id_.value_or(cluster_id) == cluster_id, "a backup never changes its cluster");
   lock_for_writing(path_, lock_);
-  write_whole(path_ / backup_properties_name,
-              as_bytes("version=1\ncluster.id=" + escape_property_value(cluster_id) + "\n"));
+  write_whole(path_ / backup_properties_name, as_bytes(render_backup_properties(cluster_id)));
   if (fs::exists(copy_.folder)) remove_unfinished_write();
   is_prepared_ = true;
 }

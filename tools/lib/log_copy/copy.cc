@@ -6,6 +6,7 @@
 #include <set>
 
 #include "engine/base/properties.h"
+#include "engine/base/text.h"
 #include "engine/core/raft/state/control_records.h"
 #include "log/formats/aside_name.h"
 #include "log/formats/flush_mark.h"
@@ -15,13 +16,17 @@
 #include "log/recovery/batch_epoch.h"
 #include "schemas/batch/batch_reader.h"
 #include "schemas/batch/control.h"
+#include "schemas/batch/crc32c.h"
 #include "schemas/records/frame.h"
+#include "tools/lib/base/epoch_gap.h"
 #include "tools/lib/base/file_bytes.h"
 #include "tools/lib/base/stop.h"
 #include "tools/server/process/read_file.h"
 
 namespace hayward::tools::recovery {
 namespace {
+
+constexpr const char* id_checksum_key = "cluster.id.crc32c";
 
 std::optional<BatchHeader> intact_batch_at(FileBytes& file, std::int64_t position) {
   const auto header = parse_batch_header(file.at(position, batch_format::records_at));
@@ -224,6 +229,12 @@ fs::path Copy::path_of(core::SnapshotId id) const {
   return renamed != renamed_snapshots.end() ? renamed->second : folder / log::snapshot_file_name(id);
 }
 
+// The checksum comes before the id, so that a file that was cut off within the id still has it.
+std::string render_backup_properties(const std::string& cluster_id) {
+  return fmt::format("version=1\n{}={}\ncluster.id={}\n", id_checksum_key, crc32c(as_bytes(cluster_id)),
+                     escape_property_value(cluster_id));
+}
+
 std::optional<std::string> cluster_of_backup(const fs::path& directory) {
   const fs::path path = directory / backup_properties_name;
   const auto text = read_whole(path);
@@ -233,6 +244,10 @@ std::optional<std::string> cluster_of_backup(const fs::path& directory) {
   const bool has_id = properties.contains("cluster.id") && (!properties["cluster.id"].empty() || text->ends_with('\n'));
   if (properties["version"] != "1" || !has_id)
     refuse("{}: expected version=1 and a cluster.id, found other content", path.string());
+  const auto checksum = properties.find(id_checksum_key);  // backups up to 0.4.0 have none
+  if (checksum != properties.end() &&
+      trim(checksum->second) != std::to_string(crc32c(as_bytes(properties["cluster.id"]))))
+    refuse("{} is damaged: expected a cluster.id that fits its checksum, found another", path.string());
   return properties["cluster.id"];
 }
 
@@ -354,6 +369,38 @@ Copy from_the_start(Copy copy) {
   for (const auto& [id, path] : copy.renamed_snapshots)
     if (id.end >= start && id < copy.snapshot) copy.snapshot = id;
   return copy;
+}
+
+void check_flaws(const Copy& copy, AcceptedFlaws accepted, std::vector<std::string>& warnings) {
+  if (copy.has_break) {
+    const std::string text = fmt::format("{} has a break at offset {}, where records of another history follow",
+                                         copy.folder.string(), copy.end.value);
+    if (!accepted.has_break)
+      refuse("{}. Controllers on empty or old disks have sent them. To use the copy up to there, add --accept-break",
+             text);
+    warnings.push_back(text +
+                       ". They are not used. Before you start a controller, stop each broker that has them. "
+                       "Later, follow \"Replace a broker's metadata log\" in docs/operating/recovery.md.");
+  }
+  if (!copy.torn) return;
+  const std::string text = fmt::format("{} has an incomplete batch at offset {}", copy.folder.string(), copy.end.value);
+  if (!accepted.torn_end)
+    refuse("{}. Copy it again. If the original ends in the same way, add --accept-torn-end", text);
+  warnings.push_back(text + ". This batch is not used.");
+}
+
+void check_room_above(Epoch highest) {
+  if (highest.value > INT32_MAX - 4 * recovery_epoch_gap)
+    refuse("expected room for a higher epoch, found the epoch {}", highest.value);
+}
+
+void check_as_only_copy(const fs::path& path) {
+  const Copy copy = read_copy(path, AtBreak::end);
+  std::vector<std::string> warnings;
+  check_flaws(copy, {}, warnings);
+  compare_histories(copy, {});
+  const Metadata replayed(copy);
+  check_room_above(std::max(copy.epoch, heard_epoch(copy.folder)));
 }
 
 Epoch heard_epoch(const fs::path& folder) {

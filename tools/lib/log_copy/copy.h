@@ -16,6 +16,7 @@
 
 namespace hayward::tools::recovery {
 
+std::string render_backup_properties(const std::string& cluster_id);
 std::optional<std::string> cluster_of_backup(const fs::path& directory);
 // For messages. Kafka also runs with an empty cluster id, which a reader would not see.
 inline std::string shown_cluster_id(const std::string& id) { return id.empty() ? "\"\"" : id; }
@@ -67,6 +68,17 @@ enum class AtBreak : std::uint8_t { refuse, end };
 Copy read_copy(const fs::path& path, AtBreak at_break = AtBreak::refuse);
 // The same log, to be replayed from the earliest point that it still has.
 Copy from_the_start(Copy copy);
+
+struct AcceptedFlaws {
+  bool torn_end = false;
+  bool has_break = false;
+};
+// Refuses a copy that `recover` uses only with a flag. For each flaw that is accepted, it adds a warning.
+void check_flaws(const Copy& copy, AcceptedFlaws accepted, std::vector<std::string>& warnings);
+// Refuses if a recovery cannot begin an epoch above this one.
+void check_room_above(Epoch highest);
+// Takes the steps with which `recover` judges its only copy, and refuses as it does without flags.
+void check_as_only_copy(const fs::path& path);
 
 // What the small files say, as far as they are intact: the highest epoch that the node has heard of, and the offset
 // that it has flushed.

@@ -55,6 +55,7 @@ def test_listings_keep_the_topics_that_are_newer_than_the_backup(cluster, tmp_pa
     topics = [nodes.write(nodes.nodes)]
     follow_guide(tmp_path, "Make a backup", controllers=nodes.controllers)
     topics += [nodes.write(nodes.nodes), nodes.write((count,))]
+    assert f"Answers from {count} of {count}" in follow_guide(tmp_path, "Rehearse a restore", node=first)
     nodes.kill(*nodes.nodes)
     (tmp_path / "listings").mkdir()
     for node in nodes.nodes.values():

@@ -72,6 +72,12 @@ TEST_F(InspectDirectoryTest, ReportsAMissingSegment) {
             std::string::npos);
 }
 
+TEST_F(InspectDirectoryTest, ReportsThatAllSegmentsAreMissing) {
+  std::filesystem::remove(folder / partition / segment_name);
+  std::filesystem::remove(folder / partition / second_segment);
+  EXPECT_NE(fault(inspect(folder / "data")).find("expected the log to reach offset 5"), std::string::npos) << text;
+}
+
 TEST_F(InspectDirectoryTest, ReportsALogThatEndsBeforeTheFlushMark) {
   put_mark(Offset{9});
   const auto output = inspect(folder / "data");
