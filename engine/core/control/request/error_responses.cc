@@ -46,6 +46,7 @@ bool has_too_many_topics(const Request& request, ErrorCode error) {
 template <class Response, class Request>
 Response error_for_each_resource(const Request& request, ErrorCode error, Arena& arena) {
   Response response;
+  response.responses.reserve(arena, request.resources.size());
   for (const auto& resource : request.resources) {
     auto result = item_error<typename Response::AlterConfigsResourceResponse>(error);
     result.resource_type = resource.resource_type;
@@ -127,6 +128,7 @@ VoteResponse error_response(const VoteRequest&, ErrorCode error, Arena&) {
 
 DescribeConfigsResponse error_response(const DescribeConfigsRequest& request, ErrorCode error, Arena& arena) {
   DescribeConfigsResponse response;
+  response.results.reserve(arena, request.resources.size());
   for (const auto& resource : request.resources) {
     DescribeConfigsResponse::DescribeConfigsResult result;
     result.error_code = error;
@@ -140,6 +142,7 @@ DescribeConfigsResponse error_response(const DescribeConfigsRequest& request, Er
 
 CreatePartitionsResponse error_response(const CreatePartitionsRequest& request, ErrorCode error, Arena& arena) {
   CreatePartitionsResponse response;
+  response.results.reserve(arena, request.topics.size());
   for (const auto& topic : request.topics) {
     auto result = item_error<CreatePartitionsResponse::CreatePartitionsTopicResult>(error);
     if (has_too_many_topics(request, error)) result.error_message = too_many_additional_partitions;
@@ -151,6 +154,7 @@ CreatePartitionsResponse error_response(const CreatePartitionsRequest& request, 
 
 CreateTopicsResponse error_response(const CreateTopicsRequest& request, ErrorCode error, Arena& arena) {
   CreateTopicsResponse response;
+  response.topics.reserve(arena, request.topics.size());
   for (const auto& topic : request.topics) {
     auto result = item_error<CreateTopicsResponse::CreatableTopicResult>(error);
     if (has_too_many_topics(request, error)) result.error_message = too_many_partitions;
@@ -162,6 +166,7 @@ CreateTopicsResponse error_response(const CreateTopicsRequest& request, ErrorCod
 
 DeleteTopicsResponse error_response(const DeleteTopicsRequest& request, ErrorCode error, Arena& arena) {
   DeleteTopicsResponse response;
+  response.responses.reserve(arena, request.topics.size() + request.topic_names.size());
   const auto add_error = [&](std::optional<std::string_view> name, TopicId id) {
     auto& result = response.responses.push_back(arena);
     result.name = name;
@@ -232,10 +237,12 @@ SaslAuthenticateResponse error_response(const SaslAuthenticateRequest&, ErrorCod
 
 AlterClientQuotasResponse error_response(const AlterClientQuotasRequest& request, ErrorCode error, Arena& arena) {
   AlterClientQuotasResponse response;
+  response.entries.reserve(arena, request.entries.size());
   for (const auto& requested : request.entries) {
     auto& entry = response.entries.push_back(arena);
     entry.error_code = error;
     entry.error_message = default_error_text(error);
+    entry.entity.reserve(arena, requested.entity.size());
     for (const auto& part : requested.entity) entry.entity.push_back(arena, {part.entity_type, part.entity_name});
   }
   return response;
@@ -248,12 +255,14 @@ AlterUserScramCredentialsResponse error_response(const AlterUserScramCredentials
   for (const auto& deletion : request.deletions) users.insert(deletion.name);
   for (const auto& upsertion : request.upsertions) users.insert(upsertion.name);
   AlterUserScramCredentialsResponse response;
+  response.results.reserve(arena, users.size());
   for (const std::string_view user : users) response.results.push_back(arena, {user, error, exception_text(error)});
   return response;
 }
 
 CreateAclsResponse error_response(const CreateAclsRequest& request, ErrorCode error, Arena& arena) {
   CreateAclsResponse response;
+  response.results.reserve(arena, request.creations.size());
   const auto result = item_error<CreateAclsResponse::AclCreationResult>(error);
   for (std::size_t i = 0; i < request.creations.size(); ++i) response.results.push_back(arena, result);
   return response;
@@ -261,6 +270,7 @@ CreateAclsResponse error_response(const CreateAclsRequest& request, ErrorCode er
 
 DeleteAclsResponse error_response(const DeleteAclsRequest& request, ErrorCode error, Arena& arena) {
   DeleteAclsResponse response;
+  response.filter_results.reserve(arena, request.filters.size());
   const auto result = item_error<DeleteAclsResponse::DeleteAclsFilterResult>(error);
   for (std::size_t i = 0; i < request.filters.size(); ++i) response.filter_results.push_back(arena, result);
   return response;

@@ -1,6 +1,7 @@
 // Limits on the number of items in one request. A request above its limit is refused before any item is processed.
-// Kafka also refuses large user operations, but only after it has created more than 10,000 records for them.
-// Owner: engine/core/control. Runs on any shard.
+// Tools list every partition, config or ACL of a cluster, although few of them need a change. So these limits only
+// bound the memory and the length of a step. As in Kafka, the handlers limit the records that a request needs. Owner:
+// engine/core/control. Runs on any shard.
 #pragma once
 
 #include <algorithm>
@@ -29,16 +30,6 @@
 
 namespace hayward::core {
 
-// These requests can list every partition, config or ACL of a cluster, although few of them need a change. Tools do
-// that: kafka-topics.sh --describe asks for the reassignments of all partitions, and MirrorMaker repeats all configs
-// and ACLs. Long lists are handled in steps (node/requests/walk_in_parts.h), so only their memory is limited.
-template <class Request>
-inline constexpr bool may_list_the_cluster = std::is_same_v<Request, messages::ListPartitionReassignmentsRequest> ||
-                                             std::is_same_v<Request, messages::AlterPartitionReassignmentsRequest> ||
-                                             std::is_same_v<Request, messages::ElectLeadersRequest> ||
-                                             std::is_same_v<Request, messages::IncrementalAlterConfigsRequest> ||
-                                             std::is_same_v<Request, messages::CreateAclsRequest>;
-
 // The sum of `count(item)` over all items. An item with the count 0 is counted as 1.
 template <class Items, class Count>
 std::size_t sum_over(const Items& items, Count&& count) {
@@ -47,33 +38,27 @@ std::size_t sum_over(const Items& items, Count&& count) {
   return sum;
 }
 
-// For user operations that change metadata, items_in() returns the number of changes that they ask for.
-
-inline std::size_t items_in(const messages::CreateTopicsRequest& request) {
-  return sum_over(request.topics, [](const auto& topic) { return 1 + topic.configs.size(); });
+// The largest `count(item)` of all items.
+template <class Items, class Count>
+std::size_t most_of(const Items& items, Count&& count) {
+  std::size_t most = 0;
+  for (const auto& item : items) most = std::max<std::size_t>(most, count(item));
+  return most;
 }
+
+// items_in() returns the number of items in the list of a request. Most responses have a result for each of them.
+
+inline std::size_t items_in(const messages::CreateTopicsRequest& request) { return request.topics.size(); }
 inline std::size_t items_in(const messages::DeleteTopicsRequest& request) {
   return request.topics.size() + request.topic_names.size();
 }
 inline std::size_t items_in(const messages::CreatePartitionsRequest& request) { return request.topics.size(); }
-inline std::size_t items_in(const messages::AlterConfigsRequest& request) {
-  return sum_over(request.resources, [](const auto& resource) { return resource.configs.size(); });
-}
-inline std::size_t configs_in(const messages::IncrementalAlterConfigsRequest& request) {
-  return sum_over(request.resources, [](const auto& resource) { return resource.configs.size(); });
-}
-// A walk takes the resources one by one, so only the largest one counts.
+inline std::size_t items_in(const messages::AlterConfigsRequest& request) { return request.resources.size(); }
 inline std::size_t items_in(const messages::IncrementalAlterConfigsRequest& request) {
-  if (request.resources.size() > max_listed_resources) return configs_in(request);
-  std::size_t most = 0;
-  for (const auto& resource : request.resources) most = std::max(most, resource.configs.size());
-  return most;
+  return request.resources.size();
 }
-inline std::size_t items_in(const messages::AlterClientQuotasRequest& request) {
-  // A valid entity has at most two parts: user and client-id.
-  return sum_over(request.entries,
-                  [](const auto& entry) { return std::max(entry.ops.size(), entry.entity.size() / 2); });
-}
+inline std::size_t items_in(const messages::DescribeConfigsRequest& request) { return request.resources.size(); }
+inline std::size_t items_in(const messages::AlterClientQuotasRequest& request) { return request.entries.size(); }
 inline std::size_t items_in(const messages::AlterUserScramCredentialsRequest& request) {
   return request.deletions.size() + request.upsertions.size();
 }
@@ -82,8 +67,7 @@ inline std::size_t items_in(const messages::DeleteAclsRequest& request) { return
 inline std::size_t items_in(const messages::CreateDelegationTokenRequest& request) { return request.renewers.size(); }
 inline std::size_t items_in(const messages::UpdateFeaturesRequest& request) { return request.feature_updates.size(); }
 
-// For requests that list partitions, items_in() returns the number of partitions. Their limits are higher, because most
-// of these partitions usually need no change.
+// For requests that list partitions, items_in() returns the number of partitions.
 inline std::size_t items_in(const messages::ElectLeadersRequest& request) {
   return sum_over(request.topic_partitions, [](const auto& topic) { return topic.partitions.size(); });
 }
@@ -98,46 +82,57 @@ inline std::size_t items_in(const messages::AssignReplicasToDirsRequest& request
     return sum_over(directory.topics, [](const auto& topic) { return topic.partitions.size(); });
   });
 }
-
-// For requests that only read, items_in() returns the number of items that they list.
-inline std::size_t items_in(const messages::DescribeConfigsRequest& request) {
-  return sum_over(request.resources, [](const auto& resource) { return resource.configuration_keys.size(); });
-}
 inline std::size_t items_in(const messages::DescribeQuorumRequest& request) {
   return sum_over(request.topics, [](const auto& topic) { return topic.partitions.size(); });
 }
 
-// The limit for items_in(request).
+// The limit for items_in(request). Above it, even an error response would be too large if it listed the items.
 template <class Request>
-inline constexpr std::size_t max_items = max_records_per_user_operation;
+inline constexpr std::size_t max_items = max_listed_resources;
 template <>
 inline constexpr std::size_t max_items<messages::ElectLeadersRequest> = max_answered_partitions;
 template <>
 inline constexpr std::size_t max_items<messages::AlterPartitionReassignmentsRequest> = max_answered_partitions;
 template <>
 inline constexpr std::size_t max_items<messages::ListPartitionReassignmentsRequest> = SIZE_MAX;
-template <>
-inline constexpr std::size_t max_items<messages::CreateAclsRequest> = max_listed_resources;
 template <>  // a broker lists at most 2,250 partitions in one request, far fewer than this limit
 inline constexpr std::size_t max_items<messages::AssignReplicasToDirsRequest> = 20'000;
 template <>
-inline constexpr std::size_t max_items<messages::DescribeConfigsRequest> = 50'000;
+inline constexpr std::size_t max_items<messages::CreateDelegationTokenRequest> = max_records_per_user_operation;
+template <>
+inline constexpr std::size_t max_items<messages::UpdateFeaturesRequest> = max_records_per_user_operation;
+template <>
+inline constexpr std::size_t max_items<messages::DescribeQuorumRequest> = max_records_per_user_operation;
 
-enum class OperationSize : std::uint8_t {
-  fits,
-  too_large,
-  far_too_large,  // so large that even the error response must not list the items
-};
-
+// The configs of all resources, for AlterConfigs and IncrementalAlterConfigs.
 template <class Request>
-OperationSize size_of(const Request& request) {
-  if constexpr (requires { items_in(request); }) {
-    const std::size_t items = items_in(request);
-    if (items > std::max(max_items<Request>, 3 * max_records_per_user_operation / 2))
-      return OperationSize::far_too_large;
-    if (items > max_items<Request>) return OperationSize::too_large;
+std::size_t configs_in(const Request& request) {
+  return sum_over(request.resources, [](const auto& resource) { return resource.configs.size(); });
+}
+
+// Whether one step would have too much work with this request. Kafka has the same limit for the topics of CreateTopics
+// and CreatePartitions. A walk (node/requests/walk_in_parts.h) takes the items one by one, so only the largest counts.
+template <class Request>
+bool exceeds_a_step(const Request& request) {
+  constexpr std::size_t most = max_records_per_user_operation;
+  if constexpr (std::is_same_v<Request, messages::CreateTopicsRequest> ||
+                std::is_same_v<Request, messages::CreatePartitionsRequest>) {
+    return request.topics.size() > most;
+  } else if constexpr (std::is_same_v<Request, messages::AlterConfigsRequest>) {
+    return configs_in(request) > most;
+  } else if constexpr (std::is_same_v<Request, messages::AlterClientQuotasRequest>) {
+    return sum_over(request.entries, [](const auto& entry) { return entry.entity.size() / 2 + entry.ops.size(); }) >
+           most;
+  } else if constexpr (std::is_same_v<Request, messages::DeleteTopicsRequest> ||
+                       std::is_same_v<Request, messages::AlterUserScramCredentialsRequest>) {
+    return items_in(request) > most;
+  } else if constexpr (requires { request.resources[0].configs; }) {
+    return most_of(request.resources, [](const auto& resource) { return resource.configs.size(); }) > most;
+  } else if constexpr (requires { request.resources[0].configuration_keys; }) {
+    return most_of(request.resources, [](const auto& resource) { return resource.configuration_keys.size(); }) > most;
+  } else {
+    return false;
   }
-  return OperationSize::fits;
 }
 
 }  // namespace hayward::core

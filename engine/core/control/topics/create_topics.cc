@@ -268,12 +268,17 @@ CreateTopicsResponse create_topics(const HandlerContext& context, const CreateTo
   };
 
   std::int64_t partitions = 0;
+  std::size_t new_configs = 0;  // each of them needs a record, and its check takes time
   for (const auto& topic : request.topics) {
-    if (is_attempted(topic.name)) partitions += partitions_wanted(context, topic);
+    if (!is_attempted(topic.name)) continue;
+    partitions += partitions_wanted(context, topic);
+    if (!topic.configs.empty() && context.image.topics().find(topic.name) == nullptr)
+      new_configs += topic.configs.size();
   }
   if (partitions > static_cast<std::int64_t>(max_records_per_user_operation)) {
     return all_failed(context, request, fault(ErrorCode::policy_violation, std::string(too_many_partitions)));
   }
+  if (new_configs > max_records_per_user_operation) return all_failed(context, request, too_many_records());
 
   CreateTopicsResponse response;
   RuleChecks rules(context);
@@ -289,10 +294,10 @@ CreateTopicsResponse create_topics(const HandlerContext& context, const CreateTo
       records.truncate(before_topic);
       answer_fault(context, topic.name, created.error(), response);
     }
-  }
-  if (records.size() - before > max_records_per_user_operation) {
-    records.truncate(before);
-    return all_failed(context, request, too_many_records());
+    if (records.size() - before > max_records_per_user_operation) {
+      records.truncate(before);
+      return all_failed(context, request, too_many_records());
+    }
   }
   for (const auto& [name, count] : name_counts) {
     if (count > 1) {

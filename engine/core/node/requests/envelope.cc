@@ -5,6 +5,7 @@
 // - INVALID_REQUEST: the client address is wrong, or brokers do not forward this API.
 // - UNSUPPORTED_VERSION: the client's request cannot be decoded, or its version is not supported.
 // - NOT_CONTROLLER: the client's request was refused with this error.
+// - Any other error of the client's request, if no response to it can list that error (refuse_without_response()).
 #include "engine/core/node/requests/envelope.h"
 
 #include <algorithm>
@@ -120,8 +121,9 @@ Outcome forward(HandlerCall& call, Handle&& handle) {
   if (outcome.wait == WaitFor::next_part) return outcome;
   if (outcome.malformed) return refuse_envelope(call, ErrorCode::unsupported_version);
   // As in Kafka, the errors count for the client's API.
-  if (outcome.not_controller) {
-    Outcome refused = refuse_envelope(call, ErrorCode::not_controller);
+  if (const ErrorCode error = outcome.not_controller ? ErrorCode::not_controller : outcome.unsent_error;
+      error != ErrorCode::none) {
+    Outcome refused = refuse_envelope(call, error);
     refused.errors = std::move(outcome.errors);
     return refused;
   }

@@ -87,6 +87,11 @@ void respond(NodeState& node, const Request& request, Outcome outcome, Effects& 
   if (outcome.malformed) {
     return close_connection(request, "malformed body of api " + std::to_string(request.api_key), out);
   }
+  if (outcome.unsent_error != ErrorCode::none) {
+    node.sent_errors.add(outcome.errors);
+    const std::string api = std::to_string(request.api_key);
+    return close_connection(request, "no response can list the errors of a refused request of api " + api, out);
+  }
   // A response must not show metadata that can still be lost: all records written so far must be committed (invariant
   // C12).
   const bool is_committed = outcome.wait == WaitFor::commit && !has_uncommitted_records(node);

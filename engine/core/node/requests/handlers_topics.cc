@@ -161,7 +161,7 @@ Outcome handle_incremental_alter_configs(HandlerCall& call) {
   // A change of a logger cannot be undone, so such a request is never a walk.
   const bool has_loggers = std::ranges::any_of(whole.resources, is_logger);
   if (has_loggers && configs_in(whole) > max_records_per_user_operation)
-    return refuse_at_limit(call, IncrementalAlterConfigsRequest{}, Limit::request_items);
+    return refuse_at_limit(call, whole, Limit::request_items);
   if (!call.is_active()) {  // a controller can change its own log level even if it is not active
     if (!has_loggers || !std::ranges::all_of(whole.resources, is_logger))
       return refuse_request(call, whole, ErrorCode::not_controller);

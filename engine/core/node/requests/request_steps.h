@@ -32,6 +32,8 @@ struct Outcome {
   bool malformed = false;       // the request cannot be decoded: close the connection without a response
   bool not_controller = false;  // the response is a NOT_CONTROLLER error; an Envelope response repeats this error
   bool refused = false;         // the request was refused as a whole, so it changes nothing
+  // The request was refused with this error, but no response can say so: see refuse_without_response().
+  ErrorCode unsent_error = ErrorCode::none;
   WaitFor wait = WaitFor::commit;
   BrokerIncarnation leaving_broker{};     // for WaitFor::broker_removal: the broker that must be removed first
   std::uint64_t move = 0;                 // for WaitFor::planned_move: its number
@@ -75,9 +77,25 @@ Outcome outcome_with(const HandlerCall& call, const Response& response, WaitFor 
   return outcome;
 }
 
+// Clients take a response without results for a success. So if the error has to be in a list whose items are unknown or
+// too many, the connection is closed instead, as Kafka does after a request that is too large. A broker that has
+// forwarded the request gets the error in the Envelope, and gives its client UNKNOWN_SERVER_ERROR for each item.
+inline Outcome refuse_without_response(const HandlerCall& call, ErrorCode error) {
+  Outcome outcome;
+  outcome.refused = true;
+  outcome.unsent_error = error;
+  outcome.wait = WaitFor::nothing;
+  outcome.errors.add(call.context.api_key, error);
+  return outcome;
+}
+
 // Responds with one error for the whole request.
 template <class Request>
 Outcome refuse_request(const HandlerCall& call, const Request& request, ErrorCode error) {
+  if constexpr (std::is_same_v<Request, messages::ElectLeadersRequest>) {  // version 0 has errors only for partitions
+    if (call.context.api_version == 0 && request.topic_partitions.is_null())
+      return refuse_without_response(call, error);
+  }
   Outcome outcome = outcome_with(call, error_response(request, error, call.node.arena), WaitFor::nothing);
   outcome.not_controller = error == ErrorCode::not_controller;
   outcome.refused = true;
@@ -113,25 +131,35 @@ inline Outcome malformed_request() {
   return outcome;
 }
 
+// The error of a request that is denied or has reached `limit`. A client without access learns nothing about limits.
+inline ErrorCode denial_or_limit(const HandlerCall& call, Limit limit) {
+  if (call.access != Decision::allowed) return access_error_code(call.access, call.context.api_key);
+  note_limit(call, limit);
+  return ErrorCode::policy_violation;
+}
+
 // Decodes the request and checks the caller's access and the size of the request. Returns the refusal if the request
-// must not be handled. If a request is far too large, its response does not list the items of the request.
+// must not be handled.
 template <class Request>
 std::optional<Outcome> decode_request(HandlerCall& call, Request& request) {
   const bool denied = call.access != Decision::allowed;
-  const auto refuse = [&](const Request& listed, Limit limit) {
-    if (!denied) return refuse_at_limit(call, listed, limit);
-    return refuse_request(call, listed, access_error_code(call.access, Request::api_key));
+  const auto refuse_unlisted = [&](Limit limit) {
+    const ErrorCode error = denial_or_limit(call, limit);
+    return has_single_error<Request> ? refuse_request(call, Request{}, error) : refuse_without_response(call, error);
   };
-  if (call.cut || (denied && has_single_error<Request>)) return refuse(Request{}, Limit::request_size);
-  if (may_list_the_cluster<Request> && !denied) call.node.arena.limit_decoding(decoded_list_bytes + call.body.size());
+  if (call.cut || (denied && has_single_error<Request>)) return refuse_unlisted(Limit::request_size);
+  constexpr bool has_list = requires { items_in(request); };
+  if (has_list) call.node.arena.limit_decoding(decoded_list_bytes + call.body.size());
   Reader reader(call.body);
   if (!decode(reader, call.context.api_version, call.node.arena, request)) {
-    if (call.node.arena.is_exhausted()) return refuse(Request{}, Limit::request_size);
+    if (call.node.arena.is_exhausted()) return refuse_unlisted(Limit::request_size);
     return malformed_request();
   }
-  const OperationSize size = size_of(request);
-  if (size == OperationSize::far_too_large) return refuse(Request{}, Limit::request_items);
-  if (denied || size == OperationSize::too_large) return refuse(request, Limit::request_items);
+  if constexpr (has_list) {
+    if (items_in(request) > max_items<Request>) return refuse_unlisted(Limit::request_items);
+  }
+  if (denied || exceeds_a_step(request))
+    return refuse_request(call, request, denial_or_limit(call, Limit::request_items));
   if constexpr (requires { request.listeners; } && requires { request.features; }) {
     if (has_too_many_items(request)) note_limit(call, Limit::registration_items);  // the handler refuses it
   }

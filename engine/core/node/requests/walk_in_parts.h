@@ -139,7 +139,8 @@ class PartsOfWalk final : public RequestParts {
     WalkBudget budget(per_step_);
     if (!encoding_) {
       const bool is_complete = walk(call.handler(), budget);
-      if (is_too_large(arena_.bytes_used() - decoded_bytes_)) return refuse_large_response(call);
+      if (is_too_large(arena_.bytes_used() - decoded_bytes_))
+        return refuse_at_limit(call, request_, Limit::response_size);
       if (!is_complete) return std::nullopt;
       constexpr bool checks_itself = requires { Walk::checks_size_itself; };
       if (!checks_itself && records_->size() > max_records_per_user_operation)
@@ -148,7 +149,7 @@ class PartsOfWalk final : public RequestParts {
       encoding_.emplace(call.correlation_id, call.context.api_version, walk_->response);
     }
     encoding_->measure(budget);
-    if (is_too_large(encoding_->size())) return refuse_large_response(call);
+    if (is_too_large(encoding_->size())) return refuse_at_limit(call, request_, Limit::response_size);
     std::optional<Buffer> response = encoding_->step(budget);
     if (!response) return std::nullopt;
     Outcome outcome;
@@ -168,9 +169,6 @@ class PartsOfWalk final : public RequestParts {
   static bool is_too_large(std::size_t response_bytes) {
     constexpr bool repeats_items = requires { Walk::repeats_items; };
     return repeats_items && response_bytes > max_joined_response_bytes;
-  }
-  static Outcome refuse_large_response(const HandlerCall& call) {
-    return refuse_at_limit(call, typename Walk::Request{}, Limit::response_size);
   }
 
   bool walk(const HandlerContext& context, WalkBudget& budget) {
