@@ -21,7 +21,7 @@ bool is_peer_close(std::int32_t result) { return result == 0 || result == -ECONN
 Connection::Connection(ConnectionHost& host, std::uint32_t slot)
     : host_(host),
       id_{slot, 1, host.config.shard},
-      input_(host.config.request_max_bytes, host.config.kept_request_bytes) {
+      input_(host.config.request_max_bytes, host.config.kept_request_bytes, host.config.kept_config_request_bytes) {
   for (ring::Operation* op : {&recv_, &recv_cancel_, &send_, &send_cancel_, &close_}) op->owner = this;
   using ring::Completion;
   using ring::Operation;

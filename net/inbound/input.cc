@@ -5,12 +5,30 @@
 
 #include "engine/base/clear_buffer.h"
 #include "net/wire/limits.h"
+#include "schemas/messages/api_keys.h"
+#include "schemas/runtime/codec.h"
 #include "schemas/runtime/writer.h"
 
 namespace hayward::net {
 namespace {
 
 constexpr std::size_t keep_arrivals = 1024;  // an empty list of arrival times with more capacity is freed
+
+// Whether a request that begins with these bytes is an IncrementalAlterConfigs, or an Envelope that contains one.
+bool alters_configs(Bytes beginning) {
+  using messages::ApiKey;
+  Reader in(beginning);
+  auto key = static_cast<ApiKey>(in.read_i16());
+  if (key == ApiKey::envelope) {
+    in.read_i16();                                // the version
+    in.read_i32();                                // the correlation id
+    in.read_undecoded_string(/*compact=*/false);  // the client id
+    skip_tagged_fields(in);
+    in.read_uvarint();  // the size of the client's request
+    key = static_cast<ApiKey>(in.read_i16());
+  }
+  return key == ApiKey::incremental_alter_configs;
+}
 
 }  // namespace
 
@@ -58,6 +76,8 @@ void Input::cut_if_too_large(std::int32_t frame_bytes) {
   const std::size_t received = buffer_.size() - complete_end_;
   constexpr std::size_t kept = frame_prefix_bytes + cut_frame_bytes;
   if (frame_bytes <= max_kept_bytes_ || received < kept) return;
+  const Bytes beginning = Bytes(buffer_).subspan(complete_end_ + frame_prefix_bytes, cut_frame_bytes);
+  if (frame_bytes <= max_kept_config_bytes_ && alters_configs(beginning)) return;
   to_drop_ = frame_prefix_bytes + static_cast<std::size_t>(frame_bytes) - received;
   buffer_.resize(complete_end_ + kept);
   Writer(MutableBytes(buffer_).subspan(complete_end_)).write_i32(cut_frame_bytes);

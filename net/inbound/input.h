@@ -27,8 +27,12 @@ class Input {
   };
 
   // A frame above max_frame_bytes is an error. If a frame is larger than max_kept_bytes, only its beginning is stored.
-  explicit Input(std::int32_t max_frame_bytes, std::int32_t max_kept_bytes = INT32_MAX)
-      : max_frame_bytes_(max_frame_bytes), max_kept_bytes_(std::max(max_kept_bytes, cut_frame_bytes)) {}
+  // IncrementalAlterConfigs may have max_kept_config_bytes, also in an Envelope.
+  explicit Input(std::int32_t max_frame_bytes, std::int32_t max_kept_bytes = INT32_MAX,
+                 std::int32_t max_kept_config_bytes = 0)
+      : max_frame_bytes_(max_frame_bytes),
+        max_kept_bytes_(std::max(max_kept_bytes, cut_frame_bytes)),
+        max_kept_config_bytes_(max_kept_config_bytes) {}
 
   void append(Bytes bytes);
   // Returns each complete frame once, in order, and records `arrival` as its time of arrival. Returns nullopt if there
@@ -65,6 +69,7 @@ class Input {
 
   std::int32_t max_frame_bytes_;
   std::int32_t max_kept_bytes_;
+  std::int32_t max_kept_config_bytes_;
   Buffer buffer_;
   std::size_t start_ = 0;          // everything before this position was handled
   std::size_t complete_end_ = 0;   // everything before this position belongs to complete frames

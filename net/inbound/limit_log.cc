@@ -58,7 +58,8 @@ LimitText text_of(Limit limit) {
       return {"response_memory", "a replica that does not read its response is disconnected, as others need the memory",
               "check this replica and its network"};
     case Limit::request_size:
-      return {"request_size", "a request above 9 MiB, or one that needs too much memory, is refused", split};
+      return {"request_size", "a request above 9 MiB (configs: 32 MiB), or one that needs too much memory, is refused",
+              split};
     case Limit::request_items: return {"request_items", "a request that lists too many items is refused", split};
     case Limit::records:
       return {"records", "a change of more than 10,000 records or 8 MiB is refused, as in Kafka", split};

@@ -30,8 +30,9 @@ struct ServerConfig {
   std::int32_t request_max_bytes = 104857600;  // socket.request.max.bytes
   // If a request is larger than this limit, only its beginning is stored, so that it can be refused with a response.
   std::int32_t kept_request_bytes = core::max_request_bytes;
-  std::int64_t idle_ms = 600000;  // connections.max.idle.ms
-  ConnectionLimits limits{};      // only used by the server that accepts connections
+  std::int32_t kept_config_request_bytes = max_config_request_bytes;  // the same for IncrementalAlterConfigs
+  std::int64_t idle_ms = 600000;                                      // connections.max.idle.ms
+  ConnectionLimits limits{};  // only used by the server that accepts connections
   // The number of connections of each listener, shared by the servers of all shards. Null: the max.connections limits
   // of single listeners have no effect.
   std::shared_ptr<ListenerCounts> listener_counts{};

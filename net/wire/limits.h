@@ -18,6 +18,9 @@ inline constexpr std::size_t crowd_of_handshakes = 64;      // see engine/core/s
 // --- open connections
 // How many bytes of a frame are stored if it is too large. This is enough for every request header.
 inline constexpr std::int32_t cut_frame_bytes = 65536;
+// The largest IncrementalAlterConfigs. MirrorMaker needs 1 KiB for each topic, and cannot split its request. The
+// controller copies a request in one step, so a larger one would hold up heartbeats.
+inline constexpr std::int32_t max_config_request_bytes = 32 << 20;
 inline constexpr std::size_t keep_capacity_bytes = 16384;  // an empty input buffer with more capacity is freed
 inline constexpr std::size_t tls_send_bytes = 65536;       // how much of a response is encrypted for one send
 // The defaults of ServerConfig, which explains them. Tests choose smaller ones.

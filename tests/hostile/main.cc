@@ -188,7 +188,7 @@ class Run {
         << "invalid text, alone and in random combinations, sent directly and forwarded by a broker. The longest\n"
         << "step is the longest time that a heartbeat must wait, in CPU time. Memory is the memory that the\n"
         << "connection and the node use together, for requests above 1 MiB; the limit is three times the request\n"
-        << "and 32 MiB. Of a request above 9 MiB, only the beginning is stored.\n\n"
+        << "and 32 MiB. Of a request above its limit of size, only the beginning is stored.\n\n"
         << "| API | sent | faults | largest request | longest step | memory / request |\n|---|--:|--:|--:|--:|--:|\n";
     for (const auto& [api, tally] : tallies_) {
       char row[200];

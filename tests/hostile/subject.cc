@@ -131,10 +131,12 @@ void Subject::ask(const Message& message) {
 // The request passes through the input buffer of a connection, so that the memory of this buffer is measured, too.
 void Subject::send(std::int16_t key, std::int16_t version, Bytes body) {
   constexpr std::size_t piece = 65536;
-  constexpr std::size_t header_bytes = 8;
+  constexpr std::size_t header_bytes = 11;  // of version 2, with an empty client id
   std::array<std::byte, net::frame_prefix_bytes + header_bytes> head{};
-  Writer(head).write_i32(static_cast<std::int32_t>(header_bytes + body.size()));
-  net::Input input(most_request_bytes, core::max_request_bytes);
+  Writer writer(head);
+  writer.write_i32(static_cast<std::int32_t>(header_bytes + body.size()));
+  writer.write_i16(key);
+  net::Input input(most_request_bytes, core::max_request_bytes, net::max_config_request_bytes);
   const auto receive = [&](Bytes bytes) {
     begin_measuring();
     input.append(bytes);

@@ -74,6 +74,9 @@ void limit_request_memory(const config::ServerConfig& config, net::ServerConfig&
   // One third is left for the two rooms of spare_bytes().
   server.buffered_bytes_max =
       std::clamp(static_cast<std::size_t>(allowed / 3 * 2), largest + megabyte, server.buffered_bytes_max);
+  // With little memory, a long IncrementalAlterConfigs is refused, and does not raise the limit.
+  server.kept_config_request_bytes = static_cast<std::int32_t>(
+      std::min(static_cast<std::size_t>(server.kept_config_request_bytes), server.buffered_bytes_max - megabyte));
   server.buffered_on_all_shards = std::make_shared<std::atomic<std::uint64_t>>(0);
   const std::size_t all = server.buffered_bytes_max + 2 * server.spare_bytes();
   log_line(core::LogLevel::info,

@@ -26,21 +26,29 @@ ConfigAlterations replacement(const ConfigMap& existing, const ResourceConfigs& 
   return alterations;
 }
 
+std::optional<ApiError> replace_configs(const HandlerContext& context, const ResourceConfigs& resource,
+                                        RecordList& records, StaleElrs& stale_elrs) {
+  if (resource.resource_type == broker_logger_resource_type) {
+    return ApiError{ErrorCode::invalid_request, "Unexpected resource type BROKER_LOGGER."};
+  }
+  const ConfigResource target{static_cast<ConfigResourceType>(resource.resource_type),
+                              std::string(resource.resource_name)};
+  const ConfigMap& existing = context.image.configs().of(target.type, target.name);
+  return alter_resource_configs(context, target, replacement(existing, resource), false, records, stale_elrs);
+}
+
 }  // namespace
 
 AlterConfigsResponse alter_configs(const HandlerContext& context, const AlterConfigsRequest& request,
                                    RecordList& records) {
-  return alter_each_resource<AlterConfigsResponse>(
-      context, request, records,
-      [&](const ResourceConfigs& resource, RecordList& to, StaleElrs& stale_elrs) -> std::optional<ApiError> {
-        if (resource.resource_type == broker_logger_resource_type) {
-          return ApiError{ErrorCode::invalid_request, "Unexpected resource type BROKER_LOGGER."};
-        }
-        const ConfigResource target{static_cast<ConfigResourceType>(resource.resource_type),
-                                    std::string(resource.resource_name)};
-        const ConfigMap& existing = context.image.configs().of(target.type, target.name);
-        return alter_resource_configs(context, target, replacement(existing, resource), false, to, stale_elrs);
-      });
+  return walk_at_once<ConfigReplacementsInSteps>(context, request, records);
+}
+
+bool ConfigReplacementsInSteps::step(const HandlerContext&, WalkBudget& budget, RecordList& records) {
+  return resources_.step(kept_.get(), request_, budget, records, response,
+                         [&](const ResourceConfigs& resource, RecordList& to, StaleElrs& stale_elrs) {
+                           return replace_configs(kept_.get(), resource, to, stale_elrs);
+                         });
 }
 
 }  // namespace hayward::core

@@ -16,6 +16,7 @@
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/image/record_list.h"
 #include "engine/core/image/walk_budget.h"
+#include "schemas/batch/format.h"
 
 namespace hayward::core {
 
@@ -99,9 +100,10 @@ class EachResource {
       } else if (duplicates_.is_first_answer(resource)) {
         answer_resource(context, resource, {ErrorCode::invalid_request, "Duplicate resource."}, response);
       }
-      if (records.size() - *before_ > max_records_per_user_operation) {
+      if (records.size() - *before_ > max_records_per_user_operation || records.total_bytes() > max_batch_bytes) {
         records.truncate(*before_);
         response = {};
+        response.responses.reserve(context.arena, request.resources.size());
         for (const auto& each : request.resources) answer_resource(context, each, too_many_records(), response);
         return true;
       }

@@ -99,10 +99,15 @@ IncrementalAlterConfigsResponse incremental_alter_configs(const HandlerContext& 
 }
 
 bool ConfigChangesInSteps::step(const HandlerContext&, WalkBudget& budget, RecordList& records) {
-  return resources_.step(kept_.get(), request_, budget, records, response,
-                         [&](const ResourceChanges& resource, RecordList& to, StaleElrs& stale_elrs) {
-                           return alter_stored_configs(kept_.get(), resource, to, stale_elrs);
-                         });
+  constexpr std::size_t bytes_per_unit = 256;
+  const auto alter = [&](const ResourceChanges& resource, RecordList& to, StaleElrs& stale_elrs) {
+    scratch_.reset();
+    const ResourceChanges whole = request_.with_configs(resource, scratch_);
+    for (const auto& config : whole.configs)
+      budget.charge(1 + (config.name.size() + config.value.value_or("").size()) / bytes_per_unit);
+    return alter_stored_configs(kept_.get(), whole, to, stale_elrs);
+  };
+  return resources_.step(kept_.get(), request_, budget, records, response, alter);
 }
 
 }  // namespace hayward::core

@@ -4,6 +4,7 @@
 
 #include "engine/core/control/configs/alter_each_resource.h"
 #include "engine/core/control/configs/loggers.h"
+#include "engine/core/control/configs/long_config_request.h"
 #include "engine/core/control/request/context.h"
 #include "engine/core/control/request/list_walks.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
@@ -15,7 +16,7 @@ namespace hayward::core {
 // - unsupported_version: unknown resource type
 // - invalid_request: the resource is listed twice or has an invalid name; an operation is unknown or has no value
 // - invalid_topic_exception, invalid_config, unknown_topic_or_partition, broker_id_not_registered
-// - policy_violation, for all resources: the request needs more than 10,000 records
+// - policy_violation, for all resources: the request needs more than 10,000 records or 8 MiB
 // A change of a BROKER_LOGGER resource sets a level in `loggers`. The new level is not stored, so
 // it is lost when the process ends. If `loggers` is nullptr, such a change fails.
 messages::IncrementalAlterConfigsResponse incremental_alter_configs(
@@ -26,7 +27,7 @@ messages::IncrementalAlterConfigsResponse incremental_alter_configs(
 // encoded.
 class ConfigChangesInSteps {
  public:
-  using Request = messages::IncrementalAlterConfigsRequest;
+  using Request = LongConfigRequest;
   using Response = messages::IncrementalAlterConfigsResponse;
   static constexpr auto list = &Response::responses;
   static constexpr bool repeats_items = true;
@@ -43,6 +44,7 @@ class ConfigChangesInSteps {
   const Request& request_;
   const KeptContext kept_;
   EachResource resources_;
+  Arena scratch_;  // for the configs of one resource
 };
 
 }  // namespace hayward::core

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <vector>
 
 #include "engine/core/control/request/context.h"
@@ -51,6 +52,16 @@ class KeptContext {
   const std::vector<NodeId> unregistering_;
   const HandlerContext context_;
 };
+
+// Does all steps of a walk that changes metadata, for a short request.
+template <class Walk>
+typename Walk::Response walk_at_once(const HandlerContext& context, const typename Walk::Request& request,
+                                     RecordList& records) {
+  Walk walk(context, request, context.arena);
+  WalkBudget unlimited(SIZE_MAX);
+  walk.step(context, unlimited, records);
+  return walk.response;
+}
 
 // A position in a list of topics, each of which has a list of partitions.
 class ListedPartitions {

@@ -118,8 +118,6 @@ bool exceeds_a_step(const Request& request) {
   if constexpr (std::is_same_v<Request, messages::CreateTopicsRequest> ||
                 std::is_same_v<Request, messages::CreatePartitionsRequest>) {
     return request.topics.size() > most;
-  } else if constexpr (std::is_same_v<Request, messages::AlterConfigsRequest>) {
-    return configs_in(request) > most;
   } else if constexpr (std::is_same_v<Request, messages::AlterClientQuotasRequest>) {
     return sum_over(request.entries, [](const auto& entry) { return entry.entity.size() / 2 + entry.ops.size(); }) >
            most;

@@ -1,5 +1,7 @@
 // See handlers.h: requests about topics, partitions, configs and quotas.
 #include <algorithm>
+#include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string_view>
@@ -113,6 +115,40 @@ bool is_logger(const IncrementalAlterConfigsRequest::AlterConfigsResource& resou
   return resource.resource_type == broker_logger_resource_type;
 }
 
+// Decodes a long IncrementalAlterConfigs in steps, and then walks through it.
+class LongConfigChanges final : public RequestParts {
+ public:
+  bool holds_image() const override { return walk_ && walk_->holds_image(); }
+
+  bool next(HandlerCall& call, Outcome& outcome) override {
+    if (walk_) return walk_->next(call, outcome);
+    if (!decoder_) decoder_.emplace(call.body, call.context.api_version);
+    std::optional<Outcome> refusal = decode_further(call);
+    if (refusal) outcome = std::move(*refusal);
+    return refusal.has_value();
+  }
+
+ private:
+  std::optional<Outcome> decode_further(const HandlerCall& call) {
+    using Progress = LongConfigDecoder::Progress;
+    WalkBudget budget(call.node.config.records_per_step);
+    switch (decoder_->step(budget)) {
+      case Progress::unfinished: return std::nullopt;
+      case Progress::malformed: return malformed_request();
+      case Progress::too_large: return refuse_without_response(call, denial_or_limit(call, Limit::request_size));
+      case Progress::complete: break;
+    }
+    const LongConfigRequest& request = decoder_->request();
+    if (request.most_configs > max_records_per_user_operation || std::ranges::any_of(request.resources, is_logger))
+      return refuse_at_limit(call, request, Limit::request_items);
+    walk_.emplace(call.node.config.records_per_step, request);
+    return std::nullopt;
+  }
+
+  std::optional<LongConfigDecoder> decoder_;
+  std::optional<PartsOfWalk<ConfigChangesInSteps, Walked::image>> walk_;
+};
+
 // The levels of loggers have no records, so their events come from the response.
 IncrementalAlterConfigsResponse alter_configs_and_loggers(NodeState& node, const HandlerContext& context,
                                                           const IncrementalAlterConfigsRequest& request,
@@ -156,6 +192,9 @@ Outcome handle_create_partitions(HandlerCall& call) {
   return change_metadata<CreatePartitionsRequest>(call, create_partitions, {.quota_error_since = 3});
 }
 Outcome handle_incremental_alter_configs(HandlerCall& call) {
+  constexpr std::size_t decoded_at_once_bytes = 1 << 20;
+  if (call.body.size() > decoded_at_once_bytes && !call.cut && call.access == Decision::allowed)
+    return continue_in_parts(std::make_unique<LongConfigChanges>());
   IncrementalAlterConfigsRequest whole;
   if (auto refused = decode_request(call, whole)) return std::move(*refused);
   // A change of a logger cannot be undone, so such a request is never a walk.
@@ -168,8 +207,8 @@ Outcome handle_incremental_alter_configs(HandlerCall& call) {
     return outcome_with(call, alter_configs_and_loggers(call.node, call.handler(), whole, call.records),
                         WaitFor::nothing);
   }
-  const std::size_t per_step = call.node.config.records_per_step;
-  if (!has_loggers && configs_in(whole) > per_step) return walk_in_parts<ConfigChangesInSteps, Walked::image>(per_step);
+  if (!has_loggers && configs_in(whole) > call.node.config.records_per_step)
+    return continue_in_parts(std::make_unique<LongConfigChanges>());
   return decide_and_append(
       call, whole,
       [&call](const HandlerContext& context, const IncrementalAlterConfigsRequest& request, RecordList& records) {
@@ -178,7 +217,11 @@ Outcome handle_incremental_alter_configs(HandlerCall& call) {
       checks_size_itself);
 }
 Outcome handle_alter_configs(HandlerCall& call) {
-  return change_metadata<AlterConfigsRequest>(call, alter_configs, checks_size_itself);
+  AlterConfigsRequest request;
+  if (auto refused = decode_change(call, request)) return std::move(*refused);
+  const std::size_t per_step = call.node.config.records_per_step;
+  if (configs_in(request) > per_step) return walk_in_parts<ConfigReplacementsInSteps, Walked::image>(per_step);
+  return decide_and_append(call, request, alter_configs, checks_size_itself);
 }
 Outcome handle_elect_leaders(HandlerCall& call) {
   ElectLeadersRequest request;

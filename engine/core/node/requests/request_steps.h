@@ -149,6 +149,8 @@ std::optional<Outcome> decode_request(HandlerCall& call, Request& request) {
   };
   if (call.cut || (denied && has_single_error<Request>)) return refuse_unlisted(Limit::request_size);
   constexpr bool has_list = requires { items_in(request); };
+  // The host keeps more of IncrementalAlterConfigs, which is too much to be decoded in one step.
+  if (has_list && call.body.size() > max_request_bytes) return refuse_unlisted(Limit::request_size);
   if (has_list) call.node.arena.limit_decoding(decoded_list_bytes + call.body.size());
   Reader reader(call.body);
   if (!decode(reader, call.context.api_version, call.node.arena, request)) {

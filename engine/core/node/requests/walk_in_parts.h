@@ -106,7 +106,12 @@ enum class Walked : std::uint8_t {
 template <class Walk, Walked walked>
 class PartsOfWalk final : public RequestParts {
  public:
+  using Request = typename Walk::Request;
+
   explicit PartsOfWalk(std::size_t per_step) : per_step_(per_step) {}
+  // For a request that was decoded in steps. What it refers to must live longer than this object.
+  PartsOfWalk(std::size_t per_step, const Request& decoded)
+      : per_step_(per_step), is_decoded_(true), request_(decoded) {}
 
   bool holds_image() const override { return holds_image_; }
 
@@ -127,7 +132,7 @@ class PartsOfWalk final : public RequestParts {
  private:
   void begin(HandlerCall& call) {
     Reader reader(call.body);
-    decode(reader, call.context.api_version, arena_, request_);  // cannot fail: it was decoded before
+    if (!is_decoded_) decode(reader, call.context.api_version, arena_, request_);  // cannot fail: it was decoded before
     decoded_bytes_ = arena_.bytes_used();
     walk_.emplace(call.handler(), request_, arena_);
     records_.emplace(call.records);
@@ -177,11 +182,12 @@ class PartsOfWalk final : public RequestParts {
   }
 
   const std::size_t per_step_;
+  const bool is_decoded_ = false;
   bool holds_image_ = false;
   Offset log_end_ = no_offset;  // at the first step
   Arena arena_;
   std::size_t decoded_bytes_ = 0;  // the request's part of `arena_`
-  typename Walk::Request request_;
+  Request request_;
   std::optional<Walk> walk_;
   std::optional<RecordList> records_;
   std::optional<ResponseInSteps<typename Walk::Response, Walk::list>> encoding_;
