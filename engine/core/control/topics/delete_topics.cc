@@ -1,9 +1,11 @@
 #include "engine/core/control/topics/delete_topics.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "engine/core/control/request/access.h"
@@ -11,6 +13,7 @@
 #include "engine/core/control/topics/rule_checks.h"
 #include "engine/core/image/image.h"
 #include "engine/core/image/record_list.h"
+#include "schemas/batch/format.h"
 #include "schemas/records/config_record.h"
 #include "schemas/records/remove_topic_record.h"
 
@@ -46,6 +49,7 @@ class TopicDeletion {
 
   std::size_t removed() const { return removed_; }
   DeleteTopicsResponse run(const std::vector<TopicToDelete>& wanted) {
+    listed_ = wanted.size();
     for (const TopicToDelete& topic : wanted) count(topic);
     for (const TopicToDelete& topic : wanted) handle(topic);
     return response_;
@@ -127,17 +131,32 @@ class TopicDeletion {
       answer(topic.name, topic.id, *error);
       return;
     }
-    // Remove the configs with records of their own. Otherwise a Java broker can give them to a new topic with the same
-    // name, if it applies the creation of the old topic, its deletion and the creation of the new topic as one change.
-    for (const auto& [key, value] : context_.image.configs().of(ConfigResourceType::topic, topic.name)) {
-      records_.add(
-          records::ConfigRecord{static_cast<std::int8_t>(ConfigResourceType::topic), topic.name, key, std::nullopt});
-    }
+    remove_configs(topic);
     records::RemoveTopicRecord record;
     record.topic_id = topic.id;
     records_.add(record);
     ++removed_;
     answer(topic.name, topic.id, {});
+  }
+
+  // Removes the configs with records of their own. Otherwise a Java broker can give them to a new topic with the same
+  // name, if it applies the creation of the old topic, its deletion and the creation of the new topic as one change.
+  // Kafka writes no such records, so they must not make a deletion too large: they only take the room that is left.
+  void remove_configs(const Topic& topic) {
+    constexpr std::size_t overhead = 20;       // of a record in a batch, at most
+    constexpr std::size_t removal_bytes = 20;  // of a RemoveTopicRecord
+    if (batch_is_full_) return;
+    const std::size_t before = records_.size();
+    for (const auto& [key, value] : context_.image.configs().of(ConfigResourceType::topic, topic.name)) {
+      records_.add(
+          records::ConfigRecord{static_cast<std::int8_t>(ConfigResourceType::topic), topic.name, key, std::nullopt});
+    }
+    const std::size_t removals =
+        std::min(listed_, max_records_per_user_operation) - std::min(removed_, max_records_per_user_operation);
+    const std::size_t bytes = batch_format::records_at + records_.total_bytes() + records_.size() * overhead +
+                              removals * (removal_bytes + overhead);
+    batch_is_full_ = bytes > max_batch_bytes || std::cmp_greater(bytes, context_.config.max_batch_bytes);
+    if (batch_is_full_) records_.truncate(before);
   }
 
   void answer(Name name, TopicId id, const ApiError& error) {
@@ -158,7 +177,9 @@ class TopicDeletion {
   RuleChecks rules_;
   bool may_delete_any_;
   DeleteTopicsResponse response_;
+  std::size_t listed_ = 0;
   std::size_t removed_ = 0;
+  bool batch_is_full_ = false;
   std::map<std::string_view, int> name_counts_;
   std::map<TopicId, int> id_counts_;
 };
