@@ -3,12 +3,13 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <tuple>
 
 #include "engine/core/authorizer/address_text.h"
 #include "engine/core/control/request/api_error.h"
@@ -103,83 +104,41 @@ std::optional<ApiError> check_quota(std::span<const QuotaKey> keys, std::string_
 // Compares like Double.equals() in Java: NaN equals NaN.
 bool equals_in_java(double a, double b) { return a == b || (std::isnan(a) && std::isnan(b)); }
 
-class QuotaAlteration {
- public:
-  QuotaAlteration(const HandlerContext& context, RecordList& records) : context_(context), records_(records) {}
+using Quotas = std::map<std::string_view, std::optional<double>>;  // nullopt: remove the quota
 
-  void add(const Entry& entry) {
-    const QuotaEntity entity = entity_of(entry);
-    const auto [result, first] = results_.try_emplace(entity);
-    if (first) order_.push_back(&*result);
-    Quotas quotas;
-    bool is_duplicate = !first;
-    for (const auto& op : entry.ops) {
-      const auto value = op.remove ? std::nullopt : std::optional(op.value);
-      if (!quotas.emplace(op.key, value).second) is_duplicate = true;
-    }
-    // If an entry lists the same quota twice, Kafka answers with the error message for a duplicate entity, and so do
-    // we.
-    result->second =
-        is_duplicate ? invalid_request("Ignoring duplicate entity " + entity_text(entity)) : change(entity, quotas);
+void add_record(const QuotaEntity& entity, std::string_view key, std::optional<double> value, Arena& arena,
+                RecordList& records) {
+  records::ClientQuotaRecord record;
+  for (const auto& [type, name] : entity) {
+    auto& part = record.entity.push_back(arena);
+    part.entity_type = type;
+    part.entity_name = std::nullopt;
+    if (name) part.entity_name = *name;
   }
+  record.key = key;
+  record.value = value.value_or(0.0);
+  record.remove = !value;
+  records.add(record);
+}
 
-  AlterClientQuotasResponse response() const {
-    AlterClientQuotasResponse response;
-    for (const auto* result : order_) {
-      auto& entry = response.entries.push_back(context_.arena);
-      entry.error_code = result->second.code;
-      entry.error_message = text_of(result->second, context_.arena);
-      for (const auto& [type, name] : result->first) {
-        auto& part = entry.entity.push_back(context_.arena);
-        part.entity_type = context_.arena.copy(type);
-        part.entity_name = std::nullopt;
-        if (name) part.entity_name = context_.arena.copy(*name);
-      }
-    }
-    return response;
+// Adds the records for one entity, unless there is an error.
+ApiError change_quotas(const HandlerContext& context, const QuotaEntity& entity, const Quotas& quotas,
+                       RecordList& records) {
+  if (auto fault = check_entity(entity)) return *fault;
+  const bool is_ip = entity.contains(std::string(ip_type));
+  const std::span<const QuotaKey> keys = is_ip ? std::span<const QuotaKey>(ip_keys) : user_and_client_keys;
+  for (const auto& [key, value] : quotas) {
+    if (!value) continue;
+    if (auto fault = check_quota(keys, key, *value)) return *fault;
   }
-
- private:
-  using Results = std::map<QuotaEntity, ApiError>;
-  using Quotas = std::map<std::string_view, std::optional<double>>;  // nullopt: remove the quota
-
-  // Adds the records for one entity, unless there is an error.
-  ApiError change(const QuotaEntity& entity, const Quotas& quotas) {
-    if (auto fault = check_entity(entity)) return *fault;
-    const bool is_ip = entity.contains(std::string(ip_type));
-    const std::span<const QuotaKey> keys = is_ip ? std::span<const QuotaKey>(ip_keys) : user_and_client_keys;
-    for (const auto& [key, value] : quotas) {
-      if (!value) continue;
-      if (auto fault = check_quota(keys, key, *value)) return *fault;
-    }
-    const QuotaMap& present = context_.image.client_quotas().of(entity);
-    for (const auto& [key, value] : quotas) {
-      const auto at = present.find(key);
-      const bool changed = value ? at == present.end() || !equals_in_java(at->second, *value) : at != present.end();
-      if (changed) add_record(entity, key, value);
-    }
-    return {};
+  const QuotaMap& present = context.image.client_quotas().of(entity);
+  for (const auto& [key, value] : quotas) {
+    const auto at = present.find(key);
+    const bool changed = value ? at == present.end() || !equals_in_java(at->second, *value) : at != present.end();
+    if (changed) add_record(entity, key, value, context.arena, records);
   }
-
-  void add_record(const QuotaEntity& entity, std::string_view key, std::optional<double> value) {
-    records::ClientQuotaRecord record;
-    for (const auto& [type, name] : entity) {
-      auto& part = record.entity.push_back(context_.arena);
-      part.entity_type = type;
-      part.entity_name = std::nullopt;
-      if (name) part.entity_name = *name;
-    }
-    record.key = key;
-    record.value = value.value_or(0.0);
-    record.remove = !value;
-    records_.add(record);
-  }
-
-  const HandlerContext& context_;
-  RecordList& records_;
-  Results results_;
-  std::vector<const Results::value_type*> order_;  // results in the order of the request
-};
+  return {};
+}
 
 }  // namespace
 
@@ -191,11 +150,50 @@ bool is_valid_quota(const QuotaEntity& entity, std::string_view key, double valu
 
 AlterClientQuotasResponse alter_client_quotas(const HandlerContext& context, const AlterClientQuotasRequest& request,
                                               RecordList& records) {
-  QuotaAlteration alteration(context, records);
-  for (const Entry& entry : request.entries) alteration.add(entry);
+  return walk_at_once<QuotaAlteration>(context, request, records);
+}
+
+QuotaAlteration::QuotaAlteration(const HandlerContext&, const Request& request, Arena& arena)
+    : request_(request), arena_(arena) {
+  response.entries.reserve(arena, request.entries.size());
+}
+
+bool QuotaAlteration::step(const HandlerContext& context, WalkBudget& budget, RecordList& records) {
   records.set_atomic();
-  if (request.validate_only && records.size() <= max_records_per_user_operation) records.truncate(0);
-  return alteration.response();
+  const bool is_complete = position_.walk(request_.entries, budget, [&](const Entry& entry) {
+    budget.charge(entry.entity.size() + entry.ops.size());
+    add(context, entry, records);
+  });
+  if (records.size() > max_records_per_user_operation) return true;  // the caller refuses the request
+  if (is_complete && request_.validate_only) records.truncate(0);
+  return is_complete;
+}
+
+bool QuotaAlteration::EntityOrder::operator()(const Entity& a, const Entity& b) const {
+  const auto key = [](const Response::EntityData& part) { return std::tie(part.entity_type, part.entity_name); };
+  return std::ranges::lexicographical_compare(a, b, std::less<>{}, key, key);
+}
+
+void QuotaAlteration::add(const HandlerContext& context, const Entry& entry, RecordList& records) {
+  const QuotaEntity entity = entity_of(entry);
+  Entity parts;
+  parts.reserve(arena_, entity.size());
+  for (const auto& [type, name] : entity)
+    parts.push_back(arena_, {arena_.copy(type), name ? std::optional(arena_.copy(*name)) : std::nullopt});
+  const auto [position, first] = results_.try_emplace(parts, response.entries.size());
+  if (first) response.entries.push_back(arena_).entity = parts;
+  Quotas quotas;
+  bool is_duplicate = !first;
+  for (const auto& op : entry.ops) {
+    const auto value = op.remove ? std::nullopt : std::optional(op.value);
+    if (!quotas.emplace(op.key, value).second) is_duplicate = true;
+  }
+  // If an entry lists the same quota twice, Kafka answers with the error message for a duplicate entity, and so do we.
+  const ApiError fault = is_duplicate ? invalid_request("Ignoring duplicate entity " + entity_text(entity))
+                                      : change_quotas(context, entity, quotas, records);
+  auto& result = response.entries[position->second];
+  result.error_code = fault.code;
+  result.error_message = text_of(fault, arena_);
 }
 
 }  // namespace hayward::core

@@ -2,7 +2,11 @@
 // Owner: engine/core/control. Runs on shard 0 of the active controller.
 #pragma once
 
+#include <cstddef>
+#include <map>
+
 #include "engine/core/control/request/context.h"
+#include "engine/core/control/request/list_walks.h"
 #include "engine/core/image/quotas.h"
 #include "engine/core/image/record_list.h"
 #include "schemas/messages/alter_client_quotas_request.h"
@@ -22,6 +26,34 @@ namespace hayward::core {
 messages::AlterClientQuotasResponse alter_client_quotas(const HandlerContext& context,
                                                         const messages::AlterClientQuotasRequest& request,
                                                         RecordList& records);
+
+// The same in steps (node/requests/walk_in_parts.h). The image must not change until the response is encoded.
+class QuotaAlteration {
+ public:
+  using Request = messages::AlterClientQuotasRequest;
+  using Response = messages::AlterClientQuotasResponse;
+  static constexpr auto list = &Response::entries;
+  static constexpr bool repeats_items = true;
+
+  QuotaAlteration(const HandlerContext& context, const Request& request, Arena& arena);
+  // Returns true when the response and the records are complete, or when there are too many records.
+  bool step(const HandlerContext& context, WalkBudget& budget, RecordList& records);
+
+  Response response;
+
+ private:
+  using Entity = Array<Response::EntityData>;
+  struct EntityOrder {
+    bool operator()(const Entity& a, const Entity& b) const;
+  };
+
+  void add(const HandlerContext& context, const Request::EntryData& entry, RecordList& records);
+
+  const Request& request_;
+  Arena& arena_;
+  ListPosition<const Array<Request::EntryData>> position_;
+  std::map<Entity, std::size_t, EntityOrder> results_;  // their positions in the response
+};
 
 // Whether alter_client_quotas() would store this quota. The log can have others, which Hayward does not obey.
 bool is_valid_quota(const QuotaEntity& entity, std::string_view key, double value);

@@ -4,6 +4,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "engine/core/control/request/context.h"
@@ -62,6 +64,25 @@ typename Walk::Response walk_at_once(const HandlerContext& context, const typena
   walk.step(context, unlimited, records);
   return walk.response;
 }
+
+// A position in a list or a map. Nothing may be added to it after the first call.
+template <class Items>
+class ListPosition {
+ public:
+  // Calls `visit(item)` for the next items, until the budget is spent. Returns true at the end of the list.
+  template <class Visit>
+  bool walk(Items& items, WalkBudget& budget, Visit&& visit) {
+    for (auto& at = next_ ? *next_ : next_.emplace(items.begin()); at != items.end(); ++at) {
+      if (budget.spent()) return false;
+      budget.charge(1);
+      visit(*at);
+    }
+    return true;
+  }
+
+ private:
+  std::optional<decltype(std::declval<Items&>().begin())> next_;
+};
 
 // A position in a list of topics, each of which has a list of partitions.
 class ListedPartitions {

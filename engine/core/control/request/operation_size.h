@@ -110,6 +110,15 @@ std::size_t configs_in(const Request& request) {
   return sum_over(request.resources, [](const auto& resource) { return resource.configs.size(); });
 }
 
+// The number of items, or that of their parts if they have lists of their own.
+template <class Request>
+std::size_t work_of(const Request& request) {
+  if constexpr (requires { request.resources; }) return configs_in(request);
+  else if constexpr (requires { request.entries; })
+    return sum_over(request.entries, [](const auto& entry) { return std::max(entry.entity.size(), entry.ops.size()); });
+  else return items_in(request);
+}
+
 // Whether one step would have too much work with this request. Kafka has the same limit for the topics of CreateTopics
 // and CreatePartitions. A walk (node/requests/walk_in_parts.h) takes the items one by one, so only the largest counts.
 template <class Request>
@@ -119,11 +128,7 @@ bool exceeds_a_step(const Request& request) {
                 std::is_same_v<Request, messages::CreatePartitionsRequest>) {
     return request.topics.size() > most;
   } else if constexpr (std::is_same_v<Request, messages::AlterClientQuotasRequest>) {
-    return sum_over(request.entries, [](const auto& entry) { return entry.entity.size() / 2 + entry.ops.size(); }) >
-           most;
-  } else if constexpr (std::is_same_v<Request, messages::DeleteTopicsRequest> ||
-                       std::is_same_v<Request, messages::AlterUserScramCredentialsRequest>) {
-    return items_in(request) > most;
+    return most_of(request.entries, [](const auto& entry) { return entry.entity.size() + entry.ops.size(); }) > most;
   } else if constexpr (requires { request.resources[0].configs; }) {
     return most_of(request.resources, [](const auto& resource) { return resource.configs.size(); }) > most;
   } else if constexpr (requires { request.resources[0].configuration_keys; }) {

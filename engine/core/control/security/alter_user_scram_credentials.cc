@@ -1,12 +1,10 @@
 // See alter_user_scram_credentials.h.
 #include "engine/core/control/security/alter_user_scram_credentials.h"
 
-#include <map>
-#include <optional>
-#include <string_view>
+#include <string>
+#include <utility>
 
 #include "engine/base/hmac.h"
-#include "engine/core/control/request/api_error.h"
 #include "engine/core/image/image.h"
 #include "schemas/records/remove_user_scram_credential_record.h"
 #include "schemas/records/user_scram_credential_record.h"
@@ -26,128 +24,120 @@ constexpr std::int32_t max_iterations = 16384;
 
 ApiError unacceptable_credential(std::string text) { return {ErrorCode::unacceptable_credential, std::move(text)}; }
 
-// Collects the changes of a request by user, and then creates the records and the response.
-class ScramAlterations {
- public:
-  explicit ScramAlterations(const HandlerContext& context) : context_(context) {}
+std::optional<ApiError> check_credential(const HandlerContext& context, std::string_view user, std::int8_t mechanism) {
+  const auto version = context.image.features().metadata_version();
+  if (!version || !version->scram()) {
+    return ApiError{ErrorCode::unsupported_version, "The current metadata.version does not support SCRAM"};
+  }
+  if (user.empty()) return unacceptable_credential("Username must not be empty");
+  if (mechanism != sha_256 && mechanism != sha_512) {
+    return ApiError{ErrorCode::unsupported_sasl_mechanism, "Unknown SCRAM mechanism"};
+  }
+  return std::nullopt;
+}
 
-  void add(const Deletion& deletion) {
-    add(deletion.name, [&](Change& change) { change.deletion = &deletion; }, check(deletion));
-  }
-  void add(const Upsertion& upsertion) {
-    add(upsertion.name, [&](Change& change) { change.upsertion = &upsertion; }, check(upsertion));
-  }
+std::optional<ApiError> check_deletion(const HandlerContext& context, const Deletion& deletion) {
+  if (auto fault = check_credential(context, deletion.name, deletion.mechanism)) return fault;
+  if (context.image.scram().find(deletion.name, deletion.mechanism) != nullptr) return std::nullopt;
+  return ApiError{ErrorCode::resource_not_found, "Attempt to delete a user credential that does not exist"};
+}
 
-  AlterUserScramCredentialsResponse apply(RecordList& records) {
-    AlterUserScramCredentialsResponse response;
-    for (const auto& [user, change] : changes_) {
-      if (change.deletion != nullptr) remove(*change.deletion, records);
-    }
-    for (auto& [user, change] : changes_) {
-      if (change.upsertion != nullptr) change.fault = set(*change.upsertion, records);
-    }
-    for (const auto& [user, change] : changes_) {
-      if (!change.fault) answer(user, {}, response);
-    }
-    for (const auto& [user, change] : changes_) {
-      if (change.fault) answer(user, *change.fault, response);
-    }
-    return response;
-  }
+std::optional<ApiError> check_upsertion(const HandlerContext& context, const Upsertion& upsertion) {
+  if (auto fault = check_credential(context, upsertion.name, upsertion.mechanism)) return fault;
+  if (upsertion.iterations < min_iterations) return unacceptable_credential("Too few iterations");
+  if (upsertion.iterations > max_iterations) return unacceptable_credential("Too many iterations");
+  return std::nullopt;
+}
 
- private:
-  struct Change {
-    const Deletion* deletion = nullptr;
-    const Upsertion* upsertion = nullptr;
-    std::optional<ApiError> fault{};
-  };
+void remove_credential(const Deletion& deletion, RecordList& records) {
+  records::RemoveUserScramCredentialRecord record;
+  record.name = deletion.name;
+  record.mechanism = deletion.mechanism;
+  records.add(record);
+}
 
-  // Adds a change for a user. The first error of a user is kept. A second change for the same user is an error.
-  template <class Set>
-  void add(std::string_view user, Set&& set, std::optional<ApiError> fault) {
-    const auto [at, first] = changes_.try_emplace(user);
-    Change& change = at->second;
-    if (change.fault) return;
-    if (!first) {
-      change = {};
-      change.fault = {ErrorCode::duplicate_resource, "A user credential cannot be altered twice in the same request"};
-    } else if (fault) {
-      change.fault = std::move(fault);
-    } else {
-      set(change);
-    }
-  }
-
-  std::optional<ApiError> check(std::string_view user, std::int8_t mechanism) const {
-    const auto version = context_.image.features().metadata_version();
-    if (!version || !version->scram()) {
-      return ApiError{ErrorCode::unsupported_version, "The current metadata.version does not support SCRAM"};
-    }
-    if (user.empty()) return unacceptable_credential("Username must not be empty");
-    if (mechanism != sha_256 && mechanism != sha_512) {
-      return ApiError{ErrorCode::unsupported_sasl_mechanism, "Unknown SCRAM mechanism"};
-    }
-    return std::nullopt;
-  }
-  std::optional<ApiError> check(const Deletion& deletion) const {
-    if (auto fault = check(deletion.name, deletion.mechanism)) return fault;
-    if (context_.image.scram().find(deletion.name, deletion.mechanism) != nullptr) return std::nullopt;
-    return ApiError{ErrorCode::resource_not_found, "Attempt to delete a user credential that does not exist"};
-  }
-  std::optional<ApiError> check(const Upsertion& upsertion) const {
-    if (auto fault = check(upsertion.name, upsertion.mechanism)) return fault;
-    if (upsertion.iterations < min_iterations) return unacceptable_credential("Too few iterations");
-    if (upsertion.iterations > max_iterations) return unacceptable_credential("Too many iterations");
-    return std::nullopt;
-  }
-
-  static void remove(const Deletion& deletion, RecordList& records) {
-    records::RemoveUserScramCredentialRecord record;
-    record.name = deletion.name;
-    record.mechanism = deletion.mechanism;
-    records.add(record);
-  }
-
-  // Derives StoredKey and ServerKey from the salted password (RFC 5802). The salted password itself is not stored.
-  static std::optional<ApiError> set(const Upsertion& upsertion, RecordList& records) {
-    if (upsertion.salted_password.empty()) return ApiError{ErrorCode::unknown_server_error, std::nullopt};
-    const Hash hash = upsertion.mechanism == sha_256 ? Hash::sha256 : Hash::sha512;
-    const Buffer client_key = hmac_of(hash, upsertion.salted_password, as_bytes("Client Key"));
-    const Buffer stored_key = hash_of(hash, client_key);
-    const Buffer server_key = hmac_of(hash, upsertion.salted_password, as_bytes("Server Key"));
-    records::UserScramCredentialRecord record;
-    record.name = upsertion.name;
-    record.mechanism = upsertion.mechanism;
-    record.salt = upsertion.salt;
-    record.stored_key = stored_key;
-    record.server_key = server_key;
-    record.iterations = upsertion.iterations;
-    records.add(record);
-    return std::nullopt;
-  }
-
-  void answer(std::string_view user, const ApiError& fault, AlterUserScramCredentialsResponse& response) const {
-    auto& result = response.results.push_back(context_.arena);
-    result.user = user;
-    result.error_code = fault.code;
-    result.error_message = text_of(fault, context_.arena);
-  }
-
-  const HandlerContext& context_;
-  std::map<std::string_view, Change> changes_;
-};
+// Derives StoredKey and ServerKey from the salted password (RFC 5802). The salted password itself is not stored.
+std::optional<ApiError> store_credential(const Upsertion& upsertion, RecordList& records) {
+  if (upsertion.salted_password.empty()) return ApiError{ErrorCode::unknown_server_error, std::nullopt};
+  const Hash hash = upsertion.mechanism == sha_256 ? Hash::sha256 : Hash::sha512;
+  const Buffer client_key = hmac_of(hash, upsertion.salted_password, as_bytes("Client Key"));
+  const Buffer stored_key = hash_of(hash, client_key);
+  const Buffer server_key = hmac_of(hash, upsertion.salted_password, as_bytes("Server Key"));
+  records::UserScramCredentialRecord record;
+  record.name = upsertion.name;
+  record.mechanism = upsertion.mechanism;
+  record.salt = upsertion.salt;
+  record.stored_key = stored_key;
+  record.server_key = server_key;
+  record.iterations = upsertion.iterations;
+  records.add(record);
+  return std::nullopt;
+}
 
 }  // namespace
 
 AlterUserScramCredentialsResponse alter_user_scram_credentials(const HandlerContext& context,
                                                                const AlterUserScramCredentialsRequest& request,
                                                                RecordList& records) {
-  ScramAlterations alterations(context);
-  for (const Deletion& deletion : request.deletions) alterations.add(deletion);
-  for (const Upsertion& upsertion : request.upsertions) alterations.add(upsertion);
-  AlterUserScramCredentialsResponse response = alterations.apply(records);
+  return walk_at_once<ScramAlterations>(context, request, records);
+}
+
+ScramAlterations::ScramAlterations(const HandlerContext&, const Request& request, Arena& arena)
+    : request_(request), arena_(arena) {
+  response.results.reserve(arena, request.deletions.size() + request.upsertions.size());
+}
+
+bool ScramAlterations::step(const HandlerContext& context, WalkBudget& budget, RecordList& records) {
   records.set_atomic();
-  return response;
+  if (records.size() > max_records_per_user_operation) return true;  // the caller refuses the request
+  return collect(context, budget) && add_records(budget, records) && answer(budget);
+}
+
+bool ScramAlterations::collect(const HandlerContext& context, WalkBudget& budget) {
+  const auto add_deletion = [&](const Deletion& deletion) {
+    add(deletion.name, {.deletion = &deletion}, check_deletion(context, deletion));
+  };
+  const auto add_upsertion = [&](const Upsertion& upsertion) {
+    add(upsertion.name, {.upsertion = &upsertion}, check_upsertion(context, upsertion));
+  };
+  return deletions_.walk(request_.deletions, budget, add_deletion) &&
+         upsertions_.walk(request_.upsertions, budget, add_upsertion);
+}
+
+bool ScramAlterations::add_records(WalkBudget& budget, RecordList& records) {
+  const auto remove = [&](const Changes::value_type& user) {
+    if (user.second.deletion != nullptr) remove_credential(*user.second.deletion, records);
+  };
+  const auto store = [&](Changes::value_type& user) {
+    if (user.second.upsertion == nullptr) return;
+    if (const auto fault = store_credential(*user.second.upsertion, records)) user.second = failed(*fault);
+  };
+  return removed_.walk(changes_, budget, remove) && stored_.walk(changes_, budget, store);
+}
+
+bool ScramAlterations::answer(WalkBudget& budget) {
+  const auto answer_if = [this](bool has_failed) {
+    return [this, has_failed](const Changes::value_type& user) {
+      const Change& change = user.second;
+      if ((change.error != ErrorCode::none) == has_failed)
+        response.results.push_back(arena_, {user.first, change.error, change.error_text});
+    };
+  };
+  return successes_.walk(changes_, budget, answer_if(false)) && failures_.walk(changes_, budget, answer_if(true));
+}
+
+// The first error of a user is kept. A second change for the same user is an error.
+void ScramAlterations::add(std::string_view user, const Change& wanted, const std::optional<ApiError>& fault) {
+  const auto [at, first] = changes_.try_emplace(user);
+  Change& change = at->second;
+  if (change.error != ErrorCode::none) return;
+  if (first) change = fault ? failed(*fault) : wanted;
+  else
+    change = failed({ErrorCode::duplicate_resource, "A user credential cannot be altered twice in the same request"});
+}
+
+ScramAlterations::Change ScramAlterations::failed(const ApiError& fault) {
+  return {.error = fault.code, .error_text = text_of(fault, arena_)};
 }
 
 }  // namespace hayward::core

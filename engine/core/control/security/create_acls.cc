@@ -5,7 +5,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "engine/core/authorizer/acl_meaning.h"
 #include "engine/core/authorizer/address_range.h"
@@ -29,15 +28,15 @@ Acl acl_of(const Creation& creation) {
           creation.permission_type};
 }
 
-bool has_zero_code(const Acl& acl) {
-  return acl.resource_type == 0 || acl.pattern_type == 0 || acl.operation == 0 || acl.permission_type == 0;
+bool has_zero_code(const Creation& acl) {
+  return acl.resource_type == 0 || acl.resource_pattern_type == 0 || acl.operation == 0 || acl.permission_type == 0;
 }
 
 // Whether the ACL uses a code that is only valid in filters.
-bool has_filter_code(const Acl& acl) {
+bool has_filter_code(const Creation& acl) {
   return acl.resource_type == static_cast<std::int8_t>(ResourceType::any) ||
-         acl.pattern_type == static_cast<std::int8_t>(PatternType::any) ||
-         acl.pattern_type == static_cast<std::int8_t>(PatternType::match) ||
+         acl.resource_pattern_type == static_cast<std::int8_t>(PatternType::any) ||
+         acl.resource_pattern_type == static_cast<std::int8_t>(PatternType::match) ||
          acl.operation == static_cast<std::int8_t>(AclOperation::any) ||
          acl.permission_type == static_cast<std::int8_t>(AclPermission::any);
 }
@@ -54,16 +53,6 @@ void add_record(const HandlerContext& context, const Acl& acl, RecordList& recor
   record.operation = acl.operation;
   record.permission_type = acl.permission_type;
   records.add(record);
-}
-
-CreateAclsResponse answer(const HandlerContext& context, const std::vector<ApiError>& results) {
-  CreateAclsResponse response;
-  for (const ApiError& result : results) {
-    auto& item = response.results.push_back(context.arena);
-    item.error_code = result.code;
-    if (result.code != ErrorCode::none) item.error_message = text_of(result, context.arena);
-  }
-  return response;
 }
 
 }  // namespace
@@ -101,69 +90,39 @@ std::optional<ApiError> check_new_acl(const Acl& acl, MetadataVersion version) {
                          "` (no colon is present separating the principal type from the principal name)");
 }
 
-bool is_readable(const CreateAclsRequest& request) {
-  return std::ranges::none_of(request.creations, [](const Creation& c) { return has_zero_code(acl_of(c)); });
-}
+bool is_readable(const CreateAclsRequest& request) { return std::ranges::none_of(request.creations, has_zero_code); }
 
 CreateAclsResponse create_acls(const HandlerContext& context, const CreateAclsRequest& request, RecordList& records) {
-  std::vector<Acl> acls;
-  for (const Creation& creation : request.creations) acls.push_back(acl_of(creation));
-  std::vector<ApiError> results;
-  if (std::ranges::any_of(acls, has_filter_code)) {
-    results.assign(acls.size(), {ErrorCode::unknown_server_error, std::nullopt});
-    return answer(context, results);
-  }
-  std::set<Acl> created;
-  for (const Acl& acl : acls) {
-    std::optional<ApiError> fault = check_new_acl(acl, records.metadata_version());
-    if (!fault && !context.image.acls().contains(acl) && created.insert(acl).second) add_record(context, acl, records);
-    results.push_back(fault.value_or(ApiError{}));
-  }
-  if (records.size() > max_records_per_user_operation) {
-    records.truncate(0);
-    for (ApiError& result : results) {
-      if (result.code == ErrorCode::none) result = too_many_records();
-    }
-  }
-  records.set_atomic();
-  return answer(context, results);
+  return walk_at_once<AclCreation>(context, request, records);
 }
 
-ManyAclCreations::ManyAclCreations(const HandlerContext& context, const Request& request, Arena& arena)
-    : request_(request), kept_(context, arena) {
+AclCreation::AclCreation(const HandlerContext&, const Request& request, Arena& arena)
+    : request_(request), arena_(arena), has_filter_(std::ranges::any_of(request.creations, has_filter_code)) {
   response.results.reserve(arena, request.creations.size());
 }
 
-bool ManyAclCreations::step(const HandlerContext& context, WalkBudget& budget, RecordList& records) {
-  std::vector<std::size_t> existing;
-  for (; response.results.size() < request_.creations.size() && !budget.spent(); budget.charge(1)) {
-    const std::size_t position = response.results.size();
-    const Acl acl = acl_of(request_.creations[position]);
-    (context.image.acls().contains(acl) ? existing : new_acls_).push_back(position);
-    response.results.push_back(kept_.get().arena);
+bool AclCreation::step(const HandlerContext& context, WalkBudget& budget, RecordList& records) {
+  records.set_atomic();
+  const bool is_complete = position_.walk(request_.creations, budget, [&](const Creation& creation) {
+    const ApiError fault = create(context, acl_of(creation), records);
+    auto& result = response.results.push_back(arena_);
+    result.error_code = fault.code;
+    if (fault.code != ErrorCode::none) result.error_message = text_of(fault, arena_);
+  });
+  if (!is_complete || records.size() <= max_records_per_user_operation) return is_complete;
+  records.truncate(0);
+  for (auto& result : response.results) {
+    if (result.error_code == ErrorCode::none) result = {ErrorCode::policy_violation, excessively_large};
   }
-  create(existing, records);  // checks them, as Kafka does
-  HAYWARD_ASSERT(records.empty(), "an existing ACL needs no record");
-  if (response.results.size() < request_.creations.size()) return false;
-  if (new_acls_.size() > max_records_per_user_operation) refuse_all();
-  else create(new_acls_, records);
   return true;
 }
 
-void ManyAclCreations::create(const std::vector<std::size_t>& positions, RecordList& records) {
-  Arena scratch;
-  Request part;
-  part.creations.reserve(scratch, positions.size());
-  for (const std::size_t position : positions) part.creations.push_back(scratch, request_.creations[position]);
-  const Response answers = create_acls(kept_.get(), part, records);
-  for (std::size_t i = 0; i < positions.size(); ++i) response.results[positions[i]] = answers.results[i];
-}
-
-void ManyAclCreations::refuse_all() {
-  for (auto& result : response.results) {
-    result.error_code = ErrorCode::policy_violation;
-    result.error_message = excessively_large;
-  }
+ApiError AclCreation::create(const HandlerContext& context, const Acl& acl, RecordList& records) {
+  if (has_filter_) return {ErrorCode::unknown_server_error, std::nullopt};
+  if (auto fault = check_new_acl(acl, records.metadata_version())) return *fault;
+  if (records.size() > max_records_per_user_operation) return {};  // step() refuses all valid ACLs
+  if (!context.image.acls().contains(acl) && created_.insert(acl).second) add_record(context, acl, records);
+  return {};
 }
 
 }  // namespace hayward::core

@@ -2,8 +2,9 @@
 // Owner: engine/core/control. Runs on shard 0 of the active controller.
 #pragma once
 
-#include <cstddef>
-#include <vector>
+#include <optional>
+#include <set>
+#include <string>
 
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/context.h"
@@ -22,7 +23,7 @@ bool is_readable(const messages::CreateAclsRequest& request);
 // request, its result is a success, but no record is written. Errors:
 // - invalid_request: an unknown code, an empty name, a wrong name for the cluster resource, a principal without ':'
 // - unknown_server_error, for all ACLs: the request uses ANY or MATCH, which are only valid in filters
-// - policy_violation, for all valid ACLs: there are more than 10,000 of them
+// - policy_violation, for all valid ACLs: more than 10,000 of them are new
 messages::CreateAclsResponse create_acls(const HandlerContext& context, const messages::CreateAclsRequest& request,
                                          RecordList& records);
 
@@ -32,29 +33,29 @@ std::optional<ApiError> check_new_acl(const Acl& acl, MetadataVersion version);
 // Returns Kafka's error if a new ACL must not have this host.
 std::optional<ApiError> check_acl_host(const std::string& host, MetadataVersion version);
 
-// CreateAcls with more ACLs than one change may create. That succeeds if most of them exist already, as when
-// MirrorMaker repeats all ACLs of its source. A walk (node/requests/walk_in_parts.h) answers the existing ones in
-// steps, and its last step gives the others to create_acls(). The image must not change until the response is encoded.
-class ManyAclCreations {
+// create_acls() in steps (node/requests/walk_in_parts.h). MirrorMaker repeats all ACLs of its source, most of which
+// exist already. The image must not change until the response is encoded.
+class AclCreation {
  public:
   using Request = messages::CreateAclsRequest;
   using Response = messages::CreateAclsResponse;
   static constexpr auto list = &Response::results;
   static constexpr bool repeats_items = true;
 
-  ManyAclCreations(const HandlerContext& context, const Request& request, Arena& arena);
+  AclCreation(const HandlerContext& context, const Request& request, Arena& arena);
   // Returns true when the response and the records are complete.
   bool step(const HandlerContext& context, WalkBudget& budget, RecordList& records);
 
   Response response;
 
  private:
-  void create(const std::vector<std::size_t>& positions, RecordList& records);
-  void refuse_all();
+  ApiError create(const HandlerContext& context, const Acl& acl, RecordList& records);
 
   const Request& request_;
-  const KeptContext kept_;
-  std::vector<std::size_t> new_acls_;  // their positions in the request
+  Arena& arena_;
+  const bool has_filter_;
+  ListPosition<const Array<Request::AclCreation>> position_;
+  std::set<Acl> created_;
 };
 
 }  // namespace hayward::core

@@ -73,14 +73,14 @@ Outcome handle_sasl_handshake(HandlerCall& call) { return refuse_sasl<SaslHandsh
 Outcome handle_sasl_authenticate(HandlerCall& call) { return refuse_sasl<SaslAuthenticateRequest>(call); }
 
 Outcome handle_alter_user_scram_credentials(HandlerCall& call) {
-  return change_metadata<AlterUserScramCredentialsRequest>(call, alter_user_scram_credentials);
+  return change_listed_metadata<ScramAlterations>(call, alter_user_scram_credentials);
 }
 
 Outcome handle_create_acls(HandlerCall& call) {
   CreateAclsRequest request;
   if (auto refused = decode_acl_change(call, request)) return std::move(*refused);
   if (request.creations.size() > max_records_per_user_operation)
-    return walk_in_parts<ManyAclCreations, Walked::image>(call.node.config.records_per_step);
+    return walk_in_parts<AclCreation, Walked::image>(call.node.config.records_per_step);
   return decide_and_append(call, request, create_acls, checks_size_itself);
 }
 Outcome handle_delete_acls(HandlerCall& call) {

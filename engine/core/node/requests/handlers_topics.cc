@@ -186,7 +186,8 @@ Outcome handle_create_topics(HandlerCall& call) {
   return change_metadata<CreateTopicsRequest>(call, create_topics, {.quota_error_since = 6});
 }
 Outcome handle_delete_topics(HandlerCall& call) {
-  return change_metadata<DeleteTopicsRequest>(call, delete_topics, {.max_records = SIZE_MAX, .quota_error_since = 5});
+  return change_listed_metadata<TopicDeletion>(
+      call, delete_topics, {.max_records = SIZE_MAX, .quota_error_since = TopicDeletion::quota_error_since});
 }
 Outcome handle_create_partitions(HandlerCall& call) {
   return change_metadata<CreatePartitionsRequest>(call, create_partitions, {.quota_error_since = 3});
@@ -217,11 +218,7 @@ Outcome handle_incremental_alter_configs(HandlerCall& call) {
       checks_size_itself);
 }
 Outcome handle_alter_configs(HandlerCall& call) {
-  AlterConfigsRequest request;
-  if (auto refused = decode_change(call, request)) return std::move(*refused);
-  const std::size_t per_step = call.node.config.records_per_step;
-  if (configs_in(request) > per_step) return walk_in_parts<ConfigReplacementsInSteps, Walked::image>(per_step);
-  return decide_and_append(call, request, alter_configs, checks_size_itself);
+  return change_listed_metadata<ConfigReplacementsInSteps>(call, alter_configs, checks_size_itself);
 }
 Outcome handle_elect_leaders(HandlerCall& call) {
   ElectLeadersRequest request;
@@ -282,7 +279,7 @@ Outcome handle_describe_configs(HandlerCall& call) {
 }
 
 Outcome handle_alter_client_quotas(HandlerCall& call) {
-  return change_metadata<AlterClientQuotasRequest>(call, alter_client_quotas);
+  return change_listed_metadata<QuotaAlteration>(call, alter_client_quotas);
 }
 
 }  // namespace hayward::core

@@ -265,23 +265,30 @@ std::optional<Outcome> decode_change(HandlerCall& call, Request& request) {
   return std::nullopt;
 }
 
+// The client's quota for partition mutations. See ChangeRules for `error_since`.
+inline MutationQuota mutation_quota_of(const HandlerCall& call, std::int16_t error_since) {
+  const RequestContext& request = call.context;
+  return {call.node.mutation_buckets,
+          mutation_rate_of(call.node.image.client_quotas(), request.principal.name, request.client_id.value_or("")),
+          request.api_version >= error_since, request.now.mono};
+}
+
+template <class Response>
+void add_throttle_time(const HandlerCall& call, const std::optional<MutationQuota>& quota, Response& response) {
+  if (!quota) return;
+  if constexpr (requires { response.throttle_time_ms; }) response.throttle_time_ms = quota->throttle_time_ms();
+  if (quota->throttle_time_ms() > 0) note_limit(call, Limit::mutation_rate);
+}
+
 // `decide(context, request, records) -> response` adds the records of the change to `records`.
 template <class Request, class Decide>
 Outcome decide_and_append(HandlerCall& call, const Request& request, Decide&& decide, const ChangeRules& rules = {}) {
   HandlerContext context = call.handler();
   std::optional<MutationQuota> quota;
-  if (rules.quota_error_since) {
-    const std::string_view client_id = context.request.client_id.value_or("");
-    quota.emplace(call.node.mutation_buckets,
-                  mutation_rate_of(context.image.client_quotas(), context.request.principal.name, client_id),
-                  context.request.api_version >= *rules.quota_error_since, context.request.now.mono);
-    context.mutation_quota = &*quota;
-  }
+  if (rules.quota_error_since)
+    context.mutation_quota = &quota.emplace(mutation_quota_of(call, *rules.quota_error_since));
   auto response = decide(context, request, call.records);
-  if constexpr (requires { response.throttle_time_ms; }) {
-    if (quota) response.throttle_time_ms = quota->throttle_time_ms();
-  }
-  if (quota && quota->throttle_time_ms() > 0) note_limit(call, Limit::mutation_rate);
+  add_throttle_time(call, quota, response);
   if (call.records.size() > rules.max_records) return refuse_at_limit(call, request, Limit::records);
   note_refused_items(call, request, response);
   call.pace = Pace::in_steps;

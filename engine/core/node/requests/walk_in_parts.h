@@ -101,8 +101,8 @@ enum class Walked : std::uint8_t {
 // - A constructor from a HandlerContext, the request, and the arena for the response. Only the last two stay valid.
 // - bool step(const HandlerContext&, WalkBudget&): returns true when the member `response` is complete. A walk that
 //   changes metadata also takes the RecordList.
-// - Optional constants: `repeats_items` if the response answers a list in the request, and `checks_size_itself` if the
-//   walk may produce more than max_records_per_user_operation records.
+// - Optional constants: `repeats_items` if the response answers a list in the request, `checks_size_itself` if the walk
+//   may produce more than max_records_per_user_operation records, and `quota_error_since` as in ChangeRules.
 template <class Walk, Walked walked>
 class PartsOfWalk final : public RequestParts {
  public:
@@ -136,6 +136,8 @@ class PartsOfWalk final : public RequestParts {
     decoded_bytes_ = arena_.bytes_used();
     walk_.emplace(call.handler(), request_, arena_);
     records_.emplace(call.records);
+    if constexpr (requires { Walk::quota_error_since; })
+      quota_.emplace(mutation_quota_of(call, Walk::quota_error_since));
     log_end_ = call.node.raft.log.end();
   }
 
@@ -150,6 +152,7 @@ class PartsOfWalk final : public RequestParts {
       constexpr bool checks_itself = requires { Walk::checks_size_itself; };
       if (!checks_itself && records_->size() > max_records_per_user_operation)
         return refuse_at_limit(call, request_, Limit::records);
+      add_throttle_time(call, quota_, walk_->response);
       note_refused_items(call, request_, walk_->response);
       encoding_.emplace(call.correlation_id, call.context.api_version, walk_->response);
     }
@@ -176,7 +179,8 @@ class PartsOfWalk final : public RequestParts {
     return repeats_items && response_bytes > max_joined_response_bytes;
   }
 
-  bool walk(const HandlerContext& context, WalkBudget& budget) {
+  bool walk(HandlerContext context, WalkBudget& budget) {
+    if (quota_) context.mutation_quota = &*quota_;
     if constexpr (requires { walk_->step(context, budget); }) return walk_->step(context, budget);
     else return walk_->step(context, budget, *records_);
   }
@@ -190,12 +194,23 @@ class PartsOfWalk final : public RequestParts {
   Request request_;
   std::optional<Walk> walk_;
   std::optional<RecordList> records_;
+  std::optional<MutationQuota> quota_;
   std::optional<ResponseInSteps<typename Walk::Response, Walk::list>> encoding_;
 };
 
 template <class Walk, Walked walked>
 Outcome walk_in_parts(std::size_t per_step) {
   return continue_in_parts(std::make_unique<PartsOfWalk<Walk, walked>>(per_step));
+}
+
+// Like change_metadata(), but a request with many items is a walk. `decide` does the same as the walk, in one step.
+template <class Walk, class Decide>
+Outcome change_listed_metadata(HandlerCall& call, Decide&& decide, const ChangeRules& rules = {}) {
+  typename Walk::Request request;
+  if (auto refused = decode_change(call, request)) return std::move(*refused);
+  const std::size_t per_step = call.node.config.records_per_step;
+  if (work_of(request) > per_step) return walk_in_parts<Walk, Walked::image>(per_step);
+  return decide_and_append(call, request, decide, rules);
 }
 
 }  // namespace hayward::core
