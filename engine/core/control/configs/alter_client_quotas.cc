@@ -124,18 +124,24 @@ void add_record(const QuotaEntity& entity, std::string_view key, std::optional<d
 // Adds the records for one entity, unless there is an error.
 ApiError change_quotas(const HandlerContext& context, const QuotaEntity& entity, const Quotas& quotas,
                        RecordList& records) {
-  if (auto fault = check_entity(entity)) return *fault;
+  const QuotaMap& present = context.image.client_quotas().of(entity);
+  const auto is_changed = [&](const Quotas::value_type& quota) {
+    const auto at = present.find(quota.first);
+    return quota.second ? at == present.end() || !equals_in_java(at->second, *quota.second) : at != present.end();
+  };
+  // Java can have stored an entity that we would refuse, such as a host name. Its quotas can be repeated and removed.
+  const auto is_new_value = [&](const Quotas::value_type& quota) { return quota.second && is_changed(quota); };
+  if (present.empty() || std::ranges::any_of(quotas, is_new_value)) {
+    if (auto fault = check_entity(entity)) return *fault;
+  }
   const bool is_ip = entity.contains(std::string(ip_type));
   const std::span<const QuotaKey> keys = is_ip ? std::span<const QuotaKey>(ip_keys) : user_and_client_keys;
   for (const auto& [key, value] : quotas) {
     if (!value) continue;
     if (auto fault = check_quota(keys, key, *value)) return *fault;
   }
-  const QuotaMap& present = context.image.client_quotas().of(entity);
-  for (const auto& [key, value] : quotas) {
-    const auto at = present.find(key);
-    const bool changed = value ? at == present.end() || !equals_in_java(at->second, *value) : at != present.end();
-    if (changed) add_record(entity, key, value, context.arena, records);
+  for (const auto& quota : quotas) {
+    if (is_changed(quota)) add_record(entity, quota.first, quota.second, context.arena, records);
   }
   return {};
 }

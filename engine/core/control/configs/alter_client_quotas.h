@@ -18,7 +18,7 @@ namespace hayward::core {
 // in the last case below. The error is invalid_request in all of these cases:
 // - The entity is empty, has an unknown type or an empty name, or combines an IP address with a user or client id.
 // - The IP address is invalid. Unlike Kafka, host names other than localhost are invalid
-// (docs/reference/differences.md).
+//   (docs/reference/differences.md). But the quotas that an entity has can always be removed.
 // - The entity type does not have this quota, or the value is out of range.
 // - The entry lists a quota twice.
 // - The request has two entries for the entity. As in Kafka, the first entry takes effect although the result is an

@@ -24,24 +24,27 @@ constexpr std::array<std::string_view, 6> match_names = {"client_instance_id",  
 // Finds the most common errors in a regular expression: unbalanced brackets, a quantifier without an expression before
 // it, and a backslash at the end. A Java controller compiles the whole expression. We leave that to the brokers.
 bool is_plausible_regex(std::string_view text) {
+  // In quotations, in comments, and at the beginning of a class, brackets have no meaning. Such texts are not checked.
+  const auto has = [&](std::string_view part) { return text.contains(part); };
+  if (has("\\Q") || has("\\c") || has("[]") || has("[^]") || (has("(?") && has("#"))) return true;
   int groups = 0;
-  bool in_class = false;
+  int classes = 0;  // they can be nested
   bool nothing_to_repeat = true;
   for (std::size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
     if (c == '\\' && ++i == text.size()) return false;
-    if (in_class) {
-      in_class = c != ']';
+    if (classes > 0) {
+      classes += c == '[' ? 1 : c == ']' ? -1 : 0;
       continue;
     }
     const bool quantifier = c == '*' || c == '+' || (c == '?' && !(i > 0 && text[i - 1] == '('));
     if (quantifier && nothing_to_repeat) return false;
     nothing_to_repeat = c == '(' || c == '|';
-    in_class = c == '[';
+    classes = c == '[' ? 1 : 0;
     groups += c == '(' ? 1 : c == ')' ? -1 : 0;
     if (groups < 0) return false;
   }
-  return groups == 0 && !in_class;
+  return groups == 0 && classes == 0;
 }
 
 bool is_match_pattern(std::string_view entry) {

@@ -120,6 +120,8 @@ std::optional<ApiError> check_broker_change(const HandlerContext& context, const
     if (const auto fault = find_own_config_fault(resource.name, key, *value); fault && fault->is_certain)
       return invalid_config(fault->refusal(key, *value));
   }
+  // What is stored can be removed, except the default of min.insync.replicas, which ELRs need.
+  if (!value && present != nullptr && !(key == min_insync_replicas && resource.name.empty())) return std::nullopt;
   const Features& features = context.image.features();
   if (key == min_insync_replicas && features.elr_enabled()) {
     if (!resource.name.empty()) {
@@ -140,6 +142,24 @@ std::optional<ApiError> check_broker_change(const HandlerContext& context, const
   return invalid_config(
       "When updating cordoned.log.dirs via controllers,  the new value must be a subset of the current configuration "
       "value.");
+}
+
+// Checks the configs that a resource would have after a change. A change that only removes stored configs needs no
+// valid result if they are invalid already, and their topic or broker may be gone. But the configs of tiered storage
+// are always checked, because their removal can delete data.
+std::optional<ApiError> check_result(const HandlerContext& context, const ConfigResource& resource,
+                                     const ConfigMap& proposed, const ConfigMap& existing, bool new_topic) {
+  const bool only_removes = proposed.size() < existing.size() && std::ranges::includes(existing, proposed);
+  if (auto fault = check_configs(context, resource, proposed, existing)) {
+    const auto is_removed_tier = [&](const ConfigMap::value_type& config) {
+      return (config.first.starts_with("remote.") || config.first.contains("retention.")) &&
+             !proposed.contains(config.first);
+    };
+    const bool harms_tiers =
+        existing.contains("remote.storage.enable") && std::ranges::any_of(existing, is_removed_tier);
+    if (!only_removes || harms_tiers || !check_configs(context, resource, existing, existing)) return fault;
+  }
+  return new_topic || only_removes ? std::nullopt : check_exists(context, resource);
 }
 
 }  // namespace
@@ -207,10 +227,7 @@ std::optional<ApiError> alter_resource_configs(const HandlerContext& context, co
     }
     changes.emplace_back(key, std::move(*value));
   }
-  if (auto fault = check_configs(context, resource, proposed, existing)) return fault;
-  if (!new_topic) {
-    if (auto fault = check_exists(context, resource)) return fault;
-  }
+  if (auto fault = check_result(context, resource, proposed, existing, new_topic)) return fault;
   for (const auto& [key, value] : changes) {
     records::ConfigRecord record;
     record.resource_type = static_cast<std::int8_t>(resource.type);

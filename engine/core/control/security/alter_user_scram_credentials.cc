@@ -37,8 +37,8 @@ std::optional<ApiError> check_credential(const HandlerContext& context, std::str
 }
 
 std::optional<ApiError> check_deletion(const HandlerContext& context, const Deletion& deletion) {
-  if (auto fault = check_credential(context, deletion.name, deletion.mechanism)) return fault;
   if (context.image.scram().find(deletion.name, deletion.mechanism) != nullptr) return std::nullopt;
+  if (auto fault = check_credential(context, deletion.name, deletion.mechanism)) return fault;
   return ApiError{ErrorCode::resource_not_found, "Attempt to delete a user credential that does not exist"};
 }
 
