@@ -67,15 +67,26 @@ std::optional<std::string> check_bounds(const ConfigMap& proposed, const BrokerL
   return std::nullopt;
 }
 
+// group.streams.assignors lists the built-in assignor and classes. A group chooses a class by the name that the class
+// gives itself, which only Java can know. So with such a class, any name passes that does not belong to another entry.
 std::optional<std::string> check_assignor(const ConfigMap& proposed, const BrokerLayers& layers) {
+  constexpr std::string_view built_in = "sticky";
+  constexpr std::string_view built_in_class = "org.apache.kafka.coordinator.group.streams.assignor.StickyTaskAssignor";
   const auto at = proposed.find("streams.assignor.name");
   if (at == proposed.end()) return std::nullopt;
-  const std::string_view registered = broker_value(layers, "group.streams.assignors").value_or("");
-  const auto names = split_list(registered);
   const std::string_view name = trim(at->second);
-  if (std::ranges::find(names, name) != names.end()) return std::nullopt;
+  auto entries = split_list(broker_value(layers, "group.streams.assignors").value_or(""));
+  const bool is_listed = std::ranges::find(entries, name) != entries.end();
+  std::ranges::replace(entries, built_in_class, built_in);
+  const auto built_ins = static_cast<std::size_t>(std::ranges::count(entries, built_in));
+  const bool has_own_class = entries.size() > built_ins;
+  // A class without a package may well give itself its own name.
+  if (name == built_in ? built_ins > 0 : has_own_class && !(is_listed && name.contains('.'))) return std::nullopt;
+  for (std::string_view& entry : entries) {
+    if (entry != built_in) entry = "<the name that a class gives itself>";
+  }
   return "streams.assignor.name '" + std::string(name) +
-         "' is not a registered task assignor. Registered assignors are: [" + join_list(names, ", ") + "].";
+         "' is not a registered task assignor. Registered assignors are: [" + join_list(entries, ", ") + "].";
 }
 
 std::optional<std::string> check_session(const std::string& group_type, const ConfigMap& proposed,
