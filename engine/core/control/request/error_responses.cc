@@ -1,10 +1,11 @@
 // See error_responses.h.
 #include "engine/core/control/request/error_responses.h"
 
+#include <algorithm>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "engine/core/control/request/error_text.h"
 #include "engine/core/limits.h"
@@ -251,9 +252,12 @@ AlterClientQuotasResponse error_response(const AlterClientQuotasRequest& request
 // The response has one result per user, sorted by name, even if the request names a user several times.
 AlterUserScramCredentialsResponse error_response(const AlterUserScramCredentialsRequest& request, ErrorCode error,
                                                  Arena& arena) {
-  std::set<std::string_view> users;
-  for (const auto& deletion : request.deletions) users.insert(deletion.name);
-  for (const auto& upsertion : request.upsertions) users.insert(upsertion.name);
+  std::vector<std::string_view> users;
+  users.reserve(request.deletions.size() + request.upsertions.size());
+  for (const auto& deletion : request.deletions) users.push_back(deletion.name);
+  for (const auto& upsertion : request.upsertions) users.push_back(upsertion.name);
+  std::ranges::sort(users);
+  users.erase(std::ranges::unique(users).begin(), users.end());
   AlterUserScramCredentialsResponse response;
   response.results.reserve(arena, users.size());
   for (const std::string_view user : users) response.results.push_back(arena, {user, error, exception_text(error)});

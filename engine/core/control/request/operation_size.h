@@ -88,7 +88,15 @@ inline std::size_t items_in(const messages::DescribeQuorumRequest& request) {
 
 // The limit for items_in(request). Above it, even an error response would be too large if it listed the items.
 template <class Request>
-inline constexpr std::size_t max_items = max_listed_resources;
+inline constexpr std::size_t max_items = max_listed_resources / 2;
+template <>
+inline constexpr std::size_t max_items<messages::DeleteTopicsRequest> = max_listed_resources;
+template <>
+inline constexpr std::size_t max_items<messages::AlterConfigsRequest> = max_listed_resources;
+template <>
+inline constexpr std::size_t max_items<messages::IncrementalAlterConfigsRequest> = max_listed_resources;
+template <>
+inline constexpr std::size_t max_items<messages::CreateAclsRequest> = max_listed_resources;
 template <>
 inline constexpr std::size_t max_items<messages::ElectLeadersRequest> = max_answered_partitions;
 template <>

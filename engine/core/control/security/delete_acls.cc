@@ -34,6 +34,7 @@ DeleteAclsResponse all_failed(Arena& arena, const DeleteAclsRequest& request, co
 // The result refers to strings of the image. This is safe, because the response is encoded before the records remove
 // the ACLs from the image.
 void add_match(Arena& arena, const Acl& acl, FilterResult& result) {
+  result.matching_acls.reserve(arena, 1);  // most filters of a long request match one ACL
   auto& match = result.matching_acls.push_back(arena);
   match.error_message = std::nullopt;
   match.resource_type = acl.resource_type;
