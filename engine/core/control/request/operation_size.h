@@ -1,7 +1,7 @@
 // Limits on the number of items in one request. A request above its limit is refused before any item is processed.
 // Tools list every partition, config or ACL of a cluster, although few of them need a change. So these limits only
-// bound the memory and the length of a step. As in Kafka, the handlers limit the records that a request needs. Owner:
-// engine/core/control. Runs on any shard.
+// bound the memory and the length of a step. As in Kafka, the handlers limit the records that a request needs.
+// Owner: engine/core/control. Runs on any shard.
 #pragma once
 
 #include <algorithm>

@@ -15,6 +15,7 @@ namespace {
 using messages::FetchRequest;
 using messages::FetchResponse;
 
+constexpr std::int16_t first_with_error_for_all = 7;
 constexpr std::int16_t first_without_partitions_in_errors = 13;
 constexpr std::int16_t first_with_node_endpoints = 17;
 
@@ -26,8 +27,8 @@ void refuse_fetch(NodeState& node, const Request& request, ErrorCode error, Effe
 }
 
 // In old versions of Fetch, the response must contain the error at each partition, not only once for the whole request.
-void refuse_fetch_access(NodeState& node, const Request& request, const FetchRequest& body, ErrorCode error,
-                         Effects& out) {
+void refuse_each_partition(NodeState& node, const Request& request, const FetchRequest& body, ErrorCode error,
+                           Effects& out) {
   FetchResponse response;
   response.error_code = error;
   response.session_id = body.session_id;
@@ -134,7 +135,7 @@ void handle_fetch(NodeState& node, const Request& request, Decision access, cons
     return;
   }
   if (access != Decision::allowed) {
-    refuse_fetch_access(node, request, body, access_error_code(access, request.api_key), out);
+    refuse_each_partition(node, request, body, access_error_code(access, request.api_key), out);
     return;
   }
   FetchParameters call;
@@ -143,7 +144,8 @@ void handle_fetch(NodeState& node, const Request& request, Decision access, cons
   call.version = request.api_version;
   call.listener = request.listener;
   if (const ErrorCode error = raft::read_fetch(node.raft_view(), body, call); error != ErrorCode::none) {
-    refuse_fetch(node, request, error, out);
+    if (request.api_version < first_with_error_for_all) refuse_each_partition(node, request, body, error, out);
+    else refuse_fetch(node, request, error, out);
     return;
   }
   raft::FetchOutcome outcome = raft::fetch(node.raft_view(), call);

@@ -92,11 +92,15 @@ inline Outcome refuse_without_response(const HandlerCall& call, ErrorCode error)
 // Responds with one error for the whole request.
 template <class Request>
 Outcome refuse_request(const HandlerCall& call, const Request& request, ErrorCode error) {
-  if constexpr (std::is_same_v<Request, messages::ElectLeadersRequest>) {  // version 0 has errors only for partitions
-    if (call.context.api_version == 0 && request.topic_partitions.is_null())
-      return refuse_without_response(call, error);
+  auto response = error_response(request, error, call.node.arena);
+  // Version 0 has errors only for partitions. If the request lists none, one without a name carries the error.
+  if constexpr (std::is_same_v<Request, messages::ElectLeadersRequest>) {
+    if (call.context.api_version == 0 && request.topic_partitions.is_null()) {
+      auto& topic = response.replica_election_results.push_back(call.node.arena);
+      topic.partition_result.push_back(call.node.arena, {PartitionIndex{-1}, error, exception_text(error)});
+    }
   }
-  Outcome outcome = outcome_with(call, error_response(request, error, call.node.arena), WaitFor::nothing);
+  Outcome outcome = outcome_with(call, response, WaitFor::nothing);
   outcome.not_controller = error == ErrorCode::not_controller;
   outcome.refused = true;
   return outcome;
