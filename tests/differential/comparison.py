@@ -21,7 +21,6 @@ INTENDED = {("features", 4): "errorMessage is null after a success; Java sets a 
 INTENDED["reassignment_taken_back", 9] = "Java waits forever for a replica that it removes"
 INTENDED["placement_in_controlled_shutdown", 7] = "Java cannot place a replica on every broker while one of them shuts down"
 INTENDED["another_process_after_a_shutdown", 5] = "Java refuses the new process until the old session has ended"
-INTENDED["more_acls_than_one_request_may_take", 3] = "a request with too many changes is refused before its items are checked"
 INTENDED.update({("finished_reassignments", step): "a response that is computed in parts has a topic once for each part" for step in (10, 11)})
 # The process of a Java controller ends if a response contains the error INVALID_REQUEST for a partition. So Hayward
 # returns this error for the whole request. CLUSTER_AUTHORIZATION_FAILED ends Java's controllers and brokers, so Hayward

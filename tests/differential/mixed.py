@@ -220,6 +220,11 @@ class Mixed:
             configs[key] = {"name": key, "configOperation": operation, "value": None if operation == 1 else value}
         resource = {"resourceType": kind, "resourceName": self.name() if name is None else name, "configs": list(configs.values())}
         validate_only = self.stale()
+        if name == "1" and any(config["configOperation"] == 1 for config in configs.values()):
+            # Only Hayward removes the configs of a broker that is no longer registered (docs/internals/differences.md).
+            self.follow()
+            if 1 not in self.unfenced:
+                return
         if "min.insync.replicas" in configs:
             # Only Java would clear the ELR of a partition without a leader (docs/internals/differences.md).
             self.follow()

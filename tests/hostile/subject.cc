@@ -115,6 +115,7 @@ void Subject::ask(const Message& message) {
   before_ = machine_.node().view();
   hash_before_ = machine_.node().image().hash();
   machine_.node().take_events(mono_never, SIZE_MAX);
+  machine_.node().take_reached_limits();
   batches_before_ = machine_.disk.batches.size();
   key_ = message.key;
   version_ = message.version;
@@ -181,6 +182,9 @@ std::optional<std::string> Subject::fault() {
   const core::NodeView after = machine_.node().view();
   if (!after.active || after.epoch != before_.epoch) return "the node is not the leader any more";
   if (const std::string what = outcome(); what != "closed" && !what.starts_with("error")) return what;
+  const auto refuses = [](const core::ReachedLimit& reached) { return reached.limit != core::Limit::mutation_rate; };
+  if (std::ranges::any_of(machine_.node().take_reached_limits(), refuses) && outcome() == "error 0")
+    return "the request has reached a limit, but its response has no error";
   if (auto broken = check(machine_.node().image())) return "invariant " + *broken;
   if (auto missing = fault_of_events()) return missing;
   return fault_of_log();

@@ -17,6 +17,7 @@ import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.resource.*;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.storage.internals.log.LogConfig;
 
 public class AdminCalls {
     // {call, config{}, timeout_ms, ...} -> {error, text?, items?}; the error is the class of Kafka's exception, or NONE
@@ -94,9 +95,20 @@ public class AdminCalls {
                     new ConfigEntry(role + ".replication.throttled.replicas", null), AlterConfigOp.OpType.DELETE)).toList();
                 return admin.incrementalAlterConfigs(names(name, count).stream().collect(Collectors.toMap(
                     topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic), topic -> removals))).all();
+            case "syncConfigs":  // the first topic gets a new value
+                return admin.incrementalAlterConfigs(names(name, count).stream().collect(Collectors.toMap(
+                    topic -> new ConfigResource(ConfigResource.Type.TOPIC, topic),
+                    topic -> mirroredConfigs(key, topic.equals(name + 0) ? value + 0 : value)))).all();
             default:
                 throw new IllegalArgumentException("unknown call");
         }
+    }
+
+    // MirrorMaker sets the configs that a topic has at its source, and deletes each of the others.
+    static Collection<AlterConfigOp> mirroredConfigs(String key, String value) {
+        return LogConfig.configNames().stream().map(each -> each.equals(key)
+            ? new AlterConfigOp(new ConfigEntry(each, value), AlterConfigOp.OpType.SET)
+            : new AlterConfigOp(new ConfigEntry(each, null), AlterConfigOp.OpType.DELETE)).toList();
     }
 
     // The first `partitions` partitions of `count` topics.

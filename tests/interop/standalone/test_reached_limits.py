@@ -12,7 +12,7 @@ from tests.harness.large_cluster import (ALLOW, ALTER_QUOTAS, CREATE_ACLS, DELET
 from tests.harness.model_brokers import REGISTER, ModelBrokers
 from tests.harness.processes import CLUSTER_ID, ROOT, free_port, wait_until
 
-DELETE_TOPICS = (20, 5)
+CREATE_PARTITIONS = (37, 3)
 CASES = {}
 # These need a failing system, a saturated CPU, or a precise order of events. The C++ tests reach response_memory.
 NOT_PROVOKED = {"system_resources", "handshake_queue", "response_memory", "long_requests"}
@@ -123,12 +123,12 @@ def request_memory(clients):
 
 @case()
 def request_size(clients):
-    clients.ask(wire.frame(wire.CREATE_TOPICS, bytes(10 << 20)))
+    clients.ask(wire.frame(REGISTER, bytes(10 << 20)))
 
 
 @case()
 def request_items(clients):
-    clients.ask(request(DELETE_TOPICS, wire.varint(10_002) + wire.text("t") * 10_001, TIMEOUT))
+    clients.ask(request(CREATE_PARTITIONS, array([wire.text("t") + struct.pack(">i", 2) + b"\0"] * 10_001), TIMEOUT, b"\0"))
 
 
 @case()

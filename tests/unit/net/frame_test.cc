@@ -158,6 +158,25 @@ TEST(InputTest, AnInvalidSizeIsReportedAfterTheCompleteFrames) {
   EXPECT_EQ(input.next().size, -5);
 }
 
+TEST(InputTest, OnlyChangesOfConfigsHaveTheHigherLimit) {
+  const auto is_cut = [](std::int16_t key, std::string_view beginning, std::size_t size) {
+    Input input(1'000'000, 100'000, 200'000);
+    const Buffer frame = request_frame(key, 0, 1, std::string(beginning) + std::string(size, 'x'));
+    for (const Bytes piece : {Bytes(frame).first(90'000), Bytes(frame).subspan(90'000)}) {
+      input.append(piece);
+      input.take_arrived_frame({1});
+    }
+    return input.front().value().cut;
+  };
+  using namespace std::literals;
+  EXPECT_FALSE(is_cut(44, "", 150'000));
+  EXPECT_TRUE(is_cut(44, "", 250'000));
+  EXPECT_TRUE(is_cut(19, "", 150'000));
+  // An Envelope has tagged fields in its header, and then the size and the key of the client's request.
+  EXPECT_FALSE(is_cut(58, "\0\x81\x81\x09\0\x2c"sv, 150'000));
+  EXPECT_TRUE(is_cut(58, "\0\x81\x81\x09\0\x13"sv, 150'000));
+}
+
 // If a frame is above the size limit, Input stores only the beginning of this frame. It stores the next frame
 // completely. The result must be the same for all sizes of the received pieces.
 TEST(InputTest, OnlyTheBeginningOfATooLargeFrameIsStored) {

@@ -158,8 +158,9 @@ def send_big_requests(target):
                 ("partitions to describe", big_requests.describe_quorum(size))):
             begun = time.monotonic()
             answer = wire.ask(target.quorum.leader().port, request, TIMEOUT_MS / 1000)
-            assert answer is not None, f"{what}: the connection was closed"
-            print(f"{what}, {len(request) / MB:.1f} MB: answered with {len(answer)} bytes after {time.monotonic() - begun:.1f} s")
+            # No response could list the errors of so many items.
+            assert (answer is None) == what.endswith(("again and again", "to delete", "to elect")), what
+            print(f"{what}, {len(request) / MB:.1f} MB: answered with {len(answer or b'')} bytes after {time.monotonic() - begun:.1f} s")
 
 
 def test_the_admin_client_gets_responses_to_long_names(target):

@@ -116,3 +116,17 @@ def test_a_deny_of_a_later_kafka_denies_on_every_voter_until_it_is_deleted(clust
     quorum.wait_caught_up()
     assert "cannot interpret" not in hayward("check", "-c", first.config, "--skip-voters").stdout
     first.wait_for_log("to UNKNOWN TOPIC")
+
+
+def test_the_quota_that_java_has_stored_for_a_host_name_can_be_removed(cluster, jvm):
+    """Java can resolve this name without a name server."""
+    def alter(node, remove):
+        quota = {"entity": [{"entityType": "ip", "entityName": "LOCALHOST"}],
+                 "ops": [{"key": "connection_creation_rate", "value": 5.0, "remove": remove}]}
+        return ask(jvm, node, 49, 1, {"entries": [quota], "validateOnly": False})["entries"][0]["errorCode"]
+    quorum = Quorum(cluster, jvm, ["java"], dynamic=True)
+    java = quorum.leader(180)
+    assert alter(java, remove=False) == 0
+    node = quorum.replace(java.node_id, "hayward")
+    assert alter(node, remove=True) == 0
+    assert [record["data"]["remove"] for record in node.records(jvm) if record["type"] == "ClientQuotaRecord"] == [False, True]

@@ -198,7 +198,7 @@ TEST_F(Jobs, ARecordThatIsRefusedInALaterStepUndoesTheWholeChange) {
     entry.ops.push_back(arena, {"producer_byte_rate", 1000, false});
   }
   machine.ask(1, request);
-  ticks(1);
+  while (image().hash() == before && !machine.answered(1)) ticks(1);  // the walk comes before the replay
   EXPECT_NE(image().hash(), before);
   finish();
   EXPECT_TRUE(machine.answered(1));

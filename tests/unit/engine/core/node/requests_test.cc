@@ -15,8 +15,6 @@
 #include "schemas/messages/create_partitions_response.h"
 #include "schemas/messages/create_topics_request.h"
 #include "schemas/messages/create_topics_response.h"
-#include "schemas/messages/delete_topics_request.h"
-#include "schemas/messages/delete_topics_response.h"
 #include "schemas/messages/envelope_request.h"
 #include "schemas/messages/envelope_response.h"
 #include "tests/node_machine/machine.h"
@@ -79,15 +77,16 @@ TEST_F(Requests, ATruncatedRequestClosesTheConnection) {  // cases.md row 97
   }
 }
 
-// If a request is too large, the controller gets only its beginning, and answers with an error. After a Fetch or
-// FetchSnapshot request it closes the connection instead.
+// If a request is too large, the controller gets only its beginning, and answers with an error. It closes the
+// connection instead after a Fetch or FetchSnapshot request, and if the response would have to list the items of the
+// request.
 TEST_F(Requests, ARequestThatIsTooLargeIsRefused) {
-  constexpr std::int16_t fetch = 1, fetch_snapshot = 59;
+  const std::set<std::int16_t> unanswered = {1, 19, 20, 30, 31, 32, 33, 37, 43, 44, 45, 49, 51, 59};
   std::uint32_t slot = 0;
   for (const Sample& sample : samples()) {
     machine.send_encoded_request(++slot, sample.api_key, sample.version,
                                  Bytes(sample.body).first(sample.body.size() / 2), true);
-    const bool answers = sample.api_key != fetch && sample.api_key != fetch_snapshot;
+    const bool answers = !unanswered.contains(sample.api_key);
     EXPECT_EQ(machine.answered(slot), answers) << sample.name << " v" << sample.version;
     EXPECT_EQ(machine.closed(slot), !answers) << sample.name << " v" << sample.version;
     expect_unharmed(sample.name);
@@ -96,24 +95,6 @@ TEST_F(Requests, ARequestThatIsTooLargeIsRefused) {
   // After the error NOT_CONTROLLER, the broker would send the Envelope again. After UNSUPPORTED_VERSION, it would close
   // the client's connection, and the client would repeat its request. So the response must not contain these errors.
   EXPECT_EQ(machine.answer<EnvelopeResponse>(slot)->error_code, ErrorCode::policy_violation);
-}
-
-// The request names more topics than one operation may delete. The controller must refuse it early, because each name
-// needs only 2 bytes in the request, but 16 bytes in memory.
-TEST_F(Requests, VeryManyItemsAreRefusedBeforeTheyAreHandled) {
-  const std::vector<std::string_view> names(max_records_per_user_operation + 1, "t");
-  DeleteTopicsRequest request;
-  request.timeout_ms = 1000;
-  request.topic_names = Array<std::string_view>(names.data(), names.size());
-  machine.ask(1, request, 5);
-  const auto refused = machine.answer<DeleteTopicsResponse>(1);
-  ASSERT_EQ(refused->responses.size(), names.size());
-  EXPECT_EQ(refused->responses[0].error_code, ErrorCode::policy_violation);
-  EXPECT_EQ(refused->responses[0].error_message, "Unable to perform excessively large batch operation.");
-  const std::vector<std::string_view> far_more(500'000, "t");
-  request.topic_names = Array<std::string_view>(far_more.data(), far_more.size());
-  machine.ask(2, request, 5);
-  EXPECT_TRUE(machine.answer<DeleteTopicsResponse>(2)->responses.empty()) << "the response does not list the items";
 }
 
 TEST_F(Requests, TooManyTopicsGetKafkasTextForTooManyPartitions) {
