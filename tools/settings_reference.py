@@ -103,8 +103,8 @@ OTHER_LIMITS = {
         ("always limited", "Unfinished requests share a [budget of memory](controller.md#memory-and-threads), so that "
          "clients cannot exhaust it. The setting can only lower the budget."),
     "socket.request.max.bytes":
-        ("as in Kafka, but large requests are refused", "The connection is closed at the same size. But a much smaller request already gets "
-         "POLICY_VIOLATION, which [bounds its cost](../internals/decisions/0013-bounded-requests.md)."),
+        ("as in Kafka, but large requests are refused", "The connection is closed at the same size. But a much smaller request is already "
+         "refused, which [bounds its cost](../internals/decisions/0013-bounded-requests.md)."),
 }
 
 # The sections with Kafka's keys, by the last column of the table of keys.

@@ -11,7 +11,7 @@ namespace hayward::core {
 
 // The maximum size of a request. It is a little above the maximum size of a batch of records (8 MiB), so that a request
 // can contain the largest record that the log can store. The host keeps only the beginning of a larger request, and the
-// controller refuses it.
+// controller refuses it. IncrementalAlterConfigs may be larger (net/wire/limits.h).
 inline constexpr std::int32_t max_request_bytes = 9 * 1024 * 1024;
 // A decoded request may take this many bytes of memory in addition to the size of its encoded form.
 inline constexpr std::size_t min_decoded_bytes = std::size_t{2} << 20;
@@ -20,8 +20,8 @@ inline constexpr std::size_t min_decoded_bytes = std::size_t{2} << 20;
 inline constexpr std::size_t max_records_per_user_operation = 10'000;
 // The maximum number of records in a batch, as in Kafka. The size of a batch in bytes is limited, too.
 inline constexpr std::size_t max_records_per_batch = max_records_per_user_operation;
-// For requests that can list a whole cluster (control/request/operation_size.h): the memory that takes the place of
-// min_decoded_bytes, the number of partitions if the response repeats them, and the number of resources or ACLs.
+// For requests with a long list (control/request/operation_size.h): the memory that takes the place of
+// min_decoded_bytes, the number of partitions if the response repeats them, and the number of other items.
 inline constexpr std::size_t decoded_list_bytes = std::size_t{8} << 20;
 inline constexpr std::size_t max_answered_partitions = 200'000;
 inline constexpr std::size_t max_listed_resources = 100'000;
