@@ -131,16 +131,6 @@ std::optional<std::string> alarm_against_stop(const LeaderSearchOptions& search,
   return std::nullopt;
 }
 
-// Returns nullopt if the node is not a broker. Throws if the metadata cannot be read.
-std::optional<Verdict> check_partitions(const QuorumOptions& options, const Leader& leader, NodeId id,
-                                        const std::string& told_cluster_id) {
-  const std::string& cluster_id = options.cluster_id.empty() ? told_cluster_id : options.cluster_id;
-  if (cluster_id.empty() && !leader.told_cluster_id)
-    throw recovery::Stop(exit_failed, "the leader did not tell its cluster id. Add --cluster-id");
-  return explain::may_stop_broker({.directory = {}, .cluster_id = cluster_id, .search = options.change.search},
-                                  leader.view, id, options.min_insync_replicas);
-}
-
 int tell_verdict(NodeId id, const Verdict& verdict) {
   terminal::print("{} {} be stopped now: {}{}{}\n", id.value, verdict.allowed ? "can" : "must not", verdict.reason,
                   verdict.advice.empty() ? "" : "; ", verdict.advice);
@@ -156,48 +146,46 @@ int may_stop_command(const QuorumOptions& options) {
   const NodeId id = named != nullptr ? named->node() : NodeId{options.node};
   NodeRole role = find_role(search, *leader, id);
   announce_cluster(search, role.cluster_id, leader->address);
-  if (!options.cluster_id.empty() && !role.cluster_id.empty() && role.cluster_id != options.cluster_id) {
-    return tell_verdict(id, {false,
-                             fmt::format("expected the cluster {}, found {} at {}", options.cluster_id, role.cluster_id,
-                                         leader->address),
-                             "correct the address"});
+  if (!options.cluster_id.empty() && role.cluster_id != options.cluster_id) {
+    const auto is_own = role.cluster_id.empty() ? leads_cluster(*leader, options.cluster_id) : false;
+    if (!is_own.has_value()) {
+      return report_error(exit_failed,
+                          "cannot check --cluster-id, because Java's leader confirms it only to users with the right "
+                          "ALTER or CLUSTER_ACTION. Use another user, or leave the flag out");
+    }
+    if (!*is_own) {
+      return tell_verdict(id, {false,
+                               fmt::format("expected the cluster {}, found {} at {}", options.cluster_id,
+                                           role.cluster_id.empty() ? "another" : role.cluster_id, leader->address),
+                               "correct the address"});
+    }
+    role.cluster_id = options.cluster_id;
   }
   if (search.probe) probe(leader->view, search.security, false);
   const ReplicaView* node = leader->view.find(id);
   const bool is_controller = node != nullptr && (node->voter || !node->address.empty());
   if (options.broker || std::ranges::count(leader->view.observers, id, &ReplicaView::alias_of) > 0)
     role.is_broker = true;
-  // Most controllers are no brokers, and under Java's leader only the metadata tells, which not every user may read.
-  const bool must_check = role.is_broker.value_or(!is_controller);
-  if (!options.quorum_only && must_check) {
-    if (const auto alarm = alarm_against_stop(search, *leader, id)) return tell_verdict(id, {false, *alarm, {}});
-  }
   std::optional<Verdict> of_broker;
-  bool is_own_cluster = options.cluster_id.empty() || !role.cluster_id.empty();
-  try {
-    if (!options.quorum_only && role.is_broker != false) {
-      of_broker = check_partitions(options, *leader, id, role.cluster_id);
-      is_own_cluster = true;  // a leader gives its log only to those who name its cluster
+  // Under Java's leader, only the metadata tells whether a controller is also a broker.
+  if (!options.quorum_only && role.is_broker != false) {
+    if (const auto alarm = alarm_against_stop(search, *leader, id)) return tell_verdict(id, {false, *alarm, {}});
+    const int code = run_until_stop(false, [&] {
+      if (role.cluster_id.empty() && !leader->told_cluster_id)
+        throw recovery::Stop(exit_failed, "the leader did not tell its cluster id. Add --cluster-id");
+      of_broker = explain::may_stop_broker({.directory = {}, .cluster_id = role.cluster_id, .search = search},
+                                           leader->view, id, options.min_insync_replicas);
+    });
+    if (code != exit_ok) {
+      return report_error(code == exit_unavailable ? exit_unavailable : exit_failed,
+                          fmt::format("cannot check {}. To check only the quorum, add --quorum-only",
+                                      role.is_broker.has_value() ? "the partitions of this broker"
+                                                                 : "whether this node is a broker with partitions"));
     }
-  } catch (const std::runtime_error& error) {
-    const auto* stop = dynamic_cast<const recovery::Stop*>(&error);
-    if (must_check) {
-      return report_error(
-          stop != nullptr && stop->exit_code == exit_unavailable ? exit_unavailable : exit_failed,
-          fmt::format("cannot check the partitions of this {}: {}. To check only the quorum, add --quorum-only",
-                      role.is_broker.has_value() ? "broker" : "node", error.what()));
-    }
-    report_error(0, fmt::format("warning: if this controller is also a broker, its partitions were not checked: {}",
-                                error.what()));
   }
   if (node == nullptr && !of_broker) {
     return report_error(exit_usage, fmt::format("expected a voter or observer of this quorum, found {} ({} lists them)",
                                                 id.value, search.advise("quorum status")));
-  }
-  if (!is_own_cluster) {
-    return report_error(exit_failed,
-                        "cannot check --cluster-id, because Java's leader confirms it only to users with the right "
-                        "ALTER or CLUSTER_ACTION. Use another user, or leave the flag out");
   }
   if (!of_broker) return tell_verdict(id, may_stop(leader->view, id));
   const Verdict of_quorum = is_controller ? may_stop(leader->view, id) : *of_broker;
@@ -322,10 +310,10 @@ void add_quorum(CLI::App& app, Command& chosen) {
               options, may_stop_command);
   stop_sub->add_option("node", options->node, "id of the node")->required()->check(CLI::Range(0, INT32_MAX));
   stop_sub->add_flag("--broker", options->broker,
-                     "this controller is also a broker, so fail if its partitions cannot be checked");
+                     "check the partitions of this node, even if the leader does not list it as a broker");
   stop_sub
       ->add_flag("--quorum-only", options->quorum_only,
-                 "do not check the partitions of a broker, which needs the right CLUSTER_ACTION")
+                 "do not check whether the node has partitions, which needs the right CLUSTER_ACTION")
       ->excludes("--broker");
   stop_sub
       ->add_option("--min-insync-replicas", options->min_insync_replicas,

@@ -257,6 +257,10 @@ void JavaReader::complete(Report& report, const LeaderSearchOptions& options, co
     report.why_no_metadata = "the leader tells the cluster id only to users with the right ALTER. Add --cluster-id";
     return;
   }
+  if (!leader->told_cluster_id && leads_cluster(*leader, cluster_id) == false) {
+    report.values.cluster_id = "another";
+    return;
+  }
   source.cluster_id = leader->told_cluster_id ? leader->view.cluster_id : cluster_id;
   source.search.servers = leader->address;
   add_metadata(report, source);

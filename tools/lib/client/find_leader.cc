@@ -15,6 +15,7 @@
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/hayward_status_response.h"
 #include "tools/lib/client/addresses.h"
+#include "tools/lib/client/metadata_fetch.h"
 
 namespace hayward::tools {
 namespace {
@@ -238,6 +239,19 @@ std::expected<QuorumView, ErrorCode> describe_quorum(Client& client, std::int64_
 }
 
 std::expected<Leader, ClientError> find_leader(const LeaderSearchOptions& options) { return Search(options).run(); }
+
+std::optional<bool> leads_cluster(Leader& leader, const std::string& cluster_id) {
+  constexpr std::int16_t version = 17;
+  if (leader.told_cluster_id) return leader.view.cluster_id == cluster_id;
+  Arena arena;
+  auto request = metadata_fetch(leader.view.epoch, Offset{leader.view.log_end}, leader.view.epoch, arena);
+  request.cluster_id = cluster_id;
+  request.max_wait_ms = 0;
+  const auto answer = fetch_metadata(leader.client, request, version);
+  if (!answer) return std::nullopt;
+  if (answer->error_code == ErrorCode::inconsistent_cluster_id) return false;
+  return answer->error_code == ErrorCode::none ? std::optional(true) : std::nullopt;
+}
 
 void probe(QuorumView& view, const ClientSecurity& security, bool programs) {
   for (auto* group : {&view.voters, &view.observers})

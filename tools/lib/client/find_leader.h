@@ -33,6 +33,10 @@ std::expected<QuorumView, ErrorCode> describe_quorum(Client& client, std::int64_
 // timeout if it comes from the leader, or if no other controller answers.
 std::expected<Leader, ClientError> find_leader(const LeaderSearchOptions& options);
 
+// Java's leader tells its cluster id only to users with the right ALTER, but it refuses a fetch that names another
+// cluster. Returns nullopt if it does not answer that either, as without the right CLUSTER_ACTION.
+std::optional<bool> leads_cluster(Leader& leader, const std::string& cluster_id);
+
 // Checks whether each replica answers at its address, and stores the result in `view`. This finds a node that has just
 // stopped, even if the leader does not know it yet. It also finds out which controllers are Java's, and
 // with `programs`, which release each of Hayward's has.

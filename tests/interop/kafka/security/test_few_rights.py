@@ -109,8 +109,13 @@ def test_status_under_a_java_leader_needs_no_right_to_alter_and_promises_no_fast
     run_until(0, "Add --cluster-id", *status)
     run_until(4, "Add --cluster-id", *status, "--fail-if-unhealthy")
     assert f"of cluster {CLUSTER_ID}" in run_until(0, "brokers:   1", *status, "--cluster-id", CLUSTER_ID).stdout
-    wrong = run_until(4, "found a leader with another", *status, "--cluster-id", "anotherClusterAAAAAAAA", "--fail-if-unhealthy")
-    assert "of cluster unknown" in wrong.stdout
+    run_until(4, "found another", *status, "--cluster-id", "anotherClusterAAAAAAAA")
+    may_stop = ("quorum", "may-stop", 3001, "--controller", node.bootstrap)
+    run_until(1, "Add --cluster-id", *may_stop)
+    for flags in ((), ("--quorum-only",)):
+        run_until(0, "it is an observer", *may_stop, "--cluster-id", CLUSTER_ID, *flags)
+        run_until(1, "found another", *may_stop, "--cluster-id", "anotherClusterAAAAAAAA", *flags)
+    run_until(1, "cannot check whether this node is a broker", "quorum", "may-stop", node.node_id, "--controller", node.bootstrap)
 
 
 def test_a_java_standby_that_may_not_name_the_leader_is_asked_only_once(cluster, jvm):
