@@ -1,4 +1,5 @@
 """`hayward status`: its words, its checks, --wait and --watch."""
+import concurrent.futures
 import contextlib
 import fcntl
 import json
@@ -13,7 +14,7 @@ import time
 
 import pytest
 
-from tests.harness import wire
+from tests.harness import min_isr, wire
 from tests.harness.commands import assert_plain_words, create_topic, run, run_until, unregister_broker
 from tests.harness.model_brokers import ModelBrokers, registration
 from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT, free_port, wait_until
@@ -135,6 +136,7 @@ def test_a_wait_ends_with_the_goal_or_at_its_limit(cluster):
     leader = quorum.leader()
     dead = next(node for node in quorum.nodes.values() if node is not leader)
     dead.kill()
+    assert run("status", "--wait", "1s", *where).returncode != 0, "the leader needs 3 s to call the voter silent"
     run_until(0, f"WARNING:   voter {dead.node_id} does not fetch", "status", "--fail-if-unhealthy", *where)
     new = quorum.prepare("hayward")
     quorum.format(new, "--no-initial-controllers")
@@ -151,6 +153,35 @@ def test_a_wait_ends_with_the_goal_or_at_its_limit(cluster):
         assert f"{new.node_id} does not fetch" in reason
         new.start()
     assert "4 of 4 up to date" in run("quorum", "status", "--wait", "1m", *where).stdout
+
+
+def test_two_controllers_can_wait_to_be_added_at_the_same_time(cluster):
+    quorum = Quorum(cluster, None, ["hayward"], dynamic=True)
+    new = [quorum.prepare("hayward") for _ in range(2)]
+    for node in new:
+        quorum.format(node, "--no-initial-controllers")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        added = [pool.submit(run, "quorum", "add", "--wait", "2m", "--config", node.config, "--controller", quorum.bootstrap) for node in new]
+        for node in new:
+            node.start()
+    assert [each.result().returncode for each in added] == [0, 0], [each.result() for each in added]
+    assert len(quorum.wait_caught_up()["voters"]) == 3
+
+
+def test_a_minimum_isr_that_only_the_brokers_know_could_hide_an_outage(cluster):
+    node = cluster.hayward(start=False, format=False, settings=PATIENT)
+    node.format("--release-version", "3.9")
+    node.start().wait_ready()
+    brokers = ModelBrokers([(node.host, node.port)], [1, 2], CLUSTER_ID).start_and_wait()
+    brokers.stop()
+    min_isr.create(node, "orders", [1, 2])
+    check = ("status", "--fail-if-unhealthy", "--controller", node.bootstrap)
+    run_until(0, "healthy: ", *check)
+    min_isr.fence(node, brokers, 2)
+    run_until(4, "Store it as a default of the cluster", *check)
+    for minimum, exit_code, verdict in ((1, 0, "needs attention"), (2, 1, "below the minimum ISR")):
+        min_isr.set_minimum(node, min_isr.BROKER, "", minimum)
+        run_until(exit_code, verdict, *check)
 
 
 @pytest.mark.parametrize("limit", ["", "60", "s", "-1s", "1.5m", "5 minutes", "99999999999999999999h"])

@@ -109,8 +109,9 @@ std::string objection_to_adding(const QuorumView& view, const core::Voter& voter
 }
 
 // Returns when the leader can add `voter`, when waiting cannot help, or when the time is up.
-std::expected<Leader, ClientError> wait_for_observer(const ChangeOptions& options, const core::Voter& voter) {
-  for (Wait wait(options.wait);;) {
+std::expected<Leader, ClientError> wait_for_observer(const ChangeOptions& options, const core::Voter& voter,
+                                                     Wait& wait) {
+  while (true) {
     auto leader = find_leader(options.search);
     if (leader) {
       const ReplicaView* known = leader->view.find(voter.id);
@@ -121,26 +122,11 @@ std::expected<Leader, ClientError> wait_for_observer(const ChangeOptions& option
   }
 }
 
-}  // namespace
-
-std::expected<QuorumView, Refusal> add_voter(const ChangeOptions& options, const core::Voter& voter) {
-  auto leader = wait_for_observer(options, voter);
-  if (!leader) return unavailable(leader.error().line);
-  announce_cluster(options.search, leader->view.cluster_id, leader->address);
-  const auto is_added = [&voter](const QuorumView& view) {
-    const ReplicaView* r = view.find(voter.id);
-    return r != nullptr && r->voter && r->directory == voter.directory;
-  };
-  // With controller.quorum.auto.join.enable, the new controller may have added itself already. This is not an error.
-  if (is_added(leader->view) && !options.force) return std::move(leader->view);
-  if (const std::string objection = objection_to_adding(leader->view, voter); !objection.empty() && !options.force) {
-    return refuse(objection + " (nothing was changed; --force asks the leader anyway)");
-  }
-  if (options.dry_run) return std::move(leader->view);
+messages::AddRaftVoterRequest request_to_add(const core::Voter& voter, const Leader& leader, int timeout_ms,
+                                             Arena& arena) {
   messages::AddRaftVoterRequest request;
-  Arena arena;
-  request.cluster_id = leader->view.cluster_id;
-  request.timeout_ms = options.search.timeout_ms;
+  request.cluster_id = leader.view.cluster_id;
+  request.timeout_ms = timeout_ms;
   request.voter_id = voter.id;
   request.voter_directory_id = voter.directory;
   for (const auto& endpoint : voter.endpoints) {
@@ -149,14 +135,40 @@ std::expected<QuorumView, Refusal> add_voter(const ChangeOptions& options, const
     listener.host = endpoint.host;
     listener.port = endpoint.port;
   }
-  auto client = connect_for_change(*leader, options.search);
-  if (!client) return unavailable(client.error().line);
-  const auto answer = client->call<messages::AddRaftVoterResponse>(request, 0);
-  if (!answer) return unavailable(answer.error());
-  const bool has_joined = answer->error_code == ErrorCode::duplicate_voter && !options.force;
-  if (answer->error_code != ErrorCode::none && !has_joined)
-    return refused_by(*leader, answer->error_code, answer->error_message, options.search);
-  return wait_until(options, is_added);
+  return request;
+}
+
+}  // namespace
+
+std::expected<QuorumView, Refusal> add_voter(const ChangeOptions& options, const core::Voter& voter) {
+  const auto is_added = [&voter](const QuorumView& view) {
+    const ReplicaView* r = view.find(voter.id);
+    return r != nullptr && r->voter && r->directory == voter.directory;
+  };
+  Wait wait(options.wait);
+  for (bool is_first = true;; is_first = false) {
+    auto leader = wait_for_observer(options, voter, wait);
+    if (!leader) return unavailable(leader.error().line);
+    if (is_first) announce_cluster(options.search, leader->view.cluster_id, leader->address);
+    // With controller.quorum.auto.join.enable, the new controller may have added itself already. This is not an error.
+    if (is_added(leader->view) && !options.force) return std::move(leader->view);
+    if (const std::string objection = objection_to_adding(leader->view, voter); !objection.empty() && !options.force) {
+      return refuse(objection + " (nothing was changed; --force asks the leader anyway)");
+    }
+    if (options.dry_run) return std::move(leader->view);
+    auto client = connect_for_change(*leader, options.search);
+    if (!client) return unavailable(client.error().line);
+    Arena arena;
+    const auto answer = client->call<messages::AddRaftVoterResponse>(
+        request_to_add(voter, *leader, options.search.timeout_ms, arena), 0);
+    if (!answer) return unavailable(answer.error());
+    const ErrorCode error = answer->error_code;
+    if (error == ErrorCode::none || (error == ErrorCode::duplicate_voter && !options.force))
+      return wait_until(options, is_added);
+    auto refusal = refused_by(*leader, error, answer->error_message, options.search);
+    const bool may_pass = error == ErrorCode::request_timed_out || error == ErrorCode::not_leader_or_follower;
+    if (!may_pass || !wait.again(refusal.error().line)) return refusal;
+  }
 }
 
 std::expected<QuorumView, Refusal> remove_voter(const ChangeOptions& options, NodeId id,

@@ -40,7 +40,9 @@ std::vector<ReplicaView> voters_of(const Report& answer) {
     view.id = voter.id;
     view.fetched_ago_ms = if_known(voter.last_fetch_age_ms);
     view.caught_up_ago_ms = if_known(voter.caught_up_age_ms);
+    const bool answers = std::ranges::count(answer.unreachable_voters, voter.id) == 0;
     view.state = voter.id == values.leader_id ? ReplicaState::leader : state_of(view, quorum_patience_ms);
+    if (!answers && view.fetched_ago_ms >= unreachable_ms) view.state = ReplicaState::silent;
   }
   return voters;
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 #include <stdexcept>
+#include <thread>
 #include <utility>
 
 #include "engine/base/counted.h"
@@ -224,8 +225,13 @@ std::expected<Report, std::string> StatusReader::read_active() {
   for (const std::string& alarm : find_lost_metadata(options_, &*leader)) {
     if (!is_about_few_brokers(alarm)) return std::unexpected(alarm);
   }
+  std::vector<NodeId> unreachable;
+  for (const ReplicaView& voter : leader->view.voters)
+    if (voter.answers == false) unreachable.push_back(voter.id);
+  if (!unreachable.empty()) std::this_thread::sleep_for(std::chrono::milliseconds(unreachable_ms));
   auto report = ask_controller(leader->address, options_.timeout_ms, options_.security);
   if (!report) return report;
+  report->unreachable_voters = std::move(unreachable);
   if (!report->values.is_active)
     return std::unexpected(report->address + ": expected the active controller, found a standby; try again");
   return complete(std::move(*report));

@@ -21,11 +21,16 @@ struct RuleCount {
   std::int64_t checked = 0;  // it lacks the topics that the caller may not describe, and those that were not reached
 };
 
+// A voter fetches twice per second. One that neither answers nor fetches for this long has stopped, whereas one that
+// only does not answer may be behind a firewall.
+inline constexpr std::int64_t unreachable_ms = 1000;
+
 struct Report {
   std::string address;
   Implementation implementation = Implementation::hayward;
-  bool java_leads = false;  // in a mixed quorum, this does not follow from `implementation`
-  Values values;            // its texts and arrays are in `client` or in `arena`
+  bool java_leads = false;                 // in a mixed quorum, this does not follow from `implementation`
+  Values values;                           // its texts and arrays are in `client` or in `arena`
+  std::vector<NodeId> unreachable_voters;  // they did not answer this command `unreachable_ms` before `values`
   std::map<std::string, std::int16_t> features;
   std::vector<key_store::CertificateInfo> certificates;
   std::map<std::string, RuleCount, std::less<>> rule_counts;  // by the name of the setting

@@ -71,6 +71,11 @@ StatusResult judge_status(const std::expected<status::Report, std::string>& repo
   const status::Model model = status::model_of(*report);
   if (!model.problems.empty() && (model.problems.front().severe || !options.fail_if_unhealthy))
     return {exit_failed, fmt::format("{}: {}", model.verdict, model.problems.front().text)};
+  if (const std::int64_t assumed = model.report.min_isr.assumed; assumed > 0) {
+    return status_is_unknown(options, counted(assumed, "partition lacks", "partitions lack") +
+                                          " a replica, and only the brokers' files have min.insync.replicas. Store it "
+                                          "as a default of the cluster");
+  }
   return model.blind_spot.empty() ? StatusResult{} : status_is_unknown(options, model.blind_spot);
 }
 
