@@ -159,6 +159,7 @@ def test_the_file_names_the_cluster_although_another_has_the_default_address(clu
                               "config.providers": "env",
                               "config.providers.env.class": "org.apache.kafka.common.config.provider.EnvVarConfigProvider"})
     reach("quorum status", HAYWARD_COMMAND_CONFIG=broker, VOTER=node.bootstrap, **options)
+    run_until(4, "127.0.0.1:1: ", "replicas", "status", "--timeout-ms", 50, HAYWARD_COMMAND_CONFIG=broker, VOTER=node.bootstrap, **options)
     # An address of the user is never replaced.
     run_until(4, "127.0.0.1:1: ", "status", "--controller", "127.0.0.1:1", "--timeout-ms", 50, *flag, **options)
     run_until(4, "127.0.0.1:1: ", "status", "--timeout-ms", 50, *flag, HAYWARD_CONTROLLER="127.0.0.1:1", **options)

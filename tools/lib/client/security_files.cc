@@ -89,6 +89,24 @@ std::string own_address(const config::Settings& settings) {
   return "";
 }
 
+// Returns host:port,... A broker's server.properties gives its listeners, and a wildcard then means this machine.
+std::string brokers_in(const Properties& properties) {
+  const config::Settings settings(properties);
+  if (!properties.contains("process.roles")) return settings.text("bootstrap.servers");
+  const auto of_controllers = config::split_list(config::upper(settings.text("controller.listener.names")));
+  for (const char* key : {"advertised.listeners", "listeners"}) {
+    std::string list;
+    for (core::Endpoint endpoint :
+         config::parse_listeners(key, settings.text(key)).value_or(std::vector<core::Endpoint>{})) {
+      if (config::is_wildcard(endpoint.host)) endpoint.host = "127.0.0.1";
+      if (std::ranges::count(of_controllers, endpoint.listener) == 0)
+        list += (list.empty() ? "" : ",") + address_of(endpoint);
+    }
+    if (!list.empty()) return list;
+  }
+  return "";
+}
+
 // Returns host:port,... For a server.properties, the node's own controller listener comes first, and then the quorum.
 std::string controllers_in(const Properties& properties) {
   const config::Settings settings(properties);
@@ -173,7 +191,7 @@ std::expected<void, std::string> SecurityFiles::read(const Properties& propertie
   auto security = make_security(*settings);
   if (!security) return std::unexpected(security.error());
   security->controllers = controllers_in(resolved->values);
-  security->brokers = config::Settings(resolved->values).text("bootstrap.servers");
+  security->brokers = brokers_in(resolved->values);
   security_ = std::move(*security);
   inputs_ = std::move(inputs);
   unresolved_ = resolved->notes.size();
