@@ -126,7 +126,13 @@ void Walk::move_to(const recovery::Metadata& metadata, Stamp at) {
   const std::int64_t before_ms = std::exchange(last_time_ms_, at.time_ms);
   if (place_ != Place::before && before_ms < window_.since.time_ms && window_.since.is_reached(at))
     reach_.since_again_at = at.offset;
-  if (place_ == Place::before && (!window_.since.is_set() || window_.since.is_reached(at))) place_ = Place::inside;
+  if (place_ == Place::before && (!window_.since.is_set() || window_.since.is_reached(at))) {
+    place_ = Place::inside;
+    // The records with the times of a clock that was set back may belong to the window.
+    if (window_.since.time_ms && before_ms < latest_.time_ms - clock_tolerance_ms)
+      reach_.clock_fell_at = Offset{latest_.offset.value + 1};
+  }
+  if (place_ == Place::before && at.time_ms >= latest_.time_ms) latest_ = at;
   if (place_ != Place::after && window_.until.is_reached(at)) {
     place_ = Place::after;
     listener_.end_window(metadata);

@@ -91,6 +91,7 @@ class Walk {
   Reach reach_;
   bool knows_start_time_ = false;
   std::int64_t last_time_ms_ = 0;
+  Stamp latest_{};  // the record with the highest time before the window
   std::vector<Item> items_;
   std::optional<std::string_view> new_config_;
   Arena arena_;

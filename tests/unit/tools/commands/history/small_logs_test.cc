@@ -231,6 +231,19 @@ TEST_F(HistoryStory, AnUndoRefusesTimesIfTheClockWasCorrectedInsideOfTheRange) {
   EXPECT_FALSE(says("STOP"));
 }
 
+TEST_F(HistoryStory, AnUndoRefusesTimesIfTheRangeBeginsWhileTheClockIsSetBack) {
+  log.add(broker_config("", "log.retention.ms", "-1"));
+  log.now_ms -= 3'600'000;
+  log.add(broker_config("", "log.retention.ms", "2"));
+  log.now_ms += 3'600'000 + 60'000;
+  log.add(broker_config("", "log.retention.ms", "3"));
+  log.add(broker_config("", "log.retention.ms", "4"));
+  question.window.since.time_ms = WrittenLog::start_ms + 5000;
+  EXPECT_TRUE(undo().at(0).starts_with("STOP: the time in the log goes backward at offset 1"));
+  question.window.since.time_ms = log.now_ms - 1000;
+  EXPECT_FALSE(says("goes backward"));
+}
+
 TEST_F(HistoryStory, WhatIsLeftOutIsNamed) {
   log.add(config("orders", "key.of.a.later.kafka", "1"));
   EXPECT_TRUE(says("WARNING: 1 change of a config is left out"));
