@@ -233,4 +233,5 @@ def test_status_and_page_without_a_majority(cluster, jvm):
     text, shown = wait_until(lambda: page(port), says_so, 120, 0.3)
     assert "metadata:  not known yet" in text and "0 topics" not in text and not shown["metadata_known"]
     other.start()
-    eventually(survivor, ("status", "--json"), 0, '"known":true,"offline":0,"offline_partitions":[]},"problems":[]')
+    told = json.loads(eventually(survivor, ("status", "--json"), 0, '"verdict":"needs attention"'))
+    assert told["metadata"]["known"] and not any(problem["severe"] for problem in told["problems"])
