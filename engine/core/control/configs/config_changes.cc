@@ -144,24 +144,6 @@ std::optional<ApiError> check_broker_change(const HandlerContext& context, const
       "value.");
 }
 
-// Checks the configs that a resource would have after a change. A change that only removes stored configs needs no
-// valid result if they are invalid already, and their topic or broker may be gone. But the configs of tiered storage
-// are always checked, because their removal can delete data.
-std::optional<ApiError> check_result(const HandlerContext& context, const ConfigResource& resource,
-                                     const ConfigMap& proposed, const ConfigMap& existing, bool new_topic) {
-  const bool only_removes = proposed.size() < existing.size() && std::ranges::includes(existing, proposed);
-  if (auto fault = check_configs(context, resource, proposed, existing)) {
-    const auto is_removed_tier = [&](const ConfigMap::value_type& config) {
-      return (config.first.starts_with("remote.") || config.first.contains("retention.")) &&
-             !proposed.contains(config.first);
-    };
-    const bool harms_tiers =
-        existing.contains("remote.storage.enable") && std::ranges::any_of(existing, is_removed_tier);
-    if (!only_removes || harms_tiers || !check_configs(context, resource, existing, existing)) return fault;
-  }
-  return new_topic || only_removes ? std::nullopt : check_exists(context, resource);
-}
-
 }  // namespace
 
 void StaleElrs::add_records(const Image& image, RecordList& records) const {
@@ -227,7 +209,12 @@ std::optional<ApiError> alter_resource_configs(const HandlerContext& context, co
     }
     changes.emplace_back(key, std::move(*value));
   }
-  if (auto fault = check_result(context, resource, proposed, existing, new_topic)) return fault;
+  if (auto fault = check_configs(context, resource, proposed, existing)) return fault;
+  // Configs can outlive their topic or broker, and must still be removable.
+  const bool only_removes = proposed.size() < existing.size() && std::ranges::includes(existing, proposed);
+  if (!new_topic && !only_removes) {
+    if (auto fault = check_exists(context, resource)) return fault;
+  }
   for (const auto& [key, value] : changes) {
     records::ConfigRecord record;
     record.resource_type = static_cast<std::int8_t>(resource.type);

@@ -25,13 +25,16 @@ class StoredValues : public ::testing::Test {
     return cluster.run(
         [&](const HandlerContext& context, RecordList& records) { return handler(context, request, records); });
   }
+  ErrorCode result_of(const messages::IncrementalAlterConfigsRequest& request) {
+    const auto handler = [](auto&... arguments) { return incremental_alter_configs(arguments...); };
+    return ask(handler, request).responses[0].error_code;
+  }
   // Without a value, it removes the config.
   ErrorCode alter(std::int8_t type, std::string_view name, std::string_view key,
                   std::optional<std::string_view> value = {}) {
     messages::IncrementalAlterConfigsRequest request;
     request.resources.push_back(cluster.arena, {type, name}).configs.push_back(cluster.arena, {key, 0, value});
-    const auto handler = [](auto&... arguments) { return incremental_alter_configs(arguments...); };
-    return ask(handler, request).responses[0].error_code;
+    return result_of(request);
   }
 
   TestCluster cluster;
@@ -69,7 +72,8 @@ TEST_F(StoredValues, AnAclWithAnInvalidNamePrincipalAndHost) {
   EXPECT_EQ(cluster.image.acls().all().size(), 0u);
 }
 
-TEST_F(StoredValues, ConfigsOneByOne) {
+// As under Java, the configs that remain must be valid, so several invalid ones go in one request.
+TEST_F(StoredValues, InvalidConfigsAndThoseThatHaveOutlivedTheirOwner) {
   struct Stored {
     std::int8_t type;
     std::string_view name;
@@ -84,11 +88,14 @@ TEST_F(StoredValues, ConfigsOneByOne) {
       {resource_type::client_metrics, "m", {{"interval.ms", "1"}, {"match", "other=a"}}}};
   cluster.check_invariants = false;  // they forbid the configs of a deleted topic
   for (const auto& [type, name, configs] : all) {
-    for (const auto& [key, value] : configs) cluster.set_config(type, name, key, value);
+    messages::IncrementalAlterConfigsRequest request;
+    auto& resource = request.resources.push_back(cluster.arena, {type, name});
     for (const auto& [key, value] : configs) {
-      EXPECT_EQ(alter(type, name, key), ErrorCode::none) << name << " " << key;
-      EXPECT_EQ(cluster.lines.size(), 1u) << name << " " << key;
+      cluster.set_config(type, name, key, value);
+      resource.configs.push_back(cluster.arena, {key, 1, std::nullopt});
     }
+    EXPECT_EQ(result_of(request), ErrorCode::none) << name;
+    EXPECT_EQ(cluster.lines.size(), configs.size()) << name;
   }
 }
 
@@ -96,6 +103,7 @@ TEST_F(StoredValues, ARemovalNeitherMakesConfigsInvalidNorDeletesTieredData) {
   cluster.set_config(resource_type::group, "g", "consumer.heartbeat.interval.ms", "15000");
   cluster.config.static_configs["group.consumer.session.timeout.ms"] = "10000";
   cluster.set_config(resource_type::group, "g", "consumer.session.timeout.ms", "45000");
+  cluster.set_config(resource_type::group, "g", "streams.assignor.name", "gone");
   EXPECT_EQ(alter(resource_type::group, "g", "consumer.session.timeout.ms"), ErrorCode::invalid_config);
   cluster.set_config(resource_type::topic, "t", "remote.storage.enable", "true");
   cluster.set_config(resource_type::topic, "t", "segment.bytes", "14");
