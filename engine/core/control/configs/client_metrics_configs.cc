@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "engine/base/patterns/java_syntax.h"
+
 namespace hayward::core {
 namespace {
 
@@ -24,9 +26,6 @@ constexpr std::array<std::string_view, 6> match_names = {"client_instance_id",  
 // Finds the most common errors in a regular expression: unbalanced brackets, a quantifier without an expression before
 // it, and a backslash at the end. A Java controller compiles the whole expression. We leave that to the brokers.
 bool is_plausible_regex(std::string_view text) {
-  // In quotations, in comments, and at the beginning of a class, brackets have no meaning. Such texts are not checked.
-  const auto has = [&](std::string_view part) { return text.contains(part); };
-  if (has("\\Q") || has("\\c") || has("[]") || has("[^]") || (has("(?") && has("#"))) return true;
   int groups = 0;
   int classes = 0;  // they can be nested
   bool nothing_to_repeat = true;
@@ -53,7 +52,11 @@ bool is_match_pattern(std::string_view entry) {
   const std::string_view name = trim(entry.substr(0, equals));
   const std::string_view pattern = trim(entry.substr(equals + 1));
   if (pattern.empty() || pattern.find('=') != std::string_view::npos) return false;
-  return std::find(match_names.begin(), match_names.end(), name) != match_names.end() && is_plausible_regex(pattern);
+  if (std::find(match_names.begin(), match_names.end(), name) == match_names.end()) return false;
+  // In quotations and comments, brackets have no meaning. The whole parser knows that, but takes more time.
+  constexpr std::size_t longest_parsed = 256;
+  return is_plausible_regex(pattern) ||
+         (pattern.size() <= longest_parsed && translate_java_pattern(pattern).has_value());
 }
 
 }  // namespace

@@ -81,7 +81,8 @@ std::optional<std::string> check_assignor(const ConfigMap& proposed, const Broke
   const auto built_ins = static_cast<std::size_t>(std::ranges::count(entries, built_in));
   const bool has_own_class = entries.size() > built_ins;
   // A class without a package may well give itself its own name.
-  if (name == built_in ? built_ins > 0 : has_own_class && !(is_listed && name.contains('.'))) return std::nullopt;
+  if (name == built_in ? built_ins > 0 : has_own_class && !name.empty() && !(is_listed && name.contains('.')))
+    return std::nullopt;
   for (std::string_view& entry : entries) {
     if (entry != built_in) entry = "<the name that a class gives itself>";
   }

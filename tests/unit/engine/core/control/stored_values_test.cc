@@ -113,6 +113,8 @@ TEST_F(StoredValues, ARemovalNeitherMakesConfigsInvalidNorDeletesTieredData) {
 TEST_F(StoredValues, PatternsThatJavaCompilesAreValid) {
   for (const char* match : {"client_id=\\Q(\\E", "client_id=[](]", "client_id=[a[b](]", "client_id=(?x)a#("})
     EXPECT_EQ(alter(resource_type::client_metrics, "m", "match", match), ErrorCode::none) << match;
+  for (const char* match : {"client_id=\\Qapp\\E(", "client_id=(?i)(app#1"})
+    EXPECT_EQ(alter(resource_type::client_metrics, "m", "match", match), ErrorCode::invalid_config) << match;
 }
 
 TEST_F(StoredValues, AGroupChoosesAnAssignorByTheNameThatItsClassGivesItself) {
@@ -122,6 +124,7 @@ TEST_F(StoredValues, AGroupChoosesAnAssignorByTheNameThatItsClassGivesItself) {
   std::string& assignors = cluster.config.static_configs["group.streams.assignors"] = "sticky,example.ByZone";
   EXPECT_EQ(choose("sticky"), ErrorCode::none);
   EXPECT_EQ(choose("example.ByZone"), ErrorCode::invalid_config);
+  EXPECT_EQ(choose(""), ErrorCode::invalid_config);
   EXPECT_EQ(choose("by-zone"), ErrorCode::none);
   EXPECT_EQ(alter(resource_type::group, "g", "streams.num.standby.replicas", "1"), ErrorCode::none);
   assignors = "example.ByZone";
