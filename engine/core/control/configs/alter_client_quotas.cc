@@ -64,7 +64,7 @@ bool is_ip_address(std::string_view text) {
   return parsed && !parsed->names_interface();
 }
 
-std::optional<ApiError> check_entity(const QuotaEntity& entity) {
+std::optional<ApiError> check_entity(const QuotaEntity& entity, bool accepts_any_host = false) {
   if (entity.empty()) return invalid_request("Invalid empty client quota entity");
   for (const auto& [type, name] : entity) {
     if (type != user_type && type != client_id_type && type != ip_type) {
@@ -77,7 +77,7 @@ std::optional<ApiError> check_entity(const QuotaEntity& entity) {
   if (entity.size() > 1) {  // the error text has the same typo as Kafka's: "shouldnot"
     return invalid_request("Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId");
   }
-  if (ip->second && *ip->second != "localhost" && !is_ip_address(*ip->second)) {
+  if (!accepts_any_host && ip->second && *ip->second != "localhost" && !is_ip_address(*ip->second)) {
     return invalid_request(*ip->second + " is not a valid IP or resolvable host.");
   }
   return std::nullopt;
@@ -131,8 +131,9 @@ ApiError change_quotas(const HandlerContext& context, const QuotaEntity& entity,
   };
   // Java can have stored an entity that we would refuse, such as a host name. Its quotas can be repeated and removed.
   const auto is_new_value = [&](const Quotas::value_type& quota) { return quota.second && is_changed(quota); };
-  if (present.empty() || std::ranges::any_of(quotas, is_new_value)) {
-    if (auto fault = check_entity(entity)) return *fault;
+  const bool has_new_value = std::ranges::any_of(quotas, is_new_value);
+  if (present.empty() || has_new_value) {
+    if (auto fault = check_entity(entity, !has_new_value)) return *fault;
   }
   const bool is_ip = entity.contains(std::string(ip_type));
   const std::span<const QuotaKey> keys = is_ip ? std::span<const QuotaKey>(ip_keys) : user_and_client_keys;

@@ -54,6 +54,7 @@ TEST_F(StoredValues, TheQuotaOfAHostName) {
   op.remove = true;
   EXPECT_EQ(ask(alter_client_quotas, request).entries[0].error_code, ErrorCode::none);
   EXPECT_EQ(cluster.lines, Lines{"Quota ip=client.example.com connection_creation_rate removed"});
+  EXPECT_EQ(ask(alter_client_quotas, request).entries[0].error_code, ErrorCode::none) << "so can its removal";
 }
 
 TEST_F(StoredValues, AScramUserWithoutAName) {
