@@ -43,7 +43,7 @@ struct Request {
   std::int32_t correlation_id = 0;
   std::optional<std::string_view> client_id;
   Bytes body;                 // after the request header
-  bool cut = false;           // larger than max_request_bytes: `body` is only the beginning
+  bool cut = false;           // larger than the host keeps: `body` is only the beginning
   MonoTime arrival;           // when the last byte came from the ring
   std::string_view listener;  // name of the listener
   ClientAddress client_address;

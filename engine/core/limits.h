@@ -16,7 +16,7 @@ inline constexpr std::int32_t max_request_bytes = 9 * 1024 * 1024;
 // A decoded request may take this many bytes of memory in addition to the size of its encoded form.
 inline constexpr std::size_t min_decoded_bytes = std::size_t{2} << 20;
 // The maximum number of records of one user operation. A larger operation fails with POLICY_VIOLATION and writes
-// nothing.
+// nothing. But as in Kafka, a deletion of topics and a reassignment keep their first 10,000 items.
 inline constexpr std::size_t max_records_per_user_operation = 10'000;
 // The maximum number of records in a batch, as in Kafka. The size of a batch in bytes is limited, too.
 inline constexpr std::size_t max_records_per_batch = max_records_per_user_operation;

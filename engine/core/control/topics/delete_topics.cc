@@ -30,6 +30,7 @@ TopicDeletion::TopicDeletion(const HandlerContext& context, const Request& reque
 }
 
 bool TopicDeletion::step(const HandlerContext& context, WalkBudget& budget, RecordList& records) {
+  rules_.begin_step();
   for (; counted_ < listed_ && !budget.spent(); budget.charge(1)) count(wanted(counted_++));
   for (; handled_ < listed_ && !budget.spent(); budget.charge(1)) {
     const Topic* topic = check(wanted(handled_++));

@@ -27,6 +27,8 @@ class RuleChecks {
   std::optional<ApiError> growth(std::string_view topic, std::size_t partitions);
   // `present` is the replication factor before the change, and `wanted` the one after it.
   std::optional<ApiError> reassignment(std::string_view topic, std::size_t present, std::size_t wanted);
+  // The limit for the work of patterns bounds one step, so a request that is handled in steps renews it for each.
+  void begin_step() { steps_left_ = max_pattern_steps_per_request; }
 
  private:
   const TopicRule* rule(std::string_view name);

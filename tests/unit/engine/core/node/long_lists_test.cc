@@ -80,6 +80,13 @@ TEST_F(LongLists, ExistingTopicsDoNotCountForACreation) {
   EXPECT_EQ(create(0, 4001, configs(7)), (Counts{{ErrorCode::none, 1}, {ErrorCode::topic_already_exists, 4000}}));
 }
 
+TEST_F(LongLists, AProtectionOfOtherTopicsDoesNotShortenALongDeletion) {
+  machine.config.static_configs["hayward.topics.protected"] = R"(.*-prod-.*,.*\.audit\..*,.*-changelog,.*critical.*)";
+  machine.restart_and_start();
+  create_in_parts(10'000, {});
+  EXPECT_EQ(remove(10'000), (Counts{{ErrorCode::none, 10'000}}));
+}
+
 TEST_F(LongLists, MirrorMakerRepeatsAllConfigsOfAllTopics) {
   create_in_parts(10'000, configs(1));
   std::vector<IncrementalAlterConfigsRequest::AlterableConfig> same;
