@@ -93,6 +93,7 @@ std::string own_address(const config::Settings& settings) {
 std::string brokers_in(const Properties& properties) {
   const config::Settings settings(properties);
   if (!properties.contains("process.roles")) return settings.text("bootstrap.servers");
+  if (!settings.text("process.roles").contains("broker")) return "";
   const auto of_controllers = config::split_list(config::upper(settings.text("controller.listener.names")));
   for (const char* key : {"advertised.listeners", "listeners"}) {
     std::string list;
