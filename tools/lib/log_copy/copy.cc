@@ -18,7 +18,6 @@
 #include "schemas/batch/control.h"
 #include "schemas/batch/crc32c.h"
 #include "schemas/records/frame.h"
-#include "tools/lib/base/epoch_gap.h"
 #include "tools/lib/base/file_bytes.h"
 #include "tools/lib/base/stop.h"
 #include "tools/server/process/read_file.h"
@@ -369,38 +368,6 @@ Copy from_the_start(Copy copy) {
   for (const auto& [id, path] : copy.renamed_snapshots)
     if (id.end >= start && id < copy.snapshot) copy.snapshot = id;
   return copy;
-}
-
-void check_flaws(const Copy& copy, AcceptedFlaws accepted, std::vector<std::string>& warnings) {
-  if (copy.has_break) {
-    const std::string text = fmt::format("{} has a break at offset {}, where records of another history follow",
-                                         copy.folder.string(), copy.end.value);
-    if (!accepted.has_break)
-      refuse("{}. Controllers on empty or old disks have sent them. To use the copy up to there, add --accept-break",
-             text);
-    warnings.push_back(text +
-                       ". They are not used. Before you start a controller, stop each broker that has them. "
-                       "Later, follow \"Replace a broker's metadata log\" in docs/operating/recovery.md.");
-  }
-  if (!copy.torn) return;
-  const std::string text = fmt::format("{} has an incomplete batch at offset {}", copy.folder.string(), copy.end.value);
-  if (!accepted.torn_end)
-    refuse("{}. Copy it again. If the original ends in the same way, add --accept-torn-end", text);
-  warnings.push_back(text + ". This batch is not used.");
-}
-
-void check_room_above(Epoch highest) {
-  if (highest.value > INT32_MAX - 4 * recovery_epoch_gap)
-    refuse("expected room for a higher epoch, found the epoch {}", highest.value);
-}
-
-void check_as_only_copy(const fs::path& path) {
-  const Copy copy = read_copy(path, AtBreak::end);
-  std::vector<std::string> warnings;
-  check_flaws(copy, {}, warnings);
-  compare_histories(copy, {});
-  const Metadata replayed(copy);
-  check_room_above(std::max(copy.epoch, heard_epoch(copy.folder)));
 }
 
 Epoch heard_epoch(const fs::path& folder) {
