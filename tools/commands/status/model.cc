@@ -80,11 +80,12 @@ void add_view_of_leader(const Report& leader, Model& model) {
       return own.kind == problem.kind && (own.kind != "quorum" || own.text == problem.text);
     };
     if (std::ranges::any_of(model.problems, is_same)) continue;
-    model.problems.push_back(
-        {problem.severe, problem.kind,
-         fmt::format("node {}, the leader, reports: {}", leader.values.node_id.value, problem.text)});
+    const auto place =
+        problem.severe ? std::ranges::find(model.problems, false, &Problem::severe) : model.problems.end();
+    model.problems.insert(place,
+                          {problem.severe, problem.kind,
+                           fmt::format("node {}, the leader, reports: {}", leader.values.node_id.value, problem.text)});
   }
-  std::ranges::stable_partition(model.problems, &Problem::severe);
   model.blind_spot = leaders.blind_spot;
   model.report.crash_detection = leaders.report.crash_detection;
 }
