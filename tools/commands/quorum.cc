@@ -166,10 +166,13 @@ int may_stop_command(const QuorumOptions& options) {
   const bool is_controller = node != nullptr && (node->voter || !node->address.empty());
   if (options.broker || std::ranges::count(leader->view.observers, id, &ReplicaView::alias_of) > 0)
     role.is_broker = true;
+  // A leader that has lost its metadata does not know its brokers.
+  if (!options.quorum_only && (role.is_broker != false || !is_controller)) {
+    if (const auto alarm = alarm_against_stop(search, *leader, id)) return tell_verdict(id, {false, *alarm, {}});
+  }
   std::optional<Verdict> of_broker;
   // Under Java's leader, only the metadata tells whether a controller is also a broker.
   if (!options.quorum_only && role.is_broker != false) {
-    if (const auto alarm = alarm_against_stop(search, *leader, id)) return tell_verdict(id, {false, *alarm, {}});
     const int code = run_until_stop(false, [&] {
       if (role.cluster_id.empty() && !leader->told_cluster_id)
         throw recovery::Stop(exit_failed, "the leader did not tell its cluster id. Add --cluster-id");

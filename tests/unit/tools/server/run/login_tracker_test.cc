@@ -25,7 +25,7 @@ core::Effects append_of(const auto& record) {
 TEST(LoginTracker, TheLoginsAreConfirmedWhenTheNodeHasCaughtUpAndNeedNoNewRecord) {
   core::Machine machine;
   machine.boot_and_start();
-  machine.boot();
+  ASSERT_TRUE(machine.boot());
   LoginTracker tracker;
   tracker.loaded(Offset{0});
   tracker.follow(machine.node(), {});
