@@ -19,6 +19,7 @@ CONFIGS = {"retention.ms": "1000", "segment.ms": "1000", "cleanup.policy": "dele
            "retention.bytes": "1000", "max.message.bytes": "1000", "compression.type": "lz4"}
 KAFKA_PYTHON = "3.0.13"
 DELETE_TOPICS, ALTER_QUOTAS, UNKNOWN_TOPIC, POLICY_VIOLATION = 20, 49, 3, 44
+pytestmark = pytest.mark.filterwarnings("ignore:(read|open)_text is deprecated")  # kafka-python uses these
 
 
 @pytest.fixture(scope="module")
