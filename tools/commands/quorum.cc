@@ -190,9 +190,9 @@ int may_stop_command(const QuorumOptions& options) {
     return report_error(exit_usage, fmt::format("expected a voter or observer of this quorum, found {} ({} lists them)",
                                                 id.value, search.advise("quorum status")));
   }
-  if (!of_broker) return tell_verdict(id, may_stop(leader->view, id));
-  const Verdict of_quorum = is_controller ? may_stop(leader->view, id) : *of_broker;
-  return tell_verdict(id, of_broker->allowed && !of_quorum.allowed ? of_quorum : *of_broker);
+  if (of_broker && (!of_broker->allowed || !is_controller)) return tell_verdict(id, *of_broker);
+  const Verdict of_quorum = may_stop(leader->view, id);
+  return tell_verdict(id, of_quorum.allowed ? of_broker.value_or(of_quorum) : of_quorum);
 }
 
 int finish(const QuorumOptions& options, const std::expected<QuorumView, Refusal>& done, const std::string& what) {

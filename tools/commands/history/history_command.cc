@@ -106,7 +106,8 @@ int run_history(HistoryArguments& arguments) {
     const history::Bound& since = question.window.since;
     arguments.source.options.older_records = {most_older_bytes, since.time_ms, since.offset};
     copy = read_logs(arguments);
-    question.clock_lead_ms = std::max(copy.time_ms, ring::system_wall_ms()) - ring::system_wall_ms();
+    const std::int64_t now_ms = ring::system_wall_ms();
+    question.clock_lead_ms = copy.time_ms > now_ms ? copy.time_ms - now_ms : 0;  // an old record proves nothing
     question.may_allow_everyone = arguments.allow_everyone == "true";
     question.assumes_denial = !arguments.allow_everyone;
     if (!arguments.undo || arguments.source.temporary == nullptr) return;

@@ -152,12 +152,10 @@ Verdict judge_partitions(const core::Image& image, const QuorumView& view, NodeI
 
 }  // namespace
 
-std::optional<Verdict> may_stop_broker(recovery::BackupOptions source, const QuorumView& view, NodeId id,
+std::optional<Verdict> may_stop_broker(const recovery::BackupOptions& source, const QuorumView& view, NodeId id,
                                        int min_in_files) {
   const recovery::PrivateCopy copy;
-  const recovery::Copy fetched = copy.fetch(source);
-  source.cluster_id = fetched.cluster_id;
-  const recovery::Metadata metadata(fetched);
+  const recovery::Metadata metadata(copy.fetch(source));
   if (metadata.image.cluster().broker(id) == nullptr) return std::nullopt;
   return judge_partitions(metadata.image, view, id, Minimums(metadata.image, source, min_in_files));
 }
