@@ -1,4 +1,4 @@
-// Creates partitions: checks the replicas that a client assigns and adds the PartitionRecord.
+// Creates partitions: checks the replicas that a client assigns and adds the PartitionRecords.
 // Owner: engine/core/control. Runs on shard 0.
 #pragma once
 
@@ -10,6 +10,7 @@
 
 #include "engine/core/control/partitions/eligibility.h"
 #include "engine/core/control/partitions/marked_brokers.h"
+#include "engine/core/control/partitions/replica_placer.h"
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/image/cluster.h"
 #include "engine/core/image/record_list.h"
@@ -30,13 +31,34 @@ std::optional<ApiError> check_assignment(const Cluster& cluster, std::span<const
 
 // Text for INVALID_REPLICA_ASSIGNMENT when a client assigns a partition only to inactive brokers.
 std::string text_for_inactive_assignment(PartitionIndex index);
-// Text for INVALID_REPLICATION_FACTOR when the chosen replicas of a new partition are all inactive.
-std::string text_for_inactive_replicas(std::size_t replication_factor);
 
-// Adds the record of a new partition. All active replicas are in its ISR, and the first active replica leads. Returns
-// false and adds nothing if no replica is active. A demoted replica leads only if all active replicas are demoted.
-// An overdue replica (awaited_brokers.h) counts as active only if all active replicas are overdue.
-bool add_partition(const Eligibility& eligibility, const MarkedBrokers& demoted, TopicId topic, PartitionIndex index,
-                   std::span<const NodeId> replicas, RecordList& records);
+// The partitions that one topic gets. They have passed all checks.
+struct WantedPartitions {
+  std::size_t count = 0;
+  std::size_t replication_factor = 0;
+  std::vector<std::span<const NodeId>> assignment{};  // empty if the client leaves the choice to the controller
+};
+
+// Adds the records of one request's new partitions. A request of a few bytes can ask for millions of replicas, and no
+// error depends on where they are. So partitions whose records would never be written are only counted.
+class NewPartitions {
+ public:
+  NewPartitions(const HandlerContext& context, bool validate_only, RecordList& records);
+
+  const ReplicaPlacer& placer() const { return placer_; }
+  void add(TopicId topic, PartitionIndex first, const WantedPartitions& wanted);
+  // The number of partitions for which add() has added no record.
+  std::size_t left_out() const { return left_out_; }
+  // Whether the records cannot fit into one batch. The caller must then refuse the whole request.
+  bool exceed_a_batch() const { return !validate_only_ && left_out_ > 0; }
+
+ private:
+  const Eligibility eligibility_;
+  const MarkedBrokers demoted_;
+  const bool validate_only_;
+  RecordList& records_;
+  ReplicaPlacer placer_;
+  std::size_t left_out_ = 0;
+};
 
 }  // namespace hayward::core

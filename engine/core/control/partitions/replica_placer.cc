@@ -53,20 +53,20 @@ ReplicaPlacer::ReplicaPlacer(Prng& prng, const Cluster& cluster, std::unique_ptr
       leading_racks_(layout_.leading_racks),
       active_brokers_(layout_.indexes.size()) {}
 
+std::optional<std::string> ReplicaPlacer::check(std::int32_t replication_factor) const {
+  const std::string factor = std::to_string(replication_factor);
+  if (replication_factor <= 0)
+    return "Invalid replication factor " + factor + ": the replication factor must be positive.";
+  if (active_brokers_ == 0) return "All brokers are currently fenced, or have all their log directories cordoned.";
+  if (static_cast<std::size_t>(replication_factor) <= layout_.brokers) return std::nullopt;
+  return "The target replication factor of " + factor + " cannot be reached because only " +
+         std::to_string(layout_.brokers) +
+         " broker(s) are registered or some brokers have all their log directories cordoned.";
+}
+
 std::expected<std::vector<std::vector<NodeId>>, std::string> ReplicaPlacer::place(std::size_t partitions,
                                                                                   std::int32_t replication_factor) {
-  const std::string factor = std::to_string(replication_factor);
-  if (replication_factor <= 0) {
-    return std::unexpected("Invalid replication factor " + factor + ": the replication factor must be positive.");
-  }
-  if (active_brokers_ == 0) {
-    return std::unexpected("All brokers are currently fenced, or have all their log directories cordoned.");
-  }
-  if (static_cast<std::size_t>(replication_factor) > layout_.brokers) {
-    return std::unexpected("The target replication factor of " + factor + " cannot be reached because only " +
-                           std::to_string(layout_.brokers) +
-                           " broker(s) are registered or some brokers have all their log directories cordoned.");
-  }
+  if (auto error = check(replication_factor)) return std::unexpected(std::move(*error));
   const auto replicas = static_cast<std::size_t>(replication_factor);
   return (draining_.empty() ? *this : without_spared_brokers(replicas)).choose(partitions, replicas);
 }

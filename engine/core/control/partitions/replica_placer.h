@@ -14,6 +14,7 @@
 #include <expected>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -36,8 +37,10 @@ class ReplicaPlacer {
   // Uses all brokers of `own_layout`, or those of `cluster` if it is null, and ignores their marks.
   ReplicaPlacer(Prng& prng, const Cluster& cluster, std::unique_ptr<RackLayout> own_layout);
 
+  // Returns Kafka's error text for INVALID_REPLICATION_FACTOR if no partition can get so many replicas.
+  std::optional<std::string> check(std::int32_t replication_factor) const;
   // Chooses the replicas of `partitions` new partitions. The first replica of each partition is its preferred leader.
-  // On failure returns Kafka's error text for INVALID_REPLICATION_FACTOR.
+  // Fails only with the error of check().
   std::expected<std::vector<std::vector<NodeId>>, std::string> place(std::size_t partitions,
                                                                      std::int32_t replication_factor);
 

@@ -13,9 +13,9 @@
 #include "engine/core/control/partitions/eligibility.h"
 #include "engine/core/control/partitions/new_partition.h"
 #include "engine/core/control/partitions/reassignment.h"
-#include "engine/core/control/partitions/replica_placer.h"
 #include "engine/core/control/request/access.h"
 #include "engine/core/control/request/api_error.h"
+#include "engine/core/control/request/error_responses.h"
 #include "engine/core/control/request/error_text.h"
 #include "engine/core/control/topics/rule_checks.h"
 #include "engine/core/image/image.h"
@@ -27,7 +27,6 @@ namespace {
 using messages::CreatePartitionsRequest;
 using messages::CreatePartitionsResponse;
 using TopicToGrow = CreatePartitionsRequest::CreatePartitionsTopic;
-using Assignment = std::vector<std::vector<NodeId>>;
 
 void answer(const HandlerContext& context, std::string_view name, const ApiError& error,
             CreatePartitionsResponse& response) {
@@ -86,49 +85,33 @@ std::expected<Growth, ApiError> check_partition_increase(const HandlerContext& c
   return Growth{topic, additional, without(first.replicas(), first.removing_replicas()).size()};
 }
 
-std::expected<Assignment, ApiError> read_assignment(const HandlerContext& context, const Eligibility& eligibility,
-                                                    const Growth& growth, const TopicToGrow& wanted) {
-  Assignment assignment;
+std::optional<ApiError> read_assignment(const HandlerContext& context, const Growth& growth, const TopicToGrow& wanted,
+                                        WantedPartitions& added) {
+  const Eligibility eligibility(context);
   PartitionIndex index{static_cast<std::int32_t>(growth.topic->slots.size())};
   for (const auto& given : wanted.assignments) {
     const std::span<const NodeId> replicas(given.broker_ids.begin(), given.broker_ids.size());
-    if (auto error = check_assignment(context.image.cluster(), replicas, growth.replication_factor)) {
-      return std::unexpected(*error);
-    }
+    if (auto error = check_assignment(context.image.cluster(), replicas, growth.replication_factor)) return error;
     if (std::ranges::none_of(replicas, [&](NodeId node) { return eligibility.is_active(node); })) {
-      return std::unexpected(ApiError{ErrorCode::invalid_replica_assignment, text_for_inactive_assignment(index)});
+      return ApiError{ErrorCode::invalid_replica_assignment, text_for_inactive_assignment(index)};
     }
-    assignment.emplace_back(replicas.begin(), replicas.end());
+    added.assignment.push_back(replicas);
     ++index.value;
   }
-  return assignment;
-}
-
-std::expected<Assignment, ApiError> place_replicas(ReplicaPlacer& placer, const Growth& growth) {
-  auto placed =
-      placer.place(static_cast<std::size_t>(growth.additional), static_cast<std::int32_t>(growth.replication_factor));
-  if (!placed) return std::unexpected(ApiError{ErrorCode::invalid_replication_factor, placed.error()});
-  return std::move(*placed);
+  return std::nullopt;
 }
 
 // Adds the records of one topic's new partitions. Adds nothing if it returns an error.
 std::optional<ApiError> grow(const HandlerContext& context, const Growth& growth, const TopicToGrow& wanted,
-                             ReplicaPlacer& placer, RecordList& records) {
-  if (auto error = charge_mutations(context, static_cast<std::size_t>(growth.additional))) return error;
-  const Eligibility eligibility(context);
-  const MarkedBrokers demoted(context.image.configs(), demote_mark);
-  const auto assignment = wanted.assignments.is_null() ? place_replicas(placer, growth)
-                                                       : read_assignment(context, eligibility, growth, wanted);
-  if (!assignment) return assignment.error();
-  const std::size_t before = records.size();
-  PartitionIndex index{static_cast<std::int32_t>(growth.topic->slots.size())};
-  for (const auto& replicas : *assignment) {
-    if (!add_partition(eligibility, demoted, growth.topic->id, index, replicas, records)) {
-      records.truncate(before);
-      return ApiError{ErrorCode::invalid_replication_factor, text_for_inactive_replicas(growth.replication_factor)};
-    }
-    ++index.value;
+                             NewPartitions& partitions) {
+  WantedPartitions added{static_cast<std::size_t>(growth.additional), growth.replication_factor};
+  if (auto error = charge_mutations(context, added.count)) return error;
+  if (!wanted.assignments.is_null()) {
+    if (auto error = read_assignment(context, growth, wanted, added)) return error;
+  } else if (auto error = partitions.placer().check(static_cast<std::int32_t>(added.replication_factor))) {
+    return ApiError{ErrorCode::invalid_replication_factor, std::move(*error)};
   }
+  partitions.add(growth.topic->id, PartitionIndex{static_cast<std::int32_t>(growth.topic->slots.size())}, added);
   return std::nullopt;
 }
 
@@ -153,7 +136,7 @@ CreatePartitionsResponse create_partitions(const HandlerContext& context, const 
 
   RuleChecks rules(context);
   CreatePartitionsResponse response;
-  ReplicaPlacer placer(context);
+  NewPartitions new_partitions(context, request.validate_only, records);
   const std::size_t before = records.size();
   for (const auto& topic : request.topics) {
     if (name_counts[topic.name] > 1) continue;
@@ -170,12 +153,15 @@ CreatePartitionsResponse create_partitions(const HandlerContext& context, const 
       answer(context, topic.name, *refusal, response);
       continue;
     }
-    answer(context, topic.name, grow(context, *growth, topic, placer, records).value_or(ApiError{}), response);
+    answer(context, topic.name, grow(context, *growth, topic, new_partitions).value_or(ApiError{}), response);
   }
   for (const auto& [name, count] : name_counts) {
     if (count > 1) answer(context, name, {ErrorCode::invalid_request, "Duplicate topic name."}, response);
   }
-  if (request.validate_only) records.truncate(before);
+  if (new_partitions.exceed_a_batch()) {
+    records.truncate(before);
+    return error_response(request, ErrorCode::policy_violation, context.arena);
+  }
   records.set_atomic();
   return response;
 }

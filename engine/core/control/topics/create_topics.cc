@@ -14,8 +14,8 @@
 #include "engine/core/control/configs/topic_configs.h"
 #include "engine/core/control/partitions/new_partition.h"
 #include "engine/core/control/partitions/partition_changes.h"
-#include "engine/core/control/partitions/replica_placer.h"
 #include "engine/core/control/request/access.h"
+#include "engine/core/control/request/error_responses.h"
 #include "engine/core/control/request/error_text.h"
 #include "engine/core/control/topics/rule_checks.h"
 #include "engine/core/control/topics/topic_defaults.h"
@@ -28,8 +28,6 @@ namespace {
 using messages::CreateTopicsRequest;
 using messages::CreateTopicsResponse;
 using WantedTopic = CreateTopicsRequest::CreatableTopic;
-// The broker ids of the replicas, for each partition of a topic.
-using Assignment = std::vector<std::vector<NodeId>>;
 
 ApiError fault(ErrorCode code, std::string text) { return {code, std::move(text)}; }
 
@@ -87,8 +85,7 @@ std::expected<ConfigAlterations, ApiError> configs_of(const WantedTopic& topic) 
       fault(ErrorCode::invalid_config, "Null value not supported for topic configs: " + *null_configs));
 }
 
-std::expected<Assignment, ApiError> read_assignment(const HandlerContext& context, const Eligibility& eligibility,
-                                                    const WantedTopic& topic) {
+std::expected<WantedPartitions, ApiError> read_assignment(const HandlerContext& context, const WantedTopic& topic) {
   const std::string manual = "A manual partition assignment was specified, but ";
   if (topic.replication_factor != -1) {
     return std::unexpected(fault(ErrorCode::invalid_request, manual + "replication factor was not set to -1."));
@@ -96,6 +93,7 @@ std::expected<Assignment, ApiError> read_assignment(const HandlerContext& contex
   if (topic.num_partitions != -1) {
     return std::unexpected(fault(ErrorCode::invalid_request, manual + "numPartitions was not set to -1."));
   }
+  const Eligibility eligibility(context);
   std::map<PartitionIndex, std::span<const NodeId>> by_index;
   std::optional<std::size_t> replication_factor;
   for (const auto& given : topic.assignments) {
@@ -113,19 +111,19 @@ std::expected<Assignment, ApiError> read_assignment(const HandlerContext& contex
           fault(ErrorCode::invalid_replica_assignment, text_for_inactive_assignment(given.partition_index)));
     }
   }
-  Assignment assignment;
+  WantedPartitions wanted{by_index.size(), *replication_factor};
   for (const auto& [index, replicas] : by_index) {
-    if (index.value != static_cast<std::int32_t>(assignment.size())) {
+    if (index.value != static_cast<std::int32_t>(wanted.assignment.size())) {
       return std::unexpected(
           fault(ErrorCode::invalid_replica_assignment, "partitions should be a consecutive 0-based integer sequence"));
     }
-    assignment.emplace_back(replicas.begin(), replicas.end());
+    wanted.assignment.push_back(replicas);
   }
-  return assignment;
+  return wanted;
 }
 
-std::expected<Assignment, ApiError> place_replicas(const HandlerContext& context, const WantedTopic& topic,
-                                                   ReplicaPlacer& placer) {
+std::expected<WantedPartitions, ApiError> read_counts(const HandlerContext& context, const WantedTopic& topic,
+                                                      const ReplicaPlacer& placer) {
   if (topic.replication_factor < -1 || topic.replication_factor == 0) {
     return std::unexpected(fault(ErrorCode::invalid_replication_factor,
                                  "Replication factor must be larger than 0, or -1 to use the default value."));
@@ -137,13 +135,12 @@ std::expected<Assignment, ApiError> place_replicas(const HandlerContext& context
   const std::int32_t replication_factor =
       topic.replication_factor == -1 ? context.config.default_replication_factor : topic.replication_factor;
   const std::int32_t partitions = topic.num_partitions == -1 ? context.config.num_partitions : topic.num_partitions;
-  auto placed = placer.place(static_cast<std::size_t>(partitions), replication_factor);
-  if (!placed) {
-    return std::unexpected(fault(
-        ErrorCode::invalid_replication_factor,
-        "Unable to replicate the partition " + std::to_string(replication_factor) + " time(s): " + placed.error()));
+  if (const auto error = placer.check(replication_factor)) {
+    return std::unexpected(
+        fault(ErrorCode::invalid_replication_factor,
+              "Unable to replicate the partition " + std::to_string(replication_factor) + " time(s): " + *error));
   }
-  return std::move(*placed);
+  return WantedPartitions{static_cast<std::size_t>(partitions), static_cast<std::size_t>(replication_factor)};
 }
 
 using EffectiveConfigs = Array<CreateTopicsResponse::CreatableTopicConfigs>;
@@ -197,12 +194,13 @@ TopicId unused_topic_id(const HandlerContext& context) {
 
 struct CreatedTopic {
   TopicId id;
-  Assignment assignment;
+  WantedPartitions partitions;
 };
 
 // Adds the records of a new topic. After an error the caller must remove the records that were added.
 std::expected<CreatedTopic, ApiError> add_topic_records(const HandlerContext& context, const WantedTopic& topic,
-                                                        ReplicaPlacer& placer, RuleChecks& rules, RecordList& records) {
+                                                        NewPartitions& partitions, RuleChecks& rules,
+                                                        RecordList& records) {
   if (auto error = check_name(context, topic.name)) return std::unexpected(*error);
   const auto configs = configs_of(topic);
   if (!configs) return std::unexpected(configs.error());
@@ -218,22 +216,14 @@ std::expected<CreatedTopic, ApiError> add_topic_records(const HandlerContext& co
     }
     stale_elrs.add_records(context.image, records);
   }
-  const Eligibility eligibility(context);
-  const MarkedBrokers demoted(context.image.configs(), demote_mark);
-  auto assignment =
-      topic.assignments.empty() ? place_replicas(context, topic, placer) : read_assignment(context, eligibility, topic);
-  if (!assignment) return std::unexpected(assignment.error());
-  if (auto error = rules.creation(topic.name, assignment->size(), assignment->empty() ? 0 : assignment->front().size()))
+  auto wanted =
+      topic.assignments.empty() ? read_counts(context, topic, partitions.placer()) : read_assignment(context, topic);
+  if (!wanted) return std::unexpected(wanted.error());
+  if (auto error = rules.creation(topic.name, wanted->count, wanted->replication_factor))
     return std::unexpected(*error);
-  PartitionIndex index{0};
-  for (const auto& replicas : *assignment) {
-    if (!add_partition(eligibility, demoted, record.topic_id, index, replicas, records)) {
-      return std::unexpected(fault(ErrorCode::invalid_replication_factor, text_for_inactive_replicas(replicas.size())));
-    }
-    ++index.value;
-  }
-  if (auto error = charge_mutations(context, assignment->size())) return std::unexpected(*error);
-  return CreatedTopic{record.topic_id, std::move(*assignment)};
+  if (auto error = charge_mutations(context, wanted->count)) return std::unexpected(*error);
+  partitions.add(record.topic_id, PartitionIndex{0}, *wanted);
+  return CreatedTopic{record.topic_id, std::move(*wanted)};
 }
 
 // `defaults` caches the effective configs of topics without configs of their own.
@@ -247,8 +237,8 @@ void answer_created(const HandlerContext& context, const WantedTopic& topic, con
     item.topic_config_error_code = ErrorCode::topic_authorization_failed;
     return;
   }
-  item.num_partitions = static_cast<std::int32_t>(created.assignment.size());
-  item.replication_factor = static_cast<std::int16_t>(created.assignment.front().size());
+  item.num_partitions = static_cast<std::int32_t>(created.partitions.count);
+  item.replication_factor = static_cast<std::int16_t>(created.partitions.replication_factor);
   if (topic.configs.empty() && defaults.empty()) defaults = default_configs(context);
   item.configs = topic.configs.empty() ? defaults : effective_configs(context, topic, context.arena);
 }
@@ -283,18 +273,18 @@ CreateTopicsResponse create_topics(const HandlerContext& context, const CreateTo
   CreateTopicsResponse response;
   RuleChecks rules(context);
   EffectiveConfigs defaults;
-  ReplicaPlacer placer(context);
+  NewPartitions new_partitions(context, request.validate_only, records);
   const std::size_t before = records.size();
   for (const auto& topic : request.topics) {
     if (!is_attempted(topic.name)) continue;
     const std::size_t before_topic = records.size();
-    if (const auto created = add_topic_records(context, topic, placer, rules, records)) {
+    if (const auto created = add_topic_records(context, topic, new_partitions, rules, records)) {
       answer_created(context, topic, *created, defaults, response);
     } else {
       records.truncate(before_topic);
       answer_fault(context, topic.name, created.error(), response);
     }
-    if (records.size() - before > max_records_per_user_operation) {
+    if (records.size() - before + new_partitions.left_out() > max_records_per_user_operation) {
       records.truncate(before);
       return all_failed(context, request, too_many_records());
     }
@@ -310,7 +300,8 @@ CreateTopicsResponse create_topics(const HandlerContext& context, const CreateTo
       answer_fault(context, name, fault(ErrorCode::topic_authorization_failed, "Authorization failed."), response);
     }
   }
-  if (request.validate_only) records.truncate(before);
+  if (request.validate_only || new_partitions.exceed_a_batch()) records.truncate(before);
+  if (new_partitions.exceed_a_batch()) return error_response(request, ErrorCode::policy_violation, context.arena);
   records.set_atomic();
   return response;
 }

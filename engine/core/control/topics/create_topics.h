@@ -14,7 +14,8 @@ namespace hayward::core {
 // invalid_topic_exception (invalid name, or a name that collides with another topic), topic_already_exists,
 // invalid_config, invalid_replica_assignment, invalid_replication_factor, invalid_partitions,
 // topic_authorization_failed, throttling_quota_exceeded. If the request needs more than 10,000 partitions or records,
-// every topic gets policy_violation and nothing is written. A request with `validate_only` writes nothing.
+// or more than one batch, every topic gets policy_violation and nothing is written. A request with `validate_only`
+// writes nothing, so the size of a batch does not limit it.
 messages::CreateTopicsResponse create_topics(const HandlerContext& context,
                                              const messages::CreateTopicsRequest& request, RecordList& records);
 

@@ -144,5 +144,20 @@ TEST_F(CreatePartitions, ARequestForTooManyPartitionsIsRefusedCompletely) {
   EXPECT_EQ(cluster_.lines.size(), 10000u);
 }
 
+TEST_F(CreatePartitions, MoreThanABatchIsRefusedBeforeThePlacement) {
+  Ids all{1, 2, 3};
+  for (std::int32_t id = 4; id <= 300; ++id) cluster_.add_broker({.id = all.emplace_back(id)});
+  cluster_.add_topic("wide", {.replicas = all, .isr = all});
+  Prng before = cluster_.prng;
+  add("wide", 9000);
+  add("b", 2);
+  EXPECT_EQ(grow(), (Lines{"wide 44", "b 44"}));
+  EXPECT_TRUE(cluster_.lines.empty());
+  add("wide", 9000);
+  request_.validate_only = true;
+  EXPECT_EQ(grow(), (Lines{"wide 0"}));
+  EXPECT_EQ(before.next(), cluster_.prng.next()) << "a placement takes random numbers";
+}
+
 }  // namespace
 }  // namespace hayward::core

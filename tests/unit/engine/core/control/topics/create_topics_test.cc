@@ -328,5 +328,64 @@ TEST_F(CreateTopics, ATopicWithItsOwnMinInsyncReplicasGetsAClearElrRecord) {
   EXPECT_EQ(elr.lines[2], "ClearElr a");
 }
 
+class CreateWideTopics : public CreateTopics {
+ protected:
+  CreateWideTopics() {
+    for (std::int32_t id = 4; id <= 300; ++id) cluster_.add_broker({.id = id});
+  }
+  // A topic takes two random numbers for its id, and a placement one for each partition.
+  bool has_placed_nothing() {
+    before_.uuid();
+    return before_.next() == cluster_.prng.next();
+  }
+  Prng before_ = cluster_.prng;
+};
+
+TEST_F(CreateWideTopics, MoreThanABatchIsRefusedBeforeThePlacement) {
+  add("a", 9000, 300);
+  const auto result = create_one();
+  EXPECT_EQ(result.error_code, ErrorCode::policy_violation);
+  EXPECT_EQ(result.error_message, excessively_large);
+  EXPECT_TRUE(cluster_.lines.empty());
+  EXPECT_TRUE(has_placed_nothing());
+}
+
+TEST_F(CreateWideTopics, AValidationNeedsNoPlacementAndNoRoomInABatch) {
+  add("a", 9000, 300);
+  request_.validate_only = true;
+  const auto result = create_one();
+  EXPECT_EQ(result.error_code, ErrorCode::none);
+  EXPECT_EQ(result.num_partitions, 9000);
+  EXPECT_EQ(result.replication_factor, 300);
+  EXPECT_TRUE(has_placed_nothing());
+
+  add("a", 10'000, 1);
+  request_.validate_only = true;
+  EXPECT_EQ(error(), ErrorCode::policy_violation) << "the records that are left out still count";
+}
+
+TEST_F(CreateWideTopics, OnlyValidTopicsCountForTheSizeOfTheBatch) {
+  add("not valid", 4000, 300);
+  add("too-wide", 4000, 301);
+  add("small");
+  EXPECT_EQ(create().topics[2].error_code, ErrorCode::none);
+
+  add("first");
+  add("wide", 4000, 300);
+  add("last");
+  for (const auto& topic : create().topics) EXPECT_EQ(topic.error_code, ErrorCode::policy_violation);
+  EXPECT_TRUE(cluster_.lines.empty());
+}
+
+TEST_F(CreateWideTopics, TheLargestTopicThatFitsIntoABatchIsPlaced) {
+  add("a", 1150, 300);
+  cluster_.run([&](const HandlerContext& context, RecordList& records) {
+    EXPECT_EQ(create_topics(context, request_, records).topics[0].error_code, ErrorCode::none);
+    EXPECT_EQ(records.size(), 1151u);
+    records.truncate(0);  // their replay would take long
+    return 0;
+  });
+}
+
 }  // namespace
 }  // namespace hayward::core
