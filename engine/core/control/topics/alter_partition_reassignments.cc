@@ -12,6 +12,7 @@
 #include "engine/core/control/partitions/reassignment.h"
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/topics/topic_name.h"
+#include "schemas/batch/format.h"
 
 namespace hayward::core {
 namespace {
@@ -126,6 +127,10 @@ bool ReassignmentChanges::step(const HandlerContext&, WalkBudget& budget, Record
     answer.partitions.reserve(arena, topic.partitions.size());
   };
   const auto change = [&](const Wanted& topic, const Request::ReassignablePartition& wanted) {
+    // The caller refuses the whole request if the records exceed a batch, so further results would never be sent.
+    if (records.total_bytes() > max_batch_bytes) return;
+    constexpr std::size_t replicas_per_unit = 10;
+    budget.charge(wanted.replicas.size() / replicas_per_unit);
     const ApiError fault =
         alter(topic.name, wanted, request_.allow_replication_factor_change, rules_, *changes_).value_or(ApiError{});
     auto& answer = response.responses[response.responses.size() - 1].partitions.push_back(arena);

@@ -5,6 +5,7 @@
 #include "engine/core/control/topics/alter_partition_reassignments.h"
 #include "engine/core/control/topics/list_partition_reassignments.h"
 #include "engine/core/image/emptied_replicas.h"
+#include "schemas/batch/format.h"
 #include "tests/unit/engine/core/control/cluster.h"
 
 namespace hayward::core {
@@ -229,6 +230,28 @@ TEST_F(Reassignments, ReassignmentsInProgressAreListed) {
   cancel("b");
   cancel("c");
   EXPECT_EQ(listed(all), "");
+}
+
+TEST_F(Reassignments, LongListsOfReplicasMakeStepsShorterAndTheWorkEndsWithTheBatch) {
+  Ids all{1, 2, 3, 4, 5};
+  for (std::int32_t id = 6; id <= 100; ++id) cluster_.add_broker({.id = all.emplace_back(id)});
+  cluster_.add_topic("a", {.replicas = {1}, .isr = {1}});
+  AlterPartitionReassignmentsRequest wanted = request("a", all);
+  std::ranges::reverse(all);
+  const auto forwards = wanted.topics[0].partitions[0], backwards = request("a", all).topics[0].partitions[0];
+  for (int i = 1; i < 9000; ++i)
+    wanted.topics[0].partitions.push_back(cluster_.arena, i % 2 == 0 ? forwards : backwards);
+  cluster_.run([&](const HandlerContext& context, RecordList& records) {
+    ReassignmentChanges changes(context, wanted, context.arena);
+    WalkBudget step(1000), rest(SIZE_MAX);
+    EXPECT_FALSE(changes.step(context, step, records));
+    EXPECT_LT(records.size(), 100u);
+    EXPECT_TRUE(changes.step(context, rest, records));
+    EXPECT_GT(records.total_bytes(), max_batch_bytes);
+    EXPECT_LT(records.total_bytes(), max_batch_bytes + 10'000);
+    records.truncate(0);
+    return 0;
+  });
 }
 
 }  // namespace
