@@ -181,9 +181,9 @@ void add_elr_configs(const HandlerContext& context, RecordList& records) {
   if (configs.value(ConfigResourceType::broker, "", min_isr_config) == nullptr) {
     add_config("", std::to_string(static_min_insync_replicas(broker_layers(context))), records);
   }
-  for (const auto& [resource, values] : configs.all()) {
-    if (resource.type != ConfigResourceType::broker || resource.name.empty()) continue;
-    if (values.contains(min_isr_config)) add_config(resource.name, std::nullopt, records);
+  auto at = configs.all().upper_bound({ConfigResourceType::broker, ""});
+  for (; at != configs.all().end() && at->first.type == ConfigResourceType::broker; ++at) {
+    if (at->second.contains(min_isr_config)) add_config(at->first.name, std::nullopt, records);
   }
 }
 
