@@ -10,6 +10,8 @@
 namespace hayward::core {
 namespace {
 
+constexpr std::size_t prefetched_partitions = 16;
+
 // The partitions that a change of `brokers` can affect, as ranges that may overlap.
 std::vector<PartitionRange> affected_partitions(const ChangedBrokers& brokers, const Topics& topics) {
   std::vector<PartitionRange> ranges;
@@ -31,6 +33,21 @@ NodeId remaining_member(const Partition& partition, const Eligibility& eligibili
   });
 }
 
+// In a large cluster, the partitions of a few brokers are far apart in memory, and most belong to different topics. A
+// change reads the partition, its entry in the topic, and the topic's first partition (PartitionChanges::rules_of), and
+// each read needs the one before it. So the processor can only overlap the reads of different partitions.
+void prefetch(std::span<const Partition* const> partitions, const Topics& topics) {
+  std::array<const Topic*, prefetched_partitions> owners{};
+  for (const Partition* partition : partitions) partition->prefetch();
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    owners[i] = &topics.topic_of(*partitions[i]);
+    const std::vector<std::uint32_t>& slots = owners[i]->slots;
+    __builtin_prefetch(slots.data());
+    __builtin_prefetch(&slots[std::min(static_cast<std::size_t>(partitions[i]->index.value), slots.size() - 1)]);
+  }
+  for (std::size_t i = 0; i < partitions.size(); ++i) topics.at_slot(owners[i]->slots.front()).prefetch();
+}
+
 // Calls `visit` for at most `max_partitions` of the partitions in `ranges`, beginning at slot `from` of the image.
 // Returns the slot of the next partition, or nullopt after the last one.
 template <class Visit>
@@ -39,12 +56,14 @@ std::optional<std::uint32_t> visit_slice(const std::vector<PartitionRange>& rang
   SlotUnion slots;
   for (const PartitionRange& range : ranges) slots.add(range.slots(), from);
   std::optional<std::uint32_t> slot = slots.next();
-  for (std::size_t visited = 0; slot && visited < max_partitions; ++visited) {
-    const Partition& partition = changes.topics().at_slot(*slot);
-    slot = slots.next();
-    // The partitions of a few brokers are far apart in memory, so the next one is loaded while this one is decided.
-    if (slot) changes.topics().at_slot(*slot).prefetch();
-    visit(partition);
+  while (slot && max_partitions > 0) {
+    std::array<const Partition*, prefetched_partitions> group{};
+    std::size_t count = 0;
+    for (; slot && count < std::min(group.size(), max_partitions); slot = slots.next())
+      group[count++] = &changes.topics().at_slot(*slot);
+    max_partitions -= count;
+    prefetch(std::span(group).first(count), changes.topics());
+    for (const Partition* partition : std::span(group).first(count)) visit(*partition);
   }
   return slot;
 }
