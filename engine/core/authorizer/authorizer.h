@@ -33,15 +33,15 @@ class Authorizer {
   const AccessRules& rules() const { return rules_; }
 
   // Applies the ACL changes that have been committed since the last call. The first call makes the authorizer ready.
-  // Returns true if decisions about the cluster resource may have changed. The caller must then publish the rules to
-  // all shards.
+  // Returns true if decisions about CLUSTER_ACTION may have changed. The caller must then publish the rules to all
+  // shards.
   bool catch_up(std::vector<CommittedAcl> changes);
 
   // Applies changes before the authorizer is ready, so that the first catch_up() need not apply all ACLs at once.
   void prepare(std::vector<CommittedAcl> changes);
 
   // Replaces all ACLs by `committed`. They are already sorted, so this is several times faster than applying them as
-  // changes. Returns true if an old or a new ACL is for the cluster resource.
+  // changes. Returns true if decisions about CLUSTER_ACTION may have changed.
   bool replace(const Acls& committed);
 
   // A copy of the present rules for the cluster resource. Other shards use it through ClusterAccess.
@@ -55,7 +55,7 @@ class Authorizer {
   std::shared_ptr<FrozenAcls> freeze() const;
 
  private:
-  // Returns true if the old or the new ACL is for the cluster resource.
+  // Returns true if the old or the new ACL can decide about CLUSTER_ACTION.
   bool update(Uuid id, std::optional<Acl> acl);
   void save_before_change(const Acl& acl);
 

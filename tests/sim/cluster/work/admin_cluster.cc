@@ -49,7 +49,7 @@ namespace {
 
 constexpr std::int8_t any_value = 1;  // in the filters for ACLs
 constexpr std::int8_t acl_topic = 2, acl_cluster = 4;
-constexpr std::int8_t acl_operations[] = {2, 5, 7, 8, 9, 11};  // all, and those that rights_in() looks at
+constexpr std::int8_t acl_operations[] = {2, 5, 7, 8, 9, 11};  // all, and those that the cluster has
 constexpr std::string_view acl_principals[] = {"User:alice", "User:bob", "User:*"};
 constexpr std::string_view token_owner = "alice";
 constexpr std::size_t max_tokens = 2;

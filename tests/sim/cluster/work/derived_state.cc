@@ -8,16 +8,14 @@
 namespace hayward::sim {
 namespace {
 
-// One bit for each user and each operation on the cluster.
+// One bit for each user. The shards ask the published rules only about CLUSTER_ACTION.
 std::uint32_t rights_in(const core::AccessRules& rules) {
-  using enum core::AclOperation;
   std::uint32_t rights = 0;
   for (const std::string_view user : forwarded_users) {
     const core::Requester client = core::requester("User", user, {});
-    for (const core::AclOperation operation : {create, alter, describe, cluster_action, alter_configs}) {
-      const auto decision = rules.decide(client, operation, core::ResourceType::cluster, core::cluster_resource_name);
-      rights = rights << 1 | (decision == core::Decision::allowed ? 1 : 0);
-    }
+    const auto decision = rules.decide(client, core::AclOperation::cluster_action, core::ResourceType::cluster,
+                                       core::cluster_resource_name);
+    rights = rights << 1 | (decision == core::Decision::allowed ? 1 : 0);
   }
   return rights;
 }

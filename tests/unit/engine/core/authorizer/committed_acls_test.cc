@@ -113,15 +113,34 @@ TEST(CommittedAcls, AppliesATransactionCompletelyWhenItEnds) {
   EXPECT_TRUE(may_read(log.authorizer, "b"));
 }
 
-TEST(CommittedAcls, ReportsWhetherAclsOfTheClusterResourceHaveChanged) {
+TEST(CommittedAcls, ReportsWhetherAclsForClusterActionsHaveChanged) {
   CommittedLog log;
   EXPECT_TRUE(log.authorizer.catch_up({})) << "the first call makes the authorizer ready";
   EXPECT_FALSE(log.authorizer.catch_up({}));
   Acl acl{2, "t", 3, "User:a", "*", 3, 3};
   EXPECT_FALSE(log.authorizer.catch_up({{Uuid{0, 1}, acl}}));
   acl.resource_type = 4;
-  EXPECT_TRUE(log.authorizer.catch_up({{Uuid{0, 2}, acl}}));
-  EXPECT_TRUE(log.authorizer.catch_up({{Uuid{0, 2}, std::nullopt}}));
+  acl.resource_name = "kafka-cluster";
+  for (std::int8_t code = 0; code < 20; ++code) {
+    acl.operation = code;
+    const auto operation = static_cast<AclOperation>(code);
+    const bool matters = operation <= AclOperation::all || operation == AclOperation::cluster_action ||
+                         operation > AclOperation::two_phase_commit;
+    EXPECT_EQ(log.authorizer.catch_up({{Uuid{0, 2}, acl}}), matters) << +code;
+    EXPECT_EQ(log.authorizer.catch_up({{Uuid{0, 2}, std::nullopt}}), matters) << +code;
+  }
+}
+
+TEST(CommittedAcls, ReportsTheFirstAndTheLastAclOfAClusterThatIsOpenWithoutAcls) {
+  Authorizer open({true, {}, true});
+  open.catch_up({});
+  const Acl acl{4, "kafka-cluster", 3, "User:a", "*", 3, 3};
+  EXPECT_TRUE(open.catch_up({{Uuid{0, 1}, acl}}));
+  EXPECT_FALSE(open.catch_up({{Uuid{0, 2}, acl}}));
+  EXPECT_FALSE(open.catch_up({{Uuid{0, 1}, std::nullopt}}));
+  EXPECT_TRUE(open.catch_up({{Uuid{0, 2}, std::nullopt}}));
+  EXPECT_TRUE(open.catch_up({{Uuid{0, 3}, acl}}));
+  EXPECT_TRUE(open.replace(Acls{}));
 }
 
 TEST(CommittedAcls, ASnapshotReplacesAllAclsButNotThoseOfARunningListing) {
@@ -144,7 +163,7 @@ TEST(CommittedAcls, ASnapshotReplacesAllAclsButNotThoseOfARunningListing) {
 
   log.authorizer.catch_up({{Uuid{0, 2}, std::nullopt}});
   EXPECT_TRUE(may_read(log.authorizer, "kept")) << "another id has the same ACL";
-  log.authorizer.catch_up({{Uuid{0, 3}, Acl{4, "kafka-cluster", 3, "User:a", "*", 3, 3}}});
+  log.authorizer.catch_up({{Uuid{0, 3}, Acl{4, "kafka-cluster", 3, "User:a", "*", 2, 3}}});
   EXPECT_FALSE(may_read(log.authorizer, "kept"));
   EXPECT_TRUE(log.authorizer.replace(snapshot.image.acls())) << "an ACL for the cluster resource is gone";
 }
