@@ -50,6 +50,20 @@ namespace {
 // prefix of the name.
 constexpr std::size_t max_name_for_lookups = 256;
 
+// A resource can have ACLs for thousands of principals. They are sorted by pattern type first, so each pattern type of
+// the resource has its own range for the filter's principal.
+void add_resource(const Acls& acls, std::int8_t type, std::string_view name, const AclFilter& filter,
+                  std::vector<Acls::Range>& ranges) {
+  const Acls::Range all = acls.of_resource(type, name);
+  if (!filter.principal || all.empty()) return ranges.push_back(all);
+  for (auto at = all.begin(); at != all.end();) {
+    const std::int8_t pattern = at->second.pattern_type;
+    ranges.push_back(acls.of_principal(type, name, pattern, *filter.principal));
+    at = pattern == INT8_MAX ? all.end()
+                             : acls.of_principal(type, name, static_cast<std::int8_t>(pattern + 1), "").begin();
+  }
+}
+
 // The ranges of the index that can hold matches. They do not overlap.
 std::vector<Acls::Range> ranges_of(const Acls& acls, const AclFilter& filter) {
   std::vector<std::int8_t> types{filter.resource_type};
@@ -66,12 +80,12 @@ std::vector<Acls::Range> ranges_of(const Acls& acls, const AclFilter& filter) {
       ranges.push_back(acls.of_principal(type, name, filter.pattern_type, *filter.principal));
       continue;
     }
-    ranges.push_back(acls.of_resource(type, name));
+    add_resource(acls, type, name, filter, ranges);
     if (!by_match) continue;
     for (std::size_t length = 0; length < name.size(); ++length) {
-      ranges.push_back(acls.of_resource(type, name.substr(0, length)));
+      add_resource(acls, type, name.substr(0, length), filter, ranges);
     }
-    if (!name.starts_with(acl_wildcard)) ranges.push_back(acls.of_resource(type, acl_wildcard));
+    if (!name.starts_with(acl_wildcard)) add_resource(acls, type, acl_wildcard, filter, ranges);
   }
   return ranges;
 }

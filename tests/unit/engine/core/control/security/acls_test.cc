@@ -308,6 +308,22 @@ TEST_F(AclApis, IndexLookupFindsTheSameAclsAsAFullScan) {
   }
 }
 
+TEST_F(AclApis, ASearchForAPrincipalSkipsTheOtherPrincipalsOfTheResource) {
+  std::vector<Creation> creations;
+  for (int i = 0; i < 2000; ++i)
+    creations.push_back(
+        entry("t", cluster.arena.copy("User:" + std::to_string(i / 2)), i % 2 == 0 ? literal : prefixed));
+  create(creations);
+  for (const std::int8_t pattern : {any, match}) {
+    AclSearch search(cluster.image.acls(), {topic, "t", pattern, "User:500", std::nullopt, any, any});
+    WalkBudget budget(100);
+    int found = 0;
+    while (search.next(budget) != nullptr) ++found;
+    EXPECT_TRUE(search.done());
+    EXPECT_EQ(found, 2);
+  }
+}
+
 TEST_F(AclApis, DescribesOnlyCommittedAcls) {
   cluster.authorizer = Authorizer({true, {}, false});
   create({entry("b"), entry("a"), entry("a", "User:b")});
