@@ -5,6 +5,7 @@
 
 #include "engine/base/counted.h"
 #include "engine/base/parse_number.h"
+#include "schemas/records/clear_elr_record.h"
 #include "schemas/records/frame.h"
 #include "schemas/records/partition_change_record.h"
 #include "schemas/records/partition_record.h"
@@ -132,11 +133,20 @@ class Inquiry {
       note(image, *p);
   }
 
+  // A wide topic has many partitions to describe, so the records of other topics must not count.
+  bool may_change_whole_topic(const Image& image, const records::Frame& frame) const {
+    using Type = records::RecordType;
+    if (frame.type == Type::remove_topic) return image.topics().find(question_.topic) == nullptr;
+    if (frame.type != Type::clear_elr) return frame.type == Type::abort_transaction;
+    Arena arena;
+    const auto record = records::decode_body<records::ClearElrRecord>(frame, arena);
+    return record && (record->topic_name.empty() || record->topic_name == question_.topic);
+  }
+
   void observe(Image& image, Bytes record) {
     using Type = records::RecordType;
     const auto frame = records::parse_frame(record);
-    if (!frame || frame->type == Type::remove_topic || frame->type == Type::clear_elr ||
-        frame->type == Type::abort_transaction) {
+    if (!frame || may_change_whole_topic(image, *frame)) {
       const auto before = std::exchange(present_, {});
       for (const Partition* p : partitions(image)) note(image, *p);
       for (const std::string& subject : before)
