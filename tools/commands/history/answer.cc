@@ -109,12 +109,12 @@ Lines Answer::warnings(const Reach& reach) const {
   return lines;
 }
 
-void Answer::add_lines(std::string_view key, const Lines& lines) {
+void Answer::add_lines(std::string_view key, const std::function<void(const LineSink&)>& tell) {
   json_.key(key).begin_array();
-  for (const std::string& line : lines) {
+  tell([this](const std::string& line) {
     json_.value(line);
     write_if_full();
-  }
+  });
   json_.end_array();
 }
 
@@ -130,7 +130,7 @@ void Answer::add_reach(const Reach& reach, const Lines& lines) {
   add_stamp("first", reach.first);
   add_stamp("last", reach.last);
   json_.key("complete").value(reach.covers(question_.window.since));
-  add_lines("warnings", lines);
+  add_lines("warnings", [&](const LineSink& sink) { std::ranges::for_each(lines, sink); });
 }
 
 void Answer::end_json() {

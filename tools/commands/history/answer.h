@@ -26,7 +26,7 @@ class Answer {
  protected:
   Reach walk(Listener& listener);
   Lines warnings(const Reach& reach) const;
-  void add_lines(std::string_view key, const Lines& lines);
+  void add_lines(std::string_view key, const std::function<void(const LineSink&)>& tell);
   void add_reach(const Reach& reach, const Lines& lines);
   void end_json();
   void write_if_full();

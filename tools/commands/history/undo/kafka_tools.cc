@@ -263,20 +263,28 @@ Reason why_tools_cannot(const Restoration& each, const core::Image& present) {
 
 }  // namespace
 
-// The ACLs come first, because a broker can refuse a config, and an unwanted right must not outlast that.
-std::vector<std::string> commands_for(const core::Image& present, UndoPlan& plan, bool may_allow_everyone,
-                                      const ToolAccess& access) {
+Script::Script(const core::Image& present, UndoPlan& plan, bool may_allow_everyone, ToolAccess access)
+    : access_(std::move(access)) {
   const std::span all(plan.items);
   for (Restoration& each : all)
     if (const Reason reason = why_tools_cannot(each, present)) each.give_up(Restoration::State::left_out, *reason);
   const OrderRules rules{may_allow_everyone, why_no_single_command, plan.loss};
-  Strings lines;
-  for (const Round& round : order_acls(present, all, rules)) add_acl_commands(round, access, lines);
-  for (const std::vector<Round>& rounds : {order_configs(present, all, rules), order_quotas(all)}) {
-    for (const Round& round : rounds)
-      for (const Group& group : round.groups) lines.push_back(alter_command(group, access));
-  }
-  return lines;
+  for (const Round& round : order_acls(present, all, rules)) add_acl_commands(round, access_, of_acls_);
+  of_entities_ = order_configs(present, all, rules);
+  std::ranges::move(order_quotas(all), std::back_inserter(of_entities_));
+}
+
+std::size_t Script::size() const {
+  std::size_t commands = of_acls_.size();
+  for (const Round& round : of_entities_) commands += round.groups.size();
+  return commands;
+}
+
+// The ACLs come first, because a broker can refuse a config, and an unwanted right must not outlast that.
+void Script::tell(const LineSink& sink) const {
+  std::ranges::for_each(of_acls_, sink);
+  for (const Round& round : of_entities_)
+    for (const Group& group : round.groups) sink(alter_command(group, access_));
 }
 
 }  // namespace hayward::tools::history

@@ -67,12 +67,10 @@ std::string refusal_text(const Restoration& restoration) {
   return fmt::format("{} the {}: {}", exists(old_value) ? "removed" : "added", item_text(item), reason);
 }
 
-std::vector<std::string> UndoPlan::not_undone() const {
-  std::vector<std::string> lines;
+void UndoPlan::tell_not_undone(const LineSink& sink) const {
   for (const Restoration& each : items)
-    if (!each.reason.empty()) lines.push_back(refusal_text(each));
-  lines.insert(lines.end(), lasting.begin(), lasting.end());
-  return lines;
+    if (!each.reason.empty()) sink(refusal_text(each));
+  std::ranges::for_each(lasting, sink);
 }
 
 std::vector<std::string> UndoPlan::warnings(const core::Image& present) {
@@ -174,6 +172,7 @@ std::optional<std::string> Undo::why_brokers_refuse(const Item& item, const Span
 UndoPlan Undo::plan(const recovery::Metadata& present) {
   UndoPlan plan;
   add_later_acls(present);
+  plan.items.reserve(spans_.size());
   for (const auto& [item, span] : spans_) {
     if (span.first == span.last && span.is_chosen) continue;
     const Value now = read(present, item);

@@ -15,6 +15,9 @@
 
 namespace hayward::tools::history {
 
+// A plan can have a million lines, so they are made one by one.
+using LineSink = std::function<void(const std::string&)>;
+
 // It refers to the Undo that has made it.
 struct UndoPlan {
   std::vector<Restoration> items;    // in ascending order
@@ -23,7 +26,7 @@ struct UndoPlan {
 
   std::int64_t count(Restoration::State state) const { return std::ranges::count(items, state, &Restoration::state); }
   // Each line has its reason.
-  std::vector<std::string> not_undone() const;
+  void tell_not_undone(const LineSink& sink) const;
   std::vector<std::string> warnings(const core::Image& present);
   // Whether the order would be another one with allow.everyone.if.no.acl.found.
   bool depends_on_allow_everyone(const core::Image& present) const;
@@ -81,8 +84,19 @@ struct ToolAccess {
   std::string servers{}, command_config{};
 };
 
-// Leaves out what Kafka's tools cannot do, or not safely, and returns the lines for the rest (kafka_tools.cc).
-std::vector<std::string> commands_for(const core::Image& present, UndoPlan& plan, bool may_allow_everyone,
-                                      const ToolAccess& access);
+// The commands of Kafka's tools for a plan (kafka_tools.cc).
+class Script {
+ public:
+  // Leaves out of the plan what the tools cannot do, or not safely.
+  Script(const core::Image& present, UndoPlan& plan, bool may_allow_everyone, ToolAccess access);
+
+  std::size_t size() const;
+  void tell(const LineSink& sink) const;
+
+ private:
+  ToolAccess access_;
+  std::vector<std::string> of_acls_;
+  std::vector<Round> of_entities_;  // each group is one command
+};
 
 }  // namespace hayward::tools::history

@@ -80,27 +80,27 @@ class UndoAnswer final : public Answer {
   }
 
   void print_script(const Reach& reach, UndoPlan& plan) {
-    const Lines commands = commands_for(metadata_->image, plan, question_.may_allow_everyone, question_.tools);
+    const Script commands(metadata_->image, plan, question_.may_allow_everyone, question_.tools);
     if (question_.json) {
-      add_lines("commands", commands);
-      add_lines("not_undone", plan.not_undone());
+      add_lines("commands", std::bind_front(&Script::tell, &commands));
+      add_lines("not_undone", std::bind_front(&UndoPlan::tell_not_undone, &plan));
       add_reach(reach, warnings(reach, plan));
       stop_if_script_is_partial(reach, plan);
       return end_json();
     }
     comment(fmt::format("{} {}.", counted(commands.size(), "command undoes", "commands undo"), scope_text()));
     comment(reach_text(question_, reach) + ".");
-    if (!commands.empty()) {
+    if (commands.size() > 0) {
       comment(fmt::format("Nothing was run. Read the commands, {}and run them with sh -e, which stops at an error.",
                           question_.tools.servers.empty() ? "export BOOTSTRAP=host:port of a broker, " : ""));
       comment("Each command starts a JVM. With --apply, hayward sends the changes itself, which is much faster.");
     }
     for (const std::string& line : warnings(reach, plan)) comment("WARNING: " + line + ".");
-    for (const std::string& line : commands) {
+    commands.tell([this](const std::string& line) {
       text_.append(line).append("\n");
       write_if_full();
-    }
-    for (const std::string& line : plan.not_undone()) comment("NOT UNDONE: " + line + ".");
+    });
+    plan.tell_not_undone([this](const std::string& line) { comment("NOT UNDONE: " + line + "."); });
     if (plan.count(Restoration::State::held_back) + plan.count(Restoration::State::harmful) > 0)
       text_ += "echo 'The undo is not complete. Read the comments at the end of this script.' >&2; false\n";
     stop_if_script_is_partial(reach, plan);
@@ -135,7 +135,7 @@ class UndoAnswer final : public Answer {
       json_.end_array();
       return add_reach(reach, warnings(reach, plan));
     }
-    say("NOT UNDONE: ", plan.not_undone());
+    plan.tell_not_undone([this](const std::string& line) { say("NOT UNDONE: ", {line}); });
     say("\n", {fmt::format("This plan restores {}, to undo {}", counted(ordered.size(), "item"), scope_text())});
     say("", {reach_text(question_, reach)});
     say("WARNING: ", warnings(reach, plan));
@@ -145,7 +145,7 @@ class UndoAnswer final : public Answer {
     const std::int64_t restored = plan.count(Restoration::State::done);
     if (question_.json) {
       json_.key("restored").value(restored);
-      return add_lines("not_undone", plan.not_undone());
+      return add_lines("not_undone", std::bind_front(&UndoPlan::tell_not_undone, &plan));
     }
     for (std::size_t i = 0; i < was_planned.size(); ++i)
       if (was_planned[i] && plan.items[i].stays()) say("NOT UNDONE: ", {refusal_text(plan.items[i])});
