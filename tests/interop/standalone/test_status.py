@@ -155,6 +155,17 @@ def test_a_wait_ends_with_the_goal_or_at_its_limit(cluster):
     assert "4 of 4 up to date" in run("quorum", "status", "--wait", "1m", *where).stdout
 
 
+def test_the_leader_that_a_follower_names_is_asked_without_a_pause(cluster, tmp_path):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, dynamic=True, settings=PATIENT)
+    tracer = ("strace", "-o", str(tmp_path / "sleeps"), "-e", "trace=/nanosleep")
+
+    def ask_follower(told):
+        follower = next(node for node in quorum.voters if node != told["leader"])
+        done = run("quorum", "replication", "--json", "--controller", quorum.address(follower), inside=tracer, ASAN_OPTIONS="detect_leaks=0")
+        return done.returncode == 0 and "nanosleep" not in (tmp_path / "sleeps").read_text()
+    wait_until("a search needs no pause", lambda: ask_follower(quorum.wait_caught_up()), 30, 0.2)  # an election or a stall causes one
+
+
 def test_two_controllers_can_wait_to_be_added_at_the_same_time(cluster):
     quorum = Quorum(cluster, None, ["hayward"], dynamic=True)
     new = [quorum.prepare("hayward") for _ in range(2)]

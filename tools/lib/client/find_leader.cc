@@ -100,12 +100,13 @@ class Search {
         if (not_authorized_) return std::unexpected(ClientError{error_text()});
       }
       const bool has_answer = !followers_.empty();
+      const std::size_t known = candidates_.size();
       for (const std::string& address : std::exchange(followers_, {})) read_addresses(address);
       if (is_refused() && (leader_refuses_ || (!has_answer && !gives_another_chance())))
         return std::unexpected(ClientError{error_text(), true});
       if (too_old_.size() == candidates_.size()) return std::unexpected(ClientError{error_text(), true});
       if (std::ranges::none_of(candidates_, is_host_and_port)) break;
-      std::this_thread::sleep_for(round_pause);
+      if (candidates_.size() == known) std::this_thread::sleep_for(round_pause);  // a new address may be the leader's
     } while (Clock::now() < deadline);
     return std::unexpected(ClientError{error_text()});
   }
