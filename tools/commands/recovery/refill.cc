@@ -207,7 +207,7 @@ class Refill {
     backup.cluster_id = result_.cluster_id;
     backup.search = search_;
     backup.search.servers = leader_address_ + "," + search_.servers;
-    backup.quiet = true;
+    backup.quiet = backup.is_temporary = true;
     const mode_t mask = ::umask(077);  // back_up() sets this mask, but the node's files get the usual one
     back_up(backup);
     ::umask(mask);

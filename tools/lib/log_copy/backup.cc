@@ -149,7 +149,7 @@ class Backup {
   explicit Backup(const BackupOptions& options)
       : options_(options),
         search_(options.search),
-        files_(options.directory),
+        files_(options.directory, options.is_temporary),
         directory_(files_.path()),
         copy_(files_.copy()),
         cluster_id_(files_.cluster_id()) {}
@@ -235,7 +235,7 @@ class Backup {
       show_progress("fetching the offsets of", directory_, copy_.end.value,
                     std::max(copy_.end.value, view.high_watermark));
     }
-    if (!std::exchange(checked_, true)) {
+    if (!options_.is_temporary && !std::exchange(checked_, true)) {
       const Metadata replayed(read_log(copy_.folder));  // refuses a backup on which no controller could start
     }
     if (options_.older_records.are_missing_in(copy_)) try_older_records(*client);

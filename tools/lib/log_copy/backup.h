@@ -52,6 +52,8 @@ struct BackupOptions {
   bool patient = false;          // with `follow`: the timeout does not end the wait for the first leader either
   std::optional<HttpSettings> http{};  // where to serve metrics
   bool has_cluster_id = false;  // even an empty `cluster_id` counts, if neither the backup nor the leader has one
+  // The copy ends with its command, which replays it. So its batches are neither synced nor replayed as a check.
+  bool is_temporary = false;
 };
 
 // With `follow`, SIGTERM or SIGINT makes it return, or ends the process with exit_ok if nothing is being written.

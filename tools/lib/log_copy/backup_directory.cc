@@ -13,8 +13,11 @@
 
 namespace hayward::tools::recovery {
 
-BackupDirectory::BackupDirectory(fs::path path)
-    : path_(std::move(path)), lock_(lock_if_used(path_)), cluster_id_(cluster_of_backup(path_)) {
+BackupDirectory::BackupDirectory(fs::path path, bool is_temporary)
+    : path_(std::move(path)),
+      lock_(lock_if_used(path_)),
+      cluster_id_(cluster_of_backup(path_)),
+      is_temporary_(is_temporary) {
   if (!cluster_id_ && fs::exists(path_)) {
     for (const auto& entry : fs::directory_iterator(path_)) {
       const std::string file = entry.path().filename();
@@ -58,6 +61,7 @@ void BackupDirectory::remove_unfinished_write() {
 
 // The mark shows later whether the backup has lost its end, for example on its way to another machine.
 void BackupDirectory::write_mark() const {
+  if (is_temporary_) return;  // with an outdated mark, damage after it would pass for an unfinished write
   log::FlushMark mark;
   mark.end = copy_.end;
   mark.epoch = copy_.epoch;
@@ -81,12 +85,13 @@ void BackupDirectory::append(Bytes batches, const BatchHeader& last, std::int64_
   Segment& segment = copy_.segments.back();
   File file(segment.path, O_WRONLY | O_CREAT | O_APPEND);
   file.write(batches);
-  file.sync();
-  if (segment.size == 0) sync_path(copy_.folder);
   segment.size += std::ssize(batches);
   copy_.end = log::end_of(last);
   copy_.epoch = last.epoch;
   copy_.last_crc = last.crc;
+  if (is_temporary_) return;
+  file.sync();
+  if (segment.size == std::ssize(batches)) sync_path(copy_.folder);  // the file is new
   write_mark();
 }
 

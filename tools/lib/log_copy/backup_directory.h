@@ -13,7 +13,8 @@ namespace hayward::tools::recovery {
 class BackupDirectory {
  public:
   // Takes the lock, and refuses a directory with other files or a damaged backup. Changes nothing.
-  explicit BackupDirectory(fs::path path);
+  // Nobody reads a temporary one after a crash, so it has no flush mark, and its batches are not synced.
+  BackupDirectory(fs::path path, bool is_temporary);
 
   const fs::path& path() const { return path_; }
   const Copy& copy() const { return copy_; }
@@ -38,6 +39,7 @@ class BackupDirectory {
   std::optional<File> lock_;
   std::optional<std::string> cluster_id_;
   Copy copy_;
+  const bool is_temporary_;
   bool is_prepared_ = false;
 };
 

@@ -82,7 +82,7 @@ PrivateCopy::PrivateCopy(std::string path) : path_(std::move(path)) {
 
 Copy PrivateCopy::fetch(BackupOptions source) const {
   source.directory = path_;
-  source.quiet = true;
+  source.quiet = source.is_temporary = true;
   try {
     back_up(source);
   } catch (const Stop& stop) {

@@ -386,6 +386,21 @@ TEST_F(BackupTest, StaysAsItIsIfTheLeaderLacksCommittedRecords) {
   EXPECT_EQ(read_files_in(disk), before);
 }
 
+TEST_F(BackupTest, ATemporaryCopyNeedsNoSyncForEachFetch) {
+  options.is_temporary = true;
+  leader.change([](LeaderState& state) { state.fetch_bytes = 250; });
+  for (int run = 0; run < 2; ++run) {  // the second run continues the copy, as `status --watch` does
+    commit_topics(200);
+    EXPECT_FALSE(PowerCuts(disk, 1).kill_before_sync(30, [&] { back_up(options); }));
+    expect_all_committed_records();
+  }
+  Files damaged = read_files_in(directory);
+  std::string& segment = damaged.at("__cluster_metadata-0/00000000000000000000.log");
+  segment[segment.size() * 3 / 4] ^= 1;
+  put_files(directory, damaged);
+  EXPECT_TRUE(stop_of([&] { read_copy(directory); }).contains("is damaged"));
+}
+
 TEST_F(BackupTest, RefusesDamageBeforeTheFlushMark) {
   commit_topics(20);
   ASSERT_EQ(run(), "");
