@@ -145,6 +145,7 @@ void Image::take(Image&& other) {
   HAYWARD_ASSERT(!undo_.reports() && !other.undo_.reports(),
                  "an image is replaced only while no snapshot of it is being written");
   discard(parts_);
+  other.parts_.node_setting_changes = parts_.node_setting_changes + 1;
   parts_ = std::move(other.parts_);
   undo_.replace_by(std::move(other.undo_));
   cursor_ = {};

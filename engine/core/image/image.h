@@ -111,6 +111,8 @@ class Image {
   const Scram& scram() const { return parts_.scram; }
   const DelegationTokens& delegation_tokens() const { return parts_.delegation_tokens; }
   const RoleChanges& role_changes() const { return parts_.role_changes; }
+  // Grows whenever the configs of a broker or the quotas of an address may have changed, also by an undo or by take().
+  std::uint64_t node_setting_changes() const { return parts_.node_setting_changes; }
 
   // Images with the same content have the same hash, whether the content comes from the log or from a snapshot. Offsets
   // of broker registrations and feature changes are ignored, because a snapshot does not contain them.

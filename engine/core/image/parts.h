@@ -66,6 +66,7 @@ struct ImageParts {
   DelegationTokens delegation_tokens;
   Offset transaction_start = no_offset;  // offset of the BeginTransactionRecord; -1 if no transaction is open
   RoleChanges role_changes;
+  std::uint64_t node_setting_changes = 0;  // see Image::node_setting_changes()
 };
 
 }  // namespace hayward::core

@@ -29,13 +29,17 @@ struct Exchanger {
   }
   void operator()(ConfigChange& c) {
     parts.configs.exchange(c.resource, c.key, c.other);
+    if (c.resource.type == ConfigResourceType::broker) ++parts.node_setting_changes;
     if (c.key == min_isr_key) parts.topics.read_min_isr(parts.configs, c.resource);
   }
   void operator()(FeatureChange& c) { parts.features.exchange(c.name, c.other, c.changed_at); }
   void operator()(AclChange& c) { parts.acls.exchange(c.id, c.other); }
   void operator()(ScramChange& c) { parts.scram.exchange(c.key, c.other); }
   void operator()(std::unique_ptr<TokenChange>& c) { parts.delegation_tokens.exchange(c->token_id, c->other); }
-  void operator()(QuotaChange& c) { parts.client_quotas.exchange(c.entity, c.key, c.other); }
+  void operator()(QuotaChange& c) {
+    parts.client_quotas.exchange(c.entity, c.key, c.other);
+    if (c.entity.contains("ip")) ++parts.node_setting_changes;
+  }
   void operator()(ProducerIdsChange& c) { std::swap(parts.producer_ids, c.other); }
   void operator()(TransactionChange& c) { std::swap(parts.transaction_start, c.other); }
   void operator()(std::unique_ptr<AbortedRecords>&) {

@@ -31,17 +31,20 @@ const NodeSettings* CommittedSettings::take_changed(const core::Node& node, Node
   const core::NodeView view = node.view();
   if (!view.image_is_whole || view.applied_commit == looked_at_) return nullptr;
   looked_at_ = view.applied_commit;
-  const core::Configs& configs = node.image().configs();
-  NodeSettings present{
-      to_properties(configs.of(core::ConfigResourceType::broker, std::to_string(self.value))),
-      to_properties(configs.of(core::ConfigResourceType::broker, "")),
-      connection_rates(node.image().client_quotas()),
-  };
-  const Offset image_end{node.image().last_offset().value + 1};
-  if (present != settings_) {
-    settings_ = std::move(present);
-    committed_from_ = image_end;
-    taken_ = false;
+  const core::Image& image = node.image();
+  const Offset image_end{image.last_offset().value + 1};
+  // There can be thousands of quotas, so a commit that changes none of the settings must not read them.
+  if (std::exchange(read_at_, image.node_setting_changes()) != image.node_setting_changes()) {
+    NodeSettings present{
+        to_properties(image.configs().of(core::ConfigResourceType::broker, std::to_string(self.value))),
+        to_properties(image.configs().of(core::ConfigResourceType::broker, "")),
+        connection_rates(image.client_quotas()),
+    };
+    if (present != settings_) {
+      settings_ = std::move(present);
+      committed_from_ = image_end;
+      taken_ = false;
+    }
   }
   committed_from_ = std::min(committed_from_, image_end);  // a former leader may have undone the end of its image
   if (taken_ || view.applied_commit < committed_from_) return nullptr;

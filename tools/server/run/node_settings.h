@@ -3,6 +3,7 @@
 // Owner: the server. Runs on shard 0.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,9 +30,10 @@ class CommittedSettings {
   const NodeSettings* take_changed(const core::Node& node, NodeId self);
 
  private:
-  NodeSettings settings_;     // the newest settings in the image
-  Offset committed_from_{0};  // settings_ is committed as soon as the high watermark reaches this offset
-  Offset looked_at_{-1};      // the high watermark at the last call
+  NodeSettings settings_;                 // the newest settings in the image
+  Offset committed_from_{0};              // settings_ is committed as soon as the high watermark reaches this offset
+  Offset looked_at_{-1};                  // the high watermark at the last call
+  std::optional<std::uint64_t> read_at_;  // Image::node_setting_changes() when settings_ was read
   bool taken_ = true;
 };
 

@@ -19,6 +19,30 @@ TEST_F(SettingsReplay, ConfigsAreSetAndANullValueRemovesThem) {
   EXPECT_TRUE(image_.configs().all().empty());
 }
 
+TEST_F(SettingsReplay, OnlyConfigsOfBrokersAndQuotasOfAddressesCountAsChangedNodeSettings) {
+  std::uint64_t seen = image_.node_setting_changes();
+  const auto has_grown = [&] {
+    return std::exchange(seen, image_.node_setting_changes()) < image_.node_setting_changes();
+  };
+  const auto set_quota = [&](std::string_view type) {
+    records::ClientQuotaRecord record;
+    record.entity.push_back(arena_, {type, std::nullopt});
+    record.key = "connection_creation_rate";
+    apply(record);
+  };
+  apply(records::ConfigRecord{2, "foo", "retention.ms", "1000"});
+  set_quota("user");
+  EXPECT_FALSE(has_grown());
+  set_quota("ip");
+  EXPECT_TRUE(has_grown());
+  apply(records::ConfigRecord{4, "", "max.connections", "5"});
+  EXPECT_TRUE(has_grown());
+  image_.revert_to(Offset{2});
+  EXPECT_TRUE(has_grown());
+  image_.take(Image());
+  EXPECT_TRUE(has_grown());
+}
+
 TEST_F(SettingsReplay, UnknownConfigsAreSkipped) {
   apply(records::ConfigRecord{2, "foo", "unknown", "1"});
   apply(records::ConfigRecord{16, "m", "unknown", "1"});
