@@ -23,6 +23,8 @@
 namespace hayward::tools::history {
 namespace {
 
+using Names = std::vector<std::string_view>;
+
 constexpr std::string_view unknown_default = "the default of the brokers";
 
 bool may_fall(Inherited from, Inherited to) { return real_limit_of(to, 0) < real_limit_of(from, HUGE_VAL); }
@@ -94,24 +96,26 @@ class ConfigModel : private ConfigLayers {
   }
 
   // The names of the topics, by the changes that endanger their records.
-  std::map<std::string, std::set<std::string_view>> losses() {
+  std::map<std::string, Names> losses() {
     move_everything();
-    std::map<std::string, std::set<std::string_view>> found;
+    std::map<std::string, Names> found;
     for (const Layer& topic : layers_[topics]) {
-      std::map<std::string, const Layer*> texts;  // each with one broker, because most would only repeat a text
+      std::map<Names*, const Layer*> lists;  // each with one broker, because most would only repeat a text
       for (const Layer& broker : layers_[brokers]) {
         if ((!broker.members.empty() || start_.cluster().brokers().empty()) && loses(topic, broker))
-          texts.emplace(loss_text(topic, broker), &broker);
+          lists.emplace(&found[loss_text(topic, broker)], &broker);
       }
       for (const Member* member : topic.members) {
-        if (texts.empty() || member->first.type != core::ConfigResourceType::topic) continue;
+        if (lists.empty() || member->first.type != core::ConfigResourceType::topic) continue;
         const Layer own = alone(*member, topic);
         const bool has_own_numbers = own.cells != topic.cells;
-        for (const auto& [text, broker] : texts) {
-          auto& names = found[has_own_numbers ? loss_text(own, *broker) : text];
-          names.insert(names.end(), member->first.name);
-        }
+        for (const auto& [names, broker] : lists)
+          (has_own_numbers ? found[loss_text(own, *broker)] : *names).push_back(member->first.name);
       }
+    }
+    for (auto& [text, names] : found) {
+      if (!std::ranges::is_sorted(names)) std::ranges::sort(names);
+      names.erase(std::ranges::unique(names).begin(), names.end());
     }
     return found;
   }
