@@ -90,8 +90,8 @@ REASONS = {
 # Keys with Kafka's default that still lead to another limit: what Hayward really uses, and why.
 OTHER_LIMITS = {
     "controller.quorum.append.linger.ms":
-        ("no delay of the commit", "Only the response to a change that a broker has forwarded waits this long, so that the broker can show "
-         "the change to its client. With 0, such changes are faster, but a client that reads at once often gets the old state."),
+        ("no delay of the commit", "A change that a broker has forwarded [waits for that broker](../internals/differences.md#brokers), so that its "
+         "client can read the result there. This setting limits that wait. With 0, a client that reads at once often gets the old state."),
     "early.start.listeners":
         ("all listeners open at once", "Until the ACLs are loaded, the authorizer admits only `super.users`. With an authorizer, a list that "
          "leaves out a listener delays just the log line `Kafka Server started` until then."),

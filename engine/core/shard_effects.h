@@ -80,6 +80,7 @@ struct PublishLog {
   std::shared_ptr<const LeaderFacts> leader;  // null: this node no longer leads
   Offset high_watermark = no_offset;          // never decreases
   Offset log_start{0};
+  std::vector<NodeId> awaited{};  // a client's response waits for the next fetch of each of these brokers
 };
 
 // Whether T is one of the types in `Types`.

@@ -219,7 +219,7 @@ void Machine::send_encoded_request(std::uint32_t slot, std::int16_t api_key, std
   request.api_key = api_key;
   request.api_version = version;
   request.correlation_id = ++last_correlation_id_;
-  request.client_id = "test";
+  request.client_id = client_id;
   request.body = body;
   request.cut = cut;
   request.arrival = now_.mono;

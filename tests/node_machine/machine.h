@@ -55,6 +55,7 @@ class Machine {
 
   NodeConfig config;
   Disk disk;
+  std::string client_id = "test";  // of the next requests
   // Called before and after every event, for tests that measure the time.
   std::function<void()> before_step;
   std::function<void()> after_step;

@@ -66,6 +66,7 @@ void PartitionIndexes::update_members(std::uint32_t slot, SlotSet Broker::* set,
       sets.in_isr.insert(slot);
       sets.replica.insert(slot);
     }
+    ++replica_changes_;
     return;
   }
   static const Partition none{};
@@ -73,8 +74,10 @@ void PartitionIndexes::update_members(std::uint32_t slot, SlotSet Broker::* set,
   const Partition& b = now ? *now : none;
   if (a.leader != b.leader) update_members(slot, &Broker::leads, as_list(a.leader), as_list(b.leader));
   update_members(slot, &Broker::in_isr, a.isr(), b.isr());
-  if (!std::ranges::equal(a.replicas(), b.replicas()))
+  if (!std::ranges::equal(a.replicas(), b.replicas())) {
     update_members(slot, &Broker::replica, a.replicas(), b.replicas());
+    ++replica_changes_;
+  }
   update_members(slot, &Broker::in_elr, a.elr(), b.elr());
   if (!a.has_leader() || !b.has_leader()) {
     update_members(slot, &Broker::leaderless, a.has_leader() ? Nodes() : a.replicas(),

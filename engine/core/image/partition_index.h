@@ -39,6 +39,8 @@ class PartitionIndexes {
   const SlotSet& leaderless() const { return leaderless_; }
   const SlotSet& imbalanced() const { return imbalanced_; }    // partitions whose leader is not the preferred replica
   const SlotSet& reassigning() const { return reassigning_; }  // partitions whose replicas are being changed
+  // Grows whenever a broker gets or loses a replica.
+  std::uint64_t replica_changes() const { return replica_changes_; }
 
   std::size_t heap_bytes() const;
 
@@ -52,6 +54,7 @@ class PartitionIndexes {
   SlotSet leaderless_;
   SlotSet imbalanced_;
   SlotSet reassigning_;
+  std::uint64_t replica_changes_ = 0;
 };
 
 }  // namespace hayward::core

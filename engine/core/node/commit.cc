@@ -1,6 +1,9 @@
 // See commit.h.
 #include "engine/core/node/commit.h"
 
+#include <algorithm>
+#include <vector>
+
 #include "engine/core/node/activation.h"
 #include "engine/core/node/jobs.h"
 #include "engine/core/node/replay.h"
@@ -46,7 +49,11 @@ void process_commits(NodeState& node, const Time& now, Effects& out) {
   const bool leads = node.raft.quorum.leading() != nullptr;
   if (has_risen && leads) {
     node.waiting.send_committed(committed, now.mono, node.sent_errors, out);
-    answer_fetches(node, node.waiting.fetches.take_fetches_behind(committed), out);
+    std::vector<FetchParameters> fetches = node.waiting.fetches.take_fetches_behind(committed);
+    const std::vector<NodeId> awaited = awaited_forwarders(node);
+    std::ranges::partition(
+        fetches, [&](const FetchParameters& fetch) { return std::ranges::count(awaited, fetch.replica.id) > 0; });
+    answer_fetches(node, fetches, out);
   }
   if (has_risen) node.snapshots.writer.release(committed, out);
   if (!leads || node.active || node.stopping) return;

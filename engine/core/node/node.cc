@@ -106,7 +106,7 @@ class EventHandler {
     node_.brokers.observed.note(contacts, out_);
     node_.brokers.stalled.note(node_, contacts, out_);
   }
-  void operator()(const ObserverContacts& contacts) { note_observers(node_.raft, contacts); }
+  void operator()(const ObserverContacts& contacts) { note_observers(node_, contacts, now_.mono); }
   void operator()(const PeerReply& reply) {
     if (const auto* follower = node_.raft.quorum.as<raft::Follower>();
         reply.ended && follower != nullptr && follower->leader == reply.peer)
@@ -194,6 +194,7 @@ MonoTime watch_brokers(NodeState& node, const Time& now, Effects& out) {
     node.brokers.stalled.forget(id);
   }
   if (!node.active) return node.brokers.addresses.poll(node, now, out);
+  node.brokers.replica_work.follow(node, now.mono);
   node.published.brokers.update(changed, node.brokers.work.ineligible(), node.image.cluster(), node.raft.log.end(),
                                 node.raft.high_watermark(), now.mono, out);
   return std::min(poll_absence(node, now), node.brokers.late.poll(node, now.mono, out));
@@ -205,7 +206,8 @@ void publish_log(NodeState& node, Effects& out) {
   const RaftState& raft = node.raft;
   const bool leads = node.active && !node.stopping && raft.quorum.durable();
   node.published.log.update(leads, node.config, raft.quorum.epoch(), raft.voters,
-                            node.brokers.ahead.suspected_brokers(), raft.high_watermark(), raft.log.start(), out);
+                            node.brokers.ahead.suspected_brokers(), raft.high_watermark(), raft.log.start(),
+                            awaited_forwarders(node), out);
 }
 
 void begin(NodeState& node, const Time& now, Effects& out) {
@@ -237,7 +239,7 @@ void follow_up(NodeState& node, const Time& now, Effects& out) {
   if (!node.failed) advance(node, now, out);
   if (node.failed) return;
   node.leaders.update(node.raft.quorum, now);
-  const MonoTime response_at = node.waiting.send_due(now.mono, node.sent_errors, out);
+  const MonoTime response_at = poll_forwarded_changes(node, now.mono, out);
   publish_log(node, out);
   if (node.stopping) finish_stop(node, now, out);
   start_job(Job::free_memory, node, now, out);

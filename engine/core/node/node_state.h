@@ -39,6 +39,7 @@
 #include "engine/core/node/leader_history.h"
 #include "engine/core/node/node_timers.h"
 #include "engine/core/node/planned_moves.h"
+#include "engine/core/node/requests/forwarded_changes.h"
 #include "engine/core/node/requests/voter_probe.h"
 #include "engine/core/node/requests/waiting_requests.h"
 #include "engine/core/node/stop.h"
@@ -157,6 +158,7 @@ struct ActiveBrokers {
   StalledBrokers stalled;
   ObservedFences observed;
   Absence absence;
+  BrokerWork replica_work;
   BrokersAhead ahead;
   std::vector<CrashSuspect> suspects;  // evidence of crashes that has not been used yet, the oldest first
   PendingBrokerChanges work;           // changes of brokers with many partitions, done in slices

@@ -120,7 +120,7 @@ void finish_stop(NodeState& node, const Time& now, Effects& out) {
   }
   const bool has_queued = node.waiting.any(WaitFor::turn) || node.waiting.any(WaitFor::broker_turn);
   const bool owes_responses = node.waiting.any(WaitFor::commit) || node.waiting.any(WaitFor::linger) ||
-                              node.waiting.any(WaitFor::replay) ||
+                              node.waiting.any(WaitFor::busy_broker) || node.waiting.any(WaitFor::replay) ||
                               (has_queued && node.timers.is_set(Timer::stop_grace));
   if (owes_responses && node.timers.is_set(Timer::stop_grace) && !node.timers.take(Timer::stop_grace, now.mono)) return;
   node.timers.clear(Timer::stop_grace);

@@ -70,11 +70,18 @@ void ObserverFetches::publish(const PublishLog& published, Offset begin, std::sp
   leader_ = published.leader;
   if (!leader_) return;
   log_start_ = published.log_start;
+  awaited_ = published.awaited;
   add(batches);
   if (published.high_watermark != high_watermark_) {
     HAYWARD_ASSERT(published.high_watermark > high_watermark_, "R7: the high watermark only rises while leading");
     high_watermark_ = published.high_watermark;
     answer_all(out);
+  }
+  if (!awaited_.empty()) {
+    std::erase_if(queue_, [&](const Call& call) {
+      if (is_awaited(call)) answer_queued(call, out);
+      return is_awaited(call);
+    });
   }
   // Drop old batches only after the waiting fetches have been answered. These fetches need all new batches, even if the
   // new batches alone exceed window_bytes.
@@ -178,15 +185,18 @@ MonoTime ObserverFetches::next_deadline() const {
 }
 
 void ObserverFetches::answer_in_turn(const Call& call, Answers& out) {
-  if (!has_many_brokers()) return answer(call, out);
+  if (!has_many_brokers() || is_awaited(call)) return answer(call, out);
   queue_.push_back(call);
   ++queued_offsets_[call.fetch_offset];
 }
 
-void ObserverFetches::answer_first_queued(Answers& out) {
-  const Call& call = queue_.front();
+void ObserverFetches::answer_queued(const Call& call, Answers& out) {
   answer(call, out);
   if (--queued_offsets_[call.fetch_offset] == 0) queued_offsets_.erase(call.fetch_offset);
+}
+
+void ObserverFetches::answer_first_queued(Answers& out) {
+  answer_queued(queue_.front(), out);
   queue_.pop_front();
 }
 

@@ -8,6 +8,7 @@
 // shard that owns the brokers. Any shard except shard 0.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -96,6 +97,10 @@ class ObserverFetches {
   // Returns the newest fetch state of each observer that has fetched since the last call; nullopt if there is none.
   std::optional<ObserverContacts> take_contacts();
   bool has_contacts() const { return !contacts_.empty(); }
+  // Whether the controller waits for one of them, so that they must be reported at once.
+  bool has_awaited_contact() const {
+    return std::ranges::any_of(awaited_, [this](NodeId broker) { return contacts_.contains(broker); });
+  }
 
   std::uint64_t answered() const { return answered_; }
   std::uint64_t encoded() const { return encoded_; }
@@ -131,7 +136,9 @@ class ObserverFetches {
   const Envelope& envelope_for(const Call& call);
   bool has_many_brokers() const { return leases_.size() > limits_.unpaced_brokers; }
   void answer_in_turn(const Call& call, Answers& out);
+  void answer_queued(const Call& call, Answers& out);
   void answer_first_queued(Answers& out);
+  bool is_awaited(const Call& call) const { return std::ranges::count(awaited_, call.replica) > 0; }
   MonoTime next_slice() const;
   void answer_all(Answers& out);
 
@@ -142,6 +149,7 @@ class ObserverFetches {
   std::shared_ptr<const LeaderFacts> leader_;  // null while the controller publishes nothing
   Offset high_watermark_{0};
   Offset log_start_{0};
+  std::vector<NodeId> awaited_;  // their fetches never wait for their turn
   BatchWindow window_;
   Offset window_begin_{0};  // the window contains every committed batch from this offset on
   std::map<ConnectionId, Waiting> waiting_;

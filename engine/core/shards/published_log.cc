@@ -1,10 +1,13 @@
 // See published_log.h.
 #include "engine/core/shards/published_log.h"
 
+#include <utility>
+
 namespace hayward::core {
 
 void PublishedLog::update(bool active, const NodeConfig& config, Epoch epoch, const raft::VoterHistory& voters,
-                          const std::set<NodeId>& suspects, Offset high_watermark, Offset log_start, Effects& out) {
+                          const std::set<NodeId>& suspects, Offset high_watermark, Offset log_start,
+                          std::vector<NodeId> awaited, Effects& out) {
   if (leader_ && (!active || leader_->epoch != epoch)) {
     leader_.reset();
     out.push_back(PublishLog{});
@@ -27,7 +30,7 @@ void PublishedLog::update(bool active, const NodeConfig& config, Epoch epoch, co
   }
   high_watermark_ = high_watermark;
   log_start_ = log_start;
-  out.push_back(PublishLog{leader_, high_watermark, log_start});
+  out.push_back(PublishLog{leader_, high_watermark, log_start, std::move(awaited)});
 }
 
 }  // namespace hayward::core

@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <set>
+#include <vector>
 
 #include "engine/core/effect.h"
 #include "engine/core/raft/voters/voters.h"
@@ -19,8 +20,10 @@ class PublishedLog {
  public:
   // Call this after each event. Publishes what has changed. `active`: this node leads `epoch` and is the active
   // controller. `suspects` are listed with the voters, so that they also fetch from the controller (invariant R25).
+  // `awaited` only goes out with other news, because responses begin to wait for brokers at a commit.
   void update(bool active, const NodeConfig& config, Epoch epoch, const raft::VoterHistory& voters,
-              const std::set<NodeId>& suspects, Offset high_watermark, Offset log_start, Effects& out);
+              const std::set<NodeId>& suspects, Offset high_watermark, Offset log_start, std::vector<NodeId> awaited,
+              Effects& out);
 
  private:
   std::shared_ptr<const LeaderFacts> leader_;  // null while nothing is published

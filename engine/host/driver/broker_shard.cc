@@ -93,7 +93,7 @@ void BrokerShard::end_iteration(unsigned completions) {
   if (mail.expired) outbox_.send(MailedExpiry{mail.expired->controller_epoch, leases_.leases().last_expired()});
   answer_due_fetches();
   send_mailed_records();
-  if (now() - observers_reported_at_ >= contacts_interval_ns) report_observers();
+  if (now() - observers_reported_at_ >= contacts_interval_ns || fetches_.has_awaited_contact()) report_observers();
   if (fetches_.has_contacts()) retry_timer_.set_if_earlier((observers_reported_at_ + contacts_interval_ns).ns);
   if (!outbox_.flush()) retry_timer_.set_if_earlier(port_.now_ns() + mailbox_retry_ns);
   // While the shard still reads queued input, the loop never sleeps, so it needs no timer. A timer would even do harm,

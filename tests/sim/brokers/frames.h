@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "schemas/messages/request_header.h"
 #include "schemas/messages/response_header.h"
@@ -13,12 +14,13 @@ namespace hayward::sim {
 
 // All requests of a model broker use header version 2.
 template <class Request>
-Buffer request_frame(const Request& request, std::int16_t version, std::int32_t correlation_id) {
+Buffer request_frame(const Request& request, std::int16_t version, std::int32_t correlation_id,
+                     std::string_view client_id = "model-broker") {
   messages::RequestHeader header;
   header.request_api_key = Request::api_key;
   header.request_api_version = version;
   header.correlation_id = correlation_id;
-  header.client_id = "model-broker";
+  header.client_id = client_id;
   Buffer frame(encoded_size(header, 2) + encoded_size(request, version));
   Writer writer(frame);
   encode(writer, header, 2);

@@ -36,7 +36,7 @@ constexpr std::string_view invariants[] = {
     "R14",     "R15", "R16", "R17", "R18", "S1",  "S2",  "S3",  "S4",  "S5",  "S6",  "S7",       "S8",
     "C1 - C8", "C9",  "C12", "C13", "C14", "C15", "C16", "C17", "C18", "C19", "C22", "P1 - P12", "L1",
     "L2",      "L3",  "L4",  "L6",  "L7",  "L8",  "L11", "L14", "V1",  "V2",  "V3",  "V4",       "V5",
-    "V6",      "V8",  "V9",  "V10", "C23", "C24", "C25", "C26", "C27", "R29"};
+    "V6",      "V8",  "V9",  "V10", "C23", "C24", "C25", "C26", "C27", "C31", "R29"};
 constexpr std::string_view situations[] = {"large change in steps",
                                            "replay or undo in steps",
                                            "snapshot of the leader installed",

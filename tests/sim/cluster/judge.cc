@@ -4,7 +4,9 @@
 #include <charconv>
 #include <utility>
 
+#include "engine/core/broker_alias.h"
 #include "engine/core/image/image.h"
+#include "engine/core/raft/requests/fetch.h"
 #include "schemas/messages/broker_registration_request.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_snapshot_request.h"
@@ -80,6 +82,21 @@ void Judge::recovered(Machine& machine, const core::LogState& state, const std::
   oracle_.persisted(machine.id(), {quorum.epoch, quorum.leader, quorum.voted});
   if (quorum.voted != no_node) seen.voted = quorum.epoch;
   if (quorum.leader == machine.config().node_id) story_.count("R12");
+}
+
+void Judge::note_fetch(const core::Request& request) {
+  if (!forwarder_ || request.api_key != messages::FetchRequest::api_key || controller_in(request.client_id) != 0)
+    return;
+  Arena arena;
+  messages::FetchRequest fetch;
+  Reader reader(request.body);
+  if (!decode(reader, request.api_version, arena, fetch) || fetch.topics.empty() || fetch.topics[0].partitions.empty())
+    return;
+  const auto [broker, committed] = *forwarder_;
+  const NodeId replica = core::raft::replica_id_of(fetch, request.api_version);
+  if ((replica == broker || replica == core::alias_of(broker)) &&
+      fetch.topics[0].partitions[0].fetch_offset > committed)
+    forwarder_.reset();
 }
 
 void Judge::note_request(Machine& machine, Seen& seen, const core::Request& request) {

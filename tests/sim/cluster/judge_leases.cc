@@ -14,6 +14,7 @@ namespace hayward::sim {
 
 // Heartbeats renew a lease when they arrive, even if the controller handles them later.
 void Judge::arrived(Machine& machine, const core::Request& request) {
+  note_fetch(request);
   if (request.api_key != messages::BrokerHeartbeatRequest::api_key) return;
   Reader reader(request.body);
   core::BrokerIncarnation broker;

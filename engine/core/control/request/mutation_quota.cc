@@ -77,8 +77,13 @@ bool MutationQuota::charge(std::size_t partitions) {
     return false;
   }
   tokens -= static_cast<double>(partitions);
+  charged_ += partitions;
   if (!strict_ && is_overdrawn(tokens)) set_throttle_time(tokens);
   return true;
+}
+
+void MutationQuota::refund() {
+  if (rate_) buckets_.tokens(*rate_, now_) += static_cast<double>(std::exchange(charged_, 0));
 }
 
 void MutationQuota::set_throttle_time(double tokens) {

@@ -66,6 +66,8 @@ class MutationQuota {
   // Takes one token per partition. False: the operation must be refused with THROTTLING_QUOTA_EXCEEDED; no token was
   // taken.
   bool charge(std::size_t partitions);
+  // Gives back all tokens that this request has taken, because it will be decided again.
+  void refund();
   // How long the client should wait before its next request; 0 if it does not have to wait.
   std::int32_t throttle_time_ms() const { return throttle_time_ms_; }
 
@@ -76,6 +78,7 @@ class MutationQuota {
   std::optional<MutationRate> rate_;
   bool strict_;
   MonoTime now_;
+  std::size_t charged_ = 0;
   std::int32_t throttle_time_ms_ = 0;
 };
 

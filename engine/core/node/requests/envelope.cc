@@ -89,6 +89,11 @@ Outcome refuse_envelope(const HandlerCall& outer, ErrorCode error) {
   return wrap(outer, error, std::nullopt, WaitFor::nothing);
 }
 
+bool will_append(WaitFor wait) {
+  return wait == WaitFor::busy_broker || wait == WaitFor::replay || wait == WaitFor::broker_removal ||
+         wait == WaitFor::planned_move;
+}
+
 // Unpacks the client's request, passes it to `handle(HandlerCall&) -> Outcome`, and wraps the response.
 template <class Handle>
 Outcome forward(HandlerCall& call, Handle&& handle) {
@@ -117,8 +122,12 @@ Outcome forward(HandlerCall& call, Handle&& handle) {
   const Decision access = access_of(context.api_key).check(call.node.authorizer, context, call.node.denied);
   HandlerCall inner{call.node, context, header.correlation_id, reader.rest(), call.now,
                     call.out,  access,  new_records(call.node)};
+  const Forwarder forwarder = call.node.brokers.replica_work.forwarder_of(call.node, call.context);
+  inner.broker_free_at = forwarder.free_at;
+  const Offset log_end = call.node.raft.log.end();
   Outcome outcome = handle(inner);
-  if (outcome.wait == WaitFor::next_part) return outcome;
+  if (call.node.raft.log.end() != log_end || will_append(outcome.wait)) outcome.forwarder = forwarder;
+  if (outcome.wait == WaitFor::next_part || outcome.wait == WaitFor::busy_broker) return outcome;
   if (outcome.malformed) return refuse_envelope(call, ErrorCode::unsupported_version);
   // As in Kafka, the errors count for the client's API.
   if (const ErrorCode error = outcome.not_controller ? ErrorCode::not_controller : outcome.unsent_error;
@@ -132,6 +141,7 @@ Outcome forward(HandlerCall& call, Handle&& handle) {
   wrapped.refusal_errors = std::move(outcome.refusal_errors);
   wrapped.leaving_broker = outcome.leaving_broker;
   wrapped.move = outcome.move;
+  wrapped.forwarder = outcome.forwarder;
   if (outcome.wait == WaitFor::replay)
     wrapped.refusal = wrap(call, ErrorCode::none, outcome.refusal, outcome.wait).response;
   return wrapped;

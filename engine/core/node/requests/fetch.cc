@@ -114,6 +114,7 @@ void respond_to_fetch(NodeState& node, const FetchParameters& call, const raft::
 void note_progress(NodeState& node, const FetchParameters& call, const raft::FetchOutcome& outcome, const Time& now,
                    Effects& out) {
   if (outcome.error != ErrorCode::none || outcome.position.kind != raft::FetchPosition::Kind::valid) return;
+  note_fetch_of_forwarder(node, call.replica.id, call.fetch_offset, now.mono);
   raft::Leader& leader = *node.raft.quorum.leading();
   if (leader.fetched(call.replica, call.fetch_offset, node.raft.log.end(), node.raft.voters.last(), now.mono)) {
     raft::Context context = node.raft_context(now, out);
@@ -169,13 +170,15 @@ void answer_voters_fetches(NodeState& node, Effects& out) {
   answer_fetches(node, node.waiting.fetches.take_short_of(node.raft.log.end(), node.raft.voters.last()), out);
 }
 
-void note_observers(RaftState& raft, const ObserverContacts& contacts) {
+void note_observers(NodeState& node, const ObserverContacts& contacts, MonoTime now) {
+  RaftState& raft = node.raft;
   raft::Leader* leader = raft.quorum.leading();
   if (leader == nullptr || contacts.epoch != raft.quorum.epoch()) return;
   for (const ObserverContact& contact : contacts.observers) {
     const raft::ReplicaKey replica{contact.replica, contact.directory};
     if (raft.voters.last().has(replica)) continue;  // it became a voter in the meantime
     leader->fetched(replica, contact.fetch_offset, contact.log_end, raft.voters.last(), contact.at.mono);
+    note_fetch_of_forwarder(node, contact.replica, contact.fetch_offset, now);
   }
 }
 

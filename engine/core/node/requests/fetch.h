@@ -20,7 +20,7 @@ void handle_fetch(NodeState& node, const Request& request, Decision access, cons
 void answer_voters_fetches(NodeState& node, Effects& out);
 
 // Notes the progress of observers whose fetches the shards have answered.
-void note_observers(RaftState& raft, const ObserverContacts& contacts);
+void note_observers(NodeState& node, const ObserverContacts& contacts, MonoTime now);
 
 // Responds to fetches that need not wait any longer, with the records that exist now.
 void answer_fetches(NodeState& node, const std::vector<FetchParameters>& calls, Effects& out);

@@ -14,7 +14,6 @@
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/api_keys.h"
 #include "schemas/messages/broker_heartbeat_request.h"
-#include "schemas/messages/envelope_request.h"
 #include "schemas/runtime/utf8.h"
 
 namespace hayward::core {
@@ -114,11 +113,9 @@ void respond(NodeState& node, const Request& request, Outcome outcome, Effects& 
                          .parts = std::move(outcome.parts),
                          .refusal = std::move(outcome.refusal),
                          .errors = std::move(outcome.errors),
-                         .refusal_errors = std::move(outcome.refusal_errors)};
-  // A client often reads from its broker what it has just changed (invariant C31). Java's controller lingers before it
-  // writes, and the broker finishes its work on earlier changes meanwhile. So it gets that time here too. Its next
-  // fetch would prove too little, because a broker fetches on while it applies the records.
-  if (request.api_key == messages::EnvelopeRequest::api_key) waiting.linger_ns = ms_to_ns(node.config.linger_ms);
+                         .refusal_errors = std::move(outcome.refusal_errors),
+                         .forwarder = outcome.forwarder};
+  if (outcome.wait == WaitFor::busy_broker) waiting.due = outcome.forwarder->free_at;
   // If the response is ready and this node is the only voter, the request is not needed any more. Otherwise keep it:
   // another voter may become the leader before the response is sent, and then this node handles the request again.
   const bool is_ready =

@@ -42,6 +42,7 @@ struct Outcome {
   Buffer refusal{};                       // for WaitFor::replay: the response if a record is refused
   ErrorCounts errors{};                   // those in `response`; they count when it is sent
   ErrorCounts refusal_errors{};           // those in `refusal`
+  std::optional<Forwarder> forwarder{};   // only for a change that a broker has forwarded
 };
 
 // All that a handler needs to handle one request.
@@ -57,6 +58,7 @@ struct HandlerCall {
   bool cut = false;    // the request is too large: `body` is only its beginning
   // Pace::in_steps is only for handlers that do nothing more after encode_and_append().
   Pace pace = Pace::at_once;
+  MonoTime broker_free_at{INT64_MIN};  // of a forwarded request: see Forwarder
 
   HandlerContext handler() const { return handler_context(node, context); }
   raft::RequestInfo raft() const { return {context.api_version, context.listener, node.arena}; }
@@ -284,6 +286,16 @@ void add_throttle_time(const HandlerCall& call, const std::optional<MutationQuot
   if (quota->throttle_time_ms() > 0) note_limit(call, Limit::mutation_rate);
 }
 
+// Whether call.records must not be appended yet (forwarded_changes.h). The wait must not make a request time out.
+template <class Request>
+bool waits_for_busy_broker(const HandlerCall& call, const Request& request) {
+  if (call.broker_free_at <= call.now.mono || call.records.empty()) return false;
+  constexpr std::int64_t spare_ms = 1000;
+  if constexpr (requires { request.timeout_ms; })
+    return call.broker_free_at < call.context.arrival + ms_to_ns(request.timeout_ms - spare_ms);
+  else return true;
+}
+
 // `decide(context, request, records) -> response` adds the records of the change to `records`.
 template <class Request, class Decide>
 Outcome decide_and_append(HandlerCall& call, const Request& request, Decide&& decide, const ChangeRules& rules = {}) {
@@ -292,6 +304,12 @@ Outcome decide_and_append(HandlerCall& call, const Request& request, Decide&& de
   if (rules.quota_error_since)
     context.mutation_quota = &quota.emplace(mutation_quota_of(call, *rules.quota_error_since));
   auto response = decide(context, request, call.records);
+  if (call.records.size() <= rules.max_records && waits_for_busy_broker(call, request)) {
+    if (quota) quota->refund();
+    Outcome later;
+    later.wait = WaitFor::busy_broker;
+    return later;
+  }
   add_throttle_time(call, quota, response);
   if (call.records.size() > rules.max_records) return refuse_at_limit(call, request, Limit::records);
   note_refused_items(call, request, response);

@@ -6,14 +6,11 @@
 #include "schemas/runtime/assert.h"
 
 namespace hayward::core {
-namespace {
 
-void send(WaitingRequest& waiting, ErrorCounts& sent_errors, Effects& out) {
-  out.push_back(Reply{waiting.connection, std::move(waiting.response)});
-  sent_errors.add(waiting.errors);
+void WaitingRequest::send(ErrorCounts& sent_errors, Effects& out) {
+  out.push_back(Reply{connection, std::move(response)});
+  sent_errors.add(errors);
 }
-
-}  // namespace
 
 KeptRequest::KeptRequest(const Request& original)
     : request(original),
@@ -39,23 +36,20 @@ void WaitingRequests::send_committed(Offset high_watermark, MonoTime now, ErrorC
   for (List& waiting = list(WaitFor::commit); !waiting.empty() && waiting.front().end <= high_watermark;
        waiting.pop_front()) {
     WaitingRequest& first = waiting.front();
-    first.due = now + first.linger_ns;
-    if (first.linger_ns > 0) add(WaitFor::linger, std::move(first));
-    else send(first, sent_errors, out);
+    if (!first.forwarder) {
+      first.send(sent_errors, out);
+      continue;
+    }
+    first.due = now + first.forwarder->linger_ns;
+    add(WaitFor::linger, std::move(first));
   }
-}
-
-MonoTime WaitingRequests::send_due(MonoTime now, ErrorCounts& sent_errors, Effects& out) {
-  List& waiting = list(WaitFor::linger);
-  for (; !waiting.empty() && waiting.front().due <= now; waiting.pop_front()) send(waiting.front(), sent_errors, out);
-  return waiting.empty() ? mono_never : waiting.front().due;
 }
 
 void WaitingRequests::connection_closed(ConnectionId connection) {
   fetches.connection_closed(connection);
   for (const WaitFor reason :
-       {WaitFor::commit, WaitFor::linger, WaitFor::broker_removal, WaitFor::planned_move, WaitFor::leader,
-        WaitFor::next_part, WaitFor::replay, WaitFor::broker_turn, WaitFor::turn}) {
+       {WaitFor::commit, WaitFor::linger, WaitFor::busy_broker, WaitFor::broker_removal, WaitFor::planned_move,
+        WaitFor::leader, WaitFor::next_part, WaitFor::replay, WaitFor::broker_turn, WaitFor::turn}) {
     std::erase_if(list(reason), [&](const WaitingRequest& waiting) { return waiting.connection == connection; });
   }
 }

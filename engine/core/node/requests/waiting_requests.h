@@ -7,10 +7,12 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "engine/core/effect.h"
 #include "engine/core/event.h"
+#include "engine/core/node/requests/forwarded_changes.h"
 #include "engine/core/node/requests/response_errors.h"
 #include "engine/core/node/requests/waiting_fetches.h"
 #include "engine/core/types.h"
@@ -49,6 +51,7 @@ enum class WaitFor : std::uint8_t {
   nothing,         // the response is sent immediately
   commit,          // the response is ready; it is sent when all records written before it are committed (invariant C12)
   linger,          // the response is committed; the broker that has forwarded the request applies the records first
+  busy_broker,     // the request is handled again when that broker is done with earlier changes (forwarded_changes.h)
   broker_removal,  // the response is ready; the unregistered broker must first leave all its partitions
   planned_move,    // the response is ready; its leaders are elected in steps (planned_moves.h)
   leader,          // the request is handled again when this node knows a leader (waiting_for_leader.h)
@@ -73,8 +76,10 @@ struct WaitingRequest {
   Buffer refusal{};                       // for WaitFor::replay: the response if a record is refused
   ErrorCounts errors{};                   // those in `response`
   ErrorCounts refusal_errors{};           // those in `refusal`
-  std::int64_t linger_ns = 0;             // for WaitFor::linger: how long after the commit
-  MonoTime due{};                         // for WaitFor::linger: until when
+  std::optional<Forwarder> forwarder{};   // only for a change that a broker has forwarded
+  MonoTime due{};                         // for WaitFor::linger and WaitFor::busy_broker: until when
+
+  void send(ErrorCounts& sent_errors, Effects& out);
 };
 
 class WaitingRequests {
@@ -95,8 +100,6 @@ class WaitingRequests {
 
   // Sends the responses whose records are committed, the oldest first, unless they must linger.
   void send_committed(Offset high_watermark, MonoTime now, ErrorCounts& sent_errors, Effects& out);
-  // Sends those that have lingered long enough. Returns when the next one is due.
-  MonoTime send_due(MonoTime now, ErrorCounts& sent_errors, Effects& out);
 
   // Called when a connection was closed. Removes the waiting request of this connection, because its response can no
   // longer be sent. A request to change the voters is kept, so that the change is completed.

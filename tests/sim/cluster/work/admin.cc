@@ -16,14 +16,15 @@
 namespace hayward::sim {
 namespace {
 
-Buffer in_envelope(Bytes frame, std::string_view user, std::int32_t correlation_id) {
+Buffer in_envelope(Bytes frame, NodeId broker, std::string_view user, std::int32_t correlation_id) {
   const messages::DefaultPrincipalData data{.type = "User", .name = user};
   Buffer principal(sizeof(std::int16_t) + encoded_size(data, 0));
   Writer writer(principal);
   writer.write_i16(0);
   encode(writer, data, 0);
   const Buffer address(4, std::byte{10});
-  return request_frame(messages::EnvelopeRequest{frame, Bytes(principal), address}, 0, correlation_id);
+  return request_frame(messages::EnvelopeRequest{frame, Bytes(principal), address}, 0, correlation_id,
+                       std::to_string(broker.value));
 }
 
 }  // namespace
@@ -113,7 +114,11 @@ void Admin::send(std::int16_t api_key, std::int16_t version, Buffer body, std::f
   if (story_.is_told) story_.tell("an administrator sends " + name_in_tally(api, is_forwarded_));
   read_ = std::move(read);
   sent_ns_ = clock_.now_ns();
-  connections_.send(0, is_forwarded_ ? in_envelope(frame, user_, requests_) : frame);
+  if (!is_forwarded_) return connections_.send(0, frame);
+  const auto& brokers = fresh_.image().cluster().brokers();
+  const NodeId broker = std::next(brokers.begin(), requests_ % std::ssize(brokers))->first;
+  judge_.forwards(broker);
+  connections_.send(0, in_envelope(frame, broker, user_, requests_));
 }
 
 void Admin::received(Bytes frame) {
@@ -148,8 +153,11 @@ void Admin::answered(ErrorCode error) {
   if (mark_.empty()) return;
   // The margin is for clocks that run at different speeds.
   if (error == ErrorCode::none && is_forwarded_ &&
-      clock_.now_ns() - sent_ns_ < ms_to_ns(core::NodeConfig{}.linger_ms) * 4 / 5)
-    judge_.report("C31: the response to a forwarded change has left its broker no time to apply it");
+      clock_.now_ns() - sent_ns_ < ms_to_ns(core::NodeConfig{}.linger_ms) * 4 / 5) {
+    story_.count("C31");
+    if (!judge_.forwarder_has_fetched())
+      judge_.report("C31: a forwarded change is answered before the linger, although its broker has not fetched it");
+  }
   if (error == ErrorCode::none) judge_.oracle().acknowledged(as_bytes(mark_));
   else judge_.oracle().stop_expecting(as_bytes(mark_));
 }

@@ -5,7 +5,6 @@
 
 #include "engine/core/encode_response.h"
 #include "schemas/messages/add_raft_voter_request.h"
-#include "schemas/messages/alter_client_quotas_request.h"
 #include "schemas/messages/create_topics_request.h"
 #include "schemas/messages/create_topics_response.h"
 #include "schemas/messages/describe_quorum_request.h"
@@ -55,61 +54,6 @@ TEST_F(Envelope, ContainsTheInnerResponse) {
   UnregisterBrokerResponse answer;
   ASSERT_TRUE(decode(reader, 0, arena, answer));
   EXPECT_EQ(answer.error_code, ErrorCode::broker_id_not_registered);  // the envelope itself has no error
-}
-
-class ForwardedChange : public ::testing::Test {
- protected:
-  ForwardedChange() {
-    machine.config.linger_ms = 25;
-    machine.boot_and_start();
-  }
-  AlterClientQuotasRequest change(std::string_view user) {
-    AlterClientQuotasRequest request;
-    auto& entry = request.entries.push_back(arena);
-    entry.entity.push_back(arena, {.entity_type = "user", .entity_name = user});
-    entry.ops.push_back(arena, {.key = "producer_byte_rate", .value = 1024, .remove = false});
-    return request;
-  }
-  void forward(std::uint32_t slot, const AlterClientQuotasRequest& request) {
-    const Buffer data = inner(request), who = principal(), address(4);
-    machine.ask(slot, EnvelopeRequest{data, Bytes(who), address});
-  }
-
-  Machine machine;
-  Arena arena;
-};
-
-TEST_F(ForwardedChange, LingersAfterItsCommitAndHoldsUpNoDirectRequest) {
-  forward(1, change("first"));
-  machine.ask(2, change("second"));
-  machine.advance_time_ms(100);  // a slow disk must not use up the broker's time
-  machine.flush();
-  EXPECT_EQ(machine.node().view().high_watermark, machine.disk.end());
-  EXPECT_TRUE(machine.answered(2));
-  machine.advance_time_ms(24);
-  EXPECT_FALSE(machine.answered(1));
-  machine.advance_time_ms(1);
-  EXPECT_EQ(machine.answer<EnvelopeResponse>(1).value().error_code, ErrorCode::none);
-}
-
-TEST_F(ForwardedChange, ARequestThatChangesNothingDoesNotLinger) {
-  AlterClientQuotasRequest request = change("first");
-  request.validate_only = true;
-  forward(1, request);
-  EXPECT_TRUE(machine.answered(1));
-}
-
-TEST_F(ForwardedChange, IsAnsweredBeforeTheNodeStopsUnlessItsConnectionHasClosed) {
-  forward(1, change("first"));
-  forward(2, change("second"));
-  machine.flush();
-  machine.step(ConnectionClosed{{2, 1, 0}});
-  machine.step(Stop{});
-  EXPECT_FALSE(machine.stopped());
-  machine.advance_time_ms(25);
-  EXPECT_TRUE(machine.answered(1));
-  EXPECT_FALSE(machine.answered(2));
-  EXPECT_TRUE(machine.stopped());
 }
 
 TEST_F(Envelope, TheResponseWaitsForTheCommitOfEarlierRecords) {

@@ -31,7 +31,7 @@ class ManyFetchesTest : public ShardsTest {
     batch->base = batch->last = Offset{end_++};
     batch->bytes = builder.finish();
     const BatchPtr batches[] = {batch};
-    fetches_.publish({leader_, Offset{end_}, Offset{0}}, Offset{0}, batches, answers_);
+    fetches_.publish({leader_, Offset{end_}, Offset{0}, awaited_}, Offset{0}, batches, answers_);
   }
   // Runs the iterations that the shard asks for at the present time.
   void run_now() {
@@ -60,6 +60,7 @@ class ManyFetchesTest : public ShardsTest {
 
   std::int64_t end_ = 100;
   std::size_t largest_response_ = 0;
+  std::vector<NodeId> awaited_;
   std::vector<std::int64_t> offsets_ = std::vector<std::int64_t>(1000, end_);
   core::LeaseTable leases_{ms_to_ns(session_ms), {port_.now += ms_to_ns(1000)}};
   core::ObserverFetches fetches_{leases_, {.window_bytes = 1}};  // only the queue keeps batches
@@ -80,6 +81,24 @@ TEST_F(ManyFetchesTest, RoutineCommitsShareResponsesButAFencingDoesNotWait) {
   commit(records::FenceBrokerRecord{});
   run_now();
   EXPECT_EQ(std::ranges::min(offsets_), end_);
+}
+
+TEST_F(ManyFetchesTest, ABrokerForWhichAResponseWaitsLeavesTheQueue) {
+  create_topics_for_ms(300);
+  fetches_.take_contacts();
+  awaited_ = {id_of(700)};
+  for (int change = 0; change < 3; ++change) {
+    commit(records::TopicRecord{});
+    ASSERT_EQ(answers_.size(), 1u);
+    EXPECT_EQ(std::exchange(answers_, {}).front().connection.slot, 700u);
+    offsets_[700] = end_;
+    EXPECT_FALSE(fetches_.has_awaited_contact());
+    ask(700);
+    EXPECT_TRUE(fetches_.has_awaited_contact());
+    fetches_.take_contacts();
+  }
+  awaited_.clear();
+  create_topics_for_ms(300);
 }
 
 TEST_F(ManyFetchesTest, ResponsesToSoManyBrokersAreSmallEnoughForTheirSockets) {

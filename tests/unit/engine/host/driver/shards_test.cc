@@ -181,6 +181,15 @@ TEST_F(ShardsTest, AnObserversFetchIsAnsweredWhenMoreIsCommitted) {
   EXPECT_EQ(log_.back(), "observers");
 }
 
+TEST_F(ShardsTest, TheFetchForWhichAResponseWaitsIsReportedAtOnce) {
+  publish_up_to(100);
+  append(100, "forwarded");
+  set_.send(core::PublishLog{leader_, Offset{101}, Offset{0}, {broker.id}});
+  port_.iterations = {[this] { receive(fetch(connection(1, 4), 101, broker.id, 101)); }};
+  run_both();
+  EXPECT_EQ(log_, std::vector<std::string>{"observers"});
+}
+
 TEST_F(ShardsTest, TheControllerGetsTheStateOfTheObserversBeforeAFetch) {
   append(100, "before it was published");
   publish_up_to(100);

@@ -1,0 +1,226 @@
+// How long a change waits for the broker that has forwarded it.
+#include "engine/core/node/requests/forwarded_changes.h"
+
+#include "engine/core/broker_alias.h"
+#include "schemas/messages/alter_client_quotas_request.h"
+#include "schemas/messages/alter_client_quotas_response.h"
+#include "schemas/messages/delete_topics_request.h"
+#include "schemas/messages/delete_topics_response.h"
+#include "schemas/messages/envelope_request.h"
+#include "schemas/messages/envelope_response.h"
+#include "schemas/messages/fetch_request.h"
+#include "schemas/messages/list_partition_reassignments_request.h"
+#include "tests/unit/engine/core/node/broker_slices.h"
+#include "tests/unit/engine/core/node/envelope.h"
+
+namespace hayward::core {
+namespace {
+
+constexpr std::int64_t linger_ms = 25, apply_ms = 1, three_replicas_ms = 12;
+constexpr std::int32_t forwarder = 2, other = 3;
+
+class ForwardedChanges : public BrokerSlices {
+ protected:
+  ForwardedChanges() {
+    machine.config.linger_ms = linger_ms;
+    machine.restart_and_start();
+    start_brokers(3);  // broker 1 has the id of the voter
+  }
+
+  AlterClientQuotasRequest quota(std::string_view key = "producer_byte_rate", double value = 1024) {
+    AlterClientQuotasRequest request;
+    auto& entry = request.entries.push_back(arena);
+    entry.entity.push_back(arena, {.entity_type = "user", .entity_name = "alice"});
+    entry.ops.push_back(arena, {.key = key, .value = value, .remove = false});
+    return request;
+  }
+  CreateTopicsRequest topic(std::string_view name, std::int32_t partitions = 1) {
+    CreateTopicsRequest request;
+    request.topics.push_back(arena, {.name = name, .num_partitions = partitions, .replication_factor = 3});
+    return request;
+  }
+  template <class Request>
+  void forward(const Request& request, std::int32_t broker = forwarder, std::uint32_t slot = 1) {
+    const Buffer data = inner(request), who = principal(), address(4);
+    machine.client_id = std::to_string(broker);
+    machine.ask(slot, EnvelopeRequest{data, Bytes(who), address});
+    machine.flush();
+  }
+  // A shard has answered this fetch.
+  void fetch(NodeId replica, std::int64_t lacking = 0) {
+    const Offset end = machine.disk.end();
+    machine.step(ObserverContacts{machine.node().view().epoch,
+                                  {{replica, {}, Offset{end.value - lacking}, end, machine.now()}}});
+  }
+  FetchRequest fetch_request(std::int32_t replica) {
+    FetchRequest request;
+    request.replica_state.replica_id = NodeId{replica};
+    request.max_wait_ms = 500;
+    auto& asked = request.topics.push_back(arena);
+    asked.topic_id = metadata_topic_id;
+    auto& partition = asked.partitions.push_back(arena);
+    partition.current_leader_epoch = partition.last_fetched_epoch = machine.node().view().epoch;
+    partition.fetch_offset = partition.high_watermark = machine.disk.end();
+    return request;
+  }
+  std::int64_t ms_until(const std::function<bool()>& condition) {
+    std::int64_t ms = 0;
+    for (; !condition() && ms < 1000; ++ms) {
+      machine.advance_time_ms(1);
+      machine.flush();
+    }
+    return ms;
+  }
+  std::int64_t ms_until_answered(std::uint32_t slot = 1) {
+    return ms_until([&] { return machine.answered(slot); });
+  }
+  std::int64_t ms_until_exists(std::string_view name) {
+    return ms_until([&] { return image().topics().find(name) != nullptr; });
+  }
+};
+
+TEST_F(ForwardedChanges, TheResponseWaitsForTheFetchOfItsBrokerAndAMomentMore) {
+  forward(quota());
+  fetch(NodeId{other});
+  fetch(NodeId{forwarder}, 1);
+  machine.advance_time_ms(10);
+  fetch(NodeId{forwarder});
+  EXPECT_EQ(ms_until_answered(), apply_ms);
+  EXPECT_EQ(machine.answer<EnvelopeResponse>(1).value().error_code, ErrorCode::none);
+}
+
+TEST_F(ForwardedChanges, TheBrokerGetsTheRecordsFirstAndItsFetchAtTheControllerCounts) {
+  machine.ask(5, fetch_request(other));
+  machine.ask(6, fetch_request(forwarder));
+  std::vector<std::uint32_t> served;
+  std::vector<NodeId> awaited;
+  machine.watch = [&](const Effect& effect) {
+    if (const auto* reply = std::get_if<ReplyWithRecords>(&effect)) served.push_back(reply->connection.slot);
+    if (const auto* published = std::get_if<PublishLog>(&effect)) awaited = published->awaited;
+  };
+  forward(quota());
+  EXPECT_EQ(served, (std::vector<std::uint32_t>{6, 5}));
+  EXPECT_EQ(awaited, std::vector{NodeId{forwarder}});
+  machine.ask(6, fetch_request(forwarder));
+  EXPECT_EQ(ms_until_answered(), apply_ms);
+}
+
+TEST_F(ForwardedChanges, OnACombinedNodeOnlyTheFetchUnderTheAliasCounts) {
+  forward(quota(), 1);
+  fetch(NodeId{1});
+  machine.advance_time_ms(10);
+  fetch(alias_of(NodeId{1}));
+  EXPECT_EQ(ms_until_answered(), apply_ms);
+}
+
+TEST_F(ForwardedChanges, WithoutAFetchTheLingerEndsTheWaitAndNoOtherRequestWaits) {
+  const Buffer data = inner(quota()), who = principal(), address(4);
+  machine.ask(1, EnvelopeRequest{data, Bytes(who), address});
+  machine.ask(2, quota("consumer_byte_rate"));
+  machine.advance_time_ms(100);  // a slow disk must not use up the broker's time
+  machine.flush();
+  EXPECT_TRUE(machine.answered(2));
+  fetch(no_node);
+  EXPECT_EQ(ms_until_answered(), linger_ms);
+}
+
+TEST_F(ForwardedChanges, AChangeWaitsForTheReplicasThatItsBrokerHasJustGotOrLost) {
+  create_topic("elsewhere", 3, {other});
+  forward(topic("first", 3));
+  EXPECT_EQ(ms_until_exists("first"), 0);
+  fetch(NodeId{forwarder});
+  EXPECT_EQ(ms_until_answered(), apply_ms) << "its own replicas do not delay it";
+  forward(topic("second", 100));
+  EXPECT_EQ(ms_until_exists("second"), three_replicas_ms - apply_ms);
+  forward(topic("third"), other, 2);
+  EXPECT_EQ(ms_until_exists("third"), linger_ms);
+  machine.advance_time_ms(100);
+  DeleteTopicsRequest deletion;
+  deletion.timeout_ms = 30'000;
+  deletion.topics.push_back(arena, {.name = "first"});
+  machine.asked<DeleteTopicsResponse>(deletion);
+  forward(topic("fourth"));
+  EXPECT_EQ(ms_until_exists("fourth"), three_replicas_ms);
+}
+
+TEST_F(ForwardedChanges, ABrokerThatIsAlwaysBusyDelaysAChangeOnlyByTheLinger) {
+  create_topic("t", 10, {forwarder});
+  forward(topic("late"));
+  int others = 0;
+  EXPECT_EQ(ms_until([&] {
+              create_topic(arena.copy("t" + std::to_string(++others)), 10, {forwarder});
+              return image().topics().find("late") != nullptr;
+            }),
+            linger_ms);
+  fetch(NodeId{forwarder});
+  EXPECT_EQ(ms_until_answered(), apply_ms);
+}
+
+TEST_F(ForwardedChanges, ABrokerWhoseDelayVariesGetsMoreTimeButADistantOneDoesNot) {
+  int changes = 0;
+  const auto wait_after = [&](std::int32_t broker, std::int64_t first_delay_ms) {
+    for (int i = 0; i < 30; ++i) {
+      forward(quota("producer_byte_rate", ++changes), broker);
+      machine.advance_time_ms(i == 0 ? first_delay_ms : 20);
+      fetch(NodeId{broker});
+      ms_until_answered();
+    }
+    create_topic(arena.copy("t" + std::to_string(changes)), 3, {broker});
+    const std::string_view name = arena.copy("next" + std::to_string(changes));
+    forward(topic(name), broker);
+    const std::int64_t waited_ms = ms_until_exists(name);
+    machine.advance_time_ms(1000);
+    return waited_ms;
+  };
+  EXPECT_EQ(wait_after(forwarder, 20), three_replicas_ms);
+  EXPECT_EQ(wait_after(other, 1), 4 * linger_ms);
+}
+
+TEST_F(ForwardedChanges, ARequestThatChangesNothingWaitsNeitherForABusyBrokerNorAfterOthersCommits) {
+  create_topic("exists", 10, {forwarder});
+  CreateTopicsRequest trial = topic("new");
+  trial.validate_only = true;
+  auto answered = [&, rate = 1024.0](const auto& request) mutable {
+    machine.ask(2, quota("consumer_byte_rate", ++rate));
+    forward(request);
+    return machine.answered(1);
+  };
+  EXPECT_TRUE(answered(trial));
+  EXPECT_TRUE(answered(topic("exists")));
+  EXPECT_TRUE(answered(topic("not/valid")));
+  EXPECT_TRUE(answered(ListPartitionReassignmentsRequest{}));
+}
+
+TEST_F(ForwardedChanges, AShortTimeoutMovesTheWaitBehindTheCommit) {
+  create_topic("t", 3, {forwarder});
+  CreateTopicsRequest hurried = topic("hurried");
+  hurried.timeout_ms = 5;
+  forward(hurried);
+  EXPECT_EQ(ms_until_exists("hurried"), 0);
+  fetch(NodeId{forwarder});
+  EXPECT_EQ(ms_until_answered(), three_replicas_ms + apply_ms);
+}
+
+TEST_F(ForwardedChanges, ARequestThatHasWaitedIsChargedOnce) {
+  machine.asked<AlterClientQuotasResponse>(quota("controller_mutation_rate", 1));
+  create_topic("t", 3, {forwarder});
+  forward(topic("more-than-a-full-bucket", 50));
+  EXPECT_EQ(ms_until_exists("more-than-a-full-bucket"), three_replicas_ms);
+}
+
+TEST_F(ForwardedChanges, AStoppingNodeAnswersBothKindsOfWaitUnlessTheConnectionHasClosed) {
+  forward(quota(), forwarder, 1);
+  forward(topic("written", 3), other, 2);
+  forward(topic("refused"), forwarder, 3);
+  forward(topic("abandoned"), other, 4);
+  for (const std::uint32_t slot : {2u, 4u}) machine.step(ConnectionClosed{{slot, 1, 0}});
+  machine.step(Stop{});
+  EXPECT_EQ(ms_until([&] { return machine.stopped(); }), linger_ms);
+  EXPECT_EQ(machine.answer<EnvelopeResponse>(1).value().error_code, ErrorCode::none);
+  EXPECT_EQ(machine.answer<EnvelopeResponse>(3).value().error_code, ErrorCode::not_controller);
+  EXPECT_FALSE(machine.answered(2) || machine.answered(4));
+  EXPECT_EQ(image().topics().all().size(), 1u);
+}
+
+}  // namespace
+}  // namespace hayward::core
