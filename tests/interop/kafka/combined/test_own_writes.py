@@ -1,71 +1,26 @@
 """A client changes metadata through a broker, and reads it on the same connection as soon as the response has come.
 Under Java, too, that is a race. So the tests count the stale reads of both controllers."""
-import struct
-
 import pytest
 
-from tests.harness import admin, kafka_jars, wire
-from tests.harness.admin import array
+from tests.harness import kafka_jars, own_writes
 from tests.harness.combined import CombinedNodes
-from tests.harness.large_cluster import DESCRIBE_ACLS, NULL, acl_filter, request
 from tests.harness.login import Connection
-from tests.harness.wire import text
+from tests.harness.own_writes import OPEN
 
-TRIES, WARM_UP, TIMEOUT = 100, 20, struct.pack(">i", 30_000)
-OPEN = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
-
-
-def partitions(connection, topic):
-    return sum(name == topic for name, _ in wire.listed(connection.ask(wire.metadata()))[1])
-
-
-# Each function makes a change, and returns whether the broker shows it.
-def new_topic(connection, name):
-    assert wire.created(connection.ask(wire.create_topics(name, timeout_ms=30_000))) == wire.NONE
-    return partitions(connection, name) == 1
-
-
-def new_partition(connection, name):
-    admin.change(connection, (37, 3), array(text(name) + struct.pack(">i", 2) + NULL) + TIMEOUT + b"\0", True)
-    return partitions(connection, name) == 2
-
-
-def topic_config(connection, name):
-    value = f"1{name[-3:]}000000".encode()
-    admin.change(connection, (44, 1), array(b"\2" + text(name) + array(text("retention.ms") + b"\0" + text(value))) + b"\0")
-    return value in connection.ask(request((32, 4), array(b"\2" + text(name) + b"\2" + text("retention.ms")), b"\0\0"))
-
-
-def deleted_topic(connection, name):
-    admin.change(connection, (20, 5), b"\2" + text(name) + TIMEOUT, True)
-    return partitions(connection, name) == 0
-
-
-def acl(connection, name):
-    admin.set_right(connection, name, admin.ALTER, True)
-    return name.encode() in connection.ask(request(DESCRIBE_ACLS, acl_filter(f"User:{name}")))
-
-
-def quota(connection, name):
-    operation = text("producer_byte_rate") + struct.pack(">d?", 1024, False)
-    admin.change(connection, (49, 1), array(array(text("user") + text(name)) + array(operation)) + b"\0")
-    return name.encode() in connection.ask(request((48, 1), array(text("user") + b"\0" + text(name)), b"\0"))
-
-
-def password(connection, name):
-    admin.set_password(connection, name, "secret")
-    return struct.pack(">i", admin.ITERATIONS) in connection.ask(request((50, 0), array(text(name))))
-
-
-CHANGES = (new_topic, new_partition, topic_config, deleted_topic, acl, quota, password)
+TRIES, WARM_UP = 100, 20
 
 
 def stale_reads(brokers, prefix):
-    stale = dict.fromkeys((change.__name__ for change in CHANGES), 0)
+    changes = {"new_topic": own_writes.new_topic([[brokers[0].node_id]]), "new_partition": own_writes.SECOND_PARTITION,
+               "topic_config": own_writes.CONFIG, "deleted_topic": own_writes.DELETION, "acl": own_writes.ACL, "quota": own_writes.QUOTA,
+               "password": own_writes.PASSWORD}
+    stale = dict.fromkeys(changes, 0)
     for number in range(-WARM_UP, TRIES):
+        name = f"{prefix}-{number % 1000:03}"
         with Connection(brokers[number % len(brokers)].port) as connection:
-            for change in CHANGES:
-                stale[change.__name__] += not change(connection, f"{prefix}-{number % 1000:03}") and number >= 0
+            for kind, change in changes.items():
+                change.make(connection, name)
+                stale[kind] += not change.shows(connection, name) and number >= 0
     return stale
 
 
