@@ -72,7 +72,9 @@ std::size_t count_racks(const Hosts& hosts) {
 }
 
 Layout::Layout(const Cluster& cluster, const Goal& goal)
-    : brokers_in_rack_(cluster.brokers.size()), staying_in_rack_(cluster.brokers.size()) {
+    : hosts_by_rack_(cluster.brokers.size()),
+      brokers_in_rack_(cluster.brokers.size()),
+      staying_in_rack_(cluster.brokers.size()) {
   std::map<std::string_view, std::size_t> rack_numbers;
   const auto is_fenced = [](const Broker& broker) { return broker.state == Broker::State::fenced; };
   const auto holders =
@@ -84,6 +86,7 @@ Layout::Layout(const Cluster& cluster, const Goal& goal)
     const bool is_registered = broker.state != Broker::State::unregistered;
     host.is_drained = broker.draining || (goal.kind == Goal::Kind::drain && contains(goal.brokers, broker.id));
     host.rack = is_registered ? rack_numbers.try_emplace(broker.rack, number).first->second : number;
+    hosts_by_rack_[host.rack].push_back(&host);
     host.stays = is_registered && !host.is_drained && !broker.is_cordoned();
     host.counts = host.stays && !is_left_over(broker, holders);
     host.is_expected = host.counts && !broker.has_unknown_rack();
@@ -91,6 +94,7 @@ Layout::Layout(const Cluster& cluster, const Goal& goal)
     if (host.stays && !broker.has_unknown_rack() && staying_in_rack_[host.rack]++ == 0) ++racks_;
     for (const Directory& directory : broker.directories) host.logs.push_back(directory.logs);
   }
+  std::erase(hosts_by_rack_, Hosts{});
   topics_.reserve(cluster.topics.size());
   for (const Topic& topic : cluster.topics) {
     std::vector<Draft>& drafts = topics_.emplace_back(TopicDraft{&topic}).partitions;

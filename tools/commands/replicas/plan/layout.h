@@ -80,6 +80,8 @@ class Layout {
   Layout& operator=(const Layout&) = delete;
 
   std::vector<Host>& hosts() { return hosts_; }
+  // No rack is empty, and each has its hosts in the order of their ids.
+  const std::vector<Hosts>& hosts_by_rack() const { return hosts_by_rack_; }
   std::vector<TopicDraft>& topics() { return topics_; }
   // Returns nullptr for an id that the cluster does not know.
   Host* find(NodeId broker);
@@ -108,6 +110,7 @@ class Layout {
   Draft draft_of(const Topic& topic, const Partition& partition);
 
   std::vector<Host> hosts_;
+  std::vector<Hosts> hosts_by_rack_;
   std::vector<TopicDraft> topics_;
   std::vector<std::int64_t> brokers_in_rack_, staying_in_rack_;
   std::size_t racks_ = 0, racks_in_use_ = 0;

@@ -20,9 +20,10 @@ using Kind = Goal::Kind;
 bool has(const Hosts& hosts, const Host& host) { return std::ranges::find(hosts, &host) != hosts.end(); }
 bool is_demoted(const Host* host) { return host->broker->demoted; }
 
-bool is_emptier(const Host& a, const Host& b) {
-  return std::tie(a.broker->demoted, a.of_topic, a.bytes, a.replicas) <
-         std::tie(b.broker->demoted, b.of_topic, b.bytes, b.replicas);
+// Hosts lie in the order of their ids, so the lower id wins a tie.
+bool is_emptier(const Host* a, const Host* b) {
+  return std::tie(a->broker->demoted, a->of_topic, a->bytes, a->replicas, a) <
+         std::tie(b->broker->demoted, b->of_topic, b->bytes, b->replicas, b);
 }
 
 // How crowded the rack of `host` is with these replicas. A broker without a rack may share one with any of them.
@@ -78,7 +79,8 @@ class Chooser {
   Hosts choose(const Draft& draft, Way way) const;
   Hosts keep(const Draft& draft, Way way) const;
   bool spread_further(const Draft& draft, Hosts& chosen, Way way) const;
-  Host* best_target(const Draft& draft, const Hosts& chosen, Way way) const;
+  // Considers only the racks that have fewer than `limit` of the chosen replicas.
+  Host* best_target(const Draft& draft, const Hosts& chosen, Way way, std::int64_t limit = INT64_MAX) const;
   bool is_weaker(const Draft& draft, const Hosts& chosen) const;
   bool lacks_racks(const Draft& draft, const Hosts& chosen) const;
   Flaw flaw_of(const Draft& draft, const Hosts& chosen) const;
@@ -166,8 +168,9 @@ bool Chooser::spread_further(const Draft& draft, Hosts& chosen, Way way) const {
   const auto giver = std::ranges::max_element(next, {}, [&](const Host* host) {
     return std::tuple(count_in(chosen, host->rack), !host->stays, !draft.is_in_sync(*host), spare_rank(draft, *host));
   });
-  Host* taker = best_target(draft, chosen, {false, way.avoids_demoted, way.is_ideal});
-  if (taker == nullptr || count_in(chosen, taker->rack) + 1 >= count_in(chosen, (*giver)->rack)) return false;
+  Host* taker =
+      best_target(draft, chosen, {false, way.avoids_demoted, way.is_ideal}, count_in(chosen, (*giver)->rack) - 1);
+  if (taker == nullptr) return false;
   next.erase(giver);
   next.push_back(taker);
   if (weakening(layout_, draft, chosen, next) != Weakening::none) return false;
@@ -175,7 +178,7 @@ bool Chooser::spread_further(const Draft& draft, Hosts& chosen, Way way) const {
   return true;
 }
 
-Host* Chooser::best_target(const Draft& draft, const Hosts& chosen, Way way) const {
+Host* Chooser::best_target(const Draft& draft, const Hosts& chosen, Way way, std::int64_t limit) const {
   // Of two racks with as many replicas, the one with fewer in sync is nearer.
   const auto distance = [&](const Host& host) -> std::int64_t {
     if (way.keeps_racks && count_in(chosen, host.rack) < count_in(draft.replicas, host.rack)) return 0;
@@ -187,16 +190,19 @@ Host* Chooser::best_target(const Draft& draft, const Hosts& chosen, Way way) con
   };
   Host* best = nullptr;
   std::int64_t least = INT64_MAX;
-  for (Host& host : layout_.hosts()) {
-    // The cheap tests come first, because this loop visits every broker for every move.
-    if (way.is_ideal ? !host.is_expected : host.largest_fit < draft.bytes || !host.stays) continue;
-    if (least == 0 && (!is_emptier(host, *best) || (!way.keeps_racks && count_in(chosen, host.rack) > 0))) continue;
-    const std::int64_t far = distance(host);
-    if (far > least || (far == least && !is_emptier(host, *best))) continue;
-    if (draft.is_on(host) || has(chosen, host) || (way.avoids_demoted && is_demoted(&host))) continue;
-    if (way.is_ideal && far == 0) return &host;  // only its rack matters
-    best = &host;
-    least = far;
+  // This runs several times for each partition, so it looks at the brokers of a rack only if that rack can win.
+  for (const Hosts& rack : layout_.hosts_by_rack()) {
+    const std::int64_t far = distance(*rack.front());
+    if (far > least || count_in(chosen, rack.front()->rack) >= limit) continue;
+    const bool takes_first = way.is_ideal && far == 0;  // only its rack matters
+    for (Host* host : rack) {
+      if (way.is_ideal ? !host->is_expected : host->largest_fit < draft.bytes || !host->stays) continue;
+      if (far == least && !(takes_first ? host < best : is_emptier(host, best))) continue;
+      if (draft.is_on(*host) || has(chosen, *host) || (way.avoids_demoted && is_demoted(host))) continue;
+      best = host;
+      least = far;
+      if (takes_first) break;
+    }
   }
   return best;
 }

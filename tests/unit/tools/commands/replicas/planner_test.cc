@@ -50,6 +50,26 @@ TEST_F(Planner, ATargetHasTheFewestReplicasOfTheTopicAndThenTheFewestBytes) {
   EXPECT_EQ(targets(drain({1})), std::vector<Nodes>{nodes({4})});
 }
 
+TEST_F(Planner, OfEqualTargetsInDifferentRacksTheLowestIdWins) {
+  add_brokers({"a", "b", "a"});
+  model.add_topic("t", {{1}}, mb);
+  EXPECT_EQ(targets(drain({1})), std::vector<Nodes>{nodes({2})});
+}
+
+// A planner that looks at every broker for each partition needs minutes for this cluster.
+TEST_F(Planner, RacksThatCannotHelpAreNotSearched) {
+  constexpr int size = 30'000;
+  for (int id = 0; id < size; ++id)
+    cluster.brokers.push_back({NodeId{id}, Broker::State::up, id % 2 == 0 ? "a" : "b", false, false, false, {{"/d"}}});
+  cluster.brokers.push_back({NodeId{size}, Broker::State::silent, "c"});
+  Topic& topic = cluster.topics.emplace_back(Topic{"t"});
+  const Nodes replicas = nodes({0, 1, 2, 3, 4});
+  for (int i = 0; i < size; ++i) topic.partitions.push_back({PartitionIndex{i}, replicas[0], replicas, replicas});
+  const Plan made = make_plan(cluster, {Goal::Kind::racks});
+  EXPECT_TRUE(made.moves.empty());
+  EXPECT_EQ(std::ranges::count(made.obstacles, Obstacle::Kind::fewer_racks, &Obstacle::kind), size);
+}
+
 TEST_F(Planner, AMoveLeavesEveryBrokerThatAControllerWouldRefuseButKeepsOneThatRestarts) {
   add_brokers({"", "", "", "", "", "", "", "", ""});
   model.add_topic("t", {{1, 2, 3, 4, 5}, {2, 3, 4, 5}}, mb);
