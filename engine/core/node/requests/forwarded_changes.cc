@@ -16,15 +16,17 @@ namespace {
 
 // From a broker's fetch until it shows the change.
 constexpr std::int64_t apply_ns = ms_to_ns(1);
-
-// On a quiet machine, this is 6.25 ms for one replica, and 2.5 ms for each further one.
-std::int64_t work_ns(std::int64_t replicas, std::int64_t slowness_ns) {
-  return (3 + 2 * replicas) * (1'250'000 + slowness_ns * 3 / 2);
-}
+// Older delays say nothing about the load of the broker's machine.
+constexpr std::int64_t delays_valid_ns = ms_to_ns(10'000);
 
 }  // namespace
 
-std::int64_t BrokerWork::Broker::longest_wait_ns(std::int64_t linger_ns) const {
+// On a quiet machine, this is 6.25 ms for one replica, and 2.5 ms for each further one.
+std::int64_t BrokerWork::Delays::work_ns(std::int64_t replicas) const {
+  return (3 + 2 * replicas) * (1'250'000 + slowness_ns * 3 / 2);
+}
+
+std::int64_t BrokerWork::Delays::longest_wait_ns(std::int64_t linger_ns) const {
   return std::clamp(14 * slowness_ns, linger_ns, 4 * linger_ns);
 }
 
@@ -38,28 +40,33 @@ void BrokerWork::follow(const NodeState& node, MonoTime now) {
     auto& [id, broker] = *at;
     const auto replicas = static_cast<std::int64_t>(indexes.broker(id).replica.size());
     if (const std::int64_t changed = std::abs(replicas - std::exchange(broker.replicas, replicas)); changed > 0) {
-      broker.free_at = std::min(std::max(broker.free_at, now) + work_ns(changed, broker.slowness_ns),
-                                now + broker.longest_wait_ns(ms_to_ns(node.config.linger_ms)));
+      const Delays delays = broker.delays.at(now);
+      broker.free_at = std::min(std::max(broker.free_at, now) + delays.work_ns(changed),
+                                now + delays.longest_wait_ns(ms_to_ns(node.config.linger_ms)));
     }
     at = replicas == 0 && node.image.cluster().broker(id) == nullptr ? brokers_.erase(at) : std::next(at);
   }
 }
 
-void BrokerWork::note_delay(NodeId id, std::int64_t delay_ns) {
-  Broker& broker = brokers_[id];
-  // The least delay can also rise slowly, because the route to the broker can change.
-  broker.least_delay_ns = std::min(delay_ns, broker.least_delay_ns + (delay_ns - broker.least_delay_ns) / 256);
-  broker.slowness_ns += (delay_ns - broker.least_delay_ns - broker.slowness_ns) / 8;
+void BrokerWork::note_delay(NodeId id, std::int64_t delay_ns, MonoTime now) {
+  Delays& delays = brokers_[id].delays;
+  delays = delays.at(now);
+  // The least delay also rises, because the route to the broker can change.
+  delays.least_ns = std::min(delay_ns, delays.least_ns + (delay_ns - delays.least_ns) / 64);
+  delays.slowness_ns += (delay_ns - delays.least_ns - delays.slowness_ns) / 8;
+  delays.valid_until = now + delays_valid_ns;
 }
 
 // Kafka's brokers use their id as the client id of the connection on which they forward.
 Forwarder BrokerWork::forwarder_of(const NodeState& node, const RequestContext& envelope) const {
-  Forwarder forwarder{NodeId{parse_number<std::int32_t>(envelope.client_id.value_or("")).value_or(no_node.value)},
-                      envelope.arrival, ms_to_ns(node.config.linger_ms)};
-  if (const auto at = brokers_.find(forwarder.broker); at != brokers_.end())
-    forwarder.free_at =
-        std::min(at->second.free_at, envelope.arrival + at->second.longest_wait_ns(forwarder.linger_ns));
-  return forwarder;
+  const NodeId id{parse_number<std::int32_t>(envelope.client_id.value_or("")).value_or(no_node.value)};
+  const std::int64_t linger_ns = ms_to_ns(node.config.linger_ms);
+  const auto at = brokers_.find(id);
+  // The broker of Java's combined node has no fetch of its own, so it gets the whole linger after the commit anyway.
+  if (at == brokers_.end() || (node.raft.voters.last().find(id) != nullptr && !last_fetch_under_alias(node, id)))
+    return {id, envelope.arrival, linger_ns};
+  const MonoTime latest = envelope.arrival + at->second.delays.at(envelope.now.mono).longest_wait_ns(linger_ns);
+  return {id, std::min(at->second.free_at, latest), linger_ns};
 }
 
 void note_fetch_of_forwarder(NodeState& node, NodeId replica, Offset offset, MonoTime now) {
@@ -71,7 +78,7 @@ void note_fetch_of_forwarder(NodeState& node, NodeId replica, Offset offset, Mon
     Forwarder& forwarder = *waiting.forwarder;
     if (forwarder.broker != broker || offset < waiting.end || std::exchange(forwarder.has_fetched, true)) continue;
     const MonoTime committed_at = waiting.due + -forwarder.linger_ns;
-    node.brokers.replica_work.note_delay(broker, std::min(now, waiting.due) - committed_at);
+    node.brokers.replica_work.note_delay(broker, std::min(now, waiting.due) - committed_at, now);
     waiting.due = std::min(waiting.due, std::max(now, forwarder.free_at) + apply_ns);
   }
 }

@@ -40,18 +40,25 @@ class BrokerWork {
   // Call this after each event of the active controller.
   void follow(const NodeState& node, MonoTime now);
   // The broker has needed `delay_ns` from the commit of a change until its next fetch.
-  void note_delay(NodeId id, std::int64_t delay_ns);
+  void note_delay(NodeId id, std::int64_t delay_ns, MonoTime now);
   Forwarder forwarder_of(const NodeState& node, const RequestContext& envelope) const;
 
  private:
+  // The least delay comes from the network. The rest shows how long the broker's threads wait for a core.
+  struct Delays {
+    std::int64_t least_ns = INT32_MAX;
+    // The moving average of that rest. With this first value, a small topic gets as much time as under Java.
+    std::int64_t slowness_ns = ms_to_ns(1);
+    MonoTime valid_until{INT64_MIN};
+
+    Delays at(MonoTime now) const { return now < valid_until ? *this : Delays{}; }
+    std::int64_t work_ns(std::int64_t replicas) const;
+    std::int64_t longest_wait_ns(std::int64_t linger_ns) const;
+  };
   struct Broker {
     std::int64_t replicas = 0;
     MonoTime free_at{};
-    // The least delay comes from the network. The rest shows how long the broker's threads wait for a core.
-    std::int64_t least_delay_ns = INT32_MAX;
-    std::int64_t slowness_ns = 0;  // the moving average of that rest
-
-    std::int64_t longest_wait_ns(std::int64_t linger_ns) const;
+    Delays delays;
   };
   std::map<NodeId, Broker> brokers_;
   std::uint64_t replica_changes_ = 0;  // of the image, at the last call of follow()

@@ -210,6 +210,7 @@ Outcome handle_incremental_alter_configs(HandlerCall& call) {
   }
   if (!has_loggers && configs_in(whole) > call.node.config.records_per_step)
     return continue_in_parts(std::make_unique<LongConfigChanges>());
+  if (has_loggers) call.broker_free_at = call.now.mono;  // after a wait, the loggers would be changed again
   return decide_and_append(
       call, whole,
       [&call](const HandlerContext& context, const IncrementalAlterConfigsRequest& request, RecordList& records) {

@@ -25,6 +25,7 @@ class ForwardedChanges : public BrokerSlices {
     machine.config.linger_ms = linger_ms;
     machine.restart_and_start();
     start_brokers(3);  // broker 1 has the id of the voter
+    for (const std::int32_t broker : {forwarder, other}) forward_many(broker, 0);
   }
 
   AlterClientQuotasRequest quota(std::string_view key = "producer_byte_rate", double value = 1024) {
@@ -63,6 +64,23 @@ class ForwardedChanges : public BrokerSlices {
     partition.fetch_offset = partition.high_watermark = machine.disk.end();
     return request;
   }
+  // The broker fetches each change after this delay.
+  void forward_many(std::int32_t broker, std::int64_t delay_ms, int count = 40) {
+    for (int i = 0; i < count; ++i) {
+      forward(quota("producer_byte_rate", ++changes), broker);
+      machine.advance_time_ms(delay_ms);
+      fetch(NodeId{broker});
+      ms_until_answered();
+    }
+  }
+  std::int64_t wait_after_three_replicas(std::int32_t broker) {
+    create_topic(arena.copy("t" + std::to_string(++changes)), 3, {broker});
+    const std::string_view name = arena.copy("next" + std::to_string(changes));
+    forward(topic(name), broker);
+    const std::int64_t waited_ms = ms_until_exists(name);
+    machine.advance_time_ms(1000);
+    return waited_ms;
+  }
   std::int64_t ms_until(const std::function<bool()>& condition) {
     std::int64_t ms = 0;
     for (; !condition() && ms < 1000; ++ms) {
@@ -77,6 +95,8 @@ class ForwardedChanges : public BrokerSlices {
   std::int64_t ms_until_exists(std::string_view name) {
     return ms_until([&] { return image().topics().find(name) != nullptr; });
   }
+
+  int changes = 0;
 };
 
 TEST_F(ForwardedChanges, TheResponseWaitsForTheFetchOfItsBrokerAndAMomentMore) {
@@ -156,24 +176,19 @@ TEST_F(ForwardedChanges, ABrokerThatIsAlwaysBusyDelaysAChangeOnlyByTheLinger) {
   EXPECT_EQ(ms_until_answered(), apply_ms);
 }
 
-TEST_F(ForwardedChanges, ABrokerWhoseDelayVariesGetsMoreTimeButADistantOneDoesNot) {
-  int changes = 0;
-  const auto wait_after = [&](std::int32_t broker, std::int64_t first_delay_ms) {
-    for (int i = 0; i < 30; ++i) {
-      forward(quota("producer_byte_rate", ++changes), broker);
-      machine.advance_time_ms(i == 0 ? first_delay_ms : 20);
-      fetch(NodeId{broker});
-      ms_until_answered();
-    }
-    create_topic(arena.copy("t" + std::to_string(changes)), 3, {broker});
-    const std::string_view name = arena.copy("next" + std::to_string(changes));
-    forward(topic(name), broker);
-    const std::int64_t waited_ms = ms_until_exists(name);
-    machine.advance_time_ms(1000);
-    return waited_ms;
-  };
-  EXPECT_EQ(wait_after(forwarder, 20), three_replicas_ms);
-  EXPECT_EQ(wait_after(other, 1), 4 * linger_ms);
+TEST_F(ForwardedChanges, ABrokerThatHasBecomeSlowGetsMoreTimeButADistantOneDoesNot) {
+  forward_many(forwarder, 20, 20);
+  EXPECT_EQ(wait_after_three_replicas(forwarder), 4 * linger_ms);
+  machine.advance_time_ms(10'000);
+  EXPECT_EQ(wait_after_three_replicas(forwarder), linger_ms) << "without recent delays, it gets Java's time";
+  forward_many(forwarder, 20);
+  EXPECT_EQ(wait_after_three_replicas(forwarder), three_replicas_ms);
+}
+
+TEST_F(ForwardedChanges, TheBrokerOfJavasCombinedNodeWaitsOnlyAfterTheCommit) {
+  EXPECT_EQ(wait_after_three_replicas(1), 0);
+  fetch(alias_of(NodeId{1}));
+  EXPECT_EQ(wait_after_three_replicas(1), linger_ms);
 }
 
 TEST_F(ForwardedChanges, ARequestThatChangesNothingWaitsNeitherForABusyBrokerNorAfterOthersCommits) {

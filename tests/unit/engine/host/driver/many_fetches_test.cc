@@ -98,7 +98,9 @@ TEST_F(ManyFetchesTest, ABrokerForWhichAResponseWaitsLeavesTheQueue) {
     fetches_.take_contacts();
   }
   awaited_.clear();
-  create_topics_for_ms(300);
+  commit(records::FenceBrokerRecord{});
+  run_now();
+  EXPECT_EQ(std::ranges::min(offsets_), end_);
 }
 
 TEST_F(ManyFetchesTest, ResponsesToSoManyBrokersAreSmallEnoughForTheirSockets) {
