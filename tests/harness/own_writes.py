@@ -6,10 +6,13 @@ from typing import Any, NamedTuple
 from tests.harness import admin, wire
 from tests.harness.admin import array
 from tests.harness.large_cluster import DESCRIBE_ACLS, NULL, acl_filter, request
+from tests.harness.login import Connection
 from tests.harness.wire import text
 
 TIMEOUT = struct.pack(">i", 30_000)
 OPEN = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
+# With this, a response comes only if the controller recognizes the fetch of the broker that has forwarded the change.
+ENDLESS_LINGER = {"controller.quorum.append.linger.ms": 3_600_000}
 
 
 class Change(NamedTuple):
@@ -55,3 +58,9 @@ QUOTA = Change(set_quota, lambda connection, name: name.encode() in connection.a
     request((48, 1), array(text("user") + b"\0" + text(name)), b"\0")))
 PASSWORD = Change(lambda connection, name: admin.set_password(connection, name, "secret"),
                   lambda connection, name: struct.pack(">i", admin.ITERATIONS) in connection.ask(request((50, 0), array(text(name)))))
+
+
+def change_a_topic(broker):
+    with Connection(broker.port) as connection:
+        for change in (new_topic([[broker.node_id]]), SECOND_PARTITION, CONFIG, DELETION):
+            change.make(connection, f"through-{broker.node_id}")

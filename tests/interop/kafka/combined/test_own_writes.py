@@ -24,10 +24,10 @@ def stale_reads(brokers, prefix):
     return stale
 
 
-def start(cluster, shape, kind, version):
+def start(cluster, shape, kind, version, settings=OPEN):
     if shape != "dedicated":
-        return list(CombinedNodes(cluster, [kind] * int(shape), settings=OPEN, version=version).nodes.values())
-    controller = cluster.java(settings=OPEN) if kind == "java" else cluster.hayward(settings={**OPEN, "hayward.shards": 2})
+        return list(CombinedNodes(cluster, [kind] * int(shape), settings=settings, version=version).nodes.values())
+    controller = cluster.java(settings=settings) if kind == "java" else cluster.hayward(settings={**settings, "hayward.shards": 2})
     return [cluster.broker(controller, name=f"broker-of-{kind}", settings=OPEN, version=version)]
 
 
@@ -42,3 +42,9 @@ def test_a_client_reads_its_own_changes_as_often_as_under_java(cluster, tell, sh
         cluster.started.clear()
     tell(tries_of_each_change=TRIES, **stale)
     assert all(stale["hayward"][change] <= count + TRIES // 10 for change, count in stale["java"].items()), stale
+
+
+@pytest.mark.parametrize("shape", ["1", "dedicated", pytest.param("3", marks=pytest.mark.slow)])
+def test_the_fetch_of_the_broker_ends_the_wait(cluster, shape):
+    for broker in start(cluster, shape, "hayward", kafka_jars.DEFAULT_VERSION, {**OPEN, **own_writes.ENDLESS_LINGER}):
+        own_writes.change_a_topic(broker)

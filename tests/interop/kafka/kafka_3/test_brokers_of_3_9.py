@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from tests.harness import kafka_jars, security
+from tests.harness import kafka_jars, own_writes, security
 from tests.harness.kafka_3 import FORMAT, JAVA, OLD_CONFIGS, OldBrokers, hayward, own_configs
 from tests.harness.processes import HAYWARD, wait_until
 from tests.harness.quorum import Quorum
@@ -136,3 +136,8 @@ def test_a_lost_controller_is_recovered_from_a_broker_and_from_an_old_backup(clu
         assert own_configs(old_jvm, node, topic) >= set(OLD_CONFIGS)
     quorum.replace(3001, JAVA)
     broker.create_topic(old_jvm, "under-java")
+
+
+@pytest.mark.slow
+def test_the_fetch_of_the_broker_ends_the_wait_for_its_change(cluster, old_jvm):
+    own_writes.change_a_topic(OldBrokers(cluster, old_jvm, single(cluster, old_jvm, settings=own_writes.ENDLESS_LINGER)).brokers[1])
