@@ -5,11 +5,16 @@ import math
 from bench.common import svg, tables
 from bench.common.controllers import NAMES
 from bench.common.crash_trial import BEFORE_MS
-from bench.common.results import Parts
+from bench.common.results import Part, Parts
 
 CLIENTS = {"producer": "Java's producer", "librdkafka": "librdkafka", "consumer": "consumer", "transactions": "transactions"}
 PHASES = {"detection": "the detection", "commit": "the commit", "brokers": "the brokers", "retries": "retries"}
 LARGE, SMALL = "1,500 partitions, heap of 6 GB", "6 partitions, heap of 1 GB"
+BOTH = ("hayward", "java")
+CHANGES = {"config": "a topic's config", "acl": "an ACL", "quota": "a quota", "password": "a SCRAM user", "together": "quotas of eight clients together",
+           "admin": "an ACL, by Java's admin client", "paused": "a topic after a pause", "topic": "topics in a row", "deletion": "deletions in a row",
+           "elsewhere": "an ACL, read at another broker"}
+LAYOUTS = {"changes-busy": "busy", "changes-crowd": "200 more brokers", "changes-combined": "combined", "changes-combined-busy": "combined and busy"}
 
 
 def by_event(columns: dict[str, str], events: list[tuple[str, str, str]], parts: Parts) -> str:
@@ -34,8 +39,37 @@ def plot(parts: Parts) -> str:
                         {kind: f"{NAMES[kind]}: {tables.number(part.median('crash.producer_s', kind))} s" for kind in curves}, [panel], 1, 800, 280)
 
 
+def changes(parts: Parts) -> str:
+    part = parts["changes"]
+    return tables.table(
+        ["change", "Hayward (ms)", "Java (ms)", "ratio", "stale reads: Hayward (%)", "Java (%)", "samples"],
+        ([title, *(tables.cell(part.values(f"{row}.ms", kind)) for kind in BOTH),
+          tables.number(part.median(f"{row}.ms", "java") / part.median(f"{row}.ms", "hayward")),
+          *(tables.cell(part.values(f"{row}.stale", kind)) for kind in BOTH), tables.samples(part, f"{row}.ms")]
+         for row, title in CHANGES.items() if f"{row}.ms" in part.samples))
+
+
+def changes_elsewhere(parts: Parts) -> str:
+    """Each cell has the milliseconds and the stale reads."""
+    def cell(part: Part, row: str, kind: str) -> str:
+        if not part.values(f"{row}.ms", kind):
+            return "-"
+        return f"{tables.number(part.median(f'{row}.ms', kind))}; {part.median(f'{row}.stale', kind):.0f}"
+
+    found = {title: parts[name] for name, title in LAYOUTS.items() if name in parts}
+    return tables.table(["change", *(column for title in found for column in (f"{title}: Hayward", "Java"))],
+                        ([title, *(cell(part, row, kind) for part in found.values() for kind in BOTH)] for row, title in CHANGES.items() if found))
+
+
+def own_errors(parts: Parts) -> str:
+    kills = parts["changes-kills"].samples["errors"]
+    return tables.table(["controller", "kills", "errors for the client's own topic"],
+                        ([NAMES[kind], str(len(errors)), str(sum(errors))] for kind, errors in kills.items()))
+
+
 KILLS = [(f"`kill -9`: {LARGE}", "crash", "crash"), (f"`kill -9`: {SMALL}", "small-crash", "crash")]
 TABLES = {
+    "changes": changes, "changes-elsewhere": changes_elsewhere, "changes-kills": own_errors,
     "crash": functools.partial(by_event, CLIENTS, [*KILLS, (f"at rest: {LARGE}", "crash", "rest")]),
     "phases": functools.partial(by_event, PHASES, KILLS),
     "restart": functools.partial(by_event, {**CLIENTS, "took": "duration"},

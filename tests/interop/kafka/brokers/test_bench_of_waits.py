@@ -2,6 +2,7 @@
 import pytest
 
 from bench.applications.phases import PHASES
+from bench.applications.report import CHANGES
 from tests.harness import benchmarks
 
 pytestmark = pytest.mark.slow
@@ -16,3 +17,11 @@ def test_each_event_has_waits_whose_phases_add_up(tmp_path):
     curve, = parts["crash"].values("crash.curve", "hayward")
     assert max(wait for _, wait in curve) >= round(1000 * parts["crash"].median("crash.producer_s", "hayward"))
     assert "broker-crash.svg" in text
+
+
+def test_each_change_through_a_broker_has_a_time_and_its_stale_reads(tmp_path):
+    text, parts = benchmarks.run(tmp_path, "applications --tiny --kinds hayward --repeats 1 --only changes-crowd,changes-combined-busy,changes-kills")
+    assert set(parts["changes-combined-busy"].samples) == {f"{row}.{figure}" for row in CHANGES for figure in ("ms", "stale")}
+    assert parts["changes-crowd"].median("config.ms", "hayward") > 0
+    assert parts["changes-kills"].values("errors", "hayward") in ([0], [1])
+    assert "## changes-elsewhere" in text and "## changes-kills" in text
